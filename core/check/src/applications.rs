@@ -50,11 +50,11 @@ pub(super) struct Applications {
     is_calm: bool,
     pub discovery: Discovery,
     history: History,
-    dialogues: scripted_replies::Dialogues,
+    scripted_replies: scripted_replies::ScriptedReplies,
     lists: lists::Lists,
     jobs: jobs::Jobs,
-    groups: consumer_groups::Groups,
-    messages: pubsub::Messages,
+    consumer_groups: consumer_groups::ConsumerGroups,
+    pubsub: pubsub::PubSub,
     notifications: notifications::Notifications,
     scans: scans::Scans,
     next_look: Instant,
@@ -102,7 +102,7 @@ impl Applications {
             .into_iter()
             .filter(|event| !is_sentinel_message(event))
         {
-            if let Some(judged) = self.dialogues.judge(event, self.is_calm) {
+            if let Some(judged) = self.scripted_replies.judge(event, self.is_calm) {
                 named("Dialogues", judged)?;
                 continue;
             }
@@ -123,8 +123,8 @@ impl Applications {
             )?;
             named("Overtaken", progress::look(&self.history, now))?;
             named("Sleeping", self.jobs.look(&self.history, now))?;
-            named("Sleeping", self.groups.look(&self.history, now))?;
-            named("Numbered messages", self.messages.look(&self.history, now))?;
+            named("Sleeping", self.consumer_groups.look(&self.history, now))?;
+            named("Numbered messages", self.pubsub.look(&self.history, now))?;
             named("Notifications", self.notifications.look(&self.history, now))?;
         } else {
             let history = &self.history;
@@ -167,7 +167,7 @@ impl Applications {
         }
 
         // A calm run has no exemptions, so an invariant judges whenever it has a subject.
-        let subscribers = self.messages.subscribers();
+        let subscribers = self.pubsub.subscribers();
         let listeners = self.notifications.subscribers();
         let waiting = subscribers + listeners + blocked.clone().count();
         let others = history.open.len().saturating_sub(waiting);
@@ -206,7 +206,7 @@ impl Applications {
         let is_calm = self.is_calm;
         named(
             "Numbered messages",
-            self.messages.judge(history, history_event, is_calm),
+            self.pubsub.judge(history, history_event, is_calm),
         )?;
         named(
             "Notifications",
@@ -221,7 +221,7 @@ impl Applications {
                 self.jobs.on_sent(&history[op])
             }
             HistoryEvent::Sent(op) if history[op].topic == Topic::Groups => {
-                self.groups.on_sent(&history[op])
+                self.consumer_groups.on_sent(&history[op])
             }
             HistoryEvent::Ended(op) => {
                 let op = &history[op];
@@ -230,7 +230,9 @@ impl Applications {
                     Topic::Lists => named("Appends", self.lists.judge(history, op))?,
                     Topic::Accounts => named("Total", transfers::judge_total(op))?,
                     Topic::Jobs => named("Jobs", self.jobs.judge(history, op, is_calm))?,
-                    Topic::Groups => named("Groups", self.groups.judge(history, op, is_calm))?,
+                    Topic::Groups => {
+                        named("Groups", self.consumer_groups.judge(history, op, is_calm))?
+                    }
                     Topic::Scans => named("Scans", self.scans.judge(history, op))?,
                     Topic::Locks
                     | Topic::Shares

@@ -17,9 +17,9 @@ mod restarts;
 
 use super::applications::ScenarioApplications;
 use super::invariant_list::{CHECKS, Check};
-use super::linearizability::{Contradiction, History, Record, Sent, Watch};
+use super::linearizability::{Contradiction, ExpiryBounds, History, Record, Sent};
 use acknowledged::Acknowledged;
-use client_replies::Answers;
+use client_replies::ClientReplies;
 pub(crate) use clients::read_at;
 use clients::{answer, sent_answer};
 use flotilla_cache::Command;
@@ -74,7 +74,7 @@ pub struct Checker {
     members: Members,
     /// What servers acknowledged to leaders.
     stored: Acknowledged,
-    answers: Answers,
+    client_replies: ClientReplies,
     /// The newest index that was acknowledged to any client.
     acknowledged: Index,
     /// The value of `acknowledged` when each open operation was invoked, and the number of such
@@ -93,7 +93,7 @@ pub struct Checker {
     leases: Leases,
     bounds: resource_limits::Bounds,
     history: History,
-    watch: Watch,
+    expiry_bounds: ExpiryBounds,
     /// Histories without a linearization, as many as are kept as violations.
     contradictions: List<Contradiction>,
     pub(crate) replies: Replies,
@@ -142,7 +142,7 @@ impl Observer for Checker {
     fn observe(&mut self, world: &World, step: &Step) {
         let mut failures = Vec::new();
         for event in &step.events {
-            self.watch.observe(world, event);
+            self.expiry_bounds.observe(world, event);
             match (&event.place, &event.kind) {
                 (Place::Node(node), SimEventKind::Replica(event)) => {
                     self.on_event(world, *node, event, &mut failures);
@@ -221,7 +221,7 @@ impl Observer for Checker {
                     let answer = answer(step);
                     let sent = Sent {
                         step: answer.map(|(_, sent_step)| sent_step),
-                        led_since: self.watch.led_since(answer.map(|(node, _)| node)),
+                        led_since: self.expiry_bounds.led_since(answer.map(|(node, _)| node)),
                     };
                     self.check_linearizable(step.time, (*client, answered, sent), &mut failures);
                 }
@@ -229,13 +229,13 @@ impl Observer for Checker {
             }
         }
 
-        let environment = self.watch.environment();
+        let environment = self.expiry_bounds.environment();
         let contradiction = self.history.use_answers(step.time, environment, |index| {
             sent_answer(world, step, index)
         });
         self.note_contradiction(contradiction, &mut failures);
 
-        let (answers, wrong) = self.answers.observe(world, step);
+        let (answers, wrong) = self.client_replies.observe(world, step);
         self.comparisons[Check::AnswersUsed as usize] += answers;
         failures.extend(wrong.map(|seen| (Check::AnswersUsed, Vec::new(), seen)));
         self.compare_replies(world, step, &mut failures);
@@ -364,7 +364,7 @@ impl Checker {
             corrupted: before.corrupted,
             leases: before.leases.for_new_cluster(),
             history: before.history.restart(),
-            watch: before.watch,
+            expiry_bounds: before.expiry_bounds,
             contradictions: before.contradictions,
             applications: before.applications,
             wrong_replies: before.wrong_replies,

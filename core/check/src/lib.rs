@@ -15,6 +15,7 @@
 mod applications;
 mod custom_rules;
 mod expected_violations;
+#[doc(alias = "randomized testing")]
 pub mod failure_search;
 mod invariant_list;
 mod invariants;

@@ -31,7 +31,7 @@ mod tests;
 
 pub use call::{Call, EventTime, Outcome, Sent};
 pub use contradiction::Contradiction;
-pub use expiry_bounds::Watch;
+pub use expiry_bounds::ExpiryBounds;
 pub use history::History;
 pub use model::Environment;
 pub use record::{LinearizationPoint, OperationStatus, Record, Recorded};

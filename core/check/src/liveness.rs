@@ -36,15 +36,15 @@ use health::Health;
 pub(super) const LOOK_EVERY: Duration = Duration::millis(10);
 
 #[derive(Clone, Debug, Default)]
-pub(super) struct Lasting {
+pub(super) struct LivenessChecker {
     next_look: Instant,
     health: Health,
-    service: availability::Service,
-    work: retransmission::Work,
+    availability: availability::AvailabilityChecker,
+    retransmission: retransmission::RetransmissionChecker,
     catch_up: catch_up::CatchUp,
     elections: elections::Elections,
     alerts: alerts::Alerts,
-    orders: membership::Orders,
+    membership: membership::MembershipChecker,
     commits: commits::Commits,
     expired: expired::Expired,
     late_writes: late_writes::LateWrites,
@@ -53,25 +53,25 @@ pub(super) struct Lasting {
     pub repair: repair::Repair,
 }
 
-impl Lasting {
-    pub(super) fn of(scenario: &Scenario) -> Lasting {
-        Lasting {
+impl LivenessChecker {
+    pub(super) fn of(scenario: &Scenario) -> LivenessChecker {
+        LivenessChecker {
             health: Health::of(scenario),
-            ..Lasting::default()
+            ..LivenessChecker::default()
         }
     }
 
     /// The name of the first check that fails, and what it saw.
     pub(super) fn observe(&mut self, world: &World, step: &Step) -> Option<(&'static str, String)> {
         self.health.observe(world, step);
-        self.service.observe(step);
+        self.availability.observe(step);
         self.writes.observe(world, step);
         self.catch_up.observe(step);
         self.alerts.observe(world, step);
         let wrong = first([
-            ("Bounded work", self.work.observe(world, step)),
+            ("Bounded work", self.retransmission.observe(world, step)),
             ("Folder", self.oversized_directory(world, step)),
-            ("Orders", self.orders.observe(world, step)),
+            ("Orders", self.membership.observe(world, step)),
             ("Expired keys", self.expired.observe(world, step)),
             ("Late writes", self.late_writes.observe(world, step)),
             ("Overload", self.overload.observe(world, step)),
@@ -93,7 +93,7 @@ impl Lasting {
         self.health.look(world);
         let health = &self.health;
         first([
-            ("Service", self.service.look(world, health)),
+            ("Service", self.availability.look(world, health)),
             ("Writes", self.writes.unserved(world, health)),
             ("Readiness", self.writes.unreported(world, health)),
             ("Catch-up", self.catch_up.look(world, health)),
@@ -114,7 +114,7 @@ impl Lasting {
             return;
         }
 
-        count("Service", self.service.is_judging(world, health));
+        count("Service", self.availability.is_judging(world, health));
         count("Catch-up", self.catch_up.is_judging(now, health));
         count("Elections", self.elections.is_judging(world, health));
         count("True alerts", self.alerts.is_judging(now, health));
@@ -127,8 +127,8 @@ impl Lasting {
         if self.overload.has_load() {
             count("Overload", self.overload.is_judging(now));
         }
-        if self.orders.has_orders() {
-            count("Orders", self.orders.is_judging(world));
+        if self.membership.has_orders() {
+            count("Orders", self.membership.is_judging(world));
         }
     }
 }

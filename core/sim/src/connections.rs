@@ -16,7 +16,7 @@ mod scripts;
 
 pub(crate) use applications::WAITERS;
 pub(crate) use broken::BrokenConnections;
-pub(crate) use client_connections::Served;
+pub(crate) use client_connections::ClientConnections;
 pub use scripts::CallList;
 
 use crate::client::{Behavior, ClientOutput};
@@ -109,26 +109,26 @@ impl World {
     /// or that server is down.
     #[must_use]
     pub fn server_of(&self, client: ClientId) -> Option<NodeId> {
-        self.served.get(&client)?.server()
+        self.connections.get(&client)?.server()
     }
 
     /// Tells whether the client has ever had a connection.
     #[must_use]
     pub fn has_connected(&self, client: ClientId) -> bool {
-        self.served.contains_key(&client)
+        self.connections.contains_key(&client)
     }
 
     /// Returns the state of a connection, or `None` if it is not open.
     #[must_use]
     pub fn connection(&self, client: ClientId, connection: u32) -> Option<ConnectionState> {
-        self.served.get(&client)?.state(connection)
+        self.connections.get(&client)?.state(connection)
     }
 
     #[must_use]
     pub fn runs_application(&self, client: ClientId) -> bool {
-        self.served
+        self.connections
             .get(&client)
-            .is_some_and(|served| served.runs_application())
+            .is_some_and(|connections| connections.runs_application())
     }
 
     pub(crate) fn act_on_connection(&mut self, client: ClientId, action: &Action) {
@@ -138,11 +138,11 @@ impl World {
         let stream = StableHash::of(seed).text("connections").number(client.0);
         let rng = Rng::new(stream.finish());
         let has_reliable_links = self.has_reliable_links();
-        let served = self.served.get_or_insert_with(client, || {
-            Served::new(client, rng, release, has_reliable_links, seed).into()
+        let connections = self.connections.get_or_insert_with(client, || {
+            ClientConnections::new(client, rng, release, has_reliable_links, seed).into()
         });
         let events = &mut self.connection_events;
-        if let Err(node) = Arc::make_mut(served).act(now, action, &self.nodes, events) {
+        if let Err(node) = Arc::make_mut(connections).act(now, action, &self.nodes, events) {
             self.refuse(ActionRefusal::IsDown { node });
         }
     }
@@ -150,23 +150,23 @@ impl World {
     /// Returns the server whose links a request of this client, or the answer to it, takes.
     #[must_use]
     pub fn server_of_request(&self, client: ClientId, request: u64) -> Option<NodeId> {
-        let served = self.served.get(&client)?;
-        // `Served` recognizes its requests by their high numbers. With `clients.connections`, the
-        // client's own requests have such numbers too, so exclude those.
-        let is_from_proxied_client =
-            self.current_scenario().clients.connections > 0 && !served.has_open_request(request);
+        let connections = self.connections.get(&client)?;
+        // `ClientConnections` recognizes its requests by their high numbers. With
+        // `clients.connections`, the client's own requests have such numbers too, so exclude those.
+        let is_from_proxied_client = self.current_scenario().clients.connections > 0
+            && !connections.has_open_request(request);
         if is_from_proxied_client {
             return None;
         }
-        served.server_of_request(request)
+        connections.server_of_request(request)
     }
 
     /// Sums up the writes of all clients that are connected to this server.
     pub(crate) fn client_writes(&self, server: NodeId) -> ClientWrites {
         let of_connections = self
-            .served
+            .connections
             .values()
-            .filter_map(|served| served.client_writes(server));
+            .filter_map(|connections| connections.client_writes(server));
         let of_proxied_clients = self
             .clients
             .iter()
@@ -230,8 +230,8 @@ impl World {
 
     pub(crate) fn end_connection(&mut self, client: ClientId, server: NodeId) {
         let now = self.now();
-        if let Some(served) = self.served.get_mut(&client) {
-            Arc::make_mut(served).on_loss(now, server);
+        if let Some(connections) = self.connections.get_mut(&client) {
+            Arc::make_mut(connections).on_loss(now, server);
         }
         self.clients[client.0 as usize - 1].on_loss(now, server);
     }
@@ -248,45 +248,48 @@ impl World {
         {
             return Some(response);
         }
-        Arc::make_mut(self.served.get_mut(&response.client)?).on_response(from, response);
+        Arc::make_mut(self.connections.get_mut(&response.client)?).on_response(from, response);
         None
     }
 
     pub(crate) fn connection_deadlines(&self) -> impl Iterator<Item = (ClientId, Option<Instant>)> {
-        self.served
+        self.connections
             .iter()
-            .map(|(client, served)| (*client, served.deadline(&self.nodes)))
+            .map(|(client, connections)| (*client, connections.deadline(&self.nodes)))
     }
 
     /// Advances the connections of all clients that have work to do. It runs at the end of each
     /// step.
     pub(crate) fn serve_connections(&mut self) {
-        if self.served.is_empty() {
+        if self.connections.is_empty() {
             return;
         }
 
         let now = self.now();
-        let is_due = |served: &Served| served.is_due(now, &self.nodes);
-        let due = self.served.iter().filter(|(_, served)| is_due(served));
+        let is_due = |connections: &ClientConnections| connections.is_due(now, &self.nodes);
+        let due = self
+            .connections
+            .iter()
+            .filter(|(_, connections)| is_due(connections));
 
         // A replica hands out its notices once, but each client of that server needs them.
         let mut notices_by_server = SmallMap::new();
         for client in Vec::from_iter(due.map(|(client, _)| *client)) {
             let server = self.server_of(client);
             let clients_of_server = self
-                .served
+                .connections
                 .values()
                 .filter(|other| other.server() == server);
             let has_neighbors = clients_of_server.count() > 1;
 
-            let Some(served) = self.served.get_mut(&client).map(Arc::make_mut) else {
+            let Some(connections) = self.connections.get_mut(&client).map(Arc::make_mut) else {
                 continue;
             };
             let events = &mut self.connection_events;
-            served.follow_servers(now, &self.nodes, events);
-            served.hear_reports(now, &self.nodes, &self.network);
+            connections.follow_servers(now, &self.nodes, events);
+            connections.hear_reports(now, &self.nodes, &self.network);
 
-            let notices = served.server().map(|server| {
+            let notices = connections.server().map(|server| {
                 let node = &mut self.nodes[server.0 as usize - 1];
                 notices_by_server
                     .get_or_insert_with(server, || take_notices(node))
@@ -294,8 +297,8 @@ impl World {
             });
             let mut out = ClientOutput::default();
             let notices = notices.unwrap_or_default();
-            served.advance(now, &self.nodes, &notices, has_neighbors, events);
-            served.send_requests(now, &mut self.clients[client.0 as usize - 1], &mut out);
+            connections.advance(now, &self.nodes, &notices, has_neighbors, events);
+            connections.send_requests(now, &mut self.clients[client.0 as usize - 1], &mut out);
             self.carry_out_client(client, out);
         }
     }

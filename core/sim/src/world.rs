@@ -21,7 +21,7 @@ pub(crate) mod step;
 use super::actions::election_timers::Timers;
 use super::actions::machine_faults::SavedDisk;
 use super::client::{Behavior, Client, ClientOutput};
-use super::connections::{ConnectionEvent, Served};
+use super::connections::{ClientConnections, ConnectionEvent};
 use super::model_service::{ModelService, ServiceMode};
 use super::network::{Address, MessageId, Network, Payload};
 use super::node::{Node, Status};
@@ -54,7 +54,7 @@ pub struct World {
     pub(super) network: Network,
     pub(super) clients: Vec<Client>,
     /// The Redis connections of each client that has had one.
-    pub(super) served: SmallMap<ClientId, Arc<Served>>,
+    pub(super) connections: SmallMap<ClientId, Arc<ClientConnections>>,
     /// What happened on those connections in the latest step.
     pub(super) connection_events: Vec<ConnectionEvent>,
     pub(super) service: ModelService,
@@ -144,7 +144,7 @@ impl World {
             )
             .with_sites(scenario.sites.clone()),
             clients: clients.collect(),
-            served: SmallMap::new(),
+            connections: SmallMap::new(),
             connection_events: Vec::new(),
             hit_history: HitHistory::new(scenario.end),
             service: ModelService::new(scenario.service.clone(), stream("model", 0)),

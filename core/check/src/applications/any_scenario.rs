@@ -77,7 +77,7 @@ impl ScenarioApplications {
             let checks = Arc::make_mut(self.checks.get_or_insert_default());
             // Skip scripted dialogues and ignore their verdicts, because the replies that they
             // expect depend on the settings.
-            if checks.dialogues.judge(event, false).is_some() {
+            if checks.scripted_replies.judge(event, false).is_some() {
                 continue;
             }
             for history_event in checks.history.add(step.time, event) {

@@ -14,7 +14,7 @@ const UNDONE: &str = "undone";
 type Id = (u64, u64);
 
 #[derive(Clone, Debug, Default)]
-pub(super) struct Groups {
+pub(super) struct ConsumerGroups {
     jobs: BTreeMap<Id, Job>,
     ids: BTreeMap<String, Id>,
 }
@@ -99,7 +99,7 @@ impl Job {
     }
 }
 
-impl Groups {
+impl ConsumerGroups {
     pub(super) fn on_sent(&mut self, op: &Op) {
         for id in op.calls_of("XACK").filter_map(|call| id(call.last_word())) {
             self.jobs

@@ -5,7 +5,7 @@
 //! order of their writes, which reveals a gap even while faults delay everything.
 
 use super::history::{History, HistoryEvent};
-use super::pubsub::{Feed, Messages};
+use super::pubsub::{Feed, PubSub};
 use super::{CALM_DEADLINE, CheckResult};
 use flotilla_types::{Duration, Instant};
 use std::collections::{BTreeMap, BTreeSet};
@@ -14,7 +14,7 @@ const TIME_TO_LIVE: Duration = Duration::millis(300);
 
 #[derive(Clone, Debug)]
 pub(super) struct Notifications {
-    writes: Messages,
+    writes: PubSub,
     /// What each open connection has been told.
     listeners: BTreeMap<usize, Listener>,
 }
@@ -29,7 +29,7 @@ struct Listener {
 impl Default for Notifications {
     fn default() -> Notifications {
         Notifications {
-            writes: Messages::of(Feed::SetEvents),
+            writes: PubSub::of(Feed::SetEvents),
             listeners: BTreeMap::new(),
         }
     }

@@ -7,7 +7,7 @@ use flotilla_types::Instant;
 use std::collections::{BTreeMap, BTreeSet};
 
 #[derive(Clone, Debug, Default)]
-pub(super) struct Messages {
+pub(super) struct PubSub {
     feed: Feed,
     /// The call that publishes each message, by its text.
     published: BTreeMap<String, Publication>,
@@ -68,11 +68,11 @@ struct Publication {
     call_index: usize,
 }
 
-impl Messages {
-    pub(super) fn of(feed: Feed) -> Messages {
-        Messages {
+impl PubSub {
+    pub(super) fn of(feed: Feed) -> PubSub {
+        PubSub {
             feed,
-            ..Messages::default()
+            ..PubSub::default()
         }
     }
 

@@ -10,7 +10,7 @@ use std::collections::{BTreeMap, VecDeque};
 const ANNOUNCEMENT: &str = "ECHO expect:";
 
 #[derive(Clone, Debug, Default)]
-pub(super) struct Dialogues {
+pub(super) struct ScriptedReplies {
     open: BTreeMap<(ClientId, u32), Dialogue>,
 }
 
@@ -35,7 +35,7 @@ fn abbreviate(reply: &Reply) -> String {
     }
 }
 
-impl Dialogues {
+impl ScriptedReplies {
     /// Checks an event, or returns `None` if it is not part of a dialogue.
     pub(super) fn judge(&mut self, event: &ConnectionEvent, is_calm: bool) -> Option<CheckResult> {
         let key = (event.client, event.connection);

@@ -4,24 +4,24 @@ use super::Coverage;
 use super::verdict::{self, Failure, reasons_not_idle};
 use crate::Checker;
 use crate::applications::{self, Applications};
-use crate::liveness::{LOOK_EVERY, Lasting};
+use crate::liveness::{LOOK_EVERY, LivenessChecker};
 use crate::liveness_coverage::JudgedTime;
-use crate::slow_invariants::clock_jumps::Clocks;
-use crate::slow_invariants::deadlines::Late;
-use crate::slow_invariants::disconnected_clients::{self, Departures};
+use crate::slow_invariants::clock_jumps::ClockJumps;
+use crate::slow_invariants::deadlines::DeadlineChecker;
+use crate::slow_invariants::disconnected_clients::{self, DisconnectedClients};
 use crate::slow_invariants::disk_usage;
 use crate::slow_invariants::expiry::Expiry;
 use crate::slow_invariants::fallback_alerts::Fallbacks;
 use crate::slow_invariants::leases::Leases;
 use crate::slow_invariants::log_time::LogTimes;
-use crate::slow_invariants::majority_data_loss::Histories;
-use crate::slow_invariants::message_durability::Promises;
+use crate::slow_invariants::majority_data_loss::DataLossChecker;
+use crate::slow_invariants::message_durability::DurabilityChecker;
 use crate::slow_invariants::reads::Reads;
-use crate::slow_invariants::recoverability::Disks;
-use crate::slow_invariants::reference_model::Contents;
-use crate::slow_invariants::rejoin::Returns;
+use crate::slow_invariants::recoverability::RecoverabilityChecker;
+use crate::slow_invariants::reference_model::ReferenceModel;
+use crate::slow_invariants::rejoin::RejoinChecker;
 use crate::slow_invariants::snapshots::Snapshots;
-use crate::slow_invariants::terms_and_votes::Messages;
+use crate::slow_invariants::terms_and_votes::TermsAndVotes;
 use flotilla_replica::internal::Event;
 use flotilla_sim::internal::{Observer, Scenario, SimEventKind, Step};
 use flotilla_sim::{Endurance, FaultyRun, Place, RunMode, World};
@@ -42,23 +42,23 @@ pub struct CheckedRun {
     mode: Option<RunMode>,
     checker: Checker,
     pub(crate) applications: Option<Applications>,
-    clocks: Clocks,
-    contents: Contents,
-    departures: Departures,
-    disks: Disks,
+    clocks: ClockJumps,
+    reference: ReferenceModel,
+    disconnected: DisconnectedClients,
+    recoverability: RecoverabilityChecker,
     snapshots: Snapshots,
     expiry: Expiry,
     fallbacks: Fallbacks,
     /// The check for runs in which a majority loses its data. `None` in other runs, because it
     /// needs memory for each entry.
-    histories: Option<Histories>,
-    returns: Returns,
-    lasting: Option<Box<Lasting>>,
-    late: Late,
+    data_loss: Option<DataLossChecker>,
+    rejoin: RejoinChecker,
+    liveness: Option<Box<LivenessChecker>>,
+    deadlines: DeadlineChecker,
     leases: Leases,
     log_times: LogTimes,
-    promises: Promises,
-    messages: Messages,
+    durability: DurabilityChecker,
+    terms: TermsAndVotes,
     reads: Reads,
     coverage: Coverage,
     judged_time: JudgedTime,
@@ -126,26 +126,26 @@ impl CheckedRun {
     fn of(run: Run, mode: Option<RunMode>, ends: Instant) -> CheckedRun {
         CheckedRun {
             applications: Applications::of(mode),
-            clocks: Clocks::default(),
-            contents: Contents::of(run.world().current_scenario()),
-            lasting: mode
+            clocks: ClockJumps::default(),
+            reference: ReferenceModel::of(run.world().current_scenario()),
+            liveness: mode
                 .filter(|mode| mode.has_lasting_faults())
-                .map(|_| Box::new(Lasting::of(run.world().current_scenario()))),
+                .map(|_| Box::new(LivenessChecker::of(run.world().current_scenario()))),
             run,
             mode,
             checker: Checker::without_applications(),
-            departures: Departures::default(),
-            disks: Disks::default(),
+            disconnected: DisconnectedClients::default(),
+            recoverability: RecoverabilityChecker::default(),
             snapshots: Snapshots::default(),
             expiry: Expiry::default(),
             fallbacks: Fallbacks::default(),
-            histories: (mode == Some(RunMode::DisksBeyond)).then(Histories::default),
-            returns: Returns::default(),
-            late: Late::default(),
+            data_loss: (mode == Some(RunMode::DisksBeyond)).then(DataLossChecker::default),
+            rejoin: RejoinChecker::default(),
+            deadlines: DeadlineChecker::default(),
             leases: Leases::default(),
             log_times: LogTimes::default(),
-            promises: Promises::of(mode),
-            messages: Messages::default(),
+            durability: DurabilityChecker::of(mode),
+            terms: TermsAndVotes::default(),
             reads: Reads::default(),
             coverage: Coverage::default(),
             judged_time: JudgedTime::default(),
@@ -203,14 +203,14 @@ impl CheckedRun {
     /// Ends the run if the cluster is idle or its time is up. Otherwise schedules the next test.
     fn test_idleness(&mut self) -> Option<Verdict> {
         let unnoticed = self
-            .histories
+            .data_loss
             .as_ref()
-            .and_then(|histories| histories.unnoticed(self.world()));
+            .and_then(|data_loss| data_loss.unnoticed(self.world()));
         let mut why = reasons_not_idle(self.world());
         if self.applications.is_some() {
             why.extend(disconnected_clients::left_subscriptions(self.world()));
         }
-        if self.lasting.is_some() {
+        if self.liveness.is_some() {
             why.extend(disk_usage::half_stored_snapshots(self.world()));
         }
 
@@ -237,10 +237,10 @@ impl CheckedRun {
     /// Tells whether the usual invariants apply. They don't once a majority has wrong data, or a
     /// cache was altered.
     fn are_invariants_on(&self) -> bool {
-        let histories = self.histories.as_ref();
-        let lasting = self.lasting.as_ref();
-        let is_majority_wrong = histories.is_some_and(|histories| histories.is_majority_wrong);
-        let is_cache_altered = lasting.is_some_and(|lasting| lasting.repair.is_cache_altered());
+        let data_loss = self.data_loss.as_ref();
+        let liveness = self.liveness.as_ref();
+        let is_majority_wrong = data_loss.is_some_and(|data_loss| data_loss.is_majority_wrong);
+        let is_cache_altered = liveness.is_some_and(|liveness| liveness.repair.is_cache_altered());
         !is_majority_wrong && !is_cache_altered
     }
 
@@ -255,11 +255,12 @@ impl CheckedRun {
 
         let are_invariants_on = self.are_invariants_on();
         let time = &mut self.judged_time;
-        if let Some(lasting) = &self.lasting {
-            lasting.count_judged_time(world, span, time);
+        if let Some(liveness) = &self.liveness {
+            liveness.count_judged_time(world, span, time);
         }
         if are_invariants_on {
-            self.late.count_judged_time(world, &self.clocks, span, time);
+            self.deadlines
+                .count_judged_time(world, &self.clocks, span, time);
             if let Some(applications) = &self.applications {
                 applications.count_judged_time(world, span, time);
             }
@@ -273,16 +274,16 @@ impl CheckedRun {
             seen,
         };
 
-        if let Some(histories) = &mut self.histories {
-            let lost = histories.observe(self.run.world(), step);
-            if lost.is_some() || histories.is_majority_wrong {
+        if let Some(data_loss) = &mut self.data_loss {
+            let lost = data_loss.observe(self.run.world(), step);
+            if lost.is_some() || data_loss.is_majority_wrong {
                 return lost.map(|seen| wrong(("Histories", seen)));
             }
         }
 
-        if let Some(lasting) = &mut self.lasting {
-            let unnoticed = lasting.repair.observe(self.run.world(), step);
-            if lasting.repair.is_cache_altered() {
+        if let Some(liveness) = &mut self.liveness {
+            let unnoticed = liveness.repair.observe(self.run.world(), step);
+            if liveness.repair.is_cache_altered() {
                 return unnoticed.map(|seen| wrong(("Repair", seen)));
             }
         }
@@ -325,31 +326,31 @@ impl CheckedRun {
         self.clocks.observe(step);
         let clocks = &self.clocks;
         let leases = self.leases.observe(world, step, clocks);
-        let messages = self.messages.observe(world, step);
-        let promises = self.promises.observe(world, step, checker);
+        let terms = self.terms.observe(world, step);
+        let durability = self.durability.observe(world, step, checker);
         let reads = self.reads.observe(world, step);
 
         let results = [
-            ("Contents", self.contents.observe(world, step)),
-            ("Departures", self.departures.observe(world, step)),
-            ("Restart", self.disks.observe(world, step, checker)),
+            ("Contents", self.reference.observe(world, step)),
+            ("Departures", self.disconnected.observe(world, step)),
+            ("Restart", self.recoverability.observe(world, step, checker)),
             ("Snapshots", self.snapshots.observe(world, step, checker)),
-            ("Promises", if is_survivable { promises } else { None }),
-            ("Messages", if clocks_keep_bound { messages } else { None }),
+            ("Promises", if is_survivable { durability } else { None }),
+            ("Messages", if clocks_keep_bound { terms } else { None }),
             ("Leases", if clocks_keep_bound { leases } else { None }),
             ("Log time", self.log_times.observe(world, step)),
-            ("Late", self.late.observe(world, step, clocks)),
+            ("Late", self.deadlines.observe(world, step, clocks)),
             ("Reads", if is_survivable { reads } else { None }),
             ("Calm", calm),
             ("Folder", directory),
             ("Expiry", self.expiry.observe(world, step)),
-            ("Returns", self.returns.observe(world, step)),
+            ("Returns", self.rejoin.observe(world, step)),
             ("True alerts", self.fallbacks.observe(world, step)),
         ];
         let wrong = results
             .into_iter()
             .find_map(|(name, seen)| Some((name, seen?)));
-        wrong.or_else(|| self.lasting.as_mut()?.observe(world, step))
+        wrong.or_else(|| self.liveness.as_mut()?.observe(world, step))
     }
 
     /// Panics if an invariant of a server is broken. The cache is large, so it is checked only when

@@ -13,7 +13,7 @@ use flotilla_types::{NumberMap, SmallMap};
 type Request = u64;
 
 #[derive(Clone, Debug, Default)]
-pub(super) struct Answers {
+pub(super) struct ClientReplies {
     /// Messages in flight that answer a request for good.
     in_flight: NumberMap<Request>,
     clients: SmallMap<ClientId, Received>,
@@ -35,7 +35,7 @@ struct Received {
 /// that all older ones have been answered.
 const REMEMBERED: usize = 256;
 
-impl Answers {
+impl ClientReplies {
     /// Returns how many answers were compared, and what is wrong.
     pub(super) fn observe(&mut self, world: &World, step: &Step) -> (u64, Option<String>) {
         // Skip runs in which clients go through a server, because one answer may then end several
@@ -184,7 +184,7 @@ fn forgotten(client: ClientId, answered: &Answered) -> Option<String> {
 
 #[cfg(test)]
 mod tests {
-    use super::Answers;
+    use super::ClientReplies;
     use flotilla_cache::Refusal;
     use flotilla_sim::internal::{Scenario, SimEventKind, Step};
     use flotilla_sim::{ClientEvent, OperationResult, World};
@@ -203,12 +203,12 @@ mod tests {
     fn observe(change: impl Fn(&mut Step)) -> (u64, Vec<String>) {
         let scenario = Scenario::parse(WRITES).expect("well-formed");
         let mut world = World::of(Arc::new(scenario));
-        let mut answers = Answers::default();
+        let mut replies = ClientReplies::default();
         let mut compared = 0;
         let mut wrong = Vec::new();
         while let Some(mut step) = world.take_step().filter(|step| step.time.0 < 4_000_000) {
             change(&mut step);
-            let (count, seen) = answers.observe(&world, &step);
+            let (count, seen) = replies.observe(&world, &step);
             compared += count;
             wrong.extend(seen);
         }

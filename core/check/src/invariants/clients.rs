@@ -83,7 +83,7 @@ impl Checker {
         answered: (ClientId, &Arc<Answered>, Sent),
         failures: &mut Failures,
     ) {
-        let environment = self.watch.environment();
+        let environment = self.expiry_bounds.environment();
         let contradiction = self.history.end(now, answered, environment);
         self.note_contradiction(contradiction, failures);
     }

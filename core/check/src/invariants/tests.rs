@@ -743,7 +743,7 @@ fn a_new_cluster_clears_facts_but_keeps_violations() {
     assert_eq!(failed_checks(&checker), [Check::Linearizable]);
     assert_eq!(checker.contradictions().len(), 1);
     assert_eq!(checker.record().iter().count(), 1);
-    assert!(checker.watch.environment().clocks_set);
+    assert!(checker.expiry_bounds.environment().clocks_set);
     assert!(checker.corrupted.contains(&other));
     assert_eq!(checker.comparisons(Check::ElectionSafety), 1);
 

@@ -12,7 +12,7 @@ use std::sync::Arc;
 
 /// Derives from a run's events the conditions under which keys may disappear. Cloning is cheap.
 #[derive(Clone, Debug, Default)]
-pub struct Watch {
+pub struct ExpiryBounds {
     environment: Environment,
     /// The largest size that each key may have had.
     sizes: Map<Arc<str>, u64>,
@@ -29,7 +29,7 @@ pub struct Watch {
 /// The length of the longest number that an increment writes.
 const MAX_INTEGER_BYTES: u64 = 20;
 
-impl Watch {
+impl ExpiryBounds {
     #[must_use]
     pub fn environment(&self) -> Environment {
         self.environment
@@ -180,7 +180,7 @@ fn has_maxmemory(world: &World) -> bool {
 
 #[cfg(test)]
 mod tests {
-    use super::Watch;
+    use super::ExpiryBounds;
     use flotilla_cache::internal::LogCommand;
     use flotilla_cache::{Configure, Execution};
     use flotilla_raft::{ClockJump, CommitReason};
@@ -206,53 +206,53 @@ mod tests {
         world
     }
 
-    fn see(watch: &mut Watch, world: &World, what: SimEventKind) {
+    fn see(bounds: &mut ExpiryBounds, world: &World, what: SimEventKind) {
         let place = match what {
             SimEventKind::Client(_) => Place::Client(ClientId(1)),
             _ => Place::Node(NodeId(1)),
         };
-        watch.observe(world, &SimEvent { place, kind: what });
+        bounds.observe(world, &SimEvent { place, kind: what });
     }
 
     /// Writes a key of ten bytes and a value of this length; returns whether keys may be evicted
     /// then.
-    fn write(watch: &mut Watch, world: &World, key: u64, value: usize) -> bool {
+    fn write(bounds: &mut ExpiryBounds, world: &World, key: u64, value: usize) -> bool {
         let operation = Operation::Put {
             key: format!("{key:010}"),
             value: "v".repeat(value),
             ttl: None,
         };
         let invoked = SimEventKind::Client(ClientEvent::Invoked(operation.into()));
-        see(watch, world, invoked);
-        watch.environment().may_evict
+        see(bounds, world, invoked);
+        bounds.environment().may_evict
     }
 
     #[test]
     fn keys_may_be_evicted_once_more_than_half_of_the_cache_was_written() {
         let world = world(1_024);
-        let mut watch = Watch::default();
-        assert!(!write(&mut watch, &world, 1, 300));
-        assert!(!write(&mut watch, &world, 2, 192), "that is a half");
-        assert!(write(&mut watch, &world, 3, 0), "that is more");
-        assert!(write(&mut watch, &world, 1, 0), "and stays so");
+        let mut bounds = ExpiryBounds::default();
+        assert!(!write(&mut bounds, &world, 1, 300));
+        assert!(!write(&mut bounds, &world, 2, 192), "that is a half");
+        assert!(write(&mut bounds, &world, 3, 0), "that is more");
+        assert!(write(&mut bounds, &world, 1, 0), "and stays so");
     }
 
     #[test]
     fn a_key_counts_with_its_largest_size() {
         let world = world(1_024);
-        let mut watch = Watch::default();
+        let mut bounds = ExpiryBounds::default();
         for value in [200, 100, 400, 502, 1, 502] {
-            assert!(!write(&mut watch, &world, 1, value), "{value}");
+            assert!(!write(&mut bounds, &world, 1, value), "{value}");
         }
-        assert!(write(&mut watch, &world, 1, 503));
+        assert!(write(&mut bounds, &world, 1, 503));
     }
 
     /// Both a later reduction and the capacity before an increase count.
     #[test]
     fn the_lowest_capacity_counts() {
         let world = world(10_000);
-        let mut watch = Watch::default();
-        assert!(!write(&mut watch, &world, 1, 1_000));
+        let mut bounds = ExpiryBounds::default();
+        assert!(!write(&mut bounds, &world, 1, 1_000));
         let configure = |capacity| {
             SimEventKind::Replica(Event::Applied {
                 index: Index(9),
@@ -264,21 +264,21 @@ mod tests {
             })
         };
 
-        see(&mut watch, &world, configure(Some(20_000)));
-        see(&mut watch, &world, configure(None));
-        assert!(!watch.environment().may_evict);
+        see(&mut bounds, &world, configure(Some(20_000)));
+        see(&mut bounds, &world, configure(None));
+        assert!(!bounds.environment().may_evict);
 
-        see(&mut watch, &world, configure(Some(2_000)));
-        assert!(watch.environment().may_evict);
+        see(&mut bounds, &world, configure(Some(2_000)));
+        assert!(bounds.environment().may_evict);
     }
 
     #[test]
     fn the_extreme_clock_rates_and_any_clock_setting_are_remembered() {
         let world = world(1_024);
-        let mut watch = Watch::default();
+        let mut bounds = ExpiryBounds::default();
         for (ppm, fastest, slowest) in [(-300, 0, 300), (200, 200, 300), (-100, 200, 300)] {
-            see(&mut watch, &world, SimEventKind::ClockDrifts { ppm });
-            let environment = watch.environment();
+            see(&mut bounds, &world, SimEventKind::ClockDrifts { ppm });
+            let environment = bounds.environment();
             assert_eq!(
                 (environment.fastest_ppm, environment.slowest_ppm),
                 (fastest, slowest)
@@ -287,8 +287,8 @@ mod tests {
 
         let from = Instant(5);
         let to = Instant(6);
-        see(&mut watch, &world, SimEventKind::ClockSet { from, to });
-        assert!(!watch.environment().clocks_set, "there is no leader yet");
+        see(&mut bounds, &world, SimEventKind::ClockSet { from, to });
+        assert!(!bounds.environment().clocks_set, "there is no leader yet");
 
         let leads = flotilla_raft::internal::Event::BecameLeader {
             term: Term(1),
@@ -296,18 +296,18 @@ mod tests {
             needed: 2,
         };
         see(
-            &mut watch,
+            &mut bounds,
             &world,
             SimEventKind::Replica(Event::Raft(leads)),
         );
-        see(&mut watch, &world, SimEventKind::ClockSet { from, to });
-        assert!(watch.environment().clocks_set);
+        see(&mut bounds, &world, SimEventKind::ClockSet { from, to });
+        assert!(bounds.environment().clocks_set);
     }
 
     #[test]
     fn a_leader_knows_log_time_from_its_first_commit_until_its_clock_jumps() {
         let world = world(1_024);
-        let mut watch = Watch::default();
+        let mut bounds = ExpiryBounds::default();
         let now = world.now();
         let leads = flotilla_raft::internal::Event::BecameLeader {
             term: Term(1),
@@ -335,12 +335,12 @@ mod tests {
             (leads, None),
         ] {
             see(
-                &mut watch,
+                &mut bounds,
                 &world,
                 SimEventKind::Replica(Event::Raft(event)),
             );
-            assert_eq!(watch.led_since(Some(NodeId(1))), since);
-            assert_eq!(watch.led_since(Some(NodeId(2))), None);
+            assert_eq!(bounds.led_since(Some(NodeId(1))), since);
+            assert_eq!(bounds.led_since(Some(NodeId(2))), None);
         }
     }
 }

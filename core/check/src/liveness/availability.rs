@@ -21,7 +21,7 @@ pub(super) const TRANSFERS_WITHIN: Duration = Duration::secs(5);
 const ELECTION_TIMEOUTS: u64 = 10;
 
 #[derive(Clone, Debug, Default)]
-pub(super) struct Service {
+pub(super) struct AvailabilityChecker {
     /// How many open requests each client began at each time.
     open: SmallMap<(Instant, ClientId), u32>,
     /// The leader after the step before, unless it was in the healthy majority.
@@ -34,7 +34,7 @@ pub(super) struct Service {
     has_clients: bool,
 }
 
-impl Service {
+impl AvailabilityChecker {
     pub(super) fn observe(&mut self, step: &Step) {
         let now = step.time;
         for event in &step.events {

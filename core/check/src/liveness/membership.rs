@@ -13,7 +13,7 @@ use std::sync::Arc;
 const BEGINS_WITHIN: Duration = Duration::millis(50);
 
 #[derive(Clone, Debug, Default)]
-pub(super) struct Orders {
+pub(super) struct MembershipChecker {
     /// The leader after the step before, and its members.
     before: Option<((NodeId, Term), Arc<Membership>)>,
     /// The order that this leader has accepted, and not begun yet.
@@ -53,7 +53,7 @@ impl Order {
     }
 }
 
-impl Orders {
+impl MembershipChecker {
     pub(super) fn has_orders(&self) -> bool {
         // The first element of `requested` is the initial membership.
         self.accepted.is_some() || self.requested.len() > 1

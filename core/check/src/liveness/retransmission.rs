@@ -9,7 +9,7 @@ use std::collections::BTreeSet;
 use std::ops::Range;
 
 #[derive(Clone, Debug, Default)]
-pub(super) struct Work(SmallMap<(NodeId, NodeId), Account>);
+pub(super) struct RetransmissionChecker(SmallMap<(NodeId, NodeId), Account>);
 
 /// What one leader has sent to one run of a follower, in bytes.
 #[derive(Clone, Debug, Default)]
@@ -28,7 +28,7 @@ struct Account {
     snapshots: SmallMap<Position, Range<u64>>,
 }
 
-impl Work {
+impl RetransmissionChecker {
     /// Returns who has sent too much.
     pub(super) fn observe(&mut self, world: &World, step: &Step) -> Option<String> {
         step.events.iter().find_map(|event| {

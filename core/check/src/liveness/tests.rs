@@ -1,4 +1,4 @@
-use super::Lasting;
+use super::LivenessChecker;
 use crate::failure_search::run::{CheckedRun, Verdict};
 use flotilla_replica::internal::Event;
 use flotilla_sim::internal::{Scenario, SimEventKind};
@@ -10,10 +10,10 @@ use std::sync::Arc;
 
 /// The first failure of the check with this name. The others don't end the run.
 fn failure(scenario: Scenario, name: &str, until: Instant) -> Option<String> {
-    let mut lasting = Lasting::of(&scenario);
+    let mut liveness = LivenessChecker::of(&scenario);
     let mut world = World::of(Arc::new(scenario));
     while let Some(step) = world.take_step().filter(|step| step.time < until) {
-        if let Some((_, seen)) = lasting
+        if let Some((_, seen)) = liveness
             .observe(&world, &step)
             .filter(|(failed, _)| *failed == name)
         {

@@ -7,11 +7,11 @@ use flotilla_sim::internal::{SimEventKind, Step};
 use flotilla_types::{NodeId, SmallSet};
 
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Clocks {
+pub(crate) struct ClockJumps {
     set: SmallSet<NodeId>,
 }
 
-impl Clocks {
+impl ClockJumps {
     pub(crate) fn observe(&mut self, step: &Step) {
         for event in &step.events {
             match (event.place, &event.kind) {
@@ -40,7 +40,7 @@ impl Clocks {
 
 #[cfg(test)]
 mod tests {
-    use super::Clocks;
+    use super::ClockJumps;
     use flotilla_sim::World;
     use flotilla_sim::internal::{Action, Scenario, TimedAction};
     use flotilla_types::{Duration, Instant, Level, NodeId};
@@ -60,7 +60,7 @@ mod tests {
         scenario.end = Instant(2_000_000);
         scenario.actions = vec![TimedAction { at, action }];
         let mut world = World::of(Arc::new(scenario));
-        let mut clocks = Clocks::default();
+        let mut clocks = ClockJumps::default();
 
         let mut unknown = 0;
         while let Some(step) = world.take_step().filter(|step| step.time.0 < 2_000_000) {

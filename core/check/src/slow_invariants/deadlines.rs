@@ -9,10 +9,10 @@
 //! | a leader | send something to each member | `election_timeout_max` |
 //! | a follower | reply to each request | ten times `election_timeout_max` |
 //!
-//! After each step, [`Late::observe`] updates its own timers from the step's events, and then
-//! compares them with these limits.
+//! After each step, [`DeadlineChecker::observe`] updates its own timers from the step's events, and
+//! then compares them with these limits.
 
-use super::clock_jumps::Clocks;
+use super::clock_jumps::ClockJumps;
 use crate::liveness_coverage::JudgedTime;
 use flotilla_cache::{Answer, Command, Refusal};
 use flotilla_raft::internal::Event as RaftEvent;
@@ -30,7 +30,7 @@ use std::ops::RangeInclusive;
 const TOLERANCE: Duration = Duration::millis(1);
 
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Late {
+pub(crate) struct DeadlineChecker {
     /// The messages in flight that carry a request, or its final reply.
     in_flight: SmallMap<MessageId, RequestId>,
     clients: SmallMap<ClientId, ClientTimers>,
@@ -61,13 +61,13 @@ struct ClientTimers {
     renewed_at: Option<Instant>,
 }
 
-impl Late {
+impl DeadlineChecker {
     /// Reports the first client or server that has exceeded a limit.
     pub(crate) fn observe(
         &mut self,
         world: &World,
         step: &Step,
-        clocks: &Clocks,
+        clocks: &ClockJumps,
     ) -> Option<String> {
         for event in &step.events {
             self.on_event(world, step.time, event);
@@ -84,7 +84,7 @@ impl Late {
     pub(crate) fn count_judged_time(
         &self,
         world: &World,
-        clocks: &Clocks,
+        clocks: &ClockJumps,
         span: Duration,
         time: &mut JudgedTime,
     ) {
@@ -142,7 +142,7 @@ impl Late {
                 self.last_heartbeat.retain(|(leader, _), _| *leader != node);
                 self.restart_reply_timers(node, now);
             }
-            (_, SimEventKind::ClusterRecreated { .. }) => *self = Late::default(),
+            (_, SimEventKind::ClusterRecreated { .. }) => *self = DeadlineChecker::default(),
             _ => {}
         }
     }
@@ -222,7 +222,7 @@ impl Late {
             })
     }
 
-    fn late_server(&mut self, world: &World, clocks: &Clocks) -> Option<String> {
+    fn late_server(&mut self, world: &World, clocks: &ClockJumps) -> Option<String> {
         responsive_servers(world, clocks).find_map(|replica| {
             if is_leader(replica) {
                 // A leader may hold requests for as long as it leads, so their wait counts only
@@ -402,7 +402,10 @@ fn could_have_acted(client: &Client, now: Instant) -> bool {
 }
 
 /// Returns the servers that run at full speed, have no queued input, and can trust their clocks.
-fn responsive_servers<'a>(world: &'a World, clocks: &Clocks) -> impl Iterator<Item = &'a Replica> {
+fn responsive_servers<'a>(
+    world: &'a World,
+    clocks: &ClockJumps,
+) -> impl Iterator<Item = &'a Replica> {
     let is_responsive = |node: &&Node| {
         let queue = node.input_queue();
         let is_delayed = queue.is_paused() || queue.slowness() > 1 || queue.waiting() > 0;
@@ -419,7 +422,7 @@ fn is_leader(replica: &Replica) -> bool {
     matches!(replica.raft().role(), Role::Leader(_))
 }
 
-/// Returns the range of [`Late::unanswered`] that belongs to one server.
+/// Returns the range of [`DeadlineChecker::unanswered`] that belongs to one server.
 fn requests_at(server: NodeId) -> RangeInclusive<(NodeId, RequestId)> {
     let key = |client, number| (server, RequestId { client, number });
     key(ClientId(0), 0)..=key(ClientId(u32::MAX), u64::MAX)
@@ -439,8 +442,8 @@ fn ends_request(outcome: &Outcome) -> bool {
 
 #[cfg(test)]
 mod tests {
-    use super::{ClientTimers, Late, RequestId};
-    use crate::slow_invariants::clock_jumps::Clocks;
+    use super::{ClientTimers, DeadlineChecker, RequestId};
+    use crate::slow_invariants::clock_jumps::ClockJumps;
     use flotilla_replica::ClientId;
     use flotilla_sim::World;
     use flotilla_sim::internal::Scenario;
@@ -457,19 +460,19 @@ mod tests {
     );
 
     /// Who is late if `change` spoils what is known after each step.
-    fn observe(change: impl Fn(&World, &mut Late)) -> Option<String> {
+    fn observe(change: impl Fn(&World, &mut DeadlineChecker)) -> Option<String> {
         let scenario = Scenario::parse(WRITES).expect("well-formed");
         let mut world = World::of(Arc::new(scenario));
-        let mut late = Late::default();
+        let mut deadlines = DeadlineChecker::default();
         while let Some(step) = world
             .take_step()
             .filter(|step| step.time < Instant(5_000_000))
         {
-            let who = late.observe(&world, &step, &Clocks::default());
+            let who = deadlines.observe(&world, &step, &ClockJumps::default());
             if who.is_some() {
                 return who;
             }
-            change(&world, &mut late);
+            change(&world, &mut deadlines);
         }
         None
     }
@@ -479,7 +482,7 @@ mod tests {
         assert_eq!(observe(|_, _| {}), None);
         let client = ClientId(1);
         let who = |change: fn(&mut ClientTimers)| {
-            let spoiled = observe(|_, late| change(late.clients.get_or_default(client)));
+            let spoiled = observe(|_, deadlines| change(deadlines.clients.get_or_default(client)));
             spoiled.expect("all that is long ago")
         };
 
@@ -498,20 +501,22 @@ mod tests {
 
     #[test]
     fn a_leader_is_not_silent_and_a_follower_answers() {
-        let silent = observe(|_, late| {
-            let sent = late.last_heartbeat.values_mut();
+        let silent = observe(|_, deadlines| {
+            let sent = deadlines.last_heartbeat.values_mut();
             sent.for_each(|sent| *sent = Instant::ZERO);
         });
         let silent = silent.expect("that is long ago");
         assert!(silent.contains("has sent nothing to"), "{silent}");
 
-        let waits = observe(|world, late| {
+        let waits = observe(|world, deadlines| {
             let request = RequestId {
                 client: ClientId(1),
                 number: 99,
             };
             for node in world.nodes() {
-                late.unanswered.insert((node.id(), request), Instant::ZERO);
+                deadlines
+                    .unanswered
+                    .insert((node.id(), request), Instant::ZERO);
             }
         });
         let waits = waits.expect("no answer comes");

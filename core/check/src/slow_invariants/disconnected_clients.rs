@@ -10,7 +10,7 @@ use flotilla_sim::{ClosedBy, IDLE_WITHIN, Payload, Traffic, World};
 use std::collections::{BTreeMap, BTreeSet};
 
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Departures {
+pub(crate) struct DisconnectedClients {
     /// By connection, the key of its latest pop.
     popped: BTreeMap<(ClientId, u32), Bytes>,
     /// The keys whose client has disconnected.
@@ -60,7 +60,7 @@ pub(crate) fn left_subscriptions(world: &World) -> Option<String> {
     Some(format!("{server} has subscriptions"))
 }
 
-impl Departures {
+impl DisconnectedClients {
     /// Returns which pop should not have been sent.
     pub(crate) fn observe(&mut self, world: &World, step: &Step) -> Option<String> {
         for event in &step.events {

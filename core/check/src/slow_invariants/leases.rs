@@ -2,7 +2,7 @@
 //! moment is rare, but what a lease relies on can be seen at any time: most voters refuse to vote,
 //! and no successor was asked to take over (dissertation, sections 4.2.3 and 6.4.1).
 
-use super::clock_jumps::Clocks;
+use super::clock_jumps::ClockJumps;
 use flotilla_raft::{Message, Raft, Role};
 use flotilla_sim::internal::{SimEventKind, Step};
 use flotilla_sim::{Address, Node, Payload, Place, World};
@@ -20,7 +20,7 @@ impl Leases {
         &mut self,
         world: &World,
         step: &Step,
-        clocks: &Clocks,
+        clocks: &ClockJumps,
     ) -> Option<String> {
         for event in &step.events {
             let Place::Node(node) = event.place else {
@@ -46,7 +46,7 @@ impl Leases {
             .find_map(|node| self.wrong_lease(world, node, clocks))
     }
 
-    fn wrong_lease(&self, world: &World, node: &Node, clocks: &Clocks) -> Option<String> {
+    fn wrong_lease(&self, world: &World, node: &Node, clocks: &ClockJumps) -> Option<String> {
         let id = node.id();
         let raft = node.replica()?.raft();
         let now = node.clock().at(world.now());
@@ -88,7 +88,7 @@ fn would_vote(world: &World, node: &Node, raft: &Raft) -> bool {
 #[cfg(test)]
 mod tests {
     use super::Leases;
-    use crate::slow_invariants::clock_jumps::Clocks;
+    use crate::slow_invariants::clock_jumps::ClockJumps;
     use flotilla_sim::World;
     use flotilla_sim::internal::{Action, Scenario, TimedAction};
     use flotilla_types::{Instant, Level, NodeId, Term};
@@ -111,7 +111,7 @@ mod tests {
         let mut leases = Leases::default();
         leases.gave_up.extend(gave_up);
         while let Some(step) = world.take_step().filter(|step| step.time.0 < 2_000_000) {
-            let wrong = leases.observe(&world, &step, &Clocks::default());
+            let wrong = leases.observe(&world, &step, &ClockJumps::default());
             if wrong.is_some() {
                 return (wrong, world);
             }

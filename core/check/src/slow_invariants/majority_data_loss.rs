@@ -11,7 +11,7 @@ use flotilla_types::{Fingerprint, Index, Level, List, NodeId, SmallMap};
 type History = List<u64>;
 
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Histories {
+pub(crate) struct DataLossChecker {
     /// The histories of the running servers, as far as they are known.
     applied: SmallMap<NodeId, History>,
     /// The history of every state seen so far, to recognize it after a restart or in a snapshot.
@@ -20,7 +20,7 @@ pub(crate) struct Histories {
     pub(crate) is_majority_wrong: bool,
 }
 
-impl Histories {
+impl DataLossChecker {
     /// Returns which server has given up what it had applied.
     pub(crate) fn observe(&mut self, world: &World, step: &Step) -> Option<String> {
         let mut wrong = None;

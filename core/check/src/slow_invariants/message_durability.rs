@@ -14,7 +14,7 @@ use flotilla_storage::Recovered;
 use flotilla_types::{NodeId, Position, SmallMap, SmallSet, Term};
 
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Promises {
+pub(crate) struct DurabilityChecker {
     /// What the disk of each server was found to have, until its log changes in another way than by
     /// growing.
     verified: SmallMap<NodeId, Promise>,
@@ -33,11 +33,11 @@ struct Promise {
     stored: Position,
 }
 
-impl Promises {
+impl DurabilityChecker {
     /// Sets up the check for a mode. Modes with the real server's settings keep long logs, and
     /// recovering one for each entry would take most of a run's time.
-    pub(crate) fn of(mode: Option<RunMode>) -> Promises {
-        Promises {
+    pub(crate) fn of(mode: Option<RunMode>) -> DurabilityChecker {
+        DurabilityChecker {
             unchecked_entries: if mode
                 .is_some_and(|mode| mode.is_shipped() || mode.has_lasting_faults())
             {
@@ -45,7 +45,7 @@ impl Promises {
             } else {
                 0
             },
-            ..Promises::default()
+            ..DurabilityChecker::default()
         }
     }
 
@@ -243,7 +243,7 @@ fn unknown_to_leader(world: &World, leader: NodeId, promise: Promise) -> Option<
 
 #[cfg(test)]
 mod tests {
-    use super::{Promise, Promises};
+    use super::{DurabilityChecker, Promise};
     use crate::Checker;
     use flotilla_sim::World;
     use flotilla_sim::internal::Scenario;
@@ -262,22 +262,25 @@ mod tests {
     fn servers_keep_what_they_say() {
         let scenario = Scenario::parse(WRITES).expect("well-formed");
         let mut world = World::of(Arc::new(scenario));
-        let mut promises = Promises::default();
+        let mut durability = DurabilityChecker::default();
         while let Some(step) = world
             .take_step()
             .filter(|step| step.time < Instant(3_000_000))
         {
-            let broken = promises.observe(&world, &step, &Checker::default());
+            let broken = durability.observe(&world, &step, &Checker::default());
             assert_eq!(broken, None);
         }
         let leader = world.leader().expect("nothing fails");
-        let verified = promises.verified[&leader];
-        let follower = promises.verified.iter().find(|(node, _)| **node != leader);
+        let verified = durability.verified[&leader];
+        let follower = durability
+            .verified
+            .iter()
+            .find(|(node, _)| **node != leader);
         let (follower, stored) = follower.expect("there are two");
         assert!(stored.stored.index > Index(5), "{stored:?}");
 
         let broken = |promise| {
-            let seen = promises
+            let seen = durability
                 .clone()
                 .broken(&world, *follower, promise, &Checker::default());
             seen.expect("it never promised that")

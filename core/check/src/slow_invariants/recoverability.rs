@@ -11,13 +11,13 @@ use flotilla_storage::{Completeness, Identity, Recovered, recover, survey};
 use flotilla_types::{Incarnation, NodeId, Position, SmallSet};
 
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Disks {
+pub(crate) struct RecoverabilityChecker {
     /// Snapshots that came from a leader. The log may have a gap before such a snapshot, so the
     /// older one can't replace it if it is corrupted.
     installed: SmallSet<(NodeId, Position)>,
 }
 
-impl Disks {
+impl RecoverabilityChecker {
     /// Returns what a server would lack. A server is checked when it takes a snapshot.
     pub(crate) fn observe(
         &mut self,
@@ -123,7 +123,7 @@ pub(super) fn covered(found: &Recovered) -> Position {
 
 #[cfg(test)]
 mod tests {
-    use super::Disks;
+    use super::RecoverabilityChecker;
     use crate::Checker;
     use flotilla_sim::World;
     use flotilla_sim::internal::{Action, Scenario, TimedAction};
@@ -158,7 +158,7 @@ mod tests {
         scenario.actions.splice(1..1, damaged.map(flip));
 
         let mut world = World::of(Arc::new(scenario));
-        let mut disks = Disks::default();
+        let mut recoverability = RecoverabilityChecker::default();
         let mut lacks = None;
         let mut kept = Vec::new();
 
@@ -169,7 +169,7 @@ mod tests {
                 kept = snapshots.map(|mark| mark.file.clone()).collect();
             }
             // This checker does not know of the damage.
-            lacks = lacks.or(disks.observe(&world, &step, &Checker::default()));
+            lacks = lacks.or(recoverability.observe(&world, &step, &Checker::default()));
         }
         (lacks, kept)
     }

@@ -16,7 +16,7 @@ use flotilla_sim::{Address, Payload as Sent, Place, World};
 use flotilla_types::{Index, NodeId, SmallMap};
 
 #[derive(Clone, Debug)]
-pub(crate) struct Contents {
+pub(crate) struct ReferenceModel {
     naive: NaiveCache,
     /// The last command that the naive cache applied.
     applied: Index,
@@ -32,9 +32,9 @@ pub(crate) struct Contents {
 /// How many answers and reads are remembered. A server answers soon after it has applied a command.
 const MAX_REMEMBERED: usize = 1_000;
 
-impl Contents {
-    pub(crate) fn of(scenario: &Scenario) -> Contents {
-        Contents {
+impl ReferenceModel {
+    pub(crate) fn of(scenario: &Scenario) -> ReferenceModel {
+        ReferenceModel {
             naive: NaiveCache::new(scenario.server.cache.clone()),
             applied: Index::ZERO,
             answers: SmallMap::new(),
@@ -49,7 +49,7 @@ impl Contents {
         for (position, event) in step.events.iter().enumerate() {
             match (event.place, &event.kind) {
                 (_, SimEventKind::ClusterRecreated { .. }) => {
-                    *self = Contents::of(world.current_scenario());
+                    *self = ReferenceModel::of(world.current_scenario());
                 }
                 (Place::Node(node), SimEventKind::Replica(Event::Applied { index, .. }))
                     if self.is_comparable && *index > self.applied =>
@@ -214,7 +214,7 @@ impl Contents {
 
 #[cfg(test)]
 mod tests {
-    use super::Contents;
+    use super::ReferenceModel;
     use flotilla_cache::{Answer, Command, NamedSettings, Restarted};
     use flotilla_sim::World;
     use flotilla_sim::internal::Scenario;
@@ -235,22 +235,24 @@ mod tests {
     /// Returns what differs first if only the naive cache gets these settings, after the founding.
     fn difference(settings: NamedSettings) -> Option<String> {
         let scenario = Scenario::parse(APPENDS).expect("well-formed");
-        let mut contents = Contents::of(&scenario);
+        let mut reference = ReferenceModel::of(&scenario);
         let end = Instant(4_000_000);
         let mut world = World::of(Arc::new(scenario));
         let change = Command::Restarted(Restarted::new(Vec::new(), settings).into());
         let mut change = Some(super::StampedCommand::without_stamp(change.into()));
 
         while let Some(step) = world.take_step().filter(|step| step.time < end) {
-            if let Some(change) = change.take_if(|_| contents.applied.0 > 0) {
-                let answer = contents.naive.apply_entry(contents.applied.0, &change, &[]);
+            if let Some(change) = change.take_if(|_| reference.applied.0 > 0) {
+                let answer = reference
+                    .naive
+                    .apply_entry(reference.applied.0, &change, &[]);
                 assert_eq!(answer, Ok(Answer::Configured));
             }
-            if let Some(differs) = contents.observe(&world, &step) {
+            if let Some(differs) = reference.observe(&world, &step) {
                 return Some(differs);
             }
         }
-        assert!(contents.is_comparable && contents.naive.keys().len() == 1);
+        assert!(reference.is_comparable && reference.naive.keys().len() == 1);
         None
     }
 

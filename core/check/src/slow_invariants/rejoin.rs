@@ -14,7 +14,7 @@ const ROUND_TRIPS: u64 = 4;
 const MAX_APPEND_TIMES: usize = 1_000;
 
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Returns {
+pub(crate) struct RejoinChecker {
     /// Answers to the reads of followers that are in flight, with the run of the follower that
     /// asked.
     answers: SmallMap<MessageId, u64>,
@@ -31,7 +31,7 @@ pub(crate) struct Returns {
     slowest: SmallMap<NodeId, Duration>,
 }
 
-impl Returns {
+impl RejoinChecker {
     /// Reports a vote or an answer that counts although it should not.
     pub(crate) fn observe(&mut self, world: &World, step: &Step) -> Option<String> {
         self.follow_log(world);

@@ -8,7 +8,7 @@ use flotilla_sim::{MessageId, Payload, Place, World};
 use flotilla_types::{Duration, Incarnation, Instant, NodeId, SmallMap, SmallSet, Term};
 
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Messages {
+pub(crate) struct TermsAndVotes {
     in_flight: SmallMap<MessageId, Sent>,
     /// When each server last heard from the leader of its term.
     heard: SmallMap<NodeId, (Incarnation, Instant)>,
@@ -56,7 +56,7 @@ fn is_handled_at_once(world: &World, message: &Message) -> bool {
     !message.is_status() && !may_wait
 }
 
-impl Messages {
+impl TermsAndVotes {
     /// Returns which server is wrong.
     pub(crate) fn observe(&mut self, world: &World, step: &Step) -> Option<String> {
         let mut arrived = None;
@@ -184,7 +184,7 @@ impl Messages {
 
 #[cfg(test)]
 mod tests {
-    use super::Messages;
+    use super::TermsAndVotes;
     use flotilla_sim::World;
     use flotilla_sim::internal::Scenario;
     use flotilla_types::internal::with_header;
@@ -202,19 +202,19 @@ mod tests {
     );
 
     /// What is wrong if `change` spoils what is known after each step.
-    fn observe(change: impl Fn(&mut Messages, Instant)) -> Option<String> {
+    fn observe(change: impl Fn(&mut TermsAndVotes, Instant)) -> Option<String> {
         let scenario = Scenario::parse(CUT_OFF).expect("well-formed");
         let mut world = World::of(Arc::new(scenario));
-        let mut messages = Messages::default();
+        let mut terms = TermsAndVotes::default();
         while let Some(step) = world
             .take_step()
             .filter(|step| step.time < Instant(3_000_000))
         {
-            let wrong = messages.observe(&world, &step);
+            let wrong = terms.observe(&world, &step);
             if wrong.is_some() {
                 return wrong;
             }
-            change(&mut messages, step.time);
+            change(&mut terms, step.time);
         }
         None
     }
@@ -222,8 +222,8 @@ mod tests {
     #[test]
     fn a_server_must_adopt_a_newer_term() {
         assert_eq!(observe(|_, _| {}), None);
-        let later = |messages: &mut Messages, _| {
-            let sent = messages.in_flight.values_mut();
+        let later = |terms: &mut TermsAndVotes, _| {
+            let sent = terms.in_flight.values_mut();
             sent.for_each(|sent| sent.term = Term(sent.term.0 + 1));
         };
         let wrong = observe(later).expect("no server is in that term");
@@ -232,8 +232,8 @@ mod tests {
 
     #[test]
     fn a_server_votes_for_no_other_one_while_it_hears_from_a_leader() {
-        let recent = |messages: &mut Messages, now| {
-            messages.heard.values_mut().for_each(|(_, at)| *at = now);
+        let recent = |terms: &mut TermsAndVotes, now| {
+            terms.heard.values_mut().for_each(|(_, at)| *at = now);
         };
         let wrong = observe(recent).expect("the others elect a new leader");
         assert!(wrong.contains("and heard from a leader"), "{wrong}");

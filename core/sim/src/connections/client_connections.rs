@@ -28,7 +28,7 @@ const SENTINEL_PORT: u16 = 26379;
 
 /// A simulated Redis client with its connections, and the programs that send on them.
 #[derive(Clone, Debug)]
-pub(crate) struct Served {
+pub(crate) struct ClientConnections {
     client: ClientId,
     rng: Rng,
     release: Release,
@@ -124,15 +124,15 @@ fn node_of(nodes: &[Node], server: NodeId) -> &Node {
     &nodes[server.0 as usize - 1]
 }
 
-impl Served {
+impl ClientConnections {
     pub(super) fn new(
         client: ClientId,
         rng: Rng,
         release: Release,
         has_reliable_links: bool,
         seed: u64,
-    ) -> Served {
-        Served {
+    ) -> ClientConnections {
+        ClientConnections {
             client,
             rng,
             release,

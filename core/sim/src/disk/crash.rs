@@ -30,6 +30,7 @@ pub struct Unsynced {
 /// What survives a crash. All other unsynced data is lost. The parts are independent of each other,
 /// as POSIX allows.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[doc(alias = "writes that survive a crash")]
 pub struct Survivors {
     /// For each unsynced append, how many bytes survive from its start. Fewer than all is a torn
     /// write. A later append may survive without an earlier one.

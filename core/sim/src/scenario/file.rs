@@ -209,7 +209,7 @@ impl ScenarioFile {
         });
         let what = refusal.or_else(|| {
             let field = world
-                .served
+                .connections
                 .get(&action.connected_client()?)?
                 .ignored_field(action)?;
             Some(format!(
