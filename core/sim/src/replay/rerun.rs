@@ -61,6 +61,25 @@ struct Connection<'a> {
     open: VecDeque<Option<Instant>>,
 }
 
+/// Which of a connection's open commands have ended.
+#[derive(Clone, Copy)]
+enum Ended {
+    /// The oldest one has its reply.
+    Oldest,
+    /// The connection was closed or refused.
+    All,
+}
+
+impl Ended {
+    /// Returns how many of `open` commands have ended.
+    fn count(self, open: usize) -> usize {
+        match self {
+            Ended::Oldest => open.min(1),
+            Ended::All => open,
+        }
+    }
+}
+
 impl Rerun {
     /// Adds a command, whose lines are sent together. Calls must be in the order of time. If the
     /// client had all earlier replies by `at`, as `replied_at` tells, it waits for them here too.
@@ -202,10 +221,10 @@ impl Rerun {
             }
             let step = next_step(world)?;
             observe_step(world, &step);
-            for (socket, replies) in ended_commands(&step) {
+            for (socket, ended) in ended_commands(&step) {
                 let connection = connections.get_or_default(socket);
-                let ended = connection.open.drain(..replies.min(connection.open.len()));
-                waits.extend(ended.flatten().map(|sent| step.time.since(sent)));
+                let sent_at = connection.open.drain(..ended.count(connection.open.len()));
+                waits.extend(sent_at.flatten().map(|sent| step.time.since(sent)));
                 connection.send(world, socket, step.time, &map_node);
             }
         }
@@ -271,7 +290,9 @@ fn send_and_wait(
     let mut open = lines.len();
     while open > 0 {
         let step = next_step(world)?;
-        open = ended_commands(&step).fold(open, |open, (_, replies)| open.saturating_sub(replies));
+        for (_, ended) in ended_commands(&step) {
+            open -= ended.count(open);
+        }
     }
     Some(())
 }
@@ -280,15 +301,14 @@ fn next_step(world: &mut World) -> Option<Step> {
     world.take_step().filter(|step| step.number < MAX_STEPS)
 }
 
-/// Returns the connections on which commands have ended, each with how many. `usize::MAX` stands
-/// for all open ones.
-fn ended_commands(step: &Step) -> impl Iterator<Item = (Socket, usize)> {
+/// Returns the connections on which commands have ended in this step.
+fn ended_commands(step: &Step) -> impl Iterator<Item = (Socket, Ended)> {
     let is_refusal = |event: &SimEvent| matches!(event.kind, SimEventKind::ActionRefused { .. });
     let refused = match &step.cause {
         Cause::Action(action) if step.events.iter().any(is_refusal) => match **action {
             Action::Send {
                 client, connection, ..
-            } => Some(((client, connection), usize::MAX)),
+            } => Some(((client, connection), Ended::All)),
             _ => None,
         },
         _ => None,
@@ -296,8 +316,8 @@ fn ended_commands(step: &Step) -> impl Iterator<Item = (Socket, usize)> {
     let replied = step.traffic().filter_map(|event| {
         let socket = (event.client, event.connection);
         match event.traffic {
-            Traffic::Reply(_) => Some((socket, 1)),
-            Traffic::Closed(_) => Some((socket, usize::MAX)),
+            Traffic::Reply(_) => Some((socket, Ended::Oldest)),
+            Traffic::Closed(_) => Some((socket, Ended::All)),
             _ => None,
         }
     });

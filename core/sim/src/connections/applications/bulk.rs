@@ -3,7 +3,7 @@
 
 use super::{Draw, Turn, script, transaction};
 use crate::scenario::Application;
-use flotilla_types::internal::FormerBehavior;
+use flotilla_types::internal::Release;
 
 /// Draws the next pipeline. The first connection only appends. For the others, `slow` wraps the
 /// append in a slow write.
@@ -21,9 +21,10 @@ pub(super) fn large_request(push: String) -> Vec<String> {
 }
 
 /// Draws a pipeline that creates a job at the server and takes it, so that only the reply can be
-/// large. Each job has its own size, so earlier replies don't predict the next one.
+/// large. Since release 0.8.0, each job has its own size, so earlier replies don't predict the next
+/// one.
 pub(super) fn take_job(draw: &mut Draw) -> Turn {
-    let bytes = if draw.release.has(FormerBehavior::OnlyLeaderReplies) {
+    let bytes = if draw.release < Release::V0_8 {
         Application::BULK_BYTES
     } else if draw.percent(50) {
         draw.rng.between(1, 200)
