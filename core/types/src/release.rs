@@ -148,8 +148,7 @@ pub enum FormerBehavior {
     ReadsWaitForWrites,
     /// A follower completes a forwarded write only when the leader's reply arrives, even if it has
     /// already applied the write. One small reply makes a connection's pops count as cheap, and a
-    /// write that a full session turns away is retried up to its deadline. All jobs of the
-    /// simulated application `large_replies` have 20 kB.
+    /// write that a full session turns away is retried up to its deadline.
     OnlyLeaderReplies,
 }
 
