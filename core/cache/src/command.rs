@@ -232,7 +232,7 @@ pub enum Expiry {
 }
 
 // This calls the inherent function that `serde(remote = "Self")` derives, so it is no recursion.
-// `Deserialize` is written by hand in `nesting.rs`, to limit the depth.
+// `Deserialize` is written by hand in `nesting_limit.rs`, to limit the depth.
 impl Serialize for Operation {
     fn serialize<S: serde::Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         Operation::serialize(self, serializer)
@@ -410,7 +410,7 @@ impl From<Refusal> for Answer {
     }
 }
 
-// `nesting.rs` has the counterpart, `Deserialize`.
+// `nesting_limit.rs` has the counterpart, `Deserialize`.
 impl Serialize for Answer {
     fn serialize<S: serde::Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         Answer::serialize(self, serializer)

@@ -14,7 +14,7 @@
 //! 3. `config.rs` checks the limits, and `state/operations.rs` executes the operation.
 //! 4. A Redis command runs in an [`Interpreter`], which `flotilla-redis` supplies. It reads and
 //!    writes through a [`Keyspace`] (`state/keyspace.rs`).
-//! 5. `state/room.rs` evicts keys if needed, and `state/entries.rs` writes the value.
+//! 5. `state/capacity.rs` evicts keys if needed, and `state/entries.rs` writes the value.
 //!
 //! Most reads bypass the log, through `Cache::find` or `Cache::read`.
 //!
@@ -36,12 +36,12 @@
 //! | Keys and their indexes | `store.rs`, `key_index.rs` |
 //! | Hashes, lists, sets, sorted sets, streams | `collection.rs` |
 //! | Rollback and WATCH | `state/undo.rs`, `store/undo.rs`, `state/watch.rs` |
-//! | Scripts, Pub/Sub, waking blocked clients | `scripts.rs`, `subscriptions.rs`, `notice.rs` |
+//! | Scripts, Pub/Sub, waking blocked clients | `scripts.rs`, `subscriptions.rs`, `wakeups.rs` |
 //! | Keyspace notifications | `notification.rs`, `state/output.rs` |
 //! | Eviction, and the model that scores keys | `policy.rs`, `eviction/`, `model/` |
 //! | Replicated settings and levels | `config/table.rs`, `cluster_settings.rs`, `level.rs` |
-//! | Snapshots, and the digest that servers compare | `snapshot.rs`, `frozen.rs` |
-//! | Encoding of commands | `codec.rs`, `nesting.rs`, `redis_command.rs` |
+//! | Snapshots, and the digest that servers compare | `snapshot.rs`, `content_digest.rs` |
+//! | Encoding of commands | `codec.rs`, `nesting_limit.rs`, `redis_command.rs` |
 //! | A reference implementation, and injected bugs | `naive.rs`, `mutants.rs` |
 //! | The interface of earlier releases | `released.rs` |
 
@@ -51,16 +51,15 @@ mod codec;
 mod collection;
 mod command;
 mod config;
+mod content_digest;
 pub mod eviction;
-mod frozen;
 mod key_index;
 mod level;
 mod log_command;
 pub mod model;
 mod mutants;
 pub mod naive;
-mod nesting;
-mod notice;
+mod nesting_limit;
 mod notification;
 mod policy;
 mod query;
@@ -79,6 +78,7 @@ mod state;
 mod store;
 mod subscriptions;
 mod text;
+mod wakeups;
 
 pub use candidate::Candidate;
 pub use cluster_settings::{AUTO_CAPACITY, ClusterSettings};
@@ -91,10 +91,9 @@ pub use command::{
     Sequence, SessionId, TimeToLive, Victim,
 };
 pub use config::{AddedConfig, Config};
-pub use frozen::FrozenContents;
+pub use content_digest::FrozenContents;
 pub use key_index::HashSecret;
 pub use level::{Calendar, Founding, NamedSettings, Restarted};
-pub use notice::Notice;
 pub use notification::{Notification, NotifyFlags};
 pub use policy::PolicyKind;
 pub use query::{Description, Found, Query, VersionedValue};
@@ -108,6 +107,7 @@ pub use state::{Cache, Execution, Interpreter, Keyspace, MAX_WORK, MIN_EXCESS, R
 pub use store::{DATABASES, Entry, KeyCount, key_hash};
 pub use subscriptions::{Scope, SubscriptionChange, Subscriptions};
 pub use text::text;
+pub use wakeups::Notice;
 
 /// For the other crates of this workspace. It is outside the promise of compatibility.
 #[doc(hidden)]

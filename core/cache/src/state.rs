@@ -12,7 +12,6 @@ use super::eviction::{Eviction, Features};
 use super::key_index::HashSecret;
 use super::level::Calendar;
 use super::log_command::{LogCommand, StampedCommand};
-use super::notice::Notice;
 use super::policy::{EvictionPolicy, PolicyKind};
 use super::query::{Found, Query};
 use super::refusal::Refusal;
@@ -20,6 +19,7 @@ use super::scripts::Scripts;
 use super::session::{Lookup, Session, Sessions};
 use super::store::{Entry, KeyCount, Store, entries_after};
 use super::subscriptions::Subscriptions;
+use super::wakeups::Notice;
 use bytes::Bytes;
 use core::cmp::Reverse;
 use core::hash::{Hash, Hasher};
@@ -679,29 +679,29 @@ impl Cache {
     }
 }
 
+mod capacity;
 mod entries;
 mod keyspace;
-mod messages;
 mod operations;
 mod output;
+mod pubsub;
 mod reads;
-mod room;
 mod settings;
 mod undo;
 mod watch;
 
+use capacity::WhenFull;
 use keyspace::Compiled;
 pub use keyspace::{Interpreter, Keyspace, Lookups, MAX_WORK, Replied};
 use operations::Applying;
 use output::Output;
-use room::WhenFull;
 pub(super) use watch::Removals;
 pub use watch::Seen;
 
-pub use room::MIN_EXCESS;
-pub(super) use room::{Limits, Size};
+pub use capacity::MIN_EXCESS;
+pub(super) use capacity::{Limits, Size};
 
 #[cfg(test)]
-mod properties;
+mod property_tests;
 #[cfg(test)]
 mod tests;

@@ -78,8 +78,8 @@
 //! | `released.rs` | the functions that a host calls: `on_message` calls `handle_message` |
 //! | `paper/` | elections, replication, changes of members, snapshots and reads |
 //! | `dissertation/` | pre-votes, check-quorum, leases and leadership transfer |
-//! | `additions/` | what Flotilla adds for lost data, slow disks and links, and jumping clocks |
-//! | `deviations/` | injected bugs and readers' rules, with which the playground breaks Raft |
+//! | `extensions/` | what Flotilla adds for lost data, slow disks and links, and jumping clocks |
+//! | `fault_injection/` | injected bugs and readers' rules, with which the playground breaks Raft |
 //!
 //! A handler asks its rule, passes the answer through one call `deviate_*`, and acts. In a real
 //! server, that call and those named `bug_*` change nothing, so you can read past them.
@@ -100,7 +100,7 @@
 //!
 //! To follow one write, begin with `propose_commands` in `paper/leader.rs`, and go on to
 //! `replication.rs`, `follower.rs`, `durability.rs` and `commit.rs`. A restart is [`Raft::new`]
-//! with what the disk had. If the disk has lost data, `additions/rejoin.rs` takes over.
+//! with what the disk had. If the disk has lost data, `extensions/rejoin.rs` takes over.
 //!
 //! # What is missing
 //!
@@ -108,11 +108,11 @@
 //! - A leader sends the whole log itself. Followers don't pass entries on to each other.
 //! - Followers don't forward commands. The host sends clients to the leader.
 
-mod additions;
 mod config;
-mod deviations;
 mod dissertation;
 mod event;
+mod extensions;
+mod fault_injection;
 mod inputs;
 mod message;
 mod output;
@@ -131,16 +131,16 @@ mod rules;
 #[cfg(test)]
 mod tests;
 
-pub use additions::clock::{ClockRate, ClockReadings};
-pub use additions::rejoin::MemberIncarnation;
 pub use config::Config;
-pub use deviations::own_rules::{RuleAnswer, RuleDecision, RuleQuestion};
 pub use dissertation::stickiness::{Contact, LeaderStickiness, StickinessReason};
 pub use dissertation::transfer::HandOver;
 pub use event::{
     AppendRefusal, CampaignReason, ClockJump, CommitReason, FollowReason, InstalledLog,
     LeaseRefusal, TransferRefusal, VoteRefusal,
 };
+pub use extensions::clock::{ClockRate, ClockReadings};
+pub use extensions::rejoin::MemberIncarnation;
+pub use fault_injection::custom_rules::{RuleAnswer, RuleDecision, RuleQuestion};
 pub use message::{
     AppendOutcome, AppendRequest, AppendResponse, CampaignType, Conflict, Message, PreVoteRequest,
     PreVoteResponse, ReadIndexRequest, ReadIndexResponse, ReadTag, ReadVia, SnapshotOutcome,
@@ -161,9 +161,9 @@ pub use released::{BugEffect, Event, Output};
 /// Items for the other crates of this workspace. They are outside the promise of compatibility.
 #[doc(hidden)]
 pub mod internal {
-    pub use crate::additions::read_ahead::StoredEntries;
-    pub use crate::deviations::bug_effect::BugEffect;
     pub use crate::event::Event;
+    pub use crate::extensions::read_ahead::StoredEntries;
+    pub use crate::fault_injection::bug_effect::BugEffect;
     pub use crate::output::Output;
     pub use crate::release::{ReleaseFive, ReleaseFour};
     pub use crate::rules::{Ask, Election, Voter, election, vote};

@@ -2,8 +2,8 @@
 //!
 //! The other modules add their methods to [`Raft`]. `inputs.rs` shows how they are reached.
 
-use crate::additions::flow_control::FlowControl;
-use crate::additions::slow_disk::VoteTimes;
+use crate::extensions::flow_control::FlowControl;
+use crate::extensions::slow_disk::VoteTimes;
 use crate::paper::durability::Durability;
 use crate::paper::membership_log::Memberships;
 use crate::paper::reads::ForwardedReads;
@@ -96,10 +96,10 @@ pub struct Raft {
     /// See [`Raft::set_release`].
     #[serde(skip)]
     pub(crate) release: Release,
-    /// Until when the server wakes up often, after a late timer: see `additions/running_time.rs`.
+    /// Until when the server wakes up often after a late timer: see `pause_aware_timers.rs`.
     #[serde(skip)]
     pub(crate) short_timers_until: Option<Instant>,
-    /// Until when the server starts no election: see `additions/step_down.rs`.
+    /// Until when the server starts no election: see `extensions/step_down.rs`.
     #[serde(skip)]
     pub(crate) abstains_until: Option<Instant>,
 }

@@ -4,8 +4,8 @@
 //! to behave as it did then. A **checkpoint** is the encoded state of a server, from which a
 //! recording is replayed. Its format is fixed, so each release stores its new fields separately.
 
-use crate::additions::flow_control::{FlowControl, Limits};
-use crate::additions::window::Window;
+use crate::extensions::flow_control::{FlowControl, Limits};
+use crate::extensions::window::Window;
 use crate::internal::Output;
 use crate::{FollowReason, Raft, Role};
 use flotilla_types::Instant;

@@ -4,7 +4,7 @@
 //! a decision with its reason. The other modules ask a rule, and then do
 //! what it says. "I" is the server that decides, and § is a section of the
 //! paper. Injected bugs and readers' own rules never stand here. They change
-//! a rule's input or its answer, in the folder `deviations`.
+//! a rule's input or its answer, in `fault_injection/`.
 //!
 //! The page quotes these functions, so this file has short lines and is
 //! formatted by hand. In a function, each comment begins a paragraph, and

@@ -1,7 +1,7 @@
 //! Parses the arguments of commands, and builds the errors that they share.
 
 use crate::decimal::Decimal;
-use crate::value::Value;
+use crate::resp::Value;
 use bytes::Bytes;
 use core::fmt::Display;
 use core::ops::Range;

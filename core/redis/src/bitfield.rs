@@ -2,8 +2,8 @@
 
 use crate::arguments::{Error, Options, Outcome, integer, number};
 use crate::bits::{bit, offset, set_bit};
+use crate::resp::Value;
 use crate::strings::{bytes, padded_len};
-use crate::value::Value;
 use bytes::Bytes;
 use core::ops::Range;
 use flotilla_cache::Keyspace;

@@ -2,8 +2,8 @@
 //! byte.
 
 use crate::arguments::{Error, Outcome, index_range, integer, number};
+use crate::resp::Value;
 use crate::strings::{bytes, padded_len};
-use crate::value::Value;
 use bytes::Bytes;
 use core::ops::Range;
 use flotilla_cache::Keyspace;

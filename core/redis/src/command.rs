@@ -1,7 +1,7 @@
 //! The type of a row in the command table (`table.rs`), and the lookup of rows by name.
 
 use crate::arguments::{Error, Outcome, integer, quoted};
-use crate::engine::ScriptEngine;
+use crate::script_engine::ScriptEngine;
 use crate::streams::{Reader, Reading};
 use crate::table::{COMMANDS, LACKING, LACKING_NEWER, REPLACED};
 use bytes::Bytes;

@@ -1,7 +1,7 @@
 //! The commands that set and read the expiry of keys, such as EXPIRE, PERSIST and TTL.
 
 use crate::arguments::{Error, Options, Outcome, integer, quoted};
-use crate::value::Value;
+use crate::resp::Value;
 use bytes::Bytes;
 use flotilla_cache::internal::HIGHEST_TTL_MAX;
 use flotilla_cache::{Keyspace, Refusal};

@@ -1,10 +1,10 @@
 //! Hashes: fields with values.
 
 use crate::arguments::{Error, Outcome, integer, number};
-use crate::members::{bulk, growth, listed, name, value};
+use crate::collections::{bulk, growth, listed, name, value};
 use crate::numbers::{decimal, sum};
+use crate::resp::Value;
 use crate::strings::pairs;
-use crate::value::Value;
 use bytes::Bytes;
 use flotilla_cache::{ItemRef, Keyspace, Kind::Hash, Refusal};
 

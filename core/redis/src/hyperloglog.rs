@@ -7,7 +7,7 @@
 mod sketch;
 
 use crate::arguments::{Error, Outcome};
-use crate::value::Value;
+use crate::resp::Value;
 use bytes::Bytes;
 use flotilla_cache::internal::KeyEvent;
 use flotilla_cache::{Entry, Keyspace};

@@ -2,11 +2,11 @@
 
 use crate::arguments::{Error, Outcome};
 use crate::command::{Command, Keys, Run, find, find_at};
-use crate::engine::ScriptEngine;
-use crate::full_cache;
-use crate::lookups;
+use crate::hit_stats;
+use crate::oom;
+use crate::resp::{Value, Version};
+use crate::script_engine::ScriptEngine;
 use crate::scripts::is_eval;
-use crate::value::{Value, Version};
 use bytes::Bytes;
 use flotilla_cache::{Cache, Keyspace, RedisCommand, Refusal};
 use flotilla_types::{Level, LogTime};
@@ -20,7 +20,7 @@ pub fn execute(
 ) -> Bytes {
     let words = &command.words;
     let outcome = find_at(keyspace.level(), words).and_then(|row| {
-        full_cache::before_command(keyspace, row, words);
+        oom::before_command(keyspace, row, words);
         run(keyspace, row, words, engine)
     });
     reply(keyspace, outcome).encoded(Version::of(command))
@@ -72,7 +72,7 @@ pub(crate) fn run(
     match row.run {
         Run::Write(function) => {
             check_keys(keyspace, row, words)?;
-            lookups::begin(keyspace, row, words);
+            hit_stats::begin(keyspace, row, words);
             let reply = function(keyspace, &words[1..])?;
             // Charge for the reply too, because GETEX or LMOVE copies a whole value into it,
             // however little the command has written.
@@ -95,7 +95,7 @@ pub(crate) fn run(
 
 fn run_read(keyspace: &Keyspace<'_>, row: &Command, words: &[Bytes]) -> Outcome {
     check_keys(keyspace, row, words)?;
-    lookups::begin(keyspace, row, words);
+    hit_stats::begin(keyspace, row, words);
     let reply = match row.run {
         Run::Alone(function) => function(&words[1..])?,
         Run::Read(function) => function(keyspace, &words[1..])?,

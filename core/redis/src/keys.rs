@@ -3,7 +3,7 @@
 use crate::arguments::{Error, Options, Outcome, cursor, database, integer, number};
 use crate::interpreter::check_reply_size;
 use crate::pattern::matches_with_work;
-use crate::value::Value;
+use crate::resp::Value;
 use bytes::Bytes;
 use flotilla_cache::internal::{Encoding, KeyEvent};
 use flotilla_cache::{Collection, Entry, EntryId, Keyspace, Kind, Refusal};

@@ -1,8 +1,8 @@
 //! The longest common subsequence of two values, by dynamic programming.
 
 use crate::arguments::{Error, Options, Outcome, integer};
+use crate::resp::Value;
 use crate::strings::bytes;
-use crate::value::Value;
 use bytes::Bytes;
 use flotilla_cache::Keyspace;
 

@@ -9,6 +9,9 @@
 //! cluster's *level* is the version of its replicated behavior: a released level never changes its
 //! results. Start reading at `table.rs`, and go on with `interpreter.rs`.
 //!
+//! Most files hold one family of commands. Beside them, `arguments.rs` and `inline_parser.rs` parse
+//! input, `resp.rs` encodes replies, and `oom.rs` and `levels.rs` decide which commands may run.
+//!
 //! To add a command, add a row to `table.rs`, and its function and test to the file of its family,
 //! such as `strings.rs`. `COMMAND`, `docs/reference/commands.md` and random commands follow from
 //! the row.
@@ -20,39 +23,40 @@ mod arguments;
 mod bitfield;
 mod bits;
 mod blocking;
-mod combine;
+mod collections;
 mod command;
+mod command_info;
+mod consumer_groups;
 mod decimal;
-mod describe;
 mod double;
 #[cfg(test)]
 mod encoding_tests;
-mod engine;
 mod expiry;
-mod full_cache;
-mod groups;
 mod hashes;
+mod hit_stats;
 mod hyperloglog;
+mod inline_parser;
 mod interpreter;
 mod keys;
 mod lcs;
 mod levels;
-mod line;
 mod lists;
 #[cfg(test)]
 mod long_string_tests;
-mod lookups;
-mod members;
-mod messages;
 #[cfg(test)]
 mod notification_tests;
 mod numbers;
+mod oom;
 mod pattern;
 #[cfg(test)]
 mod policy_tests;
+mod pubsub;
 mod ranges;
+mod resp;
+mod script_engine;
 mod scripts;
 mod server;
+mod set_operations;
 mod sets;
 mod sort;
 mod sorted_sets;
@@ -62,29 +66,28 @@ mod syntax;
 mod table;
 #[cfg(test)]
 mod testing;
-mod value;
 
 pub use arguments::{Error, Outcome, database, integer, number, quoted};
 pub use blocking::{Blocking, blocking};
 pub use command::{Command, Family, Flag, Run, ServerCommand, commands_at, find};
 pub use double::double_text;
-pub use engine::{Script, ScriptContext, ScriptEngine, ScriptError, Stopped};
 pub use flotilla_cache::MAX_WORK;
+pub use inline_parser::{join_line, split_line};
 pub use interpreter::{execute, expires_by, keys_of, read, read_with_scripts};
 pub use levels::{operation_level, query_level};
-pub use line::{join_line, split_line};
 pub use pattern::matches;
+pub use resp::{Value, Version};
+pub use script_engine::{Script, ScriptContext, ScriptEngine, ScriptError, Stopped};
 pub use scripts::is_reading_script;
 pub use streams::id as stream_id;
 pub use syntax::random_word;
 pub use table::{COMMANDS, lacking_commands};
-pub use value::{Value, Version};
 
 /// For the other crates of this workspace. It is outside the promise of compatibility.
 #[doc(hidden)]
 pub mod internal {
     pub use crate::arguments::setting_value;
+    pub use crate::inline_parser::is_config_set;
     pub use crate::levels::ALL_COMMANDS;
-    pub use crate::line::is_config_set;
     pub use crate::pattern::matches_with_work;
 }

@@ -2,8 +2,8 @@
 
 use crate::arguments::{Error, Options, Outcome, at_least, integer};
 use crate::blocking::{first_with_items, multiple_pop};
-use crate::members::{VISIT_WORK, bulk, growth, listed, name, ranks, remove_ranks};
-use crate::value::Value;
+use crate::collections::{VISIT_WORK, bulk, growth, listed, name, ranks, remove_ranks};
+use crate::resp::Value;
 use bytes::Bytes;
 use core::ops::Range;
 use flotilla_cache::{Collection, Keyspace, Kind::List, Refusal};

@@ -2,7 +2,7 @@
 
 use crate::arguments::{Error, Outcome, integer};
 use crate::decimal::Decimal;
-use crate::value::Value;
+use crate::resp::Value;
 use bytes::Bytes;
 use flotilla_cache::internal::KeyEvent;
 use flotilla_cache::{Entry, Keyspace, Refusal};

@@ -1,8 +1,8 @@
 //! Parts of a sorted set: by rank, by score, or by name if all scores are equal.
 
 use crate::arguments::{Error, Options, Outcome, integer, lenient_float};
+use crate::collections::{FIND_WORK, ranks, remove_ranks, reply, score};
 use crate::lists::End;
-use crate::members::{FIND_WORK, ranks, remove_ranks, reply, score};
 use bytes::Bytes;
 use core::ops::Range;
 use flotilla_cache::{Collection, Keyspace, Kind::SortedSet};

@@ -2,11 +2,11 @@
 
 use crate::arguments::{Error, Outcome, database, integer, quoted};
 use crate::command::{Command, Keys, Run, ServerCommand, find_at};
-use crate::engine::{Script, ScriptContext, ScriptEngine, ScriptError, Stopped};
-use crate::full_cache::{Declared, Room};
 use crate::interpreter::{check_reply_size, reply, run};
 use crate::keys::flush_option;
-use crate::value::{Value, Version};
+use crate::oom::{Declared, Room};
+use crate::resp::{Value, Version};
+use crate::script_engine::{Script, ScriptContext, ScriptEngine, ScriptError, Stopped};
 use bytes::Bytes;
 use flotilla_cache::{Keyspace, MAX_WORK, Scripts};
 use flotilla_types::Level;

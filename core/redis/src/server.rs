@@ -1,7 +1,7 @@
 //! Commands about the server that every server answers alike.
 
 use crate::arguments::{Error, Outcome};
-use crate::value::Value;
+use crate::resp::Value;
 use bytes::Bytes;
 use flotilla_cache::Keyspace;
 

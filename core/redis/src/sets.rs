@@ -1,8 +1,8 @@
-//! Sets: distinct members. `combine.rs` has their unions, intersections and differences.
+//! Sets: distinct members. `set_operations.rs` has their unions, intersections and differences.
 
 use crate::arguments::{Error, Outcome, at_least};
-use crate::members::{FIND_WORK, growth, listed, name, random_ranks, remove, remove_ranks};
-use crate::value::Value;
+use crate::collections::{FIND_WORK, growth, listed, name, random_ranks, remove, remove_ranks};
+use crate::resp::Value;
 use bytes::Bytes;
 use flotilla_cache::internal::Encoding;
 use flotilla_cache::{Collection, Keyspace, Kind::Set};

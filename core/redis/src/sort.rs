@@ -2,10 +2,10 @@
 //! or of other keys'.
 
 use crate::arguments::{Error, Options, Outcome, float, integer};
+use crate::collections::{FIND_WORK, VISIT_WORK, bulk, listed};
 use crate::interpreter::check_reply_size;
 use crate::lists::End;
-use crate::members::{FIND_WORK, VISIT_WORK, bulk, listed};
-use crate::value::Value;
+use crate::resp::Value;
 use bytes::Bytes;
 use core::cmp::Ordering;
 use flotilla_cache::{Collection, ItemRef, Keyspace, Kind, Refusal};

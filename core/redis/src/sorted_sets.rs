@@ -2,9 +2,9 @@
 
 use crate::arguments::{Error, Options, Outcome, at_least, float};
 use crate::blocking::{first_with_items, multiple_pop};
+use crate::collections::{FIND_WORK, bulk, listed, name, remove_ranks, score};
 use crate::lists::End;
-use crate::members::{FIND_WORK, bulk, listed, name, remove_ranks, score};
-use crate::value::Value;
+use crate::resp::Value;
 use bytes::Bytes;
 use flotilla_cache::{ItemRef, Keyspace, Kind::SortedSet};
 

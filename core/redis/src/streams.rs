@@ -1,11 +1,11 @@
-//! Streams: entries in the order of their ids. `groups.rs` has their consumer groups.
+//! Streams: entries in the order of their ids. `consumer_groups.rs` has their consumer groups.
 
 use crate::arguments::{Error, Options, Outcome, at_least, integer};
 use crate::blocking::milliseconds;
+use crate::collections::{FIND_WORK, bulk, growth, listed};
 use crate::interpreter::check_reply_size;
 use crate::lists::End;
-use crate::members::{FIND_WORK, bulk, growth, listed};
-use crate::value::Value;
+use crate::resp::Value;
 use bytes::Bytes;
 use core::ops::Range;
 use flotilla_cache::{Collection, ItemRef, Keyspace, Kind::Stream, StreamId};

@@ -2,7 +2,7 @@
 
 use crate::arguments::{Error, Options, Outcome, index_range, integer};
 use crate::expiry::{self, Scale};
-use crate::value::Value;
+use crate::resp::Value;
 use bytes::Bytes;
 use flotilla_cache::internal::KeyEvent;
 use flotilla_cache::{Condition, Entry, Keyspace, Refusal};

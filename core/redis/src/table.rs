@@ -7,7 +7,6 @@
 //! [`Keyspace::level`](flotilla_cache::Keyspace::level).
 
 use crate::blocking::{timeout_first, timeout_last};
-use crate::combine::Combination::{Difference, Intersection, Union};
 use crate::command::Run::{Alone, Read, Script, Sentinel, Server, Write};
 use crate::command::ServerCommand::{
     Auth, Client, Config, Discard, Exec, Flotilla, Hello, Info, Monitor, Multi, Quit, Reset,
@@ -17,12 +16,14 @@ use crate::command::{Command, Family, Flag, Keys};
 use crate::expiry::{EX, EXAT, PX, PXAT};
 use crate::lists::End::{Left, Right};
 use crate::ranges::By;
+use crate::resp::Value;
 use crate::scripts::Access::{MayWrite, OnlyReads};
+use crate::set_operations::Combination::{Difference, Intersection, Union};
 use crate::streams::Reader;
-use crate::value::Value;
 use crate::{
-    bitfield, bits, combine, describe, expiry, groups, hashes, hyperloglog, keys, lcs, lists,
-    members, messages, numbers, ranges, scripts, server, sets, sort, sorted_sets, streams, strings,
+    bitfield, bits, collections, command_info, consumer_groups, expiry, hashes, hyperloglog, keys,
+    lcs, lists, numbers, pubsub, ranges, scripts, server, set_operations, sets, sort, sorted_sets,
+    streams, strings,
 };
 use flotilla_cache::Kind::{Hash, List, Set, SortedSet, Stream};
 use flotilla_cache::Scope::{Channel, Pattern, Shard};
@@ -130,7 +131,7 @@ pub static COMMANDS: &[Command] = table! {
             "key offset bit", "Sets one bit, and returns the former one";
     }
     Hash {
-        "hdel"        -3 ONE         [Fast Plain]  2 => Write(|keyspace, args| members::remove(keyspace, args, Hash, "hdel")),
+        "hdel"        -3 ONE         [Fast Plain]  2 => Write(|keyspace, args| collections::remove(keyspace, args, Hash, "hdel")),
             "key field ...", "Deletes fields";
         "hexists"      3 ONE         [Fast]        2 => Read(hashes::hexists),
             "key field", "Says whether a field exists";
@@ -142,17 +143,17 @@ pub static COMMANDS: &[Command] = table! {
             "key field increment", "Adds to the number in a field";
         "hincrbyfloat" 4 ONE         [Fast DenyOom] 2 => Write(hashes::hincrbyfloat),
             "key field fraction", "Adds to a field's number, which may have a fraction";
-        "hkeys"        2 ONE         [Unordered]   2 => Read(|keyspace, args| hashes::all(keyspace, args, members::name)),
+        "hkeys"        2 ONE         [Unordered]   2 => Read(|keyspace, args| hashes::all(keyspace, args, collections::name)),
             "key", "Returns all fields";
-        "hlen"         2 ONE         [Fast]        2 => Read(|keyspace, args| members::len(keyspace, args, Hash)),
+        "hlen"         2 ONE         [Fast]        2 => Read(|keyspace, args| collections::len(keyspace, args, Hash)),
             "key", "Counts the fields";
-        "hmget"       -3 ONE         [Fast]        2 => Read(|keyspace, args| members::find_all(keyspace, args, Hash, |field| field.map_or(Value::Nil, members::value))),
+        "hmget"       -3 ONE         [Fast]        2 => Read(|keyspace, args| collections::find_all(keyspace, args, Hash, |field| field.map_or(Value::Nil, collections::value))),
             "key field ...", "Returns the values of several fields";
         "hmset"       -4 ONE         [Fast DenyOom Plain] 2 => Write(|keyspace, args| hashes::hset(keyspace, args, "hmset").and(Ok(Value::OK))),
             "key <field value> ...", "The former name of HSET";
-        "hrandfield"  -2 ONE         [Varies]      2 => Read(|keyspace, args| members::random(keyspace, args, Hash)),
+        "hrandfield"  -2 ONE         [Varies]      2 => Read(|keyspace, args| collections::random(keyspace, args, Hash)),
             "key [number [WITHVALUES]]", "Returns random fields";
-        "hscan"       -3 ONE         [Varies]      2 => Read(|keyspace, args| members::scan(keyspace, args, Hash)),
+        "hscan"       -3 ONE         [Varies]      2 => Read(|keyspace, args| collections::scan(keyspace, args, Hash)),
             "key cursor [MATCH pattern] [COUNT count] [NOVALUES]", "Lists fields and values page by page";
         "hset"        -4 ONE         [Fast DenyOom Plain] 2 => Write(|keyspace, args| hashes::hset(keyspace, args, "hset")),
             "key <field value> ...", "Sets fields, and counts the new ones";
@@ -160,7 +161,7 @@ pub static COMMANDS: &[Command] = table! {
             "key field value", "Sets a field if it does not exist";
         "hstrlen"      3 ONE         [Fast]        2 => Read(hashes::hstrlen),
             "key field", "Returns the length of a field's value";
-        "hvals"        2 ONE         [Unordered]   2 => Read(|keyspace, args| hashes::all(keyspace, args, members::value)),
+        "hvals"        2 ONE         [Unordered]   2 => Read(|keyspace, args| hashes::all(keyspace, args, collections::value)),
             "key", "Returns the values of all fields";
     }
     List {
@@ -178,7 +179,7 @@ pub static COMMANDS: &[Command] = table! {
             "key index", "Returns the element at an index";
         "linsert"      5 ONE         [DenyOom]     2 => Write(lists::linsert),
             "key <BEFORE|AFTER> pivot element", "Adds an element beside another one";
-        "llen"         2 ONE         [Fast]        2 => Read(|keyspace, args| members::len(keyspace, args, List)),
+        "llen"         2 ONE         [Fast]        2 => Read(|keyspace, args| collections::len(keyspace, args, List)),
             "key", "Counts the elements";
         "lmove"        5 TWO         [DenyOom]     2 => Write(lists::lmove),
             "key destination <LEFT|RIGHT> <LEFT|RIGHT>", "Moves an element from one list to another";
@@ -212,37 +213,37 @@ pub static COMMANDS: &[Command] = table! {
     Set {
         "sadd"        -3 ONE         [Fast DenyOom Plain] 2 => Write(sets::sadd),
             "key member ...", "Adds members, and counts the new ones";
-        "scard"        2 ONE         [Fast]        2 => Read(|keyspace, args| members::len(keyspace, args, Set)),
+        "scard"        2 ONE         [Fast]        2 => Read(|keyspace, args| collections::len(keyspace, args, Set)),
             "key", "Counts the members";
-        "sdiff"       -2 ALL         [Unordered]   2 => Read(|keyspace, args| combine::sets(keyspace, args, Difference)),
+        "sdiff"       -2 ALL         [Unordered]   2 => Read(|keyspace, args| set_operations::sets(keyspace, args, Difference)),
             "key ...", "Returns the members that only the first set has";
-        "sdiffstore"  -3 ALL         [DenyOom]     2 => Write(|keyspace, args| combine::store_sets(keyspace, args, Difference)),
+        "sdiffstore"  -3 ALL         [DenyOom]     2 => Write(|keyspace, args| set_operations::store_sets(keyspace, args, Difference)),
             "destination key ...", "Stores the result of SDIFF";
-        "sinter"      -2 ALL         [Unordered]   2 => Read(|keyspace, args| combine::sets(keyspace, args, Intersection)),
+        "sinter"      -2 ALL         [Unordered]   2 => Read(|keyspace, args| set_operations::sets(keyspace, args, Intersection)),
             "key ...", "Returns the members that all sets have";
-        "sintercard"  -3 COUNT_FIRST []            2 => Read(|keyspace, args| combine::count_common(keyspace, args, Set)),
+        "sintercard"  -3 COUNT_FIRST []            2 => Read(|keyspace, args| set_operations::count_common(keyspace, args, Set)),
             "numkeys key ... [LIMIT count]", "Counts the members that all sets have";
-        "sinterstore" -3 ALL         [DenyOom]     2 => Write(|keyspace, args| combine::store_sets(keyspace, args, Intersection)),
+        "sinterstore" -3 ALL         [DenyOom]     2 => Write(|keyspace, args| set_operations::store_sets(keyspace, args, Intersection)),
             "destination key ...", "Stores the result of SINTER";
         "sismember"    3 ONE         [Fast]        2 => Read(sets::sismember),
             "key member", "Says whether a set has a member";
         "smembers"     2 ONE         [Unordered]   2 => Read(|keyspace, args| sets::members(keyspace, keyspace.collection(&args[0], Set)?)),
             "key", "Returns all members";
-        "smismember"  -3 ONE         [Fast]        2 => Read(|keyspace, args| members::find_all(keyspace, args, Set, |member| member.is_some().into())),
+        "smismember"  -3 ONE         [Fast]        2 => Read(|keyspace, args| collections::find_all(keyspace, args, Set, |member| member.is_some().into())),
             "key member ...", "SISMEMBER for several members";
         "smove"        4 TWO         [Fast]        2 => Write(sets::smove),
             "key destination member", "Moves a member from one set to another";
         "spop"        -2 ONE         [Fast Varies] 2 => Write(sets::spop),
             "key [count]", "Takes random members";
-        "srandmember" -2 ONE         [Varies]      2 => Read(|keyspace, args| members::random(keyspace, args, Set)),
+        "srandmember" -2 ONE         [Varies]      2 => Read(|keyspace, args| collections::random(keyspace, args, Set)),
             "key [number]", "Returns random members";
-        "srem"        -3 ONE         [Fast Plain]  2 => Write(|keyspace, args| members::remove(keyspace, args, Set, "srem")),
+        "srem"        -3 ONE         [Fast Plain]  2 => Write(|keyspace, args| collections::remove(keyspace, args, Set, "srem")),
             "key member ...", "Removes members";
-        "sscan"       -3 ONE         [Varies]      2 => Read(|keyspace, args| members::scan(keyspace, args, Set)),
+        "sscan"       -3 ONE         [Varies]      2 => Read(|keyspace, args| collections::scan(keyspace, args, Set)),
             "key cursor [MATCH pattern] [COUNT count]", "Lists members page by page";
-        "sunion"      -2 ALL         [Unordered]   2 => Read(|keyspace, args| combine::sets(keyspace, args, Union)),
+        "sunion"      -2 ALL         [Unordered]   2 => Read(|keyspace, args| set_operations::sets(keyspace, args, Union)),
             "key ...", "Returns the members that any set has";
-        "sunionstore" -3 ALL         [DenyOom]     2 => Write(|keyspace, args| combine::store_sets(keyspace, args, Union)),
+        "sunionstore" -3 ALL         [DenyOom]     2 => Write(|keyspace, args| set_operations::store_sets(keyspace, args, Union)),
             "destination key ...", "Stores the result of SUNION";
     }
     SortedSet {
@@ -254,33 +255,33 @@ pub static COMMANDS: &[Command] = table! {
             "key ... timeout", "Takes the member with the lowest score, or waits for one";
         "zadd"        -4 ONE         [Fast DenyOom Plain] 2 => Write(sorted_sets::zadd),
             "key [NX|XX] [GT|LT] [CH] [INCR] <score member> ...", "Adds members, or changes their scores";
-        "zcard"        2 ONE         [Fast]        2 => Read(|keyspace, args| members::len(keyspace, args, SortedSet)),
+        "zcard"        2 ONE         [Fast]        2 => Read(|keyspace, args| collections::len(keyspace, args, SortedSet)),
             "key", "Counts the members";
         "zcount"       4 ONE         [Fast]        2 => Read(|keyspace, args| ranges::count(keyspace, args, By::Score)),
             "key min max", "Counts the members between two scores";
-        "zdiff"       -3 COUNT_FIRST []            2 => Read(|keyspace, args| combine::sorted(keyspace, args, Difference)),
+        "zdiff"       -3 COUNT_FIRST []            2 => Read(|keyspace, args| set_operations::sorted(keyspace, args, Difference)),
             "numkeys key ... [WITHSCORES]", "Returns the members that only the first set has";
-        "zdiffstore"  -4 STORED      [DenyOom]     2 => Write(|keyspace, args| combine::store_sorted(keyspace, args, Difference)),
+        "zdiffstore"  -4 STORED      [DenyOom]     2 => Write(|keyspace, args| set_operations::store_sorted(keyspace, args, Difference)),
             "destination numkeys key ...", "Stores the result of ZDIFF";
         "zincrby"      4 ONE         [Fast DenyOom] 2 => Write(sorted_sets::zincrby),
             "key score member", "Adds to the score of a member";
-        "zinter"      -3 COUNT_FIRST []            2 => Read(|keyspace, args| combine::sorted(keyspace, args, Intersection)),
+        "zinter"      -3 COUNT_FIRST []            2 => Read(|keyspace, args| set_operations::sorted(keyspace, args, Intersection)),
             "numkeys key ... [WEIGHTS weight ...] [AGGREGATE <SUM|MIN|MAX>] [WITHSCORES]", "Returns the members that all sets have";
-        "zintercard"  -3 COUNT_FIRST []            2 => Read(|keyspace, args| combine::count_common(keyspace, args, SortedSet)),
+        "zintercard"  -3 COUNT_FIRST []            2 => Read(|keyspace, args| set_operations::count_common(keyspace, args, SortedSet)),
             "numkeys key ... [LIMIT count]", "Counts the members that all sets have";
-        "zinterstore" -4 STORED      [DenyOom]     2 => Write(|keyspace, args| combine::store_sorted(keyspace, args, Intersection)),
+        "zinterstore" -4 STORED      [DenyOom]     2 => Write(|keyspace, args| set_operations::store_sorted(keyspace, args, Intersection)),
             "destination numkeys key ... [WEIGHTS weight ...] [AGGREGATE <SUM|MIN|MAX>]", "Stores the result of ZINTER";
         "zlexcount"    4 ONE         [Fast]        2 => Read(|keyspace, args| ranges::count(keyspace, args, By::Name)),
             "key min-name max-name", "Counts the members between two names, if all scores are equal";
         "zmpop"       -4 COUNT_FIRST []            2 => Write(sorted_sets::zmpop),
             "numkeys key ... <MIN|MAX> [COUNT count]", "Takes members from the first set that has any";
-        "zmscore"     -3 ONE         [Fast]        2 => Read(|keyspace, args| members::find_all(keyspace, args, SortedSet, |member| member.map_or(Value::Nil, members::score(keyspace)))),
+        "zmscore"     -3 ONE         [Fast]        2 => Read(|keyspace, args| collections::find_all(keyspace, args, SortedSet, |member| member.map_or(Value::Nil, collections::score(keyspace)))),
             "key member ...", "Returns the scores of several members";
         "zpopmax"     -2 ONE         [Fast]        2 => Write(|keyspace, args| sorted_sets::pop(keyspace, args, Right)),
             "key [count]", "Takes the members with the highest scores";
         "zpopmin"     -2 ONE         [Fast]        2 => Write(|keyspace, args| sorted_sets::pop(keyspace, args, Left)),
             "key [count]", "Takes the members with the lowest scores";
-        "zrandmember" -2 ONE         [Varies]      2 => Read(|keyspace, args| members::random(keyspace, args, SortedSet)),
+        "zrandmember" -2 ONE         [Varies]      2 => Read(|keyspace, args| collections::random(keyspace, args, SortedSet)),
             "key [number [WITHSCORES]]", "Returns random members";
         "zrange"      -4 ONE         []            2 => Read(|keyspace, args| ranges::range(keyspace, args, None)),
             "key <start stop|min max BYSCORE|min-name max-name BYLEX> [REV] [LIMIT offset number] [WITHSCORES]", "Returns the members between two ranks, scores or names";
@@ -292,7 +293,7 @@ pub static COMMANDS: &[Command] = table! {
             "destination key <start stop|min max BYSCORE|min-name max-name BYLEX> [REV] [LIMIT offset number]", "Stores the result of ZRANGE";
         "zrank"       -3 ONE         [Fast]        2 => Read(|keyspace, args| sorted_sets::rank(keyspace, args, Left)),
             "key member [WITHSCORE]", "Returns the rank of a member, from the lowest score";
-        "zrem"        -3 ONE         [Fast Plain]  2 => Write(|keyspace, args| members::remove(keyspace, args, SortedSet, "zrem")),
+        "zrem"        -3 ONE         [Fast Plain]  2 => Write(|keyspace, args| collections::remove(keyspace, args, SortedSet, "zrem")),
             "key member ...", "Removes members";
         "zremrangebylex" 4 ONE         []            2 => Write(|keyspace, args| ranges::remove(keyspace, args, By::Name)),
             "key min-name max-name", "Removes the members between two names, if all scores are equal";
@@ -308,39 +309,39 @@ pub static COMMANDS: &[Command] = table! {
             "key max min [WITHSCORES] [LIMIT offset number]", "The same as ZRANGE with BYSCORE and REV";
         "zrevrank"    -3 ONE         [Fast]        2 => Read(|keyspace, args| sorted_sets::rank(keyspace, args, Right)),
             "key member [WITHSCORE]", "Returns the rank of a member, from the highest score";
-        "zscan"       -3 ONE         [Varies]      2 => Read(|keyspace, args| members::scan(keyspace, args, SortedSet)),
+        "zscan"       -3 ONE         [Varies]      2 => Read(|keyspace, args| collections::scan(keyspace, args, SortedSet)),
             "key cursor [MATCH pattern] [COUNT count]", "Lists members and scores page by page";
         "zscore"       3 ONE         [Fast]        2 => Read(sorted_sets::zscore),
             "key member", "Returns the score of a member";
-        "zunion"      -3 COUNT_FIRST []            2 => Read(|keyspace, args| combine::sorted(keyspace, args, Union)),
+        "zunion"      -3 COUNT_FIRST []            2 => Read(|keyspace, args| set_operations::sorted(keyspace, args, Union)),
             "numkeys key ... [WEIGHTS weight ...] [AGGREGATE <SUM|MIN|MAX>] [WITHSCORES]", "Returns the members that any set has";
-        "zunionstore" -4 STORED      [DenyOom]     2 => Write(|keyspace, args| combine::store_sorted(keyspace, args, Union)),
+        "zunionstore" -4 STORED      [DenyOom]     2 => Write(|keyspace, args| set_operations::store_sorted(keyspace, args, Union)),
             "destination numkeys key ... [WEIGHTS weight ...] [AGGREGATE <SUM|MIN|MAX>]", "Stores the result of ZUNION";
     }
     Stream {
-        "xack"        -4 ONE         [Fast Plain]  3 => Write(groups::xack),
+        "xack"        -4 ONE         [Fast Plain]  3 => Write(consumer_groups::xack),
             "key group entry-id ...", "Acknowledges pending entries";
         "xadd"        -5 ONE         [Fast Varies DenyOom Plain] 2 => Write(streams::xadd),
             "key [NOMKSTREAM] [<MAXLEN [=|~] count|MINID [=|~] entry-id> [LIMIT count]] new-id <field value> ...", "Adds an entry. With `*`, its id is the time";
-        "xautoclaim"  -6 ONE         [Fast Varies] 3 => Write(groups::claims::xautoclaim),
+        "xautoclaim"  -6 ONE         [Fast Varies] 3 => Write(consumer_groups::claims::xautoclaim),
             "key group consumer idle-milliseconds min-id [COUNT count] [JUSTID]", "Takes over the entries that have been pending for so long, page by page";
-        "xclaim"      -6 ONE         [Fast Varies] 3 => Write(groups::claims::xclaim),
+        "xclaim"      -6 ONE         [Fast Varies] 3 => Write(consumer_groups::claims::xclaim),
             "key group consumer idle-milliseconds entry-id ... [IDLE milliseconds] [TIME unix-milliseconds] [RETRYCOUNT count] [FORCE] [JUSTID] [LASTID entry-id]", "Takes over these entries if they have been pending for so long";
         "xdel"        -3 ONE         [Fast]        2 => Write(streams::xdel),
             "key entry-id ...", "Removes entries";
-        "xgroup"      -2 SECOND      [DenyOom]     3 => Write(groups::xgroup),
+        "xgroup"      -2 SECOND      [DenyOom]     3 => Write(consumer_groups::xgroup),
             "<CREATE key group after-id [MKSTREAM] [ENTRIESREAD count]|SETID key group after-id [ENTRIESREAD count]|DESTROY key group|CREATECONSUMER key group consumer|DELCONSUMER key group consumer>", "Creates, moves and removes consumer groups and their consumers";
-        "xinfo"       -2 SECOND      [Varies]      3 => Read(groups::info::xinfo),
+        "xinfo"       -2 SECOND      [Varies]      3 => Read(consumer_groups::info::xinfo),
             "<STREAM key [FULL [COUNT count]]|GROUPS key|CONSUMERS key group>", "Describes a stream, its groups or their consumers";
-        "xlen"         2 ONE         [Fast]        2 => Read(|keyspace, args| members::len(keyspace, args, Stream)),
+        "xlen"         2 ONE         [Fast]        2 => Read(|keyspace, args| collections::len(keyspace, args, Stream)),
             "key", "Counts the entries";
-        "xpending"    -3 ONE         [Varies]      3 => Read(groups::info::xpending),
+        "xpending"    -3 ONE         [Varies]      3 => Read(consumer_groups::info::xpending),
             "key group [[IDLE idle-milliseconds] min-id max-id count [consumer]]", "Counts or lists the entries that were delivered and are not acknowledged";
         "xrange"      -4 ONE         []            2 => Read(|keyspace, args| streams::range(keyspace, args, Left)),
             "key min-id max-id [COUNT count]", "Returns the entries between two ids";
         "xread"       -4 STREAMS     [Blocking]    2 => Read(streams::xread),
             "[COUNT count] [BLOCK wait-milliseconds] STREAMS key ... after-id ...", "Returns the entries after an id, or waits for one";
-        "xreadgroup"  -7 GROUPED     [Blocking]    3 => Write(groups::delivery::xreadgroup),
+        "xreadgroup"  -7 GROUPED     [Blocking]    3 => Write(consumer_groups::delivery::xreadgroup),
             "GROUP group consumer [COUNT count] [BLOCK wait-milliseconds] [NOACK] STREAMS key ... pending-id ...", "With the id `>`, delivers new entries or waits for one. Otherwise repeats the consumer's pending entries after the id";
         "xrevrange"   -4 ONE         []            2 => Read(|keyspace, args| streams::range(keyspace, args, Right)),
             "key max-id min-id [COUNT count]", "XRANGE, the youngest entry first";
@@ -414,13 +415,13 @@ pub static COMMANDS: &[Command] = table! {
     PubSub {
         "psubscribe"  -2 NONE        []            2 => Server(Subscribe(Pattern)),
             "pattern ...", "Subscribes to the channels that match patterns";
-        "publish"      3 NONE        [Fast Plain]  2 => Write(|keyspace, args| messages::publish(keyspace, args, Channel)),
+        "publish"      3 NONE        [Fast Plain]  2 => Write(|keyspace, args| pubsub::publish(keyspace, args, Channel)),
             "channel value", "Sends a message to the subscribers on all servers, and counts them";
-        "pubsub"      -2 NONE        [Unordered]   2 => Read(messages::pubsub),
+        "pubsub"      -2 NONE        [Unordered]   2 => Read(pubsub::pubsub),
             "<CHANNELS [pattern]|NUMSUB [channel] ...|NUMPAT|SHARDCHANNELS [pattern]|SHARDNUMSUB [channel] ...>", "Lists and counts the subscriptions on all servers";
         "punsubscribe" -1 NONE       []            2 => Server(Unsubscribe(Pattern)),
             "[pattern] ...", "Ends subscriptions to patterns, or all of them";
-        "spublish"     3 NONE        [Fast]        2 => Write(|keyspace, args| messages::publish(keyspace, args, Shard)),
+        "spublish"     3 NONE        [Fast]        2 => Write(|keyspace, args| pubsub::publish(keyspace, args, Shard)),
             "channel value", "Like PUBLISH, for the subscribers of SSUBSCRIBE";
         "ssubscribe"  -2 NONE        []            2 => Server(Subscribe(Shard)),
             "channel ...", "Subscribes to channels of SPUBLISH";
@@ -478,7 +479,7 @@ pub static COMMANDS: &[Command] = table! {
             "database", "Chooses one of the databases 0 to 15";
     }
     Server {
-        "command"     -1 NONE        []            1 => Alone(|args| describe::command(Level::SIX, args)),
+        "command"     -1 NONE        []            1 => Alone(|args| command_info::command(Level::SIX, args)),
             "[COUNT|LIST|INFO [name] ...|DOCS [name] ...|GETKEYS name [argument] ...]", "Describes commands";
         "config"      -2 NONE        []            1 => Server(Config),
             "<GET pattern ...|SET <name value> ...|RESETSTAT>", "Reads and changes settings";
@@ -516,7 +517,7 @@ pub(crate) static REPLACED: &[(Level, &[Command])] =
 
 const BELOW_THREE: &[Command] = table! {
     Hash {
-        "hscan"       -3 ONE         [Varies]      2 => Read(|keyspace, args| members::scan(keyspace, args, Hash)),
+        "hscan"       -3 ONE         [Varies]      2 => Read(|keyspace, args| collections::scan(keyspace, args, Hash)),
             "key cursor [MATCH pattern] [COUNT count]", "Lists fields and values page by page";
     }
     SortedSet {
@@ -532,14 +533,14 @@ const BELOW_THREE: &[Command] = table! {
     Server {
         "config"      -2 NONE        []            1 => Server(Config),
             "<GET pattern ...|SET <name value> ...>", "Reads and changes settings";
-        "command"     -1 NONE        []            1 => Alone(|args| describe::command(Level::TWO, args)),
+        "command"     -1 NONE        []            1 => Alone(|args| command_info::command(Level::TWO, args)),
             "[COUNT|LIST|INFO [name] ...|DOCS [name] ...|GETKEYS name [argument] ...]", "Describes commands";
     }
 };
 
 const BELOW_SIX: &[Command] = table! {
     Server {
-        "command"     -1 NONE        []            1 => Alone(|args| describe::command(Level::THREE, args)),
+        "command"     -1 NONE        []            1 => Alone(|args| command_info::command(Level::THREE, args)),
             "[COUNT|LIST|INFO [name] ...|DOCS [name] ...|GETKEYS name [argument] ...]", "Describes commands";
     }
 };

@@ -22,9 +22,9 @@
 )]
 
 mod lock;
+mod preallocate;
 mod reader;
-mod spare;
-mod zeros_ahead;
+mod zero_fill;
 
 pub use lock::Holder;
 pub use reader::DirectoryReader;
@@ -34,13 +34,13 @@ use super::snapshot::{file_name, read_piece};
 use bytes::Bytes;
 use flotilla_types::Position;
 use lock::{LOCK, lock};
-use spare::{Spare, is_segment, remove_or_keep};
+use preallocate::{Spare, is_segment, remove_or_keep};
 use std::collections::BTreeMap;
 use std::fs::{self, File, OpenOptions};
 use std::io::{self, ErrorKind, Read, Seek, SeekFrom, Write};
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, MutexGuard};
-use zeros_ahead::ZerosAhead;
+use zero_fill::ZerosAhead;
 
 /// After this many written bytes, a file is dropped from the page cache: see [`free_cached`].
 const CACHED_BYTES: u64 = 2 << 20;

@@ -21,7 +21,7 @@
 //!   `cases.rs` lists all that recovery can find, with the outcome of each case.
 //! - **Reconciling a snapshot with the log** is three short, pure functions in `rules.rs`.
 //! - **The real disk** is `directory.rs`, behind the feature `directory`.
-//! - **For tools,** `survey.rs` describes every file, and [`inspection`] judges a disk.
+//! - **For tools,** `scan.rs` describes every file, and [`inspection`] judges a disk.
 
 pub mod cases;
 mod config;
@@ -30,21 +30,21 @@ mod directory;
 mod disk;
 mod entry_range;
 mod explanation;
-mod in_parts;
 pub mod inspection;
-mod notes;
 mod quarantine;
 mod record;
 mod recover;
+mod recovery_markers;
 mod replay;
 mod report;
 mod rules;
+mod scan;
 mod segments;
 mod snapshot;
-mod survey;
-mod take_back;
+mod streaming_recovery;
 #[cfg(test)]
 mod tests;
+mod unquarantine;
 mod wal;
 
 pub use config::Config;
@@ -53,21 +53,21 @@ pub use directory::{Directory, DirectoryError, DirectoryReader, Holder};
 pub use disk::{Disk, DiskError, DiskOp, FileInfo};
 pub use entry_range::EntryRange;
 pub use explanation::{Explanation, Rule};
-pub use in_parts::recover_in_parts;
-pub use notes::{note_divergence, supersede};
 pub use quarantine::{Quarantine, Quarantined, list as list_quarantine};
 pub use record::{
     FORMAT, HardState, Identity, LogEntry, MAX_BODY, Record, RecordError, SegmentHeader,
     SegmentLen, SnapshotMark, WriteMark,
 };
 pub use recover::{Completeness, Recovered, recover};
+pub use recovery_markers::{note_divergence, supersede};
 pub use report::{AsideReason, Fault, Finding, RecoveryError, Report};
+pub use scan::{Ending, Survey, SurveyedSegment, SurveyedSnapshot, survey};
 pub use snapshot::FOOTER_BYTES as SNAPSHOT_FOOTER_BYTES;
 pub use snapshot::{
     SnapshotError, SnapshotFile, SnapshotFileWriter, is_snapshot_file, load as load_snapshot,
     open as open_snapshot, read_piece as read_snapshot_piece, save as save_snapshot,
 };
-pub use survey::{Ending, Survey, SurveyedSegment, SurveyedSnapshot, survey};
+pub use streaming_recovery::recover_in_parts;
 pub use wal::{Segment, Wal, segment_file, segment_sequence};
 
 /// Items for the other crates of this workspace. They are outside the promise of compatibility.

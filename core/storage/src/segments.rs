@@ -9,7 +9,6 @@
 
 use super::disk::Disk;
 use super::disk::DiskError;
-use super::in_parts::Unloading;
 use super::record;
 use super::record::{
     FORMAT, Identity, Record, RecordError, SegmentHeader, SegmentLen, WriteMark, is_unused,
@@ -18,7 +17,8 @@ use super::replay::SNAPSHOTS_KEPT;
 use super::replay::{LogPart, term_of};
 use super::report::{AsideReason, Fault, Finding, RecoveryError};
 use super::rules::{Owner, file_owner};
-use super::survey::Ending;
+use super::scan::Ending;
+use super::streaming_recovery::Unloading;
 use super::wal::{Segment, segment_file, segment_sequence};
 use bytes::Bytes;
 use flotilla_types::{ClusterId, Index, SmallSet, Term};

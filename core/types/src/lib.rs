@@ -6,23 +6,23 @@
 //! - Determinism: `rng.rs` draws seeded numbers, and `fingerprint.rs` hashes alike on every target.
 //! - Data: `collections/` has ordered maps and lists, and `rope.rs` bytes that arrive in pieces.
 //! - Settings: `settings.rs` declares them, `units.rs` parses values such as `64mb`, and `error.rs`
-//!   and `pasted.rs` explain bad input.
+//!   and `toml_hints.rs` explain bad input.
 //! - Compatibility: `level.rs` says which features a cluster may use, `release.rs` keeps the
-//!   behavior of old scenarios, and `open.rs` lets released types grow.
-//! - Teaching: `mutants.rs` switches injected bugs on, and `rules.rs` replaces rules of Raft.
-//! - Files: `files.rs` recognizes the kinds of files that commands read and write.
+//!   behavior of old scenarios, and `extensible.rs` lets released types grow.
+//! - Teaching: `mutants.rs` switches injected bugs on, and `custom_rules.rs` replaces Raft's rules.
+//! - Files: `file_kinds.rs` recognizes the kinds of files that commands read and write.
 //! - Output: `words.rs` formats parts of sentences, and `terminal.rs` escapes untrusted text.
 
 mod collections;
 pub mod crc32c;
+mod custom_rules;
 mod error;
-mod files;
+mod extensible;
+mod file_kinds;
 mod fingerprint;
 mod ids;
 mod level;
 mod mutants;
-mod open;
-mod pasted;
 mod release;
 #[cfg_attr(
     all(clippy, not(test)),
@@ -32,16 +32,17 @@ mod release;
 mod released;
 mod rng;
 mod rope;
-mod rules;
 mod settings;
 #[doc(hidden)]
 pub mod terminal;
 mod time;
+mod toml_hints;
 mod units;
 #[doc(hidden)]
 pub mod words;
 
 pub use collections::{List, Map, NumberMap, Set, SmallMap, SmallSet, prefetch};
+pub use custom_rules::{Expression, ExpressionError, RuleKind, Rules};
 pub use error::{ConfigError, check_range, nearest};
 pub use fingerprint::Fingerprint;
 pub use ids::{Address, ClusterId, Incarnation, Index, NodeId, Position, Term};
@@ -51,7 +52,6 @@ pub use mutants::{KnownBug, Mutants, Subject};
 pub use released::{Mutant, sort_by_key};
 pub use rng::Rng;
 pub use rope::Rope;
-pub use rules::{Expression, ExpressionError, RuleKind, Rules};
 pub use settings::prose;
 pub use settings::{Setting, SettingKind, SettingValue, Settings};
 pub use time::{CalendarTime, Duration, DurationError, Instant, LogTime, earlier};
@@ -66,14 +66,14 @@ const _: Option<&str> = option_env!("FLOTILLA_CLONE");
 pub mod internal {
     pub use crate::collections::remove_and_shrink;
     pub use crate::error::{did_you_mean, misplaced, similar};
+    pub use crate::extensible::{Convert, Convertible, convert_all, field};
     pub use crate::fingerprint::StableHash;
-    pub use crate::open::{Convert, Convertible, convert_all, field};
-    pub use crate::pasted::cause_of_syntax_error;
     pub use crate::release::{FormerBehavior, HEADER, Release};
+    pub use crate::toml_hints::cause_of_syntax_error;
     pub use crate::with_header;
 
     pub mod files {
-        pub use crate::files::*;
+        pub use crate::file_kinds::*;
     }
 
     pub mod units {

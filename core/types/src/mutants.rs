@@ -4,8 +4,8 @@
 //! the checks notice when it is broken. In other builds [`Mutants::is_on`] is always false, and the
 //! compiler removes the code for them.
 
+use super::custom_rules::Rules;
 use super::error::ConfigError;
-use super::rules::Rules;
 use serde::Serialize;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize)]

@@ -1,4 +1,4 @@
-//! Types and functions that are kept only for callers of earlier releases. See `open.rs`.
+//! Types and functions that are kept only for callers of earlier releases. See `extensible.rs`.
 
 use crate::internal::Convert;
 use crate::mutants::{self, KnownBug, Mutants, Subject};

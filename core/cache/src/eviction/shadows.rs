@@ -6,8 +6,8 @@
 //! 2017). Only the leader has them, and nothing here is replicated. So a new leader keeps the
 //! cache's parameters, and begins with empty shadow caches.
 
+mod checkpoint;
 mod scores;
-mod stored;
 #[cfg(test)]
 mod tests;
 
@@ -71,7 +71,7 @@ const MIN_MISSES: u64 = 16;
 
 /// The shadow caches and their scores. Cloning is cheap.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(into = "stored::Stored", try_from = "stored::Stored")]
+#[serde(into = "checkpoint::Stored", try_from = "checkpoint::Stored")]
 pub struct Shadows {
     /// The sample has the keys whose hashes end with so many zero bits.
     halvings: u8,

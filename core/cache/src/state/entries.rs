@@ -1,6 +1,6 @@
 //! Finds, writes and removes entries, and keeps versions, sizes, expiry and eviction in step.
 
-use super::room::{Size, WhenFull};
+use super::capacity::{Size, WhenFull};
 use super::{Output, RemovalReason, Removed, State};
 use crate::notification::KeyEvent;
 use crate::store::{Apart, Content, Entry, LONG_BYTES, Patch, key_hash};

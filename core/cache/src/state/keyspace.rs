@@ -11,9 +11,9 @@ mod strings;
 pub(super) use atomic::Compiled;
 pub use lookups::Lookups;
 
+use super::capacity::WhenFull;
 use super::entries::NewValue;
 use super::operations::{Applying, Executed};
-use super::room::WhenFull;
 use super::{Cache, Output, State};
 use crate::notification::KeyEvent;
 use crate::policy::EvictionPolicy;
@@ -277,7 +277,7 @@ impl<'a> Keyspace<'a> {
     /// Returns what the entry counts towards `maxmemory`.
     #[must_use]
     pub fn memory(&self, entry: &Entry) -> u64 {
-        super::room::Size::of_key(entry.size()).memory()
+        super::capacity::Size::of_key(entry.size()).memory()
     }
 
     #[must_use]

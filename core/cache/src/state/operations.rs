@@ -1,9 +1,9 @@
 //! Executes operations: alone, in a *batch*, which is atomic, or in a *series*, whose operations
 //! only share a log entry.
 
+use super::capacity::{Size, WhenFull};
 use super::entries::NewValue;
 use super::keyspace::{Compiled, Interpreter, Lookups, STEP_WORK};
-use super::room::{Size, WhenFull};
 use super::{Output, State};
 use crate::notification::KeyEvent;
 use crate::store::{Entry, Patch};

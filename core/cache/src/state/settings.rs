@@ -1,7 +1,7 @@
 //! The commands that change settings. A change counts from its entry on: values that a lower limit
 //! would refuse stay in the cache.
 
-use super::room::{Limits, Size};
+use super::capacity::{Limits, Size};
 use super::{Cache, Output, State};
 use crate::eviction::Parameters;
 use crate::policy::EvictionPolicy;

@@ -9,9 +9,9 @@
 //! - Step 5: [`rules::follower_commit`] raises the commit index.
 //!
 //! Where the paper compares only terms, `check_founding` and `replace_foreign` also recognize
-//! entries from an earlier cluster of the same servers: see `additions/founding.rs`.
+//! entries from an earlier cluster of the same servers: see `extensions/bootstrap_id.rs`.
 
-use crate::deviations::answers::Verdict;
+use crate::fault_injection::rule_hooks::Verdict;
 use crate::internal::{Event, Output};
 use crate::paper::durability::After;
 use crate::paper::reads::ForwardedReads;

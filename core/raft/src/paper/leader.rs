@@ -8,8 +8,8 @@
 //! numbered **round**, and each answer names its round. So the leader knows that a follower still
 //! followed it after a certain moment, which reads and leases rest on.
 
-use crate::additions::flow_control::Links;
 use crate::dissertation::lease::Lease;
+use crate::extensions::flow_control::Links;
 use crate::internal::{Event, Output};
 use crate::paper::reads::LeaderReads;
 use crate::rules::Leading;

@@ -10,7 +10,7 @@
 //!
 //! A read goes through `begin_read`, `begin_read_round` and `confirm_reads`.
 
-use crate::deviations::answers::Verdict;
+use crate::fault_injection::rule_hooks::Verdict;
 use crate::internal::{Event, Output};
 use crate::rules::{self, Read};
 use crate::{

@@ -7,13 +7,13 @@
 //! - **Probe.** The leader sends one append at a time. A rejection names the conflicting term and
 //!   its first index, so `on_append_rejected` goes back by a whole term, and not by one entry.
 //! - **Replicate.** The logs match. `send_entries` doesn't wait for answers, as far as
-//!   `additions/flow_control.rs` allows.
+//!   `extensions/flow_control.rs` allows.
 //! - **Snapshot.** The leader has dropped what the follower needs: see `snapshot_sending.rs`.
 //!
 //! A heartbeat is an append without entries, so its answer also shows whether an earlier append was
 //! lost. Start with `replicate` for what leaves, and with `on_append_response` for what comes back.
 
-use crate::additions::flow_control::Link;
+use crate::extensions::flow_control::Link;
 use crate::internal::{Event, Output};
 use crate::{
     AppendOutcome, AppendRequest, AppendResponse, Conflict, Message, Progress, ProgressState, Raft,

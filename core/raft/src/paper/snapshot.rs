@@ -189,7 +189,7 @@ impl Raft {
                 return out.events.push(Event::SnapshotIgnored { covers, commit });
             }
             // The rule compares only terms. A foreign entry, which is from an earlier bootstrap of
-            // the cluster (`additions/founding.rs`), differs even if its term is equal.
+            // the cluster (`extensions/bootstrap_id.rs`), differs even if its term is equal.
             Install::KeepSuffix if !self.is_foreign(covers.index) => {
                 self.log.compact(covers.index);
                 self.memberships.compact(covers.index);

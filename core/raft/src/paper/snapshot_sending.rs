@@ -10,7 +10,7 @@
 //! past those, the follower begins again with the newest. So a slow follower never makes the
 //! leader's disk exceed its bound.
 
-use crate::additions::flow_control::Link;
+use crate::extensions::flow_control::Link;
 use crate::internal::{Event, Output};
 use crate::{
     Leader, Message, Progress, ProgressState, Raft, Snapshot, SnapshotOutcome, SnapshotRequest,

@@ -432,7 +432,7 @@ fn zeros_ahead_seldom_change_the_length_of_a_segment_and_never_its_records() {
         lengths.insert(std::fs::metadata(&path).expect("it is there").len());
     }
 
-    assert!(lengths.len() as u64 <= super::zeros_ahead::FIRST_WRITES + 5);
+    assert!(lengths.len() as u64 <= super::zero_fill::FIRST_WRITES + 5);
     assert_eq!(disk.list(), [info(&file, written.len() as u64)]);
     let content = std::fs::read(path).expect("it is there");
     let rest = content.strip_prefix(&written[..]).expect("all records");

@@ -2,7 +2,7 @@
 
 use super::{Keyspace, LOOKUP_WORK, VISIT_WORK};
 use crate::notification::KeyEvent;
-use crate::state::room::Size;
+use crate::state::capacity::Size;
 use crate::state::watch::MAX_REMOVALS;
 use crate::{EntryId, Notice, Refusal};
 

@@ -6,7 +6,7 @@ use super::record::{Identity, LogEntry};
 use super::recover::{Completeness, Recovered, recover, recover_in_place};
 use super::replay::LogPart;
 use super::report::RecoveryError;
-use super::take_back::TakeBack;
+use super::unquarantine::TakeBack;
 use bytes::Bytes;
 use flotilla_types::Index;
 

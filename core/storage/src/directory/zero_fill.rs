@@ -1,9 +1,9 @@
-//! Writes zeros ahead of the records, in a segment that was not [prepared](super::spare).
+//! Writes zeros ahead of the records, in a segment that was not [prepared](super::preallocate).
 //!
 //! The sync of a file that has grown must also write its new length, which is slow. With zeros
 //! ahead, the file grows only once in about a thousand small writes.
 
-use super::spare::write_zeros;
+use super::preallocate::write_zeros;
 use std::fs::File;
 use std::io::{self, Seek, SeekFrom};
 

@@ -3,7 +3,7 @@
 use crate::arguments::{Error, Options, Outcome, VALID_CURSORS, cursor, integer};
 use crate::interpreter::check_reply_size;
 use crate::keys::{CURSOR_BASE, ScanOptions, is_match};
-use crate::value::Value;
+use crate::resp::Value;
 use bytes::Bytes;
 use core::ops::Range;
 use flotilla_cache::{Collection, ItemRef, Keyspace, Kind, Refusal};

@@ -2,8 +2,8 @@
 //!
 //! The host wakes a server at its deadline. If the time goes back, or the deadline passed too long
 //! ago, then the clock jumped or the server was suspended. A lease is void in both cases, and
-//! `running_time.rs` says what becomes of the timers. A jump back by less than the time since the
-//! last input can't be noticed here, so hosts use a monotonic clock.
+//! `pause_aware_timers.rs` says what becomes of the timers. A jump back by less than the time since
+//! the last input can't be noticed here, so hosts use a monotonic clock.
 
 use crate::internal::{Event, Output};
 use crate::{AppendResponse, ClockJump, Raft, Role};

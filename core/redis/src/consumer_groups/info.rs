@@ -3,11 +3,11 @@
 use super::lag::History;
 use super::{find_group, group_in, now_ms};
 use crate::arguments::{Error, Outcome, integer};
+use crate::collections::{FIND_WORK, VISIT_WORK, bulk};
 use crate::interpreter::check_reply_size;
 use crate::lists::End;
-use crate::members::{FIND_WORK, VISIT_WORK, bulk};
+use crate::resp::Value;
 use crate::streams::{BLOCK, bound, entry, existing, id_text};
-use crate::value::Value;
 use bytes::Bytes;
 use flotilla_cache::{Collection, Consumer, Group, Keyspace, Pending, StreamId};
 

@@ -12,17 +12,17 @@
 //! the steps of a weight shrink the more it has moved (AdaGrad). All arithmetic uses integers, so
 //! the same samples give the same model on every target.
 //!
-//! Read `fixed.rs` for the arithmetic, `bins.rs` for the tables, then [`Model::learn`].
+//! Read `fixed_point.rs` for the arithmetic, `bins.rs` for the tables, then [`Model::learn`].
 
 mod bins;
 mod encoding;
-mod fixed;
+mod fixed_point;
 
 pub use encoding::DecodeError;
 
 use crate::eviction::{Features, Outcome, Sample};
 use bins::{WEIGHTS, bins};
-use fixed::{ONE, exp2, log2};
+use fixed_point::{ONE, exp2, log2};
 use flotilla_types::List;
 
 /// The score of the best victim.

@@ -6,10 +6,10 @@ use super::{
     CONSUMER_CREATED, RECORD_WORK, change_group, check_name, find_group, now_ms, record_count,
 };
 use crate::arguments::{Error, Outcome};
+use crate::collections::{FIND_WORK, bulk};
 use crate::interpreter::check_reply_size;
-use crate::members::{FIND_WORK, bulk};
+use crate::resp::Value;
 use crate::streams::{Reader, Reading, entry, id, id_text};
-use crate::value::Value;
 use bytes::Bytes;
 use flotilla_cache::{Consumer, Group, Keyspace, Pending, Refusal, StreamId};
 use std::collections::BTreeMap;

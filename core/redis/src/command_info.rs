@@ -2,8 +2,8 @@
 
 use crate::arguments::{Error, Outcome};
 use crate::command::{Command, Flag, Keys, Run, commands_at, find_at, named};
+use crate::resp::Value;
 use crate::syntax::{Argument, Kind};
-use crate::value::Value;
 use bytes::Bytes;
 use flotilla_types::Level;
 

@@ -4,7 +4,7 @@
 //! from the disk. Raft doesn't know their sizes, so by itself it sends one append at a time. A host
 //! that can tell the sizes calls `read_ahead`, which fills the follower's window.
 
-use crate::additions::flow_control::Link;
+use crate::extensions::flow_control::Link;
 use crate::internal::Output;
 use crate::{AppendRequest, Message, Progress, ProgressState, Raft};
 use flotilla_types::Index;

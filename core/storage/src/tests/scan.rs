@@ -1,6 +1,6 @@
 //! The survey describes every file without a recovery, and agrees with it.
 
-use super::damage::directory;
+use super::corruption::directory;
 use super::disk::MemoryDisk;
 use super::server::{IDENTITY, RESTARTED, Server, entry, span};
 use crate::{

@@ -1,9 +1,9 @@
 //! The injected bugs: mistakes that the playground and the tests can switch on (see [`KnownBug`]).
 //!
-//! No bug stands inside a rule. Those that change a rule's answer are reached through `answers.rs`.
-//! The others change what a server stores or sends, so a handler calls them at that place. Without
-//! its bug, a function `bug_*` returns its argument unchanged, or false, or nothing. A bug reports
-//! what it did wrong as a `BugEffect`.
+//! No bug stands inside a rule. Those that change a rule's answer are reached through
+//! `rule_hooks.rs`. The others change what a server stores or sends, so a handler calls them at
+//! that place. Without its bug, a function `bug_*` returns its argument unchanged, or false, or
+//! nothing. A bug reports what it did wrong as a `BugEffect`.
 
 use crate::internal::{BugEffect, Event, Output};
 use crate::paper::reads::Reader;

@@ -3,19 +3,19 @@
 //! | problem | files |
 //! |---|---|
 //! | a disk has lost data | `rejoin` |
-//! | a disk is from an earlier founding of the cluster | `founding` |
+//! | a disk is from an earlier founding of the cluster | `bootstrap_id` |
 //! | a disk is slow | `slow_disk` |
 //! | a link is slow | `flow_control`, `window` |
 //! | the log does not fit into memory | `read_ahead` |
-//! | a clock jumps, or a server is paused | `clock`, `running_time` |
+//! | a clock jumps, or a server is paused | `clock`, `pause_aware_timers` |
 //! | a leader gets nothing done | `step_down` |
 
+pub(crate) mod bootstrap_id;
 pub(crate) mod clock;
 pub(crate) mod flow_control;
-pub(crate) mod founding;
+pub(crate) mod pause_aware_timers;
 pub(crate) mod read_ahead;
 pub(crate) mod rejoin;
-pub(crate) mod running_time;
 pub(crate) mod slow_disk;
 pub(crate) mod step_down;
 pub(crate) mod window;

@@ -4,7 +4,7 @@
 //! one that is not an integer. So from level 7 on, results are built in the same steps as in Redis.
 
 use crate::arguments::{Error, Options, Outcome, at_least, counted_keys, float, number};
-use crate::members::{FIND_WORK, reply, score};
+use crate::collections::{FIND_WORK, reply, score};
 use crate::sets;
 use bytes::Bytes;
 use flotilla_cache::internal::Encoding;

@@ -13,7 +13,6 @@
 //! policy notes about an entry is its [`Position`], which the cache keeps in the entry itself.
 //! Start with `lru.rs`, then the other policies, then `history.rs`.
 
-mod feedback;
 mod former;
 mod ghosts;
 mod history;
@@ -23,14 +22,15 @@ mod queue;
 mod s3_fifo;
 mod shadows;
 mod snapshot;
+mod training_samples;
 mod volatile_lru;
 
-pub use feedback::{Feedback, Outcome, Sample};
 pub(super) use former::{FormerEviction, FormerKept};
 pub use history::{Features, GAPS};
 pub use parameters::Parameters;
 pub use shadows::Shadows;
 pub(super) use snapshot::{Cursor, Kept, Remnant};
+pub use training_samples::{Feedback, Outcome, Sample};
 
 use super::{EntryId, PolicyKind};
 use flotilla_types::{Level, SmallSet};

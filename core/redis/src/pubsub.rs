@@ -3,7 +3,7 @@
 use crate::arguments::{Error, Outcome};
 use crate::interpreter::check_reply_size;
 use crate::keys::is_match;
-use crate::value::Value;
+use crate::resp::Value;
 use bytes::Bytes;
 use flotilla_cache::{Keyspace, Scope};
 

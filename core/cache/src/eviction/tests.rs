@@ -1,11 +1,11 @@
-mod twins;
+mod reference_policies;
 
 use super::*;
 use flotilla_types::Rng;
 use proptest::prelude::*;
 use std::collections::{BTreeMap, BTreeSet};
 
-use twins::NaivePolicy;
+use reference_policies::NaivePolicy;
 
 const CAPACITY: u64 = 1_000;
 
@@ -42,8 +42,8 @@ fn kind() -> impl Strategy<Value = PolicyKind> {
 
 fn naive(kind: PolicyKind) -> Box<dyn NaivePolicy> {
     match kind {
-        PolicyKind::Lru => Box::new(twins::Lru::default()),
-        _ => Box::new(twins::S3Fifo::new(CAPACITY)),
+        PolicyKind::Lru => Box::new(reference_policies::Lru::default()),
+        _ => Box::new(reference_policies::S3Fifo::new(CAPACITY)),
     }
 }
 

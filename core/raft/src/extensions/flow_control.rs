@@ -8,7 +8,7 @@
 //! second connection. These name only what the follower has acknowledged, so they may overtake
 //! other messages.
 
-use crate::additions::window::{TimedHeartbeat, Window};
+use crate::extensions::window::{TimedHeartbeat, Window};
 use crate::internal::{Event, Output};
 use crate::{AppendRequest, Progress, ProgressState, Raft, Snapshot};
 use flotilla_types::{Duration, Index, Instant, Level, NodeId, Position};

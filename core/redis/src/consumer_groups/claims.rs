@@ -3,11 +3,11 @@
 use super::delivery::{Delivery, Page};
 use super::{find_group, now_ms};
 use crate::arguments::{Error, Options, Outcome, number, quoted};
+use crate::collections::FIND_WORK;
 use crate::interpreter::check_reply_size;
 use crate::lists::End;
-use crate::members::FIND_WORK;
+use crate::resp::Value;
 use crate::streams::{bound, entry, id, id_text};
-use crate::value::Value;
 use bytes::Bytes;
 use flotilla_cache::{ItemRef, Keyspace, Pending, StreamId};
 

@@ -1,6 +1,6 @@
 //! What the core knows of scripts: a host supplies the engine that runs them.
 
-use crate::value::{Value, Version};
+use crate::resp::{Value, Version};
 use bytes::Bytes;
 use core::fmt::Debug;
 use core::panic::RefUnwindSafe;

@@ -4,13 +4,13 @@
 
 mod cases;
 mod combinations;
+mod corruption;
 mod crashes;
-mod damage;
 mod disk;
 mod entry_range;
 mod log;
-mod reused;
+mod recycled_segments;
+mod scan;
 mod server;
-mod survey;
-mod take_back;
+mod unquarantine;
 mod wal;

@@ -10,9 +10,9 @@ mod lag;
 mod tests;
 
 use crate::arguments::{Error, Options, Outcome, integer, quoted};
-use crate::members::FIND_WORK;
+use crate::collections::FIND_WORK;
+use crate::resp::Value;
 use crate::streams::id;
-use crate::value::Value;
 use bytes::Bytes;
 use flotilla_cache::{
     Collection, Consumer, Group, GroupMut, Keyspace, Kind::Stream, Refusal, StreamId,
