@@ -5,10 +5,15 @@
 //! its data. If any server has entries, this one joins as a server that has lost its data, or as a
 //! future member.
 //!
-//! All of this comes before the first entry. `founding.rs` continues from there.
+//! All of this comes before the first entry. `bootstrap_id.rs` continues from there.
+//! `restore.rs` bootstraps from a backup instead, and `seed_log.rs` from a scenario's log.
 
-use super::monitoring::Alert;
-use super::peer_report::PeerReport;
+pub(crate) mod bootstrap_id;
+pub(crate) mod restore;
+pub(crate) mod seed_log;
+
+use crate::io::peer_report::PeerReport;
+use crate::monitoring::Alert;
 use flotilla_storage::{is_snapshot_file, segment_sequence};
 use flotilla_types::{Index, NodeId};
 use std::collections::BTreeSet;

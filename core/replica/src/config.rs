@@ -1,10 +1,13 @@
 //! The settings of one server, layer by layer.
 
-use super::cache_overrides::CacheOverrides;
-use super::eviction::DigestConfig;
-use super::eviction::ModelConfig;
-use super::monitoring::AlertsConfig;
-use super::time::LogTimeConfig;
+pub(crate) mod cache_overrides;
+pub(crate) mod replicated_settings;
+
+use crate::eviction::DigestConfig;
+use crate::eviction::ModelConfig;
+use crate::monitoring::AlertsConfig;
+use crate::time::LogTimeConfig;
+use cache_overrides::CacheOverrides;
 use flotilla_redis::ScriptEngine;
 use flotilla_types::internal::Release;
 use flotilla_types::{

@@ -1,15 +1,19 @@
-//! The inputs and the effects of a replica.
+//! What passes between a replica and its host: inputs, effects, events and errors.
 
 mod client;
+pub(crate) mod error;
+pub(crate) mod event;
+pub(crate) mod input_queue;
 mod model;
+pub(crate) mod peer_report;
 
 pub use client::{Busy, ClientId, Consistency, Outcome, Request, RequestBody, Response, Staleness};
 pub use model::{ModelError, ModelRequest, ModelResponse, Score, Scored};
 
-use super::codec;
-use super::event::Event;
-use super::progress::PeerProgress;
+use crate::leadership::stall_detector::PeerProgress;
+use crate::persistence::codec;
 use core::any::Any;
+use event::Event;
 use flotilla_cache::Configure;
 use flotilla_raft::{MembershipChange, Message};
 use flotilla_storage::{Disk, DiskError, DiskOp, EntryRange};

@@ -2,24 +2,26 @@
 //! output of consensus. The order is always disk, network, state machine, clients.
 
 mod accessors;
+pub(crate) mod mutants;
+pub(crate) mod sending;
+pub(crate) mod shutdown;
 mod start;
 
-use super::codec;
-use super::comparison::Comparison;
-use super::disk_stall::DiskStall;
-use super::error::StopError;
-use super::event::{Event, OperatorRefusal, ReadObstacle, SnapshotReason};
-use super::eviction::Eviction;
-use super::io::{DiskQueue, Effects, Envelope, Input, ModelResponse, OperatorCommand, WriteId};
-use super::monitoring::Monitoring;
-use super::mutants;
-use super::notices::Notices;
-use super::progress::Waits;
-use super::requests::{Proposals, Reads};
-use super::shared::Shared;
-use super::snapshots::Snapshots;
-use super::status::Statuses;
-use super::time::Time;
+use crate::consistency_check::Comparison;
+use crate::eviction::Eviction;
+use crate::io::error::StopError;
+use crate::io::event::{Event, OperatorRefusal, ReadObstacle, SnapshotReason};
+use crate::io::{DiskQueue, Effects, Envelope, Input, ModelResponse, OperatorCommand, WriteId};
+use crate::leadership::disk_stall::DiskStall;
+use crate::leadership::stall_detector::Waits;
+use crate::monitoring::Monitoring;
+use crate::persistence::codec;
+use crate::persistence::snapshots::Snapshots;
+use crate::serving::pending_requests::{Proposals, Reads};
+use crate::serving::wakeups::Notices;
+use crate::shared::Shared;
+use crate::status::Statuses;
+use crate::time::Time;
 use flotilla_cache::internal::LogCommand;
 use flotilla_raft::internal::Output;
 use flotilla_raft::{Message, ReadOutcome};

@@ -1,15 +1,22 @@
-//! Client requests, from arrival to answer.
+//! Client requests, from arrival to answer. This file proposes writes and serves reads, and
+//! `applying.rs` answers writes once they are committed.
 
-use super::event::{Event, OperatorRefusal};
-use super::io::{Busy, Consistency, Effects, Outcome, Request, RequestBody, Staleness};
-use super::progress::Work;
-use super::requests::RequestOrigin;
-use super::server::Replica;
+mod applying;
+pub(crate) mod membership_request;
+pub(crate) mod pending_requests;
+mod redis_commands;
+pub(crate) mod wakeups;
+
+use crate::io::event::{Event, OperatorRefusal};
+use crate::io::{Busy, Consistency, Effects, Outcome, Request, RequestBody, Staleness};
+use crate::leadership::stall_detector::Work;
+use crate::server::Replica;
 use flotilla_cache::internal::{LogCommand, StampedCommand};
 use flotilla_cache::{Command, Configure, Found, Query, Refusal};
 use flotilla_raft::{EventLevel, ProposeRefusal, ReadVia, Role};
 use flotilla_types::internal::FormerBehavior;
 use flotilla_types::{Index, Instant, Level, LogTime, Position};
+use pending_requests::RequestOrigin;
 
 /// After so many bytes of replies, confirmed reads wait for the next step. The host counts and
 /// sends the replies first.

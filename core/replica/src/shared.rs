@@ -1,16 +1,16 @@
 //! What all parts of a server read: its settings, consensus, the log and the cache. It knows none
 //! of the parts.
 
-use super::applied_digest::AppliedDigest;
-use super::cache_overrides::CacheOverrides;
-use super::config::{Config, Member};
-use super::error::StopError;
-use super::event::{Event, ReadObstacle};
-use super::founding::{Founded, Foundings};
-use super::io::{Busy, Effects, Outcome};
-use super::log_queue::LogQueue;
-use super::requests::RequestOrigin;
-use super::shutdown::Shutdown;
+use crate::bootstrap::bootstrap_id::{Founded, Foundings};
+use crate::config::cache_overrides::CacheOverrides;
+use crate::config::{Config, Member};
+use crate::consistency_check::applied_digest::AppliedDigest;
+use crate::io::error::StopError;
+use crate::io::event::{Event, ReadObstacle};
+use crate::io::{Busy, Effects, Outcome};
+use crate::persistence::log_queue::LogQueue;
+use crate::server::shutdown::Shutdown;
+use crate::serving::pending_requests::RequestOrigin;
 use flotilla_cache::Cache;
 use flotilla_raft::internal::Output;
 use flotilla_raft::{EventLevel, Raft, Role};
@@ -38,8 +38,8 @@ pub(super) struct Shared {
     pub(super) has_more_to_apply: bool,
     /// The units of work of the commands that the latest step has applied. It decides no effect.
     pub(super) step_work: u64,
-    /// The applied state of the founding (`founding.rs`). `None` until it has applied the entry
-    /// that begins level 2.
+    /// The applied state of the founding (`bootstrap/bootstrap_id.rs`). `None` until it has applied
+    /// the entry that begins level 2.
     pub(super) founded: Option<Arc<Founded>>,
     pub(super) foundings: Foundings,
     /// The time of the last step.

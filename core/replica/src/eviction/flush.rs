@@ -7,8 +7,8 @@
 //! Under S3-FIFO, flushes end once the keys in use have their highest count. Under LRU, every read
 //! changes the policy's state, so a [`FlushBudget`] limits them.
 
-use crate::event::Event;
 use crate::io::Effects;
+use crate::io::event::Event;
 use crate::server::Replica;
 use crate::shared::Shared;
 use flotilla_cache::internal::{EvictionPolicy, LogCommand};

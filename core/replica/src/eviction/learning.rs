@@ -5,8 +5,8 @@
 //! A shadow cache simulates the policy with other parameters, on a sample of the keys.
 
 use super::Eviction;
-use crate::event::Event;
 use crate::io::Effects;
+use crate::io::event::Event;
 use crate::shared::Shared;
 use flotilla_cache::eviction::{Parameters, Shadows};
 use flotilla_cache::internal::{Applied, LogCommand, RemovalReason};
@@ -126,7 +126,7 @@ fn learn_from_operation(shadows: &mut Shadows, cache: &Cache, operation: &Operat
 
 #[cfg(test)]
 mod tests {
-    use crate::test_cluster::TestCluster;
+    use crate::testing::cluster::TestCluster;
     use crate::{Consistency, OperatorCommand};
     use flotilla_types::{Duration, Rng};
 

@@ -9,7 +9,7 @@
 //! and stops asking for a while after several such answers in a row (a circuit breaker).
 
 use super::Eviction;
-use crate::event::Event;
+use crate::io::event::Event;
 use crate::io::{Effects, ModelError, ModelRequest, ModelResponse, Scored};
 use crate::shared::Shared;
 use bytes::Bytes;

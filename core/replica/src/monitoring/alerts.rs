@@ -1,7 +1,7 @@
 //! Problems that a server can detect itself. [`Monitoring::alerts`] derives them from its state;
 //! they never change what it does.
 
-use super::alert::{Alert, DiskUsage, QuorumCount};
+use super::alert_table::{Alert, DiskUsage, QuorumCount};
 use super::{Impaired, Monitoring};
 use crate::shared::Shared;
 use flotilla_raft::{Leader, Membership, Progress, Role, Standing};

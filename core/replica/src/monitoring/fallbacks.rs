@@ -3,7 +3,7 @@
 //! A burst of writes or a failover causes the same fallbacks for a moment. So each one is tracked
 //! as an [`Episode`], and only a long episode raises an alert. Nothing here affects readiness.
 
-use super::alert::Alert;
+use super::alert_table::Alert;
 use super::health::Connectivity;
 use crate::server::Replica;
 use flotilla_raft::{Config, LeaseRefusal};

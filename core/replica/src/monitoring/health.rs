@@ -1,17 +1,17 @@
 //! One judgment of a server's health, for its readiness, its alerts and operators' orders.
 //!
-//! A server is healthy if its work makes progress. `progress.rs` measures the work of a leader.
-//! This adds what only a host sees: its clients' writes, bytes that move, and the reports of the
-//! others. Start with [`Health::update`].
+//! A server is healthy if its work makes progress. `leadership/stall_detector.rs` measures the work
+//! of a leader. This adds what only a host sees: its clients' writes, bytes that move, and the
+//! reports of the others. Start with [`Health::update`].
 
-use super::alert::Alert;
-use super::impaired::Impaired;
+use super::alert_table::Alert;
+use super::impaired_voters::Impaired;
+use super::readiness::NotReady;
 use super::stalled_writes::StalledWrites;
-use crate::disk_stall::STALL;
 use crate::io::Input;
-use crate::peer_report::PeerReport;
-use crate::progress::{PeerProgress, SLOW_WRITE, Work};
-use crate::readiness::NotReady;
+use crate::io::peer_report::PeerReport;
+use crate::leadership::disk_stall::STALL;
+use crate::leadership::stall_detector::{PeerProgress, SLOW_WRITE, Work};
 use crate::server::Replica;
 use core::fmt;
 use flotilla_raft::Standing;
@@ -25,7 +25,7 @@ use std::collections::BTreeMap;
 /// successor by then.
 const BEYOND_PATIENCE: Duration = Duration::secs(2);
 pub(super) const NO_PROGRESS_SECONDS: u64 =
-    (crate::progress::PATIENCE.0 + BEYOND_PATIENCE.0) / 1_000_000;
+    (crate::leadership::stall_detector::PATIENCE.0 + BEYOND_PATIENCE.0) / 1_000_000;
 
 /// The age beyond which a report says nothing about progress.
 const RECENT: Duration = PeerReport::PAUSE.times(2);

@@ -2,14 +2,14 @@
 //! one replica. This adds what came before, what the other servers report, and what only the host
 //! knows.
 
-use super::alert::{
+use super::alert_table::{
     Alert, AlertKind, CERTIFICATE_DAYS, DiskUsage, EVICTION_MINUTES, NEARLY_FULL_PERCENT,
 };
 use super::cache_bound::CacheBound;
 use super::fallbacks::Fallbacks;
 use super::health::{Connectivity, Health};
 use crate::bootstrap::Bootstrap;
-use crate::peer_report::PeerReport;
+use crate::io::peer_report::PeerReport;
 use crate::server::Replica;
 use flotilla_cache::PolicyKind;
 use flotilla_raft::{ClockJump, Progress, Role};

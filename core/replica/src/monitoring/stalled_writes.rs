@@ -3,7 +3,7 @@
 //! For leadership and readiness, bytes that move are progress, however long they take. Clients gain
 //! nothing from those bytes, so here only results count. This decides an alert, and nothing else.
 
-use super::alert::Alert;
+use super::alert_table::Alert;
 use super::health::{ClientWrites, LONGEST_GAP};
 use crate::server::Replica;
 use flotilla_types::Duration;

@@ -6,15 +6,16 @@
 //! earlier checkpoints keep their bytes.
 
 use super::{encode, format, take};
-use crate::comparison::{self, Comparison};
+use crate::consistency_check::{self, Comparison};
 use crate::eviction::Eviction;
 use crate::monitoring::Monitoring;
-use crate::notices::Notices;
+use crate::persistence::snapshots;
+use crate::persistence::snapshots::Snapshots;
+use crate::serving::wakeups::Notices;
 use crate::shared::Shared;
-use crate::snapshots::Snapshots;
 use crate::status::{Heard, Held, Statuses};
 use crate::time::Time;
-use crate::{Config, DiskQueue, Member, Replica, WriteId, snapshots, time};
+use crate::{Config, DiskQueue, Member, Replica, WriteId, time};
 use bytes::Bytes;
 use flotilla_cache::{Cache, SnapshotWriter};
 use flotilla_raft::internal::Output;
@@ -305,7 +306,7 @@ impl Replica {
             }),
             disk_stall: release_four.disk_stall,
             waits: release_five.waits,
-            comparison: Comparison::restored(comparison::Stored {
+            comparison: Comparison::restored(consistency_check::Stored {
                 results: stored.comparison,
                 contents: level_three.contents,
                 result_digests: status.digests,
@@ -343,7 +344,7 @@ impl Replica {
 mod tests {
     use crate::Replica;
     use crate::internal::{Event, Input};
-    use crate::test_bench::TestBench;
+    use crate::testing::bench::TestBench;
     use flotilla_types::Duration;
 
     #[test]

@@ -1,15 +1,15 @@
 //! The layout of a running replica in a checkpoint of a recording. It is encoded by position, and
 //! never changes.
 
-use crate::comparison::{Contents, Digests, Results};
-use crate::disk_stall::DiskStall;
+use crate::bootstrap::bootstrap_id::{Founded, Foundings};
+use crate::consistency_check::{Contents, Digests, Results};
 use crate::eviction::{FlushBudget, ModelClient, ReadDigest};
-use crate::founding::{Founded, Foundings};
-use crate::log_queue::LogQueue;
+use crate::leadership::disk_stall::DiskStall;
+use crate::leadership::stall_detector::Waits;
 use crate::monitoring::Observations;
-use crate::progress::Waits;
-use crate::requests::{Proposals, Reads};
-use crate::snapshots::{Pacing, Refusals, SnapshotQueue};
+use crate::persistence::log_queue::LogQueue;
+use crate::persistence::snapshots::{Pacing, Refusals, SnapshotQueue};
+use crate::serving::pending_requests::{Proposals, Reads};
 use crate::time::{FollowerTime, LogClock, Reading, TimeAdvance};
 use crate::{AppliedDigest, KeyStats, Request};
 use flotilla_cache::NamedSettings;

@@ -1,13 +1,13 @@
 //! What a host may ask a server between its steps.
 
 use super::Replica;
-use crate::applied_digest::AppliedDigest;
 use crate::config::Config;
-use crate::disk_stall::STALL;
-use crate::error::StopError;
+use crate::consistency_check::applied_digest::AppliedDigest;
 use crate::eviction::ModelState;
+use crate::io::error::StopError;
+use crate::leadership::disk_stall::STALL;
 use crate::monitoring::{Alert, DiskUsage, Impaired, KeyStats, Metrics, ReadCounts, Waiting};
-use crate::snapshots;
+use crate::persistence::snapshots;
 use flotilla_cache::Cache;
 use flotilla_cache::eviction::Shadows;
 use flotilla_raft::{Progress, Raft};

@@ -1,25 +1,25 @@
 //! Starts a server from what recovery finds on its disk.
 
-use super::Replica;
-use crate::applied_digest::AppliedDigest;
-use crate::comparison::Comparison;
+use super::{Replica, mutants};
+use crate::bootstrap::bootstrap_id::{FoundingEntry, Foundings};
 use crate::config::{Config, Setup};
-use crate::disk_stall::DiskStall;
-use crate::error::StartError;
-use crate::event::{BugEffect, Event};
+use crate::consistency_check::Comparison;
+use crate::consistency_check::applied_digest::AppliedDigest;
 use crate::eviction::Eviction;
-use crate::founding::{FoundingEntry, Foundings};
 use crate::io::Effects;
-use crate::log_queue::LogQueue;
+use crate::io::error::StartError;
+use crate::io::event::{BugEffect, Event};
+use crate::leadership::disk_stall::DiskStall;
+use crate::leadership::stall_detector::Waits;
 use crate::monitoring::Monitoring;
-use crate::notices::Notices;
-use crate::progress::Waits;
-use crate::requests::{Proposals, Reads};
+use crate::persistence::log_queue::LogQueue;
+use crate::persistence::snapshots::{RestoredState, Snapshots, restore_file};
+use crate::persistence::{codec, replay_from_disk};
+use crate::serving::pending_requests::{Proposals, Reads};
+use crate::serving::wakeups::Notices;
 use crate::shared::Shared;
-use crate::snapshots::{RestoredState, Snapshots, restore_file};
 use crate::status::Statuses;
 use crate::time::Time;
-use crate::{codec, long_log, mutants};
 use flotilla_cache::Cache;
 use flotilla_cache::internal::StampedCommand;
 use flotilla_raft::internal::Output;
@@ -50,7 +50,7 @@ impl Replica {
         } = setup;
 
         // Recover the disk, and restore the cache from the snapshot.
-        let (mut recovered, unloaded) = long_log::recover(&config, &member, disk)?;
+        let (mut recovered, unloaded) = replay_from_disk::recover(&config, &member, disk)?;
         let restored = match &recovered.snapshot_before_repairs() {
             Some(file) => Some(restore_file(&config, &member, disk, file)?),
             None => None,

@@ -1,7 +1,7 @@
 //! How much one step does, and what a server does with commands that it can't apply.
 
 use crate::internal::{Effects, Event, Input};
-use crate::test_bench::{CLUSTER, TestBench};
+use crate::testing::bench::{CLUSTER, TestBench};
 use crate::{ClientId, Consistency, Envelope, Outcome, Request, RequestBody, StopError};
 use bytes::Bytes;
 use flotilla_cache::internal::StampedCommand;

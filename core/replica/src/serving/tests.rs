@@ -1,5 +1,5 @@
 use crate::internal::Input;
-use crate::test_bench::TestBench;
+use crate::testing::bench::TestBench;
 use crate::{ClientId, Consistency, Outcome, Request, RequestBody, Response};
 use flotilla_cache::{Answer, Apply, Command, Operation, Query, Sequence, SessionId};
 use flotilla_types::{CalendarTime, Duration};

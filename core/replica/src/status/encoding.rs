@@ -1,7 +1,7 @@
 //! The leader's questions and the members' reports, as statuses carry them.
 
-use crate::applied_digest::AppliedDigest;
-use crate::comparison::{ContentReport, Judgement};
+use crate::consistency_check::applied_digest::AppliedDigest;
+use crate::consistency_check::{ContentReport, Judgement};
 use flotilla_cache::{NamedSettings, ReadCount};
 use flotilla_raft::Status;
 use flotilla_types::{CalendarTime, Index, Instant, Level, LogTime, Term};

@@ -1,11 +1,12 @@
 //! The leader's side of the exchange of statuses. In each round it asks all members, hands their
-//! answers to `time/`, `comparison/` and `eviction/`, and proposes the entries that those need.
+//! answers to `time/`, `consistency_check/` and `eviction/`, and proposes the entries that those
+//! need.
 
 use super::encoding::{Addition, Asked, Question, Report};
 use super::{Heard, INTERVAL};
-use crate::comparison::{Judgement, Subject};
-use crate::event::Event;
+use crate::consistency_check::{Judgement, Subject};
 use crate::io::Effects;
+use crate::io::event::Event;
 use crate::server::Replica;
 use crate::time::{Reading, Source};
 use flotilla_cache::internal::LogCommand;

@@ -7,9 +7,9 @@
 //! advances time.
 
 use super::Time;
-use crate::event::{BugEffect, Event, ReadObstacle};
 use crate::io::Effects;
-use crate::requests::RequestOrigin;
+use crate::io::event::{BugEffect, Event, ReadObstacle};
+use crate::serving::pending_requests::RequestOrigin;
 use crate::shared::Shared;
 use flotilla_cache::{Cache, Query};
 

@@ -11,8 +11,8 @@
 //! forward, which must expire no key. Log time then advances only to what they show.
 
 use super::Time;
-use crate::event::Event;
 use crate::io::Effects;
+use crate::io::event::Event;
 use crate::shared::Shared;
 use flotilla_cache::internal::LogCommand;
 use flotilla_types::internal::FormerBehavior;

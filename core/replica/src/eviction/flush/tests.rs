@@ -1,6 +1,6 @@
 use crate::Consistency;
 use crate::internal::Event;
-use crate::test_cluster::TestCluster;
+use crate::testing::cluster::TestCluster;
 use flotilla_types::Duration;
 use flotilla_types::internal::Release;
 use std::ops::Range;

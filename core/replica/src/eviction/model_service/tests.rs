@@ -2,7 +2,7 @@
 
 use super::AnswerFlaw;
 use crate::internal::{Event, Input};
-use crate::test_bench::TestBench;
+use crate::testing::bench::TestBench;
 use crate::{
     ClientId, ModelError, ModelRequest, ModelResponse, Request, RequestBody, Score, Scored,
 };

@@ -3,7 +3,7 @@
 use crate::Replica;
 use crate::internal::Input;
 use crate::monitoring::{Alert, AlertKind, DiskUsage, QuorumCount, Severity};
-use crate::test_bench::TestBench;
+use crate::testing::bench::TestBench;
 use flotilla_raft::ClockJump;
 use flotilla_types::{Duration, Index, Instant, NodeId};
 

@@ -2,7 +2,7 @@
 
 use super::{HostFacts, Monitor};
 use crate::internal::{Alert, Input};
-use crate::test_bench::TestBench;
+use crate::testing::bench::TestBench;
 use flotilla_types::{CalendarTime, Duration, NodeId};
 
 const MS: fn(u64) -> Duration = Duration::millis;

@@ -1,7 +1,7 @@
 //! What the leader does when a key or a session is about to expire.
 
 use crate::internal::{Event, Input};
-use crate::test_bench::TestBench;
+use crate::testing::bench::TestBench;
 use crate::{ClientId, Consistency, Outcome, Request, RequestBody};
 use bytes::Bytes;
 use flotilla_cache::internal::StampedCommand;

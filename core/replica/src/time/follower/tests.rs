@@ -1,6 +1,6 @@
 use crate::Consistency;
 use crate::internal::Input;
-use crate::test_cluster::TestCluster;
+use crate::testing::cluster::TestCluster;
 use flotilla_types::{Duration, Instant};
 
 const PAUSE: Duration = Duration::secs(4);

@@ -1,0 +1,366 @@
+//! The *founding* of a cluster: a random identity that tells it from a cluster that began anew with
+//! the same ID and settings.
+//!
+//! The leader draws it, and writes it into the first entry of a new cluster, or into the one that
+//! raises the level. A server whose log has that entry names it in its messages, in place of the
+//! cluster's id. Once the entry is committed, it binds the server, which then follows no leader of
+//! another founding.
+
+use crate::config::Setup;
+use crate::config::cache_overrides::CacheOverrides;
+use crate::io::error::StopError;
+use flotilla_types::internal::StableHash;
+
+use crate::config::replicated_settings::marked;
+use crate::consistency_check::term_history::TermHistory;
+use crate::io::{Effects, Envelope};
+use crate::shared::Shared;
+use flotilla_cache::internal::known_at;
+use flotilla_cache::{Config, Founding, NamedSettings};
+use flotilla_raft::{CommittedConflict, Entry, Message, Payload, Persist};
+use flotilla_types::{CalendarTime, ClusterId, Index, Level, NodeId, Position};
+use serde::{Deserialize, Serialize};
+
+/// The highest 24 bits of an identity come from the cluster's id, so that a server without data
+/// knows which foundings it may join. All bits that are not named here are random.
+const OF_CLUSTER: u64 = !(u64::MAX >> 24);
+
+/// The bit of an identity which says that the founding is the first entry of its log.
+const IS_FIRST: u64 = 2;
+
+/// The bit which says, only in messages, that the founding binds the sender.
+const BINDS: u64 = 1;
+
+/// What the log decides from level 2 on, beside the cache. The head of a snapshot has it too.
+// Checkpoints store its fields by position.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct Founded {
+    pub(crate) entry: FoundingEntry,
+    /// The cache's settings at the founding.
+    pub(crate) settings: NamedSettings,
+    /// What servers were last started with, if they ever had other settings than the founding.
+    pub(crate) servers: Vec<(NodeId, NamedSettings)>,
+    pub(crate) terms: TermHistory,
+}
+
+/// The identity of a founding, and the index of its entry.
+// Checkpoints store its fields by position.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct FoundingEntry {
+    id: u64,
+    pub(crate) index: Index,
+}
+
+impl FoundingEntry {
+    pub(crate) fn of(entry: &Entry) -> Option<FoundingEntry> {
+        let Payload::Command(bytes) = &entry.payload else {
+            return None;
+        };
+        let id = Founding::decode(bytes)?.id;
+        let index = entry.position.index;
+        Some(FoundingEntry { id, index })
+    }
+}
+
+impl Founded {
+    pub(crate) fn new(index: Index, founding: &Founding) -> Founded {
+        Founded {
+            entry: FoundingEntry {
+                id: founding.id,
+                index,
+            },
+            settings: match founding.id & IS_FIRST {
+                // The cluster rises from level 1, and these are the settings of that level.
+                0 => founding.settings.clone(),
+                _ => marked(founding.level, founding.settings.clone()),
+            },
+            servers: Vec::new(),
+            terms: TermHistory::default(),
+        }
+    }
+
+    /// Makes the founding of a cluster that begins with the state of another one. `settings` are
+    /// those that this server starts with.
+    pub(crate) fn restored(
+        cluster: ClusterId,
+        index: Index,
+        digest: u64,
+        settings: &Config,
+    ) -> Founded {
+        let seed = StableHash::of(cluster.0).number(index.0).number(digest);
+        let drawn = Foundings::new(seed.finish(), None).drawn;
+        Founded::new(
+            index,
+            &Founding::new(
+                part_of(cluster) | drawn | IS_FIRST,
+                CalendarTime::default(),
+                settings,
+            ),
+        )
+    }
+}
+
+/// What a server knows about foundings, committed or not.
+// Checkpoints store its fields by position.
+#[derive(Clone, Copy, Debug, Serialize, Deserialize)]
+pub(crate) struct Foundings {
+    /// The random part, should this server be the founder.
+    drawn: u64,
+    in_log: Option<FoundingEntry>,
+    /// What the leader of the present term last named.
+    of_leader: Option<u64>,
+}
+
+impl Foundings {
+    pub(crate) fn new(seed: u64, in_log: Option<FoundingEntry>) -> Foundings {
+        Foundings {
+            // The added number only sets this hash apart from others of the same seed.
+            drawn: StableHash::of(seed).number(u64::MAX).finish()
+                & !(OF_CLUSTER | IS_FIRST | BINDS),
+            in_log,
+            of_leader: None,
+        }
+    }
+}
+
+/// Returns the bits that all foundings of this cluster share.
+fn part_of(cluster: ClusterId) -> u64 {
+    StableHash::of(cluster.0).finish() & OF_CLUSTER
+}
+
+/// Makes the command that bootstraps a cluster. Only the first entry of a log has `overrides`.
+fn founding_at(
+    level: Level,
+    id: u64,
+    epoch: CalendarTime,
+    config: &Config,
+    overrides: Option<&CacheOverrides>,
+) -> Founding {
+    let mut founding = Founding::new(id, epoch, &config.nearest_at(level));
+    founding.level = level;
+    if let Some(overrides) = overrides.filter(|overrides| overrides.apply_at(level)) {
+        founding.settings = known_at(level, overrides.of_new_cluster(config).named());
+    }
+    founding
+}
+
+/// Makes the founding for a log that a scenario prescribes (`seed_log.rs`). It is the same on all
+/// servers of the cluster.
+pub(crate) fn given_founding(setup: &Setup) -> Founding {
+    let cluster = setup.member.cluster;
+    let id = part_of(cluster) | Foundings::new(cluster.0, None).drawn | IS_FIRST;
+    let config = &setup.config;
+    founding_at(
+        config.level,
+        id,
+        CalendarTime::default(),
+        &config.cache,
+        Some(&setup.overrides),
+    )
+}
+
+impl Shared {
+    /// See [`Replica::level`](crate::Replica::level).
+    pub(crate) fn level(&self) -> Level {
+        let founded = |_| self.cache.level().max(Level::TWO);
+        self.foundings.in_log.map_or(Level::ONE, founded)
+    }
+
+    /// The identity of the founding that binds this server.
+    pub(crate) fn founding(&self) -> Option<ClusterId> {
+        let entry = self.foundings.in_log?;
+        (entry.index <= self.raft.commit()).then_some(ClusterId(entry.id))
+    }
+
+    /// The founding that this server would propose as its next entry. A cluster keeps the identity
+    /// that it has.
+    pub(crate) fn draw_founding(
+        &self,
+        level: Level,
+        epoch: CalendarTime,
+        config: &Config,
+    ) -> Founding {
+        let is_first = self.raft.log().last() == Position::ZERO;
+        let drawn = part_of(self.member.cluster) | self.foundings.drawn;
+        let id = match self.foundings.in_log {
+            Some(entry) => entry.id,
+            None if is_first => drawn | IS_FIRST,
+            None => drawn,
+        };
+
+        founding_at(
+            level,
+            id,
+            epoch,
+            config,
+            is_first.then_some(&self.overrides),
+        )
+    }
+
+    /// Tells whether the checks of this file are on. They are off with injected bugs, which would
+    /// not show if the server refused what they lead to.
+    fn has_guards(&self) -> bool {
+        !self.member.mutants.any()
+    }
+
+    /// What messages say in place of the cluster's id.
+    pub(crate) fn cluster_name(&self) -> ClusterId {
+        let binds = if self.founding().is_some() { BINDS } else { 0 };
+        match self.foundings.in_log {
+            Some(entry) if self.has_guards() => ClusterId(entry.id | binds),
+            _ => self.member.cluster,
+        }
+    }
+
+    /// Updates the founding and the level from the records that consensus has just produced. A
+    /// second call changes nothing.
+    pub(crate) fn note_founding(&mut self) {
+        self.find_founding();
+        let is_new = self.raft.log().last() == Position::ZERO;
+        self.raft.set_level(if is_new {
+            self.config.level
+        } else {
+            self.level()
+        });
+    }
+
+    /// Finds the founding in the log, and tells consensus which entries are foreign to the
+    /// leader's.
+    fn find_founding(&mut self) {
+        let in_log = &mut self.foundings.in_log;
+        if let Some(founded) = &self.founded {
+            *in_log = Some(founded.entry);
+            return self.raft.set_foreign_from(None);
+        }
+
+        for record in &self.output.records {
+            match record {
+                Persist::Entry(entry) => {
+                    let kept = in_log.filter(|founding| founding.index < entry.position.index);
+                    *in_log = kept.or_else(|| FoundingEntry::of(entry));
+                }
+                Persist::Reset(_) => *in_log = None,
+                Persist::HardState { .. } | Persist::Snapshot(_) => {}
+            }
+        }
+
+        let foreign = self
+            .foundings
+            .of_leader
+            .and_then(|id| self.foreign_from(id));
+        self.raft.set_foreign_from(foreign);
+    }
+
+    /// Returns the index from which this server's log has nothing to do with that of the founding
+    /// `id`.
+    fn foreign_from(&self, id: u64) -> Option<Index> {
+        match self.foundings.in_log {
+            Some(own) if own.id == id => None,
+            _ if id & IS_FIRST != 0 => Some(Index(1)),
+            own => own.map(|own| own.index),
+        }
+    }
+
+    /// Whether the message is for this server's cluster, whatever the founding.
+    pub(crate) fn is_of_cluster(&self, name: ClusterId) -> bool {
+        name == self.member.cluster || name.0 & OF_CLUSTER == part_of(self.member.cluster)
+    }
+
+    /// Whether consensus may see the message. Stops the server if a majority has another history.
+    pub(crate) fn admits(&mut self, envelope: &Envelope, out: &mut Effects) -> bool {
+        if !self.has_guards() {
+            return true;
+        }
+
+        self.note_founding();
+        let name = envelope.cluster;
+        let message = &envelope.message;
+        let id = (name != self.member.cluster).then_some(name.0 & !BINDS);
+        let first_foreign = match id {
+            Some(id) => self.foreign_from(id),
+            None => self.foundings.in_log.map(|own| own.index),
+        };
+        let is_from_leader = matches!(
+            message,
+            Message::AppendRequest(_) | Message::SnapshotRequest(_)
+        );
+        let is_current = message.term() >= self.raft.term();
+
+        // Nothing that is committed here belongs to another founding than the sender's.
+        if first_foreign.is_none_or(|from| from > self.raft.commit()) {
+            if is_from_leader && is_current {
+                self.foundings.of_leader = id;
+                self.note_founding();
+                self.output.conflict = self.contradiction(envelope);
+            }
+            return self.output.conflict.is_none();
+        }
+
+        // The sender lacks the founding that binds this server. If another one binds the sender,
+        // the two have different histories.
+        if id.is_some() && name.0 & BINDS != 0 {
+            if is_from_leader {
+                let leader = envelope.from;
+                self.stop(StopError::OtherFounding { leader }, out);
+            }
+            return false;
+        }
+
+        // The sender may only be behind. Pass on its requests only if Raft is sure to refuse them,
+        // for an outdated log or term. Other messages pass.
+        let last = self.raft.log().last();
+        match message {
+            Message::PreVoteRequest(request) => request.last < last,
+            Message::VoteRequest(request) => request.last < last,
+            Message::AppendRequest(_) | Message::SnapshotRequest(_) | Message::TimeoutNow(_) => {
+                !is_current
+            }
+            _ => true,
+        }
+    }
+
+    /// The first entry in a leader's message that differs from an applied one.
+    fn contradiction(&self, envelope: &Envelope) -> Option<CommittedConflict> {
+        let (first, entries) = match &envelope.message {
+            Message::AppendRequest(request) => (request.previous, &request.entries[..]),
+            Message::SnapshotRequest(request) => (request.covers, &[][..]),
+            _ => return None,
+        };
+
+        let terms = &self.founded.as_ref()?.terms;
+        let sent = [first]
+            .into_iter()
+            .chain(entries.iter().map(|entry| entry.position));
+        let mut applied = sent.take_while(|sent| sent.index <= self.applied.index);
+        applied.find_map(|sent| {
+            let held = terms
+                .term_at(sent.index)
+                .filter(|held| *held != sent.term)?;
+            Some(CommittedConflict {
+                leader: envelope.from,
+                sent,
+                held: Position::new(held, sent.index),
+                commit: self.raft.commit(),
+            })
+        })
+    }
+
+    /// Whether a leader's snapshot continues what this server has applied. If not, the server
+    /// stops.
+    pub(crate) fn admits_snapshot(&mut self, theirs: Option<&Founded>, out: &mut Effects) -> bool {
+        if !self.has_guards() {
+            return true;
+        }
+
+        let own = self.founded.as_ref();
+        let difference = own.zip(theirs).and_then(|(own, theirs)| {
+            own.terms
+                .first_difference(self.applied.index, &theirs.terms)
+        });
+        if let Some(index) = difference {
+            let commit = self.raft.commit();
+            self.stop(StopError::SnapshotConflict { index, commit }, out);
+        }
+        difference.is_none()
+    }
+}

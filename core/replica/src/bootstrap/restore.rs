@@ -1,0 +1,99 @@
+//! Begins a new cluster with the state of another one: from a backup, or from the one disk that is
+//! left.
+
+use super::bootstrap_id::Founded;
+use crate::config::{Config, Member};
+use crate::consistency_check::applied_digest::AppliedDigest;
+use crate::io::Effects;
+use crate::io::error::StopError;
+use crate::persistence::codec::{SnapshotEncoder, SnapshotHead};
+use crate::server::Replica;
+use flotilla_cache::Cache;
+use flotilla_raft::Membership;
+use flotilla_storage::{
+    Disk, DiskOp, HardState, Identity, Record, RecoveryError, SnapshotFileWriter, recover,
+};
+use flotilla_types::{Incarnation, Index, Level, Position, Term};
+use std::sync::Arc;
+
+const PIECE_BYTES: usize = 1 << 20;
+
+/// Writes the files of a server of a new cluster to an empty disk. `cache` has applied the entries
+/// up to `index`, which is not 0. Every first voter needs the same cache: at level 2, another one
+/// gives another founding, and they refuse each other. `progress` gets the bytes written so far.
+///
+/// # Errors
+/// The disk fails.
+pub fn restore_disk(
+    (cache, index): (&Cache, Index),
+    config: &Config,
+    member: &Member,
+    disk: &mut dyn Disk,
+    mut progress: impl FnMut(u64),
+) -> Result<(), RecoveryError> {
+    let identity = Identity {
+        cluster: member.cluster,
+        node: member.node,
+        incarnation: Incarnation::FIRST,
+    };
+    let mut wal = recover(disk, identity, &config.storage)?.wal;
+
+    let digest = AppliedDigest::of_founding(member.cluster.0, cache);
+    let founded = if cache.level() > Level::ONE {
+        let founded = Founded::restored(member.cluster, index, digest.effects, &config.cache);
+        Some(Arc::new(founded))
+    } else {
+        None
+    };
+    let head = SnapshotHead {
+        cluster: member.cluster,
+        digest,
+        membership: Membership::of_voters(&member.voters),
+        founded,
+    };
+
+    // Write the cache as a snapshot.
+    let term = Term(1);
+    let mut encoder = SnapshotEncoder::new(&head, cache);
+    let mut written = 0;
+    let (mut file, begin) = SnapshotFileWriter::begin(identity, Position::new(term, index));
+    let mut execute = |op: &DiskOp| op.execute(disk).map_err(RecoveryError::Disk);
+    execute(&begin)?;
+    while let Some(piece) = encoder.next_piece(PIECE_BYTES) {
+        written += piece.len() as u64;
+        execute(&file.append(piece))?;
+        progress(written);
+    }
+
+    // Begin a log that names it. The empty write shows recovery that the first one was durable.
+    let (mark, mut ops) = file.finish();
+    ops.extend(wal.append(&[
+        Record::HardState(HardState { term, vote: None }),
+        Record::Reset(mark),
+        Record::Commit(index),
+    ]));
+    ops.extend(wal.append(&[]));
+    ops.iter().try_for_each(execute)
+}
+
+impl Replica {
+    /// Applies all entries of the log, and returns the cache and the last index. That includes
+    /// entries which this server does not know to be committed, because they may have been
+    /// acknowledged.
+    ///
+    /// # Errors
+    /// An entry has a command that this release does not know.
+    pub fn into_whole_state(mut self) -> Result<(Cache, Index), StopError> {
+        let log = self.shared.raft.log().clone();
+        let mut effects = Effects::default();
+        for entry in log.range(self.shared.applied.index, log.last().index) {
+            if self.shared.failed.is_none() {
+                self.apply(self.shared.called_at, entry, &mut effects);
+                effects.clear();
+            }
+        }
+        self.shared
+            .failed
+            .map_or(Ok((self.shared.cache, self.shared.applied.index)), Err)
+    }
+}

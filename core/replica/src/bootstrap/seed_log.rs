@@ -1,0 +1,46 @@
+//! Writes a disk whose log has given terms, so that a simulation can begin in any state of Raft.
+
+use super::bootstrap_id::given_founding;
+use crate::config::Setup;
+use crate::persistence::codec;
+use flotilla_cache::internal::StampedCommand;
+use flotilla_raft::{Entry, Payload};
+use flotilla_storage::{Disk, HardState, Identity, Record, RecoveryError, recover};
+use flotilla_types::{Index, Level, Position, Term};
+
+/// Writes the log of a follower in `term` that has not voted, and knows of no commit, to an empty
+/// disk. `entries` has the term of each entry. The first bootstraps the cluster, as in every log
+/// from level 2 on, and the others are empty.
+///
+/// # Errors
+/// The disk fails.
+pub fn write_given_log(
+    setup: &Setup,
+    term: Term,
+    entries: &[Term],
+    disk: &mut dyn Disk,
+) -> Result<(), RecoveryError> {
+    let mut records = vec![Record::HardState(HardState { term, vote: None })];
+    for (term, index) in entries.iter().zip(1..) {
+        let payload = match index {
+            1 if setup.config.level > Level::ONE => {
+                Payload::Command(StampedCommand::from(given_founding(setup)).encode())
+            }
+            _ => Payload::Noop,
+        };
+        let position = Position::new(*term, Index(index));
+        records.push(codec::entry_record(Entry { position, payload }));
+    }
+
+    let identity = Identity {
+        cluster: setup.member.cluster,
+        node: setup.member.node,
+        incarnation: setup.member.incarnation,
+    };
+    let mut wal = recover(disk, identity, &setup.config.storage)?.wal;
+    let mut ops = wal.append(&records);
+    // A later write shows recovery that the first one was durable.
+    ops.extend(wal.append(&[]));
+    let written = ops.iter().try_for_each(|op| op.execute(disk));
+    written.map_err(RecoveryError::Disk)
+}

@@ -1,0 +1,26 @@
+//! Recognizes a leader's request to take over (TimeoutNow) that may be outdated.
+//!
+//! A request to take over may have waited while this server stood still, and the leader may have
+//! given up since. An election would then depose it for nothing. A leader that still transfers
+//! leadership repeats its request with each heartbeat.
+
+use crate::server::Replica;
+use flotilla_raft::ClockJump;
+use flotilla_raft::internal::Event;
+use flotilla_types::Instant;
+use flotilla_types::internal::FormerBehavior;
+
+impl Replica {
+    /// Whether the messages that arrive now may have waited during a standstill.
+    pub(crate) fn may_transfer_be_late(&self, now: Instant) -> bool {
+        let shared = &self.shared;
+        let in_this_step = shared.output.events.iter().find_map(|event| match event {
+            Event::ClockJumped { jump } => Some((now, *jump)),
+            _ => None,
+        });
+        let jump = in_this_step.or(self.monitoring.clock_jump());
+        let was_just_paused = matches!(jump, Some((at, ClockJump::Forward { .. }))
+            if now.since(at) < shared.config.raft.election_timeout_min);
+        was_just_paused && !shared.release.has(FormerBehavior::LateTransfersCount)
+    }
+}

@@ -1,0 +1,144 @@
+//! What a server reports about itself: metrics and alerts.
+//!
+//! This module doesn't know how a host shows them. Start with `observations.rs`, which has what is
+//! kept from step to step. `metrics.rs` and `alerts.rs` derive the present numbers and alerts, and
+//! `metric.rs` and `alert_table.rs` explain each. A host has a [`Monitor`], which adds what only
+//! the host knows, and judges progress in `health.rs`.
+
+mod alert_table;
+mod alerts;
+mod cache_bound;
+mod config;
+mod duplicate_ids;
+mod fallbacks;
+mod health;
+mod impaired_voters;
+pub mod metric;
+mod metrics;
+mod monitor;
+mod observations;
+pub(crate) mod readiness;
+mod round_trips;
+mod stalled_writes;
+
+pub(crate) use alert_table::NEARLY_FULL_PERCENT;
+pub use alert_table::{Alert, AlertKey, AlertKind, DiskUsage, QuorumCount, Severity};
+pub use cache_bound::CacheBound;
+pub use config::AlertsConfig;
+pub use duplicate_ids::Duplicates;
+pub use fallbacks::{LeaseObstacle, ReadCounts};
+pub use health::{ClientWrites, Connectivity, Health, HealthReport, StallCause};
+pub use impaired_voters::Impaired;
+pub(crate) use metrics::Waiting;
+pub use metrics::{FollowerMetrics, Metrics, RoleKind, Sent};
+pub use monitor::{HostFacts, Monitor};
+pub(crate) use observations::Observations;
+pub use round_trips::{RoundTrips, Times};
+
+use crate::io::Consistency;
+use crate::shared::Shared;
+use flotilla_cache::internal::{RemovalReason, Removed};
+use flotilla_raft::internal::Event;
+use flotilla_raft::{ClockJump, LeaseRefusal, Raft};
+use flotilla_types::Instant;
+use serde::{Deserialize, Serialize};
+
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Monitoring {
+    observations: Observations,
+    key_stats: KeyStats,
+    read_counts: ReadCounts,
+    /// Why a lease read last had to wait for a quorum.
+    lease_refusal: Option<LeaseRefusal>,
+}
+
+/// [`Monitoring`] for a checkpoint, which has these fields in two places.
+pub(crate) type Stored = (Observations, KeyStats);
+
+/// What has happened to keys since this server started. It never changes what the server does.
+// Checkpoints store its fields by position.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct KeyStats {
+    /// The keys found by the Redis commands that this server has answered or proposed.
+    pub hits: u64,
+    pub misses: u64,
+    pub expired: u64,
+    pub evicted: u64,
+}
+
+impl Monitoring {
+    pub(crate) fn record_event(&mut self, now: Instant, event: &Event, raft: &Raft) {
+        self.observations.record_event(now, event, raft);
+        match event {
+            Event::LeaseRead { .. } => self.read_counts.lease += 1,
+            Event::LeaseReadRefused { why } => {
+                self.read_counts.lease_fallback += 1;
+                self.lease_refusal = Some(why.clone());
+            }
+            _ => {}
+        }
+    }
+
+    pub(crate) fn count_read_request(&mut self, consistency: Consistency) {
+        match consistency {
+            Consistency::Quorum => self.read_counts.quorum += 1,
+            Consistency::Stale => self.read_counts.stale += 1,
+            // The leader counts it in `record_event`, once its path is known.
+            Consistency::Lease => {}
+        }
+    }
+
+    pub(crate) fn read_counts(&self) -> ReadCounts {
+        self.read_counts
+    }
+
+    /// Updates the observations at the end of a step.
+    pub(crate) fn observe(&mut self, shared: &Shared, now: Instant) {
+        self.observations.observe(
+            now,
+            &shared.raft,
+            shared.applied.index,
+            &shared.config.alerts,
+        );
+    }
+
+    pub(crate) fn count_reads(&mut self, hits: u64, misses: u64) {
+        self.key_stats.hits += hits;
+        self.key_stats.misses += misses;
+    }
+
+    pub(crate) fn count_removals(&mut self, all: &[Removed]) {
+        for removed in all {
+            match removed.why {
+                RemovalReason::Expired => self.key_stats.expired += 1,
+                RemovalReason::Evicted(_) | RemovalReason::EvictedByModel => {
+                    self.key_stats.evicted += 1
+                }
+            }
+        }
+    }
+
+    /// Returns the latest jump of the clock, with its time. It is the only observation that changes
+    /// what the server does.
+    pub(crate) fn clock_jump(&self) -> Option<(Instant, ClockJump)> {
+        self.observations.clock_jump
+    }
+
+    pub(crate) fn key_stats(&self) -> KeyStats {
+        self.key_stats
+    }
+
+    pub(crate) fn stored(&self) -> Stored {
+        (self.observations.clone(), self.key_stats)
+    }
+
+    pub(crate) fn restored(stored: Stored) -> Monitoring {
+        let (observations, key_stats) = stored;
+        Monitoring {
+            observations,
+            key_stats,
+            ..Monitoring::default()
+        }
+    }
+}

@@ -1,0 +1,262 @@
+//! Writes to the write-ahead log.
+//!
+//! One write is in progress at a time. Records that arrive meanwhile form the next write, so one
+//! flush serves many entries (group commit).
+//!
+//! Each write takes the commit index along, which needs no further sync. A commit index that has
+//! waited for 750 ms gets a write of its own: after a restart, a server refuses to give up only the
+//! entries that its disk calls committed.
+
+use crate::io::event::Event;
+use crate::io::{DiskQueue, Effects, Write, WriteId};
+use crate::server::Replica;
+use flotilla_raft::Standing;
+use flotilla_storage::{DiskOp, Record, Wal};
+use flotilla_types::{Duration, Index, Instant, Level, Position};
+use serde::{Deserialize, Serialize};
+
+/// From level 3 on, the commit index waits this long for a write that takes it along, and then gets
+/// one of its own. That leaves 250 ms for the sync, so that the index is durable within a second.
+const COMMIT_WRITE_DELAY: Duration = Duration::millis(750);
+
+/// The most snapshots on the disk: the two that are kept, and two that are to replace them.
+const MAX_SNAPSHOTS: usize = 4;
+
+/// The write-ahead log, with the records that wait to be written. Consensus numbers its records,
+/// and is told up to which number they are durable.
+// Checkpoints store its fields by position.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub(crate) struct LogQueue {
+    wal: Wal,
+    /// Records that wait for the write in progress.
+    queue: Vec<Record>,
+    /// The payload bytes in `queue`.
+    queued_bytes: u64,
+    /// Operations without a record: repairs of recovery, and removals of old files.
+    other_ops: Vec<DiskOp>,
+    inflight: Option<PendingWrite>,
+    /// The number of writes so far.
+    written: u64,
+    /// The commit index in the newest write.
+    commit_recorded: Index,
+    /// Since when the commit index has been higher than that. Always `None` below level 3.
+    #[serde(skip)]
+    pub(crate) commit_waits_since: Option<Instant>,
+    /// The consensus record that names the newest snapshot, until it is durable.
+    snapshot_record: Option<SnapshotRecord>,
+    /// Whether the last write was empty. Its mark proves that everything before it was durable, so
+    /// recovery cannot take later corruption for an interrupted write.
+    sealed: bool,
+}
+
+/// The write in progress.
+// Checkpoints store its fields by position.
+#[derive(Clone, Copy, Debug, Serialize, Deserialize)]
+struct PendingWrite {
+    number: u64,
+    /// The number of the last consensus record in the write.
+    last_record: u64,
+}
+
+/// A consensus record that names a snapshot.
+// Checkpoints store its fields by position.
+#[derive(Clone, Copy, Debug, Serialize, Deserialize)]
+struct SnapshotRecord {
+    number: u64,
+    covers: Position,
+}
+
+/// What a finished write has made durable.
+pub(crate) struct DurableWrite {
+    /// The number of the last consensus record in the write.
+    pub(crate) last_record: u64,
+    /// The snapshot that counts from now on, if the write names the newest one.
+    pub(crate) snapshot: Option<Position>,
+}
+
+impl LogQueue {
+    pub(crate) fn new(wal: Wal, repairs: Vec<DiskOp>, commit: Index) -> LogQueue {
+        LogQueue {
+            wal,
+            queue: Vec::new(),
+            queued_bytes: 0,
+            other_ops: repairs,
+            inflight: None,
+            written: 0,
+            commit_recorded: commit,
+            commit_waits_since: None,
+            snapshot_record: None,
+            sealed: false,
+        }
+    }
+
+    /// Returns the number of the write in progress.
+    pub(crate) fn in_progress(&self) -> Option<u64> {
+        self.inflight.map(|write| write.number)
+    }
+
+    pub(crate) fn wal(&self) -> &Wal {
+        &self.wal
+    }
+
+    /// Adds consensus record `number`. Once a record that names a snapshot is durable, the queue
+    /// removes older files.
+    pub(crate) fn push(&mut self, record: Record, number: u64) {
+        if let Record::Snapshot(mark) | Record::Reset(mark) = &record {
+            self.snapshot_record = Some(SnapshotRecord {
+                number,
+                covers: mark.position,
+            });
+        }
+        if let Record::Entry(entry) = &record {
+            self.queued_bytes += entry.payload.len() as u64;
+        }
+        self.queue.push(record);
+        self.sealed = false;
+    }
+
+    pub(crate) fn add_ops(&mut self, ops: Vec<DiskOp>) {
+        self.other_ops.extend(ops);
+    }
+
+    /// Counts the writes that are not durable. All waiting records count as one.
+    pub(crate) fn pending(&self) -> u64 {
+        u64::from(self.inflight.is_some()) + u64::from(!self.queue.is_empty())
+    }
+
+    /// Counts the records that wait for the write in progress.
+    pub(crate) fn waiting(&self) -> u64 {
+        self.queue.len() as u64
+    }
+
+    pub(crate) fn queued_bytes(&self) -> u64 {
+        self.queued_bytes
+    }
+
+    /// Whether too many snapshots stay on the disk until the record that names the newest is
+    /// durable.
+    pub(crate) fn has_too_many_snapshots(&self) -> bool {
+        let names_one = |record: &&Record| matches!(record, Record::Snapshot(_) | Record::Reset(_));
+        let queued = self.queue.iter().filter(names_one);
+        self.snapshot_record.is_some()
+            && self.wal.snapshots().count() + queued.count() >= MAX_SNAPSHOTS
+    }
+
+    /// Whether entries wait for the next write, and nothing else does.
+    pub(crate) fn has_only_entries(&self) -> bool {
+        let is_entry = |record: &Record| matches!(record, Record::Entry(_));
+        !self.queue.is_empty() && self.other_ops.is_empty() && self.queue.iter().all(is_entry)
+    }
+
+    /// Begins the next write if no write is in progress. `upto` is the newest consensus record in
+    /// the queue. The write also contains the commit index: this costs no extra flush, and after a
+    /// restart the server does not have to wait for its leader to repeat it.
+    pub(crate) fn flush(&mut self, upto: u64, commit: Index, out: &mut Effects) {
+        if self.inflight.is_some() || (self.queue.is_empty() && self.other_ops.is_empty()) {
+            return;
+        }
+
+        let mut ops = std::mem::take(&mut self.other_ops);
+        if !self.queue.is_empty() {
+            self.record_commit(commit);
+            ops.extend(self.wal.append(&self.queue));
+            self.queue.clear();
+            self.queued_bytes = 0;
+        }
+
+        self.written += 1;
+        self.inflight = Some(PendingWrite {
+            number: self.written,
+            last_record: upto,
+        });
+        let id = WriteId {
+            queue: DiskQueue::Log,
+            number: self.written,
+        };
+        out.writes.push(Write { id, ops });
+    }
+
+    fn record_commit(&mut self, commit: Index) {
+        if commit > self.commit_recorded {
+            self.queue.push(Record::Commit(commit));
+            self.commit_recorded = commit;
+            self.commit_waits_since = None;
+        }
+    }
+
+    /// When the commit index gets a write of its own. `None` while the log has another write.
+    pub(crate) fn commit_due(&self) -> Option<Instant> {
+        if self.pending() > 0 {
+            return None;
+        }
+        Some(self.commit_waits_since? + COMMIT_WRITE_DELAY)
+    }
+
+    /// Queues the last writes before a shutdown. Returns true once everything is durable, including
+    /// the last commit index and a final mark.
+    pub(crate) fn close(&mut self, commit: Index) -> bool {
+        self.record_commit(commit);
+        let quiet = self.pending() == 0 && self.other_ops.is_empty();
+        if quiet && !self.sealed {
+            self.sealed = true;
+            self.other_ops = self.wal.append(&[]);
+            return false;
+        }
+        quiet
+    }
+
+    /// Ends the write with this number. Returns `None` if it is not the write in progress.
+    pub(crate) fn durable(&mut self, number: u64) -> Option<DurableWrite> {
+        let write = self.inflight.take_if(|write| write.number == number)?;
+
+        let snapshot_record = self
+            .snapshot_record
+            .take_if(|record| record.number <= write.last_record);
+        if snapshot_record.is_some() {
+            self.other_ops.extend(self.wal.trim());
+        }
+
+        Some(DurableWrite {
+            last_record: write.last_record,
+            snapshot: snapshot_record.map(|record| record.covers),
+        })
+    }
+}
+
+impl Replica {
+    /// Gives the commit index a write of its own if no other write has taken it along in time.
+    /// After a restart, a server defends only the entries that its disk calls committed. Without
+    /// this, it would give up the last write before an idle time to a majority that has lost it.
+    pub(crate) fn record_commit_if_idle(&mut self, now: Instant) {
+        let commit = self.shared.raft.commit();
+        if commit <= self.shared.log_queue.commit_recorded || self.level() < Level::THREE {
+            return;
+        }
+
+        let queue = &mut self.shared.log_queue;
+        // Start the wait. If the clock has jumped back, move its start back to now.
+        queue.commit_waits_since =
+            Some(queue.commit_waits_since.map_or(now, |since| since.min(now)));
+        if queue.commit_due().is_some_and(|due| due <= now) {
+            queue.record_commit(commit);
+            queue.sealed = false;
+        }
+    }
+
+    /// Removes old files that recovery quarantined, if this server is a voter: the cluster then has
+    /// everything that it could contribute.
+    pub(crate) fn trim_quarantine(&mut self, now: Instant, out: &mut Effects) {
+        if self.shared.raft.standing() != Standing::Voter {
+            return;
+        }
+
+        let before = self.quarantine.bytes();
+        let ops = self.quarantine.trim(now, &self.shared.config.storage);
+        if !ops.is_empty() {
+            let bytes = before - self.quarantine.bytes();
+            let files = ops.iter().filter(|op| !op.is_barrier()).count() as u64;
+            out.events.push(Event::QuarantineTrimmed { files, bytes });
+            self.shared.log_queue.add_ops(ops);
+        }
+    }
+}

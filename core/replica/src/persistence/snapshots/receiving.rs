@@ -1,0 +1,133 @@
+//! Stores a leader's snapshot, and installs it.
+
+use super::queue::SnapshotJob;
+use super::restoration::{Restoration, restore_failed};
+use super::{Snapshots, identity};
+use crate::io::event::{BugEffect, Event};
+use crate::io::{Discarded, Effects};
+use crate::shared::Shared;
+use flotilla_raft::IncomingSnapshot;
+use flotilla_types::{Index, KnownBug, Position};
+
+/// How many bytes must have arrived before a snapshot's head, which lists the members, is read. No
+/// head is this long.
+const HEAD_BYTES: u64 = 16 << 10;
+
+impl Snapshots {
+    /// Continues with what consensus has received of a leader's snapshot.
+    pub(crate) fn receive(&mut self, shared: &mut Shared, out: &mut Effects) {
+        let received = shared.output.received.take();
+        if shared.member.snapshots_in_files {
+            self.store_arrived(shared, received.is_some(), out);
+        } else if let Some(received) = received {
+            self.store_received(shared, received, out);
+        }
+    }
+
+    /// Stores a leader's snapshot if the cache can read it.
+    fn store_received(
+        &mut self,
+        shared: &Shared,
+        received: flotilla_raft::ReceivedSnapshot,
+        out: &mut Effects,
+    ) {
+        let flotilla_raft::ReceivedSnapshot { covers, data } = received;
+        let max = shared.config.snapshot.piece_bytes;
+        let begun = Restoration::begin(&shared.config, shared.member.cluster, covers, &data);
+        let begun = begun.and_then(|mut restoration| {
+            restoration.read(&data, max)?;
+            Ok(restoration)
+        });
+
+        match begun {
+            Ok(restoration) => {
+                let job = SnapshotJob::received(identity(shared), data, restoration, None);
+                self.submit_received(shared, job, out);
+            }
+            Err(error) => out.events.push(restore_failed(covers, &error)),
+        }
+    }
+
+    /// Stores what has arrived of a leader's snapshot, so that it is never whole in memory. For
+    /// hosts with snapshots in files.
+    fn store_arrived(&mut self, shared: &mut Shared, is_complete: bool, out: &mut Effects) {
+        let max = shared.config.snapshot.piece_bytes;
+        let commit = shared.raft.commit();
+        let incoming = shared.raft.incoming();
+        let is_shutting_down = shared.shutdown.is_some();
+        let incoming =
+            incoming.filter(|incoming| incoming.covers.index > commit && !is_shutting_down);
+        let wanted = incoming.map(|incoming| (incoming.covers, incoming.checksum));
+        self.queue.keep_arriving(wanted, out);
+
+        let has_head = |incoming: &IncomingSnapshot| incoming.data.len() >= HEAD_BYTES;
+        if !is_complete && !incoming.is_none_or(has_head) {
+            return;
+        }
+        let arrived = shared.raft.take_incoming_bytes();
+        if arrived.pieces().next().is_none() {
+            return;
+        }
+        let Some((covers, checksum)) = wanted else {
+            return;
+        };
+
+        if let Some(job) = self.queue.arriving() {
+            job.add(&arrived, is_complete);
+            return self.queue.resume(max, out);
+        }
+        if arrived.start() > 0 {
+            // The beginning of this snapshot could not be read, so the rest is of no use.
+            return;
+        }
+
+        match Restoration::begin(&shared.config, shared.member.cluster, covers, &arrived) {
+            Ok(restoration) => {
+                let arriving = (!is_complete).then_some(checksum);
+                let job = SnapshotJob::received(identity(shared), arrived, restoration, arriving);
+                self.submit_received(shared, job, out);
+            }
+            Err(error) => out.events.push(restore_failed(covers, &error)),
+        }
+    }
+
+    /// See [`Replica::stores_snapshot`](crate::Replica::stores_snapshot).
+    pub(crate) fn stores_snapshot(&self) -> bool {
+        self.queue.has_arrived()
+    }
+
+    /// Queues a leader's snapshot for the disk. An unfinished snapshot of this server is abandoned,
+    /// because it covers less.
+    fn submit_received(&mut self, shared: &Shared, job: SnapshotJob, out: &mut Effects) {
+        let max = shared.config.snapshot.piece_bytes;
+        if let Some(covers) = self.queue.submit(job, max, out) {
+            let snapshot = shared.raft.snapshot();
+            self.taken_at = snapshot.map_or(Index::ZERO, |snapshot| snapshot.covers.index);
+            out.events.push(Event::SnapshotAbandoned { covers });
+        }
+    }
+
+    /// Replaces the cache by the content of the snapshot that consensus has installed.
+    pub(crate) fn install(&mut self, shared: &mut Shared, covers: Position, out: &mut Effects) {
+        let state = self.received_state.take();
+        let state = state.expect("what is installed was restored before it was stored");
+        let mutant = KnownBug::InstallKeepsState;
+        if shared.has_mutant(mutant) {
+            let effect = BugEffect::OldStateKept { covers };
+            out.events.push(Event::KnownBug { mutant, effect });
+        } else {
+            let before = std::mem::replace(&mut shared.cache, state.cache);
+            out.discarded.push(Discarded::new(before));
+        }
+
+        shared.digest = state.digest;
+        shared.founded = state.founded;
+        shared.note_founding();
+
+        shared.applied = covers;
+        self.applied_bytes = 0;
+        self.applied_work = 0;
+
+        self.taken_at = covers.index;
+    }
+}

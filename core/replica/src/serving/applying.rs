@@ -1,0 +1,204 @@
+//! Applies committed entries to the cache, and answers their clients.
+
+use super::redis_commands::requested_keys;
+use crate::bootstrap::bootstrap_id::Founded;
+use crate::consistency_check::applied_digest::AppliedDigest;
+use crate::io::error::StopError;
+use crate::io::event::Event;
+use crate::io::{Effects, Outcome};
+use crate::server::Replica;
+use flotilla_cache::internal::{LogCommand, Removed, StampedCommand};
+use flotilla_cache::{Operation, SessionId};
+use flotilla_raft::{Entry, EventLevel, Payload};
+use flotilla_types::{Index, Instant, Level, Position};
+use std::sync::Arc;
+
+/// The fewest bytes that an operation counts as, toward [`flotilla_raft::Config::apply_bytes`].
+const SMALLEST_OPERATION: u64 = 64;
+
+/// The [work](flotilla_cache::MAX_WORK) of Redis commands that counts as one operation.
+const OPERATION_WORK: u64 = 100;
+
+impl Replica {
+    /// Applies as many committed entries as one step may. The rest follows with the next step,
+    /// which is due at once.
+    pub(crate) fn apply_committed(&mut self, now: Instant, out: &mut Effects) {
+        let commit = self.applies_up_to(out);
+        let mut room = self.shared.config.raft.apply_bytes;
+        let first_notice = self.notices.all.len();
+
+        while room > 0
+            && self.shared.failed.is_none()
+            && let Some(entry) = self.next_to_apply(commit)
+        {
+            let operations = self.apply(now, &entry, out) as u64;
+            self.note_applied(&entry);
+            let work = entry.payload.len().max(operations * SMALLEST_OPERATION);
+            room = room.saturating_sub(work);
+        }
+
+        self.shared.has_more_to_apply = room == 0 && self.shared.applied.index < commit;
+        self.finish_notices(first_notice, out);
+    }
+
+    fn next_to_apply(&self, commit: Index) -> Option<Entry> {
+        let log = self.shared.raft.log();
+        log.range(self.shared.applied.index, commit).next().cloned()
+    }
+
+    /// Applies one entry, and answers its client if that waits here. Returns the entry's cost, as a
+    /// number of operations and removed keys.
+    pub(crate) fn apply(&mut self, now: Instant, entry: &Entry, out: &mut Effects) -> usize {
+        let Position { term, index } = entry.position;
+        assert!(
+            index == self.shared.applied.index.next() || self.shared.member.mutants.any(),
+            "entries are applied in order, and {index} does not follow {}",
+            self.shared.applied.index
+        );
+
+        // The server that proposed the command still has it, and need not decode it.
+        let (origin, proposed) = self.proposals.applied(term, index).unzip();
+        let stamped = match &entry.payload {
+            Payload::Noop | Payload::Membership(_) => None,
+            Payload::Command(bytes) => {
+                let Ok(stamped) = proposed.map_or_else(|| StampedCommand::decode(bytes), Ok) else {
+                    out.events.push(Event::UnknownCommand { index });
+                    self.shared.failed = Some(StopError::UnknownCommand { index });
+                    return 0;
+                };
+                Some(stamped)
+            }
+        };
+
+        // Every entry counts as applied, even one without a command.
+        self.shared.applied = entry.position;
+        self.snapshots.count_entry(&self.shared, entry);
+        self.time.applied(index);
+        self.eviction.applied(index);
+        let level = self.shared.cache.level();
+        self.shared.digest.add_entry(entry, level);
+        let Some(stamped) = stamped else {
+            return 1;
+        };
+
+        let operations = match &stamped.command {
+            LogCommand::Apply(apply) => apply.operation.count(),
+            _ => 1,
+        };
+        self.time.observe_stamp(&self.shared, &stamped, now);
+        if let LogCommand::Apply(apply) = &stamped.command {
+            self.eviction
+                .record_requested_keys(&self.shared, || requested_keys(&apply.operation));
+        }
+
+        // Run the command.
+        let stamped = self.with_mutants(now, index, stamped, out);
+        let settings_before = if changes_settings(&stamped.command) {
+            Some(self.shared.cache.settings().in_force(level))
+        } else {
+            None
+        };
+        let (applied, work, lookups) = self.apply_to_cache(index, &stamped, out);
+        self.shared.digest.add_effects(&applied, level);
+        if level >= Level::THREE {
+            self.snapshots.count_work(work);
+        }
+
+        // Tell the other parts of the server.
+        self.apply_beside_cache(index, &stamped.command, out);
+        self.eviction
+            .learn_from_entry(&self.shared, &stamped.command, &applied, out);
+        self.comparison.bound_frozen_contents(&self.shared, out);
+        if stamped.command == LogCommand::Compare && level >= Level::THREE {
+            self.comparison.freeze_contents(&self.shared, out);
+        }
+
+        // Report what has changed.
+        if self.shared.cache.level() > level {
+            let level = self.shared.cache.level();
+            self.status.forget_own_settings();
+            out.events.push(Event::LevelReached { level, index });
+        }
+        if let Some(before) = settings_before {
+            let settings = self.shared.cache.settings().in_force(level).into_iter();
+            let changed = settings.filter(|setting| !before.contains(setting));
+            out.events
+                .extend(changed.map(|(name, value)| Event::SettingChanged { name, value }));
+        }
+
+        self.forget_if_mutant(index, &stamped.command, &applied, out);
+        let taken = applied.execution;
+        let cost = operations.max((work / OPERATION_WORK) as usize) + applied.removed.len();
+        if self.shared.event_level() == EventLevel::All {
+            out.events.push(Event::Applied {
+                index,
+                command: stamped.command,
+                taken,
+            });
+            self.report_removals(index, applied.removed, applied.sessions_expired, out);
+        }
+
+        if let Some(origin) = origin {
+            // Only the proposer counts, so the sum over all servers has each lookup once.
+            self.monitoring.count_reads(lookups.hits, lookups.misses);
+            let outcome = Outcome::Applied {
+                index,
+                answer: applied.answer,
+            };
+            out.answers.push(origin.response(outcome));
+        }
+        cost
+    }
+
+    /// Applies the part of a command that concerns the servers, and not the cache.
+    fn apply_beside_cache(&mut self, index: Index, command: &LogCommand, out: &mut Effects) {
+        match (command, &mut self.shared.founded) {
+            (LogCommand::Found(founding), None) => {
+                self.shared.founded = Some(Arc::new(Founded::new(index, founding)));
+                self.shared.digest = AppliedDigest::of_founding(founding.id, &self.shared.cache);
+                self.time.set_clock_rate(&self.shared);
+            }
+            (LogCommand::Restarted(restarted), Some(founded)) => {
+                Arc::make_mut(founded).apply(restarted)
+            }
+            (LogCommand::Ahead(by), _) => out.events.push(Event::LogTimeAhead { by: *by }),
+            _ => {}
+        }
+    }
+
+    /// Records an applied entry in the history of terms, and for the comparison of digests.
+    pub(crate) fn note_applied(&mut self, entry: &Entry) {
+        if self.shared.failed.is_none()
+            && let Some(founded) = &mut self.shared.founded
+        {
+            if founded.terms.marks(entry) {
+                Arc::make_mut(founded)
+                    .terms
+                    .add(entry, self.shared.digest.entries);
+            }
+            self.comparison.note_applied(&self.shared);
+        }
+    }
+
+    fn report_removals(
+        &self,
+        index: Index,
+        removed: Vec<Removed>,
+        sessions: Vec<SessionId>,
+        out: &mut Effects,
+    ) {
+        if !removed.is_empty() {
+            out.events.push(Event::KeysRemoved { index, removed });
+        }
+        if !sessions.is_empty() {
+            out.events.push(Event::SessionsExpired { sessions });
+        }
+    }
+}
+
+fn changes_settings(command: &LogCommand) -> bool {
+    match command {
+        LogCommand::Apply(apply) => matches!(apply.operation, Operation::Configure(_)),
+        command => matches!(command, LogCommand::Restarted(_)),
+    }
+}

@@ -1,0 +1,119 @@
+//! Redis commands: the replica runs them against its cache, with the host's script engine.
+
+use crate::io::Effects;
+use crate::server::{Replica, mutants};
+use bytes::Bytes;
+use flotilla_cache::internal::{Applied, Applier, Lookups, StampedCommand};
+use flotilla_cache::{Found, Keyspace, Operation, RedisCommand};
+use flotilla_redis::keys_of;
+use flotilla_types::internal::StableHash;
+use flotilla_types::{Index, Instant, Level, LogTime};
+
+/// The keys that an operation names.
+pub(crate) fn requested_keys(operation: &Operation) -> Vec<Bytes> {
+    match operation {
+        Operation::Batch(operations) | Operation::Series(operations) => {
+            operations.iter().flat_map(requested_keys).collect()
+        }
+        Operation::Redis(command) => keys_of(command).cloned().collect(),
+        other => other.keys(),
+    }
+}
+
+impl Replica {
+    /// Applies a command to the cache. Returns the result, and the work and the lookups of its
+    /// Redis commands.
+    pub(crate) fn apply_to_cache(
+        &mut self,
+        index: Index,
+        stamped: &StampedCommand,
+        out: &mut Effects,
+    ) -> (Applied, u64, Lookups) {
+        let engine = self.scripts.as_deref();
+        let interpreter = |keyspace: &mut Keyspace<'_>, command: &RedisCommand| {
+            flotilla_redis::execute(keyspace, command, engine)
+        };
+        let mut applier = Applier {
+            mutants: self.shared.member.mutants,
+            ..Applier::new(Some(&interpreter), &mut self.notices.all)
+        };
+
+        let applied = self
+            .shared
+            .cache
+            .apply_entry_with(index, stamped, &mut applier);
+
+        out.events
+            .extend(applier.bug.map(|bug| mutants::of_cache(bug, index)));
+        let work = applier.work;
+        self.shared.step_work += work;
+        self.monitoring.count_removals(&applied.removed);
+        (applied, work, applier.lookups)
+    }
+
+    /// Runs read-only Redis commands, for which keys that expire by `expired_by` are absent. It
+    /// records the keys that were found, so that a later entry reports them to all servers.
+    pub(crate) fn read_commands(
+        &mut self,
+        now: Instant,
+        commands: &[RedisCommand],
+        expired_by: LogTime,
+    ) -> Found {
+        let engine = self.scripts.as_deref();
+        // A recording tells the runs of a script apart by their seeds, so the seed also depends on
+        // the server and on how far it has applied.
+        let seed = if self.level() >= Level::THREE {
+            StableHash::of(now.0)
+                .number(self.shared.applied.index.0)
+                .number(self.shared.member.node.0)
+                .finish()
+        } else {
+            now.0
+        };
+
+        let replied = self.shared.cache.read_with_scripts(
+            commands,
+            self.log_time(now),
+            expired_by,
+            seed,
+            |keyspace, command| flotilla_redis::read_with_scripts(keyspace, command, engine),
+        );
+
+        self.monitoring
+            .count_reads(replied.lookups.hits, replied.lookups.misses);
+        self.eviction.record_uses(&self.shared, now, replied.used);
+        self.eviction.record_requested_keys(&self.shared, || {
+            let answered = commands[..replied.replies.len()]
+                .iter()
+                .filter(|command| command.touches());
+            Vec::from_iter(answered.flat_map(keys_of).cloned())
+        });
+        Found::Replies(replied.replies)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use crate::Consistency;
+    use crate::testing::cluster::TestCluster;
+    use flotilla_types::Duration;
+
+    #[test]
+    fn only_the_proposer_counts_the_lookups_of_an_entry_and_only_once() {
+        let counts = |cluster: &mut TestCluster| {
+            cluster.wait(Duration::secs(2));
+            let stats = [1, 2, 3].map(|id| cluster.replica(id).key_stats());
+            stats.map(|stats| (stats.hits, stats.misses))
+        };
+        let mut cluster = TestCluster::new(3);
+        cluster.write(&["INCR", "a"]);
+        cluster.write_twice(&["MGET", "a", "b", "c"]);
+        assert_eq!(counts(&mut cluster), [(1, 2), (0, 0), (0, 0)]);
+
+        // The restart applies the entries again.
+        cluster.read(2, Consistency::Quorum, &["EXISTS", "a", "b"]);
+        cluster.start(1);
+        assert_eq!(counts(&mut cluster), [(0, 0), (1, 1), (0, 0)]);
+        assert_eq!(cluster.replica(1).cache().len(), 1);
+    }
+}

@@ -1,0 +1,181 @@
+//! The leader raises the cluster's level, the version of its features, once every member has said
+//! that it can use the new one.
+//!
+//! A request for that waits here until the level is reached. Then it goes through the log as a
+//! request for level 2, which changes nothing.
+
+use super::Held;
+use crate::io::{Effects, Outcome, Request, RequestBody};
+use crate::server::Replica;
+use crate::serving::pending_requests::RequestOrigin;
+use bytes::Bytes;
+use flotilla_cache::internal::{LogCommand, Raise, StampedCommand};
+use flotilla_cache::{Command, Refusal, Restarted};
+use flotilla_raft::Role;
+use flotilla_types::{CalendarTime, Duration, Instant, Level, NodeId};
+
+/// The level that a request asks for.
+fn wanted(request: &Request) -> Option<Level> {
+    match &request.body {
+        RequestBody::Command(Command::Apply(apply)) => {
+            Raise::of(&apply.operation).map(|Raise(level)| level)
+        }
+        _ => None,
+    }
+}
+
+impl Replica {
+    /// How long members have to answer.
+    fn raise_timeout(&self) -> Duration {
+        Duration(2 * self.shared.config.raft.election_timeout_max.0)
+    }
+
+    /// The highest level that a waiting request asks for.
+    pub(super) fn highest_wanted(&self) -> Option<Level> {
+        let (_, waiting) = self.status.raising.as_ref()?;
+        waiting.iter().filter_map(wanted).max()
+    }
+
+    /// Returns the request, unless this server leads and must raise the level for it first.
+    pub(super) fn hold_raise(&mut self, now: Instant, mut request: Request) -> Option<Request> {
+        if self.status.leads.is_none() {
+            return Some(request);
+        }
+        let Some(level) = wanted(&request) else {
+            return Some(request);
+        };
+        if level <= self.level() {
+            if let RequestBody::Command(Command::Apply(apply)) = &mut request.body {
+                apply.operation = Raise(Level::TWO).into();
+            }
+            return Some(request);
+        }
+
+        let until = now + self.raise_timeout();
+        let (_, waiting) = self.status.raising.get_or_insert((until, Vec::new()));
+        waiting.push(request);
+        // Ask now, because the next round of statuses may be a second away. At level 1, rounds run
+        // only for a raise, and as often as heartbeats, so there is no need.
+        if self.level() > Level::ONE {
+            for member in self.members_below(level, until) {
+                self.ask_status(now, member, None);
+            }
+        }
+        None
+    }
+
+    /// The other members that have not said that they can use `level`, since the first of the
+    /// requests that fail at `until`. An earlier answer does not count: its server may run an older
+    /// release by now.
+    fn members_below(&self, level: Level, until: Instant) -> Vec<NodeId> {
+        let supports_level = |node: &NodeId| {
+            self.status.heard.get(node).is_some_and(|heard| {
+                heard.highest_level >= level && heard.at + self.raise_timeout() >= until
+            })
+        };
+        let mut members = self.shared.raft.membership().members();
+        members.retain(|node| *node != self.shared.member.node && !supports_level(node));
+        members
+    }
+
+    /// Continues with the lowest level that is asked for, which a request for a higher one must not
+    /// prevent.
+    pub(super) fn advance_raise(&mut self, now: Instant, out: &mut Effects) {
+        let Some((until, waiting)) = &self.status.raising else {
+            return;
+        };
+        let until = *until;
+        let lowest = waiting.iter().filter_map(wanted).min();
+        let Some(level) = lowest.filter(|level| *level > self.level()) else {
+            self.status.held = Held::of(self.status.take_waiting());
+            return;
+        };
+
+        // An entry that the leader has proposed, and not applied yet, may raise the level already.
+        if self.status.proposed > self.shared.applied.index {
+            return;
+        }
+        match self.members_below(level, until).first() {
+            None => self.raise_level(now, level),
+            Some(&member) if now >= until => self.refuse_raise(member, out),
+            Some(_) => {}
+        }
+    }
+
+    fn refuse_raise(&mut self, member: NodeId, out: &mut Effects) {
+        let waiting = self.status.raising.take().into_iter();
+        for request in waiting.flat_map(|(_, all)| all) {
+            let refused = Outcome::Refused(Refusal::MemberBelowLevel { member });
+            out.answers
+                .push(RequestOrigin::of(&request).response(refused));
+        }
+        if self.level() == Level::ONE {
+            self.forget_time();
+        }
+    }
+
+    fn raise_level(&mut self, now: Instant, level: Level) {
+        // Wait until all entries of earlier terms are applied: they may change log time or the
+        // level.
+        let Role::Leader(leader) = self.shared.raft.role() else {
+            return;
+        };
+        if self.shared.applied.index < leader.first_of_term {
+            return;
+        }
+
+        let commands = match self.shared.cache.calendar() {
+            Some(calendar) => {
+                let founding =
+                    self.shared
+                        .draw_founding(level, calendar.epoch, self.shared.cache.config());
+                vec![StampedCommand::from(founding).encode()]
+            }
+            None => self.leave_level_one(now, level),
+        };
+
+        if let Ok(position) =
+            self.shared
+                .raft
+                .propose_commands(now, &commands, &mut self.shared.output)
+        {
+            self.status.proposed = position.index;
+            if self.level() == Level::ONE {
+                self.status.held = Held::of(self.status.take_waiting());
+                self.shared.note_founding();
+            }
+        }
+    }
+
+    /// Returns the commands that raise the cluster from level 1. Keys keep the lifetimes that they
+    /// have left, and what each server was started with changes no setting.
+    fn leave_level_one(&mut self, now: Instant, level: Level) -> Vec<Bytes> {
+        let calendar = self
+            .time
+            .majority_calendar(&self.shared, now)
+            .or(self.own_calendar(now));
+        let epoch = calendar
+            .unwrap_or_default()
+            .0
+            .saturating_sub(self.time.exact_log_time(&self.shared, now).0);
+        let founding =
+            self.shared
+                .draw_founding(level, CalendarTime(epoch), self.shared.cache.config());
+
+        let reported = self.status.settings(self.shared.member.node);
+        let differing = reported.filter(|(_, settings)| **settings != founding.settings);
+        let servers: Vec<_> = differing
+            .map(|(node, settings)| (node, settings.clone()))
+            .collect();
+
+        let mut commands = vec![StampedCommand::from(founding).encode()];
+        if !servers.is_empty() {
+            let restarted = Restarted::new(servers, Vec::new());
+            commands.push(
+                self.stamped(now, LogCommand::Restarted(Box::new(restarted)))
+                    .encode(),
+            );
+        }
+        commands
+    }
+}

@@ -1,0 +1,83 @@
+//! A new leader holds back requests until a majority has answered. Before that it does not know the
+//! time, so it could return a key that has expired, or give a new one too short a life.
+
+use crate::io::{Consistency, Effects, Request, RequestBody};
+use crate::server::Replica;
+use crate::serving::pending_requests::{MAX_HELD, MAX_HELD_BYTES, RequestOrigin, command_size};
+use flotilla_types::internal::FormerBehavior;
+use flotilla_types::{Instant, Level};
+
+/// The requests that wait, oldest first.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Held {
+    requests: Vec<Request>,
+    bytes: u64,
+}
+
+impl Held {
+    pub(crate) fn of(requests: Vec<Request>) -> Held {
+        let bytes = requests.iter().map(size).sum();
+        Held { requests, bytes }
+    }
+
+    pub(super) fn len(&self) -> usize {
+        self.requests.len()
+    }
+
+    pub(crate) fn into_requests(self) -> Vec<Request> {
+        self.requests
+    }
+}
+
+fn size(request: &Request) -> u64 {
+    match &request.body {
+        RequestBody::Command(command) => command_size(command),
+        RequestBody::Read { query, .. } => query.size() as u64,
+    }
+}
+
+impl Replica {
+    /// Returns the request, unless it must wait or go to the leader.
+    pub(crate) fn hold_back(
+        &mut self,
+        now: Instant,
+        request: Request,
+        out: &mut Effects,
+    ) -> Option<Request> {
+        self.note_leadership();
+        let leads = self.status.leads.is_some();
+        if self.level() == Level::ONE {
+            return self.hold_raise(now, request);
+        }
+
+        let knows_time = match request.body {
+            RequestBody::Read {
+                consistency: Consistency::Stale,
+                ..
+            } => self.time.was_known(),
+            // A change of members in this step may have made another majority necessary, so check
+            // again that a majority has answered.
+            _ if leads
+                && !(self.shared.release.has(FormerBehavior::WritesDuringChange)
+                    && self.level() < Level::THREE)
+                && self.shared.raft.membership_index() > self.shared.raft.commit() =>
+            {
+                self.time.is_known() && self.may_know_time(now)
+            }
+            _ => self.time.is_known(),
+        };
+        if knows_time || (!self.time.has_calendar() && self.shared.founded.is_some()) {
+            return self.hold_raise(now, request);
+        }
+
+        let held = &mut self.status.held;
+        let is_unbounded = (self.shared.release).has(FormerBehavior::HoldsRequestsInOrder);
+        if leads && held.len() < MAX_HELD && (held.bytes < MAX_HELD_BYTES || is_unbounded) {
+            held.bytes += size(&request);
+            held.requests.push(request);
+        } else {
+            self.shared.redirect(RequestOrigin::of(&request), out);
+        }
+        None
+    }
+}
