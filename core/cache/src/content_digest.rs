@@ -26,6 +26,7 @@ const ROW_WORK: u64 = 64;
 /// cache, so it costs memory only for what the cache has replaced since: see
 /// [`Cache::memory_written`].
 #[derive(Clone, Debug)]
+#[doc(alias = "content digest")]
 pub struct FrozenContents {
     entries: NumberMap<Entry>,
     sessions: Sessions,

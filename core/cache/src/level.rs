@@ -21,6 +21,7 @@ pub type NamedSettings = Vec<(String, String)>;
 /// counts.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
+#[doc(alias = "bootstrap")]
 pub struct Founding {
     /// Drawn by the leader, so that no other founding has it.
     pub id: u64,

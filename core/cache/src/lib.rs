@@ -56,8 +56,10 @@ pub mod eviction;
 mod key_index;
 mod level;
 mod log_command;
+#[doc(alias = "eviction model")]
 pub mod model;
 mod mutants;
+#[doc(alias = "reference model")]
 pub mod naive;
 mod nesting_limit;
 mod notification;

@@ -10,6 +10,7 @@ use bytes::Bytes;
 /// and duplicate requests cause none.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
+#[doc(alias = "wakeup")]
 pub enum Notice {
     /// A list, a sorted set or a stream was written.
     Written {

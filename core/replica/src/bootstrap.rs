@@ -89,6 +89,7 @@ impl Bootstrap {
 /// its members. With another number, servers would disagree on what a majority is. So the first
 /// start decides, and the host stores the number.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[doc(alias = "bootstrap")]
 pub struct Founders(u32);
 
 impl Founders {

@@ -6,8 +6,8 @@
 //! server stops.
 //!
 //! This module doesn't know how digests and verdicts travel (`status/`), and neither proposes an
-//! entry nor takes a snapshot itself. Start with [`Comparison::judge`]. `verdicts.rs` finds who
-//! differs. `contents.rs` adds digests of what the caches contain, which are judged in the same
+//! entry nor takes a snapshot itself. Start with [`ConsistencyCheck::judge`]. `verdicts.rs` finds
+//! who differs. `contents.rs` adds digests of what the caches contain, which are judged in the same
 //! way.
 
 pub(crate) mod applied_digest;
@@ -28,7 +28,7 @@ use flotilla_types::{Incarnation, Index, Instant, NodeId};
 use serde::{Deserialize, Serialize};
 
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Comparison {
+pub(crate) struct ConsistencyCheck {
     results: Results,
     contents: Contents,
     /// The digests of results that this server has collected as the leader.
@@ -37,7 +37,7 @@ pub(crate) struct Comparison {
     content_digests: Digests,
 }
 
-/// [`Comparison`] for a checkpoint, which has these fields in several places.
+/// [`ConsistencyCheck`] for a checkpoint, which has these fields in several places.
 pub(crate) struct Stored {
     pub(crate) results: Results,
     pub(crate) contents: Contents,
@@ -71,12 +71,12 @@ pub(crate) enum Subject {
 /// A verdict, with the digest that it is about.
 pub(crate) type Judgement = (Index, AppliedDigest, Verdict);
 
-impl Comparison {
+impl ConsistencyCheck {
     /// Begins with a cache that is empty, or came from a snapshot.
-    pub(crate) fn new(cache: &Cache) -> Comparison {
-        Comparison {
+    pub(crate) fn new(cache: &Cache) -> ConsistencyCheck {
+        ConsistencyCheck {
             contents: Contents::restored(cache),
-            ..Comparison::default()
+            ..ConsistencyCheck::default()
         }
     }
 
@@ -260,8 +260,8 @@ impl Comparison {
         }
     }
 
-    pub(crate) fn restored(stored: Stored) -> Comparison {
-        Comparison {
+    pub(crate) fn restored(stored: Stored) -> ConsistencyCheck {
+        ConsistencyCheck {
             results: stored.results,
             contents: stored.contents,
             result_digests: stored.result_digests,

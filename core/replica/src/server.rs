@@ -7,13 +7,13 @@ pub(crate) mod sending;
 pub(crate) mod shutdown;
 mod start;
 
-use crate::consistency_check::Comparison;
+use crate::consistency_check::ConsistencyCheck;
 use crate::eviction::Eviction;
 use crate::io::error::StopError;
 use crate::io::event::{Event, OperatorRefusal, ReadObstacle, SnapshotReason};
 use crate::io::{DiskQueue, Effects, Envelope, Input, ModelResponse, OperatorCommand, WriteId};
 use crate::leadership::disk_stall::DiskStall;
-use crate::leadership::stall_detector::Waits;
+use crate::leadership::stall_detector::StallDetector;
 use crate::monitoring::Monitoring;
 use crate::persistence::codec;
 use crate::persistence::snapshots::Snapshots;
@@ -51,8 +51,8 @@ pub struct Replica {
     pub(super) time: Time,
     pub(super) snapshots: Snapshots,
     pub(super) disk_stall: DiskStall,
-    pub(super) waits: Waits,
-    pub(super) comparison: Comparison,
+    pub(super) stalls: StallDetector,
+    pub(super) consistency: ConsistencyCheck,
     pub(super) eviction: Eviction,
     pub(super) monitoring: Monitoring,
     pub(super) status: Statuses,
@@ -118,7 +118,7 @@ impl Replica {
     fn on_input(&mut self, now: Instant, input: Input, out: &mut Effects) {
         let shared = &mut self.shared;
         match input {
-            Input::Message(_) | Input::Request(_) if self.comparison.has_diverged() => {}
+            Input::Message(_) | Input::Request(_) if self.consistency.has_diverged() => {}
             Input::Message(envelope) => self.on_message(now, envelope, out),
             Input::Request(request) => self.on_request(now, request, out),
             Input::Durable(write) => self.on_durable(now, write, out),
@@ -164,7 +164,7 @@ impl Replica {
             }
 
             self.process_output(now, out);
-            self.comparison.read_contents(&self.shared, now, out);
+            self.consistency.read_contents(&self.shared, now, out);
             self.process_status(now, out);
             self.measure_writes(now);
             self.assert_invariants();
@@ -189,8 +189,8 @@ impl Replica {
     /// Runs the exchange of statuses (`status/`), which may depend on the entries that were just
     /// applied, and carries out its output.
     fn process_status(&mut self, now: Instant, out: &mut Effects) {
-        if self.shared.failed.is_some() || self.comparison.has_diverged() {
-            return self.comparison.end_if_diverged(&mut self.shared);
+        if self.shared.failed.is_some() || self.consistency.has_diverged() {
+            return self.consistency.end_if_diverged(&mut self.shared);
         }
 
         self.advance_status(now, out);
@@ -212,7 +212,7 @@ impl Replica {
                 .messages
                 .retain(|(_, message)| message.is_status());
             self.send(out);
-        } else if !is_done || self.comparison.has_diverged() {
+        } else if !is_done || self.consistency.has_diverged() {
             self.process_output(now, out);
         }
     }
@@ -236,7 +236,7 @@ impl Replica {
             self.eviction.deadline(),
             self.time.advance_at(shared, shared.called_at),
             shared.log_queue.commit_due(),
-            self.comparison.read_contents_at(shared),
+            self.consistency.read_contents_at(shared),
         ];
         deadlines.into_iter().fold(None, earlier)
     }
@@ -274,7 +274,7 @@ impl Replica {
             return out.events.push(Event::LateTransferIgnored { leader: node });
         }
 
-        self.waits.on_message(node, &message);
+        self.stalls.on_message(node, &message);
         let from = Address { node, incarnation };
         let Shared { raft, output, .. } = &mut self.shared;
         if message.is_status() {
@@ -415,7 +415,7 @@ impl Replica {
     /// parts.
     fn install(&mut self, covers: Position, out: &mut Effects) {
         self.snapshots.install(&mut self.shared, covers, out);
-        self.comparison.on_install(&self.shared, out);
+        self.consistency.on_install(&self.shared, out);
         self.time.set_clock_rate(&self.shared);
         self.status.forget_own_settings();
         self.note_skipped();

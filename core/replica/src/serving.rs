@@ -40,7 +40,7 @@ impl Replica {
 
         match request.body {
             RequestBody::Command(command) => {
-                if let Some(command) = self.snapshots.pace(&self.shared, origin, command, out) {
+                if let Some(command) = self.snapshots.admit(&self.shared, origin, command, out) {
                     self.propose(now, origin, command, out);
                 }
             }
@@ -154,7 +154,7 @@ impl Replica {
         while self.may_release_writes()
             && let Some((origin, command)) = self.snapshots.release(&self.shared, &mut room)
         {
-            self.waits.on_progress(Work::HeldWrites);
+            self.stalls.on_progress(Work::HeldWrites);
             match self.shared.shutdown {
                 Some(_) => self.shared.redirect(origin, out),
                 None => self.propose(now, origin, command, out),
@@ -278,7 +278,7 @@ impl Replica {
         let time = self.log_time(now);
         // A stale read can't wait for the log to expire keys, so from level 2 on it hides those
         // that have expired by this server's time. `LogTime::ZERO` hides none.
-        let is_stale = staleness.is_some() && self.shared.founded.is_some();
+        let is_stale = staleness.is_some() && self.shared.bootstrap_state.is_some();
         let found = match (self.shared.cache.config().query_refusal(&query), &query) {
             (Some(refusal), _) => Err(refusal),
             (None, Query::Redis(commands)) => {

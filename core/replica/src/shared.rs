@@ -1,7 +1,7 @@
 //! What all parts of a server read: its settings, consensus, the log and the cache. It knows none
 //! of the parts.
 
-use crate::bootstrap::bootstrap_id::{Founded, Foundings};
+use crate::bootstrap::bootstrap_id::{BootstrapState, Foundings};
 use crate::config::cache_overrides::CacheOverrides;
 use crate::config::{Config, Member};
 use crate::consistency_check::applied_digest::AppliedDigest;
@@ -40,7 +40,7 @@ pub(super) struct Shared {
     pub(super) step_work: u64,
     /// The applied state of the founding (`bootstrap/bootstrap_id.rs`). `None` until it has applied
     /// the entry that begins level 2.
-    pub(super) founded: Option<Arc<Founded>>,
+    pub(super) bootstrap_state: Option<Arc<BootstrapState>>,
     pub(super) foundings: Foundings,
     /// The time of the last step.
     pub(super) called_at: Instant,

@@ -13,7 +13,7 @@ mod level_upgrade;
 mod request_hold;
 mod rounds;
 
-pub(crate) use request_hold::Held;
+pub(crate) use request_hold::HeldRequests;
 
 use crate::config::replicated_settings::marked;
 use crate::io::event::SnapshotReason;
@@ -68,7 +68,7 @@ pub(crate) struct Statuses {
     pub(crate) has_news: bool,
     /// The newest entry that the leader has proposed on its own behalf.
     pub(crate) proposed: Index,
-    pub(crate) held: Held,
+    pub(crate) held: HeldRequests,
     /// Requests to raise the level, and when they fail.
     pub(crate) raising: Option<(Instant, Vec<Request>)>,
 }
@@ -124,7 +124,7 @@ impl Replica {
         if std::mem::replace(&mut self.status.leads, leads) != leads {
             self.forget_time();
             self.status.proposed = Index::ZERO;
-            self.comparison.forget_collected();
+            self.consistency.forget_collected();
             self.eviction.forget_shadows();
         }
     }
@@ -166,7 +166,7 @@ impl Replica {
             self.status.report_settings_at = Some(commit);
         }
         self.time.learn(source);
-        self.waits.on_progress(Work::LearningTime);
+        self.stalls.on_progress(Work::LearningTime);
     }
 
     /// Asks, reports and proposes what is due, at the end of a step. It needs no deadline of its
@@ -197,7 +197,7 @@ impl Replica {
             self.report_own_settings(out);
         }
 
-        if self.comparison.prepare_repair(&mut self.shared, now) {
+        if self.consistency.prepare_repair(&mut self.shared, now) {
             self.snapshots
                 .take(&mut self.shared, SnapshotReason::ServerDiffers, out);
         }

@@ -105,7 +105,7 @@ impl Time {
     }
 
     fn follows_calendar(&self, shared: &Shared) -> bool {
-        self.calendar.is_some() && shared.founded.is_some()
+        self.calendar.is_some() && shared.bootstrap_state.is_some()
     }
 
     /// Follows the time of a command that is about to be applied.
@@ -118,7 +118,7 @@ impl Time {
         if let LogCommand::Found(_) = stamped.command {
             // A founding has no time. From here on, an estimate from level 1 could only be ahead of
             // the calendar, so fall back to the time of the last applied entry.
-            if self.calendar.is_some() && shared.founded.is_none() {
+            if self.calendar.is_some() && shared.bootstrap_state.is_none() {
                 self.log_clock.set(shared.cache.time(), now);
             }
             return;

@@ -40,7 +40,7 @@ use std::fs::{self, File, OpenOptions};
 use std::io::{self, ErrorKind, Read, Seek, SeekFrom, Write};
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, MutexGuard};
-use zero_fill::ZerosAhead;
+use zero_fill::ZeroFill;
 
 /// After this many written bytes, a file is dropped from the page cache: see [`free_cached`].
 const CACHED_BYTES: u64 = 2 << 20;
@@ -80,7 +80,7 @@ struct OpenFile {
     /// The bytes written since the file was last dropped from the page cache. `None` for a segment
     /// that was prepared with zeros: it stays cached, because later writes reuse its pages.
     cached: Option<u64>,
-    zeros_ahead: Option<ZerosAhead>,
+    zero_fill: Option<ZeroFill>,
 }
 
 /// Why a data directory can't be opened.
@@ -265,7 +265,7 @@ impl Directory {
                     handle,
                     unsynced,
                     cached,
-                    zeros_ahead: needs_zeros.then(ZerosAhead::default),
+                    zero_fill: needs_zeros.then(ZeroFill::default),
                 },
             );
             self.state().files.entry(file.into()).or_default();
@@ -277,7 +277,7 @@ impl Directory {
         let opened = self.opened(file)?;
         opened.unsynced = true;
         opened.handle.write_all(bytes)?;
-        if let Some(zeros) = &mut opened.zeros_ahead {
+        if let Some(zeros) = &mut opened.zero_fill {
             zeros.extend(&mut opened.handle, bytes.len())?;
         }
 

@@ -24,7 +24,7 @@ use super::rules::{Naming, Owner, file_owner, snapshot_named};
 use super::segments::{self, Reading, Sorted};
 use super::snapshot::{SnapshotError, SnapshotFile};
 use super::streaming_recovery::Unloading;
-use super::unquarantine::TakeBack;
+use super::unquarantine::Unquarantine;
 use super::wal::{LogState, Wal, segment_file};
 use assemble::{Assembled, State, assemble, used};
 use flotilla_types::{Incarnation, Index, SmallMap, Term};
@@ -88,7 +88,7 @@ pub fn recover(
     identity: Identity,
     config: &Config,
 ) -> Result<Recovered, RecoveryError> {
-    let Some(plan) = TakeBack::plan(disk, identity).map_err(RecoveryError::Disk)? else {
+    let Some(plan) = Unquarantine::plan(disk, identity).map_err(RecoveryError::Disk)? else {
         return recover_in_place(disk, identity, config, 0, None);
     };
 
@@ -216,12 +216,12 @@ struct Recovery<'a> {
     repairs: Vec<DiskOp>,
     /// The snapshots that the log names and that can't be used, by file name.
     unusable: SmallMap<String, SnapshotError>,
-    /// The lowest incarnation that the cluster still accepts, if there is a note.
+    /// The lowest incarnation that the cluster still accepts, if there is a marker.
     superseded_by: Option<Incarnation>,
 }
 
 impl Recovery<'_> {
-    /// Looks for notes: files in which an earlier run recorded that the cluster has replaced this
+    /// Looks for markers: files in which an earlier run recorded that the cluster has replaced this
     /// incarnation, or that its state differed from the majority's.
     fn find_notes(&mut self) {
         let disk = self.snapshots.disk;

@@ -1,34 +1,34 @@
-//! Notes for the next recovery. Each is an empty file, whose name says everything.
+//! Markers for the next recovery. Each is an empty file, whose name says everything.
 
 use super::disk::{Disk, DiskOp};
 use bytes::Bytes;
 use flotilla_types::Incarnation;
 
-/// The note that names the lowest incarnation that the cluster still accepts.
-pub(super) const SUPERSEDED: Note = Note("superseded-");
+/// The marker that names the lowest incarnation that the cluster still accepts.
+pub(super) const SUPERSEDED: Marker = Marker("superseded-");
 
-/// The note that names an incarnation whose state differs from a majority's.
-pub(super) const DIVERGED: Note = Note("diverged-");
+/// The marker that names an incarnation whose state differs from a majority's.
+pub(super) const DIVERGED: Marker = Marker("diverged-");
 
-/// A kind of note, given by the prefix of its file name. An incarnation follows the prefix.
+/// A kind of marker, given by the prefix of its file name. An incarnation follows the prefix.
 #[derive(Clone, Copy)]
-pub(super) struct Note(&'static str);
+pub(super) struct Marker(&'static str);
 
-/// Leaves a note on the disk of a server that the cluster has replaced by a later incarnation. The
-/// host executes these operations before it restarts the server. Recovery then assumes that data is
-/// missing.
+/// Leaves a marker on the disk of a server that the cluster has replaced by a later incarnation.
+/// The host executes these operations before it restarts the server. Recovery then assumes that
+/// data is missing.
 #[must_use]
 pub fn supersede(by: Incarnation) -> Vec<DiskOp> {
     SUPERSEDED.write(by)
 }
 
-/// Leaves a note that makes the next recovery quarantine all data of this incarnation.
+/// Leaves a marker that makes the next recovery quarantine all data of this incarnation.
 #[must_use]
 pub fn note_divergence(of: Incarnation) -> Vec<DiskOp> {
     DIVERGED.write(of)
 }
 
-impl Note {
+impl Marker {
     pub(super) fn file(self, incarnation: Incarnation) -> String {
         format!("{}{incarnation}", self.0)
     }
@@ -45,7 +45,7 @@ impl Note {
         ]
     }
 
-    /// Returns the highest incarnation that a note of this kind names.
+    /// Returns the highest incarnation that a marker of this kind names.
     pub(super) fn find(self, disk: &dyn Disk) -> Option<Incarnation> {
         let files = disk.list().into_iter();
         let numbers = files.filter_map(|info| info.name.strip_prefix(self.0)?.parse().ok());

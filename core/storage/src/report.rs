@@ -35,7 +35,7 @@ pub enum Finding {
         /// The incarnation that the host provides.
         given: Incarnation,
     },
-    /// A note says that the cluster continues without this incarnation.
+    /// A marker says that the cluster continues without this incarnation.
     Superseded {
         /// The lowest incarnation that the cluster still accepts.
         by: Incarnation,
@@ -192,7 +192,7 @@ pub enum Finding {
         cluster: ClusterId,
         files: u64,
     },
-    /// A note says that the results of this incarnation differ from those of a majority.
+    /// A marker says that the results of this incarnation differ from those of a majority.
     Diverged,
 }
 
@@ -268,7 +268,7 @@ impl Fault {
 /// Why a file is quarantined.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
 pub enum AsideReason {
-    /// A note that the server is superseded. Recovery has followed it.
+    /// A marker that the server is superseded. Recovery has followed it.
     ObsoleteNote,
     OtherCluster,
     /// A segment of another log, after those of this one.

@@ -6,7 +6,7 @@ use super::record::{Identity, LogEntry};
 use super::recover::{Completeness, Recovered, recover, recover_in_place};
 use super::replay::LogPart;
 use super::report::RecoveryError;
-use super::unquarantine::TakeBack;
+use super::unquarantine::Unquarantine;
 use bytes::Bytes;
 use flotilla_types::Index;
 
@@ -56,8 +56,8 @@ pub fn recover_in_parts(
     config: &Config,
     (bytes, is_needed): (u64, &dyn Fn(&LogEntry) -> bool),
 ) -> Result<(Recovered, Index), RecoveryError> {
-    let take_back = TakeBack::plan(disk, identity).map_err(RecoveryError::Disk)?;
-    if take_back.is_none() {
+    let unquarantine = Unquarantine::plan(disk, identity).map_err(RecoveryError::Disk)?;
+    if unquarantine.is_none() {
         let mut unloading = Unloading {
             room: bytes,
             is_needed,

@@ -1,4 +1,4 @@
-//! Takes back the files that a start with another cluster's id has quarantined.
+//! Restores the files that a start with another cluster's id has quarantined.
 //!
 //! If an operator starts a server with a wrong cluster ID, recovery quarantines its log, and begins
 //! a new one with the next segment number. The next start with the right ID undoes that. This is
@@ -18,7 +18,7 @@ use flotilla_types::{ClusterId, Position, SmallMap};
 const PREFIX_BYTES: u64 = 64 << 10;
 
 /// A plan of renames. As a [`Disk`], it shows the files as they will be after them.
-pub(super) struct TakeBack<'a> {
+pub(super) struct Unquarantine<'a> {
     disk: &'a dyn Disk,
     /// The other cluster.
     cluster: ClusterId,
@@ -112,12 +112,12 @@ fn newest_own(
         .max_by_key(|(segment, _)| segment.sequence)
 }
 
-impl<'a> TakeBack<'a> {
-    /// Plans the renames. Returns `None` if there is nothing to take back.
+impl<'a> Unquarantine<'a> {
+    /// Plans the renames. Returns `None` if there is nothing to restore.
     pub(super) fn plan(
         disk: &'a dyn Disk,
         identity: Identity,
-    ) -> Result<Option<TakeBack<'a>>, DiskError> {
+    ) -> Result<Option<Unquarantine<'a>>, DiskError> {
         let files = disk.list();
         let mut segments = Vec::new();
         for info in &files {
@@ -146,7 +146,7 @@ impl<'a> TakeBack<'a> {
         };
 
         // If that start quarantined nothing, only a crash during its recovery explains it, and its
-        // log must be empty. A log that was used has another origin, so take nothing back.
+        // log must be empty. A log that was used has another origin, so restore nothing.
         if !newest.is_quarantined()
             && !first_foreign.is_quarantined()
             && first_foreign.is_used
@@ -155,7 +155,7 @@ impl<'a> TakeBack<'a> {
             return Ok(None);
         }
 
-        let mut plan = TakeBack {
+        let mut plan = Unquarantine {
             disk,
             cluster,
             to_quarantine: Vec::new(),
@@ -171,7 +171,7 @@ impl<'a> TakeBack<'a> {
         Ok((changes > 0).then_some(plan))
     }
 
-    /// Plans to take back the segments of the log, and to quarantine all others. The log has those
+    /// Plans to restore the segments of the log, and to quarantine all others. The log has those
     /// that its `newest` header lists, and maybe corrupt ones before the number `end`.
     fn add_segments(&mut self, segments: &[FoundSegment], newest: &SegmentHeader, end: u64) {
         let belongs = |segment: &FoundSegment| {
@@ -205,7 +205,7 @@ impl<'a> TakeBack<'a> {
         }
     }
 
-    /// Plans to take back this server's snapshots, and to quarantine all others. Recovery later
+    /// Plans to restore this server's snapshots, and to quarantine all others. Recovery later
     /// quarantines again those that the log does not name.
     fn add_snapshots(&mut self, files: &[FileInfo], identity: Identity) -> Result<(), DiskError> {
         let mut in_place = Vec::new();
@@ -279,7 +279,7 @@ fn has_quarantined(segments: &[FoundSegment], newest: &SegmentHeader) -> bool {
 }
 
 /// The disk as it will be after the renames. It refuses changes, because recovery only reads.
-impl Disk for TakeBack<'_> {
+impl Disk for Unquarantine<'_> {
     fn read(&self, file: &str) -> Result<Bytes, DiskError> {
         self.disk.read(self.present_name(file))
     }

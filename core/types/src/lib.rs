@@ -39,6 +39,7 @@ mod time;
 mod toml_hints;
 mod units;
 #[doc(hidden)]
+#[doc(alias = "formatting")]
 pub mod words;
 
 pub use collections::{List, Map, NumberMap, Set, SmallMap, SmallSet, prefetch};

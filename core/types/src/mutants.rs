@@ -27,6 +27,7 @@ macro_rules! known_bugs {
             #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize)]
             #[serde(rename_all = "kebab-case")]
             #[non_exhaustive]
+            #[doc(alias = "injected bug")]
             pub enum KnownBug {
                 $($([$later])? #[doc = $description] $bug,)+
             }
@@ -220,6 +221,7 @@ impl KnownBug {
 
 /// The injected bugs that are switched on, and the rules that a reader has replaced.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
+#[doc(alias = "injected bugs")]
 pub struct Mutants {
     #[cfg(feature = "mutants")]
     switched_on: u64,

@@ -47,6 +47,7 @@ impl fmt::Display for Instant {
 #[derive(
     Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize,
 )]
+#[doc(alias = "wall clock")]
 pub struct CalendarTime(pub u64);
 
 impl CalendarTime {

@@ -88,7 +88,7 @@ impl Cache {
         }
     }
 
-    fn with_twin(kind: PolicyKind) -> Cache {
+    fn with_reference(kind: PolicyKind) -> Cache {
         Cache {
             naive: Some(naive(kind)),
             ..Cache::new(kind)
@@ -217,9 +217,9 @@ fn through_a_snapshot(cache: &Cache) -> Eviction {
 proptest! {
     #[test]
     fn each_policy_agrees_with_its_naive_version(kind in kind(), steps in steps()) {
-        // The learned policy moves S3-FIFO on at each removal, which its twin does not.
+        // The learned policy moves S3-FIFO on at each removal, which its reference does not.
         prop_assume!(kind != PolicyKind::Learned);
-        Cache::with_twin(kind).run(&steps);
+        Cache::with_reference(kind).run(&steps);
     }
 
     #[test]

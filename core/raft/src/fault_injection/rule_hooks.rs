@@ -1,7 +1,7 @@
 //! The one call through which a handler passes each rule's answer.
 //!
-//! For the rule `x`, the function `deviate_x` gets Raft's answer, and returns it unchanged unless a
-//! injected bug or a reader's rule is on. If both are, the reader's rule has the last word.
+//! For the rule `x`, the function `deviate_x` gets Raft's answer, and returns it unchanged unless
+//! an injected bug or a reader's rule is on. If both are, the reader's rule has the last word.
 
 use crate::internal::{BugEffect, Event, Output};
 use crate::quorum::majority;

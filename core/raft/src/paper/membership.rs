@@ -40,6 +40,7 @@ pub struct MembershipChange {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize)]
 #[cfg_attr(feature = "typescript", derive(tsify::Tsify))]
 #[serde(rename_all = "camelCase")]
+#[doc(alias = "member status")]
 pub enum Standing {
     Voter,
     Learner,

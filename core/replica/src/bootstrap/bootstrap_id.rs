@@ -34,7 +34,7 @@ const BINDS: u64 = 1;
 /// What the log decides from level 2 on, beside the cache. The head of a snapshot has it too.
 // Checkpoints store its fields by position.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct Founded {
+pub(crate) struct BootstrapState {
     pub(crate) entry: FoundingEntry,
     /// The cache's settings at the founding.
     pub(crate) settings: NamedSettings,
@@ -62,9 +62,9 @@ impl FoundingEntry {
     }
 }
 
-impl Founded {
-    pub(crate) fn new(index: Index, founding: &Founding) -> Founded {
-        Founded {
+impl BootstrapState {
+    pub(crate) fn new(index: Index, founding: &Founding) -> BootstrapState {
+        BootstrapState {
             entry: FoundingEntry {
                 id: founding.id,
                 index,
@@ -86,10 +86,10 @@ impl Founded {
         index: Index,
         digest: u64,
         settings: &Config,
-    ) -> Founded {
+    ) -> BootstrapState {
         let seed = StableHash::of(cluster.0).number(index.0).number(digest);
         let drawn = Foundings::new(seed.finish(), None).drawn;
-        Founded::new(
+        BootstrapState::new(
             index,
             &Founding::new(
                 part_of(cluster) | drawn | IS_FIRST,
@@ -162,8 +162,8 @@ pub(crate) fn given_founding(setup: &Setup) -> Founding {
 impl Shared {
     /// See [`Replica::level`](crate::Replica::level).
     pub(crate) fn level(&self) -> Level {
-        let founded = |_| self.cache.level().max(Level::TWO);
-        self.foundings.in_log.map_or(Level::ONE, founded)
+        let later = |_| self.cache.level().max(Level::TWO);
+        self.foundings.in_log.map_or(Level::ONE, later)
     }
 
     /// The identity of the founding that binds this server.
@@ -228,8 +228,8 @@ impl Shared {
     /// leader's.
     fn find_founding(&mut self) {
         let in_log = &mut self.foundings.in_log;
-        if let Some(founded) = &self.founded {
-            *in_log = Some(founded.entry);
+        if let Some(state) = &self.bootstrap_state {
+            *in_log = Some(state.entry);
             return self.raft.set_foreign_from(None);
         }
 
@@ -327,7 +327,7 @@ impl Shared {
             _ => return None,
         };
 
-        let terms = &self.founded.as_ref()?.terms;
+        let terms = &self.bootstrap_state.as_ref()?.terms;
         let sent = [first]
             .into_iter()
             .chain(entries.iter().map(|entry| entry.position));
@@ -347,12 +347,16 @@ impl Shared {
 
     /// Whether a leader's snapshot continues what this server has applied. If not, the server
     /// stops.
-    pub(crate) fn admits_snapshot(&mut self, theirs: Option<&Founded>, out: &mut Effects) -> bool {
+    pub(crate) fn admits_snapshot(
+        &mut self,
+        theirs: Option<&BootstrapState>,
+        out: &mut Effects,
+    ) -> bool {
         if !self.has_guards() {
             return true;
         }
 
-        let own = self.founded.as_ref();
+        let own = self.bootstrap_state.as_ref();
         let difference = own.zip(theirs).and_then(|(own, theirs)| {
             own.terms
                 .first_difference(self.applied.index, &theirs.terms)

@@ -1,7 +1,7 @@
 //! Begins a new cluster with the state of another one: from a backup, or from the one disk that is
 //! left.
 
-use super::bootstrap_id::Founded;
+use super::bootstrap_id::BootstrapState;
 use crate::config::{Config, Member};
 use crate::consistency_check::applied_digest::AppliedDigest;
 use crate::io::Effects;
@@ -39,9 +39,9 @@ pub fn restore_disk(
     let mut wal = recover(disk, identity, &config.storage)?.wal;
 
     let digest = AppliedDigest::of_founding(member.cluster.0, cache);
-    let founded = if cache.level() > Level::ONE {
-        let founded = Founded::restored(member.cluster, index, digest.effects, &config.cache);
-        Some(Arc::new(founded))
+    let bootstrap_state = if cache.level() > Level::ONE {
+        let state = BootstrapState::restored(member.cluster, index, digest.effects, &config.cache);
+        Some(Arc::new(state))
     } else {
         None
     };
@@ -49,7 +49,7 @@ pub fn restore_disk(
         cluster: member.cluster,
         digest,
         membership: Membership::of_voters(&member.voters),
-        founded,
+        bootstrap_state,
     };
 
     // Write the cache as a snapshot.

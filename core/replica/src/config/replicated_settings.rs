@@ -8,7 +8,7 @@
 //! default limits for new clusters only, because an upgraded cluster keeps its limits.
 
 use super::cache_overrides::are_overridden;
-use crate::bootstrap::bootstrap_id::Founded;
+use crate::bootstrap::bootstrap_id::BootstrapState;
 use crate::io::Effects;
 use crate::io::event::Event;
 use crate::server::Replica;
@@ -34,7 +34,7 @@ fn is_marked(settings: &NamedSettings) -> bool {
     settings.first().is_some_and(|(name, _)| name == MARK_NAME)
 }
 
-impl Founded {
+impl BootstrapState {
     /// Returns the settings that a server was last started with, according to the log.
     fn settings_of(&self, node: NodeId) -> &NamedSettings {
         let recorded = self.servers.iter().find(|(server, _)| *server == node);
@@ -102,7 +102,7 @@ impl Replica {
     /// The leader writes to the log which servers have other settings than at their last start.
     pub(crate) fn record_restarts(&mut self, now: Instant) {
         let voters = self.shared.raft.membership().all_voters();
-        let founded = self.shared.founded.as_ref();
+        let bootstrap_state = self.shared.bootstrap_state.as_ref();
 
         // Leave out the lists that were made for a lower level than the cluster's: they lack the
         // overrides, the mark or later settings, so their values would look like edits.
@@ -115,7 +115,7 @@ impl Replica {
         let reported =
             reported.filter(|(_, list)| (level_of_list(list) >= Level::SEVEN) == has_later);
 
-        let changes = founded.and_then(|founded| founded.changes(reported, &voters));
+        let changes = bootstrap_state.and_then(|state| state.changes(reported, &voters));
         if let Some(restarted) = changes {
             self.propose_own(now, LogCommand::Restarted(Box::new(restarted)));
         }
@@ -148,10 +148,10 @@ impl Replica {
     pub(crate) fn started_with(&self) -> NamedSettings {
         let overrides = &self.shared.overrides;
         let config = &self.shared.config.cache;
-        let settings = match &self.shared.founded {
+        let settings = match &self.shared.bootstrap_state {
             _ if !overrides.apply_at(self.level()) => config.named(),
             // The founding settings have overrides, so the cluster began at level 3 or later.
-            Some(founded) if are_overridden(&founded.settings) => {
+            Some(state) if are_overridden(&state.settings) => {
                 overrides.of_new_cluster(config).named()
             }
             _ => overrides.of_older_cluster(config).named(),
@@ -162,7 +162,7 @@ impl Replica {
 
 #[cfg(test)]
 mod tests {
-    use super::{Founded, marked};
+    use super::{BootstrapState, marked};
     use flotilla_cache::internal::known_at;
     use flotilla_cache::{ClusterSettings, Config, Founding};
     use flotilla_types::{CalendarTime, Index, Level, NodeId};
@@ -171,15 +171,14 @@ mod tests {
     /// cluster is given.
     fn changes(starts: &[(Level, &str)]) -> Vec<String> {
         let founding = Founding::new(0, CalendarTime(0), &Config::default());
-        let mut founded = Founded::new(Index(1), &founding);
+        let mut state = BootstrapState::new(Index(1), &founding);
         let mut agreed = Vec::new();
         for &(level, policy) in starts {
             let policy = [("policy".into(), policy.into())];
             let own = ClusterSettings::default().with(Level::NEWEST, &policy);
             let own = marked(level, known_at(level, own.unwrap().named()));
-            if let Some(restarted) = founded.changes([(NodeId(1), &own)].into_iter(), &[NodeId(1)])
-            {
-                founded.apply(&restarted);
+            if let Some(restarted) = state.changes([(NodeId(1), &own)].into_iter(), &[NodeId(1)]) {
+                state.apply(&restarted);
                 agreed.extend(restarted.agreed.into_iter().map(|(_, value)| value));
             }
         }

@@ -7,7 +7,7 @@
 //! digest. So the leader judges anew once a second, as it does results, and neither a lost message
 //! nor a new leader costs a round.
 
-use super::Comparison;
+use super::ConsistencyCheck;
 use super::applied_digest::AppliedDigest;
 use crate::io::event::{ComparisonReason, Event};
 use crate::io::{Discarded, Effects};
@@ -119,7 +119,7 @@ impl Reading {
     }
 }
 
-impl Comparison {
+impl ConsistencyCheck {
     pub(crate) fn is_reading_contents(&self) -> bool {
         self.contents.is_reading()
     }

@@ -78,7 +78,7 @@ impl Replica {
         let shared = &self.shared;
         let is_due = self.eviction.is_flush_due(shared, now)
             && !shared.has_stopped()
-            && !self.comparison.has_diverged()
+            && !self.consistency.has_diverged()
             && shared.raft.handing_over_to().is_none()
             && self.status.proposed <= shared.applied.index
             && (self.time.is_known() || self.level() == Level::ONE)

@@ -74,7 +74,7 @@ pub struct PeerProgress {
 /// the server runs, so a jump of the clock changes none.
 // Checkpoints store its fields by position.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
-pub(crate) struct Waits {
+pub(crate) struct StallDetector {
     checked_at: Instant,
     term: Term,
     leads: bool,
@@ -171,7 +171,7 @@ impl Peer {
     }
 }
 
-impl Waits {
+impl StallDetector {
     pub(crate) fn on_progress(&mut self, work: Work) {
         if let Some(wait) = &mut self.all[work as usize] {
             wait.has_moved = true;
@@ -254,11 +254,11 @@ impl Replica {
             // The follower's answers wait behind a large message, or for a long command. That is no
             // stall, so it counts as progress of all work that needs those answers.
             for work in [Work::Committing, Work::LearningTime, Work::Reads] {
-                self.waits.on_progress(work);
+                self.stalls.on_progress(work);
             }
         }
 
-        let peer = self.waits.peers.get_or_default(from);
+        let peer = self.stalls.peers.get_or_default(from);
         peer.on_slow_write(progress.slow_write);
         if progress.stalled_for > Duration::ZERO {
             // The first report after a link was fixed may tell of a stall that is just ending. So
@@ -273,7 +273,7 @@ impl Replica {
                 self.note_stalled_leader();
             }
         } else if self.awaits_end_of_stall(from)
-            && let Some(stall) = &mut self.waits.peers.get_or_default(from).stall
+            && let Some(stall) = &mut self.stalls.peers.get_or_default(from).stall
         {
             // The record stays, because it ranks successors and keeps a transfer from repeating.
             stall.lasting = Duration::ZERO;
@@ -282,14 +282,14 @@ impl Replica {
 
     /// Tells whether this server has a report of a stall at `node` that a newer one can withdraw.
     pub(crate) fn awaits_end_of_stall(&self, node: NodeId) -> bool {
-        let stall = self.waits.peers.get(&node).and_then(Peer::present_stall);
+        let stall = self.stalls.peers.get(&node).and_then(Peer::present_stall);
         stall.is_some_and(|stall| stall.lasting > Duration::ZERO)
             && !self.shared.release.has(FormerBehavior::StallReportsLinger)
     }
 
     /// Remembers that a leader has stalled, for longer than that leader abstains from elections.
     fn note_stalled_leader(&mut self) {
-        self.waits.stall_seen_for = self.patience().times(2);
+        self.stalls.stall_seen_for = self.patience().times(2);
     }
 
     /// Whether a voter lacks the first entry that is not committed.
@@ -301,30 +301,33 @@ impl Replica {
     /// Measures the waits, and transfers leadership if one is too long. It runs in each step.
     pub(crate) fn make_way_if_stalled(&mut self, now: Instant, out: &mut Effects) {
         let leads = self.shared.leads_in().is_some() && self.shared.shutdown.is_none();
-        self.waits.follow_role(self.term(), leads);
+        self.stalls.follow_role(self.term(), leads);
         let is_handing_over = self.shared.raft.handing_over_to().is_some();
 
         // A leader whose transfer has failed steps down.
-        if self.waits.is_leaving && !is_handing_over {
+        if self.stalls.is_leaving && !is_handing_over {
             self.shared.raft.step_down(now, &mut self.shared.output);
-            return self.waits.follow_role(self.term(), false);
+            return self.stalls.follow_role(self.term(), false);
         }
-        if leads && is_handing_over && !self.waits.is_leaving {
+        if leads && is_handing_over && !self.stalls.is_leaving {
             self.prolong_transfer_unless_stalled(now);
         }
 
-        let span = now.since(self.waits.checked_at);
-        if span < CHECK_INTERVAL && self.waits.checked_at <= now {
+        let span = now.since(self.stalls.checked_at);
+        if span < CHECK_INTERVAL && self.stalls.checked_at <= now {
             return;
         }
-        self.waits.checked_at = now;
+        self.stalls.checked_at = now;
 
         // Cap the span, so that a pause or a long command does not count as a stall.
         let span = span.min(CHECK_INTERVAL + self.shared.config.raft.election_timeout_max);
-        let waits = &mut self.waits;
-        waits.peers.values_mut().for_each(|peer| peer.advance(span));
-        waits.stall_seen_for = count_down(waits.stall_seen_for, span);
-        waits.cooldown = count_down(waits.cooldown, span);
+        let stalls = &mut self.stalls;
+        stalls
+            .peers
+            .values_mut()
+            .for_each(|peer| peer.advance(span));
+        stalls.stall_seen_for = count_down(stalls.stall_seen_for, span);
+        stalls.cooldown = count_down(stalls.cooldown, span);
         if !leads {
             return;
         }
@@ -332,7 +335,7 @@ impl Replica {
         // A wait counts against the leader only while a majority could do without it.
         let eligible = self.eligible_successors(now);
         for node in self.shared.raft.membership().all_voters() {
-            let peer = self.waits.peers.get_or_default(node);
+            let peer = self.stalls.peers.get_or_default(node);
             peer.eligible_for = if eligible.contains(&node) {
                 peer.eligible_for + span
             } else {
@@ -342,7 +345,7 @@ impl Replica {
         let quorum = self.shared.raft.membership().quorum();
         let are_majority = quorum.is_quorum(|node| eligible.contains(&node));
         self.measure_waits(span, are_majority);
-        if are_majority && !is_handing_over && self.waits.cooldown == Duration::ZERO {
+        if are_majority && !is_handing_over && self.stalls.cooldown == Duration::ZERO {
             self.judge_waits(now, &eligible, out);
         }
     }
@@ -351,7 +354,7 @@ impl Replica {
     /// `transfer_timeout`, but they come to an end, because the leader accepts no others.
     fn prolong_transfer_unless_stalled(&mut self, now: Instant) {
         let is_stalled = self
-            .waits
+            .stalls
             .stall()
             .is_some_and(|(_, lasting)| lasting >= STALL);
         if !is_stalled
@@ -372,10 +375,10 @@ impl Replica {
             return Vec::new();
         };
 
-        let peer = |node| self.waits.peers.get(&node).copied().unwrap_or_default();
+        let peer = |node| self.stalls.peers.get(&node).copied().unwrap_or_default();
         let silence = self.shared.config.raft.election_timeout_max.times(4);
         let on_hold = raft.votes_on_hold();
-        let own_write = self.waits.all[Work::Storing as usize].unwrap_or_default();
+        let own_write = self.stalls.all[Work::Storing as usize].unwrap_or_default();
         let own_write = own_write.lasting;
         let mut eligible = Vec::from_iter(leader.progress.iter().filter(|follower| {
             now.since(follower.heard_at) < silence
@@ -427,7 +430,7 @@ impl Replica {
 
     /// Tells whether the server still has to learn the cluster's time.
     pub(crate) fn lacks_time(&self) -> bool {
-        self.shared.founded.is_some() && self.time.has_calendar() && !self.time.is_known()
+        self.shared.bootstrap_state.is_some() && self.time.has_calendar() && !self.time.is_known()
     }
 
     /// Adds `span` to each wait that has made no progress. `is_counted` says whether that time
@@ -441,15 +444,15 @@ impl Replica {
         let applied = self.shared.applied.index;
         let done = applied.min(self.shared.raft.durable_last());
         if done >= leader.first_of_term && !self.lacks_time() {
-            self.waits.cooldown = Duration::ZERO;
+            self.stalls.cooldown = Duration::ZERO;
         }
 
         for work in LEADER_WORK {
             let Some(mark) = self.mark(leader, work) else {
-                self.waits.all[work as usize] = None;
+                self.stalls.all[work as usize] = None;
                 continue;
             };
-            let slot = &mut self.waits.all[work as usize];
+            let slot = &mut self.stalls.all[work as usize];
             slot.take_if(|wait| work == Work::Committing && applied >= wait.behind);
             let Some(wait) = slot else {
                 *slot = Some(Wait {
@@ -483,7 +486,7 @@ impl Replica {
     /// possible successors, and a majority.
     fn judge_waits(&mut self, now: Instant, eligible: &[NodeId], out: &mut Effects) {
         let patience = self.patience();
-        let own = self.waits.longest(|wait| wait.counted);
+        let own = self.stalls.longest(|wait| wait.counted);
         let own = own.filter(|(_, waited)| *waited >= patience);
         let event = match own {
             Some((work, waited)) => Event::MakesWay { work, waited },
@@ -500,7 +503,7 @@ impl Replica {
         // A follower's stall may be its own fault, so a transfer that fails then ends no
         // leadership.
         if own.is_some() {
-            self.waits.is_leaving = true;
+            self.stalls.is_leaving = true;
             self.note_stalled_leader();
         }
 
@@ -519,7 +522,7 @@ impl Replica {
     fn take_stalled_follower(&mut self, eligible: &[NodeId]) -> Option<(NodeId, Duration)> {
         let patience = self.patience();
         eligible.iter().find_map(|node| {
-            let peer = self.waits.peers.get_mut(node)?;
+            let peer = self.stalls.peers.get_mut(node)?;
             let stall = peer.present_stall()?;
             let may_try = !stall.was_tried && stall.cooldown == Duration::ZERO;
             if stall.lasting < patience || !may_try {
@@ -537,7 +540,7 @@ impl Replica {
             let effect = BugEffect::StalledDiskIgnored;
             out.events.push(Event::KnownBug { mutant, effect });
             // Reset the waits, or the next check would report the bug again.
-            for wait in self.waits.all.iter_mut().flatten() {
+            for wait in self.stalls.all.iter_mut().flatten() {
                 wait.counted = Duration::ZERO;
             }
         }

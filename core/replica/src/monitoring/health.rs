@@ -202,7 +202,7 @@ impl Health {
         self.any_work.advance(
             span,
             span,
-            seen.writes.are_waiting || replica.waits.stall().is_some(),
+            seen.writes.are_waiting || replica.stalls.stall().is_some(),
             Fingerprint::of(&(applied, applied < raft.log().last().index)),
         );
 
@@ -211,7 +211,7 @@ impl Health {
         let is_leader_working = leader.is_some_and(|leader| seen.working.contains(&leader));
         let is_sending = leader.is_some_and(|leader| self.may_receive(leader, id));
         let is_leader_busy =
-            replica.waits.is_busy() || of_leader.is_some_and(|report| report.is_busy);
+            replica.stalls.is_busy() || of_leader.is_some_and(|report| report.is_busy);
 
         let commit = (self
             .peers_within(PeerReport::LIFE)
@@ -251,7 +251,7 @@ impl Health {
             Some((Work::ClientWrites, self.writes.lasting)),
             Some((Work::CatchingUp, self.catching_up.lasting)),
             storing.map(|lasting| (Work::Storing, lasting)),
-            replica.waits.stall(),
+            replica.stalls.stall(),
         ];
         let longest = waits
             .into_iter()
@@ -263,7 +263,7 @@ impl Health {
 
         self.own = HealthReport {
             stalled_for: longest.map_or(Duration::ZERO, |(_, lasting)| lasting),
-            is_busy: replica.waits.is_busy(),
+            is_busy: replica.stalls.is_busy(),
             longest_write: replica.longest_write(now).unwrap_or_default(),
             working: seen.working.clone(),
             unreachable: seen.unreachable.clone(),

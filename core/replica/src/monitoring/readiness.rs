@@ -142,7 +142,7 @@ impl Readiness {
 
         // `former` has the measurement of release 0.4.0: see `leadership/former_stalls.rs`.
         let was_measured_slowest =
-            replica.waits.has_slowest_disk() || replica.disk_stall.former.is_slower;
+            replica.stalls.has_slowest_disk() || replica.disk_stall.former.is_slower;
         was_measured_slowest || is_stalled_follower
     }
 

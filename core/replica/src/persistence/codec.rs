@@ -1,6 +1,6 @@
 //! Encodes consensus state as storage records and snapshots, and decodes it.
 
-use crate::bootstrap::bootstrap_id::Founded;
+use crate::bootstrap::bootstrap_id::BootstrapState;
 use crate::consistency_check::applied_digest::AppliedDigest;
 use bytes::Bytes;
 use flotilla_cache::{Cache, RestoreError, SnapshotReader, SnapshotWriter};
@@ -79,7 +79,7 @@ pub(crate) struct SnapshotHead {
     pub(crate) membership: Membership,
     /// The state of the founding, from level 2 on. It is encoded after the other fields.
     #[serde(skip)]
-    pub(crate) founded: Option<Arc<Founded>>,
+    pub(crate) bootstrap_state: Option<Arc<BootstrapState>>,
 }
 
 /// Encodes a snapshot in pieces: the length of its head (u32, little-endian), the head, and the
@@ -93,9 +93,9 @@ pub(crate) struct SnapshotEncoder {
 
 impl SnapshotEncoder {
     pub(crate) fn new(head: &SnapshotHead, cache: &Cache) -> SnapshotEncoder {
-        let head = match &head.founded {
+        let head = match &head.bootstrap_state {
             None => postcard::to_allocvec(head),
-            Some(founded) => postcard::to_allocvec(&(head, founded)),
+            Some(state) => postcard::to_allocvec(&(head, state)),
         };
         let head = head.expect("a head holds nothing that cannot be encoded");
         let len = u32::try_from(head.len()).expect("a membership has few servers");
@@ -127,13 +127,13 @@ pub(crate) fn snapshot_head(data: &Rope) -> Option<(SnapshotHead, u64)> {
     let len = u32::from_le_bytes(*data.slice(0, 4).first_chunk()?);
     let end = 4 + u64::from(len);
     let bytes = data.slice(4, u64::from(len));
-    let (head, rest) = postcard::take_from_bytes(&bytes).ok()?;
-    let founded = match postcard::take_from_bytes(rest) {
+    let (mut head, rest) = postcard::take_from_bytes::<SnapshotHead>(&bytes).ok()?;
+    head.bootstrap_state = match postcard::take_from_bytes(rest) {
         _ if rest.is_empty() => None,
-        Ok((founded, [])) => Some(founded),
+        Ok((state, [])) => Some(state),
         Ok(_) | Err(_) => return None,
     };
-    Some((SnapshotHead { founded, ..head }, end))
+    Some((head, end))
 }
 
 /// Reads the cache of a snapshot piece by piece.
@@ -226,7 +226,7 @@ mod tests {
             &StampedCommand::without_stamp(Command::OpenSession.into()),
         );
         let head = SnapshotHead {
-            founded: None,
+            bootstrap_state: None,
             cluster: ClusterId(3),
             digest: AppliedDigest {
                 entries: 9,

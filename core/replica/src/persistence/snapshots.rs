@@ -11,7 +11,7 @@ mod queue;
 mod receiving;
 mod restoration;
 
-pub(crate) use backpressure::{Pacing, log_allowance};
+pub(crate) use backpressure::{Backpressure, log_allowance};
 pub(crate) use corrupt::Refusals;
 pub(crate) use queue::SnapshotQueue;
 pub(crate) use restoration::{RestoredSnapshot, RestoredState, restore, restore_file};
@@ -40,7 +40,7 @@ pub(crate) struct Snapshots {
     queue: SnapshotQueue,
     /// Durable snapshot files that the log does not name yet, oldest first.
     unnamed: Vec<SnapshotMark>,
-    pacing: Pacing,
+    backpressure: Backpressure,
     refusals: Refusals,
     /// The content of a leader's snapshot, until consensus installs it.
     received_state: Option<Box<RestoredState>>,
@@ -53,7 +53,7 @@ pub(crate) struct Stored {
     pub(crate) applied_work: u64,
     pub(crate) queue: SnapshotQueue,
     pub(crate) unnamed: Vec<SnapshotMark>,
-    pub(crate) pacing: Pacing,
+    pub(crate) backpressure: Backpressure,
     pub(crate) refusals: Refusals,
 }
 
@@ -85,7 +85,7 @@ impl Snapshots {
     /// Counts the bytes of an entry that is about to be applied, toward the next snapshot.
     pub(crate) fn count_entry(&mut self, shared: &Shared, entry: &Entry) {
         self.applied_bytes += entry.payload.len();
-        if shared.founded.is_some() {
+        if shared.bootstrap_state.is_some() {
             self.applied_bytes += RECORD_BYTES;
         }
     }
@@ -105,9 +105,9 @@ impl Snapshots {
         let why = if bytes >= limit {
             SnapshotReason::LogBytes { bytes, limit }
         } else if shared
-            .founded
+            .bootstrap_state
             .as_ref()
-            .is_some_and(|founded| founded.entry.index > self.taken_at.max(Index(1)))
+            .is_some_and(|state| state.entry.index > self.taken_at.max(Index(1)))
         {
             // The cluster has left level 1 since the last snapshot. A founding at index 1 doesn't
             // count, because no entry of level 1 precedes it.
@@ -166,7 +166,7 @@ impl Snapshots {
         self.applied_bytes = 0;
         self.applied_work = 0;
         shared.cache.expect_copies();
-        self.pacing.begin_snapshot(&shared.cache);
+        self.backpressure.begin_snapshot(&shared.cache);
 
         let covers = shared.applied;
         let membership = Arc::clone(shared.raft.membership_at(covers.index));
@@ -174,7 +174,7 @@ impl Snapshots {
             cluster: shared.member.cluster,
             digest: shared.digest,
             membership: Membership::clone(&membership),
-            founded: shared.founded.clone(),
+            bootstrap_state: shared.bootstrap_state.clone(),
         };
 
         let bytes = shared.cache.bytes();
@@ -215,7 +215,7 @@ impl Snapshots {
             None => shared
                 .raft
                 .handle_snapshot_taken(saved.snapshot, &mut shared.output),
-            Some(state) if !shared.admits_snapshot(state.founded.as_deref(), out) => {}
+            Some(state) if !shared.admits_snapshot(state.bootstrap_state.as_deref(), out) => {}
             Some(state) => {
                 shared.note_founding();
                 shared
@@ -270,7 +270,7 @@ impl Snapshots {
             applied_work: self.applied_work,
             queue: self.queue.clone(),
             unnamed: self.unnamed.clone(),
-            pacing: self.pacing.clone(),
+            backpressure: self.backpressure.clone(),
             refusals: self.refusals,
         }
     }
@@ -282,7 +282,7 @@ impl Snapshots {
             applied_work: stored.applied_work,
             queue: stored.queue,
             unnamed: stored.unnamed,
-            pacing: stored.pacing,
+            backpressure: stored.backpressure,
             refusals: stored.refusals,
             received_state: None,
         }

@@ -6,14 +6,14 @@
 //! earlier checkpoints keep their bytes.
 
 use super::{encode, format, take};
-use crate::consistency_check::{self, Comparison};
+use crate::consistency_check::{self, ConsistencyCheck};
 use crate::eviction::Eviction;
 use crate::monitoring::Monitoring;
 use crate::persistence::snapshots;
 use crate::persistence::snapshots::Snapshots;
 use crate::serving::wakeups::Notices;
 use crate::shared::Shared;
-use crate::status::{Heard, Held, Statuses};
+use crate::status::{Heard, HeldRequests, Statuses};
 use crate::time::Time;
 use crate::{Config, DiskQueue, Member, Replica, WriteId, time};
 use bytes::Bytes;
@@ -88,7 +88,7 @@ impl Replica {
     #[must_use]
     pub fn has_checkpoint(&self) -> bool {
         self.snapshots.is_idle()
-            && !self.comparison.is_reading_contents()
+            && !self.consistency.is_reading_contents()
             && self.shared.shutdown.is_none()
             && !self.shared.has_stopped()
     }
@@ -124,7 +124,7 @@ impl Replica {
         let slow = self.status.heard.iter().filter(|(_, heard)| heard.was_slow);
         format::ReleaseFive {
             raft: self.shared.raft.release_five(),
-            waits: self.waits.clone(),
+            stalls: self.stalls.clone(),
             heard_slowly: slow.map(|(node, _)| *node).collect(),
         }
     }
@@ -141,7 +141,7 @@ impl Replica {
         let status = self.status.clone();
         let time = self.time.stored();
         let snapshots = self.snapshots.stored();
-        let comparison = self.comparison.stored();
+        let consistency = self.consistency.stored();
         let (read_digest, model_client, shadows) = self.eviction.stored();
         let (observations, key_stats) = self.monitoring.stored();
 
@@ -167,7 +167,7 @@ impl Replica {
             proposed: status.proposed,
             held: status.held.into_requests(),
             raising: status.raising,
-            digests: comparison.result_digests,
+            digests: consistency.result_digests,
             calendars_disagree: time.calendars_disagree,
         };
 
@@ -176,18 +176,18 @@ impl Replica {
             key_stats,
             applied: shared.applied,
             digest: shared.digest,
-            founded: shared.founded.clone(),
+            bootstrap_state: shared.bootstrap_state.clone(),
             foundings: shared.foundings,
             calendar: time.calendar,
             status,
-            comparison: comparison.results,
+            consistency: consistency.results,
             has_more_to_apply: shared.has_more_to_apply,
             applied_bytes: snapshots.applied_bytes,
             log_clock: time.log_clock,
             called_at: shared.called_at,
             log_queue: shared.log_queue.clone(),
             snapshot_queue: snapshots.queue,
-            pacing: snapshots.pacing,
+            backpressure: snapshots.backpressure,
             quarantine: self.quarantine.clone(),
             unnamed: snapshots.unnamed,
             proposals: self.proposals.clone(),
@@ -201,8 +201,8 @@ impl Replica {
         };
 
         let level_three = format::LevelThree {
-            contents: comparison.contents,
-            content_digests: comparison.content_digests,
+            contents: consistency.contents,
+            content_digests: consistency.content_digests,
             follower_time: time.follower,
             commit_waits_since: shared.log_queue.commit_waits_since,
             applied_work: snapshots.applied_work,
@@ -287,7 +287,7 @@ impl Replica {
                 digest: stored.digest,
                 has_more_to_apply: stored.has_more_to_apply,
                 step_work: 0,
-                founded: stored.founded,
+                bootstrap_state: stored.bootstrap_state,
                 foundings: stored.foundings,
                 called_at: stored.called_at,
                 failed: None,
@@ -301,13 +301,13 @@ impl Replica {
                 applied_work: level_three.applied_work,
                 queue: stored.snapshot_queue,
                 unnamed: stored.unnamed,
-                pacing: stored.pacing,
+                backpressure: stored.backpressure,
                 refusals: stored.snapshot_refusals,
             }),
             disk_stall: release_four.disk_stall,
-            waits: release_five.waits,
-            comparison: Comparison::restored(consistency_check::Stored {
-                results: stored.comparison,
+            stalls: release_five.stalls,
+            consistency: ConsistencyCheck::restored(consistency_check::Stored {
+                results: stored.consistency,
                 contents: level_three.contents,
                 result_digests: status.digests,
                 content_digests: level_three.content_digests,
@@ -326,7 +326,7 @@ impl Replica {
                 heard: heard.collect(),
                 has_news: status.has_news,
                 proposed: status.proposed,
-                held: Held::of(status.held),
+                held: HeldRequests::of(status.held),
                 raising: status.raising,
             },
             proposals: stored.proposals,

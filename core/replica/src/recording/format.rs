@@ -1,14 +1,14 @@
 //! The layout of a running replica in a checkpoint of a recording. It is encoded by position, and
 //! never changes.
 
-use crate::bootstrap::bootstrap_id::{Founded, Foundings};
+use crate::bootstrap::bootstrap_id::{BootstrapState, Foundings};
 use crate::consistency_check::{Contents, Digests, Results};
 use crate::eviction::{FlushBudget, ModelClient, ReadDigest};
 use crate::leadership::disk_stall::DiskStall;
-use crate::leadership::stall_detector::Waits;
+use crate::leadership::stall_detector::StallDetector;
 use crate::monitoring::Observations;
 use crate::persistence::log_queue::LogQueue;
-use crate::persistence::snapshots::{Pacing, Refusals, SnapshotQueue};
+use crate::persistence::snapshots::{Backpressure, Refusals, SnapshotQueue};
 use crate::serving::pending_requests::{Proposals, Reads};
 use crate::time::{FollowerTime, LogClock, Reading, TimeAdvance};
 use crate::{AppliedDigest, KeyStats, Request};
@@ -27,18 +27,18 @@ pub(super) struct Replica {
     pub(super) key_stats: KeyStats,
     pub(super) applied: Position,
     pub(super) digest: AppliedDigest,
-    pub(super) founded: Option<Arc<Founded>>,
+    pub(super) bootstrap_state: Option<Arc<BootstrapState>>,
     pub(super) foundings: Foundings,
     pub(super) calendar: Option<(CalendarTime, Instant)>,
     pub(super) status: Statuses,
-    pub(super) comparison: Results,
+    pub(super) consistency: Results,
     pub(super) has_more_to_apply: bool,
     pub(super) applied_bytes: u64,
     pub(super) log_clock: LogClock,
     pub(super) called_at: Instant,
     pub(super) log_queue: LogQueue,
     pub(super) snapshot_queue: SnapshotQueue,
-    pub(super) pacing: Pacing,
+    pub(super) backpressure: Backpressure,
     pub(super) quarantine: Quarantine,
     pub(super) unnamed: Vec<SnapshotMark>,
     pub(super) proposals: Proposals,
@@ -73,7 +73,7 @@ pub(super) struct ReleaseFour {
 #[derive(Default, Serialize, Deserialize)]
 pub(super) struct ReleaseFive {
     pub(super) raft: flotilla_raft::internal::ReleaseFive,
-    pub(super) waits: Waits,
+    pub(super) stalls: StallDetector,
     pub(super) heard_slowly: Vec<NodeId>,
 }
 

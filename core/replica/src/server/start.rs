@@ -3,14 +3,14 @@
 use super::{Replica, mutants};
 use crate::bootstrap::bootstrap_id::{FoundingEntry, Foundings};
 use crate::config::{Config, Setup};
-use crate::consistency_check::Comparison;
+use crate::consistency_check::ConsistencyCheck;
 use crate::consistency_check::applied_digest::AppliedDigest;
 use crate::eviction::Eviction;
 use crate::io::Effects;
 use crate::io::error::StartError;
 use crate::io::event::{BugEffect, Event};
 use crate::leadership::disk_stall::DiskStall;
-use crate::leadership::stall_detector::Waits;
+use crate::leadership::stall_detector::StallDetector;
 use crate::monitoring::Monitoring;
 use crate::persistence::log_queue::LogQueue;
 use crate::persistence::snapshots::{RestoredState, Snapshots, restore_file};
@@ -58,13 +58,13 @@ impl Replica {
         let empty = || RestoredState {
             cache: Cache::with_secret(config.cache.clone(), config.hash_secret),
             digest: AppliedDigest::default(),
-            founded: None,
+            bootstrap_state: None,
         };
         let (snapshot, mut state) = match restored {
             Some(restored) => (Some(restored.snapshot), restored.state),
             None => (None, empty()),
         };
-        let comparison = Comparison::new(&state.cache);
+        let consistency = ConsistencyCheck::new(&state.cache);
         let mut applied = snapshot
             .as_ref()
             .map_or(Position::ZERO, |snapshot| snapshot.covers);
@@ -132,7 +132,7 @@ impl Replica {
             digest: state.digest,
             has_more_to_apply: false,
             step_work: 0,
-            founded: state.founded,
+            bootstrap_state: state.bootstrap_state,
             foundings: Foundings::new(seed, founding),
             called_at: now,
             failed: None,
@@ -143,8 +143,8 @@ impl Replica {
             time: Time::new(shared.cache.time(), now),
             snapshots: Snapshots::new(&shared, awaits_repairs),
             disk_stall: DiskStall::default(),
-            waits: Waits::default(),
-            comparison,
+            stalls: StallDetector::default(),
+            consistency,
             eviction: Eviction::new(seed),
             monitoring: Monitoring::default(),
             status: Statuses::default(),

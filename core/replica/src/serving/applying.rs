@@ -1,7 +1,7 @@
 //! Applies committed entries to the cache, and answers their clients.
 
 use super::redis_commands::requested_keys;
-use crate::bootstrap::bootstrap_id::Founded;
+use crate::bootstrap::bootstrap_id::BootstrapState;
 use crate::consistency_check::applied_digest::AppliedDigest;
 use crate::io::error::StopError;
 use crate::io::event::Event;
@@ -108,9 +108,9 @@ impl Replica {
         self.apply_beside_cache(index, &stamped.command, out);
         self.eviction
             .learn_from_entry(&self.shared, &stamped.command, &applied, out);
-        self.comparison.bound_frozen_contents(&self.shared, out);
+        self.consistency.bound_frozen_contents(&self.shared, out);
         if stamped.command == LogCommand::Compare && level >= Level::THREE {
-            self.comparison.freeze_contents(&self.shared, out);
+            self.consistency.freeze_contents(&self.shared, out);
         }
 
         // Report what has changed.
@@ -152,14 +152,14 @@ impl Replica {
 
     /// Applies the part of a command that concerns the servers, and not the cache.
     fn apply_beside_cache(&mut self, index: Index, command: &LogCommand, out: &mut Effects) {
-        match (command, &mut self.shared.founded) {
+        match (command, &mut self.shared.bootstrap_state) {
             (LogCommand::Found(founding), None) => {
-                self.shared.founded = Some(Arc::new(Founded::new(index, founding)));
+                self.shared.bootstrap_state = Some(Arc::new(BootstrapState::new(index, founding)));
                 self.shared.digest = AppliedDigest::of_founding(founding.id, &self.shared.cache);
                 self.time.set_clock_rate(&self.shared);
             }
-            (LogCommand::Restarted(restarted), Some(founded)) => {
-                Arc::make_mut(founded).apply(restarted)
+            (LogCommand::Restarted(restarted), Some(state)) => {
+                Arc::make_mut(state).apply(restarted)
             }
             (LogCommand::Ahead(by), _) => out.events.push(Event::LogTimeAhead { by: *by }),
             _ => {}
@@ -169,14 +169,14 @@ impl Replica {
     /// Records an applied entry in the history of terms, and for the comparison of digests.
     pub(crate) fn note_applied(&mut self, entry: &Entry) {
         if self.shared.failed.is_none()
-            && let Some(founded) = &mut self.shared.founded
+            && let Some(state) = &mut self.shared.bootstrap_state
         {
-            if founded.terms.marks(entry) {
-                Arc::make_mut(founded)
+            if state.terms.marks(entry) {
+                Arc::make_mut(state)
                     .terms
                     .add(entry, self.shared.digest.entries);
             }
-            self.comparison.note_applied(&self.shared);
+            self.consistency.note_applied(&self.shared);
         }
     }
 

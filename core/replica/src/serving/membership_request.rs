@@ -15,6 +15,7 @@ use serde::Serialize;
 /// The servers to add and to remove, with what the host knows about them.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
+#[doc(alias = "membership request")]
 pub struct MemberOrder {
     pub add: Vec<NodeId>,
     pub remove: Vec<NodeId>,

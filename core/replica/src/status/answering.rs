@@ -20,7 +20,7 @@ impl Replica {
         out: &mut Effects,
     ) {
         if let Some(verdict) = question.verdict {
-            return self.comparison.on_verdict(&mut self.shared, verdict, out);
+            return self.consistency.on_verdict(&mut self.shared, verdict, out);
         }
 
         if let Some((asked, (time, index))) = question.echo.zip(question.state) {
@@ -35,7 +35,7 @@ impl Replica {
             if !self.time.measures_time(&self.shared) {
                 self.learn_time(Source::Leader, index);
             }
-            self.comparison.want(&self.shared, index);
+            self.consistency.want(&self.shared, index);
         }
 
         let highest = self.shared.release.highest_level();
@@ -56,7 +56,7 @@ impl Replica {
         term: Term,
         answer: Option<Answer>,
     ) {
-        let digest = self.comparison.take_new();
+        let digest = self.consistency.take_new();
         let reads = self.eviction.take_report(&self.shared, now);
         if digest.is_some() || answer.is_some() || !reads.is_empty() {
             let adds = answer.is_some() && self.level() >= Level::THREE;
@@ -80,7 +80,7 @@ impl Replica {
     fn addition(&mut self, now: Instant) -> Addition {
         Addition {
             asked: self.time.ask(&self.shared, now),
-            contents: self.comparison.report_contents(&self.shared),
+            contents: self.consistency.report_contents(&self.shared),
         }
     }
 }

@@ -4,7 +4,7 @@
 //! A request for that waits here until the level is reached. Then it goes through the log as a
 //! request for level 2, which changes nothing.
 
-use super::Held;
+use super::HeldRequests;
 use crate::io::{Effects, Outcome, Request, RequestBody};
 use crate::server::Replica;
 use crate::serving::pending_requests::RequestOrigin;
@@ -87,7 +87,7 @@ impl Replica {
         let until = *until;
         let lowest = waiting.iter().filter_map(wanted).min();
         let Some(level) = lowest.filter(|level| *level > self.level()) else {
-            self.status.held = Held::of(self.status.take_waiting());
+            self.status.held = HeldRequests::of(self.status.take_waiting());
             return;
         };
 
@@ -141,7 +141,7 @@ impl Replica {
         {
             self.status.proposed = position.index;
             if self.level() == Level::ONE {
-                self.status.held = Held::of(self.status.take_waiting());
+                self.status.held = HeldRequests::of(self.status.take_waiting());
                 self.shared.note_founding();
             }
         }

@@ -9,15 +9,15 @@ use flotilla_types::{Instant, Level};
 
 /// The requests that wait, oldest first.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Held {
+pub(crate) struct HeldRequests {
     requests: Vec<Request>,
     bytes: u64,
 }
 
-impl Held {
-    pub(crate) fn of(requests: Vec<Request>) -> Held {
+impl HeldRequests {
+    pub(crate) fn of(requests: Vec<Request>) -> HeldRequests {
         let bytes = requests.iter().map(size).sum();
-        Held { requests, bytes }
+        HeldRequests { requests, bytes }
     }
 
     pub(super) fn len(&self) -> usize {
@@ -66,7 +66,7 @@ impl Replica {
             }
             _ => self.time.is_known(),
         };
-        if knows_time || (!self.time.has_calendar() && self.shared.founded.is_some()) {
+        if knows_time || (!self.time.has_calendar() && self.shared.bootstrap_state.is_some()) {
             return self.hold_raise(now, request);
         }
 

@@ -19,7 +19,7 @@ impl Replica {
     pub(super) fn on_report(&mut self, now: Instant, from: NodeId, report: Report) {
         self.eviction.hear(&self.shared, now, report.reads);
         if let Some(digest) = report.digest {
-            self.comparison.hear_results(from, digest);
+            self.consistency.hear_results(from, digest);
         }
 
         let Some(answer) =
@@ -60,7 +60,7 @@ impl Replica {
 
     /// Takes a member's report on its contents, and echoes its clock reading with the log time.
     pub(super) fn on_addition(&mut self, now: Instant, from: NodeId, addition: &Addition) {
-        self.comparison.hear_contents(from, addition.contents);
+        self.consistency.hear_contents(from, addition.contents);
         if addition.asked.is_some() && self.time.is_known() {
             let echo = Question {
                 echo: addition.asked,
@@ -89,7 +89,7 @@ impl Replica {
         }
 
         if now >= self.status.next_round {
-            self.comparison.report_agreement(&self.shared, out);
+            self.consistency.report_agreement(&self.shared, out);
             self.begin_round(now);
         }
         if !self.time.is_known() {
@@ -105,7 +105,7 @@ impl Replica {
                 self.propose_own(now, ahead);
             }
             if self.status.proposed <= self.shared.applied.index
-                && let Some(why) = self.comparison.reason_to_compare(&self.shared, now)
+                && let Some(why) = self.consistency.reason_to_compare(&self.shared, now)
                 && self.propose_own(now, LogCommand::Compare)
             {
                 out.events.push(Event::ComparisonBegan { why });
@@ -122,18 +122,18 @@ impl Replica {
             self.on_request(now, request, out);
         }
 
-        if let Some(digest) = self.comparison.take_new() {
-            self.comparison
+        if let Some(digest) = self.consistency.take_new() {
+            self.consistency
                 .hear_results(self.shared.member.node, digest);
         }
         self.judge_digests(now, Subject::Results, out);
-        if self.shared.failed.is_none() && !self.comparison.has_diverged() {
+        if self.shared.failed.is_none() && !self.consistency.has_diverged() {
             self.judge_digests(now, Subject::Contents, out);
         }
     }
 
     fn judge_digests(&mut self, now: Instant, subject: Subject, out: &mut Effects) {
-        for (member, verdict) in self.comparison.judge(&mut self.shared, subject, out) {
+        for (member, verdict) in self.consistency.judge(&mut self.shared, subject, out) {
             self.ask_status(now, member, Some(verdict));
         }
     }
@@ -148,7 +148,7 @@ impl Replica {
         let has_answered = |node| {
             node == self.shared.member.node || self.status.heard.get(&node).is_some_and(is_recent)
         };
-        self.shared.founded.is_some()
+        self.shared.bootstrap_state.is_some()
             && self.shared.applied.index >= leader.first_of_term
             && self
                 .shared
@@ -166,7 +166,7 @@ impl Replica {
             self.status.next_round = now + INTERVAL;
             self.status.has_news = true;
             self.time.adopt_majority(&self.shared, now);
-            self.comparison.begin_round(&self.shared);
+            self.consistency.begin_round(&self.shared);
         }
 
         for member in self.shared.raft.membership().members() {
@@ -187,7 +187,7 @@ impl Replica {
     fn question(&self, now: Instant) -> Question {
         let state = (
             self.time.exact_log_time(&self.shared, now),
-            self.comparison.round_index(),
+            self.consistency.round_index(),
         );
         Question {
             asked: Asked {

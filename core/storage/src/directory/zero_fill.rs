@@ -16,14 +16,14 @@ pub(super) const FIRST_WRITES: u64 = 100;
 
 /// Tracks where the records and the zeros end, in a file that began empty.
 #[derive(Debug, Default)]
-pub(super) struct ZerosAhead {
+pub(super) struct ZeroFill {
     written: u64,
     small_writes: u64,
     /// Where the zeros end.
     end: u64,
 }
 
-impl ZerosAhead {
+impl ZeroFill {
     /// Counts a write of `len` bytes, and appends zeros if they are used up. The file's cursor
     /// stays at the end of the records.
     pub fn extend(&mut self, file: &mut File, len: usize) -> io::Result<()> {

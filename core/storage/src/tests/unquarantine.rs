@@ -1,4 +1,4 @@
-//! A start with the right cluster id takes back what one with a wrong id has set aside.
+//! A start with the right cluster id restores what one with a wrong id has quarantined.
 
 use super::cases::mistyped;
 use super::server::{IDENTITY, RESTARTED, Server, config, indexes, recovered, term};

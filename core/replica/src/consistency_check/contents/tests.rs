@@ -77,7 +77,7 @@ fn last_index(cluster: &TestCluster) -> Index {
 
 /// How much a server has read of the present round.
 fn work(cluster: &TestCluster, id: u32) -> Option<u64> {
-    let reading = cluster.replica(id).comparison.contents.reading.as_ref()?;
+    let reading = cluster.replica(id).consistency.contents.reading.as_ref()?;
     Some(reading.contents.work())
 }
 
@@ -131,7 +131,7 @@ fn an_unfinished_round_gives_no_verdict_until_the_deciding_server_returns() {
     cluster.server(2).replica = None;
     restore_wrongly(&mut cluster, 3, b"wrong");
     cluster.wait(Duration::secs(200));
-    let [one, other] = [1, 3].map(|id| cluster.replica(id).comparison.contents.own.unwrap());
+    let [one, other] = [1, 3].map(|id| cluster.replica(id).consistency.contents.own.unwrap());
     assert!(one.0 == other.0 && one.1 != other.1);
     assert_eq!(repaired(&mut cluster), []);
     assert_eq!([1, 3].map(|id| cluster.replica(id).failure()), [None; 2]);
@@ -146,7 +146,7 @@ fn a_new_leader_judges_the_round_that_the_last_one_began() {
     fill(&mut cluster, 100);
     restore_wrongly(&mut cluster, 3, b"wrong");
     cluster.wait_until(|cluster| work(cluster, 3).is_some());
-    let round = cluster.replica(3).comparison.contents.round;
+    let round = cluster.replica(3).consistency.contents.round;
     cluster.let_lead(2);
     assert!(work(&cluster, 3).is_some());
     cluster.wait(SETTLED);
@@ -182,7 +182,7 @@ fn a_server_reads_in_parts_and_sooner_while_clients_write() {
     fill(&mut cluster, 10);
     assert!((8_000_000..10_000_000).contains(&work(&cluster, 1).unwrap()));
     cluster.wait(SETTLED);
-    let own = [1, 2, 3].map(|id| cluster.replica(id).comparison.contents.own.unwrap());
+    let own = [1, 2, 3].map(|id| cluster.replica(id).consistency.contents.own.unwrap());
     assert_eq!(own, [own[0]; 3]);
 }
 
@@ -195,8 +195,8 @@ fn a_server_gives_a_round_up_rather_than_keep_too_much() {
     cluster.write(&["MSET", "a", &large, "b", &large]);
     assert_eq!(work(&cluster, 1), None);
     cluster.wait(SETTLED);
-    assert_eq!(cluster.replica(1).comparison.contents.own, None);
-    cluster.wait_until(|cluster| cluster.replica(1).comparison.contents.own.is_some());
+    assert_eq!(cluster.replica(1).consistency.contents.own, None);
+    cluster.wait_until(|cluster| cluster.replica(1).consistency.contents.own.is_some());
     assert_eq!(repaired(&mut cluster), []);
 }
 

@@ -41,7 +41,7 @@ const SMALL_PER_APPEND: u64 = 32;
 /// The writes that a leader holds back, and what their pace is measured against.
 // Checkpoints store its fields by position.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
-pub(crate) struct Pacing {
+pub(crate) struct Backpressure {
     /// The expected size of the newest snapshot.
     snapshot_bytes: u64,
     /// [`Cache::memory_written`] when it began.
@@ -50,7 +50,7 @@ pub(crate) struct Pacing {
     held_bytes: u64,
 }
 
-impl Pacing {
+impl Backpressure {
     pub(super) fn begin_snapshot(&mut self, cache: &Cache) {
         self.snapshot_bytes = snapshot_bytes(cache);
         self.written_before = cache.memory_written();
@@ -74,7 +74,7 @@ fn snapshot_bytes(cache: &Cache) -> u64 {
 /// Returns after how many bytes of entries the next snapshot begins. Large ones are rarer, or the
 /// disk would write little else.
 pub(super) fn snapshot_interval(shared: &Shared) -> u64 {
-    if shared.founded.is_none() {
+    if shared.bootstrap_state.is_none() {
         return shared.config.snapshot.log_bytes;
     }
 
@@ -106,7 +106,7 @@ pub(crate) fn log_allowance(shared: &Shared) -> u64 {
 
 impl Snapshots {
     pub(crate) fn held_writes(&self) -> u64 {
-        self.pacing.held.len() as u64
+        self.backpressure.held.len() as u64
     }
 
     /// Tells whether writes have outrun the snapshot in progress, or the applying of entries.
@@ -120,15 +120,16 @@ impl Snapshots {
                 && (shared.raft.log().bytes() > in_memory || logged() > log_allowance(shared));
         };
 
-        let pacing = &self.pacing;
+        let backpressure = &self.backpressure;
         let maxmemory = shared.cache.config().maxmemory;
         let written = shared
             .cache
             .memory_written()
-            .saturating_sub(pacing.written_before);
-        logged() > pacing.allowed(log_allowance(shared), done)
-            || self.applied_work > pacing.allowed(work_interval(shared), done)
-            || (maxmemory > 0 && written > pacing.allowed(MEMORY_ALLOWED + maxmemory / 4, done))
+            .saturating_sub(backpressure.written_before);
+        logged() > backpressure.allowed(log_allowance(shared), done)
+            || self.applied_work > backpressure.allowed(work_interval(shared), done)
+            || (maxmemory > 0
+                && written > backpressure.allowed(MEMORY_ALLOWED + maxmemory / 4, done))
     }
 
     /// Whether a leader proposes nothing for its clients now. Its followers can commit without its
@@ -167,7 +168,7 @@ impl Snapshots {
     }
 
     /// Returns the command, unless it must wait.
-    pub(crate) fn pace(
+    pub(crate) fn admit(
         &mut self,
         shared: &Shared,
         origin: RequestOrigin,
@@ -181,13 +182,13 @@ impl Snapshots {
             return Some(command);
         }
 
-        let bytes = self.pacing.held_bytes;
+        let bytes = self.backpressure.held_bytes;
         let limit = MAX_HELD_BYTES;
-        if bytes >= limit || self.pacing.held.len() >= MAX_HELD {
+        if bytes >= limit || self.backpressure.held.len() >= MAX_HELD {
             shared.answer_busy(origin, Busy::Uncommitted { bytes, limit }, out);
         } else {
-            self.pacing.held_bytes += command_size(&command);
-            self.pacing.held.push_back((origin, command));
+            self.backpressure.held_bytes += command_size(&command);
+            self.backpressure.held.push_back((origin, command));
         }
         None
     }
@@ -204,17 +205,17 @@ impl Snapshots {
         }
 
         let index = self.next_to_release(shared)?;
-        let held = &mut self.pacing.held;
+        let held = &mut self.backpressure.held;
         let overtaken = Vec::from_iter((0..index).filter_map(|_| held.pop_front()));
         let (origin, command) = held.pop_front()?;
         for large in overtaken.into_iter().rev() {
             held.push_front(large);
         }
 
-        self.pacing.held_bytes -= command_size(&command);
+        self.backpressure.held_bytes -= command_size(&command);
         *room = room.saturating_sub(command_size(&command));
         assert!(
-            self.held_writes() > 0 || self.pacing.held_bytes == 0,
+            self.held_writes() > 0 || self.backpressure.held_bytes == 0,
             "no bytes are held without a write"
         );
         Some((origin, command))
@@ -228,7 +229,7 @@ impl Snapshots {
     /// Returns the place in the queue of the next command that may continue. Small commands may
     /// overtake a large one, as long as they can't starve it.
     fn next_to_release(&self, shared: &Shared) -> Option<usize> {
-        let (_, oldest) = self.pacing.held.front()?;
+        let (_, oldest) = self.backpressure.held.front()?;
         if shared.shutdown.is_some() {
             return Some(0);
         }
@@ -256,7 +257,7 @@ impl Snapshots {
             small + reserved < room && !shared.release.has(FormerBehavior::HoldsRequestsInOrder);
 
         let mut sizes = self
-            .pacing
+            .backpressure
             .held
             .iter()
             .map(|(_, command)| command_size(command));

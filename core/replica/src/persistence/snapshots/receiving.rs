@@ -121,7 +121,7 @@ impl Snapshots {
         }
 
         shared.digest = state.digest;
-        shared.founded = state.founded;
+        shared.bootstrap_state = state.bootstrap_state;
         shared.note_founding();
 
         shared.applied = covers;

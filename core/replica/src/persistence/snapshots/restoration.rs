@@ -1,6 +1,6 @@
 //! Reads the state in a snapshot: from a file at the start, or as it arrives from a leader.
 
-use crate::bootstrap::bootstrap_id::Founded;
+use crate::bootstrap::bootstrap_id::BootstrapState;
 use crate::config::{Config, Member};
 use crate::consistency_check::applied_digest::AppliedDigest;
 use crate::io::error::StartError;
@@ -29,7 +29,7 @@ pub(super) struct Restoration {
     pub(super) covers: Position,
     pub(super) membership: Arc<Membership>,
     digest: AppliedDigest,
-    founded: Option<Arc<Founded>>,
+    bootstrap_state: Option<Arc<BootstrapState>>,
     pub(super) cache: CacheDecoder,
 }
 
@@ -38,7 +38,7 @@ pub(super) struct Restoration {
 pub(crate) struct RestoredState {
     pub(crate) cache: Cache,
     pub(crate) digest: AppliedDigest,
-    pub(crate) founded: Option<Arc<Founded>>,
+    pub(crate) bootstrap_state: Option<Arc<BootstrapState>>,
 }
 
 impl Restoration {
@@ -61,7 +61,7 @@ impl Restoration {
             covers,
             membership: Arc::new(head.membership),
             digest: head.digest,
-            founded: head.founded,
+            bootstrap_state: head.bootstrap_state,
             cache: CacheDecoder::new(config, start),
         })
     }
@@ -81,7 +81,7 @@ impl Restoration {
         Ok(RestoredState {
             cache,
             digest,
-            founded: self.founded,
+            bootstrap_state: self.bootstrap_state,
         })
     }
 

@@ -60,7 +60,7 @@ fn only_in_release_0_3_0_snapshots_pile_up_below_level_3() {
 fn a_snapshot_of_another_cluster_is_not_restored() {
     let config = Config::default();
     let head = SnapshotHead {
-        founded: None,
+        bootstrap_state: None,
         cluster: ClusterId(7),
         digest: AppliedDigest::default(),
         membership: Membership::of_voters(&[NodeId(1)]),

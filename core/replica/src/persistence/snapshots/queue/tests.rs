@@ -45,7 +45,7 @@ fn cache(keys: u64) -> Cache {
 
 fn encoder(cache: &Cache) -> SnapshotEncoder {
     let head = SnapshotHead {
-        founded: None,
+        bootstrap_state: None,
         cluster: IDENTITY.cluster,
         digest: crate::AppliedDigest::default(),
         membership: Membership::of_voters(&[NodeId(1)]),
