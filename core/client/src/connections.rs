@@ -7,28 +7,28 @@
 //!
 //! It knows nothing of sockets, passwords or statistics: those belong to a [`ConnectionHost`].
 //! Start with `connection.rs` (the order of commands and replies), then `commands.rs` and
-//! `asking.rs`.
+//! `pipeline.rs`.
 
-mod asking;
 mod commands;
 mod connection;
 mod exec;
 mod host;
 mod modes;
-mod question;
+mod pause_recovery;
+mod pending_command;
+mod pipeline;
 mod sentinel;
-mod standstill;
 #[cfg(test)]
 mod tests;
 mod transaction;
 mod waiting;
 
-pub use asking::OVERLOADED;
 pub use host::{
     Caller, Closing, CommandNumber, ConnectionHost, ConnectionId, ConnectionOutput,
     ConnectionState, Finished, Handled, Sent, Translated,
 };
-pub use question::transaction_undone;
+pub use pending_command::transaction_undone;
+pub use pipeline::OVERLOADED;
 pub use sentinel::Announcement;
 
 use crate::{
@@ -43,8 +43,8 @@ use flotilla_replica::internal::{ClientWrites, Health};
 use flotilla_replica::{ClientId, Consistency, Outcome, Replica, Request, Response};
 use flotilla_types::internal::Release;
 use flotilla_types::{CalendarTime, Duration, Index, Instant, Level, NodeId, Rng};
+use pause_recovery::Unread;
 use sentinel::Sentinel;
-use standstill::Unread;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// How many requests may be in flight. Questions that come meanwhile form the next ones.
@@ -138,7 +138,7 @@ struct Shared {
     /// The connections whose blocking command may still take something, although their input has
     /// ended.
     last_tries: BTreeSet<ConnectionId>,
-    /// The sockets that the host must read after the process has stood still (`standstill.rs`).
+    /// The sockets that the host must read after the process has stood still (`pause_recovery.rs`).
     unread: Unread,
     rng: Rng,
     now: Instant,

@@ -17,37 +17,37 @@
 //! Several requests may be in flight at once, up to the window. The cluster may apply them in any
 //! order, so a program that needs an order must wait for each answer.
 //!
-//! The client knows nothing of networks, keys or workloads. Start with `call.rs`, then `machine.rs`
+//! The client knows nothing of networks, keys or workloads. Start with `call.rs`, then `client.rs`
 //! and `in_flight.rs`.
 //!
-//! [`Connections`] serves Redis clients with one such client. Its parts are [`Calls`], which
-//! combines their questions, and [`Waits`] and [`Subscribers`] for those that wait in a blocking
-//! command or for messages.
+//! [`Connections`] serves Redis clients with one such client. `batcher.rs` ([`Calls`]) combines
+//! their commands into requests, `blocking.rs` ([`Waits`]) holds those that wait in a blocking
+//! command, and [`Subscribers`] those that wait for messages.
 
 // Tests apply commands in their stored form.
 #![cfg_attr(test, allow(deprecated))]
 
+mod batcher;
+mod blocking;
 mod call;
-mod calls;
+mod client;
 mod connections;
 mod in_flight;
 mod large_answers;
-mod machine;
 mod subscribers;
 #[cfg(test)]
 mod testing;
-mod waits;
 
+pub use batcher::{Answered, Answers, Asked, Calls, ReadKind};
+pub use blocking::{WaitQuestion, WaitTicket, Waits};
 pub use call::{Call, CallError, CallId, CallResult, Config, Event, Output, Reply, RetryReason};
-pub use calls::{Answered, Answers, Asked, Calls, ReadKind};
+pub use client::Client;
 pub use connections::{
     Announcement, Caller, Closing, CommandNumber, ConnectionHost, ConnectionId, ConnectionOutput,
     ConnectionState, Connections, ConnectionsConfig, Finished, Handled, Sent, Translated,
     transaction_undone,
 };
-pub use machine::Client;
 pub use subscribers::{Delivery, Subscribed, SubscriberTicket, Subscribers, Subscribing};
-pub use waits::{WaitQuestion, WaitTicket, Waits};
 
 /// For the other crates of this workspace. It is outside the promise of compatibility.
 #[doc(hidden)]

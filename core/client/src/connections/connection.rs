@@ -6,8 +6,8 @@ use super::host::{
     Closing, ConnectionHost, ConnectionId, ConnectionOutput, ConnectionState, Finished, Sent,
 };
 use super::modes::Replies;
-use super::question::{CommandQuestion, Words};
-use super::standstill::{Lateness, too_late};
+use super::pause_recovery::{Lateness, too_late};
+use super::pending_command::{CommandQuestion, Words};
 use super::transaction::Transaction;
 use crate::Subscribed;
 use bytes::Bytes;

@@ -7,7 +7,7 @@ use super::commands::Begun;
 use super::connection::{Connection, Pause};
 use super::host::ConnectionHost;
 use super::modes::is_reply_mode;
-use super::question::{Purpose, Words, plain, transaction_undone};
+use super::pending_command::{Purpose, Words, plain, transaction_undone};
 use super::waiting::is_unblock;
 use bytes::Bytes;
 use flotilla_cache::Answer;

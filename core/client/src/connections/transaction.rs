@@ -1,6 +1,6 @@
 //! MULTI, EXEC and WATCH of one connection. A transaction is one batch in the log.
 
-use super::question::{CommandQuestion, Purpose, Words, transaction_undone};
+use super::pending_command::{CommandQuestion, Purpose, Words, transaction_undone};
 use bytes::Bytes;
 use flotilla_cache::{Operation, RedisCommand, Refusal, Seen};
 use flotilla_redis::{Command, Error, Run, ServerCommand, Value, database};

@@ -4,8 +4,8 @@
 use super::commands::Begun;
 use super::connection::{Connection, Pause};
 use super::host::{Closing, ConnectionHost, Sent};
-use super::question::plain;
-use super::standstill::Lateness;
+use super::pause_recovery::Lateness;
+use super::pending_command::plain;
 use super::{Shared, Waiter};
 use crate::{Answers, Delivery, Subscribed, Subscribing};
 use bytes::Bytes;
@@ -70,7 +70,7 @@ impl<H: ConnectionHost> Connection<H> {
         self.has_input_ended = true;
         let ended_during_standstill = self.is_unread();
         if ended_during_standstill {
-            // The client may have repeated its command at another server (see `standstill.rs`).
+            // The client may have repeated its command at another server (see `pause_recovery.rs`).
             self.lateness = Lateness::Ended;
             self.end_wait(shared);
             return;

@@ -3,7 +3,7 @@
 //! The write window bounds the writes that a server has in flight. This limit starts at one, and
 //! falls back to that when it is not used, as TCP's window does (RFC 5681, section 4.1).
 
-use crate::calls::recent::RecentPeak;
+use crate::batcher::windowed_max::RecentPeak;
 use flotilla_cache::Answer;
 use flotilla_types::{Duration, Instant};
 

@@ -8,21 +8,21 @@
 //! The server's state may be behind. So before it says that there was nothing, the cluster must
 //! have confirmed that for some moment of the wait: by a read, or by an attempt.
 
+mod fairness;
 mod queues;
 mod streams;
 #[cfg(test)]
 mod tests;
-mod turns;
 
 use crate::{Answers, Asked, CallError};
 use bytes::Bytes;
+use fairness::Turns;
 use flotilla_cache::{Answer, Cache, Notice, Operation, Query, RedisCommand, StreamId};
 use flotilla_redis::{Blocking, Error, Value, Version};
 use flotilla_types::{Index, Instant, Level, earlier};
 use queues::{Claim, Key, Queues};
 use std::collections::{BTreeMap, BTreeSet};
 use streams::GroupReview;
-use turns::Turns;
 
 /// Passed as the entry that a read must see, to rule out a stale read: no server has applied this
 /// index, so none can answer from its own state alone.
@@ -400,7 +400,7 @@ impl<W> Waits<W> {
         )
     }
 
-    /// Sets the number of servers. With more than one, the others get [their turns](turns).
+    /// Sets the number of servers. With more than one, the others get [their turns](fairness).
     pub(crate) fn set_servers(&mut self, count: usize) {
         self.turns.other_servers = count.saturating_sub(1);
     }

@@ -1,18 +1,18 @@
 //! The state machine: how a client reacts to calls, answers and time.
 
-mod connected;
 mod local_answers;
-mod nearby;
+mod local_reads;
+mod reliable_transport;
 mod timeouts;
 
 use super::call::{Call, CallError, CallId, CallResult, Config, Event, Output, Reply, RetryReason};
 use super::in_flight::{InFlight, Purpose};
-use connected::Connected;
 use flotilla_cache::{Answer, Operation, Refusal, Sequence, SessionId};
 use flotilla_replica::{Busy, ClientId, Outcome, Request, Response};
 use flotilla_types::internal::FormerBehavior;
 use flotilla_types::{Duration, Index, Instant, List, NodeId, Rng, SmallMap};
-use nearby::Nearby;
+use local_reads::Nearby;
+use reliable_transport::Connected;
 
 /// One client of a cluster. Cloning is cheap.
 ///

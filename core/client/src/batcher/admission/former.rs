@@ -8,8 +8,8 @@ mod operation_limit;
 
 use super::{FIRST_BYTES, MIN_BYTES, OperationRoom, Write, WriteWindow, allowed_delay};
 use crate::Event;
-use crate::calls::lane::Lane;
-use crate::calls::recent::RecentPeak;
+use crate::batcher::lane::Lane;
+use crate::batcher::windowed_max::RecentPeak;
 use flotilla_cache::Answer;
 use flotilla_types::internal::FormerBehavior;
 use flotilla_types::{Duration, Instant};
@@ -58,11 +58,11 @@ impl Former {
 }
 
 impl WriteWindow {
-    pub(in crate::calls) fn is_former(&self) -> bool {
+    pub(in crate::batcher) fn is_former(&self) -> bool {
         self.release.has(FormerBehavior::WindowOfSlowestReply)
     }
 
-    pub(in crate::calls) fn counts_only_bytes(&self) -> bool {
+    pub(in crate::batcher) fn counts_only_bytes(&self) -> bool {
         self.release.has(FormerBehavior::WindowOfBytes)
     }
 

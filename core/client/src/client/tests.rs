@@ -8,8 +8,8 @@ use flotilla_cache::{Answer, Apply, Command, Found, Operation, Query, Refusal, S
 use flotilla_replica::{ClientId, Consistency, Outcome, Request, RequestBody, Response};
 use flotilla_types::{Duration, Index, Instant, NodeId, Rng};
 
-mod connected;
-mod once;
+mod exactly_once;
+mod reliable_transport;
 
 const N1: NodeId = NodeId(1);
 const N2: NodeId = NodeId(2);

@@ -3,7 +3,7 @@
 
 use super::connection::{Connection, Pause};
 use super::host::{ConnectionHost, Translated};
-use super::question::{CommandQuestion, Purpose, plain, unfinished_move};
+use super::pending_command::{CommandQuestion, Purpose, plain, unfinished_move};
 use super::{Shared, Waiter};
 use crate::{Answers, Asked, CallError, ReadKind};
 use bytes::Bytes;

@@ -4,21 +4,22 @@
 //! One [`Client`] serves them all, with one session. Questions that arrive together become one
 //! request: writes form a series in one entry of the log, and reads of values one read of many
 //! keys. So a thousand connections cost the cluster little more than one. If they write more than
-//! it can commit, they wait here: see `write_window.rs`.
+//! it can commit, they wait here: see `admission.rs`.
 
+mod admission;
 mod cost;
 mod lane;
 mod level_one;
 mod reads;
-mod recent;
-mod reply_room;
-mod series;
-mod write_window;
+mod reply_budget;
+mod windowed_max;
+mod write_coalescing;
 mod writes;
 
 pub use reads::ReadKind;
 
 use crate::{CallError, CallId, CallResult, Client, ConnectionId, Event, Output, Reply};
+use admission::{Load, WriteWindow};
 use flotilla_cache::internal::Raise;
 use flotilla_cache::{Answer, Command, Config, Found, Operation, Query, Refusal};
 use flotilla_replica::internal::ClientWrites;
@@ -26,9 +27,8 @@ use flotilla_replica::{Consistency, Outcome, Replica, Request, RequestBody, Resp
 use flotilla_types::internal::{FormerBehavior, Release};
 use flotilla_types::{CalendarTime, Duration, Index, Instant, Level, NodeId, SmallMap, earlier};
 use lane::Lane;
-use reply_room::ReplyRoom;
+use reply_budget::ReplyRoom;
 use std::collections::VecDeque;
-use write_window::{Load, WriteWindow};
 
 /// The most operations in one entry, and keys in one read, so that no step takes long.
 const MAX_COMBINED: usize = 100;

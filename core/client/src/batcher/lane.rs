@@ -1,7 +1,7 @@
-//! The lanes of the [write window](super::write_window), and what the replies in each have shown.
+//! The lanes of the [write window](super::admission), and what the replies in each have shown.
 
-use super::recent::RecentPeak;
-use super::write_window::FIRST_BYTES;
+use super::admission::FIRST_BYTES;
+use super::windowed_max::RecentPeak;
 use flotilla_cache::Answer;
 use flotilla_types::{Duration, Instant};
 
