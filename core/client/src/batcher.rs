@@ -27,7 +27,7 @@ use flotilla_replica::{Consistency, Outcome, Replica, Request, RequestBody, Resp
 use flotilla_types::internal::{FormerBehavior, Release};
 use flotilla_types::{CalendarTime, Duration, Index, Instant, Level, NodeId, SmallMap, earlier};
 use lane::Lane;
-use reply_budget::ReplyRoom;
+use reply_budget::ReplyBudget;
 use std::collections::VecDeque;
 
 /// The most operations in one entry, and keys in one read, so that no step takes long.
@@ -50,6 +50,7 @@ const NOT_SENT: CallError = CallError::DeadlineExceeded {
 /// reply is in pieces.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
+#[doc(alias = "request")]
 pub enum Asked {
     Write(Vec<Operation>),
     Read(Vec<Query>),
@@ -72,6 +73,7 @@ pub struct Answered<W> {
 
 /// The queued questions and the requests in flight. `W` identifies who waits for an answer.
 #[derive(Clone, Debug)]
+#[doc(alias = "request batcher")]
 pub struct Calls<W> {
     client: Client,
     consistency: Consistency,
@@ -98,7 +100,7 @@ pub struct Calls<W> {
     series_length: usize,
     /// See [`LARGE_ANSWER_BYTES`].
     acknowledge_at: Option<Instant>,
-    pub(crate) reply_room: ReplyRoom,
+    pub(crate) reply_budget: ReplyBudget,
     /// How many answers to writes have come from either source, including late ones.
     answered_writes: u64,
     /// See [`ClientWrites::shed`].
@@ -159,7 +161,7 @@ impl<W> Calls<W> {
             in_flight: SmallMap::new(),
             series_length: MAX_COMBINED,
             acknowledge_at: None,
-            reply_room: ReplyRoom::default(),
+            reply_budget: ReplyBudget::default(),
             answered_writes: 0,
             shed_writes: 0,
             uncertain_writes: 0,
@@ -327,7 +329,7 @@ impl<W> Calls<W> {
 
     /// Sends the questions that have arrived, as far as the client's window allows.
     pub fn send(&mut self, now: Instant) {
-        self.reply_room.held_at = None;
+        self.reply_budget.held_at = None;
         if let Some(window) = &mut self.window {
             window.advance(now);
         }
@@ -346,8 +348,8 @@ impl<W> Calls<W> {
     fn send_oldest(&mut self, now: Instant) -> bool {
         let fronts = self.reads.iter();
         let mut reads = fronts.filter_map(|(kind, queue)| Some((queue.front()?.since, *kind)));
-        let read = if self.reply_room.is_exceeded() {
-            self.reply_room.held_at = reads.next().map(|_| now);
+        let read = if self.reply_budget.is_exceeded() {
+            self.reply_budget.held_at = reads.next().map(|_| now);
             None
         } else if self.is_old_scenario {
             reads.next()
@@ -464,7 +466,7 @@ impl<W> Calls<W> {
 
     #[must_use]
     pub fn deadline(&self) -> Option<Instant> {
-        let timers = earlier(self.acknowledge_at, self.reply_room.held_at);
+        let timers = earlier(self.acknowledge_at, self.reply_budget.held_at);
         earlier(earlier(self.gives_up_at(), timers), self.client.deadline())
     }
 
@@ -514,7 +516,7 @@ impl<W> Calls<W> {
     }
 
     fn answer(&mut self, waiter: W, answers: Answers, index: Index) {
-        self.reply_room.add(&answers);
+        self.reply_budget.add(&answers);
         self.answers.push(Answered {
             waiter,
             answers,

@@ -16,7 +16,7 @@ mod tests;
 
 use crate::{Answers, Asked, CallError};
 use bytes::Bytes;
-use fairness::Turns;
+use fairness::Fairness;
 use flotilla_cache::{Answer, Cache, Notice, Operation, Query, RedisCommand, StreamId};
 use flotilla_redis::{Blocking, Error, Value, Version};
 use flotilla_types::{Index, Instant, Level, earlier};
@@ -34,6 +34,7 @@ const SHORT_REPLY: usize = 16;
 /// The blocked commands of one server. `W` identifies who gets a reply. Call [`Waits::advance`]
 /// after any other function.
 #[derive(Clone, Debug)]
+#[doc(alias = "blocked clients")]
 pub struct Waits<W> {
     /// The waits by their numbers, which count up, so the oldest is first.
     all: BTreeMap<u64, Wait<W>>,
@@ -41,7 +42,7 @@ pub struct Waits<W> {
     /// The number of each connection's wait.
     numbers: BTreeMap<i64, u64>,
     queues: Queues,
-    turns: Turns,
+    fairness: Fairness,
     review: GroupReview,
     timeouts: BTreeSet<(Instant, u64)>,
     /// The actions that are deferred until this server has applied an index.
@@ -142,7 +143,7 @@ impl<W> Default for Waits<W> {
             last_number: 0,
             numbers: BTreeMap::new(),
             queues: Queues::default(),
-            turns: Turns::default(),
+            fairness: Fairness::default(),
             review: GroupReview::default(),
             timeouts: BTreeSet::new(),
             due: BTreeMap::new(),
@@ -362,7 +363,7 @@ impl<W> Waits<W> {
             for action in due.remove() {
                 match action {
                     Due::Release(claim) => self.queues.release(claim),
-                    Due::Served(key, woken) => self.turns.on_served(now, &key, now.since(woken)),
+                    Due::Served(key, woken) => self.fairness.on_served(now, &key, now.since(woken)),
                     Due::CheckKeys(number) => to_check.push(number),
                 }
             }
@@ -373,7 +374,7 @@ impl<W> Waits<W> {
             .iter()
             .for_each(|number| self.check_keys(*number, cache));
 
-        while let Some(key) = self.turns.next_expired(now) {
+        while let Some(key) = self.fairness.next_expired(now) {
             self.queues.mark_changed(key);
         }
         while let Some((number, key)) = self.queues.next_ready(cache) {
@@ -396,13 +397,13 @@ impl<W> Waits<W> {
     pub fn deadline(&self) -> Option<Instant> {
         earlier(
             self.timeouts.first().map(|(at, _)| *at),
-            earlier(self.turns.deadline(), self.review.due),
+            earlier(self.fairness.deadline(), self.review.due),
         )
     }
 
     /// Sets the number of servers. With more than one, the others get [their turns](fairness).
     pub(crate) fn set_servers(&mut self, count: usize) {
-        self.turns.other_servers = count.saturating_sub(1);
+        self.fairness.other_servers = count.saturating_sub(1);
     }
 
     pub(crate) fn is_empty(&self) -> bool {
@@ -474,7 +475,7 @@ impl<W> Waits<W> {
             wait.blocking.pops && wait.key_status != KeyStatus::NotAsked && !wait.is_late;
         if let Some(elements) = self.queues.unclaimed(&key, cache)
             && has_slept
-            && self.turns.try_yield(now, &key, elements)
+            && self.fairness.try_yield(now, &key, elements)
         {
             return self.queues.skip(&key);
         }

@@ -11,7 +11,7 @@ use flotilla_cache::{Answer, Operation, Refusal, Sequence, SessionId};
 use flotilla_replica::{Busy, ClientId, Outcome, Request, Response};
 use flotilla_types::internal::FormerBehavior;
 use flotilla_types::{Duration, Index, Instant, List, NodeId, Rng, SmallMap};
-use local_reads::Nearby;
+use local_reads::LocalReads;
 use reliable_transport::Connected;
 
 /// One client of a cluster. Cloning is cheap.
@@ -40,7 +40,7 @@ pub struct Client {
     /// The next server to ask.
     target: NodeId,
     /// The server that is asked first for a read.
-    nearby: Option<Nearby>,
+    local: Option<LocalReads>,
     /// The client accepts no more calls, and closes its session once the requests in flight are
     /// over.
     shutting_down: bool,
@@ -86,7 +86,7 @@ impl Client {
             last_request: 0,
             last_call: 0,
             target: NodeId((id.0 - 1) % servers + 1),
-            nearby: None,
+            local: None,
             shutting_down: false,
             doubts_refusals: false,
             connected: None,
@@ -566,8 +566,8 @@ impl Client {
         let purpose = &self.requests[&request].purpose;
         let acknowledged = purpose.session().map(|session| self.acknowledged(session));
         let body = purpose.body(acknowledged.unwrap_or(Sequence(0)));
-        let (to, timeout) = match self.nearby_for(now, &self.requests[&request]) {
-            Some(server) => (server, self.nearby_timeout()),
+        let (to, timeout) = match self.local_server_for(now, &self.requests[&request]) {
+            Some(server) => (server, self.local_timeout()),
             None => (
                 purpose.only_server().unwrap_or(self.target),
                 purpose.timeout(&self.config),
@@ -607,7 +607,7 @@ impl Client {
             call: sent.purpose.call(),
             attempt: sent.attempts + 1,
             to: self
-                .nearby_for(now, sent)
+                .local_server_for(now, sent)
                 .or(sent.purpose.only_server())
                 .unwrap_or(self.target),
             why,

@@ -455,7 +455,7 @@ impl<H: ConnectionHost> Connections<H> {
     }
 
     pub fn take_output(&mut self) -> Vec<ConnectionOutput> {
-        self.shared.calls.reply_room.clear();
+        self.shared.calls.reply_budget.clear();
         std::mem::take(&mut self.output)
     }
 
@@ -463,7 +463,7 @@ impl<H: ConnectionHost> Connections<H> {
     /// exceed `bytes`.
     #[doc(hidden)]
     pub fn set_reply_room(&mut self, bytes: u64) {
-        self.shared.calls.reply_room.set(bytes);
+        self.shared.calls.reply_budget.set(bytes);
     }
 
     /// See [`Calls::take_events`].

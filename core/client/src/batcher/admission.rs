@@ -20,7 +20,7 @@
 mod former;
 
 use super::cost::{Costs, Flow};
-use super::lane::{Departure, Lane, Pace};
+use super::lane::{Lane, LaneEstimator, SendState};
 use crate::{CallId, Event, RetryReason};
 use flotilla_cache::Answer;
 use flotilla_types::internal::{FormerBehavior, Release};
@@ -69,7 +69,7 @@ pub(super) struct WriteWindow {
     max_slow_requests: usize,
     /// The limit on the bytes in flight.
     bytes: u64,
-    paces: [Pace; Lane::ALL.len()],
+    estimators: [LaneEstimator; Lane::ALL.len()],
     pub(super) costs: Costs,
     /// How long a write takes that waits for hardly any other.
     shortest_delay: Duration,
@@ -91,8 +91,8 @@ struct Write {
     ahead: Load,
     /// The flow of each operation. It is empty in the lane of small writes, which are all plain.
     flows: Vec<Option<Flow>>,
-    departure: Departure,
-    former: former::Departure,
+    send_state: SendState,
+    former: former::SendState,
     /// The request's number, if it is abandoned. Such a write still uses links and disks.
     abandoned: Option<u64>,
     /// Whether this server has applied the write, so that only the leader's reply is outstanding.
@@ -106,7 +106,7 @@ impl WriteWindow {
             request_timeout: config.deadline,
             max_slow_requests: config.window as usize * 3 / 4,
             bytes: FIRST_BYTES,
-            paces: Lane::ALL.map(|lane| Pace::new(lane, config.deadline)),
+            estimators: Lane::ALL.map(|lane| LaneEstimator::new(lane, config.deadline)),
             costs: Costs::new(release),
             shortest_delay: Duration::ZERO,
             awaits_first_answer: true,
@@ -124,7 +124,7 @@ impl WriteWindow {
         }
         for lane in Lane::ALL {
             let is_drained = || self.in_flight.values().all(|write| write.lane != lane);
-            self.paces[lane as usize].advance(now, is_drained);
+            self.estimators[lane as usize].advance(now, is_drained);
         }
     }
 
@@ -175,10 +175,10 @@ impl WriteWindow {
         if self.is_former() {
             return self.former.operation_room(self.load().operations);
         }
-        let pace = &self.paces[lane as usize];
+        let estimator = &self.estimators[lane as usize];
         let in_flight: u64 = self.in_lane(lane).map(|write| write.load.operations).sum();
 
-        let limit = pace.limit();
+        let limit = estimator.limit();
         OperationRoom {
             limit,
             free: limit.saturating_sub(in_flight),
@@ -199,7 +199,7 @@ impl WriteWindow {
         if self.is_former() {
             return self.former.sustained_delay.get();
         }
-        self.paces[lane as usize].standing_delay()
+        self.estimators[lane as usize].standing_delay()
     }
 
     /// How long a write may wait for room. If it were sent later, it would hardly get its answer in
@@ -208,7 +208,7 @@ impl WriteWindow {
         if self.is_former() {
             return self.longest_wait_as_formerly();
         }
-        self.paces[lane as usize].longest_wait()
+        self.estimators[lane as usize].longest_wait()
     }
 
     /// Whether writes get their answers, but take about as long as the window allows.
@@ -247,8 +247,8 @@ impl WriteWindow {
             sent_at: now,
             ahead: self.load(),
             flows,
-            departure: self.paces[lane as usize].departure(),
-            former: self.former.departure(),
+            send_state: self.estimators[lane as usize].send_state(),
+            former: self.former.send_state(),
             abandoned: None,
             is_applied: false,
         };
@@ -281,7 +281,7 @@ impl WriteWindow {
     fn restart(&mut self, now: Instant, call: CallId) {
         if let Some(write) = self.in_flight.get_mut(&call) {
             write.sent_at = now;
-            write.departure = self.paces[write.lane as usize].departure();
+            write.send_state = self.estimators[write.lane as usize].send_state();
             self.former.restart(&mut write.former);
         }
     }
@@ -297,14 +297,14 @@ impl WriteWindow {
         let delay = now.since(write.sent_at);
         self.answered_at = Some(now);
         self.awaits_first_answer = false;
-        self.paces[write.lane as usize].note_delay(now, write.departure, delay);
+        self.estimators[write.lane as usize].note_delay(now, write.send_state, delay);
         self.advance(now);
 
         // The scripts or pops of a series wait for each other, so its delay is only an upper bound.
         if write.load.operations <= 1 || delay < self.shortest_delay {
             self.note_shortest_delay(&write, delay);
         }
-        let is_too_slow = self.paces[write.lane as usize].is_too_slow();
+        let is_too_slow = self.estimators[write.lane as usize].is_too_slow();
         let min_bytes = if is_too_slow { MIN_BYTES } else { FIRST_BYTES };
         self.bytes = self.fitting_bytes(&write, delay).max(min_bytes);
 
@@ -319,8 +319,8 @@ impl WriteWindow {
             let present_lane = flows.map(|flow| self.costs.lane(*flow)).max();
             if write.lane == Lane::Large || present_lane.is_none_or(|lane| lane == write.lane) {
                 let allowed = self.allowed_operation_delay();
-                let pace = &mut self.paces[write.lane as usize];
-                pace.adapt_limit(write.departure, write.load.operations, answers, allowed);
+                let estimator = &mut self.estimators[write.lane as usize];
+                estimator.adapt_limit(write.send_state, write.load.operations, answers, allowed);
             }
             self.costs.learn(now, &write.flows, answers);
         }

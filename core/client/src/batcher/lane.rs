@@ -1,7 +1,7 @@
 //! The lanes of the [write window](super::admission), and what the replies in each have shown.
 
 use super::admission::FIRST_BYTES;
-use super::windowed_max::RecentPeak;
+use super::windowed_max::WindowedMax;
 use flotilla_cache::Answer;
 use flotilla_types::{Duration, Instant};
 
@@ -48,7 +48,7 @@ impl Lane {
 
 /// A lane's measured delays, and the limit on operations that follows from them.
 #[derive(Clone, Debug)]
-pub(super) struct Pace {
+pub(super) struct LaneEstimator {
     lane: Lane,
     request_timeout: Duration,
     replied_at: Instant,
@@ -58,26 +58,26 @@ pub(super) struct Pace {
     /// How many operations the cluster has executed for this lane.
     executed: u64,
     /// The most operations in flight. It lapses when unused, like TCP's (RFC 5681, section 4.1).
-    limit: RecentPeak<u64>,
+    limit: WindowedMax<u64>,
 }
 
 /// The state of a lane when a request was sent.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Departure {
+pub(super) struct SendState {
     latest_delay: Option<Duration>,
     executed: u64,
 }
 
-impl Pace {
-    pub(super) fn new(lane: Lane, request_timeout: Duration) -> Pace {
-        Pace {
+impl LaneEstimator {
+    pub(super) fn new(lane: Lane, request_timeout: Duration) -> LaneEstimator {
+        LaneEstimator {
             lane,
             request_timeout,
             replied_at: Instant::ZERO,
             latest_delay: None,
             standing_delay: Duration::ZERO,
             executed: 0,
-            limit: RecentPeak::default(),
+            limit: WindowedMax::default(),
         }
     }
 
@@ -123,8 +123,8 @@ impl Pace {
         self.limit.get().max(least)
     }
 
-    pub(super) fn departure(&self) -> Departure {
-        Departure {
+    pub(super) fn send_state(&self) -> SendState {
+        SendState {
             latest_delay: self.latest_delay,
             executed: self.executed,
         }
@@ -144,10 +144,10 @@ impl Pace {
         }
     }
 
-    pub(super) fn note_delay(&mut self, now: Instant, departure: Departure, delay: Duration) {
+    pub(super) fn note_delay(&mut self, now: Instant, send_state: SendState, delay: Duration) {
         self.replied_at = now;
         self.latest_delay = Some(delay);
-        self.standing_delay = match departure.latest_delay {
+        self.standing_delay = match send_state.latest_delay {
             Some(before) => delay.min(before),
             // The size of a large write explains its delay. Any other may have met a single stall.
             None if self.lane == Lane::Large => delay,
@@ -159,14 +159,14 @@ impl Pace {
     /// trip that has just ended. Its request had `sent` operations.
     pub(super) fn adapt_limit(
         &mut self,
-        departure: Departure,
+        send_state: SendState,
         sent: u64,
         answers: &[Answer],
         allowed: Duration,
     ) {
         // A series may end early, so count only the operations that were answered.
         self.executed += sent.min(answers.len() as u64);
-        let carried = self.executed - departure.executed;
+        let carried = self.executed - send_state.executed;
 
         let delay = self.latest_delay.unwrap_or_default();
         let mut fitting = carried.saturating_mul(allowed.0) / delay.0.max(1);

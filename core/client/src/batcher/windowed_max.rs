@@ -4,14 +4,14 @@ use flotilla_types::{Duration, Instant};
 
 /// A maximum that forgets. It keeps a value for at least one period, and at most two.
 #[derive(Clone, Copy, Debug, Default)]
-pub(super) struct RecentPeak<T> {
+pub(super) struct WindowedMax<T> {
     /// The number of the present period.
     period: u64,
     present: T,
     before: T,
 }
 
-impl<T: Copy + Default + Ord> RecentPeak<T> {
+impl<T: Copy + Default + Ord> WindowedMax<T> {
     pub(super) fn get(&self) -> T {
         self.present.max(self.before)
     }

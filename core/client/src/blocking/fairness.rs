@@ -26,7 +26,7 @@ const LEFT_FOR_MIN: Duration = Duration::millis(3);
 const LEFT_FOR_MAX: Duration = Duration::millis(200);
 
 #[derive(Clone, Debug, Default)]
-pub(super) struct Turns {
+pub(super) struct Fairness {
     /// The members of the cluster besides this server.
     pub(super) other_servers: usize,
     by_slot: BTreeMap<u64, Turn>,
@@ -56,7 +56,7 @@ struct LeftElements {
     until: Instant,
 }
 
-impl Turns {
+impl Fairness {
     /// Decides whether the elements are left to other servers for now.
     pub(super) fn try_yield(&mut self, now: Instant, key: &Key, elements: Unclaimed) -> bool {
         let fingerprint = Fingerprint::of(key);

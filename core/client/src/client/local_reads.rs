@@ -8,7 +8,7 @@ use flotilla_types::internal::FormerBehavior;
 use flotilla_types::{Duration, Index, Instant, NodeId};
 
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Nearby {
+pub(super) struct LocalReads {
     server: NodeId,
     /// A read index that the server has not applied, and since when it knows it.
     awaited: Option<(Index, Instant)>,
@@ -19,37 +19,37 @@ pub(super) struct Nearby {
 impl Client {
     /// Lets reads go to this server first. The host repeats that after each step of the replica.
     pub(crate) fn read_at(&mut self, now: Instant, replica: &Replica) {
-        let nearby = self.nearby.get_or_insert(Nearby {
+        let local = self.local.get_or_insert(LocalReads {
             server: replica.id(),
             awaited: None,
             avoided_until: Instant::ZERO,
         });
-        let earlier = nearby
+        let earlier = local
             .awaited
             .filter(|(index, _)| *index > replica.applied().index);
-        nearby.awaited = earlier.or_else(|| Some((replica.awaited_read_index()?, now)));
+        local.awaited = earlier.or_else(|| Some((replica.awaited_read_index()?, now)));
     }
 
     /// Returns the client's own server, if the next attempt of this request goes there.
-    pub(super) fn nearby_for(&self, now: Instant, sent: &InFlight) -> Option<NodeId> {
-        let nearby = self.nearby.filter(|nearby| nearby.server != self.target)?;
+    pub(super) fn local_server_for(&self, now: Instant, sent: &InFlight) -> Option<NodeId> {
+        let local = self.local.filter(|local| local.server != self.target)?;
         let is_eligible = if self.is_connected_without(FormerBehavior::SlowReadsPassedOn) {
-            !sent.was_redirected && self.leader().is_some() && !self.lags(now, nearby, sent)
+            !sent.was_redirected && self.leader().is_some() && !self.lags(now, local, sent)
         } else {
             // Over unreliable links, a slow read may be a lost one. So only the first attempt goes
             // here, and none soon after a timeout. Older releases always did that.
-            sent.attempts == 0 && nearby.avoided_until <= now
+            sent.attempts == 0 && local.avoided_until <= now
         };
         let is_read = matches!(sent.purpose, Purpose::Read { server: None, .. });
-        (is_read && is_eligible).then_some(nearby.server)
+        (is_read && is_eligible).then_some(local.server)
     }
 
     /// Tells whether the server has long been behind a read index, or this read has waited far
     /// longer.
-    fn lags(&self, now: Instant, nearby: Nearby, sent: &InFlight) -> bool {
+    fn lags(&self, now: Instant, local: LocalReads, sent: &InFlight) -> bool {
         // Even four times this leaves half of the deadline for asking the leader.
         let max_lag = Duration((self.config.timeout.0 / 2).min(self.config.deadline.0 / 8));
-        nearby
+        local
             .awaited
             .is_some_and(|(_, since)| now.since(since) >= max_lag)
             || (sent.attempts > 0 && now.since(sent.first_sent) >= max_lag.times(4))
@@ -57,15 +57,15 @@ impl Client {
 
     /// Returns the time after which the client decides again whether a read stays at its own
     /// server.
-    pub(super) fn nearby_timeout(&self) -> Duration {
+    pub(super) fn local_timeout(&self) -> Duration {
         self.config.backoff_max.min(self.config.timeout)
     }
 
     pub(super) fn note_timeout(&mut self, now: Instant, server: NodeId) {
-        if let Some(nearby) = &mut self.nearby
-            && nearby.server == server
+        if let Some(local) = &mut self.local
+            && local.server == server
         {
-            nearby.avoided_until = now + self.config.timeout;
+            local.avoided_until = now + self.config.timeout;
         }
     }
 }

@@ -60,8 +60,8 @@ impl Client {
         if self.is_on_its_way(sent) {
             return Some(self.config.timeout);
         }
-        let is_at_nearby = self.nearby_for(now, sent) == Some(sent.last_server);
-        is_at_nearby.then(|| self.nearby_timeout())
+        let is_local = self.local_server_for(now, sent) == Some(sent.last_server);
+        is_local.then(|| self.local_timeout())
     }
 
     /// Tells whether a write may have been applied, or may still be. Without reliable connections,

@@ -7,7 +7,7 @@ use super::exec::check_queued;
 use super::host::{Caller, Closing, CommandNumber, ConnectionHost, Handled};
 use super::modes::{Replies, is_mode};
 use super::pause_recovery::is_cluster_change;
-use super::pending_command::{CommandQuestion, Copies, Purpose};
+use super::pending_command::{Copies, PendingCommand, Purpose};
 use super::transaction::Transaction;
 use super::waiting::{is_unblock, reply_to_subscriber, unblock};
 use bytes::Bytes;
@@ -22,7 +22,7 @@ use std::sync::Arc;
 /// What a command has led to.
 pub(super) enum Begun {
     Reply(Value),
-    Ask(CommandQuestion),
+    Ask(PendingCommand),
     /// Its reply comes from the host, from a wait or from a change of subscriptions.
     Later,
 }
@@ -37,8 +37,8 @@ impl<H: ConnectionHost> Connection<H> {
         self.slot(number).is_silent = self.replies.take_skip();
 
         let begun = match self.run(number, row, command, shared) {
-            Ok(Begun::Ask(question)) if question.writes => {
-                self.check_in_time(shared).map(|()| Begun::Ask(question))
+            Ok(Begun::Ask(command)) if command.writes => {
+                self.check_in_time(shared).map(|()| Begun::Ask(command))
             }
             other => other,
         };
@@ -48,15 +48,15 @@ impl<H: ConnectionHost> Connection<H> {
         match begun {
             Err(error) => self.finish_with(number, &error.into(), shared.now),
             Ok(Begun::Reply(reply)) => self.finish_with(number, &reply, shared.now),
-            Ok(Begun::Ask(question)) if question.is_empty_batch() => {
-                self.answered(question, Answer::Batch(Vec::new()), shared);
+            Ok(Begun::Ask(command)) if command.is_empty_batch() => {
+                self.answered(command, Answer::Batch(Vec::new()), shared);
             }
-            Ok(Begun::Ask(question)) => {
-                if question.pauses() {
+            Ok(Begun::Ask(command)) => {
+                if command.pauses() {
                     self.pause = Pause::Answer;
                 }
                 self.needs_cluster = true;
-                self.questions.push_back(question);
+                self.pending.push_back(command);
             }
             Ok(Begun::Later) => {}
         }
@@ -99,8 +99,8 @@ impl<H: ConnectionHost> Connection<H> {
             return self.block(number, command, blocking, shared);
         }
 
-        let read = CommandQuestion::read;
-        let write = CommandQuestion::write;
+        let read = PendingCommand::read;
+        let write = PendingCommand::write;
         Ok(match row.run {
             Run::Alone(function) => Begun::Reply(function(&command.words[1..])?),
             Run::Server(server_command) => {
@@ -184,7 +184,7 @@ impl<H: ConnectionHost> Connection<H> {
                     database: self.database,
                     keys: args.to_vec(),
                 });
-                return Ok(Begun::Ask(CommandQuestion::read(
+                return Ok(Begun::Ask(PendingCommand::read(
                     number,
                     watch,
                     Purpose::Watch,
@@ -223,12 +223,12 @@ impl<H: ConnectionHost> Connection<H> {
             Handled::Reply(reply) => Begun::Reply(reply),
             Handled::Later => Begun::Later,
             Handled::Configure(change) => {
-                Begun::Ask(CommandQuestion::write(number, change, Purpose::Reply))
+                Begun::Ask(PendingCommand::write(number, change, Purpose::Reply))
             }
             Handled::Settings(patterns) => {
                 let settings = Operation::Read(Query::Settings);
                 let purpose = Purpose::Settings(patterns);
-                Begun::Ask(CommandQuestion::read(number, settings, purpose))
+                Begun::Ask(PendingCommand::read(number, settings, purpose))
             }
         })
     }
@@ -243,9 +243,9 @@ fn bypasses_multi(row: &Command) -> bool {
     )
 }
 
-/// Builds the question for WAIT or WAITAOF. The connection fills in the log index of its latest
-/// write, once its earlier commands are answered.
-fn wait(number: u64, args: &[Bytes], now: Instant) -> Result<CommandQuestion, Error> {
+/// Builds the pending command for WAIT or WAITAOF. The connection fills in the log index of its
+/// latest write, once its earlier commands are answered.
+fn wait(number: u64, args: &[Bytes], now: Instant) -> Result<PendingCommand, Error> {
     // Only WAITAOF has the argument `local`.
     let [local @ .., replicas, timeout] = args else {
         return Err(Error::syntax());
@@ -261,5 +261,5 @@ fn wait(number: u64, args: &[Bytes], now: Instant) -> Result<CommandQuestion, Er
         reports_local: !local.is_empty(),
     };
     let copies = Operation::Read(Query::Copies(Index::ZERO));
-    Ok(CommandQuestion::read(number, copies, Purpose::Wait(wanted)))
+    Ok(PendingCommand::read(number, copies, Purpose::Wait(wanted)))
 }

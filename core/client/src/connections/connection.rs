@@ -7,7 +7,7 @@ use super::host::{
 };
 use super::modes::Replies;
 use super::pause_recovery::{Lateness, too_late};
-use super::pending_command::{CommandQuestion, Words};
+use super::pending_command::{PendingCommand, Words};
 use super::transaction::Transaction;
 use crate::Subscribed;
 use bytes::Bytes;
@@ -46,8 +46,8 @@ pub(super) struct Connection<H> {
     pub sent: Vec<Sent>,
 
     /// The commands that need the cluster's answer, oldest first.
-    pub questions: VecDeque<CommandQuestion>,
-    /// How many of `questions`, from the front, are in flight.
+    pub pending: VecDeque<PendingCommand>,
+    /// How many of `pending`, from the front, are in flight.
     pub in_flight: usize,
     /// Whether a WAIT is pausing before it asks again.
     pub awaits_poll_timer: bool,
@@ -82,7 +82,7 @@ pub(super) struct Connection<H> {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum Pause {
     None,
-    /// The answer to the last question, on which they depend.
+    /// The answer to the last pending command, on which they depend.
     Answer,
     /// The end of the blocking command with this number.
     Blocked(u64),
@@ -129,7 +129,7 @@ impl<H: ConnectionHost> Connection<H> {
             unanswered: 0,
             reply_bytes: 0,
             sent: Vec::new(),
-            questions: VecDeque::new(),
+            pending: VecDeque::new(),
             in_flight: 0,
             awaits_poll_timer: false,
             was_too_new: false,
@@ -153,7 +153,7 @@ impl<H: ConnectionHost> Connection<H> {
         }
 
         if matches!(self.closing, None | Some(Closing::Finished)) && !self.is_unread() {
-            self.refuse_late_questions(shared);
+            self.refuse_late_commands(shared);
             self.begin_commands(shared);
             while self.translate(shared) {
                 self.begin_commands(shared);
@@ -294,7 +294,7 @@ impl<H: ConnectionHost> Connection<H> {
     /// this connection is in flight, or an earlier message still waits.
     pub fn holds_messages(&self) -> bool {
         let is_message = |slot: &Slot| matches!(slot.reply, Some(Sent::Message(_)));
-        self.questions.front().is_some_and(|first| first.writes)
+        self.pending.front().is_some_and(|first| first.writes)
             || self.slots.iter().rev().any(is_message)
     }
 

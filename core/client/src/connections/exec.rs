@@ -126,7 +126,7 @@ impl<H: ConnectionHost> Connection<H> {
         Some(match begun {
             Ok(Begun::Reply(reply)) => reply,
             Ok(Begun::Later) => return None,
-            Ok(Begun::Ask(question)) => match question.purpose {
+            Ok(Begun::Ask(command)) => match command.purpose {
                 Purpose::Settings(patterns) => {
                     let settings = shared.limits.in_force(shared.level);
                     self.host.settings(&patterns, shared.level, &settings)

@@ -19,8 +19,8 @@ use flotilla_redis::{Error, Value};
 use flotilla_types::Duration;
 use std::collections::BTreeSet;
 
-/// The shortest standstill that counts. Few clients give up sooner.
-const LONG_STANDSTILL: Duration = Duration::secs(1);
+/// The shortest process pause that counts. Few clients give up sooner.
+const LONG_PAUSE: Duration = Duration::secs(1);
 
 /// What the host still has to read. The host confirms each request to read once, even if the
 /// process stands still again before that.
@@ -34,7 +34,7 @@ pub(super) struct Unread {
     requests: Vec<ConnectionId>,
     /// Unread connections with a blocking command. While there is one, no wait takes an element.
     blocked: BTreeSet<ConnectionId>,
-    /// Set from a standstill until the host next takes the requests for the cluster.
+    /// Set from a process pause until the host next takes the requests for the cluster.
     pub may_have_expired_requests: bool,
 }
 
@@ -48,7 +48,7 @@ impl Unread {
     }
 }
 
-/// What the latest standstill means for one connection.
+/// What the latest process pause means for one connection.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Lateness {
     None,
@@ -86,7 +86,7 @@ impl<H: ConnectionHost> Connections<H> {
     /// and reads [these sockets](Connections::take_sockets_to_read).
     #[doc(hidden)]
     pub fn on_standstill(&mut self, stood: Duration) -> bool {
-        if stood < LONG_STANDSTILL {
+        if stood < LONG_PAUSE {
             return false;
         }
         let unread = &mut self.shared.unread;
@@ -103,7 +103,7 @@ impl<H: ConnectionHost> Connections<H> {
         true
     }
 
-    /// Reports that the host has opened all connections that came during the standstill.
+    /// Reports that the host has opened all connections that came during the process pause.
     #[doc(hidden)]
     pub fn on_backlog_accepted(&mut self) {
         self.shared.unread.backlogs = self.shared.unread.backlogs.saturating_sub(1);
@@ -156,7 +156,7 @@ impl<H: ConnectionHost> Connection<H> {
         matches!(self.lateness, Lateness::Unread(_))
     }
 
-    /// Refuses a write if the client may have given it up during a standstill.
+    /// Refuses a write if the client may have given it up during a process pause.
     pub(super) fn check_in_time(&mut self, shared: &Shared) -> Result<(), Error> {
         if self.lateness == Lateness::Ended {
             self.lateness = Lateness::Refusing;
@@ -168,19 +168,19 @@ impl<H: ConnectionHost> Connection<H> {
         }
     }
 
-    /// Refuses the questions that the cluster has not got, from the first write on.
-    pub(super) fn refuse_late_questions(&mut self, shared: &mut Shared) {
+    /// Refuses the commands that the cluster has not got, from the first write on.
+    pub(super) fn refuse_late_commands(&mut self, shared: &mut Shared) {
         if !matches!(self.lateness, Lateness::Ended | Lateness::Refusing) {
             return;
         }
-        let mut unasked = self.questions.iter().skip(self.in_flight);
-        if let Some(reads) = unasked.position(|question| question.writes)
+        let mut unasked = self.pending.iter().skip(self.in_flight);
+        if let Some(reads) = unasked.position(|command| command.writes)
             && let Err(error) = self.check_in_time(shared)
         {
             let error = Value::from(error);
-            for question in self.questions.split_off(self.in_flight + reads) {
-                let reply = error.encoded(self.slot(question.number).version);
-                self.answered(question, Answer::Reply(reply), shared);
+            for command in self.pending.split_off(self.in_flight + reads) {
+                let reply = error.encoded(self.slot(command.number).version);
+                self.answered(command, Answer::Reply(reply), shared);
             }
         }
     }

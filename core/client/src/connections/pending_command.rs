@@ -12,7 +12,7 @@ use std::sync::Arc;
 pub(super) type Words = (&'static Command, Arc<[Bytes]>);
 
 #[derive(Clone, Debug)]
-pub(super) struct CommandQuestion {
+pub(super) struct PendingCommand {
     /// The number of its command.
     pub number: u64,
     pub operation: Operation,
@@ -59,9 +59,9 @@ impl Copies {
     }
 }
 
-impl CommandQuestion {
-    pub fn write(number: u64, operation: Operation, purpose: Purpose) -> CommandQuestion {
-        CommandQuestion {
+impl PendingCommand {
+    pub fn write(number: u64, operation: Operation, purpose: Purpose) -> PendingCommand {
+        PendingCommand {
             number,
             operation,
             writes: true,
@@ -70,10 +70,10 @@ impl CommandQuestion {
         }
     }
 
-    pub fn read(number: u64, operation: Operation, purpose: Purpose) -> CommandQuestion {
-        CommandQuestion {
+    pub fn read(number: u64, operation: Operation, purpose: Purpose) -> PendingCommand {
+        PendingCommand {
             writes: false,
-            ..CommandQuestion::write(number, operation, purpose)
+            ..PendingCommand::write(number, operation, purpose)
         }
     }
 
@@ -99,7 +99,7 @@ impl CommandQuestion {
         }
     }
 
-    /// Returns the question as a read outside the log. `None` if it writes.
+    /// Returns the command as a read outside the log. `None` if it writes.
     pub fn query(&self) -> Option<Query> {
         match self.asked() {
             _ if self.writes => None,
@@ -109,7 +109,7 @@ impl CommandQuestion {
         }
     }
 
-    /// Returns the answer to `operation`, given the one to [`CommandQuestion::asked`].
+    /// Returns the answer to `operation`, given the one to [`PendingCommand::asked`].
     pub fn answer(&self, given: Answer) -> Answer {
         match self.translation.as_deref() {
             Some(Translated::Ask { answer, .. }) => answer(given),

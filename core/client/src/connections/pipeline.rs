@@ -1,9 +1,9 @@
-//! How a connection asks the cluster: each command that needs the cluster is a *question*. As many
+//! How a connection asks the cluster: each command that needs the cluster is *pending*. As many
 //! as can go together are sent as one batch, and the next batch waits for their answers.
 
 use super::connection::{Connection, Pause};
 use super::host::{ConnectionHost, Translated};
-use super::pending_command::{CommandQuestion, Purpose, plain, unfinished_move};
+use super::pending_command::{PendingCommand, Purpose, plain, unfinished_move};
 use super::{Shared, Waiter};
 use crate::{Answers, Asked, CallError, ReadKind};
 use bytes::Bytes;
@@ -28,25 +28,22 @@ impl<H: ConnectionHost> Connection<H> {
         if self.in_flight > 0 || self.awaits_poll_timer || shared.has_stopped {
             return;
         }
-        let Some(first) = self.questions.front_mut() else {
+        let Some(first) = self.pending.front_mut() else {
             return;
         };
         if let Operation::Read(Query::Copies(entry)) = &mut first.operation {
             *entry = self.last_write;
         }
 
-        let upcoming = self.questions.iter().take(MAX_BATCH_COMMANDS);
-        let mut queries = upcoming
-            .clone()
-            .map_while(CommandQuestion::query)
-            .peekable();
+        let upcoming = self.pending.iter().take(MAX_BATCH_COMMANDS);
+        let mut queries = upcoming.clone().map_while(PendingCommand::query).peekable();
         let asked = match queries.peek().map(ReadKind::of) {
             None => {
                 // Reads between writes go through the log with them.
-                let last_write_at = upcoming.clone().rposition(|question| question.writes);
+                let last_write_at = upcoming.clone().rposition(|command| command.writes);
                 self.in_flight = last_write_at.map_or(1, |index| index + 1);
                 let batch = upcoming.take(self.in_flight);
-                Asked::Write(batch.map(|question| question.asked().clone()).collect())
+                Asked::Write(batch.map(|command| command.asked().clone()).collect())
             }
             Some(kind) => {
                 let max_len = if kind == ReadKind::Other {
@@ -55,7 +52,7 @@ impl<H: ConnectionHost> Connection<H> {
                     MAX_BATCH_COMMANDS
                 };
                 let same_kind = queries.take_while(|query| ReadKind::of(query) == kind);
-                let mut batch = Vec::with_capacity(max_len.min(self.questions.len()));
+                let mut batch = Vec::with_capacity(max_len.min(self.pending.len()));
                 batch.extend(same_kind.take(max_len));
                 self.in_flight = batch.len();
                 Asked::Read(batch)
@@ -65,7 +62,7 @@ impl<H: ConnectionHost> Connection<H> {
         shared.ask(self.last_write, asked, Waiter::Connection(self.id));
     }
 
-    /// At level 1, lets the host translate the next questions. Returns whether that has answered
+    /// At level 1, lets the host translate the next commands. Returns whether that has answered
     /// one.
     pub(super) fn translate(&mut self, shared: &mut Shared) -> bool {
         if self.in_flight > 0 {
@@ -77,33 +74,33 @@ impl<H: ConnectionHost> Connection<H> {
             return false;
         }
 
-        let queued_before = self.questions.len();
-        for mut question in std::mem::take(&mut self.questions) {
-            match self.translated(&question) {
+        let queued_before = self.pending.len();
+        for mut command in std::mem::take(&mut self.pending) {
+            match self.translated(&command) {
                 Some(Translated::Answer(answer)) => {
-                    self.answered(question, answer, shared);
+                    self.answered(command, answer, shared);
                     continue;
                 }
                 Some(ask @ Translated::Ask { writes, .. }) => {
-                    question.writes = writes;
-                    question.translation = Some(ask.into());
+                    command.writes = writes;
+                    command.translation = Some(ask.into());
                 }
                 None => {}
             }
-            self.questions.push_back(question);
+            self.pending.push_back(command);
         }
-        self.questions.len() < queued_before
+        self.pending.len() < queued_before
     }
 
-    fn translated(&mut self, question: &CommandQuestion) -> Option<Translated> {
-        let version = self.slot(question.number).version;
-        if question.translation.is_some() {
+    fn translated(&mut self, command: &PendingCommand) -> Option<Translated> {
+        let version = self.slot(command.number).version;
+        if command.translation.is_some() {
             return None;
         }
-        self.host.translate(&question.operation, version)
+        self.host.translate(&command.operation, version)
     }
 
-    /// Turns the cluster's answers into replies. The cluster may answer only the first questions,
+    /// Turns the cluster's answers into replies. The cluster may answer only the first commands,
     /// if the answers are large. Then the rest is asked again.
     pub(super) fn on_answers(&mut self, answers: Answers, index: Index, shared: &mut Shared) {
         let sent_count = std::mem::take(&mut self.in_flight);
@@ -112,13 +109,13 @@ impl<H: ConnectionHost> Connection<H> {
             Err(error) => return self.fail(sent_count, &error, shared),
         };
 
-        let were_writes = self.questions.front().is_some_and(|first| first.writes);
+        let were_writes = self.pending.front().is_some_and(|first| first.writes);
         if were_writes {
             self.last_write = self.last_write.max(index);
         }
 
         for answer in answers.into_iter().take(sent_count) {
-            let Some(mut question) = self.questions.pop_front() else {
+            let Some(mut command) = self.pending.pop_front() else {
                 return;
             };
             // A script was tried as a read, but the cluster has not cached it. Caching is a write,
@@ -127,30 +124,30 @@ impl<H: ConnectionHost> Connection<H> {
             let is_script_missing =
                 matches!(&answer, Answer::Reply(reply) if reply.starts_with(b"-NOSCRIPT "));
             if !were_writes && is_script_missing {
-                question.writes = true;
-                return self.questions.push_front(question);
+                command.writes = true;
+                return self.pending.push_front(command);
             }
-            let must_retry = self.prepare_retry(&question, &answer, shared);
+            let must_retry = self.prepare_retry(&command, &answer, shared);
             if must_retry {
-                return self.questions.push_front(question);
+                return self.pending.push_front(command);
             }
 
-            let answer = question.answer(answer);
-            self.answered(question, answer, shared);
+            let answer = command.answer(answer);
+            self.answered(command, answer, shared);
         }
     }
 
-    /// Prepares a retry if the question needs translating for level 1, or WAIT has too few copies.
+    /// Prepares a retry if the command needs translating for level 1, or WAIT has too few copies.
     /// Returns whether it did. Such an answer is always the only one of its batch.
     fn prepare_retry(
         &mut self,
-        question: &CommandQuestion,
+        command: &PendingCommand,
         answer: &Answer,
         shared: &mut Shared,
     ) -> bool {
-        match (&question.purpose, answer) {
+        match (&command.purpose, answer) {
             (_, Answer::Refused(Refusal::Level { .. })) => {
-                self.was_too_new = self.translated(question).is_some();
+                self.was_too_new = self.translated(command).is_some();
                 self.was_too_new
             }
             (Purpose::Wait(wanted), Answer::Found(Found::Copies(copies))) => {
@@ -172,20 +169,20 @@ impl<H: ConnectionHost> Connection<H> {
     /// Completes a command with its answer.
     pub(super) fn answered(
         &mut self,
-        mut question: CommandQuestion,
+        mut command: PendingCommand,
         answer: Answer,
         shared: &mut Shared,
     ) {
-        if question.pauses() {
+        if command.pauses() {
             self.pause = Pause::None;
         }
 
-        let number = question.number;
+        let number = command.number;
         if let Answer::Found(Found::Replies(mut replies)) = answer {
             return self.finish_in_pieces(number, replies.pop().unwrap_or_default(), shared.now);
         }
         if let (Purpose::Exec(commands), Operation::Batch(operations)) =
-            (&mut question.purpose, &question.operation)
+            (&mut command.purpose, &command.operation)
         {
             // The batch has a check for each watched key, and then the commands that go through the
             // log, which are `None` in `commands`.
@@ -200,11 +197,11 @@ impl<H: ConnectionHost> Connection<H> {
             );
         }
 
-        let reply = self.reply(question, answer, shared);
+        let reply = self.reply(command, answer, shared);
         self.finish(number, reply, shared.now);
     }
 
-    /// Fails the questions that were refused for overload. The cluster has not got them, and never
+    /// Fails the commands that were refused for overload. The cluster has not got them, and never
     /// will.
     pub(super) fn on_overload(&mut self, shared: &mut Shared) {
         let sent_count = std::mem::take(&mut self.in_flight);
@@ -213,8 +210,8 @@ impl<H: ConnectionHost> Connection<H> {
 
     fn fail(&mut self, sent_count: usize, error: &CallError, shared: &mut Shared) {
         self.leaves_at_cut_off = true;
-        let error_of = |question: &CommandQuestion| {
-            if question.writes {
+        let error_of = |command: &PendingCommand| {
+            if command.writes {
                 Error::from(error.clone())
             } else {
                 // A read that went through the log with writes has changed nothing.
@@ -229,20 +226,20 @@ impl<H: ConnectionHost> Connection<H> {
     fn fail_first(
         &mut self,
         count: usize,
-        error_of: impl Fn(&CommandQuestion) -> Error,
+        error_of: impl Fn(&PendingCommand) -> Error,
         shared: &mut Shared,
     ) {
-        for question in Vec::from_iter(self.questions.drain(..count)) {
-            let version = self.slot(question.number).version;
-            let reply = Value::from(error_of(&question)).encoded(version);
-            self.answered(question, Answer::Reply(reply), shared);
+        for command in Vec::from_iter(self.pending.drain(..count)) {
+            let version = self.slot(command.number).version;
+            let reply = Value::from(error_of(&command)).encoded(version);
+            self.answered(command, Answer::Reply(reply), shared);
         }
     }
 
     /// Builds the reply for an answer, in the protocol version that its command had.
-    fn reply(&mut self, question: CommandQuestion, answer: Answer, shared: &Shared) -> Bytes {
-        let version = self.slot(question.number).version;
-        let reply = match (question.purpose, question.operation, answer) {
+    fn reply(&mut self, command: PendingCommand, answer: Answer, shared: &Shared) -> Bytes {
+        let version = self.slot(command.number).version;
+        let reply = match (command.purpose, command.operation, answer) {
             (
                 Purpose::Watch,
                 Operation::Read(Query::Watch { database, keys }),

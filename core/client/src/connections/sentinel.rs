@@ -451,7 +451,7 @@ impl<H: ConnectionHost> Connection<H> {
         if self.leaves_at_cut_off && self.needs_cluster && shared.sentinel.closes_connections() {
             let why = "this server is cut off from the cluster, and clients of Sentinel must find another one";
             self.close(Closing::CutOff(why), shared);
-            self.questions.truncate(self.in_flight);
+            self.pending.truncate(self.in_flight);
             // Its client may repeat a write elsewhere, so withdraw this connection's writes. They
             // must not be sent once this server reaches the cluster again.
             let is_own = |waiter: &_| matches!(waiter, Waiter::Connection(id) if *id == self.id);

@@ -66,13 +66,13 @@ impl Client {
 
         let connection = &self.connections.by_id[&ID];
         if !was_asking && connection.in_flight > 0 {
-            let all = connection.questions.iter().take(connection.in_flight);
-            let kind = if connection.questions[0].writes {
+            let all = connection.pending.iter().take(connection.in_flight);
+            let kind = if connection.pending[0].writes {
                 "write"
             } else {
                 "read"
             };
-            let all = Vec::from_iter(all.map(|question| question.asked().to_string()));
+            let all = Vec::from_iter(all.map(|command| command.asked().to_string()));
             self.asks = Some(format!("{kind} {}", all.join(", ")));
         }
 
@@ -229,7 +229,7 @@ fn only_a_write_that_was_sent_is_uncertain() {
 }
 
 #[test]
-fn after_a_standstill_a_write_that_waited_for_the_window_needs_its_client() {
+fn after_a_pause_a_write_that_waited_for_the_window_needs_its_client() {
     let mut config = ConnectionsConfig::new(NodeId(1), 1, Config::default());
     config.has_reliable_links = true;
     for has_left in [true, false] {

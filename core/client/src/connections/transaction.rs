@@ -1,6 +1,6 @@
 //! MULTI, EXEC and WATCH of one connection. A transaction is one batch in the log.
 
-use super::pending_command::{CommandQuestion, Purpose, Words, transaction_undone};
+use super::pending_command::{PendingCommand, Purpose, Words, transaction_undone};
 use bytes::Bytes;
 use flotilla_cache::{Operation, RedisCommand, Refusal, Seen};
 use flotilla_redis::{Command, Error, Run, ServerCommand, Value, database};
@@ -128,7 +128,7 @@ impl Transaction {
     }
 
     /// Ends the transaction, for the EXEC with this number. The batch may be empty.
-    pub fn execute(&mut self, number: u64) -> Result<CommandQuestion, Error> {
+    pub fn execute(&mut self, number: u64) -> Result<PendingCommand, Error> {
         let Transaction {
             open,
             watched,
@@ -148,7 +148,7 @@ impl Transaction {
                 seen,
             });
         let batch = Operation::Batch(unchanged.chain(queued.operations).collect());
-        Ok(CommandQuestion::write(
+        Ok(PendingCommand::write(
             number,
             batch,
             Purpose::Exec(queued.commands),

@@ -68,8 +68,8 @@ impl<H: ConnectionHost> Connection<H> {
     /// Handles the end of the client's input. The client may be gone, so it must not go on waiting.
     pub(super) fn end_input(&mut self, shared: &mut Shared) {
         self.has_input_ended = true;
-        let ended_during_standstill = self.is_unread();
-        if ended_during_standstill {
+        let ended_during_pause = self.is_unread();
+        if ended_during_pause {
             // The client may have repeated its command at another server (see `pause_recovery.rs`).
             self.lateness = Lateness::Ended;
             self.end_wait(shared);

@@ -9,7 +9,7 @@ mod operation_limit;
 use super::{FIRST_BYTES, MIN_BYTES, OperationRoom, Write, WriteWindow, allowed_delay};
 use crate::Event;
 use crate::batcher::lane::Lane;
-use crate::batcher::windowed_max::RecentPeak;
+use crate::batcher::windowed_max::WindowedMax;
 use flotilla_cache::Answer;
 use flotilla_types::internal::FormerBehavior;
 use flotilla_types::{Duration, Instant};
@@ -22,28 +22,28 @@ pub(super) struct Former {
     /// How long an operation of unknown cost takes that waits for no other.
     operation_delay: Duration,
     /// How long the slowest of the recent writes took.
-    longest_delay: RecentPeak<Duration>,
+    longest_delay: WindowedMax<Duration>,
     /// Like `longest_delay`, but a write counts less if those before it were much faster.
-    pub(super) sustained_delay: RecentPeak<Duration>,
+    pub(super) sustained_delay: WindowedMax<Duration>,
 }
 
 /// The state of a former window when a request was sent.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Departure {
+pub(super) struct SendState {
     longest_delay: Duration,
     executed: Executed,
 }
 
 impl Former {
-    pub(super) fn departure(&self) -> Departure {
-        Departure {
+    pub(super) fn send_state(&self) -> SendState {
+        SendState {
             longest_delay: self.longest_delay.get(),
             executed: self.operations.executed(),
         }
     }
 
-    pub(super) fn restart(&self, departure: &mut Departure) {
-        departure.executed = self.operations.executed();
+    pub(super) fn restart(&self, send_state: &mut SendState) {
+        send_state.executed = self.operations.executed();
     }
 
     pub(super) fn operation_room(&self, in_flight: u64) -> OperationRoom {

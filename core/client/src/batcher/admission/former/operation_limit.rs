@@ -3,7 +3,7 @@
 //! The write window bounds the writes that a server has in flight. This limit starts at one, and
 //! falls back to that when it is not used, as TCP's window does (RFC 5681, section 4.1).
 
-use crate::batcher::windowed_max::RecentPeak;
+use crate::batcher::windowed_max::WindowedMax;
 use flotilla_cache::Answer;
 use flotilla_types::{Duration, Instant};
 
@@ -15,11 +15,11 @@ const SMALL_REPLIES: u64 = 8 << 10;
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct OperationLimit {
-    limit: RecentPeak<u64>,
+    limit: WindowedMax<u64>,
     executed: Executed,
     /// The most operations in one answer that came within 1.5 times the allowed delay.
-    longest_series: RecentPeak<u64>,
-    largest_reply_bytes: RecentPeak<u64>,
+    longest_series: WindowedMax<u64>,
+    largest_reply_bytes: WindowedMax<u64>,
 }
 
 /// What the cluster has executed for this server so far.
