@@ -1,7 +1,7 @@
 //! The command line.
 
 use crate::history::Reading;
-use crate::own::TestRaftArgs;
+use crate::test_raft::TestRaftArgs;
 use clap::builder::{PossibleValue, PossibleValuesParser, TypedValueParser};
 use clap::parser::ValueSource;
 use clap::{ArgMatches, Args, Parser, Subcommand, ValueEnum};

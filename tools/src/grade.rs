@@ -1,9 +1,9 @@
 //! `grade`: replays the students' files against the teacher's copy of an exercise.
 //!
-//! `folder.rs` finds the files, `marks.rs` grades one, and `table.rs` prints the results.
+//! `submissions.rs` finds the files, `marks.rs` grades one, and `table.rs` prints the results.
 
-mod folder;
 mod marks;
+mod submissions;
 mod table;
 
 use crate::cli::{Flags, GradeArgs};
@@ -18,7 +18,7 @@ use std::io::{self, Write};
 pub fn run(args: &GradeArgs, flags: &Flags) -> Result<bool> {
     let name = args.exercise.display();
     let teacher = Teacher::read(args).with_context(|| name.to_string())?;
-    let found = folder::find(&args.folder, &args.exercise)?;
+    let found = submissions::find(&args.folder, &args.exercise)?;
     ensure!(
         !found.answers.is_empty(),
         "{} contains no submissions (.toml files); unpack archives first",
@@ -29,7 +29,7 @@ pub fn run(args: &GradeArgs, flags: &Flags) -> Result<bool> {
     }
 
     pool::capture_panics();
-    let grade = |file: &folder::File| teacher.grade(file);
+    let grade = |file: &submissions::File| teacher.grade(file);
     let mut rows: Vec<marks::Row> = found.answers.iter().map(grade).collect();
     marks::note_same_names(&mut rows);
 

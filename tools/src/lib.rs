@@ -3,7 +3,7 @@
 //! cluster for days; `run` prints one scenario; `inspect` shows a data directory; `check-history`
 //! checks the answers of any store; `grade` grades the answers to an exercise; `summary` prints the
 //! incidents of a recording; `compare` runs two settings; `logs` answers questions about typed
-//! logs; `test-raft`, in `own/`, tests a Raft of the user's own.
+//! logs; `test-raft`, in `test_raft/`, tests a Raft of the user's own.
 //!
 //! Read `cli.rs` (the command line), `pool.rs` (many runs at once), `sweep.rs`,
 //! `mutants.rs`, `long.rs`, `report.rs` (what is printed), `link.rs` (how a scenario becomes a link
@@ -16,7 +16,6 @@ mod address;
 mod check_history;
 mod cli;
 mod compare;
-mod decisions;
 mod file;
 mod grade;
 mod history;
@@ -26,13 +25,14 @@ mod logs;
 mod long;
 mod mutants;
 mod output;
-mod own;
 mod pool;
 mod report;
 mod run;
 mod scenario;
 mod summary;
 mod sweep;
+mod test_raft;
+mod verdict_counts;
 
 use anyhow::Context as _;
 use clap::{CommandFactory as _, FromArgMatches as _};
@@ -65,7 +65,7 @@ pub fn main() -> ExitCode {
         Command::CheckHistory(args) => check_history::run(&args, &flags),
         Command::Logs(args) => logs::run(&args),
         Command::Grade(args) => grade::run(&args, &flags),
-        Command::TestRaft(args) => own::run(&args),
+        Command::TestRaft(args) => test_raft::run(&args),
         Command::Completions { shell } => {
             // Generate into a buffer, because the generator panics if a write fails.
             let mut script = Vec::new();

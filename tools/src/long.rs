@@ -1,8 +1,8 @@
 //! `long`: one cluster for days of simulated time, with clients and a flaky network.
 
 use crate::cli::LongArgs;
-use crate::decisions::Decisions;
 use crate::report;
+use crate::verdict_counts::Decisions;
 use anstream::println;
 use anyhow::Result;
 use console::style;

@@ -1,6 +1,6 @@
 //! Many runs at once on several threads, with the same result as one after the other.
 
-use crate::decisions::Decisions;
+use crate::verdict_counts::Decisions;
 use anyhow::{Context, Error, ensure};
 use flotilla_core::check::failure_search::{CheckedRun, Coverage};
 use flotilla_core::check::internal::failure_search::{Failure, JudgedTime, Verdict};

@@ -2,14 +2,14 @@
 
 mod address;
 mod browser;
+#[cfg(test)]
+mod case_collisions;
 mod comments;
 mod files;
 mod install;
 mod interface;
 mod job;
 mod lint;
-#[cfg(test)]
-mod names;
 mod package;
 mod plan;
 mod play;
@@ -17,8 +17,8 @@ mod process_tree;
 mod progress;
 mod release;
 mod runner;
-mod running;
 mod seed;
+mod server_process;
 mod site;
 mod system;
 mod test;

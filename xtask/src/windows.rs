@@ -12,7 +12,7 @@ use anyhow::{Context, Result, ensure};
 use xshell::{Cmd, Shell, cmd};
 
 use crate::install;
-use crate::running::{Running, ask, ask_redis, free_port, wait_until};
+use crate::server_process::{Running, ask, ask_redis, free_port, wait_until};
 use crate::system::MINGW_GCC;
 
 const TARGET: &str = "x86_64-pc-windows-gnu";

@@ -10,7 +10,7 @@
 mod flotilla;
 mod hit_ratio;
 #[cfg(feature = "raft-rs")]
-mod peer;
+mod raft_rs;
 mod reads;
 mod server;
 mod world;
@@ -41,12 +41,12 @@ const CONTENDERS: &[Contender] = &[
     #[cfg(feature = "raft-rs")]
     Contender {
         name: "raft-rs, defaults",
-        run: peer::run_defaults,
+        run: raft_rs::run_defaults,
     },
     #[cfg(feature = "raft-rs")]
     Contender {
         name: "raft-rs, best options",
-        run: peer::run_best,
+        run: raft_rs::run_best,
     },
 ];
 

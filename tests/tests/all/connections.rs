@@ -4,10 +4,10 @@
 mod clocks;
 mod cuts;
 mod overload;
+mod pause_recovery;
 mod pipelines;
 mod reply_sources;
 mod sentinel;
-mod standstill;
 
 use flotilla_core::cache::PolicyKind;
 use flotilla_core::replica::Config;

@@ -1,6 +1,6 @@
 //! Grades one file. Only the student's answer, rule and added actions are taken from it.
 
-use super::folder::File;
+use super::submissions::File;
 use crate::cli::GradeArgs;
 use crate::file::{self, Input};
 use crate::scenario::warn;

@@ -25,7 +25,7 @@
 //! WHICH is any of `from=n1`, `to=n2`, and `oldest` or `newest` for a single message.
 
 use super::cluster::{Cluster, Sent};
-use super::words;
+use super::format;
 use bytes::Bytes;
 use flotilla_core::raft::{Config, MembershipChange, ProposeRefusal, Raft, ReadVia, Role};
 use flotilla_core::types::{Duration, Index, Instant, NodeId, Settings};
@@ -121,7 +121,7 @@ impl goldenscript::Runner for Script {
         let mut output = act(cluster, &command.name, &mut args)?;
         args.done()?;
         for line in cluster.lines.drain(..) {
-            output.push_str(&words::line(&line));
+            output.push_str(&format::line(&line));
             output.push('\n');
         }
         Ok(output)
@@ -188,7 +188,7 @@ fn disks(cluster: &mut Cluster, verb: &str, args: &mut Args) -> Outcome {
         _ => {
             cluster.machine(id).slow = false;
             cluster.start(id);
-            return Ok(format!("{}\n", words::status(cluster.server(id))));
+            return Ok(format!("{}\n", format::status(cluster.server(id))));
         }
     }
     Ok(String::new())
@@ -237,7 +237,7 @@ fn run(cluster: &mut Cluster, span: Duration) -> Outcome {
             return Ok(output);
         }
         for line in cluster.lines.drain(..) {
-            let _ = writeln!(output, "{}", words::line(&line));
+            let _ = writeln!(output, "{}", format::line(&line));
         }
     }
     Err(endless("a deadline comes", cluster))
@@ -333,7 +333,11 @@ fn network(cluster: &mut Cluster, verb: &str, args: &mut Args) -> Outcome {
         }
         "drop" => {
             for (from, to, message) in choose(cluster, args)? {
-                let _ = writeln!(output, "lost: {from} to {to}: {}", words::message(&message));
+                let _ = writeln!(
+                    output,
+                    "lost: {from} to {to}: {}",
+                    format::message(&message)
+                );
             }
         }
         "hold" => {
@@ -385,7 +389,7 @@ fn choose(cluster: &mut Cluster, args: &mut Args) -> Result<Vec<Sent>, Box<dyn E
 const MAX_REPEATS: u32 = 1_000;
 
 fn endless(what: &str, cluster: &Cluster) -> Box<dyn Error> {
-    let pending = words::pending(cluster);
+    let pending = format::pending(cluster);
     format!("{what} again after {MAX_REPEATS} times; in flight:\n{pending}").into()
 }
 
@@ -411,7 +415,7 @@ fn take(cluster: &mut Cluster, fits: impl Fn(&Sent) -> bool) -> Vec<Sent> {
 
 fn deliver(cluster: &mut Cluster, messages: Vec<Sent>, output: &mut String) {
     for (from, to, message) in messages {
-        let text = words::message(&message);
+        let text = format::message(&message);
         let way = if cluster.deliver(from, to, message) {
             ""
         } else {
@@ -419,19 +423,19 @@ fn deliver(cluster: &mut Cluster, messages: Vec<Sent>, output: &mut String) {
         };
         let _ = writeln!(output, "{way}{from} to {to}: {text}");
         for line in cluster.lines.drain(..) {
-            let _ = writeln!(output, "  {}", words::line(&line));
+            let _ = writeln!(output, "  {}", format::line(&line));
         }
     }
 }
 
 fn look(cluster: &mut Cluster, verb: &str, args: &mut Args) -> Outcome {
     Ok(match verb {
-        "status" => describe_servers(cluster, words::status),
-        "log" => describe_servers(cluster, words::log),
-        "messages" => words::pending(cluster),
+        "status" => describe_servers(cluster, format::status),
+        "log" => describe_servers(cluster, format::log),
+        "messages" => format::pending(cluster),
         "progress" => match cluster.server(args.node()?).role() {
             Role::Leader(leader) => {
-                let lines: Vec<String> = leader.progress.iter().map(words::progress).collect();
+                let lines: Vec<String> = leader.progress.iter().map(format::progress).collect();
                 lines.join("\n")
             }
             _ => "it does not lead".into(),

@@ -2,9 +2,9 @@
 //! messages. Notes are the other lines that the program prints.
 
 use super::{Event, InFlight, Running, Stop};
-use crate::own::calm::End;
-use crate::own::plan::rng_for;
-use crate::own::process::{SECONDS_FOR_START, SECONDS_FOR_STEP, Silence, says_done};
+use crate::test_raft::convergence::End;
+use crate::test_raft::plan::rng_for;
+use crate::test_raft::process::{SECONDS_FOR_START, SECONDS_FOR_STEP, Silence, says_done};
 use anyhow::anyhow;
 use flotilla_core::trace::internal::{
     self as trace, Answer, EXITS, HANGS, Input, Json, NEVER_STOPS, Sent, Step, Verdict, shorten,

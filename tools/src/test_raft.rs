@@ -2,22 +2,22 @@
 //!
 //! `docs/reference/test-raft.md` has the protocol, and `core/trace` the checks. Read `plan.rs` (the
 //! faults and commands of a run), `run.rs` (one run, in lockstep), `search.rs` (which runs are
-//! made), `shrink.rs` and `report.rs`. `process.rs` talks to a program, and `tree.rs` makes sure
-//! that it ends.
+//! made), `shrink.rs` and `report.rs`. `process.rs` talks to a program, and `process_tree.rs` makes
+//! sure that it ends.
 
 mod args;
-mod calm;
+mod baseline;
 mod cluster;
+mod convergence;
 mod network;
 mod plan;
 mod process;
+mod process_tree;
 mod report;
 mod run;
 mod search;
 mod shrink;
 mod starter;
-mod survey;
-mod tree;
 mod workers;
 
 pub use args::TestRaftArgs;

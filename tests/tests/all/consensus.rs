@@ -7,8 +7,8 @@
 //! you can't explain.
 
 mod cluster;
+mod format;
 mod runner;
-mod words;
 
 use std::path::{Path, PathBuf};
 

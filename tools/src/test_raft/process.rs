@@ -1,7 +1,7 @@
 //! Talks to the process of one server in `test-raft`: writes an input line, and reads lines until
 //! the answer comes. All other output is kept as notes.
 
-use super::tree::Tree;
+use super::process_tree::Tree;
 use anyhow::{Context, Result, anyhow, bail};
 use flotilla_core::trace::internal::{Answer, shorten};
 use std::collections::VecDeque;

@@ -1,7 +1,7 @@
 //! Formats a failure of `test-raft` as text, and as JSON.
 
 use super::printable;
-use crate::own::process::LEFT_OUT;
+use crate::test_raft::process::LEFT_OUT;
 use flotilla_core::trace::internal::{Check, Failure, Json, Rule, Trace, shorten, time};
 use serde_json::{Value, json};
 

@@ -4,9 +4,9 @@ mod coverage;
 mod failure;
 
 use super::args::{TestRaftArgs, own_name, quoted};
+use super::baseline::Survey;
 use super::run::{Run, Seen};
 use super::search::REPEATS;
-use super::survey::Survey;
 use crate::file;
 use crate::link;
 use crate::output::{self, println};

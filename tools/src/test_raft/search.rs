@@ -2,13 +2,13 @@
 //! repeatable, the search for a failure, and shrinking.
 
 use super::args::TestRaftArgs;
+use super::baseline::{self, Survey};
 use super::plan::{Choices, Kind, Plan};
 use super::process::Program;
+use super::process_tree::TempDirectory;
 use super::report::{Outcome, Report, Shrunk};
 use super::run::{Run, Setup};
 use super::shrink::shrink;
-use super::survey::{self, Survey};
-use super::tree::TempDirectory;
 use super::workers::Workers;
 use crate::file::{self, Input};
 use anyhow::{Context, Result, bail};
@@ -108,7 +108,7 @@ impl Search<'_> {
         if self.args.again.is_some() {
             outcome.missed_actions = first.missed_actions();
         }
-        outcome.difference = survey::difference(&first, &second);
+        outcome.difference = baseline::difference(&first, &second);
         if let Some(lines) = &outcome.difference {
             self.report.difference(lines, survey);
         }

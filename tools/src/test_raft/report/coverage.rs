@@ -1,9 +1,9 @@
 //! Reports which checks of `test-raft` ran, and which situations a passing search never reached.
 
 use super::{Outcome, printable};
-use crate::own::args::TestRaftArgs;
-use crate::own::plan::fault_kinds;
-use crate::own::survey::Survey;
+use crate::test_raft::args::TestRaftArgs;
+use crate::test_raft::baseline::Survey;
+use crate::test_raft::plan::fault_kinds;
 use flotilla_core::trace::internal::{Check, FaultKind, Field, Fields, Network};
 use flotilla_core::types::words::list;
 use serde_json::{Value, json};

@@ -4,8 +4,8 @@
 mod actions;
 mod step;
 
-use super::calm::{Calm, End};
 use super::cluster::Cluster;
+use super::convergence::{Calm, End};
 use super::network::Network;
 use super::plan::{Action, Kind, Plan, Trigger};
 use anyhow::Result;
