@@ -2,7 +2,7 @@
 
 use crate::cli::LongArgs;
 use crate::report;
-use crate::verdict_counts::Decisions;
+use crate::verdict_counts::VerdictCounts;
 use anstream::println;
 use anyhow::Result;
 use console::style;
@@ -123,7 +123,7 @@ fn print(endurance: &Endurance, result: &LongRun) {
         None => println!("peak memory: unknown on this system"),
     }
     report::coverage(result.run.coverage());
-    println!("{}", Decisions::of(result.run.checker()));
+    println!("{}", VerdictCounts::of(result.run.checker()));
     match &result.failure {
         None => report::passed(),
         Some(failure) => println!("{}", style(failure.to_string()).red()),

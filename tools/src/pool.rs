@@ -1,6 +1,6 @@
 //! Many runs at once on several threads, with the same result as one after the other.
 
-use crate::verdict_counts::Decisions;
+use crate::verdict_counts::VerdictCounts;
 use anyhow::{Context, Error, ensure};
 use flotilla_core::check::failure_search::{CheckedRun, Coverage};
 use flotilla_core::check::internal::failure_search::{Failure, JudgedTime, Verdict};
@@ -90,7 +90,7 @@ pub struct Outcome {
     pub simulated: Instant,
     pub coverage: Coverage,
     pub judged: JudgedTime,
-    pub decisions: Decisions,
+    pub verdicts: VerdictCounts,
     pub problem: Option<Problem>,
 }
 
@@ -129,7 +129,7 @@ pub struct Tally {
     pub judged: JudgedTime,
     /// The runs that reached each situation.
     pub reached: BTreeMap<String, Reached>,
-    pub decisions: Decisions,
+    pub verdicts: VerdictCounts,
     pub first_failure: Option<FailedRun>,
 }
 
@@ -157,7 +157,7 @@ impl Tally {
         self.simulated += outcome.simulated.0;
         self.coverage.add(&outcome.coverage);
         self.judged.add(&outcome.judged);
-        self.decisions.add(outcome.decisions);
+        self.verdicts.add(outcome.verdicts);
 
         for (situation, _) in situations(&outcome.coverage).filter(|(_, count)| *count > 0) {
             let reached = self.reached.entry(situation).or_insert(Reached {
@@ -220,7 +220,7 @@ pub fn finish(mut run: CheckedRun) -> (Outcome, Scenario) {
         simulated: world.now(),
         coverage: run.coverage().clone(),
         judged: run.judged_time(),
-        decisions: Decisions::of(run.checker()),
+        verdicts: VerdictCounts::of(run.checker()),
         problem,
     };
     (outcome, (**world.current_scenario()).clone())

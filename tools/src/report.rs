@@ -38,10 +38,10 @@ pub fn sweep(
     coverage(&tally.coverage);
     judged(tally);
     print_rare(tally);
-    println!("{}", tally.decisions);
+    println!("{}", tally.verdicts);
 
     match found {
-        None if tally.decisions.are_too_few() => {
+        None if tally.verdicts.are_too_few() => {
             println!(
                 "{}",
                 style("Linearizability is undecided for too many replies.").red()
@@ -155,9 +155,9 @@ fn as_json(
         "seconds": elapsed.as_secs_f64(),
         "covered": counts(&tally.coverage),
         "judged_percent": judged,
-        "undecided": tally.decisions.given_up,
-    "answers": tally.decisions.answers,
-    "undecided_answers": tally.decisions.undecided,
+        "undecided": tally.verdicts.given_up,
+    "answers": tally.verdicts.answers,
+    "undecided_answers": tally.verdicts.undecided,
         "failure": found.map(|found| json!({
             "mode": found.job.mode.name(),
             "seed": found.job.seed,

@@ -63,7 +63,7 @@ pub fn run(args: &SweepArgs) -> Result<bool> {
     let missing: Vec<String> = missing.map(|(situation, _)| situation).collect();
 
     report::sweep(args, &tally, elapsed, found.as_ref(), &missing);
-    Ok(found.is_none() && missing.is_empty() && !tally.decisions.are_too_few())
+    Ok(found.is_none() && missing.is_empty() && !tally.verdicts.are_too_few())
 }
 
 /// The runs of this part of the sweep, in order.

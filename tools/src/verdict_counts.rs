@@ -12,28 +12,28 @@ const MAX_UNDECIDED_PPM: u64 = 1_000;
 const MIN_ANSWERS: u64 = 200_000;
 
 #[derive(Clone, Copy, Debug, Default)]
-pub struct Decisions {
+pub struct VerdictCounts {
     pub answers: u64,
     pub undecided: u64,
     /// Searches that were given up. Each leaves the answers undecided that were open then.
     pub given_up: u64,
 }
 
-impl Decisions {
-    pub fn of(checker: &Checker) -> Decisions {
+impl VerdictCounts {
+    pub fn of(checker: &Checker) -> VerdictCounts {
         let undecided = checker.undecided_answers();
         let given_up = checker.undecided();
         // The answer at which a search gave up counts as both compared and undecided, so subtract
         // it once.
         let answers = checker.comparisons(Check::Linearizable) + undecided - given_up;
-        Decisions {
+        VerdictCounts {
             answers,
             undecided,
             given_up,
         }
     }
 
-    pub fn add(&mut self, other: Decisions) {
+    pub fn add(&mut self, other: VerdictCounts) {
         self.answers += other.answers;
         self.undecided += other.undecided;
         self.given_up += other.given_up;
@@ -44,9 +44,9 @@ impl Decisions {
     }
 }
 
-impl fmt::Display for Decisions {
+impl fmt::Display for VerdictCounts {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Decisions {
+        let VerdictCounts {
             answers, undecided, ..
         } = *self;
         let percent = undecided as f64 * 100.0 / answers.max(1) as f64;
@@ -60,11 +60,11 @@ impl fmt::Display for Decisions {
 
 #[cfg(test)]
 mod tests {
-    use super::{Decisions, MAX_UNDECIDED_PPM};
+    use super::{MAX_UNDECIDED_PPM, VerdictCounts};
 
     #[test]
     fn a_share_above_the_limit_fails() {
-        let of_million = |undecided| Decisions {
+        let of_million = |undecided| VerdictCounts {
             answers: 1_000_000,
             undecided,
             given_up: 1,

@@ -13,13 +13,13 @@ use anyhow::{Context, Result, ensure};
 const TIMEOUT: Duration = Duration::from_secs(60);
 
 /// A running `flotilla`, which is killed on drop. The servers of `flotilla dev` stop when it ends.
-pub(crate) struct Running {
+pub(crate) struct ServerProcess {
     process: Child,
     lines: mpsc::Receiver<String>,
 }
 
-impl Running {
-    pub(crate) fn start(command: impl Into<Command>) -> Result<Running> {
+impl ServerProcess {
+    pub(crate) fn start(command: impl Into<Command>) -> Result<ServerProcess> {
         let mut process = command.into().stdout(Stdio::piped()).spawn()?;
         let output = BufReader::new(process.stdout.take().context("it is piped")?);
         let (sender, lines) = mpsc::channel();
@@ -29,7 +29,7 @@ impl Running {
                 let _ = sender.send(line);
             }
         });
-        Ok(Running { process, lines })
+        Ok(ServerProcess { process, lines })
     }
 
     /// Waits for the next line with these words, and returns what follows them.
@@ -47,7 +47,7 @@ impl Running {
     }
 }
 
-impl Drop for Running {
+impl Drop for ServerProcess {
     fn drop(&mut self) {
         let _ = self.process.kill();
         let _ = self.process.wait();

@@ -12,7 +12,7 @@ use anyhow::{Context, Result, ensure};
 use xshell::{Cmd, Shell, cmd};
 
 use crate::install;
-use crate::server_process::{Running, ask, ask_redis, free_port, wait_until};
+use crate::server_process::{ServerProcess, ask, ask_redis, free_port, wait_until};
 use crate::system::MINGW_GCC;
 
 const TARGET: &str = "x86_64-pc-windows-gnu";
@@ -110,7 +110,7 @@ fn dev_command(sh: &Shell, port: u16) -> Result<Cmd<'_>> {
     Ok(cmd!(sh, "wine flotilla dev {TIMERS...} --port").arg(port.to_string()))
 }
 
-fn kill_dev(sh: &Shell, dev: Running, port: u16) -> Result<()> {
+fn kill_dev(sh: &Shell, dev: ServerProcess, port: u16) -> Result<()> {
     drop(dev);
     let is_closed = |port| TcpStream::connect((Ipv4Addr::LOCALHOST, port)).is_err();
     let have_ended = || (port..port + 3).all(is_closed);
@@ -132,7 +132,7 @@ fn try_dev(sh: &Shell) -> Result<()> {
     let port = free_port()?;
     // An empty page is enough to make `dev` accept the requests of the playground's buttons.
     sh.write_file("page/index.html", "")?;
-    let dev = Running::start(dev_command(sh, port)?.args(["--page", "page"]))?;
+    let dev = ServerProcess::start(dev_command(sh, port)?.args(["--page", "page"]))?;
     let process = dev.wait_for("n2 | is process ")?;
     let page = dev.wait_for("Watch them at http://127.0.0.1:")?;
     ask_redis(port, "SET color blue", "+OK")?;
@@ -187,7 +187,7 @@ fn try_pause(page: &str, port: u16) -> Result<()> {
 /// Checks that the data survives a restart, and writes the backup for `try_restore`.
 fn try_restart(sh: &Shell) -> Result<()> {
     let port = free_port()?;
-    let dev = Running::start(dev_command(sh, port)?)?;
+    let dev = ServerProcess::start(dev_command(sh, port)?)?;
     dev.wait_for("servers are ready")?;
     (port..port + 3).try_for_each(wait_for_data)?;
     let address = format!("127.0.0.1:{port}");
@@ -205,7 +205,7 @@ fn try_restore(sh: &Shell) -> Result<()> {
         &format!("--servers=127.0.0.1:{}", port + 100),
     ];
     cmd!(sh, "wine flotilla restore all.backup {settings...}").run()?;
-    let _server = Running::start(cmd!(sh, "wine flotilla serve {settings...}"))?;
+    let _server = ServerProcess::start(cmd!(sh, "wine flotilla serve {settings...}"))?;
     wait_for_data(port)
 }
 
@@ -213,7 +213,7 @@ fn try_restore(sh: &Shell) -> Result<()> {
 fn try_server_that_cant_run(sh: &Shell) -> Result<()> {
     eprintln!("The folder of n2 now names five servers, so `dev` must stop with an error.");
     sh.write_file("flotilla-data/n2/servers", "5")?;
-    let dev = Running::start(dev_command(sh, free_port()?)?)?;
+    let dev = ServerProcess::start(dev_command(sh, free_port()?)?)?;
     dev.wait_for("Stopping the servers").map(drop)
 }
 

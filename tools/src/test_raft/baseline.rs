@@ -11,13 +11,13 @@ use flotilla_core::trace::internal::{
     Advice, Check, Event, FaultKind, Field, HANGS, Line, Network,
 };
 
-const CALM_RUNS: u64 = 5;
+const BASELINE_RUNS: u64 = 5;
 /// The shortest unit. A server may start an election at once, but faults must outlast its timeouts.
 const MIN_UNIT: u64 = 100;
 /// The unit for a program that reports neither commands nor leaders.
 const ASSUMED_UNIT: u64 = 500;
 
-pub struct Survey {
+pub struct Baseline {
     pub traits: Traits,
     pub advice: Advice,
     /// Whether the first run passed. If it ended early, the program has not shown all its traits.
@@ -28,41 +28,41 @@ pub struct Survey {
     pub elected_after: Option<u64>,
 }
 
-impl Survey {
-    /// Surveys the program. If one of the runs fails, returns that run too.
-    pub fn take(args: &TestRaftArgs, workers: &mut Workers) -> Result<(Survey, Option<Run>)> {
-        let first = workers.run(&Setup::default(), Plan::calm(1))?;
+impl Baseline {
+    /// Measures the program without faults. If one of the runs fails, returns that run too.
+    pub fn measure(args: &TestRaftArgs, workers: &mut Workers) -> Result<(Baseline, Option<Run>)> {
+        let first = workers.run(&Setup::default(), Plan::without_faults(1))?;
         if !first.traits.has_answered {
             bail!("{}", report::no_answer(&first));
         }
 
-        let mut survey = Survey::of(args, &first);
+        let mut baseline = Baseline::of(args, &first);
         if first.failed.as_deref() == Some(HANGS) {
-            return Ok((survey, Some(first)));
+            return Ok((baseline, Some(first)));
         }
         ensure!(
-            first.failed.is_some() || !survey.checks().is_empty(),
+            first.failed.is_some() || !baseline.checks().is_empty(),
             "no invariant can be checked. Report `apply` in the answers, even while it is empty, or `term` and `role`: see {}",
             crate::address::protocol()
         );
 
         let mut applied = Vec::new();
         let mut elected = Vec::new();
-        for number in 1..=CALM_RUNS {
-            let run = workers.run(&survey.setup, Plan::calm(number))?;
+        for number in 1..=BASELINE_RUNS {
+            let run = workers.run(&baseline.setup, Plan::without_faults(number))?;
             if run.failed.is_some() {
-                return Ok((survey, Some(run)));
+                return Ok((baseline, Some(run)));
             }
             applied.extend(run.first_applied);
             elected.extend(run.first_elected);
         }
 
-        survey.applied_after = median(applied);
-        survey.elected_after = median(elected);
-        Ok((survey, None))
+        baseline.applied_after = median(applied);
+        baseline.elected_after = median(elected);
+        Ok((baseline, None))
     }
 
-    fn of(args: &TestRaftArgs, first: &Run) -> Survey {
+    fn of(args: &TestRaftArgs, first: &Run) -> Baseline {
         let mut traits = first.traits;
         // A program that never commits may omit `apply` only because it is empty. Assume the field,
         // so that the check of progress runs and reports the problem.
@@ -83,7 +83,7 @@ impl Survey {
             restarts: traits.stores,
         };
 
-        Survey {
+        Baseline {
             traits,
             is_complete: first.failed.is_none(),
             advice: first.advice.clone(),

@@ -1,5 +1,5 @@
-//! The calm phase of a `test-raft` run, after all faults have ended. It decides the two checks that
-//! a trace alone can't: that the cluster makes progress, and that its leader stays.
+//! The convergence phase of a `test-raft` run, after all faults have ended. It decides the two
+//! checks that a trace alone can't: that the cluster makes progress, and that its leader stays.
 //!
 //! Commands are proposed until every running server has applied a new one. In a run without faults,
 //! the cluster is then left alone, and must keep its leader. Times are simulated milliseconds, and
@@ -36,7 +36,7 @@ struct Leader {
     heard: Vec<u32>,
 }
 
-pub struct Calm {
+pub struct Convergence {
     began: u64,
     unit: Option<u64>,
     awaits_commands: bool,
@@ -53,12 +53,12 @@ pub struct Calm {
     watched_until: Option<u64>,
 }
 
-impl Calm {
-    /// Prepares the calm phase of `plan`. `checks` is `None` in the first run, which finds out
-    /// which fields the program reports, and therefore waits for `apply`.
-    pub fn new(plan: &Plan, checks: Option<&[Check]>) -> Calm {
+impl Convergence {
+    /// Prepares the convergence phase of `plan`. `checks` is `None` in the first run, which finds
+    /// out which fields the program reports, and therefore waits for `apply`.
+    pub fn new(plan: &Plan, checks: Option<&[Check]>) -> Convergence {
         let has = |check| checks.is_some_and(|checks| checks.contains(&check));
-        Calm {
+        Convergence {
             began: plan.until,
             unit: plan.unit,
             awaits_commands: checks.is_none() || has(Check::Progress),

@@ -133,7 +133,7 @@ impl Choices {
 }
 
 impl Plan {
-    pub fn calm(run: u64) -> Plan {
+    pub fn without_faults(run: u64) -> Plan {
         Plan {
             run,
             seed: run,

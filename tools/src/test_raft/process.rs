@@ -1,7 +1,7 @@
 //! Talks to the process of one server in `test-raft`: writes an input line, and reads lines until
 //! the answer comes. All other output is kept as notes.
 
-use super::process_tree::Tree;
+use super::process_tree::ProcessTree;
 use anyhow::{Context, Result, anyhow, bail};
 use flotilla_core::trace::internal::{Answer, shorten};
 use std::collections::VecDeque;
@@ -61,7 +61,7 @@ pub struct Reply {
 
 /// What a process shares with the thread that ends it when it hangs.
 struct Watched {
-    tree: Mutex<Tree>,
+    tree: Mutex<ProcessTree>,
     /// The ticks until the process counts as hung, or 0 while no answer is due.
     ticks_left: AtomicU32,
     has_hung: AtomicBool,
@@ -116,7 +116,7 @@ impl Program {
     pub fn spawn(&self) -> Result<Process> {
         let mut command = Command::new(&self.words[0]);
         command.args(&self.words[1..]);
-        let (tree, input, output) = Tree::spawn(command).with_context(|| {
+        let (tree, input, output) = ProcessTree::spawn(command).with_context(|| {
             format!(
                 "can't start `{}`. Write the program and its arguments as separate words, like `-- python3 raft.py` or `-- ./node`",
                 self.words[0].display()

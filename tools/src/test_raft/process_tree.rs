@@ -15,14 +15,14 @@ pub use system::TempDirectory;
 /// so another thread's child could inherit it.
 static SPAWNING: Mutex<()> = Mutex::new(());
 
-pub struct Tree {
+pub struct ProcessTree {
     child: Child,
     group: Option<system::Group>,
 }
 
-impl Tree {
+impl ProcessTree {
     /// Starts the program. Both of its output streams go into one pipe, which keeps their order.
-    pub fn spawn(mut command: Command) -> io::Result<(Tree, ChildStdin, PipeReader)> {
+    pub fn spawn(mut command: Command) -> io::Result<(ProcessTree, ChildStdin, PipeReader)> {
         let _guard = SPAWNING.lock().unwrap_or_else(PoisonError::into_inner);
         let (output, writer) = io::pipe()?;
         command
@@ -32,7 +32,7 @@ impl Tree {
         let (group, mut child) = system::Group::spawn(command)?;
         let input = child.stdin.take().expect("it is piped");
         let group = Some(group);
-        Ok((Tree { child, group }, input, output))
+        Ok((ProcessTree { child, group }, input, output))
     }
 
     /// Returns the exit status, or `None` while the program runs.
@@ -49,7 +49,7 @@ impl Tree {
     }
 }
 
-impl Drop for Tree {
+impl Drop for ProcessTree {
     fn drop(&mut self) {
         self.kill();
     }

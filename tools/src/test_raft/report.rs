@@ -4,7 +4,7 @@ mod coverage;
 mod failure;
 
 use super::args::{TestRaftArgs, own_name, quoted};
-use super::baseline::Survey;
+use super::baseline::Baseline;
 use super::run::{Run, Seen};
 use super::search::REPEATS;
 use crate::file;
@@ -85,22 +85,22 @@ impl<'a> Report<'a> {
         }
     }
 
-    pub fn survey(&self, survey: &Survey) {
-        let speed = match (survey.applied_after, survey.elected_after) {
+    pub fn baseline(&self, baseline: &Baseline) {
+        let speed = match (baseline.applied_after, baseline.elected_after) {
             (Some(time), _) => format!("Without faults, a command is applied after {time} ms. "),
             (None, Some(time)) => format!("Without faults, a leader is elected after {time} ms. "),
             (None, None) => String::new(),
         };
-        if survey.is_complete {
-            self.say(&(speed + &checks(self.args, survey.checks(), survey.traits.fields)));
+        if baseline.is_complete {
+            self.say(&(speed + &checks(self.args, baseline.checks(), baseline.traits.fields)));
         }
-        if survey.is_complete && !survey.traits.stores {
+        if baseline.is_complete && !baseline.traits.stores {
             self.say("No server is restarted, because the program uses neither `store` nor its `folder`.");
         }
-        if survey.traits.past_wakes > USUAL_PAST_WAKES {
+        if baseline.traits.past_wakes > USUAL_PAST_WAKES {
             self.say("`wake` is often in the past, so the server is called every millisecond. It is an absolute time, like `now`, not a delay.");
         }
-        if survey.traits.has_entry_zero {
+        if baseline.traits.has_entry_zero {
             self.say(
                 "`log` begins with an entry of term 0. If that is an unused entry 0, leave it out.",
             );
@@ -108,14 +108,14 @@ impl<'a> Report<'a> {
     }
 
     /// Reports that two runs with the same seed differ, first in these two lines.
-    pub fn difference(&self, [one, other]: &[String; 2], survey: &Survey) {
+    pub fn difference(&self, [one, other]: &[String; 2], baseline: &Baseline) {
         let same = one
             .chars()
             .zip(other.chars())
             .take_while(|(one, other)| one == other)
             .count();
 
-        let advice = survey.advice.difference.as_deref().unwrap_or(
+        let advice = baseline.advice.difference.as_deref().unwrap_or(
             "Take time and randomness only from `now` and `random`, and reset everything at `start`.",
         );
         self.say(&format!(
@@ -132,11 +132,11 @@ impl<'a> Report<'a> {
         self.say("That run passes now.");
     }
 
-    pub fn finish(&self, survey: &Survey, outcome: &Outcome) -> Result<()> {
+    pub fn finish(&self, baseline: &Baseline, outcome: &Outcome) -> Result<()> {
         self.bar.finish_and_clear();
         let mut json = summary(
-            survey.checks(),
-            survey.traits.fields,
+            baseline.checks(),
+            baseline.traits.fields,
             outcome.failure.is_some(),
         );
 
@@ -145,21 +145,21 @@ impl<'a> Report<'a> {
         json["warnings"] = json!([self.args.warnings(), warnings].concat());
         let gaps = match outcome.failure {
             Some(_) => Vec::new(),
-            None => coverage::not_covered(self.args, survey, outcome),
+            None => coverage::not_covered(self.args, baseline, outcome),
         };
         json["not_covered"] = json!(gaps);
 
         json["runs"] = json!(outcome.runs);
         json["seconds"] = json!(outcome.took.as_millis() as f64 / 1e3);
-        json["unit_ms"] = json!(survey.applied_after);
-        json["restarts"] = json!(survey.traits.stores);
+        json["unit_ms"] = json!(baseline.applied_after);
+        json["restarts"] = json!(baseline.traits.stores);
         json["difference"] = json!(outcome.difference);
         if self.args.again.is_some() {
             json["passes_now"] = json!(outcome.passes_now);
         }
 
         match &outcome.failure {
-            Some(shrunk) => json["failure"] = self.failure(survey, shrunk)?,
+            Some(shrunk) => json["failure"] = self.failure(baseline, shrunk)?,
             None => self.say(&format!(
                 "Survived {} in {} s, which does not prove correctness.{}",
                 if outcome.passes_now {
@@ -177,7 +177,7 @@ impl<'a> Report<'a> {
         Ok(())
     }
 
-    fn failure(&self, survey: &Survey, shrunk: &Shrunk) -> Result<Value> {
+    fn failure(&self, baseline: &Baseline, shrunk: &Shrunk) -> Result<Value> {
         let args = self.args;
         let plan = &shrunk.run.plan;
         // Only the plan of a run with faults has a unit of time.
@@ -198,11 +198,11 @@ impl<'a> Report<'a> {
         let again = quoted(&path.to_string_lossy());
         let repeat = format!("{} --again {again}{without} -- {program}", own_name());
         let name = format!("{program}, {run}");
-        let trace = trace_of(&shrunk.run, survey.checks(), name, repeat.clone())?;
+        let trace = trace_of(&shrunk.run, baseline.checks(), name, repeat.clone())?;
         let failure = trace
             .failure()
             .context("the run fails, but its trace does not")?;
-        let advice = survey.advice.failure.iter();
+        let advice = baseline.advice.failure.iter();
         let advice =
             String::from_iter(advice.map(|advice| format!("\nNote: {}", printable(advice))));
         self.say(&format!(

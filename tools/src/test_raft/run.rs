@@ -5,7 +5,7 @@ mod actions;
 mod step;
 
 use super::cluster::Cluster;
-use super::convergence::{Calm, End};
+use super::convergence::{Convergence, End};
 use super::network::Network;
 use super::plan::{Action, Kind, Plan, Trigger};
 use anyhow::Result;
@@ -132,7 +132,7 @@ enum Event {
     /// A command is proposed to these servers or, if there are none, to all that may lead.
     Command(Vec<usize>),
     /// A command is proposed after the faults have ended, to test for progress.
-    CalmCommand,
+    ConvergenceCommand,
 }
 
 /// The machine on which a server runs.
@@ -167,7 +167,7 @@ struct Running<'a, 'p> {
     commands: u64,
     budget: step::Budget,
     checker: Checker,
-    calm: Calm,
+    convergence: Convergence,
     lines: Vec<Line>,
     traits: Traits,
     advice: Advice,
@@ -198,7 +198,7 @@ pub fn run(cluster: &mut Cluster, setup: &Setup, plan: Plan) -> Result<Run> {
         highest_commit: Index::ZERO,
         commands: 0,
         budget: step::Budget::default(),
-        calm: Calm::new(&plan, checks),
+        convergence: Convergence::new(&plan, checks),
         lines: Vec::new(),
         traits: Traits::default(),
         advice: Advice::default(),
@@ -216,13 +216,13 @@ pub fn run(cluster: &mut Cluster, setup: &Setup, plan: Plan) -> Result<Run> {
         mut traits,
         advice,
         mut seen,
-        calm,
+        convergence,
         ..
     } = running;
     seen.fields = traits.fields;
     traits.stores |= cluster.has_files();
-    let first_applied = calm.first_applied();
-    let first_elected = calm.first_elected();
+    let first_applied = convergence.first_applied();
+    let first_elected = convergence.first_elected();
     Ok(Run {
         plan,
         lines,
@@ -243,7 +243,7 @@ impl Running<'_, '_> {
         for action in &self.plan.actions {
             self.schedule(action.at, Event::Action(action.clone()));
         }
-        self.schedule(self.plan.until, Event::CalmCommand);
+        self.schedule(self.plan.until, Event::ConvergenceCommand);
         loop {
             if let Err(stop) = self.advance() {
                 return stop;
@@ -266,9 +266,12 @@ impl Running<'_, '_> {
         let wake = wake.filter(|(at, _)| *at < event);
         self.now = wake.map_or(event, |(at, _)| at);
 
-        if self.now > self.calm.deadline() {
-            self.now = self.calm.deadline();
-            return Err(self.end(self.calm.at_deadline(self.checker.servers(), &self.names)));
+        if self.now > self.convergence.deadline() {
+            self.now = self.convergence.deadline();
+            return Err(self.end(
+                self.convergence
+                    .at_deadline(self.checker.servers(), &self.names),
+            ));
         }
         if let Some((_, node)) = wake {
             return self.step(node, Request::Wake);
@@ -293,9 +296,12 @@ impl Running<'_, '_> {
             }
             Event::Action(action) => self.act(&action, self.leader),
             Event::Command(nodes) => self.propose(nodes),
-            Event::CalmCommand if !self.calm.wants_commands(self.now) => Ok(()),
-            Event::CalmCommand => {
-                self.schedule(self.calm.next_command(self.now), Event::CalmCommand);
+            Event::ConvergenceCommand if !self.convergence.wants_commands(self.now) => Ok(()),
+            Event::ConvergenceCommand => {
+                self.schedule(
+                    self.convergence.next_command(self.now),
+                    Event::ConvergenceCommand,
+                );
                 self.propose(Vec::new())
             }
         }

@@ -2,7 +2,7 @@
 //! repeatable, the search for a failure, and shrinking.
 
 use super::args::TestRaftArgs;
-use super::baseline::{self, Survey};
+use super::baseline::{self, Baseline};
 use super::plan::{Choices, Kind, Plan};
 use super::process::Program;
 use super::process_tree::TempDirectory;
@@ -46,14 +46,14 @@ pub fn run(args: &TestRaftArgs) -> Result<bool> {
         began: Instant::now(),
     };
 
-    let (survey, mut failed) = Survey::take(args, &mut search.workers)?;
-    search.report.survey(&survey);
+    let (baseline, mut failed) = Baseline::measure(args, &mut search.workers)?;
+    search.report.baseline(&baseline);
     if failed.is_none() {
-        let choices = survey.choices(args);
+        let choices = baseline.choices(args);
         let first = again
             .clone()
             .unwrap_or_else(|| Plan::draw(args.seed.into(), &choices));
-        failed = search.run_twice(&survey, first, &mut outcome)?;
+        failed = search.run_twice(&baseline, first, &mut outcome)?;
         if failed.is_some() {
             outcome.runs = 1;
         } else {
@@ -61,14 +61,14 @@ pub fn run(args: &TestRaftArgs) -> Result<bool> {
                 search.report.passes_now();
                 outcome.passes_now = true;
             }
-            (outcome.runs, failed) = search.find_failure(&survey.setup, &choices)?;
+            (outcome.runs, failed) = search.find_failure(&baseline.setup, &choices)?;
         }
     }
 
     outcome.seen.add(&search.workers.seen);
     outcome.took = search.began.elapsed();
-    outcome.failure = failed.map(|run| search.shrink(&survey.setup, run));
-    search.report.finish(&survey, &outcome)?;
+    outcome.failure = failed.map(|run| search.shrink(&baseline.setup, run));
+    search.report.finish(&baseline, &outcome)?;
     Ok(outcome.failure.is_none())
 }
 
@@ -95,11 +95,11 @@ impl Search<'_> {
     /// has new processes, which also shows whether a reused process keeps state between runs.
     fn run_twice(
         &mut self,
-        survey: &Survey,
+        baseline: &Baseline,
         plan: Plan,
         outcome: &mut Outcome,
     ) -> Result<Option<Run>> {
-        let setup = &survey.setup;
+        let setup = &baseline.setup;
         let first = self.workers.run(setup, plan.clone())?;
         if first.failed.as_deref() == Some(HANGS) {
             return Ok(Some(first));
@@ -110,7 +110,7 @@ impl Search<'_> {
         }
         outcome.difference = baseline::difference(&first, &second);
         if let Some(lines) = &outcome.difference {
-            self.report.difference(lines, survey);
+            self.report.difference(lines, baseline);
         }
         Ok([first, second].into_iter().find(|run| run.failed.is_some()))
     }

@@ -7,7 +7,7 @@ use std::process::Command;
 use anyhow::{Context, Result, ensure};
 use xshell::{Shell, cmd};
 
-use crate::server_process::{Running, ask, ask_redis, free_port};
+use crate::server_process::{ServerProcess, ask, ask_redis, free_port};
 use crate::{files, site};
 
 const SERVER: &str = "flotilla";
@@ -183,7 +183,7 @@ fn try_dev(program: &Path, directory: &Path) -> Result<()> {
     let mut command = Command::new(program);
     command.args(["dev", "--port", &port.to_string()]);
     command.current_dir(directory);
-    let dev = Running::start(command)?;
+    let dev = ServerProcess::start(command)?;
     dev.wait_for("servers are ready")?;
     ask_redis(port, "SET color blue", "+OK")?;
     ask_redis(port + 2, "GET color", "$4\r\nblue")
@@ -193,7 +193,7 @@ fn try_play(program: &Path, index: &str) -> Result<()> {
     let port = free_port()?;
     let mut command = Command::new(program);
     command.args(["play", "--no-open", "--port", &port.to_string()]);
-    let play = Running::start(command)?;
+    let play = ServerProcess::start(command)?;
     play.wait_for("The page is at")?;
     ask(port, "GET /docs/ HTTP/1.0\r\n\r\n", "</html>\n")?;
     ask(port, "GET / HTTP/1.0\r\n\r\n", index)

@@ -2,7 +2,7 @@
 
 use super::{Outcome, printable};
 use crate::test_raft::args::TestRaftArgs;
-use crate::test_raft::baseline::Survey;
+use crate::test_raft::baseline::Baseline;
 use crate::test_raft::plan::fault_kinds;
 use flotilla_core::trace::internal::{Check, FaultKind, Field, Fields, Network};
 use flotilla_core::types::words::list;
@@ -54,12 +54,12 @@ pub fn summary(enabled: &[Check], fields: Fields, has_failed: bool) -> Value {
 }
 
 /// Like `Trace::not_covered`, for all runs of a search.
-pub fn not_covered(args: &TestRaftArgs, survey: &Survey, outcome: &Outcome) -> Vec<String> {
+pub fn not_covered(args: &TestRaftArgs, baseline: &Baseline, outcome: &Outcome) -> Vec<String> {
     let seen = &outcome.seen;
-    let fields = survey.traits.fields;
+    let fields = baseline.traits.fields;
     let mut gaps = seen.coverage.gaps();
     // If no server took a snapshot, the last sentence is the one about snapshots.
-    if let (Some(gap), Some(advice)) = (gaps.last_mut(), &survey.advice.snapshots)
+    if let (Some(gap), Some(advice)) = (gaps.last_mut(), &baseline.advice.snapshots)
         && !seen.coverage.takes_snapshot
     {
         *gap += &format!(" {advice}");
@@ -76,7 +76,7 @@ pub fn not_covered(args: &TestRaftArgs, survey: &Survey, outcome: &Outcome) -> V
         ));
     }
 
-    let faults = survey.choices(args).faults;
+    let faults = baseline.choices(args).faults;
     let unused = Vec::from_iter(
         fault_kinds()
             .filter(|kind| !faults.contains(kind))
@@ -85,7 +85,7 @@ pub fn not_covered(args: &TestRaftArgs, survey: &Survey, outcome: &Outcome) -> V
     if !unused.is_empty() {
         gaps.push(format!("These faults are left out: {}.", list(unused)));
     }
-    if survey.setup.network == Network::Ordered {
+    if baseline.setup.network == Network::Ordered {
         gaps.push("No message overtakes another.".into());
     }
     gaps.extend_from_slice(&outcome.missed_actions);

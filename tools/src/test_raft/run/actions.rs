@@ -35,7 +35,7 @@ impl Running<'_, '_> {
         {
             self.leader = node;
         }
-        if has_happened(Trigger::Election) && self.calm.wants_commands(self.now) {
+        if has_happened(Trigger::Election) && self.convergence.wants_commands(self.now) {
             self.schedule(self.now, Event::Command(vec![node]));
         }
         if has_happened(Trigger::Candidacy) || has_happened(Trigger::Election) {
@@ -173,7 +173,7 @@ impl Running<'_, '_> {
             if !server.is_down && (nodes.contains(&node) || (nodes.is_empty() && may_lead)) {
                 self.commands += 1;
                 let command = format!("x{}", self.commands);
-                self.calm.proposed(&command, self.now);
+                self.convergence.proposed(&command, self.now);
                 self.step(node, Request::Propose(command))?;
             }
         }

@@ -114,9 +114,9 @@ impl Running<'_, '_> {
         let line = self.lines.len();
         self.record(trace::Event::Step(step))?;
         let step = self.lines[line].step().expect("it was just recorded");
-        let end = self
-            .calm
-            .step(self.now, step, origin, self.checker.servers(), &self.names);
+        let end =
+            self.convergence
+                .step(self.now, step, origin, self.checker.servers(), &self.names);
         self.budget.steps += u64::from(!step.is_idle());
         self.budget.note_bytes += step.notes.iter().map(String::len).sum::<usize>();
         self.seen
