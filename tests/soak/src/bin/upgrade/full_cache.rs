@@ -12,8 +12,8 @@ use std::path::Path;
 const MAXMEMORY: &str = "150kb";
 const KEYS_PER_TYPE: u64 = 300;
 
-/// For each type, the command that adds members, the words of a member whose number replaces `#`,
-/// and the command that lists the members of `KEY`.
+/// The collection types. Each row has the command that adds members, the arguments for one member
+/// (`#` stands for its number), and the command that lists the members of `KEY`.
 const TYPES: [(&str, &str, &str); 4] = [
     ("HSET", " field# value#", "HGETALL KEY"),
     ("SADD", " #", "SMEMBERS KEY"),
