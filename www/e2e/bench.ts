@@ -10,7 +10,7 @@ import { HEADER } from '../src/state/share/newest-level';
 import { ADDRESS } from './browser';
 import { CROWD, scenario as choose, open as visit } from './cluster';
 import { Host } from './host';
-import { RealCluster } from './real';
+import { RealCluster } from './real-cluster';
 
 const MINUTES = Number(process.env.BENCH_MINUTES ?? '1');
 const SITE = join(import.meta.dirname, '../../dist');

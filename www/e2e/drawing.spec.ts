@@ -3,8 +3,8 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from '@playwright/test';
-import { between } from '../src/drawing/between';
 import { placeChips } from '../src/drawing/chip-places';
+import { lastCommitted } from '../src/drawing/format';
 import {
   badgeOf,
   crownScale,
@@ -16,11 +16,11 @@ import {
   serverPlace,
   straightRoute,
 } from '../src/drawing/geometry';
+import { between } from '../src/drawing/interpolate';
 import { readableLabels } from '../src/drawing/labels';
 import { cutOnRoute, dividingLine, placeGroupLabels } from '../src/drawing/partition';
 import { fitRequests, type LabeledRequest, layoutRequests } from '../src/drawing/request-chart';
 import { timeAt } from '../src/drawing/time-axis';
-import { lastCommitted } from '../src/drawing/words';
 import type { EventView, MessageView, NodeView } from '../src/engine/core';
 import { currentEvent } from '../src/state/session/history';
 

@@ -5,7 +5,7 @@
 import { readFile } from 'node:fs/promises';
 import type { Page } from '@playwright/test';
 import type { Action } from '../src/engine/core';
-import { lesson as advisor } from '../src/state/lessons/advisor';
+import { lesson as advisor } from '../src/state/lessons/eviction';
 import { isQuestion, type Lesson } from '../src/state/lessons/lesson';
 import { lesson as catchUp } from '../src/state/lessons/story-catch-up';
 import { toFragment } from '../src/state/share/link';
@@ -50,7 +50,7 @@ async function beginAt(
 ): Promise<void> {
   const opener = steps.slice(0, at + 1).findLast((earlier) => earlier.open !== undefined);
   const { scenario, at: time = 0 } = opener?.open ?? opening;
-  const file = new URL(`../src/state/lessons/stages/${scenario}.toml`, import.meta.url);
+  const file = new URL(`../src/state/lessons/scenarios/${scenario}.toml`, import.meta.url);
   const toml = await readFile(file, 'utf8');
   const met = [...steps.slice(0, at).map(({ goals }) => goals.length), goal];
   // The last step of that instant.

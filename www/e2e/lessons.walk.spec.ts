@@ -44,7 +44,7 @@ class Run {
     { scenario, at }: Opening,
     private readonly types = false,
   ) {
-    const file = near(`../src/state/lessons/stages/${scenario}.toml`);
+    const file = near(`../src/state/lessons/scenarios/${scenario}.toml`);
     this.#core = new Playground(readFileSync(file, 'utf8'));
     this.#core.runUntil(1_000, 10_000);
     this.state = this.#draw();

@@ -5,19 +5,15 @@ import { pathToFileURL } from 'node:url';
 import { ROOT } from '../manual/address';
 import { ENTRIES, PARTS } from '../manual/contents';
 import { TOPICS } from '../src/features/learn/topics';
+import { lessonEntry } from '../src/state/lessons/catalogue';
 import { RECOVERY, SOURCE_RULES } from '../src/state/source/catalogue';
 import { chapterOf } from '../src/state/source/chapters';
-import { CODE_MAP, MANUAL } from '../src/ui/outside';
+import { CODE_MAP, MANUAL } from '../src/ui/external-links';
 import { alone, command, expect, loud, open } from './cluster';
 
 const SITE = pathToFileURL(join(ROOT, 'dist/'));
 
 const BUILT_IN = readFileSync(join(ROOT, 'web/src/scenarios.rs'), 'utf8');
-/** The file behind each other parameter of the page's address. */
-const OPENED: Record<string, string> = {
-  lesson: 'www/src/state/lessons/*.ts',
-  exercise: 'www/src/state/exercises/files/*.toml',
-};
 
 /** Whether the page has this scenario, with steps that lead the reader to what a link promises. */
 const isStory = (id: string): boolean =>
@@ -31,11 +27,13 @@ function exists(link: URL): boolean {
     const anchor = decodeURIComponent(link.hash.slice(1));
     return anchor === '' || readFileSync(link, 'utf8').includes(` id="${anchor}"`);
   }
-  return [...link.searchParams].every(([name, id]) =>
-    name === 'scenario'
-      ? isStory(id)
-      : existsSync(join(ROOT, OPENED[name]?.replace('*', id) ?? '')),
-  );
+  return [...link.searchParams].every(([name, id]) => {
+    if (name === 'scenario') return isStory(id);
+    if (name === 'lesson') return lessonEntry(id) !== undefined;
+    return (
+      name !== 'exercise' || existsSync(join(ROOT, `www/src/state/exercises/files/${id}.toml`))
+    );
+  });
 }
 
 loud('every link, anchor and picture of the manual exists', () => {

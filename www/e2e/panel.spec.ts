@@ -1,6 +1,6 @@
 /** The panel of the steps and its neighbors, in small windows. */
-import { cutName, cutTo } from '../src/drawing/fit';
-import { shorten } from '../src/drawing/words';
+import { cutName, cutTo } from '../src/drawing/fit-text';
+import { shorten } from '../src/drawing/format';
 import { atStep, command, expect, notice, open, panel, test } from './cluster';
 import { boxOf } from './position';
 

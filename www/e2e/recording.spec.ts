@@ -28,7 +28,7 @@ import {
   time,
   title,
 } from './cluster';
-import { RealCluster, type Report } from './real';
+import { RealCluster, type Report } from './real-cluster';
 
 test.use(STEPS_OFF);
 

@@ -9,7 +9,7 @@ import {
   type TellingState,
   transition,
   type Walkthrough,
-} from '../src/state/telling/transition';
+} from '../src/state/walkthrough/transition';
 
 const own = (ids: number[], before?: Walkthrough): ActionWalkthrough => ({
   of: 'actions',

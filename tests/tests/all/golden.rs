@@ -467,7 +467,7 @@ fn all_that_the_page_offers_names_the_newest_level_and_release() {
     );
     for folder in [
         "tests/scenarios",
-        "www/src/state/lessons/stages",
+        "www/src/state/lessons/scenarios",
         "www/src/state/exercises/files",
     ] {
         let files = std::fs::read_dir(format!("{}/../{folder}", env!("CARGO_MANIFEST_DIR")));

@@ -12,7 +12,7 @@ const MAX_TIME: Instant = Instant(10_000_000);
 fn every_scenario_of_a_lesson_passes_all_checks() {
     let folder = concat!(
         env!("CARGO_MANIFEST_DIR"),
-        "/../www/src/state/lessons/stages"
+        "/../www/src/state/lessons/scenarios"
     );
     let files = std::fs::read_dir(folder).expect("the folder is part of the repository");
 

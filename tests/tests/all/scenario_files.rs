@@ -277,7 +277,7 @@ fn samples() -> Vec<String> {
         "exercises/stale-read",
         "exercises/name-the-bug",
         "../www/src/state/exercises/files",
-        "../www/src/state/lessons/stages",
+        "../www/src/state/lessons/scenarios",
     ];
 
     let files = folders.map(|folder| {

@@ -11,8 +11,8 @@ import Search from '@lucide/svelte/icons/search';
 import Share from '@lucide/svelte/icons/share';
 import TriangleAlert from '@lucide/svelte/icons/triangle-alert';
 import { unmetExpectations } from '../drawing/checks';
+import { formatCount } from '../drawing/format';
 import { traceStatus } from '../drawing/trace-status';
-import { formatCount } from '../drawing/words';
 import { moreMenu, runMenu } from '../state/commands/menus';
 import { getPage } from '../state/context';
 

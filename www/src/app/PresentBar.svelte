@@ -7,7 +7,7 @@ import ChevronLeft from '@lucide/svelte/icons/chevron-left';
 import ChevronRight from '@lucide/svelte/icons/chevron-right';
 import TriangleAlert from '@lucide/svelte/icons/triangle-alert';
 import { onMount } from 'svelte';
-import { formatTime } from '../drawing/words';
+import { formatTime } from '../drawing/format';
 import { getPage } from '../state/context';
 
 const page = getPage();

@@ -7,7 +7,7 @@ import {
   leadersText,
   messagesText,
   nodeText,
-} from '../drawing/words';
+} from '../drawing/format';
 import { getPage } from '../state/context';
 
 const page = getPage();

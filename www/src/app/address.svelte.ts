@@ -10,9 +10,9 @@ import { tick } from 'svelte';
 import { on } from 'svelte/events';
 import type { Page } from '../state/context';
 import { isExercise } from '../state/exercises/catalogue';
-import { RUN_PARAMETERS } from '../state/parameters';
 import { RUN_CLOSED } from '../state/session/session.svelte';
 import type { Location } from '../state/share/location';
+import { RUN_PARAMETERS } from '../state/url-parameters';
 
 /** The parameters of an address that say what is open. */
 const NAMES = ['home', ...RUN_PARAMETERS] as const;

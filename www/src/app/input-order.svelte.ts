@@ -7,7 +7,7 @@
  */
 import { on } from 'svelte/events';
 import type { Page } from '../state/context';
-import { keyOf } from './commands/keys';
+import { keyOf } from './commands/shortcuts';
 
 const BUTTON = 'button, summary, [role="button"]';
 const FIELD = 'input:not([data-timeline]), select, textarea';

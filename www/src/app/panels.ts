@@ -4,10 +4,10 @@
  */
 import type { Component } from 'svelte';
 import Card from '../features/cards/Card.svelte';
+import TablePanel from '../features/custom-logs/TablePanel.svelte';
 import Editor from '../features/editor/Editor.svelte';
 import MakeExercise from '../features/exercises/MakeExercise.svelte';
 import Task from '../features/exercises/Task.svelte';
-import TablePanel from '../features/given-logs/TablePanel.svelte';
 import KeyHistory from '../features/keys/KeyHistory.svelte';
 import Home from '../features/learn/Home.svelte';
 import About from '../features/panels/About.svelte';
@@ -15,7 +15,7 @@ import AnyChecks from '../features/panels/AnyChecks.svelte';
 import Branches from '../features/panels/Branches.svelte';
 import Events from '../features/panels/Events.svelte';
 import FindFailure from '../features/panels/FindFailure.svelte';
-import KnownBugs from '../features/panels/KnownBugs.svelte';
+import KnownBugs from '../features/panels/InjectedBugs.svelte';
 import Logs from '../features/panels/Logs.svelte';
 import Messages from '../features/panels/Messages.svelte';
 import Settings from '../features/panels/Settings.svelte';

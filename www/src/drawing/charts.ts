@@ -3,8 +3,8 @@
  * values.
  */
 import type { ChartView } from '../engine/core';
+import { formatBytes, withThousands } from './format';
 import type { Span } from './time-axis';
-import { formatBytes, withThousands } from './words';
 
 /** Formats a value with its unit, such as `174`, `61 kB`, `90%` or `16 ms`. */
 export function measureText(value: number | null | undefined, unit: string): string {

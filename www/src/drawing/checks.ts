@@ -1,6 +1,6 @@
 /** The result of each check, in words. */
 import type { CheckInfo, CheckState, Expectation, ViolationView } from '../engine/core';
-import { formatCount, formatTime } from './words';
+import { formatCount, formatTime } from './format';
 
 export type Standing = CheckState['standing'];
 

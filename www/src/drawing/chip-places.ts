@@ -3,7 +3,7 @@
  * one side of it, or take a shorter form. Each of these has a cost, and the cheapest place wins.
  */
 import { CHIP, type ChipForm, type ChipLine } from './chips';
-import { widthOf } from './fit';
+import { widthOf } from './fit-text';
 import {
   around,
   type Box,

@@ -1,8 +1,8 @@
 /** The content of chips, which draw the messages of a step. `chip-places.ts` places them. */
 import type { StageView, StepMessage } from '../engine/core';
-import { cutTo } from './fit';
+import { cutTo } from './fit-text';
+import { formatBytes, formatCount, KIND_NAMES, withoutPadding } from './format';
 import { labelTexts } from './labels';
-import { formatBytes, formatCount, KIND_NAMES, withoutPadding } from './words';
 
 /** A line of a chip. `lead` is bold, and `value` stands at the right. */
 export interface ChipLine {

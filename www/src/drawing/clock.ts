@@ -1,6 +1,6 @@
 /** A server's own clock beside simulated time, in words. */
 import type { ClockView } from '../engine/core';
-import { formatDuration } from './words';
+import { formatDuration } from './format';
 
 /** Returns how far the clock is ahead of simulated time, in microseconds; behind if negative. */
 const clockOffset = (clock: ClockView, time: number): number =>

@@ -6,7 +6,7 @@
  */
 import type { Evidence, LagView } from '../engine/core';
 import { arrangeStage, roomOf, viewSwitchOf } from './arrangement';
-import { widthOf } from './fit';
+import { widthOf } from './fit-text';
 import {
   around,
   type Box,

@@ -1,7 +1,8 @@
 /** Labels of messages: their positions, and which ones have enough space. */
 import type { MessageView } from '../engine/core';
 import { flightProgress } from './drag';
-import { widthOf } from './fit';
+import { widthOf } from './fit-text';
+import { shorten, withoutPadding } from './format';
 import {
   around,
   type Box,
@@ -12,8 +13,7 @@ import {
   type Route,
   type StageLayout,
 } from './geometry';
-import { isHeartbeat } from './kinds';
-import { shorten, withoutPadding } from './words';
+import { isHeartbeat } from './message-shapes';
 
 /** The vertical offsets of a label from its message, in pixels. */
 const OFFSET = { above: -19, farAbove: -37, below: 11 };

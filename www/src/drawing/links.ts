@@ -4,7 +4,7 @@
  * of one of them.
  */
 import type { CutView, LinkEnds, MessageView, StageLink, StageNetwork } from '../engine/core';
-import { widthOf } from './fit';
+import { widthOf } from './fit-text';
 import {
   around,
   type Box,

@@ -5,8 +5,8 @@
  */
 import type { MessageKind } from '../engine/core';
 import { type Point, TERM_COLORS } from './geometry';
-import { isHeartbeat, MESSAGE_SHAPES } from './kinds';
 import type { PlacedMessage } from './message-positions';
+import { isHeartbeat, MESSAGE_SHAPES } from './message-shapes';
 import type { Palette } from './sequence-canvas';
 
 const TAIL_LENGTH = 20;

@@ -3,8 +3,8 @@
  * answer.
  */
 import type { ContradictionView, OperationView, RequestLabel } from '../engine/core';
+import { formatDuration, formatTime, shorten } from './format';
 import { pixelAt, type Span, type TimeAxis } from './time-axis';
-import { formatDuration, formatTime, shorten } from './words';
 
 /** The sizes of a request's bar, in pixels. */
 const BAR = { thickness: 26, verticalThickness: 22, minSpacing: 4, padding: 6 };

@@ -1,6 +1,7 @@
 /** Draws the sequence diagram. Of many arrows, those that look alike are drawn in one stroke. */
 
 import type { BandRole, BandView, ReasonView, WindowView } from '../engine/core';
+import { CANVAS_FONT } from './format';
 import { TERM_COLORS } from './geometry';
 import { labelTexts } from './labels';
 import {
@@ -14,7 +15,6 @@ import {
   reasonEnds,
 } from './sequence';
 import { pixelAt, ticks } from './time-axis';
-import { CANVAS_FONT } from './words';
 
 type Context = CanvasRenderingContext2D;
 

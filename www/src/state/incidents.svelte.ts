@@ -1,12 +1,12 @@
 /** The summary of the open run, and what the list of commands shows. */
 import { untrack } from 'svelte';
-import { shorten } from '../drawing/words';
+import { shorten } from '../drawing/format';
 import type { Affected, FailureSpan, IncidentView, SentQuery, SummaryView } from '../engine/core';
 import { REPLACED } from './session/replaced';
 import type { Session } from './session/session.svelte';
 import type { Story } from './stories/story.svelte';
-import type { Telling } from './telling/telling.svelte';
 import type { Views } from './views.svelte';
+import type { Telling } from './walkthrough/controller.svelte';
 
 /** How many steps one call summarizes. The core answers other queries between calls. */
 const STEPS_PER_CALL = 10_000;

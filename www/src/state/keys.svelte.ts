@@ -3,7 +3,7 @@
  * another.
  */
 import { untrack } from 'svelte';
-import { shorten, withoutPadding } from '../drawing/words';
+import { shorten, withoutPadding } from '../drawing/format';
 import type { KeyName, StageKey } from '../engine/core';
 import type { Lessons } from './lessons/lessons.svelte';
 import type { Panel } from './panel-state.svelte';

@@ -6,8 +6,8 @@
  */
 import { untrack } from 'svelte';
 import { prefersReducedMotion } from 'svelte/motion';
+import { shorten, withoutPadding } from '../drawing/format';
 import { termClass } from '../drawing/geometry';
-import { shorten, withoutPadding } from '../drawing/words';
 import type { StageEntry } from '../engine/core';
 import { getPage } from '../state/context';
 import { boxOf } from '../ui/scale.svelte';

@@ -7,7 +7,7 @@ import Check from '@lucide/svelte/icons/check';
 import type { Snippet } from 'svelte';
 import { on } from 'svelte/events';
 import { MediaQuery } from 'svelte/reactivity';
-import type { StepList } from '../state/telling/steps';
+import type { StepList } from '../state/walkthrough/steps';
 import PanelBody from '../ui/PanelBody.svelte';
 import PanelHeader from './PanelHeader.svelte';
 import StepProgress from './StepProgress.svelte';

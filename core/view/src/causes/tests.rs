@@ -695,7 +695,7 @@ fn a_replay_finds_the_same_causes_as_the_run() {
 
 /// Plays the page's first screen, on which c1 writes all the time, with a command at c2's prompt.
 fn first_screen_with_command(millis: u64) -> Session {
-    let text = include_str!("../../../../www/src/state/lessons/stages/lesson-crash.toml");
+    let text = include_str!("../../../../www/src/state/lessons/scenarios/lesson-crash.toml");
     let send = format!("{{ at = '{millis}ms', do = 'send', client = 2, lines = ['SET pet cat'] }}");
     let mut session = Session::parse(&text.replacen("\n]", &format!("\n{send}]"), 1)).unwrap();
     session.run_until(Instant((millis + 60) * 1_000), u64::MAX);

@@ -14,7 +14,7 @@ const RULES: &str = concat!(
 );
 const RECONCILE: &str = include_str!("../../../../tests/scenarios/story-reconcile.toml");
 const CATCH_UP: &str = include_str!("../../../../tests/scenarios/story-catch-up.toml");
-const FIGURE_8: &str = include_str!("../../../../www/src/state/lessons/stages/figure-8.toml");
+const FIGURE_8: &str = include_str!("../../../../www/src/state/lessons/scenarios/figure-8.toml");
 const READS_AND_MEMBERS: &str = with_header!(
     r#"name = "x"
 seed = 11

@@ -1,8 +1,8 @@
 <script lang="ts">
 /** The help dialog Shortcuts and legend: all keyboard shortcuts, and a legend of the drawing. */
 import { Dialog } from 'bits-ui';
-import { MESSAGE_SHAPES } from '../../drawing/kinds';
-import { KIND_MEANINGS, KIND_NAMES } from '../../drawing/words';
+import { KIND_MEANINGS, KIND_NAMES } from '../../drawing/format';
+import { MESSAGE_SHAPES } from '../../drawing/message-shapes';
 import type { MessageKind } from '../../engine/core';
 import { getPage } from '../../state/context';
 import { phone } from '../../ui/phone';

@@ -55,10 +55,10 @@ import type { Page } from '../../state/context';
 import type { PanelId } from '../../state/panel-state.svelte';
 import { runUntilIdle, seekNext, seekPrevious } from '../../state/session/seek';
 import type { Session } from '../../state/session/session.svelte';
-import { STORY } from '../../state/telling/transition';
 import { VIEWS } from '../../state/views.svelte';
+import { STORY } from '../../state/walkthrough/transition';
+import { MANUAL, sourceCode } from '../../ui/external-links';
 import type { Icon } from '../../ui/icon';
-import { MANUAL, sourceCode } from '../../ui/outside';
 
 /** How far Shift and an arrow key jump, in microseconds. */
 const JUMP = 20_000;

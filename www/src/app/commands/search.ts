@@ -13,7 +13,7 @@ import Play from '@lucide/svelte/icons/play';
 import Send from '@lucide/svelte/icons/send';
 import Sliders from '@lucide/svelte/icons/sliders-horizontal';
 import Undo from '@lucide/svelte/icons/undo-2';
-import { formatTime, settingName } from '../../drawing/words';
+import { formatTime, settingName } from '../../drawing/format';
 import type { FailureView, NodeView } from '../../engine/core';
 import { openSubject, withNames } from '../../features/learn/subjects';
 import { TOPICS } from '../../features/learn/topics';
@@ -27,7 +27,7 @@ import { SECTION_NAMES, type Section } from '../../state/panel-state.svelte';
 import { withRedisCommand } from '../../state/prompt/search';
 import { openExample } from '../../state/share/recordings';
 import { SOURCE_RULES, titleOf } from '../../state/source/catalogue';
-import { MANUAL } from '../../ui/outside';
+import { MANUAL } from '../../ui/external-links';
 import { ranked } from './ranking';
 
 const MAX_RESULTS = 8;

@@ -1,5 +1,5 @@
 <script lang="ts">
-import { formatTime } from '../../drawing/words';
+import { formatTime } from '../../drawing/format';
 /**
  * The content of an embedded frame without a story: the cluster or another view, and a timeline.
  */
@@ -9,7 +9,7 @@ import Problem from '../../views/stage/Problem.svelte';
 import Stage from '../../views/stage/Stage.svelte';
 import StartFailed from '../../views/stage/StartFailed.svelte';
 import PlayButton from '../../views/time/PlayButton.svelte';
-import { onKey } from '../commands/keys';
+import { onKey } from '../commands/shortcuts';
 import View from '../View.svelte';
 import FullPageLink from './FullPageLink.svelte';
 

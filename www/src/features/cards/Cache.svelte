@@ -1,7 +1,7 @@
 <script lang="ts">
 import { collectionText, FEW_KEYS, keyLabel } from '../../drawing/cache';
+import { formatCount, formatDuration, formatTime } from '../../drawing/format';
 import { ofLogTime } from '../../drawing/time-of-day';
-import { formatCount, formatDuration, formatTime } from '../../drawing/words';
 import type { CacheRowView, FoundKeys, NodeDetail, NodeView } from '../../engine/core';
 /**
  * The section Cache of a server's card: its keys as a table and as a map, and its client sessions.

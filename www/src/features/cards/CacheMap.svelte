@@ -1,6 +1,6 @@
 <script lang="ts">
 import { cacheBlocks, FEW_KEYS, keyLabel } from '../../drawing/cache';
-import { formatBytes, formatCount, formatDuration } from '../../drawing/words';
+import { formatBytes, formatCount, formatDuration } from '../../drawing/format';
 /**
  * The map in a server's section Cache. A block for each key shows its size, its use, and its turn
  * to be evicted.

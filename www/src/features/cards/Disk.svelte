@@ -1,6 +1,6 @@
 <script lang="ts">
 import { groupFiles, indexRange, isDamaged } from '../../drawing/disk';
-import { formatBytes, formatCount, formatTime } from '../../drawing/words';
+import { formatBytes, formatCount, formatTime } from '../../drawing/format';
 /**
  * The section Disk of a server's card: its files, how much of each is synced, and what its last
  * crash lost.

@@ -1,5 +1,5 @@
 <script lang="ts">
-import { hitRateCurve } from '../../drawing/hits';
+import { hitRateCurve } from '../../drawing/hit-rate';
 /** A small chart of the cache's hit rate over time, as in a client's tab Workload. */
 import type { HitsView } from '../../engine/core';
 

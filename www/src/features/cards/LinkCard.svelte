@@ -1,4 +1,5 @@
 <script lang="ts">
+import { capitalize, numberWord } from '../../drawing/format';
 import {
   directionsOf,
   isBetweenSites,
@@ -7,7 +8,6 @@ import {
   linkName,
   siteOf,
 } from '../../drawing/links';
-import { capitalize, numberWord } from '../../drawing/words';
 import type { LinkEnds, LinkValues, StageNetwork } from '../../engine/core';
 import { setCut } from '../../state/commands/cluster';
 /**

@@ -1,7 +1,7 @@
 <script lang="ts">
 /** The section Log of a server's card: its entries, newest first, and how far each has come. */
 import { untrack } from 'svelte';
-import { shorten } from '../../drawing/words';
+import { shorten } from '../../drawing/format';
 import type { KeyName, NodeDetail, NodeView } from '../../engine/core';
 import { getPage } from '../../state/context';
 import { keyText } from '../../state/keys.svelte';

@@ -1,5 +1,5 @@
 <script lang="ts">
-import { KIND_NAMES } from '../../drawing/words';
+import { KIND_NAMES } from '../../drawing/format';
 import type { MessageDetail } from '../../engine/core';
 import { MESSAGE_FAULTS, messageAction } from '../../state/commands/faults';
 /**

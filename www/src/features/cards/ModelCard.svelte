@@ -1,5 +1,5 @@
 <script lang="ts">
-import { formatCount, formatDuration } from '../../drawing/words';
+import { formatCount, formatDuration } from '../../drawing/format';
 import type { ServiceView } from '../../engine/core';
 /**
  * The card of the model, the service that advises the leader which keys to evict. Its buttons make

@@ -1,5 +1,5 @@
 <script lang="ts">
-import { formatBytes } from '../../drawing/words';
+import { formatBytes } from '../../drawing/format';
 import type { NodeView, ProgressView } from '../../engine/core';
 /**
  * The section Other servers of a server's card: how far each has replicated, and the links to and

@@ -1,5 +1,5 @@
 <script lang="ts">
-import { capitalize, ruleText } from '../../drawing/words';
+import { capitalize, ruleText } from '../../drawing/format';
 import type { NodeDetail, NodeView } from '../../engine/core';
 /**
  * The section Recovery of a server's card: what the server found on its disk at the last start, and

@@ -8,7 +8,7 @@ import RefreshCw from '@lucide/svelte/icons/refresh-cw';
 import type { Component } from 'svelte';
 import { clockText } from '../../drawing/clock';
 import { entriesText, isDamaged } from '../../drawing/disk';
-import { formatBytes, formatCount, formatDuration, roleWithTerm } from '../../drawing/words';
+import { formatBytes, formatCount, formatDuration, roleWithTerm } from '../../drawing/format';
 import type { DiskView, NodeDetail, NodeView } from '../../engine/core';
 import { isRemoved, replaceServer } from '../../state/commands/cluster';
 import { offersTimeout } from '../../state/commands/elections';

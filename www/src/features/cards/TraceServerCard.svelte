@@ -4,7 +4,7 @@
  * printed.
  */
 import { untrack } from 'svelte';
-import { formatTime, roleWithTerm } from '../../drawing/words';
+import { formatTime, roleWithTerm } from '../../drawing/format';
 import type { NodeView, PrintedView, TraceView } from '../../engine/core';
 import { getPage } from '../../state/context';
 import { REPLACED } from '../../state/session/replaced';

@@ -1,5 +1,5 @@
 <script lang="ts">
-import { formatCount } from '../../drawing/words';
+import { formatCount } from '../../drawing/format';
 import type { Action, EvictionPolicy } from '../../engine/core';
 import { writeTenMegabytes } from '../../state/commands/cluster';
 /**

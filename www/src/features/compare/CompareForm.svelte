@@ -4,7 +4,7 @@
  * gets its own value.
  */
 import X from '@lucide/svelte/icons/x';
-import { capitalize, settingName } from '../../drawing/words';
+import { capitalize, settingName } from '../../drawing/format';
 import type { CompareField, CompareSubject } from '../../engine/core';
 import { BOTH, TEXT } from '../../state/compare.svelte';
 import { getPage } from '../../state/context';

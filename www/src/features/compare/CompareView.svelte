@@ -1,5 +1,5 @@
 <script lang="ts">
-import { formatCount } from '../../drawing/words';
+import { formatCount } from '../../drawing/format';
 import type { MeasureRow } from '../../engine/core';
 import { errorText } from '../../engine/error-text';
 /**

@@ -1,12 +1,12 @@
 <script lang="ts">
 /** The panel Edit as text, in which the run's scenario file can be changed and run again. */
 import { untrack } from 'svelte';
-import { capitalize } from '../../drawing/words';
+import { capitalize } from '../../drawing/format';
 import type { CheckedText } from '../../engine/core';
 import { errorText } from '../../engine/error-text';
 import { getPage } from '../../state/context';
 import { save } from '../../state/share/files';
-import { STORY } from '../../state/telling/transition';
+import { STORY } from '../../state/walkthrough/transition';
 import Prose from '../../ui/Prose.svelte';
 import PanelHeader from '../../views/PanelHeader.svelte';
 import type { Field } from './code-mirror';

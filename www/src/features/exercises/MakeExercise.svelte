@@ -4,7 +4,7 @@
  * solution.
  */
 import { untrack } from 'svelte';
-import { capitalize, formatTime } from '../../drawing/words';
+import { capitalize, formatTime } from '../../drawing/format';
 import type { ExerciseChoices, ExerciseFiles, ExerciseTask, GoalChoice } from '../../engine/core';
 import { errorText } from '../../engine/error-text';
 import { getPage } from '../../state/context';

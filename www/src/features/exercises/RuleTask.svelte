@@ -1,5 +1,5 @@
 <script lang="ts">
-import { formatCount } from '../../drawing/words';
+import { formatCount } from '../../drawing/format';
 /**
  * The part of an exercise's task that shows the rule that a student would hand in, and how its test
  * went.

@@ -5,7 +5,7 @@
  */
 import X from '@lucide/svelte/icons/x';
 import { tick } from 'svelte';
-import { capitalize, formatTime } from '../../drawing/words';
+import { capitalize, formatTime } from '../../drawing/format';
 import type { Expectation } from '../../engine/core';
 import { errorText } from '../../engine/error-text';
 import { getPage } from '../../state/context';

@@ -1,7 +1,7 @@
 <script lang="ts">
 /** The panel that lists what happened to the followed key, around the moment shown. */
 import { untrack } from 'svelte';
-import { formatTime, shorten, withoutPadding } from '../../drawing/words';
+import { formatTime, shorten, withoutPadding } from '../../drawing/format';
 import type { KeyHistory, KeyName } from '../../engine/core';
 import { getPage } from '../../state/context';
 import { keyText } from '../../state/keys.svelte';

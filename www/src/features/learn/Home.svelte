@@ -7,7 +7,7 @@ import { onMount } from 'svelte';
 import { newClusterMenu } from '../../state/commands/menus';
 import { getPage, type Page } from '../../state/context';
 import { openExample } from '../../state/share/recordings';
-import { MANUAL } from '../../ui/outside';
+import { MANUAL } from '../../ui/external-links';
 import { phone } from '../../ui/phone';
 import ExerciseCards from './ExerciseCards.svelte';
 import RecentRuns from './RecentRuns.svelte';

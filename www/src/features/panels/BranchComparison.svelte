@@ -1,5 +1,5 @@
 <script lang="ts">
-import { formatCount, formatTime } from '../../drawing/words';
+import { formatCount, formatTime } from '../../drawing/format';
 import type { BranchComparison, ServerState, SideView } from '../../engine/core';
 /** Two branches side by side, in the panel Branches: where they split, why, and what came of it. */
 import { getPage } from '../../state/context';

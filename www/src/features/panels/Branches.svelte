@@ -4,7 +4,7 @@
  * delete them.
  */
 import { onMount } from 'svelte';
-import { formatTime } from '../../drawing/words';
+import { formatTime } from '../../drawing/format';
 import type { BranchView } from '../../engine/core';
 import { getPage } from '../../state/context';
 import PanelBody from '../../ui/PanelBody.svelte';

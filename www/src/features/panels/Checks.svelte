@@ -15,7 +15,7 @@ import {
   standingText,
   unmetExpectations,
 } from '../../drawing/checks';
-import { formatCount, formatTime, sourceText } from '../../drawing/words';
+import { formatCount, formatTime, sourceText } from '../../drawing/format';
 import type { ViolationView } from '../../engine/core';
 import { getPage } from '../../state/context';
 import PanelBody from '../../ui/PanelBody.svelte';

@@ -1,5 +1,5 @@
 <script lang="ts">
-import { WEIGHTS } from '../../drawing/words';
+import { WEIGHTS } from '../../drawing/format';
 import type { EventView, Weight } from '../../engine/core';
 /**
  * The panel Events, which lists the events around the moment shown. A click on one goes to its

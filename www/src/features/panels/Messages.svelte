@@ -1,5 +1,5 @@
 <script lang="ts">
-import { formatTime, KIND_NAMES, shorten } from '../../drawing/words';
+import { formatTime, KIND_NAMES, shorten } from '../../drawing/format';
 /** The panel Messages, which lists the messages in flight. A click on one opens its card. */
 import { getPage } from '../../state/context';
 import PanelBody from '../../ui/PanelBody.svelte';

@@ -1,5 +1,5 @@
 <script lang="ts">
-import { formatCount, formatTime } from '../../drawing/words';
+import { formatCount, formatTime } from '../../drawing/format';
 import type { SavedTest } from '../../engine/core';
 import { errorText } from '../../engine/error-text';
 /**
@@ -9,7 +9,7 @@ import { errorText } from '../../engine/error-text';
 import { getPage } from '../../state/context';
 import { ofOpenRun } from '../../state/session/replaced';
 import { saveToml, stem } from '../../state/share/files';
-import { checkSavable } from '../../state/share/size';
+import { checkSavable } from '../../state/share/size-limits';
 
 const { session } = getPage();
 let made: SavedTest | undefined = $state.raw();

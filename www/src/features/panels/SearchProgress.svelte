@@ -25,7 +25,7 @@ export const FAULT_NAMES: Record<string, string> = {
 </script>
 
 <script lang="ts">
-import { formatCount } from '../../drawing/words';
+import { formatCount } from '../../drawing/format';
 import { getPage } from '../../state/context';
 
 let { coverage, onopen }: { coverage: readonly string[]; onopen: () => void } = $props();

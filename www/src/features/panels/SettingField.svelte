@@ -1,5 +1,5 @@
 <script lang="ts">
-import { defaultAndLimits, readableValue, settingName } from '../../drawing/words';
+import { defaultAndLimits, readableValue, settingName } from '../../drawing/format';
 /**
  * One setting in the panel Settings: its field, its description, and the core's refusal of a bad
  * value.

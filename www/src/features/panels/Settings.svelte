@@ -3,7 +3,7 @@
  * The panel Settings, a searchable list of the run's settings. A change runs the scenario again.
  */
 import { onMount, untrack } from 'svelte';
-import { settingName } from '../../drawing/words';
+import { settingName } from '../../drawing/format';
 import type { SettingView } from '../../engine/core';
 import { CLUSTER_SIZES } from '../../state/commands/command';
 import { AS_IN_PAPER, isAsInPaper, toggleAsInPaper } from '../../state/commands/elections';

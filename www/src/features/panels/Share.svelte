@@ -1,5 +1,5 @@
 <script lang="ts">
-import { formatCount } from '../../drawing/words';
+import { formatCount } from '../../drawing/format';
 import { errorText } from '../../engine/error-text';
 /**
  * The panel Share, which exports the run as a link, a frame, a file, a test or a picture, and opens
@@ -8,11 +8,11 @@ import { errorText } from '../../engine/error-text';
 import { getPage } from '../../state/context';
 import { LOOPBACK } from '../../state/offline.svelte';
 import { REPLACED } from '../../state/session/replaced';
+import { traceJsonLines } from '../../state/share/event-log';
 import { copy, save, saveToml, stem } from '../../state/share/files';
 import { frameCode } from '../../state/share/frame';
 import { saveTrace } from '../../state/share/open-trace';
 import { findPicture, toPng } from '../../state/share/picture';
-import { traceJsonLines } from '../../state/share/trace';
 import PanelBody from '../../ui/PanelBody.svelte';
 import PanelHeader from '../../views/PanelHeader.svelte';
 import SaveAsTest from './SaveAsTest.svelte';

@@ -7,7 +7,7 @@ import Check from '@lucide/svelte/icons/check';
 import Minus from '@lucide/svelte/icons/minus';
 import type { TraceView } from '../../engine/core';
 import { getPage } from '../../state/context';
-import { STORY } from '../../state/telling/transition';
+import { STORY } from '../../state/walkthrough/transition';
 import PanelBody from '../../ui/PanelBody.svelte';
 import Prose from '../../ui/Prose.svelte';
 import PanelHeader from '../../views/PanelHeader.svelte';

@@ -5,7 +5,7 @@
  */
 import Undo from '@lucide/svelte/icons/undo-2';
 import { onMount } from 'svelte';
-import { formatTime, ruleText } from '../../drawing/words';
+import { formatTime, ruleText } from '../../drawing/format';
 import type { CauseView, EventView, MarkerKind } from '../../engine/core';
 import { hasKind } from '../../engine/event-kinds';
 import { removalName } from '../../state/commands/command';

@@ -1,5 +1,5 @@
 <script lang="ts">
-import { formatCount, formatTime } from '../../drawing/words';
+import { formatCount, formatTime } from '../../drawing/format';
 /** The progress and the result of a rule's test, in the panel Write a rule. */
 import { getPage } from '../../state/context';
 import { isSameRule, TEST_RUNS } from '../../state/rules.svelte';

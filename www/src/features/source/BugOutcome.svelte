@@ -1,7 +1,7 @@
 <script lang="ts">
-import { formatTime } from '../../drawing/words';
+import { formatTime } from '../../drawing/format';
 import { getPage } from '../../state/context';
-import { ScenarioTrial } from '../../state/search.svelte';
+import { ScenarioTrial } from '../../state/failure-search.svelte';
 
 /**
  * Runs the open scenario to its end. Leads to the check that fails, or else to a search with the

@@ -4,7 +4,7 @@ import { getPage } from '../../state/context';
 import type { RuleName } from '../../state/rule-texts';
 import { fileOf, RECOVERY, SOURCE_RULES, titleOf } from '../../state/source/catalogue';
 import { chapterOf } from '../../state/source/chapters';
-import { sourceLine } from '../../ui/outside';
+import { sourceLine } from '../../ui/external-links';
 import PanelBody from '../../ui/PanelBody.svelte';
 import ReadWhy from '../../ui/ReadWhy.svelte';
 import Words from '../../ui/Words.svelte';

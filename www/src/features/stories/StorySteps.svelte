@@ -8,7 +8,7 @@ import { getPage } from '../../state/context';
 import { TURNS } from '../../state/lessons/catalogue';
 import { copy } from '../../state/share/files';
 import { STORY_ORDER, storyAfter } from '../../state/stories/catalogue';
-import { STORY } from '../../state/telling/transition';
+import { STORY } from '../../state/walkthrough/transition';
 import { flat, phone } from '../../ui/phone';
 import PanelEvidence from '../../views/PanelEvidence.svelte';
 import Prompt from '../../views/prompt/Prompt.svelte';

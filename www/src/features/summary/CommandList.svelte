@@ -13,7 +13,7 @@ import {
   shorten,
   withoutPadding,
   withThousands,
-} from '../../drawing/words';
+} from '../../drawing/format';
 import type { SentList, SentQuery } from '../../engine/core';
 import { getPage } from '../../state/context';
 import { ALL_COMMANDS } from '../../state/incidents.svelte';

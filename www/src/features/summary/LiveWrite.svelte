@@ -2,7 +2,7 @@
 /** The button on the stage of a live cluster that replays its newest write slowly. */
 import Play from '@lucide/svelte/icons/play';
 import { untrack } from 'svelte';
-import { shorten } from '../../drawing/words';
+import { shorten } from '../../drawing/format';
 import type { LatestWrite } from '../../engine/core';
 import { getPage } from '../../state/context';
 import { REPLACED } from '../../state/session/replaced';

@@ -1,5 +1,5 @@
 <script lang="ts">
-import { withoutPadding } from '../../drawing/words';
+import { withoutPadding } from '../../drawing/format';
 /**
  * A paragraph in the view Summary or above the list of commands. A count of commands in it links to
  * their list.

@@ -1,6 +1,6 @@
 <script lang="ts">
+import { formatCount, formatTime } from '../../drawing/format';
 import { timeOfDay } from '../../drawing/time-of-day';
-import { formatCount, formatTime } from '../../drawing/words';
 /**
  * The view Summary: a chart of the slowest replies, and the run's incidents, such as crashes, with
  * their effects.

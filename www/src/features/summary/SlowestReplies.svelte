@@ -1,6 +1,6 @@
 <script lang="ts">
+import { formatDuration, formatTime, withThousands } from '../../drawing/format';
 import { ticks } from '../../drawing/time-axis';
-import { formatDuration, formatTime, withThousands } from '../../drawing/words';
 /**
  * The chart in the view Summary. Each period of the run has a bar for its slowest reply, and one
  * below for its failed commands. The highest bar of an incident has that incident's number.

@@ -1,6 +1,6 @@
 /** The result in the dialog Find anything for a value that occurs in a recording's commands. */
 import List from '@lucide/svelte/icons/list';
-import { formatCount, shorten } from '../../drawing/words';
+import { formatCount, shorten } from '../../drawing/format';
 import type { SearchResult } from '../../state/commands/command';
 import type { Page } from '../../state/context';
 import { ALL_COMMANDS } from '../../state/incidents.svelte';

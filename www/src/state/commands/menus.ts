@@ -5,8 +5,8 @@
 import Ellipsis from '@lucide/svelte/icons/ellipsis';
 import Plus from '@lucide/svelte/icons/plus';
 import type { Point } from '../../drawing/geometry';
-import { KIND_GROUPS } from '../../drawing/kinds';
 import { directionsOf, isBetweenSites, isCut, linkName } from '../../drawing/links';
+import { KIND_GROUPS } from '../../drawing/message-shapes';
 import type {
   Action,
   ClientView,

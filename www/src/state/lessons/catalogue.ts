@@ -43,13 +43,13 @@ export const LESSONS: readonly LessonEntry[] = [
     id: 'advisor',
     name: 'A cache that gets bad advice',
     about: 'The leader learns which keys to drop. Then a model lies to it.',
-    load: () => import('./advisor'),
+    load: () => import('./eviction'),
   },
   {
     id: 'mistake',
     name: 'Find the bug',
     about: 'These servers break one rule of Raft. Which one?',
-    load: () => import('./mistake'),
+    load: () => import('./find-the-bug'),
   },
 ];
 

@@ -1,5 +1,5 @@
 /** The lesson on quorum reads and lease reads, and the clocks that a lease relies on. */
-import { formatDuration } from '../../drawing/words';
+import { formatDuration } from '../../drawing/format';
 import {
   act,
   all,

@@ -8,7 +8,10 @@ import type { Lesson } from './lesson';
 import type { Moment } from './place';
 
 /** The lessons' scenario files. Each is loaded when a lesson needs it. */
-const SCENARIOS = import.meta.glob<string>('./stages/*.toml', { query: '?raw', import: 'default' });
+const SCENARIOS = import.meta.glob<string>('./scenarios/*.toml', {
+  query: '?raw',
+  import: 'default',
+});
 
 /**
  * How often the way to a new run's first moment is resumed after a key press has interrupted it.
@@ -16,7 +19,7 @@ const SCENARIOS = import.meta.glob<string>('./stages/*.toml', { query: '?raw', i
 const MAX_INTERRUPTIONS = 20;
 
 export async function scenarioText(name: string): Promise<string> {
-  const load = SCENARIOS[`./stages/${name}.toml`];
+  const load = SCENARIOS[`./scenarios/${name}.toml`];
   if (load === undefined) throw new Error(`There is no scenario ${name}.`);
   return load();
 }

@@ -1,13 +1,13 @@
 /** The lesson that is open in the playground: connects its state with the run. */
 import { untrack } from 'svelte';
 import { on } from 'svelte/events';
-import { formatTime } from '../../drawing/words';
+import { formatTime } from '../../drawing/format';
 import type { Action, EventView } from '../../engine/core';
 import { errorText } from '../../engine/error-text';
-import { RUN_PARAMETERS } from '../parameters';
 import { type KeptRun, RUN_CLOSED, type Session } from '../session/session.svelte';
-import { FIRST_SCREEN } from '../share/basis';
-import type { StepList } from '../telling/steps';
+import { FIRST_SCREEN } from '../share/source-scenario';
+import { RUN_PARAMETERS } from '../url-parameters';
+import type { StepList } from '../walkthrough/steps';
 import { LESSONS, lessonEntry } from './catalogue';
 import { Demo } from './demo';
 import { StepEnding } from './ending.svelte';
@@ -15,10 +15,10 @@ import { highlightsOf } from './highlights';
 import { isQuestion, type Lesson, type LessonEntry, type RunState, type Step } from './lesson';
 import { LessonRuns, openerOf, scenarioText } from './lesson-runs';
 import { goalKey, LessonState, type Progress } from './lesson-state';
-import { type LessonMemory, loadMemory, mergeMemory, saveMemory } from './memory';
 import { LessonPicture } from './picture.svelte';
 import type { LessonPlace, Moment } from './place';
 import { storyOfLesson } from './released';
+import { type LessonMemory, loadMemory, mergeMemory, saveMemory } from './saved-progress';
 
 const DEFAULT_SPEED = 1 / 50;
 /** A step that begins this far from the moment shown says so, in microseconds. */

@@ -6,7 +6,7 @@ import { untrack } from 'svelte';
 import { SvelteMap } from 'svelte/reactivity';
 import type { Session } from '../session/session.svelte';
 import type { Story } from '../stories/story.svelte';
-import type { Telling } from '../telling/telling.svelte';
+import type { Telling } from '../walkthrough/controller.svelte';
 import type { CommandRow } from './help';
 import { commandsIn } from './lines';
 import { RAISE_LEVEL, Terminal } from './terminal.svelte';

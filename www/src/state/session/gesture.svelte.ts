@@ -3,9 +3,9 @@
  */
 
 import { type DragEffect, dragEffect, timelineDropEffect } from '../../drawing/drag';
+import { formatDuration, formatTime } from '../../drawing/format';
 import type { Point, Route } from '../../drawing/geometry';
 import { type Bends, type StrokeEffect, strokeEffect } from '../../drawing/stroke';
-import { formatDuration, formatTime } from '../../drawing/words';
 import type { MessageView } from '../../engine/core';
 import type { Session } from './session.svelte';
 

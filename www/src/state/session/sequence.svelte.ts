@@ -1,6 +1,6 @@
 /** What the sequence diagram shows: which part of the run, which lanes, which messages. */
 
-import { KIND_GROUPS } from '../../drawing/kinds';
+import { KIND_GROUPS } from '../../drawing/message-shapes';
 import type { Span } from '../../drawing/time-axis';
 import type { WindowView } from '../../engine/core';
 import { REPLACED } from './replaced';

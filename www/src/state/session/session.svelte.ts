@@ -7,7 +7,7 @@
  * fields declared before it.
  */
 
-import { formatTime } from '../../drawing/words';
+import { formatTime } from '../../drawing/format';
 import type { KeyName, SettingChange, SettingRefusal } from '../../engine/core';
 import type { CoreStopped } from '../../engine/engine';
 import type { RunSource, Update } from '../../engine/protocol';

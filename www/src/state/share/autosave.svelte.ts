@@ -1,12 +1,12 @@
 /** Saves the open run while it changes, and chooses the saved run that a visit continues. */
 import { untrack } from 'svelte';
-import { RUN_PARAMETERS } from '../parameters';
 import { STARTED_AT } from '../session/playback.svelte';
 import type { Session } from '../session/session.svelte';
+import { RUN_PARAMETERS } from '../url-parameters';
 import type { Locator } from './location';
 import { EXAMPLE } from './recordings';
 import { RunDatabase, readRunOfTab, type SavedRun, workOn, writeRunOfTab } from './saved-run';
-import { tooLargeToSave } from './size';
+import { tooLargeToSave } from './size-limits';
 
 /** How often the moment shown is saved, in milliseconds. A change is saved at once. */
 const SAVE_EVERY = 400;

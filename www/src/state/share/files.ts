@@ -1,5 +1,5 @@
 /** Downloads files, reads scenario files, and writes to the clipboard. */
-import { checkFileSize, checkSavable, MAX_SCENARIO_BYTES } from './size';
+import { checkFileSize, checkSavable, MAX_SCENARIO_BYTES } from './size-limits';
 
 /** Turns a scenario's name into a file name without an extension. */
 export const stem = (name: string, otherwise = 'scenario'): string =>

@@ -18,7 +18,7 @@ import {
 import type { SettingChange } from '../../engine/core';
 import { type LessonPlace, parsePlace } from '../lessons/place';
 import type { Location } from './location';
-import { checkSavable, kib, MAX_SCENARIO_BYTES, MAX_TRACE_BYTES } from './size';
+import { checkSavable, kib, MAX_SCENARIO_BYTES, MAX_TRACE_BYTES } from './size-limits';
 
 /** The part of a location that a link has. Without a time, the run opens at its start. */
 interface SharedRun extends Pick<Location, 'toml' | 'time' | 'step' | 'lesson' | 'steps'> {

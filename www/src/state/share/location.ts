@@ -6,8 +6,8 @@ import { lessonEntry } from '../lessons/catalogue';
 import type { Lessons } from '../lessons/lessons.svelte';
 import type { LessonPlace } from '../lessons/place';
 import type { KeptRun, Session } from '../session/session.svelte';
-import type { WalkthroughPlace } from '../telling/place';
 import { type Views, viewInAddress } from '../views.svelte';
+import type { WalkthroughPlace } from '../walkthrough/place';
 
 export interface Location extends KeptRun {
   /** The open walkthrough and its step, as `WalkthroughPlace` names them. */

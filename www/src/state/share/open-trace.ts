@@ -3,7 +3,7 @@ import { ofOpenRun } from '../session/replaced';
 import type { Session } from '../session/session.svelte';
 import { save, stem } from './files';
 import { toTraceFragment } from './link';
-import { MAX_SCENARIO_BYTES, MAX_TRACE_BYTES } from './size';
+import { MAX_SCENARIO_BYTES, MAX_TRACE_BYTES } from './size-limits';
 
 /** Tells whether a text has a trace's header, which may come after any other output of a test. */
 export const hasTrace = (text: string): boolean => /"raft_trace"\s*:/.test(text);

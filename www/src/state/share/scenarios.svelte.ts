@@ -10,7 +10,6 @@ import { exerciseText } from '../exercises/exercise-text';
 import { storyOfLesson } from '../lessons/released';
 import type { Session } from '../session/session.svelte';
 import { Autosave } from './autosave.svelte';
-import { basisOfReleased } from './basis';
 import example from './examples/example.jsonl?raw';
 import { copy, saveToml, stem } from './files';
 import {
@@ -26,7 +25,8 @@ import { HEADER } from './newest-level';
 import { hasTrace, saveTrace, traceFragment } from './open-trace';
 import { fetchExample, liveToken, openAnyFile, openLive } from './recordings';
 import { isUnansweredExercise, type SavedRun } from './saved-run';
-import { checkFileSize, tooLargeToSave } from './size';
+import { checkFileSize, tooLargeToSave } from './size-limits';
+import { basisOfReleased } from './source-scenario';
 
 /**
  * The opening times of scenarios that begin with seconds of writes: shortly before something else

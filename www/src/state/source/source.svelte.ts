@@ -1,6 +1,6 @@
 /** The rule whose source is open, and the branch on which an injected bug skips it. */
 import { untrack } from 'svelte';
-import { withoutPadding } from '../../drawing/words';
+import { withoutPadding } from '../../drawing/format';
 import type { DecisionView, EventView, StageEntry } from '../../engine/core';
 import { hasKind } from '../../engine/event-kinds';
 import type { Panel } from '../panel-state.svelte';

@@ -11,7 +11,7 @@ import type { Panel } from '../panel-state.svelte';
 import { STARTED_AT } from '../session/playback.svelte';
 import { REPLACED } from '../session/replaced';
 import type { Session } from '../session/session.svelte';
-import type { StepList } from '../telling/steps';
+import type { StepList } from '../walkthrough/steps';
 
 /**
  * The way to the next step is played at this speed, unless that takes more real microseconds than

@@ -1,6 +1,6 @@
 /** What the current step is about. The stage and the logs show that, and mute the rest. */
 import { untrack } from 'svelte';
-import { isHeartbeat } from '../../drawing/kinds';
+import { isHeartbeat } from '../../drawing/message-shapes';
 import { type Journey, progressInOrder, RESTS_AT } from '../../drawing/message-stops';
 import type {
   KeyName,

@@ -3,9 +3,9 @@ import type { NextExperiment } from '../../engine/core';
 import { ACTION_WAITS, type Move } from '../session/actions.svelte';
 import type { Session } from '../session/session.svelte';
 import type { Story } from '../stories/story.svelte';
-import { type OwnWrites, SETTLE } from '../telling/own-writes.svelte';
-import type { Recovery } from '../telling/recovery.svelte';
-import type { Telling } from '../telling/telling.svelte';
+import type { Telling } from '../walkthrough/controller.svelte';
+import { type OwnWrites, SETTLE } from '../walkthrough/own-writes.svelte';
+import type { Recovery } from '../walkthrough/recovery.svelte';
 
 export interface Plan {
   name: string;

@@ -7,7 +7,7 @@ import { untrack } from 'svelte';
 import type { NextExperiment, TourOffer, TourSubject } from '../../engine/core';
 import type { Session } from '../session/session.svelte';
 import type { Story } from '../stories/story.svelte';
-import type { Telling } from '../telling/telling.svelte';
+import type { Telling } from '../walkthrough/controller.svelte';
 import type { Plan, Plans } from './plans';
 import { PARTS, questionOf } from './subjects';
 

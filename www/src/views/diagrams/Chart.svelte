@@ -1,8 +1,8 @@
 <script lang="ts">
 import { layoutChart, measureText, spanAt } from '../../drawing/charts';
+import { formatTime } from '../../drawing/format';
 import { pixelAt, type Span, ticks } from '../../drawing/time-axis';
 import { timeOfDay } from '../../drawing/time-of-day';
-import { formatTime } from '../../drawing/words';
 /**
  * One chart in the view Charts: a metric over time, with a line for each server and a mark for each
  * fault.

@@ -1,6 +1,6 @@
 <script lang="ts">
 import { measureText } from '../../drawing/charts';
-import { formatTime } from '../../drawing/words';
+import { formatTime } from '../../drawing/format';
 /**
  * The values of one chart as a table, which replaces the charts after a click on a chart's title.
  */

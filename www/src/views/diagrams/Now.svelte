@@ -4,10 +4,10 @@
  * leader's.
  */
 import { untrack } from 'svelte';
-import { withThousands } from '../../drawing/words';
+import { withThousands } from '../../drawing/format';
 import type { CellView, ComparisonRow } from '../../engine/core';
 import { getPage } from '../../state/context';
-import { Measures } from '../../state/session/measures.svelte';
+import { Measures } from '../../state/session/metrics.svelte';
 
 const { session } = getPage();
 const measures = untrack(() => new Measures(session, 'comparison'));

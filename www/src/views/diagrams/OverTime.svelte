@@ -4,11 +4,11 @@
  * can be dragged.
  */
 import { untrack } from 'svelte';
-import { hitRate } from '../../drawing/hits';
-import { formatTime } from '../../drawing/words';
+import { formatTime } from '../../drawing/format';
+import { hitRate } from '../../drawing/hit-rate';
 import type { EventView, SeriesView } from '../../engine/core';
 import { getPage } from '../../state/context';
-import { Measures } from '../../state/session/measures.svelte';
+import { Measures } from '../../state/session/metrics.svelte';
 import { REPLACED } from '../../state/session/replaced';
 import Chart from './Chart.svelte';
 import ChartTable from './ChartTable.svelte';

@@ -1,7 +1,7 @@
 <script lang="ts">
+import { formatDuration, formatTime } from '../../drawing/format';
 /** The table that the view Requests shows in place of its chart, after a click on As a list. */
 import { type LabeledRequest, outcomeText } from '../../drawing/request-chart';
-import { formatDuration, formatTime } from '../../drawing/words';
 
 interface Props {
   operations: readonly LabeledRequest[];

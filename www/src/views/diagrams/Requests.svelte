@@ -6,6 +6,7 @@
 import ChevronDown from '@lucide/svelte/icons/chevron-down';
 import List from '@lucide/svelte/icons/list';
 import { untrack } from 'svelte';
+import { formatCount, formatTime, numberWord } from '../../drawing/format';
 import {
   type Bar,
   contradictionReason,
@@ -14,7 +15,6 @@ import {
   requestText,
 } from '../../drawing/request-chart';
 import { pixelAt, type TimeAxis, ticks, timeAt } from '../../drawing/time-axis';
-import { formatCount, formatTime, numberWord } from '../../drawing/words';
 import type { MenuEntry } from '../../state/commands/menus';
 import { getPage } from '../../state/context';
 import { RequestHistory } from '../../state/session/requests.svelte';

@@ -6,11 +6,11 @@
 import ChevronDown from '@lucide/svelte/icons/chevron-down';
 import { untrack } from 'svelte';
 import { MediaQuery } from 'svelte/reactivity';
-import { cutName } from '../../drawing/fit';
+import { cutName } from '../../drawing/fit-text';
+import { formatTime } from '../../drawing/format';
 import { type Hit, hitTest, layoutDiagram, type Point } from '../../drawing/sequence';
 import { drawDiagram, type Palette, readPalette } from '../../drawing/sequence-canvas';
 import { timeAt } from '../../drawing/time-axis';
-import { formatTime } from '../../drawing/words';
 import type { WindowView } from '../../engine/core';
 import { sequenceMenu } from '../../state/commands/menus';
 import { getPage } from '../../state/context';

@@ -1,6 +1,6 @@
 <script lang="ts">
+import { formatTime, KIND_NAMES } from '../../drawing/format';
 import type { Span } from '../../drawing/time-axis';
-import { formatTime, KIND_NAMES } from '../../drawing/words';
 /**
  * The visible messages and events of the view Sequence as a table, which can replace its canvas.
  */

@@ -1,6 +1,6 @@
 <script lang="ts">
+import { formatCount, formatDuration, formatTime, KIND_NAMES } from '../../drawing/format';
 import type { Hit, Point } from '../../drawing/sequence';
-import { formatCount, formatDuration, formatTime, KIND_NAMES } from '../../drawing/words';
 /** The tooltip in the view Sequence for the message or event under the pointer. */
 import type { EventView, WindowView } from '../../engine/core';
 import { stepOf } from '../../state/session/focus.svelte';

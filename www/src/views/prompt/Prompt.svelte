@@ -5,7 +5,7 @@
  */
 import CornerDownLeft from '@lucide/svelte/icons/corner-down-left';
 import { onMount, untrack } from 'svelte';
-import { formatDuration } from '../../drawing/words';
+import { formatDuration } from '../../drawing/format';
 import type { ClientView } from '../../engine/core';
 import { getPage } from '../../state/context';
 import { commandOf, completions, needsServer, usage } from '../../state/prompt/help';

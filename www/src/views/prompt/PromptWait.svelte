@@ -1,5 +1,5 @@
 <script lang="ts">
-import { formatTime } from '../../drawing/words';
+import { formatTime } from '../../drawing/format';
 /**
  * The note below a prompt's lines that says what the client waits for, with buttons that end the
  * wait.

@@ -5,7 +5,7 @@ import {
   leadersText,
   shorten,
   withoutPadding,
-} from '../../drawing/words';
+} from '../../drawing/format';
 import type { EventView } from '../../engine/core';
 import { hasKind } from '../../engine/event-kinds';
 /**

@@ -1,5 +1,5 @@
 <script lang="ts">
-import { widthOf } from '../../drawing/fit';
+import { widthOf } from '../../drawing/fit-text';
 import type { Point, StageLayout } from '../../drawing/geometry';
 /**
  * The progress bar of a server that is catching up. It stands above that server on the stage,

@@ -1,6 +1,6 @@
 <script lang="ts">
+import { shorten } from '../../drawing/format';
 import { CARD, type Point, type StageLayout } from '../../drawing/geometry';
-import { shorten } from '../../drawing/words';
 /**
  * A client on the stage. Depending on the room, it is a card with its last command, a box, a name
  * or a dot.

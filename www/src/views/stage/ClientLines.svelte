@@ -1,8 +1,8 @@
 <script lang="ts">
 import { CLIENT_LINE } from '../../drawing/figure';
-import { cutTo } from '../../drawing/fit';
+import { cutTo } from '../../drawing/fit-text';
+import { answerColor, shorten, withoutPadding } from '../../drawing/format';
 import type { StageLayout } from '../../drawing/geometry';
-import { answerColor, shorten, withoutPadding } from '../../drawing/words';
 /**
  * The clients' commands and answers as lines below the cluster, on a stage that has no room for
  * their cards.

@@ -1,7 +1,7 @@
 <script lang="ts">
-import { cutTo } from '../../drawing/fit';
+import { cutTo } from '../../drawing/fit-text';
+import { answerColor, withoutPadding } from '../../drawing/format';
 import { CARD } from '../../drawing/geometry';
-import { answerColor, withoutPadding } from '../../drawing/words';
 /**
  * The text inside a client's card on the stage: its state (`word`), its last command, and the reply
  * (`told`).

@@ -7,8 +7,8 @@ export const toneOf = ({ tone }: Evidence): string => `var(--${TONES[tone]})`;
 
 <script lang="ts">
 import { STRIP_ROWS } from '../../drawing/figure';
+import { formatTime } from '../../drawing/format';
 import { termClass } from '../../drawing/geometry';
-import { formatTime } from '../../drawing/words';
 /** The decision card of a step or of "Why?": what a server asked itself, compared and decided. */
 import type { Evidence } from '../../engine/core';
 

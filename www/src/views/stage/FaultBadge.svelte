@@ -6,7 +6,7 @@
 import Clock from '@lucide/svelte/icons/clock';
 import Funnel from '@lucide/svelte/icons/funnel';
 import HardDrive from '@lucide/svelte/icons/hard-drive';
-import { capitalize } from '../../drawing/words';
+import { capitalize } from '../../drawing/format';
 
 interface Props {
   part: 'disk' | 'clock' | 'messages';

@@ -5,7 +5,7 @@
  */
 import { flightProgress } from '../../drawing/drag';
 import { pointOnRoute, routePath } from '../../drawing/geometry';
-import { MESSAGE_SHAPES } from '../../drawing/kinds';
+import { MESSAGE_SHAPES } from '../../drawing/message-shapes';
 import type { Gesture } from '../../state/session/gesture.svelte';
 
 let { gesture, time }: { gesture: Gesture; time: number } = $props();

@@ -1,5 +1,5 @@
 <script lang="ts">
-import { cutTo } from '../../drawing/fit';
+import { cutTo } from '../../drawing/fit-text';
 import type { StageLayout } from '../../drawing/geometry';
 /**
  * A line below the cluster with the first key's value on each server, on a stage that has no room

@@ -1,5 +1,5 @@
 <script lang="ts">
-import { formatDuration } from '../../drawing/words';
+import { formatDuration } from '../../drawing/format';
 /**
  * A story's chart on the stage, with two lines: what the cluster has committed, and what one server
  * has stored.

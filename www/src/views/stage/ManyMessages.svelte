@@ -4,11 +4,11 @@
  * element each.
  */
 import { MediaQuery } from 'svelte/reactivity';
-import { HIT_RADIUS } from '../../drawing/kinds';
+import { shorten } from '../../drawing/format';
 import type { PlacedMessage } from '../../drawing/message-positions';
+import { HIT_RADIUS } from '../../drawing/message-shapes';
 import { MessagePainter } from '../../drawing/messages-canvas';
 import { readPalette } from '../../drawing/sequence-canvas';
-import { shorten } from '../../drawing/words';
 import { getPage } from '../../state/context';
 import { canvasPainters } from '../../state/share/picture';
 import { canvasRatio } from '../../ui/scale.svelte';

@@ -1,5 +1,6 @@
 <script lang="ts">
 import { flightProgress } from '../../drawing/drag';
+import { KIND_NAMES } from '../../drawing/format';
 import {
   directionOnRoute,
   hasStopped,
@@ -8,9 +9,8 @@ import {
   type StageLayout,
   termClass,
 } from '../../drawing/geometry';
-import { HIT_RADIUS, isHeartbeat, MESSAGE_SHAPES, TAIL_LENGTH } from '../../drawing/kinds';
 import { type Label, LINE_HEIGHT, placeLabel } from '../../drawing/labels';
-import { KIND_NAMES } from '../../drawing/words';
+import { HIT_RADIUS, isHeartbeat, MESSAGE_SHAPES, TAIL_LENGTH } from '../../drawing/message-shapes';
 /** A message in flight on the stage. Its shape shows its kind, and its color shows its term. */
 import type { MessageView } from '../../engine/core';
 

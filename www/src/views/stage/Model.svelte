@@ -1,6 +1,6 @@
 <script lang="ts">
 import type { Point } from '../../drawing/geometry';
-import { hitRateCurve } from '../../drawing/hits';
+import { hitRateCurve } from '../../drawing/hit-rate';
 /**
  * The model on the stage, which is the service that advises the leader on evictions, with the hit
  * rate below it.

@@ -1,10 +1,10 @@
 <script lang="ts">
+import { shorten } from '../../drawing/format';
 /**
  * A lesson's note at a server on the stage: a few words, and perhaps a bar for the time that is
  * left.
  */
 import { type Box, NOTE } from '../../drawing/geometry';
-import { shorten } from '../../drawing/words';
 import type { Note } from '../../state/lessons/lesson';
 
 let { note, server, room }: { note: Note; server: number; room: Box } = $props();

@@ -1,8 +1,8 @@
 <script lang="ts">
 import { diskFault } from '../../drawing/disk';
-import { cutName, widthOf } from '../../drawing/fit';
+import { cutName, widthOf } from '../../drawing/fit-text';
+import { nodeText, roleText } from '../../drawing/format';
 import { badgeOf, CROWN, crownScale, type Point, termClass } from '../../drawing/geometry';
-import { nodeText, roleText } from '../../drawing/words';
 import type { DiskView, NodeView, StageServer, StageView } from '../../engine/core';
 /**
  * A server on the stage: a circle in its term's color. Its ring is the election timer, and a crown

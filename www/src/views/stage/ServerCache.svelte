@@ -1,8 +1,8 @@
 <script lang="ts">
 import { CACHE, cacheBox, cacheHeight } from '../../drawing/arrangement';
-import { cutTo, widthOf } from '../../drawing/fit';
+import { cutTo, widthOf } from '../../drawing/fit-text';
+import { formatCount, withoutPadding } from '../../drawing/format';
 import { type Box, type Point, termClass } from '../../drawing/geometry';
-import { formatCount, withoutPadding } from '../../drawing/words';
 /**
  * The small cache beside a server on the stage: a few keys, with the values that this server has
  * applied.

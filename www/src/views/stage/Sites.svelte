@@ -1,5 +1,5 @@
 <script lang="ts">
-import { cutTo, widthOf, wrapTo } from '../../drawing/fit';
+import { cutTo, widthOf, wrapTo } from '../../drawing/fit-text';
 import { crownScale, type Point, type StageLayout } from '../../drawing/geometry';
 import type { Group } from '../../drawing/sites';
 /**

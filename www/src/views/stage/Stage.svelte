@@ -8,7 +8,6 @@ import { prefersReducedMotion, Tween } from 'svelte/motion';
  * cover; the servers move into the rest.
  */
 import { CACHE, MAX_CARDS, roomOf, viewSwitchOf } from '../../drawing/arrangement';
-import { between } from '../../drawing/between';
 import { arrangeWith } from '../../drawing/figure';
 import {
   around,
@@ -19,7 +18,7 @@ import {
   type Route,
   routePath,
 } from '../../drawing/geometry';
-import { HIT_RADIUS } from '../../drawing/kinds';
+import { between } from '../../drawing/interpolate';
 import { hasLabel, readableLabels } from '../../drawing/labels';
 import {
   cutLabelBoxes,
@@ -31,6 +30,7 @@ import {
   siteOf,
 } from '../../drawing/links';
 import { nearestMessage, placeMessages } from '../../drawing/message-positions';
+import { HIT_RADIUS } from '../../drawing/message-shapes';
 import { noteBoxes, placeMajorities } from '../../drawing/notes';
 import { dividingLine, placeGroupLabels } from '../../drawing/partition';
 import { routesIn } from '../../drawing/routes';

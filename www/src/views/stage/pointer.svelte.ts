@@ -3,9 +3,9 @@
 import type { SVGAttributes } from 'svelte/elements';
 import { on } from 'svelte/events';
 import type { Point, Route } from '../../drawing/geometry';
-import { HIT_RADIUS } from '../../drawing/kinds';
 import { linkName, type placePipes } from '../../drawing/links';
 import { nearestMessage, type placeMessages } from '../../drawing/message-positions';
+import { HIT_RADIUS } from '../../drawing/message-shapes';
 import type { LinkEnds, MessageView } from '../../engine/core';
 import type { OpenMenu } from '../../state/commands/menus';
 import {

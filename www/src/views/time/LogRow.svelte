@@ -1,5 +1,6 @@
 <script lang="ts">
-import { cutTo } from '../../drawing/fit';
+import { cutTo } from '../../drawing/fit-text';
+import { withoutPadding } from '../../drawing/format';
 import { termClass } from '../../drawing/geometry';
 import {
   fitting,
@@ -11,7 +12,6 @@ import {
   placeCells,
   textWidth,
 } from '../../drawing/log-axis';
-import { withoutPadding } from '../../drawing/words';
 /**
  * One row of the log strip: cells for entries, and bars for snapshots and other files. It is drawn
  * from y = 0.

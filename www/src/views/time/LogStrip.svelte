@@ -5,7 +5,8 @@
  */
 import { prefersReducedMotion } from 'svelte/motion';
 import { fly } from 'svelte/transition';
-import { cutName, widthOf } from '../../drawing/fit';
+import { cutName, widthOf } from '../../drawing/fit-text';
+import { formatCount, roleText, withoutPadding } from '../../drawing/format';
 import { USUAL_SERVERS } from '../../drawing/geometry';
 import {
   commandAxis,
@@ -18,7 +19,6 @@ import {
   WALKTHROUGH_SPARE_HEIGHT,
   wholeAxis,
 } from '../../drawing/log-axis';
-import { formatCount, roleText, withoutPadding } from '../../drawing/words';
 import type { BarView, LogRowKind, NodeView, LogRow as Row, StageEntry } from '../../engine/core';
 import { getPage } from '../../state/context';
 import Hatch from '../../ui/Hatch.svelte';

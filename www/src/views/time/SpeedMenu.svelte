@@ -4,7 +4,7 @@
  * each kind.
  */
 import { Popover } from 'bits-ui';
-import { speedText } from '../../drawing/words';
+import { speedText } from '../../drawing/format';
 import { goMenu } from '../../state/commands/menus';
 import { getPage } from '../../state/context';
 

@@ -10,7 +10,7 @@ import Download from '@lucide/svelte/icons/download';
 import GitBranch from '@lucide/svelte/icons/git-branch';
 import Undo from '@lucide/svelte/icons/undo-2';
 import Zap from '@lucide/svelte/icons/zap';
-import { formatTime, speedText } from '../../drawing/words';
+import { formatTime, speedText } from '../../drawing/format';
 import { breakMenu, goMenu, liveMenu } from '../../state/commands/menus';
 import { getPage } from '../../state/context';
 import PlayButton from './PlayButton.svelte';

@@ -5,8 +5,8 @@
  * another moment.
  */
 import { untrack } from 'svelte';
+import { formatTime } from '../../drawing/format';
 import type { Span } from '../../drawing/time-axis';
-import { formatTime } from '../../drawing/words';
 import type { ActionView, Marker } from '../../engine/core';
 import { getPage } from '../../state/context';
 import { ACTION_WAITS } from '../../state/session/actions.svelte';

@@ -14,7 +14,7 @@ use std::collections::BTreeSet;
 use strum::VariantNames;
 
 const LESSON_CRASH: &str =
-    include_str!("../../../../../www/src/state/lessons/stages/lesson-crash.toml");
+    include_str!("../../../../../www/src/state/lessons/scenarios/lesson-crash.toml");
 const STORY_WRITE: &str = include_str!("../../../../../tests/scenarios/story-write.toml");
 const STORY_CATCH_UP: &str = include_str!("../../../../../tests/scenarios/story-catch-up.toml");
 const EXPIRY: &str = include_str!("../../../../../tests/scenarios/expiry.toml");

@@ -7,7 +7,7 @@ use expect_test::expect_file;
 use flotilla_types::Instant;
 
 const FIRST_SCREEN: &str =
-    include_str!("../../../../../www/src/state/lessons/stages/first-screen.toml");
+    include_str!("../../../../../www/src/state/lessons/scenarios/first-screen.toml");
 
 /// Opens the first screen, and lets c1 finish its last write.
 fn first_screen(text: &str) -> Visitor {

@@ -12,8 +12,8 @@
  */
 import type { Session } from '../session/session.svelte';
 import type { Story } from '../stories/story.svelte';
+import type { Telling } from './controller.svelte';
 import type { Recovery } from './recovery.svelte';
-import type { Telling } from './telling.svelte';
 
 const WITH_NUMBERS = /^(own|actions|from|recovery|before)((?:\.\d+)+)(?:_(\d+))?$/;
 

@@ -4,10 +4,10 @@
  * shows each.
  */
 import { onDestroy } from 'svelte';
-import { formatTime } from '../../drawing/words';
+import { formatTime } from '../../drawing/format';
 import type { FailureView } from '../../engine/core';
 import { getPage } from '../../state/context';
-import { ScenarioTrial } from '../../state/search.svelte';
+import { ScenarioTrial } from '../../state/failure-search.svelte';
 import PanelBody from '../../ui/PanelBody.svelte';
 import SearchField from '../../ui/SearchField.svelte';
 import PanelHeader from '../../views/PanelHeader.svelte';

@@ -7,7 +7,7 @@ import { lastOf } from '../../drawing/log-axis';
 import type { KeyRecovery, LogRow, NodeView, RecoveryView } from '../../engine/core';
 import type { Session } from '../session/session.svelte';
 import type { Story } from '../stories/story.svelte';
-import type { Telling } from './telling.svelte';
+import type { Telling } from './controller.svelte';
 import type { ActionWalkthrough } from './transition';
 
 const READ = 0;

@@ -6,7 +6,7 @@ import { REPLACED } from '../session/replaced';
 import { seekNext, seekPrevious } from '../session/seek';
 import type { Session } from '../session/session.svelte';
 import type { Story } from '../stories/story.svelte';
-import type { Telling } from './telling.svelte';
+import type { Telling } from './controller.svelte';
 
 /**
  * A list of steps that the reader goes through. In a walkthrough, the moment shown decides which is

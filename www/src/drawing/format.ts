@@ -12,7 +12,7 @@ import type {
   StageView,
   Weight,
 } from '../engine/core';
-import { lettersOf } from './fit';
+import { lettersOf } from './fit-text';
 import { timeOfDay } from './time-of-day';
 
 /** Formats a moment as `1.250 s`, or in a recording `14:02:31.250`. */

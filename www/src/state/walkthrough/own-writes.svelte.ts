@@ -5,10 +5,10 @@
 import type { Action } from '../../engine/core';
 import type { Move } from '../session/actions.svelte';
 import type { Session } from '../session/session.svelte';
-import { FIRST_SCREEN } from '../share/basis';
 import type { Scenarios } from '../share/scenarios.svelte';
+import { FIRST_SCREEN } from '../share/source-scenario';
 import type { Story } from '../stories/story.svelte';
-import type { Telling } from './telling.svelte';
+import type { Telling } from './controller.svelte';
 
 const PETS = ['cat', 'dog', 'fish', 'owl'] as const;
 /** A pause in which a write reaches every cache, or a snapshot is stored. */

@@ -1,0 +1,172 @@
+/** The playground passes axe's audit in both themes, and its text and targets are large enough. */
+import type { Page } from '@playwright/test';
+import {
+  accessible,
+  accessibleInBothThemes,
+  alertOf,
+  alone,
+  card,
+  command,
+  drop,
+  expect,
+  FULL,
+  fits,
+  open,
+  panel,
+  stepUntil,
+  test,
+} from './cluster';
+
+interface State {
+  what: string;
+  arrive: (page: Page) => Promise<unknown>;
+  /** The selector of an element that appears once the state has loaded. */
+  shows: string;
+  /** Axe looks at this part alone. */
+  part?: string;
+}
+/** What axe looks at in each width, besides the drawing with a leader. */
+const STATES: Record<number, State[]> = {
+  390: [
+    { what: 'a card', arrive: (page) => card(page, 1), shows: '[data-fault="crash"]' },
+    {
+      what: 'a menu',
+      arrive: (page) => page.getByRole('button', { name: 'More' }).click(),
+      shows: '[role="menuitem"]',
+      part: '[role="menu"]',
+    },
+  ],
+  1280: [
+    {
+      what: 'a section of a card',
+      arrive: (page) => card(page, 1, 'Cache'),
+      shows: '[data-policy]',
+    },
+    { what: 'Why?', arrive: (page) => page.keyboard.press('w'), shows: '[data-why]' },
+    {
+      what: 'Find anything',
+      arrive: (page) => page.keyboard.press('Control+k'),
+      shows: '[role="option"]',
+    },
+  ],
+  2560: [
+    {
+      what: 'the workload',
+      arrive: (page) => command(page, 'c1: Workload'),
+      shows: 'button:text-is("Start")',
+    },
+    { what: 'settings', arrive: (page) => page.keyboard.press(','), shows: '[data-setting]' },
+    {
+      what: 'shortcuts and legend',
+      arrive: (page) => page.keyboard.press('?'),
+      shows: '[role="dialog"]',
+    },
+  ],
+};
+for (const [width, states] of Object.entries(STATES)) {
+  test(`axe finds nothing, in both themes, ${width} px`, async ({ page }) => {
+    await page.emulateMedia({ reducedMotion: 'reduce' });
+    await page.setViewportSize({ width: Number(width), height: 844 });
+    await open(page);
+    await drop(page, 'full.toml', FULL);
+    await stepUntil(page, '[data-state="leader"]');
+    await accessibleInBothThemes(page, 'a leader');
+    for (const { what, arrive, shows, part } of states) {
+      await page.keyboard.press('Escape');
+      await arrive(page);
+      await expect(page.locator(shows).first(), what).toBeVisible();
+      await accessibleInBothThemes(page, what, part);
+    }
+  });
+}
+
+/** Finds text below 12 px, and what is too small to be hit. */
+const tooSmall = (page: Page, target: number) =>
+  page.evaluate((least) => {
+    const shown = [...document.querySelectorAll('body *')].filter((element) =>
+      element.checkVisibility(),
+    );
+    const texts = shown
+      .filter((element) =>
+        [...element.childNodes].some((child) => child instanceof Text && child.data.trim()),
+      )
+      .filter((element) => Number.parseFloat(getComputedStyle(element).fontSize) < 12);
+    const known =
+      'a[href], button, input, select, textarea, summary, [role=button], [role=menuitem]';
+    const targets = shown
+      // Messages and links are drawn to scale.
+      .filter((element) => element.matches(known) && !element.closest('svg'))
+      // A label can be clicked in place of its field, and a rail in place of the timeline.
+      .map(
+        (element) =>
+          element.closest('label') ??
+          (element.matches('[data-timeline]') ? element.nextElementSibling : element) ??
+          element,
+      )
+      .filter((element) => {
+        const { width, height } = element.getBoundingClientRect();
+        return Math.min(width, height) < least - 0.5;
+      });
+    return [...texts, ...targets].map((element) => element.outerHTML.slice(0, 200));
+  }, target);
+
+/** Goes through the surfaces with the most text and controls. */
+async function sizes(page: Page, target: number): Promise<void> {
+  const check = async (state: string) => {
+    expect(await tooSmall(page, target), state).toEqual([]);
+    await page.keyboard.press('Escape');
+  };
+  await open(page);
+  await stepUntil(page, '[data-state="leader"]');
+  await check('the cluster');
+  for (const section of ['Cache', 'Disk', 'Clock']) {
+    await card(page, 1, section);
+    await check(section);
+  }
+  await page.keyboard.press('Shift+1');
+  await page.getByRole('button', { name: 'Workload', exact: true }).click();
+  await check('a workload');
+
+  for (const [key, heading] of Object.entries({
+    ',': 'Settings',
+    e: 'Events',
+    f: 'Find a failure',
+  })) {
+    await page.keyboard.press(key);
+    await expect(panel(page).getByRole('heading', { name: heading })).toBeVisible();
+    await check(heading);
+  }
+
+  await page.locator('[data-break]').click();
+  await expect(page.getByRole('menu')).toBeVisible();
+  await check('a menu');
+}
+
+test('no text is smaller than 12 px, and no target than 32 px', async ({ page }) => {
+  await sizes(page, 32);
+});
+test.describe('with fingers', () => {
+  test.use({ hasTouch: true, isMobile: true, viewport: { width: 390, height: 844 } });
+  alone('no target is smaller than 44 px', async ({ page }) => {
+    await sizes(page, 44);
+  });
+});
+
+test('the theme can be chosen and is remembered', async ({ page }) => {
+  await open(page);
+  for (const theme of ['system', 'light']) {
+    await page.getByRole('button', { name: 'More' }).click();
+    await page.getByRole('menuitem', { name: `Theme: ${theme}` }).click();
+  }
+  await expect(page.locator('html')).toHaveAttribute('data-theme', 'dark');
+  await page.reload();
+  await expect(page.locator('html')).toHaveAttribute('data-theme', 'dark');
+});
+
+test('a problem is accessible, and fits on a phone', async ({ page }) => {
+  await open(page, '#s9=x');
+  await expect(alertOf(page)).toBeVisible();
+  await accessible(page);
+  await page.setViewportSize({ width: 360, height: 640 });
+  await fits(page);
+});
