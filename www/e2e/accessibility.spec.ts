@@ -4,13 +4,13 @@ import {
   accessible,
   accessibleInBothThemes,
   alertOf,
-  alone,
   card,
   command,
   drop,
   expect,
   FULL,
   fits,
+  isolatedTest,
   open,
   panel,
   stepUntil,
@@ -147,7 +147,7 @@ test('no text is smaller than 12 px, and no target than 32 px', async ({ page })
 });
 test.describe('with fingers', () => {
   test.use({ hasTouch: true, isMobile: true, viewport: { width: 390, height: 844 } });
-  alone('no target is smaller than 44 px', async ({ page }) => {
+  isolatedTest('no target is smaller than 44 px', async ({ page }) => {
     await sizes(page, 44);
   });
 });

@@ -5,13 +5,13 @@
 import type { Page } from '@playwright/test';
 import { FIRST_STORIES } from '../src/state/stories/catalogue';
 import {
-  alone,
   atStep,
   command,
   drop,
   expect,
   FIRST_VISIT,
   home,
+  isolatedTest,
   open,
   openHome,
   panel,
@@ -69,7 +69,7 @@ test('a story ends with the next one, and the last with Home', async ({ page }) 
   await expect(home(page)).toBeVisible();
 });
 
-alone('Back and Forward open each run as it was left', async ({ page }) => {
+isolatedTest('Back and Forward open each run as it was left', async ({ page }) => {
   await open(page);
   await drop(page, 'small.toml', SMALL);
   await command(page, 'Crash n2');

@@ -4,10 +4,10 @@ import type { Page } from '@playwright/test';
 import { toFragment } from '../src/state/share/link';
 import {
   alertOf,
-  alone,
   command,
   drop,
   expect,
+  isolatedTest,
   open,
   openHome,
   panel,
@@ -93,7 +93,7 @@ test('an action right before a reload is kept', async ({ page }) => {
   await expect(server(page, 3)).toHaveAttribute('data-state', 'down');
 });
 
-alone('a tab that crashes loses at most a second', async ({ page, context }) => {
+isolatedTest('a tab that crashes loses at most a second', async ({ page, context }) => {
   await page.clock.install();
   await open(page);
   await work(page);
@@ -112,27 +112,30 @@ alone('a tab that crashes loses at most a second', async ({ page, context }) => 
   await isAsLeft(next, left);
 });
 
-alone('a link opens its own run, and a reload continues that one', async ({ page, context }) => {
-  await open(page);
-  await work(page);
-  await page.getByRole('button', { name: 'Share' }).click();
-  await page.getByRole('button', { name: 'Copy link' }).click();
-  await expect(page.getByText('Link copied')).toBeVisible();
-  const link = await page.evaluate(() => location.href);
-  const shared = await step(page);
-  for (let steps = 0; steps < 3; steps += 1) await page.keyboard.press('ArrowRight');
-  await isKept(page);
-  await page.reload();
-  await expect(continued(page)).toBeVisible();
-  await expect.poll(() => step(page)).toBe(shared + 3);
+isolatedTest(
+  'a link opens its own run, and a reload continues that one',
+  async ({ page, context }) => {
+    await open(page);
+    await work(page);
+    await page.getByRole('button', { name: 'Share' }).click();
+    await page.getByRole('button', { name: 'Copy link' }).click();
+    await expect(page.getByText('Link copied')).toBeVisible();
+    const link = await page.evaluate(() => location.href);
+    const shared = await step(page);
+    for (let steps = 0; steps < 3; steps += 1) await page.keyboard.press('ArrowRight');
+    await isKept(page);
+    await page.reload();
+    await expect(continued(page)).toBeVisible();
+    await expect.poll(() => step(page)).toBe(shared + 3);
 
-  const other = await context.newPage();
-  await other.goto(link);
-  await expect.poll(() => step(other).catch(() => -1)).toBe(shared);
-  await expect(continued(other)).toHaveCount(0);
-});
+    const other = await context.newPage();
+    await other.goto(link);
+    await expect.poll(() => step(other).catch(() => -1)).toBe(shared);
+    await expect(continued(other)).toHaveCount(0);
+  },
+);
 
-alone(
+isolatedTest(
   'the next visit continues the run of a closed tab, in the same view',
   async ({ page, context }) => {
     await open(page);
@@ -148,7 +151,7 @@ alone(
   },
 );
 
-alone('two tabs store a run each', async ({ page, context }) => {
+isolatedTest('two tabs store a run each', async ({ page, context }) => {
   await open(page);
   const left = await work(page);
   const other = await context.newPage();
@@ -181,7 +184,7 @@ async function beginHomework(page: Page, address: string): Promise<void> {
   await expect(ownActions(page)).toHaveCount(1);
 }
 
-alone(
+isolatedTest(
   'homework outlasts untouched runs, and two tabs keep both versions',
   async ({ page, context }) => {
     await beginHomework(page, '?exercise=stale-read');
@@ -217,7 +220,7 @@ test("a teacher's link continues the exercise", async ({ page }) => {
   await expect(ownActions(page)).toHaveCount(1);
 });
 
-alone('without storage, the page says so and offers the file', async ({ page }) => {
+isolatedTest('without storage, the page says so and offers the file', async ({ page }) => {
   await page.addInitScript(() => {
     const get = (): never => {
       throw new DOMException('Access is denied', 'SecurityError');

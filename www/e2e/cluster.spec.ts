@@ -1,6 +1,5 @@
 /** Someone watches the cluster, breaks it, and sees it recover. */
 import {
-  alone,
   card,
   choose,
   command,
@@ -10,6 +9,7 @@ import {
   fasten,
   goTo,
   inFlight,
+  isolatedTest,
   leader,
   notice,
   open,
@@ -215,20 +215,23 @@ test('a client sets a key and reads it @main', async ({ page }) => {
   await expect(panel(page).locator('[data-kind="answered"]')).toHaveCount(2);
 });
 
-alone('a tip opens when the pointer moves, not when a button comes under it', async ({ page }) => {
-  await open(page);
-  await card(page, 1);
-  const close = panel(page).getByRole('button', { name: 'Close' });
-  await close.hover();
-  await expect(page.locator('.tip')).toHaveText('Close (Esc)');
-  await page.keyboard.press('Escape');
-  await card(page, 1);
-  // Longer than a tip takes to open.
-  await page.waitForTimeout(700);
-  await expect(page.locator('.tip')).toHaveCount(0);
-  await close.hover({ position: { x: 12, y: 12 } });
-  await expect(page.locator('.tip')).toHaveText('Close (Esc)');
-});
+isolatedTest(
+  'a tip opens when the pointer moves, not when a button comes under it',
+  async ({ page }) => {
+    await open(page);
+    await card(page, 1);
+    const close = panel(page).getByRole('button', { name: 'Close' });
+    await close.hover();
+    await expect(page.locator('.tip')).toHaveText('Close (Esc)');
+    await page.keyboard.press('Escape');
+    await card(page, 1);
+    // Longer than a tip takes to open.
+    await page.waitForTimeout(700);
+    await expect(page.locator('.tip')).toHaveCount(0);
+    await close.hover({ position: { x: 12, y: 12 } });
+    await expect(page.locator('.tip')).toHaveText('Close (Esc)');
+  },
+);
 
 test('the card of a message says what it is, delays it, duplicates it and drops it', async ({
   page,

@@ -13,7 +13,14 @@ declare const scheduler: {
 };
 declare const axe: typeof Axe;
 
-export { alone, FIRST_VISIT, loud, MOTION, STEPS_OFF, test } from './fixtures';
+export {
+  FIRST_VISIT,
+  isolatedTest,
+  MOTION,
+  STEPS_OFF,
+  test,
+  testWithConsoleErrors,
+} from './fixtures';
 export { expect };
 
 /**

@@ -1,11 +1,11 @@
 /** Find anything leads to every function of the page, by words that a person may try. */
 import type { Page } from '@playwright/test';
 import {
-  alone,
   command,
   drop,
   expect,
   holdBack,
+  isolatedTest,
   leader,
   open,
   panel,
@@ -196,7 +196,7 @@ test('what was found works when it is chosen', async ({ page }) => {
 /** Menus load only when the function that this returns is called. */
 const holdMenus = (page: Page) => holdBack(page, /Floating-.*\.js/);
 
-alone('what is typed before the field is there is in it', async ({ page }) => {
+isolatedTest('what is typed before the field is there is in it', async ({ page }) => {
   const load = await holdMenus(page);
   await open(page);
   await page.keyboard.press('Control+k');
@@ -207,7 +207,7 @@ alone('what is typed before the field is there is in it', async ({ page }) => {
   await expect(field).toBeFocused();
 });
 
-alone('so is Enter', async ({ page }) => {
+isolatedTest('so is Enter', async ({ page }) => {
   const load = await holdMenus(page);
   await open(page);
   await page.keyboard.press('Control+k');

@@ -3,11 +3,11 @@ import type { Page } from '@playwright/test';
 import {
   accessible,
   alertOf,
-  alone,
   command,
   expect,
   fits,
   holdBack,
+  isolatedTest,
   leader,
   notice,
   panel,
@@ -23,75 +23,81 @@ const dots = (page: Page) =>
 const finished = (page: Page) => view(page).and(page.locator('[aria-busy="false"]')).waitFor();
 const LONGER = /^With election timeout 1s to 2s, the longest wait is .* s instead of .* ms$/;
 
-alone('a comparison can be stopped, opens a run by its dot, and has a link', async ({ page }) => {
-  await scenario(page, 'leader-crash');
-  await command(page, 'Compare two variants');
-  await finished(page);
-  await expect(dots(page)).toHaveCount(20);
-  const field = view(page).getByLabel('Election timeout in B');
-  await field.fill('soon');
-  await field.press('Enter');
-  await expect(alertOf(page)).toContainText('such as 500ms');
-  await field.fill('75ms');
-  await field.press('Enter');
-  await expect(view(page).getByLabel('Heartbeat interval in B')).toHaveValue('50ms');
+isolatedTest(
+  'a comparison can be stopped, opens a run by its dot, and has a link',
+  async ({ page }) => {
+    await scenario(page, 'leader-crash');
+    await command(page, 'Compare two variants');
+    await finished(page);
+    await expect(dots(page)).toHaveCount(20);
+    const field = view(page).getByLabel('Election timeout in B');
+    await field.fill('soon');
+    await field.press('Enter');
+    await expect(alertOf(page)).toContainText('such as 500ms');
+    await field.fill('75ms');
+    await field.press('Enter');
+    await expect(view(page).getByLabel('Heartbeat interval in B')).toHaveValue('50ms');
 
-  const release = await holdBack(page, /worker-[^/]*\.js$/);
-  await field.fill('1s');
-  await field.press('Enter');
-  await view(page).getByRole('button', { name: 'Stop' }).click();
-  await release();
-  await view(page).getByRole('button', { name: 'Continue' }).click();
-  await finished(page);
-  await expect(headline(page)).toHaveText(LONGER);
-  await expect(dots(page)).toHaveCount(40);
-  await accessible(page);
-  const last = await dots(page).last().getAttribute('aria-label');
+    const release = await holdBack(page, /worker-[^/]*\.js$/);
+    await field.fill('1s');
+    await field.press('Enter');
+    await view(page).getByRole('button', { name: 'Stop' }).click();
+    await release();
+    await view(page).getByRole('button', { name: 'Continue' }).click();
+    await finished(page);
+    await expect(headline(page)).toHaveText(LONGER);
+    await expect(dots(page)).toHaveCount(40);
+    await accessible(page);
+    const last = await dots(page).last().getAttribute('aria-label');
 
-  await dots(page).last().click();
-  await expect(notice(page)).toContainText(`This is run ${last?.split(':')[0]},`);
-  await expect(leader(page)).toHaveCount(1);
-  await page.getByRole('button', { name: 'Compare', exact: true }).click();
-  await view(page).getByRole('button', { name: 'Copy link' }).click();
-  await expect(view(page)).toContainText('Link copied');
+    await dots(page).last().click();
+    await expect(notice(page)).toContainText(`This is run ${last?.split(':')[0]},`);
+    await expect(leader(page)).toHaveCount(1);
+    await page.getByRole('button', { name: 'Compare', exact: true }).click();
+    await view(page).getByRole('button', { name: 'Copy link' }).click();
+    await expect(view(page)).toContainText('Link copied');
 
-  await page.setViewportSize({ width: 390, height: 844 });
-  await page.reload();
-  await finished(page);
-  await expect(headline(page)).toHaveText(LONGER);
-  await expect(dots(page).last()).toHaveAttribute('aria-label', last ?? '');
-  await fits(page);
+    await page.setViewportSize({ width: 390, height: 844 });
+    await page.reload();
+    await finished(page);
+    await expect(headline(page)).toHaveText(LONGER);
+    await expect(dots(page).last()).toHaveAttribute('aria-label', last ?? '');
+    await fits(page);
 
-  await dots(page).last().click();
-  await expect(notice(page)).toContainText('This is run B');
-  await page.goBack();
-  await expect(headline(page)).toHaveText(LONGER);
-});
+    await dots(page).last().click();
+    await expect(notice(page)).toContainText('This is run B');
+    await page.goBack();
+    await expect(headline(page)).toHaveText(LONGER);
+  },
+);
 
-alone('a named question runs with one click, and the form goes on from it', async ({ page }) => {
-  await scenario(page, 'leader-crash');
-  await command(page, 'Compare two variants');
-  // The first report may move the questions.
-  await dots(page).first().waitFor();
-  await view(page).getByRole('button', { name: 'What if the cache is too small?' }).click();
-  await finished(page);
-  await expect(headline(page)).toContainText('With cache capacity 2kb, the hit rate is');
-  const elections = view(page).getByRole('listitem', { name: 'Elections' });
-  await expect(elections).toHaveCount(0);
-  await view(page).getByText('more measures').click();
-  await expect(elections).toContainText('The same');
+isolatedTest(
+  'a named question runs with one click, and the form goes on from it',
+  async ({ page }) => {
+    await scenario(page, 'leader-crash');
+    await command(page, 'Compare two variants');
+    // The first report may move the questions.
+    await dots(page).first().waitFor();
+    await view(page).getByRole('button', { name: 'What if the cache is too small?' }).click();
+    await finished(page);
+    await expect(headline(page)).toContainText('With cache capacity 2kb, the hit rate is');
+    const elections = view(page).getByRole('listitem', { name: 'Elections' });
+    await expect(elections).toHaveCount(0);
+    await view(page).getByText('more measures').click();
+    await expect(elections).toContainText('The same');
 
-  await view(page).getByRole('button', { name: 'Change…' }).click();
-  await accessible(page);
-  await view(page).getByRole('button', { name: 'Remove Cache capacity' }).click();
-  await view(page).getByLabel('Fault in A').selectOption('Paused leader');
-  await view(page).getByLabel('Another setting').selectOption('Scenario of B, as text');
-  const text = view(page).getByRole('textbox', { name: 'Scenario of B' });
-  await text.fill((await text.inputValue()).replace('nodes = 3', 'nodes = 4'));
-  await view(page).getByRole('button', { name: 'Compare', exact: true }).click();
-  await expect(view(page)).toContainText('The edited scenario (4 servers)');
-  await expect(view(page)).toContainText('both have a paused leader');
-});
+    await view(page).getByRole('button', { name: 'Change…' }).click();
+    await accessible(page);
+    await view(page).getByRole('button', { name: 'Remove Cache capacity' }).click();
+    await view(page).getByLabel('Fault in A').selectOption('Paused leader');
+    await view(page).getByLabel('Another setting').selectOption('Scenario of B, as text');
+    const text = view(page).getByRole('textbox', { name: 'Scenario of B' });
+    await text.fill((await text.inputValue()).replace('nodes = 3', 'nodes = 4'));
+    await view(page).getByRole('button', { name: 'Compare', exact: true }).click();
+    await expect(view(page)).toContainText('The edited scenario (4 servers)');
+    await expect(view(page)).toContainText('both have a paused leader');
+  },
+);
 
 test('a changed setting keeps the former run, and leads to a comparison with it', async ({
   page,

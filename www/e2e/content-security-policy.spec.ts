@@ -1,6 +1,17 @@
 /** The page loads nothing but its own files, under a strict content policy. */
 import type { Page } from '@playwright/test';
-import { alone, card, drop, expect, loud, open, SMALL, server, stepUntil, test } from './cluster';
+import {
+  card,
+  drop,
+  expect,
+  isolatedTest,
+  open,
+  SMALL,
+  server,
+  stepUntil,
+  test,
+  testWithConsoleErrors,
+} from './cluster';
 import { Host } from './host';
 
 /** What the policy has refused, as the browser reports it. */
@@ -27,7 +38,7 @@ test('the policy allows no inline code or style, and no other origin', async ({ 
   expect(policy).not.toMatch(/https?:|\*/);
 });
 
-alone(
+isolatedTest(
   'the policy refuses nothing that the page does, and no other origin is asked',
   async ({ page, baseURL }) => {
     const asked: string[] = [];
@@ -73,27 +84,30 @@ alone(
 );
 
 // The browser reports a refusal to the console, where all other tests allow no error.
-loud('an inline style, an inline script and another origin are refused', async ({ page }) => {
-  await page.goto('./');
-  await expect(page.locator('[data-node="1"]')).toBeVisible();
-  const other = await Host.open('/');
-  const refused = await page.evaluate(async (address) => {
-    const seen: string[] = [];
-    document.addEventListener('securitypolicyviolation', (event) => {
-      seen.push(event.effectiveDirective);
-    });
-    const style = document.createElement('style');
-    style.textContent = 'body { color: red }';
-    const script = document.createElement('script');
-    script.textContent = 'window.bad = 1';
-    document.head.append(style, script);
-    await fetch(address).catch(() => undefined);
-    while (seen.length < 3) await new Promise((next) => setTimeout(next, 5));
-    return { seen, bad: 'bad' in window };
-  }, other.address);
+testWithConsoleErrors(
+  'an inline style, an inline script and another origin are refused',
+  async ({ page }) => {
+    await page.goto('./');
+    await expect(page.locator('[data-node="1"]')).toBeVisible();
+    const other = await Host.open('/');
+    const refused = await page.evaluate(async (address) => {
+      const seen: string[] = [];
+      document.addEventListener('securitypolicyviolation', (event) => {
+        seen.push(event.effectiveDirective);
+      });
+      const style = document.createElement('style');
+      style.textContent = 'body { color: red }';
+      const script = document.createElement('script');
+      script.textContent = 'window.bad = 1';
+      document.head.append(style, script);
+      await fetch(address).catch(() => undefined);
+      while (seen.length < 3) await new Promise((next) => setTimeout(next, 5));
+      return { seen, bad: 'bad' in window };
+    }, other.address);
 
-  other.close();
-  expect(other.asked).toEqual([]);
-  expect(refused.seen.sort()).toEqual(['connect-src', 'script-src-elem', 'style-src-elem']);
-  expect(refused.bad).toBe(false);
-});
+    other.close();
+    expect(other.asked).toEqual([]);
+    expect(refused.seen.sort()).toEqual(['connect-src', 'script-src-elem', 'style-src-elem']);
+    expect(refused.bad).toBe(false);
+  },
+);

@@ -32,7 +32,7 @@ test('typed logs get their answers, and the loss of an entry is played', async (
   await command(page, 'Start from custom logs');
   await expect(cells(page, 1)).toHaveText(['term 1', 'term 2', 'term 4']);
   await expect(page.locator('[data-log="4"]')).toContainText("can't win");
-  await accessibleInBothThemes(page, 'given logs');
+  await accessibleInBothThemes(page, 'custom logs');
 
   const field = panel(page).getByRole('textbox');
   await field.fill('1 2\n1 x');
@@ -61,7 +61,7 @@ test('a button adds the server that two logs need, and a doubtful line gets a wa
 
   await panel(page).getByRole('textbox').fill('S1: 1 2\nS2: 1 2\ncommitIndex: 2');
   await expect(panel(page)).toContainText('Line 3 was read as a server');
-  await accessibleInBothThemes(page, 'a warning about given logs');
+  await accessibleInBothThemes(page, 'a warning about custom logs');
 });
 
 test('an address brings its logs, also impossible ones', async ({ page }) => {

@@ -16,7 +16,7 @@ import {
   serverPlace,
   straightRoute,
 } from '../src/drawing/geometry';
-import { between } from '../src/drawing/interpolate';
+import { interpolate } from '../src/drawing/interpolate';
 import { readableLabels } from '../src/drawing/labels';
 import { cutOnRoute, dividingLine, placeGroupLabels } from '../src/drawing/partition';
 import { fitRequests, type LabeledRequest, layoutRequests } from '../src/drawing/request-chart';
@@ -386,5 +386,5 @@ test('apostrophes and quotes are straight, as in the texts of the core', () => {
 test('a layout moves into one of another shape', () => {
   const from = { servers: [{ x: 0 }], card: undefined, gone: 1 };
   const to = { servers: [{ x: 10 }, { x: 20 }], card: { x: 4 } };
-  expect(between(from, to, 0.5)).toEqual({ servers: [{ x: 5 }, { x: 20 }], card: { x: 4 } });
+  expect(interpolate(from, to, 0.5)).toEqual({ servers: [{ x: 5 }, { x: 20 }], card: { x: 4 } });
 });

@@ -2,11 +2,11 @@
 import type { Page } from '@playwright/test';
 import {
   accessible,
-  alone,
   command,
   drop,
   expect,
   goTo,
+  isolatedTest,
   notice,
   open,
   panel,
@@ -52,7 +52,7 @@ test('a completed action runs as a branch, and gets a story step', async ({ page
   await expect(panel(page)).toContainText(/Original.*Edited|Edited.*Original/s);
 });
 
-alone('an error is marked, and its text outlasts a reload', async ({ page }) => {
+isolatedTest('an error is marked, and its text outlasts a reload', async ({ page }) => {
   await edit(page);
   await page.keyboard.insertText('actions = [{ at = "1s", do = "restrat", node = 1 }]');
   await button(page, 'Run').click();

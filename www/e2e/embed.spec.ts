@@ -12,7 +12,7 @@ import {
   panel,
   SMALL,
   settled,
-  alone as test,
+  isolatedTest as test,
 } from './cluster';
 
 /** Shows a long article with this code in it. */

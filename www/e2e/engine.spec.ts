@@ -6,7 +6,6 @@ import type { CommandQueue } from '../src/state/session/command-queue.svelte';
 import {
   drop,
   expect,
-  loud,
   open,
   pauseClock,
   SMALL,
@@ -14,6 +13,7 @@ import {
   step,
   stepUntil,
   test,
+  testWithConsoleErrors,
   time,
 } from './cluster';
 
@@ -90,7 +90,7 @@ async function savedBy(page: Page): Promise<string> {
   return readFile(await (await saved).path(), 'utf8');
 }
 
-loud(
+testWithConsoleErrors(
   'if the core panics, what broke it can be saved, and the run continues before it',
   async ({ page }) => {
     await breakTheSecondAction(page);
@@ -122,7 +122,7 @@ loud(
   },
 );
 
-loud('after a panic, everything can start over', async ({ page }) => {
+testWithConsoleErrors('after a panic, everything can start over', async ({ page }) => {
   await breakTheSecondAction(page);
   await open(page);
   await page.keyboard.press('h');
@@ -132,34 +132,37 @@ loud('after a panic, everything can start over', async ({ page }) => {
   await expect(server(page, 1)).toBeVisible();
 });
 
-loud('if the worker stops answering, the run continues in another', async ({ page }) => {
-  await page.clock.install();
-  await open(page);
-  await stepUntil(page, '.message');
-  // Otherwise the time that the test itself takes would count, too.
-  await pauseClock(page);
-  const shown = await step(page);
-  await page.workers()[0]?.evaluate(() => self.close());
-  await page.keyboard.press('ArrowRight');
-  await page.clock.runFor(9_000);
-  await expect(page.getByRole('alertdialog')).toHaveCount(0);
+testWithConsoleErrors(
+  'if the worker stops answering, the run continues in another',
+  async ({ page }) => {
+    await page.clock.install();
+    await open(page);
+    await stepUntil(page, '.message');
+    // Otherwise the time that the test itself takes would count, too.
+    await pauseClock(page);
+    const shown = await step(page);
+    await page.workers()[0]?.evaluate(() => self.close());
+    await page.keyboard.press('ArrowRight');
+    await page.clock.runFor(9_000);
+    await expect(page.getByRole('alertdialog')).toHaveCount(0);
 
-  await page.clock.runFor(2_000);
-  await expect(page.getByRole('alertdialog')).toContainText(
-    'Nothing was heard from it for 10 seconds',
-  );
+    await page.clock.runFor(2_000);
+    await expect(page.getByRole('alertdialog')).toContainText(
+      'Nothing was heard from it for 10 seconds',
+    );
 
-  await page.clock.resume();
-  await page.getByRole('button', { name: 'Continue from' }).click();
-  await expect(page.getByRole('alertdialog')).toHaveCount(0);
+    await page.clock.resume();
+    await page.getByRole('button', { name: 'Continue from' }).click();
+    await expect(page.getByRole('alertdialog')).toHaveCount(0);
 
-  await page.clock.runFor(1_000);
-  await expect.poll(() => step(page)).toBe(shown);
-  await page.keyboard.press('ArrowRight');
-  await expect.poll(() => step(page)).toBe(shown + 1);
-});
+    await page.clock.runFor(1_000);
+    await expect.poll(() => step(page)).toBe(shown);
+    await page.keyboard.press('ArrowRight');
+    await expect.poll(() => step(page)).toBe(shown + 1);
+  },
+);
 
-loud('if the worker fails, the page says so at once', async ({ page }) => {
+testWithConsoleErrors('if the worker fails, the page says so at once', async ({ page }) => {
   await open(page);
   await page.workers()[0]?.evaluate(() => {
     setTimeout(() => {

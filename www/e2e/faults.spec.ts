@@ -5,7 +5,6 @@
 import type { Locator, Page } from '@playwright/test';
 import {
   accessible,
-  alone,
   CROWD,
   choose,
   command,
@@ -15,6 +14,7 @@ import {
   fits,
   goTo,
   inFlight,
+  isolatedTest,
   leader,
   open,
   panel,
@@ -477,7 +477,7 @@ test.describe('with fingers', () => {
     await client.detach();
   }
 
-  alone(
+  isolatedTest(
     'a fault is tapped onto a server, links are cut, and a long press opens a menu',
     async ({ page }) => {
       await page.getByRole('button', { name: 'Break something' }).tap();
@@ -493,7 +493,7 @@ test.describe('with fingers', () => {
     },
   );
 
-  alone(
+  isolatedTest(
     'a tap beside a menu only closes it, and a fault to place closes the sheet',
     async ({ page }) => {
       const menu = page.getByRole('menu');
@@ -519,7 +519,7 @@ test.describe('with fingers', () => {
     },
   );
 
-  alone('a message is dragged aside', async ({ page }) => {
+  isolatedTest('a message is dragged aside', async ({ page }) => {
     const { message, at, along } = await moving(page);
     await finger(page, at, { x: at.x - along.y * 80, y: at.y + along.x * 80 });
     await expect(message).toHaveCount(0);

@@ -4,7 +4,7 @@ import { storageWith } from './browser';
 import { Tab } from './tab';
 
 /** A test with a browser context of its own, whose page may log errors to the console. */
-export const loud = base.extend<object, { tab: () => Promise<Tab> }>({
+export const testWithConsoleErrors = base.extend<object, { tab: () => Promise<Tab> }>({
   // All three kinds have this fixture, so that one worker runs them all.
   tab: [
     async ({ browser }, use) => {
@@ -22,7 +22,7 @@ export const loud = base.extend<object, { tab: () => Promise<Tab> }>({
  * A test with a browser context of its own, whose page must log no error. Use it for what can't be
  * undone in a shared tab: routes, init scripts, a clock, touch, or more tabs.
  */
-export const alone = loud.extend<{ quiet: undefined }>({
+export const isolatedTest = testWithConsoleErrors.extend<{ quiet: undefined }>({
   quiet: [
     async ({ page }, use) => {
       const errors: string[] = [];
@@ -38,13 +38,14 @@ export const alone = loud.extend<{ quiet: undefined }>({
 });
 
 /**
- * The usual test, which is like `alone` but runs in its worker's shared tab. Panels animate only
- * with `MOTION`.
+ * The usual test, which is like `isolatedTest` but runs in its worker's shared tab. Panels animate
+ * only with `MOTION`.
  */
-export const test = alone.extend<{ page: Page }>({
+export const test = isolatedTest.extend<{ page: Page }>({
   reducedMotion: 'reduce',
   page: async ({ tab, viewport, colorScheme, reducedMotion, storageState, hasTouch }, use) => {
-    if (hasTouch) throw new Error('the shared tab has no touch: use `alone` in place of `test`');
+    if (hasTouch)
+      throw new Error('the shared tab has no touch: use `isolatedTest` in place of `test`');
     const shared = await tab();
     await shared.receive({ viewport, colorScheme, reducedMotion, storageState });
     await use(shared.page);

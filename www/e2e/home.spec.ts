@@ -5,12 +5,12 @@ import { LESSONS } from '../src/state/lessons/catalogue';
 import { STORY_ORDER } from '../src/state/stories/catalogue';
 import {
   accessible,
-  alone,
   choose,
   command,
   expect,
   fits,
   home,
+  isolatedTest,
   open,
   openHome,
   panel,
@@ -43,7 +43,7 @@ test('the run stands still behind it, and goes on after Esc', async ({ page }) =
   await expect(play(page, 'Play')).toBeVisible();
 });
 
-alone(
+isolatedTest(
   'a former lesson counts for its story, and each button opens what it names',
   async ({ page }) => {
     await page.addInitScript(() => {

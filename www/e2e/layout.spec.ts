@@ -1,12 +1,12 @@
 /** The layout fits every screen, and leaves most of it to the stage. */
 import type { Page } from '@playwright/test';
 import {
-  alone,
   card,
   drop,
   expect,
   FIRST_VISIT,
   fits,
+  isolatedTest,
   open,
   openLesson,
   panel,
@@ -117,7 +117,7 @@ async function nothingOverlaps(page: Page, leastShapes: number): Promise<void> {
 }
 
 for (const servers of [3, 5, 7, 9]) {
-  alone(
+  isolatedTest(
     `nothing overlaps beside a lesson and a card, with ${servers} servers`,
     async ({ page }) => {
       // The lesson has three servers; here it gets more.

@@ -10,12 +10,12 @@ import { isQuestion, type Lesson } from '../src/state/lessons/lesson';
 import { lesson as catchUp } from '../src/state/lessons/story-catch-up';
 import { toFragment } from '../src/state/share/link';
 import {
-  alone,
   BUSY,
   command,
   drop,
   expect,
   holdBack,
+  isolatedTest,
   open,
   openLesson,
   panel,
@@ -95,26 +95,29 @@ test('commands for a run that is being replaced have no effect on the next one',
   await expect(server(page, 1)).toHaveAttribute('data-state', 'follower');
 });
 
-alone('Show me while a lesson loads shows that lesson, not the one before', async ({ page }) => {
-  await openLesson(page, 'story-write');
-  await command(page, 'Crash n2');
-  await expect(server(page, 2)).toHaveAttribute('data-state', 'down');
-  const release = await holdBack(page, /lesson-five/);
-  await command(page, 'How many servers can fail?');
-  await expect(page.locator('[data-lesson="commit"]')).toBeVisible();
-  await button(page, 'Show me').click();
-  await release();
-  await expect(metGoals(page).first()).toBeAttached();
-  await expect(page.locator('[data-lesson="commit"]')).toBeVisible();
-  expect(await runName(page)).toBe('Five servers');
-});
+isolatedTest(
+  'Show me while a lesson loads shows that lesson, not the one before',
+  async ({ page }) => {
+    await openLesson(page, 'story-write');
+    await command(page, 'Crash n2');
+    await expect(server(page, 2)).toHaveAttribute('data-state', 'down');
+    const release = await holdBack(page, /lesson-five/);
+    await command(page, 'How many servers can fail?');
+    await expect(page.locator('[data-lesson="commit"]')).toBeVisible();
+    await button(page, 'Show me').click();
+    await release();
+    await expect(metGoals(page).first()).toBeAttached();
+    await expect(page.locator('[data-lesson="commit"]')).toBeVisible();
+    expect(await runName(page)).toBe('Five servers');
+  },
+);
 
 for (const [name, target, cards] of [
   ['n1', '[data-node="1"]', 1],
   ['c1', '[data-client="1"]', 1],
   ['n5', '[data-node="5"]', 0],
 ] as const) {
-  alone(
+  isolatedTest(
     `the card of ${name}, opened while a lesson loads, stays only if its run has ${name}`,
     async ({ page }) => {
       await open(page);
@@ -148,7 +151,7 @@ test('Back and Next open the run that a step belongs to, as it was left', async 
   await expect(metGoals(page)).toHaveCount(1);
 });
 
-alone(
+isolatedTest(
   'a link that is copied in a lesson opens at the same step, goal and moment',
   async ({ page, context }) => {
     await openLesson(page, 'election');

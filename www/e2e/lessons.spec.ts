@@ -2,7 +2,6 @@
 import type { Page } from '@playwright/test';
 import {
   accessible,
-  alone,
   atStep,
   command,
   expect,
@@ -10,6 +9,7 @@ import {
   fits,
   goTo,
   home,
+  isolatedTest,
   open,
   openHome,
   openLesson,
@@ -55,7 +55,7 @@ async function showUntil(page: Page, step?: number): Promise<void> {
 test.describe('on the first visit', () => {
   test.use(FIRST_VISIT);
 
-  alone('two marks explain themselves, one after the other', async ({ page }) => {
+  isolatedTest('two marks explain themselves, one after the other', async ({ page }) => {
     await page.clock.install();
     await open(page);
     const marks = ['election timer', 'not stored yet'];

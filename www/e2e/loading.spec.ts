@@ -5,7 +5,7 @@
 import { readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Locator, Page } from '@playwright/test';
-import { alone, loud as bare, expect, server } from './cluster';
+import { expect, isolatedTest, server, testWithConsoleErrors } from './cluster';
 import { Host } from './host';
 
 const withHost = {
@@ -16,13 +16,13 @@ const withHost = {
     host.close();
   },
 };
-const test = alone.extend<{ host: Host }>(withHost);
+const test = isolatedTest.extend<{ host: Host }>(withHost);
 /** The browser reports a failed download to the console. */
-const loud = bare.extend<{ host: Host }>(withHost);
+const failingDownloadTest = testWithConsoleErrors.extend<{ host: Host }>(withHost);
 // The host compresses. It has a port of its own, so nothing is stored for it: each test is a first
 // visit.
 test.use({ extraHTTPHeaders: {} });
-loud.use({ extraHTTPHeaders: {} });
+failingDownloadTest.use({ extraHTTPHeaders: {} });
 
 const progress = (page: Page): Locator => page.getByRole('progressbar', { name: 'Download' });
 
@@ -127,15 +127,18 @@ test('the site has one WebAssembly, and a host need not know its type', async ({
 });
 
 for (const query of ['', '?embed']) {
-  loud(`a download that breaks off can be tried again: /${query}`, async ({ page, host }) => {
-    const held = host.holdHalfOfCore();
-    await page.goto(host.address + query);
-    await isAboutHalfDone(page);
-    (await held).breakOff();
-    await expect(page.getByRole('alert')).toContainText("The simulation didn't load");
-    await page.getByRole('button', { name: 'Try again' }).click();
-    await expect(server(page, 1)).toBeVisible();
-  });
+  failingDownloadTest(
+    `a download that breaks off can be tried again: /${query}`,
+    async ({ page, host }) => {
+      const held = host.holdHalfOfCore();
+      await page.goto(host.address + query);
+      await isAboutHalfDone(page);
+      (await held).breakOff();
+      await expect(page.getByRole('alert')).toContainText("The simulation didn't load");
+      await page.getByRole('button', { name: 'Try again' }).click();
+      await expect(server(page, 1)).toBeVisible();
+    },
+  );
 }
 
 for (const [part, file, says] of [
@@ -143,7 +146,7 @@ for (const [part, file, says] of [
   ['the worker', /^worker-/, "Its worker didn't load"],
   ["the page's script", /^page-.*\.js$/, "Flotilla didn't load"],
 ] as const) {
-  loud(`the page says that ${part} is missing`, async ({ page, host }) => {
+  failingDownloadTest(`the page says that ${part} is missing`, async ({ page, host }) => {
     const assets = join(host.folder, 'assets');
     for (const name of readdirSync(assets)) if (file.test(name)) rmSync(join(assets, name));
     await page.goto(host.address);

@@ -9,7 +9,7 @@ import { lessonEntry } from '../src/state/lessons/catalogue';
 import { RECOVERY, SOURCE_RULES } from '../src/state/source/catalogue';
 import { chapterOf } from '../src/state/source/chapters';
 import { CODE_MAP, MANUAL } from '../src/ui/external-links';
-import { alone, command, expect, loud, open } from './cluster';
+import { command, expect, isolatedTest, open, testWithConsoleErrors } from './cluster';
 
 const SITE = pathToFileURL(join(ROOT, 'dist/'));
 
@@ -36,7 +36,7 @@ function exists(link: URL): boolean {
   });
 }
 
-loud('every link, anchor and picture of the manual exists', () => {
+testWithConsoleErrors('every link, anchor and picture of the manual exists', () => {
   const broken = ENTRIES.flatMap(({ file, path }) => {
     const page = new URL(`docs/${path}`, SITE);
     const tags = readFileSync(page, 'utf8').replaceAll('&amp;', '&');
@@ -49,39 +49,45 @@ loud('every link, anchor and picture of the manual exists', () => {
   expect(broken).toEqual([]);
 });
 
-loud('the contents list every page, and every rule and topic has a chapter', () => {
-  const unlisted = readdirSync(join(ROOT, 'docs'), { recursive: true, encoding: 'utf8' })
-    .map((name) => `docs/${name.replaceAll('\\', '/')}`)
-    .filter((name) => name.endsWith('.md') && !ENTRIES.some(({ file }) => file === name));
-  expect(unlisted).toEqual(['docs/SUMMARY.md']);
-  const rules = [...Object.keys(SOURCE_RULES), RECOVERY];
-  const chapters = TOPICS.map(({ chapter }) => `docs/how/${chapter}.html`);
-  const links = [MANUAL, CODE_MAP, ...rules.map(chapterOf), ...chapters];
-  expect(links.filter((link) => !exists(new URL(link, SITE)))).toEqual([]);
-});
+testWithConsoleErrors(
+  'the contents list every page, and every rule and topic has a chapter',
+  () => {
+    const unlisted = readdirSync(join(ROOT, 'docs'), { recursive: true, encoding: 'utf8' })
+      .map((name) => `docs/${name.replaceAll('\\', '/')}`)
+      .filter((name) => name.endsWith('.md') && !ENTRIES.some(({ file }) => file === name));
+    expect(unlisted).toEqual(['docs/SUMMARY.md']);
+    const rules = [...Object.keys(SOURCE_RULES), RECOVERY];
+    const chapters = TOPICS.map(({ chapter }) => `docs/how/${chapter}.html`);
+    const links = [MANUAL, CODE_MAP, ...rules.map(chapterOf), ...chapters];
+    expect(links.filter((link) => !exists(new URL(link, SITE)))).toEqual([]);
+  },
+);
 
-loud('the first page of a part links to its other pages, because GitHub has no menu', () => {
-  const unlinked = PARTS.flatMap(({ entries: [first, ...others] }) => {
-    if (!first?.file.endsWith('README.md')) return [];
-    const text = readFileSync(join(ROOT, first.file), 'utf8');
-    const folder = posix.dirname(first.file);
-    return others.filter(({ file }) => !text.includes(`](${posix.relative(folder, file)}`));
-  });
-  expect(unlinked).toEqual([]);
-});
+testWithConsoleErrors(
+  'the first page of a part links to its other pages, because GitHub has no menu',
+  () => {
+    const unlinked = PARTS.flatMap(({ entries: [first, ...others] }) => {
+      if (!first?.file.endsWith('README.md')) return [];
+      const text = readFileSync(join(ROOT, first.file), 'utf8');
+      const folder = posix.dirname(first.file);
+      return others.filter(({ file }) => !text.includes(`](${posix.relative(folder, file)}`));
+    });
+    expect(unlinked).toEqual([]);
+  },
+);
 
-loud('indented commands are code, as on GitHub', () => {
+testWithConsoleErrors('indented commands are code, as on GitHub', () => {
   const page = readFileSync(new URL('docs/start/install.html', SITE), 'utf8');
   expect(page).toMatch(/<pre[^>]*><code[^>]*>cargo install/);
 });
 
-loud('the offline cache leaves the manual out', () => {
+testWithConsoleErrors('the offline cache leaves the manual out', () => {
   const worker = readFileSync(new URL('sw.js', SITE), 'utf8');
   expect(worker).toContain('"index.html"');
   expect(worker).not.toContain('"docs/');
 });
 
-alone(
+isolatedTest(
   'a rule leads to its chapter, whose story is live and follows the theme',
   async ({ page }) => {
     await open(page);
@@ -99,21 +105,24 @@ alone(
   },
 );
 
-alone('on a phone, a search leads to a section, and that to what breaks', async ({ page }) => {
-  await page.setViewportSize({ width: 390, height: 844 });
-  await page.goto('docs/');
-  await page.getByRole('button', { name: 'Contents and search' }).click();
-  await page.getByRole('searchbox').fill('<qqqq>');
-  await expect(page.getByRole('status')).toHaveText('Nothing found for "<qqqq>".');
-  await page.getByRole('searchbox').fill('a snapshot of another clus');
-  await page.keyboard.press('Enter');
-  await expect(page).toHaveURL(/how\/snapshots.html#a-snapshot-of-another-cluster$/);
-  expect(await page.evaluate(() => document.documentElement.scrollWidth)).toBe(390);
-  await page.getByRole('link', { name: 'Watch that happen' }).first().click();
-  await expect(page.getByRole('button', { name: 'Check failed' })).toBeVisible();
-});
+isolatedTest(
+  'on a phone, a search leads to a section, and that to what breaks',
+  async ({ page }) => {
+    await page.setViewportSize({ width: 390, height: 844 });
+    await page.goto('docs/');
+    await page.getByRole('button', { name: 'Contents and search' }).click();
+    await page.getByRole('searchbox').fill('<qqqq>');
+    await expect(page.getByRole('status')).toHaveText('Nothing found for "<qqqq>".');
+    await page.getByRole('searchbox').fill('a snapshot of another clus');
+    await page.keyboard.press('Enter');
+    await expect(page).toHaveURL(/how\/snapshots.html#a-snapshot-of-another-cluster$/);
+    expect(await page.evaluate(() => document.documentElement.scrollWidth)).toBe(390);
+    await page.getByRole('link', { name: 'Watch that happen' }).first().click();
+    await expect(page.getByRole('button', { name: 'Check failed' })).toBeVisible();
+  },
+);
 
-alone(
+isolatedTest(
   "Find anything leads to the manual's search, which knows the same words",
   async ({ page }) => {
     await open(page);
@@ -144,16 +153,19 @@ alone(
   },
 );
 
-alone('on a phone, a long page lists its sections, and a table of text fits', async ({ page }) => {
-  await page.setViewportSize({ width: 390, height: 844 });
-  await page.goto('docs/reference/scenario-settings.html');
-  await page.getByLabel('On this page').getByRole('link', { name: '[storage]' }).click();
-  await expect(page.getByRole('row', { name: /^segment_bytes default:/ })).toBeInViewport({
-    ratio: 1,
-  });
-});
+isolatedTest(
+  'on a phone, a long page lists its sections, and a table of text fits',
+  async ({ page }) => {
+    await page.setViewportSize({ width: 390, height: 844 });
+    await page.goto('docs/reference/scenario-settings.html');
+    await page.getByLabel('On this page').getByRole('link', { name: '[storage]' }).click();
+    await expect(page.getByRole('row', { name: /^segment_bytes default:/ })).toBeInViewport({
+      ratio: 1,
+    });
+  },
+);
 
-alone(
+isolatedTest(
   'what a server compared has a line to it, also after the story was hidden',
   async ({ page }) => {
     await page.setViewportSize({ width: 718, height: 638 });

@@ -2,7 +2,7 @@
 import { readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { BrowserContext, Page } from '@playwright/test';
-import { command, expect, stepUntil, alone as test, title } from './cluster';
+import { command, expect, stepUntil, isolatedTest as test, title } from './cluster';
 import { Host } from './host';
 
 test.use({ serviceWorkers: 'allow' });

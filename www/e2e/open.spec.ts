@@ -6,10 +6,10 @@ import type { Page } from '@playwright/test';
 import { deflateSync, strToU8 } from 'fflate';
 import {
   alertOf,
-  alone,
   atLevel,
   drop,
   expect,
+  isolatedTest,
   open,
   picture,
   SMALL,
@@ -37,7 +37,7 @@ async function explains(page: Page, why: RegExp, description: string): Promise<v
   await expect.poll(() => step(page), description).toBe(before + 1);
 }
 
-alone(
+isolatedTest(
   'a shared link opens the same moment of the same run in another browser',
   async ({ page, browser }) => {
     await open(page);

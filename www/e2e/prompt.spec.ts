@@ -4,7 +4,6 @@ import { commandsIn } from '../src/state/prompt/lines';
 import { replyText } from '../src/state/prompt/reply';
 import {
   accessible,
-  alone,
   atLevel,
   card,
   command,
@@ -13,6 +12,7 @@ import {
   FIRST_VISIT,
   fits,
   goTo,
+  isolatedTest,
   leader,
   open,
   panel,
@@ -333,17 +333,20 @@ test.describe('on a phone, at the first visit', () => {
     storageState: { cookies: [], origins: [] },
   });
 
-  alone('a command needs no other level, and a busy client sends it at once', async ({ page }) => {
-    await open(page);
-    await page.locator('[data-client="1"]').tap();
-    await panel(page).getByRole('button', { name: 'INCR visits' }).tap();
-    await button(page, 'Skip to reply').tap();
-    await expect(replies(page)).toHaveText([/^\(integer\) \d+$/]);
-    await settled(page);
-    await useRealSpeed(page);
-    await type(page, 'EXISTS visits', '(integer) 1');
-    await expect(replies(page).last()).toBeInViewport({ ratio: 1 });
-    await expect(field(page)).toBeInViewport({ ratio: 1 });
-    await fits(page);
-  });
+  isolatedTest(
+    'a command needs no other level, and a busy client sends it at once',
+    async ({ page }) => {
+      await open(page);
+      await page.locator('[data-client="1"]').tap();
+      await panel(page).getByRole('button', { name: 'INCR visits' }).tap();
+      await button(page, 'Skip to reply').tap();
+      await expect(replies(page)).toHaveText([/^\(integer\) \d+$/]);
+      await settled(page);
+      await useRealSpeed(page);
+      await type(page, 'EXISTS visits', '(integer) 1');
+      await expect(replies(page).last()).toBeInViewport({ ratio: 1 });
+      await expect(field(page)).toBeInViewport({ ratio: 1 });
+      await fits(page);
+    },
+  );
 });

@@ -8,13 +8,13 @@ import {
   command,
   expect,
   FIRST_VISIT,
-  loud,
   MOTION,
   open,
   openLesson,
   panel,
   settled,
   test,
+  testWithConsoleErrors,
 } from './cluster';
 import { boxOf } from './position';
 
@@ -317,7 +317,7 @@ test('Why? explains a moment that has two marks', async ({ page }) => {
   await expect(page.locator('[data-why]')).toBeVisible();
 });
 
-loud('a panel that fails says so, and can be closed', async ({ page }) => {
+testWithConsoleErrors('a panel that fails says so, and can be closed', async ({ page }) => {
   await open(page);
   await settled(page);
   await page.evaluate(() => {

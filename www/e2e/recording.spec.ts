@@ -7,12 +7,12 @@ import type { Session } from '../src/state/session/session.svelte';
 import {
   accessible,
   alertOf,
-  alone,
   card,
   command,
   expect,
   fits,
   goTo,
+  isolatedTest,
   leader,
   notice,
   open,
@@ -323,7 +323,7 @@ test('a recording opens on its summary, tells an incident in steps, and estimate
   await expect(title(page)).toHaveText('Recording');
 });
 
-alone('the live view follows a real cluster, and crashes its servers', async ({ page }) => {
+isolatedTest('the live view follows a real cluster, and crashes its servers', async ({ page }) => {
   const cluster = await RealCluster.start(1);
   try {
     await cluster.ready();

@@ -2,12 +2,12 @@
 import { readFile } from 'node:fs/promises';
 import type { Page } from '@playwright/test';
 import { ADDRESS } from './browser';
-import { alone, command, expect, open, openHome, title } from './cluster';
+import { command, expect, isolatedTest, open, openHome, title } from './cluster';
 import { isAt, type Moment } from './moment';
 
 declare const flotilla: { scenario?: { actions: unknown[] }; undo: () => Promise<void> };
 
-alone.use({ reducedMotion: 'reduce' });
+isolatedTest.use({ reducedMotion: 'reduce' });
 
 const draft = (page: Page) => page.getByRole('textbox', { name: 'Scenario' });
 
@@ -16,12 +16,12 @@ for (const release of ['0.5.0', '0.6.0', '0.7.0']) {
   const stored = JSON.parse(await readFile(file, 'utf8'));
   const { moment, recent = [], sessionStorage: ofTab, ...ofOrigin } = stored;
 
-  alone.describe(`the storage of ${release}`, () => {
-    alone.use({
+  isolatedTest.describe(`the storage of ${release}`, () => {
+    isolatedTest.use({
       storageState: { cookies: [], origins: [{ origin: new URL(ADDRESS).origin, ...ofOrigin }] },
     });
 
-    alone('a new tab has the run, the settings and the draft', async ({ page }) => {
+    isolatedTest('a new tab has the run, the settings and the draft', async ({ page }) => {
       await open(page);
       await isAt(page, moment);
       await expect(page.locator('html')).toHaveAttribute('data-theme', 'dark');
@@ -34,7 +34,7 @@ for (const release of ['0.5.0', '0.6.0', '0.7.0']) {
       await expect(draft(page)).toContainText('# Not run yet');
     });
 
-    alone('a tab that is reloaded has its run and its draft', async ({ page }) => {
+    isolatedTest('a tab that is reloaded has its run and its draft', async ({ page }) => {
       await page.addInitScript((items: { name: string; value: string }[]) => {
         for (const { name, value } of items) sessionStorage.setItem(name, value);
       }, ofTab);
@@ -44,7 +44,7 @@ for (const release of ['0.5.0', '0.6.0', '0.7.0']) {
     });
 
     if (recent.length === 0) return;
-    alone('Home opens each saved run', async ({ page }) => {
+    isolatedTest('Home opens each saved run', async ({ page }) => {
       await open(page);
       for (const run of recent as { name: string; moment: Moment }[]) {
         await openHome(page);
@@ -74,7 +74,7 @@ const LOCATIONS: SavedLocation[] = JSON.parse(
 );
 
 for (const saved of LOCATIONS) {
-  alone(`a reload restores a location of 0.7.0 ${saved.what}`, async ({ page }) => {
+  isolatedTest(`a reload restores a location of 0.7.0 ${saved.what}`, async ({ page }) => {
     await page.addInitScript(({ historyState, sessionStorage: items }) => {
       history.replaceState(historyState, '');
       for (const [name, value] of Object.entries(items)) sessionStorage.setItem(name, value);

@@ -6,9 +6,9 @@ import type { Page } from '@playwright/test';
 import {
   accessible,
   alertOf,
-  alone,
   expect,
   fits,
+  isolatedTest,
   open,
   picture,
   SMALL,
@@ -40,7 +40,7 @@ async function savedPicture(page: Page): Promise<{ name: string; content: Buffer
   return { name: file.suggestedFilename(), content: await readFile(await file.path()) };
 }
 
-alone(
+isolatedTest(
   'the code for articles shows the cluster in a frame, with a link to the full page',
   async ({ page, context }) => {
     await open(page);

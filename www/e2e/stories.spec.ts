@@ -7,7 +7,6 @@ import { arrangeStage } from '../src/drawing/arrangement';
 import { FIRST_STORIES } from '../src/state/stories/catalogue';
 import {
   accessibleInBothThemes,
-  alone,
   atStep,
   cached,
   card,
@@ -15,6 +14,7 @@ import {
   expect,
   goTo,
   home,
+  isolatedTest,
   MOTION,
   notice,
   open,
@@ -121,7 +121,7 @@ test('the "What if" is the last step', async ({ page }) => {
   await expect(cached(page, 3, 'color')).toHaveText('blue');
 });
 
-alone('an address with a step shows no other step first', async ({ page }) => {
+isolatedTest('an address with a step shows no other step first', async ({ page }) => {
   await page.addInitScript(() => {
     new MutationObserver(() => {
       const step = document.querySelector<HTMLElement>('[aria-current="step"]');
@@ -138,7 +138,7 @@ test('an address with an unknown step says so, and shows the first', async ({ pa
   await atStep(page, 1);
 });
 
-alone('Next leads to the second step, however early it is clicked', async ({ page }) => {
+isolatedTest('Next leads to the second step, however early it is clicked', async ({ page }) => {
   await page.addInitScript(() => {
     new MutationObserver((_, observer) => {
       const next = document.querySelector<HTMLElement>('ol + footer .solid');

@@ -1,11 +1,11 @@
 /** How the drawing shows a step. Native tests hold which messages and entries each step has. */
 import type { Page } from '@playwright/test';
 import {
-  alone,
   atStep,
   command,
   expect,
   FIRST_VISIT,
+  isolatedTest,
   open,
   panel,
   pauseClock,
@@ -47,7 +47,7 @@ test("a write's round trip is drawn as chips, and the rest is muted", async ({ p
   await expect(page.locator('[data-more]').first()).toHaveText('1 more key');
 });
 
-alone(
+isolatedTest(
   'the servers clear the panel although the layout changes often in a frame',
   async ({ page }) => {
     await page.emulateMedia({ reducedMotion: 'no-preference' });

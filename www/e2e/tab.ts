@@ -90,7 +90,9 @@ export class Tab {
     await page.addInitScript(prepare);
     for (const lasting of ['route', 'addInitScript'] as const) {
       page[lasting] = () => {
-        throw new Error(`${lasting} would change later tests: use \`alone\` in place of \`test\``);
+        throw new Error(
+          `${lasting} would change later tests: use \`isolatedTest\` in place of \`test\``,
+        );
       };
     }
     page.on('domcontentloaded', () => Tab.#empty.delete(page));

@@ -2,7 +2,6 @@
 import type { Page } from '@playwright/test';
 import {
   accessible,
-  alone,
   caption,
   choose,
   drop,
@@ -10,6 +9,7 @@ import {
   fasten,
   fits,
   goTo,
+  isolatedTest,
   leader,
   notice,
   open,
@@ -336,7 +336,7 @@ test.describe('an action on the timeline', () => {
   test.describe('by finger', () => {
     test.use({ hasTouch: true });
 
-    alone('is deleted by a tap near it', async ({ page }) => {
+    isolatedTest('is deleted by a tap near it', async ({ page }) => {
       await page.setViewportSize({ width: 390, height: 844 });
       const [x, y] = await on(page, crash);
       await page.touchscreen.tap(x + 15, y);
@@ -347,7 +347,7 @@ test.describe('an action on the timeline', () => {
       await expect(notice(page)).toHaveText('Removed: "n2 crashed".');
     });
 
-    alone('stands before later ones, if a tap is near several', async ({ page }) => {
+    isolatedTest('stands before later ones, if a tap is near several', async ({ page }) => {
       await page.setViewportSize({ width: 390, height: 844 });
       await goTo(page, 2_150_000);
       await page.keyboard.press('1');

@@ -6,9 +6,9 @@ import {
   type Input,
   type Outcome,
   STORY,
-  type TellingState,
   transition,
   type Walkthrough,
+  type WalkthroughState,
 } from '../src/state/walkthrough/transition';
 
 const own = (ids: number[], before?: Walkthrough): ActionWalkthrough => ({
@@ -40,7 +40,7 @@ const AT_RECOVERY: Input = { is: 'reachedRecovery', time: 5 };
  * The state before, the input, and the outcome. What they leave out is as in free play without
  * steps.
  */
-const TABLE: Record<string, [Partial<TellingState>, Input, Partial<Outcome>]> = {
+const TABLE: Record<string, [Partial<WalkthroughState>, Input, Partial<Outcome>]> = {
   'a run opens its story': [
     open(own([1])),
     { is: 'opened', task: 'free', hasStory: true },
@@ -141,7 +141,7 @@ const TABLE: Record<string, [Partial<TellingState>, Input, Partial<Outcome>]> = 
 };
 
 test('each input leads to the right walkthrough', () => {
-  const free: TellingState = { task: 'free', walkthrough: undefined, offered: [] };
+  const free: WalkthroughState = { task: 'free', walkthrough: undefined, offered: [] };
   for (const [name, [before, input, after]] of Object.entries(TABLE))
     expect
       .soft(transition({ ...free, ...before }, input), name)

@@ -1,7 +1,7 @@
 /** The page under a browser's translation. */
 import type { Page } from '@playwright/test';
 import { splitLiterals } from '../src/ui/literals';
-import { alone, command, expect, goTo, open, settled, title } from './cluster';
+import { command, expect, goTo, isolatedTest, open, settled, title } from './cluster';
 
 /**
  * Runs in the page. As Chrome does, it replaces each text node outside SVG by two nested fonts, and
@@ -79,7 +79,7 @@ async function expectSameTexts(
 const nextStep = (page: Page): Promise<void> => click(page, 'Next');
 
 /** `original` has a context of its own, because tabs of one context continue each other's run. */
-const test = alone.extend<{ original: Page }>({
+const test = isolatedTest.extend<{ original: Page }>({
   reducedMotion: 'reduce',
   original: async ({ browser }, use) => {
     const original = await browser.newPage({ reducedMotion: 'reduce' });
@@ -127,7 +127,7 @@ test('a translated summary stays true', async ({ page, original }) => {
   ]);
 });
 
-alone('the comments of a rule are translated, and its code is not', async ({ page }) => {
+isolatedTest('the comments of a rule are translated, and its code is not', async ({ page }) => {
   await open(page);
   await command(page, 'The rule for a lease');
   await page.evaluate(translate);

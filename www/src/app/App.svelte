@@ -99,7 +99,7 @@ $effect(() => {
 $effect(() => {
   if (!tool.fault || !sheets.current) return;
   // The steps of an action stay, so that they continue after the fault.
-  untrack(() => (page.telling.actionWalkthrough ? panel.clear() : panel.close()));
+  untrack(() => (page.walkthroughs.actionWalkthrough ? panel.clear() : panel.close()));
 });
 /** Whether the lesson is shown in brief, because another panel has taken its place. */
 const brief = $derived(inLesson && isPanelOpen);

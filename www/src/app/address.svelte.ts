@@ -212,7 +212,7 @@ export class Address {
         query,
         this.#page.openScenario(scenario, { keepsView: true }),
       );
-    else if (logs !== null) await this.#page.givenLogs.openWith(logs.replaceAll('/', '\n'));
+    else if (logs !== null) await this.#page.customLogs.openWith(logs.replaceAll('/', '\n'));
     return (exercise ?? scenario ?? logs) !== null;
   }
 

@@ -8,7 +8,7 @@ import type { NodeView } from '../engine/core';
 import { FaultTool } from '../state/commands/fault-tool.svelte';
 import type { MenuEntry, OpenMenu } from '../state/commands/menus';
 import { Compare } from '../state/compare.svelte';
-import { GivenLogs } from '../state/custom-logs.svelte';
+import { CustomLogs } from '../state/custom-logs.svelte';
 import { Draft } from '../state/exercises/draft.svelte';
 import { Exercises } from '../state/exercises/exercises.svelte';
 import { Search } from '../state/failure-search.svelte';
@@ -38,7 +38,7 @@ import { Subject } from '../state/stories/subject.svelte';
 import { Plans } from '../state/tour/plans';
 import { Tour } from '../state/tour/tour.svelte';
 import { Views } from '../state/views.svelte';
-import { Telling } from '../state/walkthrough/controller.svelte';
+import { WalkthroughController } from '../state/walkthrough/controller.svelte';
 import { currentEvent } from '../state/walkthrough/current-event';
 import { OwnWrites } from '../state/walkthrough/own-writes.svelte';
 import { WalkthroughPlace } from '../state/walkthrough/place';
@@ -70,26 +70,32 @@ export class Page {
   readonly views = new Views(this.session.shown);
   readonly story = new Story(this.session, this.panel);
   readonly subject = new Subject(this.session.shown, this.story);
-  readonly telling = new Telling(this.session, this.panel, this.views, this.story, this.lessons);
-  readonly recovery = new Recovery(this.session, this.story, this.telling);
-  readonly steps = new Steps(this.session, this.panel, this.story, this.telling, this.lessons);
+  readonly walkthroughs = new WalkthroughController(
+    this.session,
+    this.panel,
+    this.views,
+    this.story,
+    this.lessons,
+  );
+  readonly recovery = new Recovery(this.session, this.story, this.walkthroughs);
+  readonly steps = new Steps(this.session, this.panel, this.story, this.walkthroughs, this.lessons);
   readonly #walkthrough = new WalkthroughPlace(
     this.session,
     this.story,
-    this.telling,
+    this.walkthroughs,
     this.recovery,
   );
   readonly locator = new Locator(this.session, this.lessons, this.#walkthrough, this.views);
   readonly scenarios = new Scenarios(this.session, this.locator);
-  readonly ownWrites = new OwnWrites(this.session, this.scenarios, this.story, this.telling);
+  readonly ownWrites = new OwnWrites(this.session, this.scenarios, this.story, this.walkthroughs);
   readonly #plans = new Plans(
     this.session,
     this.story,
-    this.telling,
+    this.walkthroughs,
     this.recovery,
     this.ownWrites,
   );
-  readonly tour = new Tour(this.session, this.story, this.telling, this.#plans);
+  readonly tour = new Tour(this.session, this.story, this.walkthroughs, this.#plans);
   readonly rules = new OwnRules(this.session, this.panel);
   readonly exercises = new Exercises(this.session, this.panel, this.views, this.rules);
   readonly draft = new Draft();
@@ -98,9 +104,9 @@ export class Page {
    * The failure search. There is one search at a time, and it goes on while its panel is closed.
    */
   readonly search = new Search();
-  readonly givenLogs = new GivenLogs(this.session, this.panel, this.views, this.scenarios);
+  readonly customLogs = new CustomLogs(this.session, this.panel, this.views, this.scenarios);
   readonly keys = new Keys(this.session, this.panel, this.lessons, this.story);
-  readonly incidents = new Incidents(this.session, this.views, this.story, this.telling);
+  readonly incidents = new Incidents(this.session, this.views, this.story, this.walkthroughs);
   readonly compare = new Compare(
     this.session,
     this.panel,
@@ -114,7 +120,7 @@ export class Page {
   readonly figure = new Figure(this.session, this.panel, this.focus, this.story);
   readonly source = new RuleSource(this.session, this.panel, this.focus);
   readonly diagram = new SequenceDiagram(this.session);
-  readonly prompt = new Prompt(this.session, this.telling, this.story);
+  readonly prompt = new Prompt(this.session, this.walkthroughs, this.story);
   readonly commandLine = new CommandLine(this.session, this.panel);
   readonly presenting = new Presenting(this.panel);
   readonly theme = new ThemeChoice();
@@ -149,9 +155,9 @@ export class Page {
 
   readonly isAboutRecovery = $derived.by(() => {
     if (this.lessons.lesson?.id === RECOVERY_LESSON) return true;
-    const { builtIn, basis } = this.scenarios;
+    const { builtIn, sourceScenario } = this.scenarios;
     const groupOf = (wanted?: string) => builtIn.find(({ id }) => id === wanted)?.group;
-    return basis !== undefined && groupOf(basis) === groupOf(RECOVERY_SCENARIO);
+    return sourceScenario !== undefined && groupOf(sourceScenario) === groupOf(RECOVERY_SCENARIO);
   });
 
   /**
@@ -279,16 +285,16 @@ export class Page {
 
   /** Opens a message's card, and pauses the run until it closes. */
   openMessage(id: number): void {
-    this.telling.playsOnLater ||= this.session.playback.playing;
+    this.walkthroughs.playsOnLater ||= this.session.playback.playing;
     if (this.session.playback.playing) this.session.playback.togglePlay();
     this.session.select({ message: id });
   }
 
   #resume(): void {
     const { playback } = this.session;
-    if (this.telling.playsOnLater && !playback.playing && !this.telling.actionWalkthrough)
+    if (this.walkthroughs.playsOnLater && !playback.playing && !this.walkthroughs.actionWalkthrough)
       playback.togglePlay();
-    this.telling.playsOnLater = false;
+    this.walkthroughs.playsOnLater = false;
   }
 
   /** Opens what led to an event: to the current one, if none is given. */

@@ -15,7 +15,7 @@ import AnyChecks from '../features/panels/AnyChecks.svelte';
 import Branches from '../features/panels/Branches.svelte';
 import Events from '../features/panels/Events.svelte';
 import FindFailure from '../features/panels/FindFailure.svelte';
-import KnownBugs from '../features/panels/InjectedBugs.svelte';
+import InjectedBugs from '../features/panels/InjectedBugs.svelte';
 import Logs from '../features/panels/Logs.svelte';
 import Messages from '../features/panels/Messages.svelte';
 import Settings from '../features/panels/Settings.svelte';
@@ -43,7 +43,7 @@ export const PANELS: Record<PanelId, Component> = {
   edit: Editor,
   table: TablePanel,
   share: Share,
-  bugs: KnownBugs,
+  bugs: InjectedBugs,
   failure: FindFailure,
   rule: WriteRule,
   logs: Logs,

@@ -22,7 +22,7 @@ latency = "10ms"
 sync_latency = "2ms"
 `;
 
-export class GivenLogs {
+export class CustomLogs {
   text: string = $state(EXAMPLES[0].text);
   answers: LogAnswers | undefined = $state.raw();
   /** Resolves when the core has answered every edit so far. */

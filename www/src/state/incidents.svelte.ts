@@ -6,7 +6,7 @@ import { REPLACED } from './session/replaced';
 import type { Session } from './session/session.svelte';
 import type { Story } from './stories/story.svelte';
 import type { Views } from './views.svelte';
-import type { Telling } from './walkthrough/controller.svelte';
+import type { WalkthroughController } from './walkthrough/controller.svelte';
 
 /** How many steps one call summarizes. The core answers other queries between calls. */
 const STEPS_PER_CALL = 10_000;
@@ -48,7 +48,7 @@ export class Incidents {
     private readonly session: Session,
     private readonly views: Views,
     private readonly story: Story,
-    private readonly telling: Telling,
+    private readonly walkthroughs: WalkthroughController,
   ) {
     let wasFile = false;
     const isFile = $derived(session.shown.recording?.isLive === false);
@@ -104,7 +104,7 @@ export class Incidents {
       time,
       event: undefined,
     }));
-    await this.telling.open({ of: 'incident', title, steps: storySteps });
+    await this.walkthroughs.open({ of: 'incident', title, steps: storySteps });
     await this.story.show(0);
   }
 

@@ -6,7 +6,7 @@ export type PanelId =
   | 'card'
   /** The description of a scenario that was just opened. */
   | 'about'
-  /** The steps of the walkthrough. Only `Telling` opens it. */
+  /** The steps of the walkthrough. Only `WalkthroughController` opens it. */
   | 'story'
   /** The history of the key that is followed. */
   | 'key'

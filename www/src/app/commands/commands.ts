@@ -203,8 +203,8 @@ const COMMANDS: readonly Command[] = [
     name: 'Story of this scenario',
     icon: BookOpen,
     keywords: 'steps',
-    run: ({ session, panel, telling }) =>
-      session.shown.hasStory ? telling.open(STORY) : panel.open('about'),
+    run: ({ session, panel, walkthroughs }) =>
+      session.shown.hasStory ? walkthroughs.open(STORY) : panel.open('about'),
   },
   {
     id: 'next-step',
@@ -247,11 +247,11 @@ const COMMANDS: readonly Command[] = [
   {
     id: 'open-steps',
     name: 'Open the steps after each action',
-    nameNow: ({ telling }) =>
-      telling.opensItself ? "Don't open the steps after each action" : undefined,
+    nameNow: ({ walkthroughs }) =>
+      walkthroughs.opensItself ? "Don't open the steps after each action" : undefined,
     icon: BookOpen,
     keywords: 'automatically',
-    run: ({ telling }) => telling.setOpensItself(!telling.opensItself),
+    run: ({ walkthroughs }) => walkthroughs.setOpensItself(!walkthroughs.opensItself),
   },
   {
     id: 'back',

@@ -10,24 +10,24 @@ import PanelBody from '../../ui/PanelBody.svelte';
 import PanelHeader from '../../views/PanelHeader.svelte';
 
 const page = getPage();
-const { givenLogs } = page;
-const answers = $derived(givenLogs.answers);
+const { customLogs } = page;
+const answers = $derived(customLogs.answers);
 const id = $props.id();
 const narrow = new MediaQuery('(max-width: 1099px), (max-height: 499px)');
 let showsHow = $state(false);
 
-const examples = EXAMPLES.map(({ name, text }) => ({ name, run: () => givenLogs.type(text) }));
-const lines = $derived(Math.max(3, Math.min(10, givenLogs.text.split('\n').length)));
+const examples = EXAMPLES.map(({ name, text }) => ({ name, run: () => customLogs.type(text) }));
+const lines = $derived(Math.max(3, Math.min(10, customLogs.text.split('\n').length)));
 /** The servers whose typed names don't end with their numbers in the playground. */
 const renamed = $derived(answers?.rows.filter((row) => !row.name.endsWith(`${row.id}`)) ?? []);
 </script>
 
 <PanelHeader title="Start from custom logs" />
 <PanelBody label="Start from custom logs">
-  {#if givenLogs.isOfRun && !givenLogs.atRest}
+  {#if customLogs.isOfRun && !customLogs.atRest}
     <div class="ends">
       <p class="soft small">These answers are about the start of the run.</p>
-      <button class="quiet" onclick={() => givenLogs.startOver()}>Start over</button>
+      <button class="quiet" onclick={() => customLogs.startOver()}>Start over</button>
     </div>
   {/if}
   <div class="field">
@@ -39,7 +39,7 @@ const renamed = $derived(answers?.rows.filter((row) => !row.name.endsWith(`${row
       autocapitalize="off"
       translate="no"
       aria-invalid={Boolean(answers?.error)}
-      bind:value={() => givenLogs.text, (text) => void givenLogs.type(text)}
+      bind:value={() => customLogs.text, (text) => void customLogs.type(text)}
     ></textarea>
     {#if renamed.length > 0}
       <p class="soft small">{renamed.map((row) => `${row.name} is n${row.id}`).join(', ')}.</p>
@@ -76,7 +76,7 @@ const renamed = $derived(answers?.rows.filter((row) => !row.name.endsWith(`${row
       This list is left out while the logs show the same answers: in a wide window, at the start of
       the run.
     -->
-    {#if narrow.current || !givenLogs.atRest}
+    {#if narrow.current || !customLogs.atRest}
       <ul aria-label="Who can win">
         {#each answers.rows.filter(({ election }) => election) as row (row.id)}
           <li><b>n{row.id}</b> {row.election}</li>
@@ -91,12 +91,12 @@ const renamed = $derived(answers?.rows.filter((row) => !row.name.endsWith(`${row
 <div class="ends buttons">
   {#if answers?.larger}
     {@const { label, text } = answers.larger}
-    <button class="solid" onclick={() => givenLogs.type(text.trim())}>{label}</button>
+    <button class="solid" onclick={() => customLogs.type(text.trim())}>{label}</button>
   {:else if answers?.loss}
     <button
       class="solid"
       data-tip="Plays the loss of entry {answers.loss.index} of term {answers.loss.term}"
-      onclick={() => givenLogs.watchLoss()}
+      onclick={() => customLogs.watchLoss()}
     >
       Watch that happen
     </button>

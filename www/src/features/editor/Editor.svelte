@@ -12,7 +12,7 @@ import PanelHeader from '../../views/PanelHeader.svelte';
 import type { Field } from './code-mirror';
 
 const page = getPage();
-const { session, scenarios, editor, story, telling, panel } = page;
+const { session, scenarios, editor, story, walkthroughs, panel } = page;
 const { shown, queue } = session;
 /**
  * The pause in typing before the text is checked, in milliseconds. An unfinished word is no
@@ -120,7 +120,7 @@ function mount(host: HTMLElement, FieldClass: typeof Field): () => void {
 <PanelHeader title="Edit as text">
   {#snippet beside()}
     {#if story.written && !editor.isChanged}
-      <button onclick={() => telling.open(STORY)}>Show the story</button>
+      <button onclick={() => walkthroughs.open(STORY)}>Show the story</button>
     {:else if editor.isChanged}
       <button data-tip="Shows the text of the run" onclick={() => editor.discard()}>
         Discard changes

@@ -14,7 +14,7 @@ import PanelHeader from '../../views/PanelHeader.svelte';
 import TraceWarning from '../../views/trace/TraceWarning.svelte';
 
 let { trace }: { trace: TraceView } = $props();
-const { story, telling } = getPage();
+const { story, walkthroughs } = getPage();
 
 const { failure, checks, inDoubt, warnings, notCovered } = $derived(trace);
 const hasVerdict = $derived(Boolean(failure) || !inDoubt);
@@ -23,7 +23,7 @@ const passed = $derived(hasVerdict ? others.filter(({ off }) => !off) : []);
 const off = $derived(others.filter(({ off }) => off));
 
 function show(): void {
-  void telling.open(STORY);
+  void walkthroughs.open(STORY);
   void story.show(story.steps.length - 1);
 }
 </script>

@@ -3,11 +3,11 @@
 import { getPage } from '../../state/context';
 import TourProgress from './TourProgress.svelte';
 
-const { tour, telling, ownWrites } = getPage();
+const { tour, walkthroughs, ownWrites } = getPage();
 
 function explore(): void {
   if (ownWrites.resting) void ownWrites.wake(ownWrites.resting);
-  else telling.playOn();
+  else walkthroughs.playOn();
 }
 </script>
 

@@ -19,7 +19,7 @@ import RecoveryTable from './RecoveryTable.svelte';
 import StepText from './StepText.svelte';
 
 const page = getPage();
-const { story, telling, recovery, session, scenarios, lessons, panel, views } = page;
+const { story, walkthroughs, recovery, session, scenarios, lessons, panel, views } = page;
 /**
  * Which run is shown: the story as written (`told`), its "What if", or one that the visitor has
  * `changed`.
@@ -32,7 +32,7 @@ const isStepUnreachable = $derived(story.neverComes);
 
 /** The id of the story, if it comes with the playground. */
 const builtInId = $derived(
-  story.generated ? undefined : STORY_ORDER.find((id) => id === scenarios.basis),
+  story.generated ? undefined : STORY_ORDER.find((id) => id === scenarios.sourceScenario),
 );
 const isActionWalkthrough = $derived(story.generated?.of === 'actions');
 const isWalkthroughOver = $derived(isActionWalkthrough && story.isOver);
@@ -59,7 +59,7 @@ async function copyCommand(command: string): Promise<void> {
 }
 
 async function returnToStory(): Promise<void> {
-  await telling.open(STORY);
+  await walkthroughs.open(STORY);
   await story.returnToStory();
 }
 
@@ -111,10 +111,10 @@ function done(): void {
           </div>
         {/if}
       {/if}
-      {#if isWalkthroughOver && telling.canContinue}
-        <button class="link" onclick={() => telling.lookFurther()}>Look further ahead</button>
+      {#if isWalkthroughOver && walkthroughs.canContinue}
+        <button class="link" onclick={() => walkthroughs.lookFurther()}>Look further ahead</button>
       {/if}
-      {#if isWalkthroughOver && telling.needsRescue}
+      {#if isWalkthroughOver && walkthroughs.needsRescue}
         <p>
           If their data is gone for good,
           <a href="docs/operate/backup.html#rescue" target="_blank" rel="noopener">a rescue</a>
@@ -124,7 +124,7 @@ function done(): void {
     {/if}
   {/snippet}
   {#snippet below()}
-    {#if isWalkthroughOver && telling.experiments.length > 0}
+    {#if isWalkthroughOver && walkthroughs.experiments.length > 0}
       <Experiments />
     {/if}
   {/snippet}
@@ -146,7 +146,7 @@ function done(): void {
   {#snippet forward()}
     {#if isActionWalkthrough}
       {#if !(isSmall && offersSnapshotWhatIf)}
-        <button class="quiet" onclick={() => telling.playOn()}>Resume run</button>
+        <button class="quiet" onclick={() => walkthroughs.playOn()}>Resume run</button>
       {/if}
       <!-- Nothing takes the place of Next, so that one click too many changes nothing. -->
       <button

@@ -1,5 +1,5 @@
 /**
- * The commands that let a visitor decide elections: held timers, the paper's rules, and given logs.
+ * The commands that let a visitor decide elections: held timers, the paper's rules and custom logs.
  */
 import FileText from '@lucide/svelte/icons/file-text';
 import Table from '@lucide/svelte/icons/table';
@@ -60,6 +60,6 @@ export const ELECTION_COMMANDS: readonly Command[] = [
     icon: Table,
     tip: 'Type any logs, and see who can win and which entries are safe',
     keywords: 'table given type enter own custom who can win safe entries possible exam quiz',
-    run: ({ givenLogs }) => givenLogs.open(),
+    run: ({ customLogs }) => customLogs.open(),
   },
 ];

@@ -18,7 +18,7 @@ import { goalKey, LessonState, type Progress } from './lesson-state';
 import { LessonPicture } from './picture.svelte';
 import type { LessonPlace, Moment } from './place';
 import { storyOfLesson } from './released';
-import { type LessonMemory, loadMemory, mergeMemory, saveMemory } from './saved-progress';
+import { loadProgress, mergeProgress, type SavedProgress, saveProgress } from './saved-progress';
 
 const DEFAULT_SPEED = 1 / 50;
 /** A step that begins this far from the moment shown says so, in microseconds. */
@@ -44,7 +44,7 @@ export class Lessons implements StepList {
   missed: string | undefined = $state();
   /** The last answer, if it was wrong. */
   wrong: number | undefined = $state();
-  memory: LessonMemory = $state.raw(loadMemory());
+  savedProgress: SavedProgress = $state.raw(loadProgress());
   /** Whether the first lesson is offered. */
   offered = $state(false);
   /** Whether the lesson has opened where someone left it. */
@@ -107,7 +107,7 @@ export class Lessons implements StepList {
     });
     $effect(() =>
       on(window, 'storage', () => {
-        this.memory = mergeMemory(this.memory);
+        this.savedProgress = mergeProgress(this.savedProgress);
       }),
     );
     this.#ending = new StepEnding(session.shown, this);
@@ -146,7 +146,7 @@ export class Lessons implements StepList {
     const address = new URLSearchParams(location.search);
     const namesRun =
       location.hash !== '' || ['embed', ...RUN_PARAMETERS].some((name) => address.has(name));
-    return !namesRun && !this.memory.greeted && this.memory.done.length === 0;
+    return !namesRun && !this.savedProgress.greeted && this.savedProgress.done.length === 0;
   }
 
   /**
@@ -169,7 +169,7 @@ export class Lessons implements StepList {
 
   decline(): void {
     this.offered = false;
-    this.#remember({ ...this.memory, greeted: true });
+    this.#remember({ ...this.savedProgress, greeted: true });
   }
 
   async begin(id: string): Promise<void> {
@@ -565,19 +565,19 @@ export class Lessons implements StepList {
    * Whether a lesson or a story is completed. A lesson counts for the story that has replaced it.
    */
   isDone(id: string): boolean {
-    return this.memory.done.some((done) => (storyOfLesson(done) ?? done) === id);
+    return this.savedProgress.done.some((done) => (storyOfLesson(done) ?? done) === id);
   }
 
   /** Remembers that the visitor has completed this lesson or story. */
   complete(id: string): void {
-    if (!this.memory.done.includes(id))
-      this.#remember({ done: [...this.memory.done, id], greeted: true });
+    if (!this.savedProgress.done.includes(id))
+      this.#remember({ done: [...this.savedProgress.done, id], greeted: true });
   }
 
-  #remember(memory: LessonMemory): void {
-    this.memory = mergeMemory(memory);
-    const isSaved = saveMemory(this.memory);
-    if (!isSaved && memory.done.length > 0)
+  #remember(progress: SavedProgress): void {
+    this.savedProgress = mergeProgress(progress);
+    const isSaved = saveProgress(this.savedProgress);
+    if (!isSaved && progress.done.length > 0)
       this.#session.feedback.notice =
         "Your progress isn't saved: the browser's storage is full or turned off.";
   }

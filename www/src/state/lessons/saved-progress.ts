@@ -7,16 +7,16 @@ const KEY = 'flotilla.lessons';
  * The stored progress. Its form must stay, because browsers have it from earlier versions of the
  * playground.
  */
-export interface LessonMemory {
+export interface SavedProgress {
   /** Ids of completed lessons. */
   readonly done: readonly string[];
   /** Whether the first lesson was offered, and taken or declined. */
   readonly greeted: boolean;
 }
 
-const NOTHING: LessonMemory = { done: [], greeted: false };
+const NOTHING: SavedProgress = { done: [], greeted: false };
 
-export function loadMemory(): LessonMemory {
+export function loadProgress(): SavedProgress {
   try {
     const stored: unknown = JSON.parse(readSetting(KEY) ?? '{}');
     if (typeof stored !== 'object' || stored === null) return NOTHING;
@@ -31,15 +31,15 @@ export function loadMemory(): LessonMemory {
 }
 
 /** Adds what other tabs have stored meanwhile. */
-export function mergeMemory(memory: LessonMemory): LessonMemory {
-  const stored = loadMemory();
+export function mergeProgress(progress: SavedProgress): SavedProgress {
+  const stored = loadProgress();
   return {
-    done: [...new Set([...stored.done, ...memory.done])],
-    greeted: stored.greeted || memory.greeted,
+    done: [...new Set([...stored.done, ...progress.done])],
+    greeted: stored.greeted || progress.greeted,
   };
 }
 
 /** Stores the progress. Returns false if the browser doesn't store it. */
-export function saveMemory(memory: LessonMemory): boolean {
-  return writeSetting(KEY, JSON.stringify(memory));
+export function saveProgress(progress: SavedProgress): boolean {
+  return writeSetting(KEY, JSON.stringify(progress));
 }

@@ -6,7 +6,7 @@ import { untrack } from 'svelte';
 import { SvelteMap } from 'svelte/reactivity';
 import type { Session } from '../session/session.svelte';
 import type { Story } from '../stories/story.svelte';
-import type { Telling } from '../walkthrough/controller.svelte';
+import type { WalkthroughController } from '../walkthrough/controller.svelte';
 import type { CommandRow } from './help';
 import { commandsIn } from './lines';
 import { RAISE_LEVEL, Terminal } from './terminal.svelte';
@@ -35,7 +35,7 @@ export class Prompt {
 
   constructor(
     private readonly session: Session,
-    private readonly telling: Telling,
+    private readonly walkthroughs: WalkthroughController,
     private readonly story: Story,
   ) {
     // Ignore a failure, because the playground already reports a core that doesn't load.
@@ -62,7 +62,7 @@ export class Prompt {
 
   /** Whether the steps of an action are open, so that the visitor moves time. */
   get #hasSteps(): boolean {
-    return this.telling.actionWalkthrough !== undefined;
+    return this.walkthroughs.actionWalkthrough !== undefined;
   }
 
   async #load(): Promise<void> {
@@ -163,8 +163,9 @@ export class Prompt {
     const before = terminal.state?.changedAt;
     await this.story.show(this.story.steps.length - 1);
     const { open, changedAt } = terminal.state ?? {};
-    if (open?.waitsFor !== 'reply' || changedAt === before || !this.telling.canContinue) return;
-    await this.telling.lookFurther();
+    if (open?.waitsFor !== 'reply' || changedAt === before || !this.walkthroughs.canContinue)
+      return;
+    await this.walkthroughs.lookFurther();
     await this.#showOutcome(terminal);
   }
 

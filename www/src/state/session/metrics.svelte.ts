@@ -16,7 +16,7 @@ interface Results {
 const READ_EVERY = 250;
 
 /** A query whose result follows the moment shown. Create it in a component, with which it ends. */
-export class Measures<K extends keyof Results> {
+export class MetricsReader<K extends keyof Results> {
   result: Results[K] | undefined = $state.raw();
   #reading = false;
   /** Whether the moment shown has changed since the last query. */

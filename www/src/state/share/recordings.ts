@@ -76,7 +76,7 @@ export async function openAnyFile(
   return true;
 }
 
-/** The basis of the example recording. */
+/** The source scenario of the example recording. */
 export const EXAMPLE = 'example-recording';
 
 export async function fetchExample(): Promise<RunSource> {

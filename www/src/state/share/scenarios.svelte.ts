@@ -26,7 +26,7 @@ import { hasTrace, saveTrace, traceFragment } from './open-trace';
 import { fetchExample, liveToken, openAnyFile, openLive } from './recordings';
 import { isUnansweredExercise, type SavedRun } from './saved-run';
 import { checkFileSize, tooLargeToSave } from './size-limits';
-import { basisOfReleased } from './source-scenario';
+import { sourceScenarioByName } from './source-scenario';
 
 /**
  * The opening times of scenarios that begin with seconds of writes: shortly before something else
@@ -57,9 +57,11 @@ export class Scenarios {
     return this.builtIn.find(({ id }) => id === storyOfLesson(lesson.id));
   });
   /** The id of the built-in scenario that the run comes from, if any. */
-  readonly basis: string | undefined = $derived.by(() => {
+  readonly sourceScenario: string | undefined = $derived.by(() => {
     const { basis, shown } = this.#session;
-    return basis ?? (shown.trace ? undefined : basisOfReleased(shown.scenario?.name, this.builtIn));
+    return (
+      basis ?? (shown.trace ? undefined : sourceScenarioByName(shown.scenario?.name, this.builtIn))
+    );
   });
   readonly #session: Session;
   readonly #locator: Locator;

@@ -1,14 +1,14 @@
-/** A run's basis is the built-in scenario that it comes from, however it has been changed since. */
+/** A run's source scenario is the built-in one that it comes from, even after changes. */
 import type { ScenarioInfo } from '../../engine/core';
 
-/** The basis of the first screen's run. */
+/** The source scenario of the first screen's run. */
 export const FIRST_SCREEN = 'first-screen';
 
 /**
- * Finds the basis of a run in a released format that has none: a link, a file, or a saved run up to
- * 0.6.0.
+ * Finds the source scenario of a run in a released format that has none: a link, a file, or a saved
+ * run up to 0.6.0.
  */
-export function basisOfReleased(
+export function sourceScenarioByName(
   name: string | undefined,
   builtIn: readonly ScenarioInfo[],
 ): string | undefined {

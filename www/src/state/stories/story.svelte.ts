@@ -1,6 +1,6 @@
 /**
- * Goes through the steps of the open walkthrough, which `Telling` chooses: the scenario's story, or
- * generated ones. The moment shown decides which step is current.
+ * Goes through the steps of the open walkthrough, which `WalkthroughController` chooses: the
+ * scenario's story, or generated ones. The moment shown decides which step is current.
  */
 
 import { untrack } from 'svelte';

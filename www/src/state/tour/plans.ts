@@ -3,7 +3,7 @@ import type { NextExperiment } from '../../engine/core';
 import { ACTION_WAITS, type Move } from '../session/actions.svelte';
 import type { Session } from '../session/session.svelte';
 import type { Story } from '../stories/story.svelte';
-import type { Telling } from '../walkthrough/controller.svelte';
+import type { WalkthroughController } from '../walkthrough/controller.svelte';
 import { type OwnWrites, SETTLE } from '../walkthrough/own-writes.svelte';
 import type { Recovery } from '../walkthrough/recovery.svelte';
 
@@ -21,7 +21,7 @@ export class Plans {
   constructor(
     private readonly session: Session,
     private readonly story: Story,
-    private readonly telling: Telling,
+    private readonly walkthroughs: WalkthroughController,
     private readonly recovery: Recovery,
     private readonly ownWrites: OwnWrites,
   ) {}
@@ -30,7 +30,7 @@ export class Plans {
     if (experiment.is === 'heal') return this.#plan('Heal the network', { do: 'heal' });
     if (experiment.is === 'write') return this.#plan('Send a write', this.ownWrites.next);
     if (experiment.is === 'repair') {
-      const repair = this.telling.view?.repairs[experiment.index];
+      const repair = this.walkthroughs.view?.repairs[experiment.index];
       return this.#plan(repair?.name ?? '', ...(repair?.actions ?? []));
     }
 
@@ -98,7 +98,7 @@ export class Plans {
 
   /** Repeats the restart at `time` with the injected bug, and sends a write after it. */
   #trust(time: number): Plan {
-    const { session, story, telling } = this;
+    const { session, story, walkthroughs } = this;
     const later = session.shown.scenario?.actions.find(
       (action) => action.time > time + ACTION_WAITS,
     );
@@ -107,7 +107,7 @@ export class Plans {
       const ids = (session.shown.scenario?.actions ?? [])
         .filter((action) => action.time >= time - ACTION_WAITS && action.time <= session.shown.time)
         .map(({ id }) => id);
-      return telling.open({ of: 'actions', ids, areOwn: true });
+      return walkthroughs.open({ of: 'actions', ids, areOwn: true });
     };
 
     return {
@@ -133,10 +133,10 @@ export class Plans {
   readonly turnBugOff: Plan = {
     name: 'Turn the bug off',
     run: async () => {
-      const { session, story, telling } = this;
-      const { walkthrough } = telling;
+      const { session, story, walkthroughs } = this;
+      const walkthrough = walkthroughs.current;
       if (!(await this.recovery.setTrust(false, session.shown.time))) return false;
-      if (walkthrough) await telling.open(walkthrough);
+      if (walkthrough) await walkthroughs.open(walkthrough);
       await story.show(story.steps.length - 1);
       return true;
     },

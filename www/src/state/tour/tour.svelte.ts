@@ -7,7 +7,7 @@ import { untrack } from 'svelte';
 import type { NextExperiment, TourOffer, TourSubject } from '../../engine/core';
 import type { Session } from '../session/session.svelte';
 import type { Story } from '../stories/story.svelte';
-import type { Telling } from '../walkthrough/controller.svelte';
+import type { WalkthroughController } from '../walkthrough/controller.svelte';
 import type { Plan, Plans } from './plans';
 import { PARTS, questionOf } from './subjects';
 
@@ -24,7 +24,7 @@ const MAX_BUTTONS = 3;
 export class Tour {
   /** The experiment for the first incomplete subject that the cluster's state allows. */
   readonly offer: TourOffer | undefined = $derived.by(() =>
-    this.telling.view?.tour.offers.find(({ subject }) => !this.has(subject)),
+    this.walkthroughs.view?.tour.offers.find(({ subject }) => !this.has(subject)),
   );
   readonly isComplete: boolean = $derived(
     PARTS.every(({ subjects }) => subjects.every((subject) => this.has(subject))),
@@ -37,13 +37,13 @@ export class Tour {
   /** The tour's next experiment, or else whatever makes the cluster healthy again. */
   readonly highlighted: Plan | undefined = $derived.by(() => {
     if (this.offer) return this.#planOf(this.offer);
-    const repair = this.telling.experiments.find(({ is }) => REPAIRS.includes(is));
+    const repair = this.walkthroughs.experiments.find(({ is }) => REPAIRS.includes(is));
     if (repair) return this.plans.of(repair);
     const hasBug = this.session.shown.scenario?.mutants.includes(TRUSTS_SNAPSHOTS);
     return hasBug ? this.plans.turnBugOff : undefined;
   });
   readonly others: readonly Plan[] = $derived.by(() =>
-    this.telling.experiments
+    this.walkthroughs.experiments
       .map((experiment) => this.plans.of(experiment))
       .filter(({ name }) => name !== this.highlighted?.name)
       .slice(0, this.highlighted ? MAX_BUTTONS - 1 : MAX_BUTTONS),
@@ -58,7 +58,7 @@ export class Tour {
 
   /** The times of the open walkthrough's actions. */
   readonly #actionTimes: readonly number[] = $derived.by(() => {
-    const ids = this.telling.actionWalkthrough?.ids ?? [];
+    const ids = this.walkthroughs.actionWalkthrough?.ids ?? [];
     const actions = this.session.shown.scenario?.actions ?? [];
     return actions.filter(({ id }) => ids.includes(id)).map(({ time }) => time);
   });
@@ -66,7 +66,7 @@ export class Tour {
   constructor(
     private readonly session: Session,
     story: Story,
-    private readonly telling: Telling,
+    private readonly walkthroughs: WalkthroughController,
     private readonly plans: Plans,
   ) {
     session.actions.onUndone = (removed) => {
@@ -77,7 +77,7 @@ export class Tour {
 
     // A subject also counts if the visitor has brought it about by hand, and read its steps.
     $effect(() => {
-      const { view, task } = telling;
+      const { view, task } = walkthroughs;
       if (story.isOver && task === 'free' && session.queue.busy === 0)
         untrack(() => this.#complete(view?.tour.shown ?? []));
     });

@@ -1,5 +1,5 @@
 /**
- * Owns what is being told: the task, and the open walkthrough. Every change goes through
+ * Owns the visitor's current task and the open walkthrough. Every change goes through
  * `transition`. This store feeds it, fetches the steps from the core, and keeps their panel open
  * for exactly as long as the walkthrough.
  */
@@ -22,9 +22,9 @@ import {
   type Input,
   STORY,
   type Task,
-  type TellingState,
   transition,
   type Walkthrough,
+  type WalkthroughState,
 } from './transition';
 
 /** How many simulation steps one call looks ahead. The core answers other queries between calls. */
@@ -37,8 +37,8 @@ const USUAL_CALLS = 5;
  */
 const SETTING = 'flotilla.steps';
 
-export class Telling implements ActionListener {
-  #state: TellingState = $state.raw({ task: 'free', walkthrough: undefined, offered: [] });
+export class WalkthroughController implements ActionListener {
+  #state: WalkthroughState = $state.raw({ task: 'free', walkthrough: undefined, offered: [] });
   #setting: string | null = $state(readSetting(SETTING));
   /** What the core has found for the last walkthrough of actions. */
   view: SequelView | undefined = $state.raw();
@@ -48,9 +48,9 @@ export class Telling implements ActionListener {
   playsOnLater = false;
 
   readonly task: Task = $derived(this.#state.task);
-  readonly walkthrough: Walkthrough | undefined = $derived(this.#state.walkthrough);
+  readonly current: Walkthrough | undefined = $derived(this.#state.walkthrough);
   readonly actionWalkthrough: ActionWalkthrough | undefined = $derived(
-    this.walkthrough?.of === 'actions' ? this.walkthrough : undefined,
+    this.current?.of === 'actions' ? this.current : undefined,
   );
   /** Whether an action in a paused run opens its steps. */
   readonly opensItself: boolean = $derived(this.#setting !== 'off');
@@ -185,9 +185,9 @@ export class Telling implements ActionListener {
     void this.#dispatch({ is: 'opened', task: this.#taskNow(), hasStory });
 
     // A reader who moves on before the story is ready keeps the panel that was open.
-    this.story.onOpened(this.walkthrough !== undefined, time, (hasMoved) => {
+    this.story.onOpened(this.current !== undefined, time, (hasMoved) => {
       if (!hasMoved) for (const id of earlier) panel.drop(id);
-      else if (earlier.length > 0 && this.walkthrough?.of === 'story') this.close();
+      else if (earlier.length > 0 && this.current?.of === 'story') this.close();
     });
   }
 
@@ -228,7 +228,7 @@ export class Telling implements ActionListener {
   }
 
   get bookmark(): StepBookmark | undefined {
-    const { walkthrough, story } = this;
+    const { current: walkthrough, story } = this;
     if (walkthrough === undefined || walkthrough.of === 'incident') return undefined;
     const time = story.drawn?.time ?? this.session.shown.time;
     const step = { time, position: story.drawn?.position ?? 0, stoppedAt: story.stoppedAt };

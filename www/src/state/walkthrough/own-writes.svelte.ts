@@ -8,7 +8,7 @@ import type { Session } from '../session/session.svelte';
 import type { Scenarios } from '../share/scenarios.svelte';
 import { FIRST_SCREEN } from '../share/source-scenario';
 import type { Story } from '../stories/story.svelte';
-import type { Telling } from './controller.svelte';
+import type { WalkthroughController } from './controller.svelte';
 
 const PETS = ['cat', 'dog', 'fish', 'owl'] as const;
 /** A pause in which a write reaches every cache, or a snapshot is stored. */
@@ -44,21 +44,22 @@ export class OwnWrites {
     private readonly session: Session,
     private readonly scenarios: Scenarios,
     private readonly story: Story,
-    private readonly telling: Telling,
+    private readonly walkthroughs: WalkthroughController,
   ) {
     session.actions.actionsBefore = (actions) => this.#actionsBefore(actions);
   }
 
   #actionsBefore(actions: readonly Action[]): Move[] {
     if (this.resting !== undefined) return [];
-    const isFirstScreen = this.scenarios.basis === FIRST_SCREEN && this.telling.task === 'free';
+    const isFirstScreen =
+      this.scenarios.sourceScenario === FIRST_SCREEN && this.walkthroughs.task === 'free';
     const isWriting = (this.session.shown.clients[0]?.queued ?? 0) > 0;
     const sends = actions.some((action) => action.do === 'send' || 'key' in action);
     if (!isFirstScreen || !isWriting || !sends) return [];
 
     // Let c1's last write finish first, unless that would skip steps that the visitor has not read.
     const rest: Action = { do: 'rest_client', client: 1 };
-    const hasUnreadSteps = this.telling.actionWalkthrough !== undefined && !this.story.isOver;
+    const hasUnreadSteps = this.walkthroughs.actionWalkthrough !== undefined && !this.story.isOver;
     return hasUnreadSteps ? [rest] : [rest, SETTLE];
   }
 
@@ -78,6 +79,6 @@ export class OwnWrites {
   /** Lets the resting client go on, and plays the run. */
   async wake(client: number): Promise<void> {
     if (!(await this.session.actions.carryOut({ do: 'wake_client', client }))) return;
-    this.telling.playOn();
+    this.walkthroughs.playOn();
   }
 }

@@ -12,7 +12,7 @@
  */
 import type { Session } from '../session/session.svelte';
 import type { Story } from '../stories/story.svelte';
-import type { Telling } from './controller.svelte';
+import type { WalkthroughController } from './controller.svelte';
 import type { Recovery } from './recovery.svelte';
 
 const WITH_NUMBERS = /^(own|actions|from|recovery|before)((?:\.\d+)+)(?:_(\d+))?$/;
@@ -21,14 +21,14 @@ export class WalkthroughPlace {
   constructor(
     private readonly session: Session,
     private readonly story: Story,
-    private readonly telling: Telling,
+    private readonly walkthroughs: WalkthroughController,
     private readonly recovery: Recovery,
   ) {}
 
   /** The name. It is undefined if opening the run is enough. */
   get name(): string | undefined {
     const { shown } = this.session;
-    const { walkthrough } = this.telling;
+    const walkthrough = this.walkthroughs.current;
     if (walkthrough === undefined) return shown.hasStory ? 'none' : undefined;
     if (walkthrough.of === 'incident') return 'incident';
     if (walkthrough.of === 'story') {
@@ -51,11 +51,11 @@ export class WalkthroughPlace {
 
   /** Opens what a name stands for, in a run that was just opened. Returns whether that exists. */
   async open(name: string): Promise<boolean> {
-    const { session, telling } = this;
+    const { session, walkthroughs } = this;
     if (name === 'incident')
       session.feedback.notice = "The incident's steps are closed. Summary opens them again.";
     if (name === 'none' || name === 'incident') {
-      telling.close();
+      walkthroughs.close();
       return true;
     }
 
@@ -67,7 +67,7 @@ export class WalkthroughPlace {
 
     const from = kind === 'from' ? numbers.shift() : undefined;
     const ids = numbers.flatMap((number) => session.shown.scenario?.actions[number - 1]?.id ?? []);
-    const isOpen = await telling.open({ of: 'actions', ids, areOwn: kind === 'own', from });
+    const isOpen = await walkthroughs.open({ of: 'actions', ids, areOwn: kind === 'own', from });
     this.story.choose(Number(position));
     return isOpen;
   }

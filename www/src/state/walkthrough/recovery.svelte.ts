@@ -7,7 +7,7 @@ import { lastOf } from '../../drawing/log-axis';
 import type { KeyRecovery, LogRow, NodeView, RecoveryView } from '../../engine/core';
 import type { Session } from '../session/session.svelte';
 import type { Story } from '../stories/story.svelte';
-import type { Telling } from './controller.svelte';
+import type { WalkthroughController } from './controller.svelte';
 import type { ActionWalkthrough } from './transition';
 
 const READ = 0;
@@ -36,7 +36,7 @@ export class Recovery {
   constructor(
     private readonly session: Session,
     private readonly story: Story,
-    private readonly telling: Telling,
+    private readonly walkthroughs: WalkthroughController,
   ) {}
 
   /** Returns the latest recovery of a server, unless its start was an ordinary one. */
@@ -63,7 +63,7 @@ export class Recovery {
   follow(stops: () => boolean): void {
     const { shown, playback } = this.session;
     $effect(() => {
-      playback.stops = { recovery: stops() && this.telling.actionWalkthrough === undefined };
+      playback.stops = { recovery: stops() && this.walkthroughs.actionWalkthrough === undefined };
     });
 
     let before = shown.step;
@@ -75,7 +75,7 @@ export class Recovery {
         );
         if (isNotable && step > before && playback.stops.recovery) {
           this.#hideOutcome();
-          void this.telling.onRecovery(shown.time);
+          void this.walkthroughs.onRecovery(shown.time);
         }
         before = step;
       });
@@ -106,7 +106,7 @@ export class Recovery {
     const found = this.of(server);
     if (found?.phases[stage] === undefined) return false;
     const from = found.time;
-    if (!(await this.telling.open(within ?? { of: 'actions', ids: [], areOwn: false, from })))
+    if (!(await this.walkthroughs.open(within ?? { of: 'actions', ids: [], areOwn: false, from })))
       return false;
     this.#choose(server, Math.min(stage, DECIDE));
     return true;
@@ -156,7 +156,7 @@ export class Recovery {
     if (view === undefined || server === undefined) return;
 
     await actions.group(async () => {
-      const walkthrough = this.telling.actionWalkthrough;
+      const walkthrough = this.walkthroughs.actionWalkthrough;
       const left = await this.setTrust(!view.trusted, view.time);
       if (left === undefined) return;
       const isThere =

@@ -6,7 +6,7 @@ import { REPLACED } from '../session/replaced';
 import { seekNext, seekPrevious } from '../session/seek';
 import type { Session } from '../session/session.svelte';
 import type { Story } from '../stories/story.svelte';
-import type { Telling } from './controller.svelte';
+import type { WalkthroughController } from './controller.svelte';
 
 /**
  * A list of steps that the reader goes through. In a walkthrough, the moment shown decides which is
@@ -31,14 +31,14 @@ export class Steps {
     private readonly session: Session,
     private readonly panel: Panel,
     private readonly story: Story,
-    private readonly telling: Telling,
+    private readonly walkthroughs: WalkthroughController,
     private readonly lessons: Lessons,
   ) {}
 
   get #activeList(): StepList | undefined {
     const { story, lessons } = this;
     const yieldsToLesson = story.isOver && lessons.lesson !== undefined;
-    if (this.telling.walkthrough && !yieldsToLesson) return story;
+    if (this.walkthroughs.current && !yieldsToLesson) return story;
     return lessons.lesson && lessons;
   }
 
@@ -65,7 +65,7 @@ export class Steps {
     return this.#fromCurrentStep(() => {
       const list = this.#activeList;
       if (list) this.panel.clear();
-      if (list === undefined || (list === this.story && this.telling.actionWalkthrough))
+      if (list === undefined || (list === this.story && this.walkthroughs.actionWalkthrough))
         return this.#navigate(forward, false);
       return forward ? list.forward() : list.back();
     });
@@ -106,13 +106,13 @@ export class Steps {
 
   /** Goes through the list that is open, and beyond its ends through the steps of the run. */
   async #navigate(forward: boolean, withWrites: boolean): Promise<void> {
-    const { session, story, telling } = this;
+    const { session, story, walkthroughs } = this;
     if (session.shown.trace) return (forward ? seekNext : seekPrevious)(session, 'keyEvent');
 
-    if (telling.walkthrough && forward && !story.isOver) return story.forward();
-    if (telling.walkthrough && !forward && story.canGoBack) return story.back();
+    if (walkthroughs.current && forward && !story.isOver) return story.forward();
+    if (walkthroughs.current && !forward && story.canGoBack) return story.back();
     const position = story.present?.position;
-    if (telling.actionWalkthrough) telling.close();
+    if (walkthroughs.actionWalkthrough) walkthroughs.close();
     await this.#seek(forward, withWrites, position);
   }
 

@@ -23,7 +23,7 @@ export type Walkthrough =
   | { of: 'incident'; title: string; steps: StoryStepView[] }
   | ActionWalkthrough;
 
-export interface TellingState {
+export interface WalkthroughState {
   task: Task;
   walkthrough: Walkthrough | undefined;
   /** The visitor's last actions, if their steps are only offered. */
@@ -61,14 +61,14 @@ export type Input =
   | { is: 'requested'; walkthrough: Walkthrough }
   | { is: 'closed' };
 
-export interface Outcome extends TellingState {
+export interface Outcome extends WalkthroughState {
   /** Whether the run must pause for the walkthrough. */
   pauses: boolean;
 }
 
 export const STORY: Walkthrough = { of: 'story' };
 
-export function transition(state: TellingState, input: Input): Outcome {
+export function transition(state: WalkthroughState, input: Input): Outcome {
   const { task, walkthrough } = state;
   const unchanged: Outcome = { ...state, pauses: false };
   const showing = (next: Walkthrough | undefined, pauses = false): Outcome => ({
@@ -109,7 +109,7 @@ export function transition(state: TellingState, input: Input): Outcome {
   }
 }
 
-function afterAction({ task, walkthrough }: TellingState, acted: Acted): Outcome {
+function afterAction({ task, walkthrough }: WalkthroughState, acted: Acted): Outcome {
   const { ids } = acted;
   const earlier = walkthrough?.of === 'actions' ? walkthrough : undefined;
   const opensInFreePlay = {

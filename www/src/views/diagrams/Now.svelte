@@ -7,11 +7,11 @@ import { untrack } from 'svelte';
 import { withThousands } from '../../drawing/format';
 import type { CellView, ComparisonRow } from '../../engine/core';
 import { getPage } from '../../state/context';
-import { Measures } from '../../state/session/metrics.svelte';
+import { MetricsReader } from '../../state/session/metrics.svelte';
 
 const { session } = getPage();
-const measures = untrack(() => new Measures(session, 'comparison'));
-const comparison = $derived(measures.result);
+const metricsReader = untrack(() => new MetricsReader(session, 'comparison'));
+const comparison = $derived(metricsReader.result);
 
 /** Whether to show only rows in which a server differs from the leader. */
 let onlyDifferences = $state(false);

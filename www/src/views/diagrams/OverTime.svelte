@@ -8,14 +8,14 @@ import { formatTime } from '../../drawing/format';
 import { hitRate } from '../../drawing/hit-rate';
 import type { EventView, SeriesView } from '../../engine/core';
 import { getPage } from '../../state/context';
-import { Measures } from '../../state/session/metrics.svelte';
+import { MetricsReader } from '../../state/session/metrics.svelte';
 import { REPLACED } from '../../state/session/replaced';
 import Chart from './Chart.svelte';
 import ChartTable from './ChartTable.svelte';
 
 let { chosen }: { chosen: number } = $props();
 const { session, zoom } = getPage();
-const measures = untrack(() => new Measures(session, 'series'));
+const metricsReader = untrack(() => new MetricsReader(session, 'series'));
 
 /** The data of the charts. It includes what follows the moment shown, if that was read before. */
 let series: SeriesView | undefined = $state.raw();
@@ -49,7 +49,7 @@ $effect(() => {
   outdated = true;
 });
 $effect(() => {
-  const { result } = measures;
+  const { result } = metricsReader;
   if (result === undefined) return;
   const loadedUntil = untrack(() => series?.until.at(-1)) ?? 0;
   if (outdated || (result.until.at(-1) ?? 0) >= loadedUntil) series = result;

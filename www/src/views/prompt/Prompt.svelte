@@ -43,7 +43,7 @@ let draft = '';
 const terminal = $derived(prompt.of(client.id));
 /** Whether these steps opened during typing, or a line was entered since. */
 let hasTyped = $derived.by(() => {
-  void page.telling.walkthrough;
+  void page.walkthroughs.current;
   return untrack(() => commandLine.hasFocus);
 });
 const lines = $derived.by(() => {

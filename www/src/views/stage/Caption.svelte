@@ -111,7 +111,7 @@ const summary = $derived.by(() => {
  * yet.
  */
 const offeredRecovery = $derived.by(() => {
-  if (page.telling.actionWalkthrough && recovery.view) return undefined;
+  if (page.walkthroughs.actionWalkthrough && recovery.view) return undefined;
   const recoveries = shown.nodes.flatMap((node) => {
     const steps = recovery.of(node.id);
     return steps ? [{ node, steps }] : [];

@@ -6,7 +6,7 @@
 import X from '@lucide/svelte/icons/x';
 import { getPage } from '../../state/context';
 
-const { session, story, telling, ownWrites } = getPage();
+const { session, story, walkthroughs, ownWrites } = getPage();
 /** The moment of the cut whose offer was closed. */
 let closed: number | undefined = $state();
 
@@ -29,18 +29,18 @@ const client = $derived(
 
 async function write(id: number): Promise<void> {
   await session.actions.act({ do: 'put', client: id, key: 'color', value: 'blue' });
-  if (!session.playback.playing && !telling.actionWalkthrough) session.playback.togglePlay();
+  if (!session.playback.playing && !walkthroughs.actionWalkthrough) session.playback.togglePlay();
 }
 </script>
 
 <div class="offers">
-  {#if telling.offered}
-    {@const action = telling.offered}
+  {#if walkthroughs.offered}
+    {@const action = walkthroughs.offered}
     <div class="offer">
       <button
         class="quiet"
         data-tip="Shows what follows: {action.label}"
-        onclick={() => telling.show(action)}
+        onclick={() => walkthroughs.show(action)}
       >
         Step by step
       </button>

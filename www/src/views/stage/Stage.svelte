@@ -18,7 +18,7 @@ import {
   type Route,
   routePath,
 } from '../../drawing/geometry';
-import { between } from '../../drawing/interpolate';
+import { interpolate } from '../../drawing/interpolate';
 import { hasLabel, readableLabels } from '../../drawing/labels';
 import {
   cutLabelBoxes,
@@ -222,7 +222,7 @@ const tweenFrom = (start: typeof layout): Tween<typeof layout> =>
   new Tween(start, {
     duration: 240,
     easing: cubicInOut,
-    interpolate: (from, to) => (share) => between(from, to, share),
+    interpolate: (from, to) => (share) => interpolate(from, to, share),
   });
 let layoutTween = $state.raw(untrack(() => tweenFrom(layout)));
 let layoutKey = '';

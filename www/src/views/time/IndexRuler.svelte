@@ -1,6 +1,6 @@
 <script lang="ts">
 /**
- * The ruler of the log strip in a run from given logs: the indexes above the cells, and the legend
+ * The ruler of the log strip in a run from custom logs: the indexes above the cells, and the legend
  * for safe entries.
  */
 import { GAP, type LogAxis } from '../../drawing/log-axis';

@@ -23,7 +23,7 @@ interface Props {
   row: LogRow;
   axis: LogAxis;
   height: number;
-  /** The given logs of the run. A cell then shows its term, and whether it is safe. */
+  /** The custom logs of the run. A cell then shows its term, and whether it is safe. */
   table: StageTable | undefined;
   /** Whether the row is faded, because no running server uses it. */
   pale: boolean;

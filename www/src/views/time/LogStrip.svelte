@@ -32,7 +32,7 @@ interface Props {
 }
 let { explains = false, covered = 0 }: Props = $props();
 const page = getPage();
-const { session, panel, tool, recovery, story, subject, keys, lessons, givenLogs } = page;
+const { session, panel, tool, recovery, story, subject, keys, lessons, customLogs } = page;
 const hatch = $props.id();
 
 const ROW_NAMES: Record<LogRowKind, string> = {
@@ -77,9 +77,9 @@ const usualPitch = $derived.by(() => {
   if (count > 4) return narrow ? 19 : 22;
   return 24;
 });
-/** In a run from given logs, the cells show their terms, as the paper's figures do. */
+/** In a run from custom logs, the cells show their terms, as the paper's figures do. */
 const table = $derived(recovery.view ? undefined : (session.shown.stage?.table ?? undefined));
-/** Whether the notes at the right have room for a column. The cells of given logs need less. */
+/** Whether the notes at the right have room for a column. The cells of custom logs need less. */
 const hasNotes = $derived(table ? !narrow : width > 820);
 
 /** Returns the word for a server's state, and its tone. An ordinary follower gets no word. */
@@ -108,17 +108,17 @@ function withTerm(row: Row): Row {
 }
 
 /**
- * Fits a row to a run from given logs. Without a leader, no log is the right one, so no entry is
+ * Fits a row to a run from custom logs. Without a leader, no log is the right one, so no entry is
  * marked as differing, and the note says whether the server can win an election.
  */
 function ofTable(row: Row, node: NodeView): Row {
   if (session.shown.leader) return row;
   const entries = row.entries.map((entry) => ({ ...entry, differs: false }));
-  return { ...row, entries, note: givenLogs.atRest?.rows[node.id - 1]?.election ?? '' };
+  return { ...row, entries, note: customLogs.atRest?.rows[node.id - 1]?.election ?? '' };
 }
 
 function isMarked(server: number, index: number, term: number): boolean {
-  const loss = givenLogs.atRest?.loss;
+  const loss = customLogs.atRest?.loss;
   return subject.marksEntry(server, index) || (loss?.index === index && loss.term === term);
 }
 
@@ -277,7 +277,7 @@ const notesWidth = $derived.by(() => {
 });
 const cellsWidth = $derived(width - left - notesWidth);
 /**
- * The axis whose cells show commands. It is not used for given logs or compared files, whose
+ * The axis whose cells show commands. It is not used for custom logs or compared files, whose
  * commands are unknown.
  */
 const wideAxis = $derived.by((): LogAxis | undefined => {

@@ -134,7 +134,7 @@ const marks = $derived.by((): Mark[] => {
  */
 const upcoming = $derived.by(() => {
   const action = session.actions.comesAgain;
-  if (!action || page.telling.actionWalkthrough?.ids.includes(action.id)) return undefined;
+  if (!action || page.walkthroughs.actionWalkthrough?.ids.includes(action.id)) return undefined;
   return within(action.time) ? action : undefined;
 });
 let upcomingWidth = $state(0);
@@ -268,7 +268,7 @@ function onclick(event: MouseEvent): void {
     at: { x: event.clientX, y: event.clientY },
     entries: clickedActions.flatMap((action) => [
       { heading: `${action.label}, ${formatTime(action.time)}` },
-      { name: 'Show the steps', run: () => page.telling.show(action) },
+      { name: 'Show the steps', run: () => page.walkthroughs.show(action) },
       { name: 'Go to just before it', run: () => session.playback.seek(action.time - 1) },
       { name: removalLabel(action.id), run: () => session.actions.undoOrRemove(action.id) },
     ]),
