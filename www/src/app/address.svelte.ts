@@ -56,7 +56,7 @@ export class Address {
   /** The name of the run, as in its address: `lesson=election`. */
   readonly #name: string = $derived.by(() => {
     const { lessons, session, scenarios } = this.#page;
-    const { origin } = session;
+    const { origin } = session.provenance;
     if (lessons.lesson) return `lesson=${lessons.lesson.id}`;
     if (isExercise(origin)) return `exercise=${origin}`;
     return scenarios.builtIn.some(({ id }) => id === origin) ? `scenario=${origin}` : '';
@@ -193,7 +193,7 @@ export class Address {
     const query = new URLSearchParams(location.search);
     const named = query.get('exercise') ?? query.get('scenario');
     const isReloaded =
-      runOfEntry() !== undefined && scenarios.continued && session.origin === named;
+      runOfEntry() !== undefined && scenarios.continued && session.provenance.origin === named;
     if (!isReloaded && location.hash === '') await this.#openNamed(query);
     if (query.has(HOME)) panel.open('home');
   }

@@ -37,10 +37,12 @@ export function checkResults(
  * so it has none.
  */
 export const unmetExpectations = (run: {
-  changedByHand: boolean;
+  provenance: { changedByHand: boolean };
   shown: { expectations: readonly Expectation[] };
 }): Expectation[] =>
-  run.changedByHand ? [] : run.shown.expectations.filter((expectation) => !expectation.met);
+  run.provenance.changedByHand
+    ? []
+    : run.shown.expectations.filter((expectation) => !expectation.met);
 
 const STANDING_TEXTS: Record<Standing, string> = {
   nothing: 'nothing to check yet',

@@ -183,7 +183,7 @@ function showRequests({ time, step }: ViolationView): void {
   {#if otherExpectations.length > 0}
     <section class="list" aria-label="Expectations">
       <p class="soft small">
-        This scenario expects at its end{session.changedByHand
+        This scenario expects at its end{session.provenance.changedByHand
           ? ' (you have changed the run, so it may end differently)'
           : ''}:
       </p>

@@ -41,7 +41,7 @@ export class Exercises {
   #begin(): void {
     const { exercise } = this.session.shown;
     const rule = RULES.find(({ name }) => name === exercise?.file.exercise.rule)?.name;
-    this.#last = { origin: this.session.origin, rule };
+    this.#last = { origin: this.session.provenance.origin, rule };
     this.chosen.clear();
   }
 

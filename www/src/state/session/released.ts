@@ -21,8 +21,9 @@ export function publish(session: Session): void {
     for (const name of names) addAs(name, part, name);
   }
 
-  const { shown, feedback, queue, playback, actions } = session;
-  add(session, 'origin', 'former', 'changedByHand', 'panic', 'catalogue', 'branches', 'select');
+  const { shown, feedback, queue, playback, actions, provenance } = session;
+  add(provenance, 'origin', 'changedByHand');
+  add(session, 'former', 'panic', 'catalogue', 'branches', 'select');
   add(session, 'open', 'reopen', 'startAgain', 'reseed', 'configure', 'setMutants', 'setRule');
   add(session, 'switchRun', 'extendRecording', 'showKeys', 'checkIsScenario', 'toml', 'finalToml');
 

@@ -17,19 +17,16 @@ import { Catalogue } from './catalogue.svelte';
 import { CommandQueue, withoutProxies } from './command-queue.svelte';
 import { Feedback, type Problem } from './feedback.svelte';
 import { Playback, STARTED_AT } from './playback.svelte';
+import { Provenance, type SavedProvenance } from './provenance.svelte';
 import { publish } from './released';
 import { REPLACED } from './replaced';
 import { ALL_SERVERS, type Selected, ShownRun } from './shown-run.svelte';
 import type { UndoGroup } from './undo-history.svelte';
 
 /** Where and how a run opens. */
-interface Opening {
+interface Opening extends Omit<SavedProvenance, 'origin'> {
   time?: number | undefined;
   step?: number | undefined;
-  /** Whether its file has changes by the visitor. */
-  changed?: boolean;
-  /** The built-in scenario that it comes from, if that is not its origin. */
-  basis?: string | undefined;
   /**
    * The numbers of the file's actions that the visitor has done, in that order. All others count as
    * scripted.
@@ -44,11 +41,10 @@ interface Opening {
 }
 
 /** What it takes to open a run again. */
-export interface KeptRun extends Opening {
+export interface KeptRun extends Opening, SavedProvenance {
   toml: string;
   /** The recording or the trace, if the run is not its scenario file. */
   file?: RunSource | undefined;
-  origin?: string | undefined;
   /** Whether it had other branches, which are not kept. */
   hasBranches?: boolean | undefined;
 }
@@ -82,41 +78,16 @@ export class Session {
     this.branches,
     this.feedback,
   );
+  readonly provenance = new Provenance(this.shown, this.actions, this.branches);
   readonly catalogue = new Catalogue(this.queue, this.feedback);
 
   /** Why the core has stopped. */
   panic: Problem | undefined = $state.raw();
-  /**
-   * What was opened, before anything was done by hand: a built-in scenario or exercise by its name,
-   * or a text.
-   */
-  origin: string | undefined = $state();
   /** The run that this one has replaced, if that was changed by hand. */
   former: KeptRun | undefined = $state.raw();
-  /** The basis that the run was opened with. `Scenarios.basis` also knows that of other runs. */
-  basis: string | undefined = $state();
   tour: Opening['tour'] = $state.raw();
   /** Called as soon as another run is shown, with the moment that it will go to. */
   onOpened: ((time: number | undefined) => void) | undefined;
-
-  /** Whether the run is no longer the one that its scenario describes. */
-  get changedByHand(): boolean {
-    if (this.shown.exercise !== undefined) return true;
-    return (
-      this.#openedChanged || this.actions.lastByHand !== undefined || this.branches.list.length > 1
-    );
-  }
-  /** Whether the file already had changes by the visitor when it was opened. */
-  #openedChanged = $state(false);
-
-  /**
-   * Whether the file has work of the visitor: an action, an answer, a setting, a seed or a rule.
-   */
-  get isEdited(): boolean {
-    return !this.#uneditedFiles.includes(this.shown.toml);
-  }
-  /** The file as it was opened, and those of its story's other runs. */
-  #uneditedFiles: (string | undefined)[] = [];
 
   /** The recording or the trace that was opened. */
   recordingOrTrace: RunSource | undefined;
@@ -199,9 +170,7 @@ export class Session {
     return {
       toml: this.toml(),
       file: this.recordingOrTrace,
-      changed: this.isEdited,
-      origin: this.origin,
-      basis: this.basis,
+      ...this.provenance.saved,
       tour: this.tour,
       // A simulation after a recording opens as that recording, without its actions.
       byHand: this.recordingOrTrace ? [] : this.shown.actionNumbers(history.idsByHand),
@@ -222,8 +191,11 @@ export class Session {
     title = "Can't open this scenario",
   ): Promise<boolean> {
     const { selected } = this.shown;
+    const { provenance } = this;
     const former =
-      this.changedByHand && this.isEdited && !this.shown.recording ? this.kept : undefined;
+      provenance.changedByHand && provenance.isEdited && !this.shown.recording
+        ? this.kept
+        : undefined;
 
     const loading = Promise.resolve(text);
     // If it fails, the command below handles that: until then, the error must not count as
@@ -234,13 +206,11 @@ export class Session {
       // `servers: 0` leaves out the servers' details, which `#showNewRun` fetches once they have
       // started.
       const first = await this.queue.engine.open(content, { servers: 0 });
-      this.origin = origin ?? (typeof content === 'string' ? content : undefined);
+      const toml = typeof content === 'string' ? content : undefined;
+      provenance.reset({ ...at, origin: origin ?? toml }, first.scenarioFile?.toml);
       this.recordingOrTrace = typeof content === 'string' ? undefined : content;
       this.actions.actOnCluster = undefined;
       this.shown.opened += 1;
-      this.#openedChanged = at?.changed ?? false;
-      this.#uneditedFiles = at?.changed ? [] : [first.scenarioFile?.toml];
-      this.basis = at?.basis;
       this.tour = at?.tour;
       this.#crashedToml = undefined;
       if (at?.byHand?.length)
@@ -285,7 +255,7 @@ export class Session {
     this.playback.halt();
     await this.queue.runCommand("Can't open this branch", async () => {
       const update = await this.queue.engine.go(this.playback.updateOptions(), method);
-      this.#uneditedFiles.push(update.scenarioFile?.toml);
+      this.provenance.uneditedFiles.push(update.scenarioFile?.toml);
       if (update.result) this.shown.clients = [];
       this.playback.show(update);
     });

@@ -106,13 +106,13 @@ export class Autosave {
 
     const { file, ...location } = locator.here;
     if (locator.isBetweenRuns(location)) return undefined;
-    const kind = session.basis === EXAMPLE && isReplay ? 'example' : 'file';
+    const kind = session.provenance.sourceScenario === EXAMPLE && isReplay ? 'example' : 'file';
     return {
       ...location,
       name: scenario.name,
       time,
       // Each try of a lesson's goal would count as a run, and push the visitor's own out.
-      changed: session.isEdited && !location.lesson && !file,
+      changed: session.provenance.isEdited && !location.lesson && !file,
       replay: file === undefined ? undefined : kind,
       pending: [],
       fragment: window.location.hash,

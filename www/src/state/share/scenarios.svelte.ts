@@ -58,10 +58,9 @@ export class Scenarios {
   });
   /** The id of the built-in scenario that the run comes from, if any. */
   readonly sourceScenario: string | undefined = $derived.by(() => {
-    const { basis, shown } = this.#session;
-    return (
-      basis ?? (shown.trace ? undefined : sourceScenarioByName(shown.scenario?.name, this.builtIn))
-    );
+    const { provenance, shown } = this.#session;
+    const name = shown.trace ? undefined : shown.scenario?.name;
+    return provenance.sourceScenario ?? sourceScenarioByName(name, this.builtIn);
   });
   readonly #session: Session;
   readonly #locator: Locator;
@@ -152,7 +151,7 @@ export class Scenarios {
     // An exercise's link is not opened again, because that would continue the student's saved work.
     if (!this.#session.shown.exercise && (await this.openLink())) return;
     if (this.#session.recordingOrTrace) return this.#session.playback.seek(0);
-    const { origin = '' } = this.#session;
+    const { origin = '' } = this.#session.provenance;
     if (this.builtIn.some(({ id }) => id === origin)) await this.openBuiltIn(origin);
     else if (isExercise(origin)) await this.#beginExercise(origin);
     else await this.#session.open(origin);
