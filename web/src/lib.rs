@@ -15,10 +15,12 @@ use wasm_bindgen::UnwrapThrowExt;
 use wasm_bindgen::prelude::{JsError, JsValue, wasm_bindgen};
 
 mod compare;
+mod custom_rules;
 mod decision;
 mod editor;
 mod exercise;
 pub mod failure_search;
+mod incidents;
 mod lists;
 mod memory;
 mod playground;
@@ -28,13 +30,11 @@ mod playground;
 )]
 #[allow(deprecated)]
 mod released;
-mod rules;
 mod scenarios;
 mod stage;
-mod steps;
 mod story;
-mod summary;
 mod trace;
+mod walkthrough;
 
 pub use lists::*;
 pub use playground::*;

@@ -1,7 +1,7 @@
 //! Parses the line of JSON with which a user's Raft answers an input of `test-raft`. A step of a
 //! trace has most of the same fields, so `read.rs` uses these parsers too.
 
-use crate::check::Fields;
+use crate::check_list::Fields;
 use crate::json::{self, INTEGER, Integer, Json, Object};
 use crate::line::{Applied, Change, Command, Entry, KINDS, Role, Sent};
 use crate::warning::Warnings;

@@ -11,7 +11,7 @@ use flotilla_types::{Index, Instant};
 /// number of lines can receive one message.
 const MAX_NAMED_BODY: usize = 16 << 10;
 
-/// What a part of a caption is about. The account of a failure (`story.rs`) leaves out the topics
+/// What a part of a caption is about. The account of a failure (`failure.rs`) leaves out the topics
 /// that don't matter to that failure.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub enum Topic {

@@ -7,7 +7,7 @@ mod applied;
 mod elections;
 mod logs;
 
-use crate::check::Check;
+use crate::check_list::Check;
 use crate::line::{Event, FaultKind, Line, Step};
 use crate::rules::Rule;
 use crate::state::Server;

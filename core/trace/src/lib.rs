@@ -4,9 +4,9 @@
 //! `docs/reference/traces.md` has the format. This crate knows nothing of Flotilla's own Raft, and
 //! never looks inside a message.
 //!
-//! Read `line.rs` (what a line says), `state.rs` (a server after a line), `check.rs` (the checks,
-//! and the fields that each needs), `checker.rs`, `trace.rs` (a whole run) and `story.rs` (a
-//! failure in a few sentences).
+//! Read `line.rs` (what a line says), `state.rs` (a server after a line), `check_list.rs` (the
+//! checks, and the fields that each needs), `checker.rs`, `trace.rs` (a whole run) and `failure.rs`
+//! (a failure in a few sentences).
 //!
 //! A trace is foreign input. Reading and checking take time in proportion to its size, and all its
 //! names, commands and notes are text that may contain anything.
@@ -14,16 +14,16 @@
 mod answer;
 mod caption;
 mod cause;
-mod check;
+mod check_list;
 mod checker;
 mod coverage;
-mod find;
+mod extract;
+mod failure;
 mod json;
 mod line;
 mod read;
 mod rules;
 mod state;
-mod story;
 #[cfg(test)]
 mod tests;
 mod trace;
@@ -35,9 +35,10 @@ mod write;
 pub mod internal {
     pub use crate::answer::{Advice, Answer, Network};
     pub use crate::caption::time;
-    pub use crate::check::{Check, Field, Fields};
+    pub use crate::check_list::{Check, Field, Fields};
     pub use crate::checker::{Checker, Violation};
     pub use crate::coverage::Coverage;
+    pub use crate::failure::{EXITS, Failure, HANGS, NEVER_STOPS, StoryStep};
     pub use crate::json::{Json, shorten};
     pub use crate::line::{
         Applied, Change, Command, Entry, Event, Fault, FaultKind, Header, Input, Line, Role, Sent,
@@ -46,7 +47,6 @@ pub mod internal {
     pub use crate::read::{MAX_BYTES, MAX_LINES, MAX_SERVERS, ReadError};
     pub use crate::rules::Rule;
     pub use crate::state::{Log, Server};
-    pub use crate::story::{EXITS, Failure, HANGS, NEVER_STOPS, StoryStep};
     pub use crate::trace::{Message, Trace};
     pub use crate::warning::{Warning, Warnings};
 }

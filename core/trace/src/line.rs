@@ -1,6 +1,6 @@
 //! The types for the lines of a trace. A server is identified by its index in [`Header::nodes`].
 
-use crate::check::Check;
+use crate::check_list::Check;
 use crate::json::Json;
 use flotilla_types::{Duration, Index, Instant, Position, Term};
 use std::collections::BTreeSet;

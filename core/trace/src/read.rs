@@ -2,8 +2,8 @@
 //! an ambiguous line: the checks judge only the lines before the first one.
 
 use crate::answer::{self, RUNNER_FIELDS, SHARED_FIELDS};
-use crate::check::{Check, Field, Fields};
-use crate::find::{Found, Indented, find};
+use crate::check_list::{Check, Field, Fields};
+use crate::extract::{Found, Indented, find};
 use crate::json::{self, INTEGER, Integer, Object};
 use crate::line::{Event, Fault, FaultKind, Header, Input, Line, Role, Step, Verdict};
 use crate::trace::Trace;

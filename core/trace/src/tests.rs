@@ -2,9 +2,9 @@
 //! time.
 
 mod checks;
-mod passages;
+mod input_mistakes;
+mod manual_links;
 mod reading;
-mod slips;
 
 use crate::internal::Trace;
 

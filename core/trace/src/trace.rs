@@ -1,6 +1,6 @@
 //! A whole run: its lines, each server after any line, and what became of each message.
 
-use crate::check::{Check, Fields};
+use crate::check_list::{Check, Fields};
 use crate::line::{Event, FaultKind, Header, Input, Line, Sent, Step};
 use crate::read::Source;
 use crate::state::Server;

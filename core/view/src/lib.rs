@@ -5,71 +5,43 @@
 //! cluster's recording. The "moment shown" is the reader's position in it, and the "stage" is the
 //! playground's drawing of the cluster.
 //!
-//! - `model/` has the data that crosses to the playground. `screen.rs`, `messages.rs`, `disk.rs`,
-//!   `cache.rs`, `metrics.rs` and `series/` make it from the simulation.
-//! - `logs/` draws what each server has, `recovery/` what it does with its disk when it starts.
-//! - `stage/` has the keys and commands that the drawing shows, and `key.rs` finds the keys of a
-//!   command.
-//! - `explain/` has the texts for events, `causes/` finds out why they happened.
-//! - `steps/` chooses the steps of any run, and says what follows an action.
-//! - `decision/` finds the lines of the source that decided an event.
-//! - `journal/` has the commands of clients, and finds the entry of each.
-//! - `summary/` finds the incidents of a whole run, and lists the commands of its clients.
-//! - `compare/` runs a scenario or an incident with two settings, and says whether they differ.
-//! - `diagram/` draws the run as a sequence diagram.
-//! - `trace/` shows a run of a user's own Raft, in the place of a [`Session`].
-//! - `failure_search.rs` searches random runs for violated invariants, `rules.rs` tests a reader's
-//!   own rule.
-//! - `log_answers.rs` answers questions about logs that a person typed.
-//! - `editor.rs` checks and completes the text of a scenario.
-//! - `saved.rs` makes a test of a run, `export.rs` and `record.rs` write its events.
-//! - `released.rs` keeps the interface of earlier releases for the programs that use it.
+//! The modules form layers. Each imports only from those listed before it:
+//!
+//! 1. Data and text: `model` (all that the playground receives), `explain`, `events` and `record`.
+//! 2. Queries: `cluster`, `command_log`, `decision` (the rule behind an event) and `scenario`.
+//! 3. The moment shown: `frame` draws it, and `observer` keeps the history that it needs.
+//! 4. Whole runs: `analysis` (causes, incidents, comparisons, failure search) and `walkthrough`.
+//! 5. Entry points: `session`, `trace` (for a user's own Raft) and `released` (the stable API).
 
 pub mod record;
 
-mod cache;
-mod catch_up;
-mod causes;
-mod compare;
+mod analysis;
+mod cluster;
+mod command_log;
 mod decision;
-mod diagram;
-mod disk;
-mod editor;
+mod events;
 mod explain;
-mod export;
-mod facts;
-mod failure_search;
-mod journal;
-mod key;
-mod log_answers;
-mod logs;
-mod messages;
-mod metrics;
+mod frame;
 mod model;
-mod reach;
-mod recovery;
+mod observer;
 #[cfg_attr(
     all(clippy, not(test)),
     deprecated = "working code uses the open types"
 )]
 #[allow(deprecated)]
 mod released;
-mod rules;
-mod saved;
-mod screen;
-mod series;
+mod scenario;
 mod session;
-mod settings;
-mod shorten;
-mod stage;
-mod steps;
-mod summary;
 mod trace;
+mod walkthrough;
 
-pub use compare::{Experiment, compare_report};
-pub use diagram::WindowQuery;
+pub use analysis::compare::{Experiment, compare_report};
+pub use analysis::custom_rules::{RuleSearch, rule_error, rule_infos};
+pub use analysis::diagram::WindowQuery;
+pub use analysis::failure_search::{
+    FailureSearch, ScenarioRun, Shard, coverage, modes, mutants, shrink,
+};
 pub use explain::{CAPTION_WORDS, Explanation};
-pub use failure_search::{FailureSearch, ScenarioRun, Shard, coverage, modes, mutants, shrink};
 pub use model::*;
 #[allow(deprecated)]
 pub use released::inspection::{
@@ -77,7 +49,6 @@ pub use released::inspection::{
 };
 #[allow(deprecated)]
 pub use released::{explain, sends_command};
-pub use rules::{RuleSearch, rule_error, rule_infos};
 pub use session::checks::checks;
 pub use session::exercise::goals;
 pub use session::prompt::{command_words, redis_commands};
@@ -87,14 +58,16 @@ pub use session::{EventFilter, Look, Session, Stops};
 /// Items for the other crates of this workspace. They are outside the promise of compatibility.
 #[doc(hidden)]
 pub mod internal {
+    pub use crate::analysis::failure_search::harm::{prepared_harm, shrink_to_harm};
+    pub use crate::analysis::log_analysis::{log_answers, table_answers};
     pub use crate::decision::quote_rule;
-    pub use crate::editor::{check_text, complete_text, text_with_step};
     pub use crate::explain::explain;
-    pub use crate::failure_search::harm::{prepared_harm, shrink_to_harm};
-    pub use crate::log_answers::{log_answers, table_answers};
     pub use crate::model::failure_search::HarmView;
-    pub use crate::model::log_answers::{LargerTable, LogAnswerRow, LogAnswers, LogClaim, LogLoss};
+    pub use crate::model::log_analysis::{
+        LargerTable, LogAnswerRow, LogAnswers, LogClaim, LogLoss,
+    };
+    pub use crate::scenario::editor::{check_text, complete_text, text_with_step};
     pub use crate::session::{StepQuery, sends_command};
-    pub use crate::steps::Fact;
     pub use crate::trace::TraceSession;
+    pub use crate::walkthrough::Fact;
 }

@@ -12,6 +12,7 @@ mod cache;
 mod causes;
 mod checks;
 mod compare;
+mod custom_rules;
 mod decision;
 mod diagram;
 mod disk;
@@ -19,24 +20,23 @@ mod editor;
 mod event;
 mod exercise;
 pub(crate) mod failure_search;
-pub(crate) mod log_answers;
+mod incidents;
+pub(crate) mod log_analysis;
 mod logs;
 mod message;
 mod network;
 mod prompt;
 mod recovery;
-mod rules;
 mod scenario;
 mod series;
 mod server;
 mod stage;
-mod steps;
 mod story;
-mod summary;
 mod time;
 mod tour;
 pub(crate) mod trace;
 mod transcript;
+mod walkthrough;
 
 pub use cache::{
     CacheEntryView, CacheRowView, CacheView, CollectionView, HitsView, ItemView, ModelView,
@@ -50,6 +50,9 @@ pub use checks::{
 pub use compare::{
     CompareField, CompareQuestion, CompareReport, CompareSetup, CompareSubject, MeasureLine,
     MeasureRow, Measured, RunDot, RunOutcome,
+};
+pub use custom_rules::{
+    RuleDecisionView, RuleDifference, RuleError, RuleFailureView, RuleInfo, RuleReport,
 };
 pub use decision::{DecisionView, Evidence, EvidenceCell, EvidenceLook, EvidenceRow, QuotedLine};
 pub use diagram::{ArrowsView, BandRole, BandView, CutSpanView, MarksView, WindowView};
@@ -65,6 +68,10 @@ pub use failure_search::{
     SizeView,
 };
 pub use flotilla_sim::MessageKind;
+pub use incidents::{
+    Affected, EstimatePlan, FailureSpan, IncidentStep, IncidentView, LatestWrite, Phrase, SentList,
+    SentQuery, SentRow, SummaryBar, SummaryView, Waits,
+};
 pub use logs::{
     BarLook, BarView, EntriesLook, EntriesView, KeyRecovery, LogRow, LogRowKind, LogsView,
     ServerLog, Tone,
@@ -75,9 +82,6 @@ pub use network::{
 };
 pub use prompt::{ExchangeView, PromptView, RedisCommandInfo};
 pub use recovery::{ComparedView, RecoveryPhase, RecoveryView};
-pub use rules::{
-    RuleDecisionView, RuleDifference, RuleError, RuleFailureView, RuleInfo, RuleReport,
-};
 pub use scenario::{
     ActionFacts, ActionView, RecordingView, SavedTest, ScenarioInfo, ScenarioView, SettingChange,
     SettingRefusal, SettingView, SettingsTable,
@@ -93,21 +97,17 @@ pub use stage::{
     StageClient, StageCommit, StageEntry, StageKey, StageSnapshot, StageTable, StageValue,
     StageView, ValueState,
 };
-pub use steps::{
-    CarriedSnapshot, MessageState, NeededEntry, NextExperiment, RecoveryStage, RemovedEntries,
-    RepairView, SequelView, SnapshotChunk, StepMessage, StepSubject,
-};
 pub use story::{LagPoint, LagView, StoryRun, StoryStepView, StoryView};
-pub use summary::{
-    Affected, EstimatePlan, FailureSpan, IncidentStep, IncidentView, LatestWrite, Phrase, SentList,
-    SentQuery, SentRow, SummaryBar, SummaryView, Waits,
-};
 pub use time::{
     BranchComparison, BranchView, OwnAction, SearchResult, ServerDifference, ServerState, SideView,
 };
 pub use tour::{TourOffer, TourSubject, TourView};
 pub use transcript::{
     Awaited, ConnectionsView, ForwardedMessage, OpenCommand, PromptState, TranscriptLine,
+};
+pub use walkthrough::{
+    CarriedSnapshot, MessageState, NeededEntry, NextExperiment, RecoveryStage, RemovedEntries,
+    RepairView, SequelView, SnapshotChunk, StepMessage, StepSubject,
 };
 
 /// Declares types for the playground: camel case in JSON, and a TypeScript declaration if asked

@@ -4,7 +4,7 @@
 //! Names and values come from the typed event itself, through `Serialize`: a new kind of event
 //! needs nothing here. What is absent or an empty list is left out.
 
-use super::explain::explain;
+use crate::explain::explain;
 use core::fmt::Display;
 use flotilla_replica::internal::Event;
 use flotilla_sim::internal::{SimEvent, SimEventKind};

@@ -3,7 +3,7 @@
 
 pub(crate) mod inspection;
 
-use crate::journal::{Record, What};
+use crate::command_log::{Record, What};
 use crate::model::{CacheEntryView, CommandView};
 use crate::session::{Session, Stops, redis_keys};
 use crate::{Explanation, internal as open};

@@ -3,28 +3,30 @@
 //! [`Session`] owns the timeline. The "moment shown" is its cursor, which may lie before the latest
 //! simulated step. Each subject has a file of its own:
 //!
-//! - `page.rs` sends what changed on the screen, and `event_log.rs` keeps events and marks.
+//! - `frame_diff.rs` sends what changed on the screen, and `event_log.rs` keeps events and marks.
 //! - `search.rs` goes to the next event of a kind.
 //! - `actions.rs` removes and moves actions, and `branches.rs` keeps other histories of the run.
-//! - `comparison.rs` compares two branches, and `compared.rs` two sets of settings.
+//! - `branch_diff.rs` compares two branches, and `experiment.rs` two sets of settings.
 //! - `recovery.rs` has logs and recoveries, and `decision.rs` the rule behind an event.
 //! - `connections.rs` has the clients' connections, and `transcript.rs` a client's prompt.
 //! - `stage.rs` has the keys in the drawing, and `key_history.rs` what happened to one of them.
-//! - `story.rs` has the steps of a scenario's story, and `steps.rs` those of any run.
-//! - `summary.rs` has the run's incidents, and `exercise.rs` a student's task.
+//! - `story.rs` has the steps of a scenario's story, and `walkthrough.rs` those of any run.
+//! - `incidents.rs` has the run's incidents, and `exercise.rs` a student's task.
 //! - `checks.rs` has invariants, clients' requests and injected bugs.
 
-use super::causes::{self, RunObserver};
-use super::diagram::{Diagram, WindowQuery};
-use super::explain::question::question;
-use super::journal::Journal;
-use super::logs::Logs;
-use super::model::{
+use crate::analysis::causes;
+use crate::analysis::diagram::{Diagram, WindowQuery};
+use crate::command_log::Journal;
+use crate::explain::question::question;
+use crate::frame::logs::Logs;
+use crate::frame::{cache, messages, series};
+use crate::model::{
     CacheRowView, ComparisonView, EventView, ExportView, MessageDetail, PolicyView, SavedTest,
     ScenarioView, SeriesView, SettingChange, SettingsTable, WhyView, WindowView,
 };
-use super::steps::Walkthrough;
-use super::{cache, export, messages, saved, series, settings};
+use crate::observer::RunObserver;
+use crate::scenario::{save_as_test, settings};
+use crate::walkthrough::Walkthrough;
 use flotilla_sim::internal::editing::Comments;
 use flotilla_sim::internal::{Action, Scenario, Step, Timeline};
 use flotilla_sim::{MessageId, ScenarioError, ScenarioFile, World};
@@ -32,49 +34,50 @@ use flotilla_types::{ConfigError, Index, Instant};
 use std::sync::Arc;
 
 mod actions;
+mod branch_diff;
 mod branches;
 mod checked_run;
 pub(super) mod checks;
 mod commands;
-mod compared;
-mod comparison;
 mod connections;
 mod decision;
 mod event_log;
 pub(super) mod exercise;
-pub(super) mod idle;
+mod experiment;
+mod export;
+mod frame_diff;
+mod idle;
+mod incidents;
 mod key_history;
-mod page;
 pub(super) mod prompt;
 mod recording;
 mod recovery;
 mod search;
 mod stage;
-mod steps;
 mod story;
-mod summary;
 #[cfg(test)]
 mod tests;
 pub(super) mod transcript;
+mod walkthrough;
 
+use branch_diff::Comparison;
 use branches::{Branches, name_for};
 use checked_run::CheckedRun;
 pub(crate) use commands::redis_keys;
 pub use commands::sends_command;
-use comparison::Comparison;
 use event_log::{EventLog, Recorded};
 pub(super) use event_log::{event_id, event_step, marker, views};
 use exercise::OpenExercise;
-pub use page::Look;
-use page::PageState;
+pub use frame_diff::Look;
+use frame_diff::PageState;
 pub use recovery::Stops;
 pub use search::EventFilter;
 use search::Search;
 use stage::WantedKeys;
-pub use steps::StepQuery;
-use steps::{KnownSteps, StepSearch};
 use story::OpenStory;
 pub(crate) use story::evidence_at;
+pub use walkthrough::StepQuery;
+use walkthrough::{KnownSteps, StepSearch};
 
 /// A simulated or recorded run that can be played, rewound and changed.
 #[derive(Debug)]
@@ -162,7 +165,7 @@ impl Session {
     /// What is wrong in the text, where, and what would be right.
     pub fn parse(text: &str) -> Result<Session, ScenarioError> {
         let file = ScenarioFile::parse(text)?;
-        let notice = crate::editor::notice(file.warnings());
+        let notice = crate::scenario::editor::notice(file.warnings());
         let ScenarioFile {
             scenario,
             exercise,
@@ -462,7 +465,7 @@ impl Session {
     /// # Errors
     /// The end is too far away for a test.
     pub fn as_test(&self) -> Result<SavedTest, ConfigError> {
-        saved::as_test(
+        save_as_test::as_test(
             self.timeline.world().current_scenario(),
             self.timeline.cursor(),
         )

@@ -6,7 +6,7 @@
 
 use super::{Moment, Violation};
 use crate::caption::command;
-use crate::check::Check;
+use crate::check_list::Check;
 use crate::line::{Applied, Command, Input};
 use crate::rules;
 use flotilla_types::Index;

@@ -5,7 +5,7 @@
 //! server may note the leader as its vote.
 
 use super::{Moment, Violation};
-use crate::check::Check;
+use crate::check_list::Check;
 use crate::line::Input;
 use crate::rules;
 use crate::state::Server;

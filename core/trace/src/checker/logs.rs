@@ -6,7 +6,7 @@
 
 use super::{Moment, Violation};
 use crate::caption::command;
-use crate::check::Check;
+use crate::check_list::Check;
 use crate::line::{Entry, Input};
 use crate::rules::{self, Rule};
 use crate::state::{Log, Server};

@@ -372,7 +372,7 @@ impl Server<'_> {
             RuleQuestion::Append { .. } => Reason::Accepted,
             RuleQuestion::Commit { .. } => Reason::Committed,
         };
-        let values = explain::rules::decision(self.id, decision)
+        let values = explain::custom_rules::decision(self.id, decision)
             .reason
             .unwrap_or_default();
         DecisionView {

@@ -20,7 +20,7 @@ const COLUMNS: u64 = 3;
 /// Builds the card for event `at` of a step, from the states around that step. `None` if nothing
 /// was compared.
 pub(crate) fn of(before: &World, after: &World, step: &Step, at: usize) -> Option<Evidence> {
-    if let Some(compared) = super::reconciling::of_event(after, step, at) {
+    if let Some(compared) = super::recovery_rules::of_event(after, step, at) {
         return Some(compared.card);
     }
 

@@ -1,10 +1,9 @@
 //! Captions and reasons for Raft's events. Most also cite the section of the paper or the
 //! dissertation that has their rule.
 
-use super::links;
 use super::{
-    Explanation, count, detail, dissertation, ends, ends_at, entries, entry, known_bugs, leases,
-    list, membership, ms, number, paper, rejoin, span, story, trace,
+    Explanation, count, detail, dissertation, ends, ends_at, entries, entry, injected_bugs, leases,
+    links, list, membership, ms, number, paper, rejoin, span, story, trace,
 };
 use flotilla_raft::internal::Event;
 use flotilla_raft::{
@@ -397,8 +396,8 @@ pub(super) fn explain(node: NodeId, event: &Event) -> Explanation {
             matched,
             last,
         } => rejoin::restored(*address, *matched, *last),
-        Event::KnownBug { mutant, effect } => known_bugs::consensus(node, *mutant, effect),
-        Event::RuleDiffers(decision) => super::rules::decision(node, decision),
+        Event::KnownBug { mutant, effect } => injected_bugs::consensus(node, *mutant, effect),
+        Event::RuleDiffers(decision) => super::custom_rules::decision(node, decision),
     }
 }
 

@@ -1,12 +1,10 @@
 //! Events of one replica in words.
 
 use super::cache::command_text;
-use super::comparison;
-use super::operators;
-use super::stalls;
 use super::{
-    Explanation, consensus, count, detail, dissertation, end, ends, entry, eviction, known_bugs,
-    ms, paper, quote, recovery, rejoin, sentence, size, story, trace,
+    Explanation, consensus, consistency_check, count, detail, dissertation, end, ends, entry,
+    eviction, injected_bugs, ms, operators, paper, quote, recovery, rejoin, sentence, size, stalls,
+    story, trace,
 };
 use flotilla_cache::Execution;
 use flotilla_cache::internal::LogCommand;
@@ -97,11 +95,11 @@ pub(super) fn explain(node: NodeId, event: &Event) -> Explanation {
         Event::CalendarsDisagree => operators::calendars_disagree(node),
         Event::LogTimeAhead { by } => operators::log_time_ahead(node, *by),
         Event::ServerDiffers { server, index } => operators::server_differs(node, *server, *index),
-        Event::ComparisonBegan { why } => comparison::began(node, *why),
-        Event::ContentsRead { index } => comparison::read(node, *index),
-        Event::ComparisonGivenUp { index } => comparison::given_up(node, *index),
-        Event::ContentsAgree { index, servers } => comparison::agree(node, *index, servers),
-        Event::ContentsDiffer { server, index } => comparison::differ(node, *server, *index),
+        Event::ComparisonBegan { why } => consistency_check::began(node, *why),
+        Event::ContentsRead { index } => consistency_check::read(node, *index),
+        Event::ComparisonGivenUp { index } => consistency_check::given_up(node, *index),
+        Event::ContentsAgree { index, servers } => consistency_check::agree(node, *index, servers),
+        Event::ContentsDiffer { server, index } => consistency_check::differ(node, *server, *index),
         Event::MakesWay { work, waited } => stalls::makes_way(node, *work, *waited),
         Event::MakesWayFor { follower, waited } => stalls::makes_way_for(node, *follower, *waited),
         Event::DisksProbed { index, waited } => stalls::probed(node, *index, *waited),
@@ -261,7 +259,7 @@ pub(super) fn explain(node: NodeId, event: &Event) -> Explanation {
             )),
         )
         .by(mutant.name(), mutant.source()),
-        Event::KnownBug { mutant, effect } => known_bugs::replica(node, *mutant, effect),
+        Event::KnownBug { mutant, effect } => injected_bugs::replica(node, *mutant, effect),
         Event::EntriesUnreadable(failed) => story(
             "entries-unreadable",
             format!("{node} can't read old entries, so it will send a snapshot."),

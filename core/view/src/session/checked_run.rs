@@ -3,7 +3,7 @@
 //! Only new steps are checked, so seeking runs no checks and takes half the time. If the whole
 //! checker of a past moment is needed, a replay rebuilds it from a checkpoint.
 
-use crate::causes::RunObserver;
+use crate::observer::RunObserver;
 use flotilla_check::Checker;
 use flotilla_check::internal::{Check, Violation};
 use flotilla_sim::internal::{Observer, Step, Timeline};

@@ -82,7 +82,7 @@ impl Session {
     pub fn set_rule(&mut self, name: &str, text: &str) -> Result<(), ConfigError> {
         self.check_own_rule(name)?;
         let mut scenario = Scenario::clone(self.timeline.world().current_scenario());
-        scenario.mutants = crate::rules::with_rule(scenario.mutants, name, text)?;
+        scenario.mutants = crate::analysis::custom_rules::with_rule(scenario.mutants, name, text)?;
         self.restart(scenario);
         Ok(())
     }

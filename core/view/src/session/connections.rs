@@ -1,7 +1,7 @@
 //! What the playground draws of the clients' connections.
 
 use super::Session;
-use crate::messages::forwarded;
+use crate::frame::messages::forwarded;
 use crate::model::ConnectionsView;
 use flotilla_sim::internal::Action;
 

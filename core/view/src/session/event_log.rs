@@ -6,12 +6,13 @@ use super::CheckedRun;
 use super::commands::sends_command;
 use super::prompt::Exchanges;
 use super::transcript::Transcripts;
-use crate::causes::RunObserver;
+use crate::analysis::incidents::Summary;
+use crate::command_log::Journal;
+use crate::events::lesson_facts;
 use crate::explain::{Explanation, actions, explain, weight};
-use crate::journal::Journal;
+use crate::frame::recovery;
 use crate::model::{EventView, KeyRecovery, Marker, MarkerKind, Weight};
-use crate::summary::Summary;
-use crate::{facts, recovery};
+use crate::observer::RunObserver;
 use flotilla_raft::CommitReason;
 use flotilla_raft::internal::Event as RaftEvent;
 use flotilla_replica::ClientId;
@@ -124,7 +125,7 @@ impl Recorded {
 
     fn view_of_event(&self, event: &SimEvent) -> EventView {
         EventView {
-            facts: facts::of(&event.kind),
+            facts: lesson_facts::of(&event.kind),
             ..self.view_with(event.place, explain(event))
         }
     }

@@ -4,7 +4,7 @@
 
 use super::Session;
 use crate::model::{ExerciseChoices, ExerciseFiles, ExerciseView, GoalChoice};
-use crate::saved;
+use crate::scenario::save_as_test;
 use flotilla_check::Checker;
 use flotilla_sim::internal::{Action, Scenario, TimedAction, own_actions};
 use flotilla_sim::{
@@ -196,7 +196,7 @@ impl Session {
         let observed = self.achieved()?;
         let mut unsolved_scenario = self.scenario_without(solution)?;
         unsolved_scenario.expect = observed.only(&["broken".into()]);
-        let (unsolved, checker) = saved::run(&unsolved_scenario)?;
+        let (unsolved, checker) = save_as_test::run(&unsolved_scenario)?;
 
         let mut goals = Vec::new();
         for name in observed.names() {
@@ -255,9 +255,9 @@ impl Session {
     /// Returns everything that `[expect]` can say about the end of this run. Unlike a saved test,
     /// it includes counts of zero.
     fn achieved(&self) -> Result<Expect, ConfigError> {
-        let (world, checker) = saved::run(self.timeline.world().current_scenario())?;
+        let (world, checker) = save_as_test::run(self.timeline.world().current_scenario())?;
         let mut observed = observed_expectations(&world);
-        observed.broken = saved::failed_checks(&checker);
+        observed.broken = save_as_test::failed_checks(&checker);
 
         let sum = |count: fn(&Client) -> u64| world.clients().iter().map(count).sum::<u64>();
         let hits = sum(Client::hits);

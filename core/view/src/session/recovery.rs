@@ -2,8 +2,8 @@
 //! message or a reply.
 
 use super::Session;
+use crate::frame::recovery;
 use crate::model::LogsView;
-use crate::recovery;
 use flotilla_replica::ClientId;
 use flotilla_sim::internal::Step;
 use flotilla_types::{ConfigError, Instant, KnownBug};

@@ -4,13 +4,14 @@
 //! reads a limited number of steps and returns whether the search has ended.
 //! [`Session::search_result`] then says how.
 
+mod words;
+
 use super::idle;
 use super::{CheckedRun, Session};
-use crate::causes::RunObserver;
 use crate::explain::explain;
-use crate::explain::search as words;
+use crate::frame::recovery;
 use crate::model::SearchResult;
-use crate::recovery;
+use crate::observer::RunObserver;
 use flotilla_raft::internal::Event as RaftEvent;
 use flotilla_sim::Place;
 use flotilla_sim::internal::{Cause, Replay, SimEventKind, Step};

@@ -2,10 +2,10 @@
 //! for keys to show on it.
 
 use super::Session;
-use crate::key::{Key, requests};
+use crate::cluster::key::{Key, requests};
+use crate::frame::stage::caches::{Caches, newest};
+use crate::frame::{cache, stage};
 use crate::model::{FoundKeys, KeyName, StageClient, StageKey, StageServer, StageView};
-use crate::stage::caches::{Caches, newest};
-use crate::{cache, stage};
 use flotilla_sim::{Client, Node};
 use flotilla_types::Index;
 
@@ -86,7 +86,7 @@ impl Session {
             clients: clients.map(|client| self.stage_client(client)).collect(),
             subjects: recent.subjects(world),
             inherited: recent.inherited.clone(),
-            shadows: crate::cache::shadows(world).unwrap_or_default(),
+            shadows: crate::frame::cache::shadows(world).unwrap_or_default(),
             snapshots: if self.story.is_some() || !rows.is_empty() {
                 recent.snapshots(keys.iter().map(|(key, _)| key))
             } else {

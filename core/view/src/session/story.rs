@@ -6,7 +6,7 @@ mod lag;
 use super::{Session, event_log, views};
 use crate::decision::evidence;
 use crate::model::{EventView, Evidence, StepSubject, StoryRun, StoryStepView, StoryView};
-use crate::steps::{Scene, replay_to_before};
+use crate::walkthrough::{Scene, replay_to_before};
 use flotilla_sim::internal::{Scenario, Step, Story, branch_point};
 use flotilla_sim::{StoryStep, World};
 use flotilla_types::{Duration, Instant, NodeId};

@@ -3,7 +3,8 @@ use std::collections::BTreeMap;
 
 use super::{Look, Session};
 use crate::explain::{explain, weight};
-use crate::{MarkerKind, SettingChange, Weight, screen};
+use crate::frame::node_views;
+use crate::{MarkerKind, SettingChange, Weight};
 use flotilla_client::internal::OVERLOADED;
 use flotilla_replica::ClientId;
 use flotilla_sim::internal::{Action, SimEvent, SimEventKind};
@@ -80,7 +81,7 @@ fn frames_put_together_are_all_messages_in_flight() {
             assert!(known.remove(&id).is_some(), "{id} was never there");
         }
         known.extend(frame.messages.into_iter().map(|view| (view.id, view)));
-        let in_flight = screen::messages(
+        let in_flight = node_views::messages(
             session.timeline.world(),
             &session.timeline.observer().open_causes,
         );
@@ -130,7 +131,7 @@ fn details_put_together_are_all_servers() {
         let world = session.timeline.world();
         let now = session.timeline.cursor();
         for node in world.nodes() {
-            let detail = screen::node_detail(world, node, now);
+            let detail = node_views::node_detail(world, node, now);
             assert_eq!(known.get(&detail.id), Some(&detail));
         }
     };

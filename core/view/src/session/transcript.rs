@@ -10,9 +10,9 @@ mod stage;
 mod tests;
 
 use super::{Session, event_id};
-use crate::causes::PROMPT;
 use crate::explain::prompt as words;
 use crate::model::{Awaited, OpenCommand, PromptState, TranscriptLine};
+use crate::observer::caption_context::PROMPT;
 use bytes::Bytes;
 use flotilla_client::ConnectionState;
 use flotilla_redis::{COMMANDS, Run, ServerCommand, blocking, split_line};

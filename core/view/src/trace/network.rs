@@ -2,7 +2,7 @@
 //! which links are cut.
 
 use super::run::{Run, address};
-use crate::diagram::slice::Fate;
+use crate::analysis::diagram::slice::Fate;
 use crate::model::trace::{TraceMessage, TraceMessageDetail};
 use crate::model::{CutView, Field};
 use flotilla_trace::internal::{Fault, FaultKind, Message, shorten, time};

@@ -1,8 +1,8 @@
 //! The history of a key in a recording that has the commands of its clients.
 
 use super::ROWS;
+use crate::cluster::key::Key;
 use crate::explain::cache::removal_text;
-use crate::key::Key;
 use crate::model::{KeyHistory, KeyHistoryRow};
 use crate::session::{Session, event_id};
 use flotilla_types::{Index, Instant};

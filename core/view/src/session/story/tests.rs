@@ -1,4 +1,4 @@
-use crate::messages::labeled;
+use crate::frame::messages::labeled;
 use crate::session::stage::tests::{at, caches, network};
 use crate::session::views;
 use crate::{EventView, Evidence, EvidenceLook, Session, StepSubject, StoryRun};

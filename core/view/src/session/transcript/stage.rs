@@ -3,8 +3,8 @@
 
 use super::{LineKind, commands, waiting};
 use crate::Session;
+use crate::cluster::key::Key;
 use crate::explain::cache::{OK_REPLY, told_reply};
-use crate::key::Key;
 use crate::model::{Awaited, StageClient, Tone};
 use flotilla_cache::{Operation, RedisCommand};
 use flotilla_redis::split_line;

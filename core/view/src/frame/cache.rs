@@ -1,0 +1,160 @@
+//! Builds the playground's views of a server's cache, and of the model service, which a leader can
+//! ask which keys to evict.
+
+mod collection;
+
+use crate::model::{
+    CacheEntryView, CacheRowView, CacheView, FoundKeys, HitsView, KeyName, ModelView, PolicyView,
+    ServiceModeView, ServiceView, SessionView, ShadowView,
+};
+use flotilla_cache::internal::EvictionPolicy;
+use flotilla_cache::{Cache, Entry, EntryId, PolicyKind, text};
+use flotilla_replica::Replica;
+use flotilla_sim::{Node, ServiceMode, World};
+
+/// The maximum number of keys, and of sessions, that are listed.
+const MAX_KEYS: usize = 300;
+/// How many of the next keys to be evicted get a rank.
+const MAX_VICTIMS: usize = 8;
+
+/// Describes a server's cache. Returns `None` while the server is down.
+pub(crate) fn cache(node: &Node) -> Option<CacheView> {
+    let replica = node.replica()?;
+    let cache = replica.cache();
+    let sessions = cache
+        .sessions()
+        .take(MAX_KEYS)
+        .map(|(id, session)| SessionView {
+            id: id.0,
+            newest: session.newest(),
+            remembered: session.remembered(),
+            active: session.active().0,
+        });
+    Some(CacheView {
+        bytes: cache.bytes(),
+        capacity: cache.capacity(),
+        keys: cache.len() as u64,
+        policy: cache.policy(),
+        log_time: cache.time().0,
+        last_written: cache
+            .last_written()
+            .map(|entry| (entry.version, text(entry.key()))),
+        sessions: sessions.collect(),
+        model: asks_model(replica).then(|| model(node, replica)),
+    })
+}
+
+pub(crate) fn policy(cache: &Cache) -> PolicyView {
+    PolicyView {
+        used: cache.eviction_policy(),
+        known: EvictionPolicy::all_at(cache.level()).collect(),
+    }
+}
+
+pub(crate) fn rows(cache: &Cache) -> Vec<CacheRowView> {
+    find(cache, "", MAX_KEYS).rows
+}
+
+/// Returns the first `max` keys that contain `substring`, and counts the rest.
+pub(crate) fn find(cache: &Cache, substring: &str, max: usize) -> FoundKeys {
+    let victims = cache.next_victims(MAX_VICTIMS);
+    let row = |(id, held): (EntryId, &Entry)| CacheRowView {
+        id: id.0,
+        database: held.database(),
+        key: KeyName::new(held.database(), held.key()),
+        entry: entry(cache, id, held, &victims),
+        collection: held.collection().map(collection::view),
+    };
+    let matches = |held: &Entry| {
+        substring.is_empty() || String::from_utf8_lossy(held.key()).contains(substring)
+    };
+    let mut found = cache.iter().filter(|(_, held)| matches(held));
+    FoundKeys {
+        rows: found.by_ref().take(max).map(row).collect(),
+        more: found.count(),
+    }
+}
+
+/// Returns the beginning of a string, or the first members of another type.
+pub(crate) fn value_text(entry: &Entry) -> String {
+    entry
+        .collection()
+        .map_or_else(|| text(entry.value()), collection::line)
+}
+
+fn entry(cache: &Cache, id: EntryId, entry: &Entry, victims: &[EntryId]) -> CacheEntryView {
+    let expires = entry.expires.map(|expires| expires.since(cache.time()));
+    let (uses, place) = cache.usage(id).unwrap_or_default();
+    CacheEntryView {
+        key: text(entry.key()),
+        value: text(entry.value()),
+        version: entry.version,
+        size: entry.size(),
+        uses,
+        place,
+        eviction_rank: victims
+            .iter()
+            .position(|victim| *victim == id)
+            .map(|at| at + 1),
+        expires_in: expires.map(|expires| expires.as_micros()),
+    }
+}
+
+/// Tells whether eviction relies on the model service. With parameters, the learned policy decides
+/// without it.
+fn asks_model(replica: &Replica) -> bool {
+    replica.cache().policy() == PolicyKind::Learned && replica.cache().parameters().is_none()
+}
+
+/// Describes the leader's shadow caches: simulated caches with which the learned policy measures
+/// how many reads would miss under each set of parameters.
+pub(crate) fn shadows(world: &World) -> Option<Vec<ShadowView>> {
+    let leader = world.node(world.leader()?).replica()?;
+    let views = leader
+        .shadows()?
+        .miss_ratios()
+        .map(|(parameters, per_mille)| ShadowView {
+            parameters: parameters.to_string(),
+            miss_percent: (per_mille + 5) / 10,
+            is_used: leader.cache().parameters() == Some(parameters),
+        });
+    Some(views.collect())
+}
+
+fn model(node: &Node, replica: &Replica) -> ModelView {
+    let state = replica.model_state();
+    ModelView {
+        requests: state.requests,
+        waiting: state.waiting,
+        failures: state.failures,
+        paused_until: state.paused_until.map(|until| node.clock().when(until).0),
+    }
+}
+
+/// Returns how many keys reads found, over time.
+pub(crate) fn hits(world: &World) -> HitsView {
+    let history = world.hit_history();
+    HitsView {
+        span: history.span().as_micros(),
+        hits: history.counts().map(|reads| reads.hits).collect(),
+        misses: history.counts().map(|reads| reads.misses).collect(),
+    }
+}
+
+pub(crate) fn service(world: &World) -> ServiceView {
+    let service = world.service();
+    let mut running = world.nodes().iter().filter_map(Node::replica);
+    let modes = ServiceMode::ALL.iter().map(|mode| ServiceModeView {
+        mode: *mode,
+        description: mode.description().into(),
+    });
+    ServiceView {
+        mode: service.mode(),
+        description: service.mode().description().into(),
+        modes: modes.collect(),
+        used: running.any(asks_model),
+        asked: service.asked(),
+        answered: service.answered(),
+        pending: service.thinking(),
+    }
+}

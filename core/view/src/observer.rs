@@ -1,0 +1,35 @@
+//! Follows a run step by step, and keeps the history that the simulated world forgets. This state
+//! is part of the timeline's checkpoints, so it rewinds with the run.
+
+pub(crate) mod caption_context;
+pub(crate) mod causal_link;
+pub(crate) mod open_causes;
+pub(crate) mod open_requests;
+
+use crate::frame::series::Series;
+use crate::frame::stage::Recent;
+use caption_context::Context;
+use flotilla_sim::World;
+use flotilla_sim::internal::{Observer, Step};
+use open_causes::OpenCauses;
+use open_requests::OpenRequests;
+
+/// The state that the playground derives from each step, and keeps beside the simulation.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct RunObserver {
+    pub open_causes: OpenCauses,
+    pub series: Series,
+    pub recent: Recent,
+    pub context: Context,
+    pub open_requests: OpenRequests,
+}
+
+impl Observer for RunObserver {
+    fn observe(&mut self, world: &World, step: &Step) {
+        self.open_causes.observe(world, step);
+        self.series.observe(world, step);
+        self.recent.observe(world, step);
+        self.context.observe(world, step);
+        self.open_requests.observe(world, step);
+    }
+}

@@ -1,0 +1,5 @@
+//! Changes scenarios: edits their text and their settings, and saves a run as a test.
+
+pub(crate) mod editor;
+pub(crate) mod save_as_test;
+pub(crate) mod settings;

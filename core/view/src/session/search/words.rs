@@ -1,0 +1,77 @@
+//! Sentences for the results of searching the timeline for an event, and of running until the
+//! cluster is idle.
+
+use crate::explain::{count, list, number, sentence, span};
+use crate::session::EventFilter;
+use crate::session::idle::Busy;
+use flotilla_check::internal::Check;
+use flotilla_types::{Duration, Instant, NodeId};
+
+pub(crate) const END: &str = "This is the end of the run.";
+
+pub(crate) fn deadline(node: NodeId) -> String {
+    format!("{node}'s timer runs out.")
+}
+
+pub(crate) fn broken(rule: Check, seen: &str) -> String {
+    format!("Check failed: {}. {}", rule.name(), sentence(seen))
+}
+
+pub(crate) fn none_until(filter: EventFilter, until: Instant) -> String {
+    format!("No {} until {}.", event(filter), span(Duration(until.0)))
+}
+
+pub(crate) fn none_before(filter: EventFilter) -> String {
+    format!("No {} before this moment.", event(filter))
+}
+
+fn event(filter: EventFilter) -> String {
+    match filter {
+        EventFilter::Node(id) => format!("event on {}", NodeId(id)),
+        EventFilter::Message => "message".into(),
+        EventFilter::Election => "election".into(),
+        EventFilter::Commit => "commit".into(),
+        EventFilter::Violation => "failed check".into(),
+        EventFilter::Fault => "fault".into(),
+        EventFilter::KeyEvent => "key event".into(),
+    }
+}
+
+pub(crate) fn idle(waited: Duration) -> String {
+    match waited {
+        Duration::ZERO => "Already idle".into(),
+        waited => format!("Idle after {}", span(waited)),
+    }
+}
+
+pub(crate) fn busy(waited: Duration, waits: &[Busy]) -> String {
+    const MAX_LISTED: usize = 3;
+    let more = waits.len().saturating_sub(MAX_LISTED) as u64;
+    let more = (more > 0).then(|| format!("{} more", number(more)));
+    let busy = list(waits.iter().take(MAX_LISTED).map(busy_text).chain(more));
+    format!("Still busy after {}: {busy}", span(waited))
+}
+
+fn busy_text(busy: &Busy) -> String {
+    match busy {
+        Busy::NoLeader => "there is no leader".into(),
+        Busy::Leaders(nodes) => format!("{} all lead", list(nodes)),
+        Busy::Behind {
+            node,
+            applied,
+            last,
+        } => {
+            let applied = number(applied.0);
+            let last = number(last.0);
+            format!("{node} has applied {applied} of {last} entries")
+        }
+        Busy::Messages(messages) => {
+            format!(
+                "{} in flight",
+                count(*messages, "message is", "messages are")
+            )
+        }
+        Busy::Writing(node) => format!("{node} writes to its disk"),
+        Busy::Waiting(client) => format!("{client} has open requests"),
+    }
+}

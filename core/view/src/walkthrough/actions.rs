@@ -1,0 +1,201 @@
+//! Makes the note that shows an action itself. It says what has changed, and never what will
+//! follow.
+//!
+//! The facts are chosen by the action's events, because a recording has the same events without
+//! actions.
+
+use super::Moment;
+use super::fact::{Entries, Fact};
+use super::step_draft::{Note, Rank};
+use crate::explain::{actions, weight};
+use crate::frame::recovery::{self, Recovery};
+use crate::model::Weight;
+use flotilla_replica::RoleKind;
+use flotilla_replica::internal::Event;
+use flotilla_sim::Place;
+use flotilla_sim::internal::{Action, SimEvent, SimEventKind};
+use flotilla_types::{Duration, NodeId};
+
+/// Tells whether an action only makes clients send requests, as they do in a calm cluster.
+pub(super) fn is_traffic(action: &Action) -> bool {
+    let (place, _) = actions::place_and_marker(action);
+    match action {
+        Action::PauseClient { .. } => false,
+        Action::Workload(_) | Action::StopWorkload { .. } => true,
+        _ => matches!(place, Place::Client(_)),
+    }
+}
+
+/// Says what the reader did, for a heading: `crashed n1`.
+pub(super) fn done_by_reader(action: &Action) -> Option<String> {
+    Some(match action {
+        Action::Crash { node, .. } => format!("crashed {node}"),
+        Action::Kill { node } => format!("killed {node}"),
+        Action::Restart { node } => format!("restarted {node}"),
+        Action::ShutDown { node } => format!("shut down {node}"),
+        Action::Pause { node } => format!("paused {node}"),
+        Action::Resume { node } => format!("resumed {node}"),
+        Action::TimeOut { node } => format!("made {node} time out"),
+        Action::HoldTimers {} => "held the timers".into(),
+        Action::ReleaseTimers {} => "released the timers".into(),
+        Action::Isolate { node } => format!("isolated {node}"),
+        Action::Partition { .. } | Action::Cut { .. } => "cut the network".into(),
+        Action::Heal {} | Action::Mend { .. } => "healed the network".into(),
+        Action::TakeSnapshot { node } => format!("took a snapshot on {node}"),
+        Action::AddForeignSnapshot { node } => format!("gave {node} another cluster's snapshot"),
+        Action::HangDisk { node } => format!("made {node}'s disk hang"),
+        Action::Drop { .. } => "dropped a message".into(),
+        Action::Delay { .. } => "delayed a message".into(),
+        Action::Duplicate { .. } => "duplicated a message".into(),
+        Action::AddServer { .. } => "added a server".into(),
+        Action::OrderMembers { .. } | Action::ChangeMembership { .. } => {
+            "changed the members".into()
+        }
+        _ => format!("sent {}", super::requests::command(action)?),
+    })
+}
+
+pub(super) fn note(moment: &Moment, action: &Action) -> Note {
+    let describes_action = |event: &SimEvent| match event.kind {
+        SimEventKind::ActionRefused { .. } => true,
+        SimEventKind::AlertRaised { .. } | SimEventKind::AlertCleared { .. } => false,
+        _ => weight(event) == Weight::Story,
+    };
+    // Choose the event that describes the action. One of the whole cluster is preferred (`false`
+    // sorts first) to the reactions of single servers.
+    let events = moment.step.events.iter().enumerate();
+    let main_event = events
+        .filter(|(_, event)| describes_action(event))
+        .min_by_key(|(_, event)| event.place != Place::World);
+
+    let mut note = match main_event {
+        Some((event_index, event)) => of_event(moment, event).at(Some(event_index)),
+        None => Note::new(Fact::Acts(action.clone().into())),
+    };
+    if note.details.is_empty() && note.headline.words().text.is_empty() {
+        note = note.and(Fact::Rule("The next steps show what comes of it"));
+    }
+    note.ranked(Rank::Action)
+}
+
+/// Describes any event. Crashes, starts and ordered timeouts also get the server's state.
+pub(super) fn of_event(moment: &Moment, event: &SimEvent) -> Note {
+    let Place::Node(server) = event.place else {
+        return Note::of_event(event);
+    };
+    match &event.kind {
+        // Restarting a server that has stopped itself crashes it first, in the same step. So
+        // describe how its start has ended instead.
+        SimEventKind::Crashed { .. } => match (start(moment, server), failed_start(moment)) {
+            (Some(start), _) => Note::new(start),
+            (None, Some(failure)) => Note::of_event(failure),
+            (None, None) => Note::new(crash(moment, server)),
+        },
+        SimEventKind::Started { .. } | SimEventKind::Replica(Event::Recovery(_)) => {
+            match start(moment, server) {
+                Some(start) => Note::new(start),
+                None => Note::of_event(failed_start(moment).unwrap_or(event)),
+            }
+        }
+        SimEventKind::TimeoutOrdered {
+            waits: Some(Duration::ZERO),
+            ..
+        } => Note::of_event(event).and_all(campaign(moment, server)),
+        _ => Note::of_event(event),
+    }
+}
+
+/// Says what a server does that has just been made to time out.
+fn campaign(moment: &Moment, server: NodeId) -> Option<Fact> {
+    let is_pre_vote = match moment.role(server)? {
+        RoleKind::PreCandidate => true,
+        RoleKind::Candidate => false,
+        RoleKind::Follower | RoleKind::Leader => return None,
+    };
+    Some(Fact::Campaigns {
+        server,
+        term: moment.replica(server)?.term(),
+        is_pre_vote,
+    })
+}
+
+fn crash(moment: &Moment, server: NodeId) -> Fact {
+    let before = moment.before(server);
+    let unstored = before.map(|before| Entries {
+        first: before.stored.next(),
+        last: before.last.index,
+    });
+    Fact::Crashes {
+        server,
+        was_leader: before.is_some_and(|before| before.role == RoleKind::Leader),
+        unstored: unstored.filter(|entries| entries.first <= entries.last),
+    }
+}
+
+/// Describes what a server has found on its disk. Returns `None` if it has not started.
+fn start(moment: &Moment, server: NodeId) -> Option<Fact> {
+    let raft = moment.replica(server)?.raft();
+    Some(Fact::Restarts {
+        server,
+        term: raft.term(),
+        last: raft.log().last().index,
+    })
+}
+
+/// Says why a server's cache lags behind its own log, if `headline` completes its start.
+pub(super) fn awaited_commit(moment: &Moment, headline: &Fact) -> Option<Fact> {
+    let (Fact::Restarts { server, .. }
+    | Fact::Recovers {
+        server, stage: 2, ..
+    }) = *headline
+    else {
+        return None;
+    };
+    let replica = moment.replica(server)?;
+    let entries = Entries {
+        first: replica.raft().commit().max(replica.applied().index).next(),
+        last: replica.raft().log().last().index,
+    };
+    (entries.first <= entries.last).then_some(Fact::AwaitsCommit { server, entries })
+}
+
+/// Returns a note for each stage of a recovery, if a server starts with an unusual disk at this
+/// moment.
+pub(super) fn recovery_stages(moment: &Moment) -> Vec<Note> {
+    let recovery = moment.world.nodes().iter().find_map(|node| {
+        let start = node
+            .last_start()
+            .filter(|start| start.step == moment.step.number)?;
+        Some((node.id(), Recovery::of(start)?))
+    });
+    let Some((server, recovery)) = recovery else {
+        return Vec::new();
+    };
+
+    let finding = recovery::key_event(moment.step);
+    let event_index = moment
+        .step
+        .events
+        .iter()
+        .position(|event| Some(event) == finding);
+    let stages = recovery.into_stages().into_iter().enumerate();
+    let notes = stages.map(|(stage, phase)| {
+        let fact = Fact::Recovers {
+            server,
+            stage,
+            phase: phase.into(),
+        };
+        Note::new(fact).ranked(Rank::Action).alone().at(event_index)
+    });
+    notes.collect()
+}
+
+/// Finds the event that says why a server doesn't run after its start.
+fn failed_start<'a>(moment: &Moment<'a>) -> Option<&'a SimEvent> {
+    moment.step.events.iter().find(|event| {
+        matches!(
+            event.kind,
+            SimEventKind::StartFailed { .. } | SimEventKind::Stopped { .. }
+        )
+    })
+}

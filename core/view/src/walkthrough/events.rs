@@ -1,0 +1,107 @@
+//! Picks the events that get a step in a walkthrough: those that don't happen in a healthy, stable
+//! cluster.
+//!
+//! Every event of the highest weight qualifies, with its usual caption. Elections and log repair
+//! get facts of their own, which also say what the servers' state is.
+
+mod elections;
+mod logs;
+
+use super::fact::Fact;
+use super::step_draft::{Note, Rank};
+use super::{Moment, actions};
+use crate::explain::membership::on_hold;
+use crate::explain::weight;
+use crate::model::Weight;
+use flotilla_raft::ClockJump;
+use flotilla_raft::internal::Event;
+use flotilla_replica::internal::Event as ReplicaEvent;
+use flotilla_sim::Place;
+use flotilla_sim::internal::{SimEvent, SimEventKind};
+use flotilla_types::NodeId;
+
+pub(super) fn notes(moment: &Moment) -> Vec<Note> {
+    let mut notes = Vec::new();
+    for (event_index, event) in moment.step.events.iter().enumerate() {
+        let Place::Node(server) = event.place else {
+            continue;
+        };
+        if !moment.step.is_of_throttle(event) {
+            notes.extend(note(moment, server, event).map(|note| note.at(Some(event_index))));
+        }
+    }
+    notes.extend(logs::caught_up(moment));
+    notes
+}
+
+/// Tells whether a fact says that an injected bug or a reader's rule has departed from Raft.
+pub(super) fn is_deviation(fact: &Fact) -> bool {
+    let Fact::Happens(event) = fact else {
+        return false;
+    };
+    matches!(
+        event.kind,
+        SimEventKind::Replica(
+            ReplicaEvent::KnownBug { .. }
+                | ReplicaEvent::Raft(Event::KnownBug { .. } | Event::RuleDiffers(_))
+        )
+    )
+}
+
+fn note(moment: &Moment, server: NodeId, event: &SimEvent) -> Option<Note> {
+    match &event.kind {
+        // These get no step: alerts repeat what other steps have said, and eviction parameters
+        // change in a healthy cluster too.
+        SimEventKind::AlertRaised { .. }
+        | SimEventKind::AlertCleared { .. }
+        | SimEventKind::Replica(ReplicaEvent::ParametersChanged { .. }) => None,
+        SimEventKind::Replica(ReplicaEvent::MakesWay { work, waited }) => {
+            Some(Note::new(Fact::GivesUp {
+                leader: server,
+                work: *work,
+                waited: *waited,
+            }))
+        }
+        SimEventKind::Sent { message, .. } => logs::repair_message(moment, *message),
+        SimEventKind::Replica(ReplicaEvent::Raft(raft)) => of_raft(moment, server, raft, event),
+        _ => by_weight(moment, event),
+    }
+}
+
+fn of_raft(moment: &Moment, server: NodeId, raft: &Event, event: &SimEvent) -> Option<Note> {
+    match raft {
+        // The leader only changes its plan, maybe for a follower that is down. The step comes when
+        // the snapshot really leaves.
+        Event::SnapshotSendStarted { .. } => None,
+        // The hold has got its step when the leader began it.
+        Event::MembershipCommitted { membership, .. }
+            if !membership.is_joint() && !on_hold(membership).is_empty() =>
+        {
+            None
+        }
+        Event::MembershipCommitted { leads: true, .. }
+        | Event::IncarnationHeard { .. }
+        | Event::VoteRestored { .. } => Some(Note::of_event(event)),
+        Event::ClockJumped {
+            jump: ClockJump::Forward { .. },
+        }
+        | Event::TimersContinued { .. } => Some(Note::of_event(event).ranked(Rank::Minor)),
+        _ => {
+            let change = elections::election(moment, server, raft, event)
+                .or_else(|| elections::role(moment, server, raft))
+                .or_else(|| logs::repair(moment, server, raft));
+            match change {
+                // A server that stops in the same step, as on a full disk, doesn't keep the change.
+                Some(note) => moment.replica(server).and(Some(note)),
+                None => by_weight(moment, event),
+            }
+        }
+    }
+}
+
+fn by_weight(moment: &Moment, event: &SimEvent) -> Option<Note> {
+    if weight(event) != Weight::Story {
+        return None;
+    }
+    Some(actions::of_event(moment, event))
+}

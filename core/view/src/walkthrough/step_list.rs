@@ -1,0 +1,501 @@
+//! Turns notes, which each describe one event, into the steps of a walkthrough. The notes of one
+//! moment are joined, consecutive similar notes share a step, and a repetition is only counted. A
+//! moment is one step of the simulator.
+
+use super::fact::{Claim, CommitCause, Content, Fact};
+use super::narration::{Words, paragraph};
+use super::step_draft::{Note, Rank};
+use super::subject::{Announced, Arrivals};
+use super::{Moment, events, reaction_time};
+use crate::explain::list;
+use crate::frame::messages;
+use crate::model::{EventView, Evidence, MessageState, StepSubject, StoryStepView};
+use crate::session::{evidence_at, views};
+use core::cmp::Reverse;
+use flotilla_sim::{Address, InFlight, StoryStep};
+use flotilla_types::{Duration, Index, Instant, NodeId};
+
+/// How long a topic is remembered, in multiples of `reaction_time`. After that, it counts as new
+/// again.
+const REMEMBERED_FOR: u64 = 4;
+/// How many repetitions of a step are kept. Two make it "again and again", and a third stands in
+/// for one that becomes a step after all.
+const KEPT_REPETITIONS: usize = 3;
+
+/// Identifies a step by its moment, and by its position among the steps of that moment.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) struct StepId {
+    pub time: Instant,
+    pub position: u32,
+}
+
+/// A step of a walkthrough.
+#[derive(Clone, Debug)]
+pub(super) struct ChosenStep {
+    pub id: StepId,
+    pub note: Note,
+    /// The headlines of the earlier, similar notes that share this step.
+    similar: Vec<Claim>,
+    /// The first later occurrences of the headline.
+    repetitions: Vec<Claim>,
+    event: Option<EventView>,
+    evidence: Option<Evidence>,
+    /// The step's messages and removed entries, which come from the run and not from its facts.
+    data: StepSubject,
+    /// The messages of its headlines that have not left yet.
+    awaited: Vec<Announced>,
+}
+
+#[derive(Debug, Default)]
+pub(super) struct StepList {
+    /// The steps, in the order of their ids.
+    steps: Vec<ChosenStep>,
+    topics: Vec<SeenTopic>,
+    arrivals: Arrivals,
+}
+
+/// A topic that has its step already.
+#[derive(Debug)]
+struct SeenTopic {
+    topic: String,
+    first: Instant,
+    last: Instant,
+    /// Its latest repetition.
+    repetition: Option<ChosenStep>,
+}
+
+impl StepList {
+    pub fn all(&self) -> &[ChosenStep] {
+        &self.steps
+    }
+
+    pub fn forget_repetitions(&mut self) {
+        self.topics.clear();
+    }
+
+    /// Drops the steps so far, but still recognizes repetitions of their topics.
+    pub fn clear(&mut self) {
+        self.steps.clear();
+    }
+
+    /// Adds the notes of one moment. Of those that stand alone, an action's stages and a
+    /// message's arrival come before the step that joins the others, and the rest after it.
+    pub fn add(&mut self, moment: &Moment, notes: Vec<Note>) {
+        self.arrivals.observe(moment);
+        for note in &notes {
+            if let Fact::Installs { follower, covers } = note.headline {
+                self.add_transfer_time(follower, covers, moment.step.time);
+            }
+        }
+
+        let (alone, others): (Vec<_>, Vec<_>) =
+            notes.into_iter().partition(|note| note.stands_alone);
+        let is_cause = |note: &Note| {
+            note.rank == Rank::Action || matches!(note.headline, Fact::Receives { .. })
+        };
+        let (causes, later): (Vec<_>, Vec<_>) = alone.into_iter().partition(is_cause);
+        for note in causes.into_iter().chain(joined(others)).chain(later) {
+            self.add_step(moment, note);
+        }
+
+        let raft = &moment.world.current_scenario().server.raft;
+        let is_recent = |step: &&mut ChosenStep| {
+            moment.step.time.since(step.id.time) < raft.election_timeout_min
+        };
+        let repetitions = self
+            .topics
+            .iter_mut()
+            .filter_map(|seen| seen.repetition.as_mut());
+        let steps = self.steps.iter_mut().rev().take_while(is_recent);
+        for step in steps.chain(repetitions.filter(is_recent)) {
+            step.collect_messages(moment);
+        }
+    }
+
+    fn add_step(&mut self, moment: &Moment, note: Note) {
+        let is_usual = note.rank <= Rank::Usual;
+        if is_usual {
+            let is_repetition = self.count_repetition(moment, &note);
+            if is_repetition {
+                return;
+            }
+        }
+        if is_usual || note.rank == Rank::Major {
+            self.restore_repetitions(moment, &note);
+        }
+
+        let mut step = ChosenStep::new(moment, note);
+        // The stages of a recovery share one event, but the first has compared nothing yet.
+        let only_reads = matches!(step.note.headline, Fact::Recovers { stage: 0, .. });
+        if !only_reads && let Some(event) = &step.event {
+            step.evidence = evidence_at(moment.earlier.clone(), event);
+        }
+        step.data.add_removed(moment.earlier, moment.step);
+        self.add_round_trip(moment, &mut step);
+
+        let raft = &moment.world.current_scenario().server.raft;
+        let is_similar = |last: &mut ChosenStep| {
+            step.id.time.since(last.id.time) < raft.election_timeout_min && step.resembles(last)
+        };
+        if let Some(mut last) = self.steps.pop_if(is_similar) {
+            last.data.update_messages(moment.world, &self.arrivals);
+            step.absorb(last);
+        }
+        step.id = StepId::after(&self.steps, step.id.time);
+        self.steps.push(step);
+    }
+
+    /// Adds the messages that have led to a request's stage: the acknowledgments to a commit, and
+    /// the reply to an answer. An append gets the request only if no step has shown it leaving.
+    fn add_round_trip(&self, moment: &Moment, step: &mut ChosenStep) {
+        let is_shown = |sent: &InFlight| {
+            let mut shown = self.steps.iter().flat_map(|step| &step.data.messages);
+            shown.any(|message| message.view.id == sent.id.0)
+        };
+        let arrival = |client| {
+            self.arrivals
+                .of_client(Address::Client(client), moment.step.time)
+        };
+
+        for fact in &step.note.details {
+            if let Fact::AnswersLocally { client, index, .. } = *fact {
+                return step.data.add_late_reply(moment.world, client, index);
+            }
+        }
+
+        let arrived = match &step.note.headline {
+            Fact::Appends { request, .. } => arrival(request.client).filter(|sent| !is_shown(sent)),
+            Fact::GetsAnswer { request, .. } => arrival(request.client),
+            Fact::Commits {
+                leader,
+                entry,
+                why: CommitCause::Counted(count),
+                ..
+            } => {
+                step.awaited =
+                    step.data
+                        .add_replication(moment, &self.arrivals, *leader, *entry, count);
+                None
+            }
+            _ => None,
+        };
+        if let Some(sent) = arrived {
+            step.data
+                .add_message(moment.world, sent, MessageState::Arrived);
+        }
+    }
+
+    /// Adds the duration of a transfer that ends `now` to the step that has sent its first chunk. A
+    /// snapshot that fits into one message needs none.
+    fn add_transfer_time(&mut self, follower: NodeId, covers: Index, now: Instant) {
+        for step in self.steps.iter_mut().rev() {
+            if let Fact::SendsSnapshot { message } = step.note.headline
+                && let Content::Snapshot {
+                    covers: sent,
+                    end,
+                    total,
+                    ..
+                } = message.content
+                && message.to == Address::Node(follower)
+            {
+                if sent == covers && end < total {
+                    let took = now.since(step.id.time);
+                    step.note
+                        .details
+                        .insert(0, Fact::TransferTakes { follower, took });
+                }
+                return;
+            }
+        }
+    }
+
+    /// Counts a note that repeats a recent topic. Returns false if the topic is new, and remembers
+    /// it.
+    fn count_repetition(&mut self, moment: &Moment, note: &Note) -> bool {
+        let now = moment.step.time;
+        let remembered = Duration(REMEMBERED_FOR * reaction_time(moment.world).0);
+        self.topics.retain(|seen| now.since(seen.last) < remembered);
+
+        let Some(seen) = self.topics.iter_mut().find(|seen| seen.topic == note.topic) else {
+            self.topics.push(SeenTopic {
+                topic: note.topic.clone(),
+                first: now,
+                last: now,
+                repetition: None,
+            });
+            return false;
+        };
+        seen.last = now;
+
+        // Don't count a repetition within one heartbeat interval: several messages in flight can
+        // each cause the same event, and are still one attempt.
+        let raft = &moment.world.current_scenario().server.raft;
+        if now.since(seen.first) < raft.heartbeat_interval {
+            return true;
+        }
+
+        let repetition = ChosenStep::new(moment, note.clone());
+        if let Some(step) = step_of(&mut self.steps, seen)
+            && step.repetitions.len() < KEPT_REPETITIONS
+        {
+            step.repetitions.push(repetition.headline());
+        }
+        seen.repetition = Some(repetition);
+        true
+    }
+
+    /// Turns a counted repetition into a step after all, if `news`, a new note about the same
+    /// server or entry, follows it at once. So an election that succeeds at the second attempt
+    /// shows that attempt.
+    fn restore_repetitions(&mut self, moment: &Moment, news: &Note) {
+        let Some(last) = self.steps.last().map(|step| step.id.time) else {
+            return;
+        };
+        let raft = &moment.world.current_scenario().server.raft;
+        let concerned = StepSubject::of([&news.headline]).marks();
+        let leads_to_it = |repetition: &mut ChosenStep| {
+            let marks = StepSubject::of([&repetition.note.headline]).marks();
+            repetition.id.time > last
+                && moment.step.time.since(repetition.id.time) < raft.heartbeat_interval
+                && marks.iter().any(|mark| concerned.contains(mark))
+        };
+
+        for seen in &mut self.topics {
+            let Some(mut repetition) = seen.repetition.take_if(leads_to_it) else {
+                continue;
+            };
+            let time = repetition.id.time;
+            if let Some(step) = step_of(&mut self.steps, seen) {
+                step.repetitions.retain(|claim| claim.time != time);
+            }
+            seen.first = time;
+
+            let index = self.steps.partition_point(|step| step.id.time <= time);
+            repetition.id = StepId::after(&self.steps[..index], time);
+            self.steps.insert(index, repetition);
+        }
+    }
+}
+
+impl StepId {
+    /// Returns the id of a step at `time` that follows `steps`.
+    pub(super) fn after(steps: &[ChosenStep], time: Instant) -> StepId {
+        let position = match steps.last() {
+            Some(last) if last.id.time == time => last.id.position + 1,
+            _ => 0,
+        };
+        StepId { time, position }
+    }
+}
+
+/// Finds the step that first showed a topic, unless that was dropped. It may be later than
+/// `seen.first`, because a shared step has the time of its last note.
+fn step_of<'a>(steps: &'a mut [ChosenStep], seen: &SeenTopic) -> Option<&'a mut ChosenStep> {
+    let from = steps.partition_point(|step| step.id.time < seen.first);
+    steps[from..].iter_mut().find(|step| {
+        let is_shared = step.similar.iter().any(|claim| claim.time == seen.first);
+        is_shared || step.note.topic == seen.topic
+    })
+}
+
+/// Joins the notes of one moment. The highest in rank keeps its text, and mentions the other
+/// important ones. What an injected bug does is always important, because it breaks the rule that
+/// the step teaches. Sending a follower what it has missed keeps a note of its own, or the data
+/// would seem to come from nowhere.
+fn joined(mut notes: Vec<Note>) -> Vec<Note> {
+    notes.sort_by_key(|note| Reverse(note.rank));
+    let mut transfers = Vec::new();
+    let first = notes.into_iter().reduce(|mut first, other| {
+        if other.headline == first.headline {
+            return first;
+        }
+        let is_transfer = matches!(
+            other.headline,
+            Fact::SendsSnapshot { .. } | Fact::SendsMissing { .. }
+        );
+        if is_transfer && other.headline.message() != first.headline.message() {
+            transfers.push(other);
+        } else if events::is_deviation(&other.headline) && first.rank != Rank::Action {
+            first.details.push(other.headline);
+        } else if other.rank > Rank::Usual {
+            first.may_end |= other.may_end;
+            first.mentions.push(other.headline);
+        }
+        first
+    });
+    first.into_iter().chain(transfers).collect()
+}
+
+impl ChosenStep {
+    fn new(moment: &Moment, note: Note) -> ChosenStep {
+        // A note without an event takes the moment's first one, for the panel Why? to explain.
+        let mut event = views(moment.step).nth(note.event.unwrap_or(0));
+        if note.event.is_none()
+            && let Some(event) = &mut event
+        {
+            event.caption = format!("{}.", note.headline.words().title);
+        }
+
+        let mut data = StepSubject::default();
+        let facts = [&note.headline].into_iter().chain(&note.details);
+        for message in facts.filter_map(Fact::message) {
+            if let Some(sent) = moment.world.network().get(message.id) {
+                data.add_sent(moment.world, sent);
+            } else if moment.loses(message.id)
+                && let Some(sent) = moment.earlier.network().get(message.id)
+            {
+                data.add_message(moment.world, sent, MessageState::Lost);
+            }
+        }
+
+        ChosenStep {
+            event,
+            data,
+            awaited: Vec::from_iter(Announced::of(&note.headline)),
+            ..ChosenStep::without_event(note, StepId::after(&[], moment.step.time))
+        }
+    }
+
+    pub fn without_event(note: Note, id: StepId) -> ChosenStep {
+        ChosenStep {
+            id,
+            note,
+            similar: Vec::new(),
+            repetitions: Vec::new(),
+            event: None,
+            evidence: None,
+            data: StepSubject::default(),
+            awaited: Vec::new(),
+        }
+    }
+
+    /// Adds the awaited messages that leave at this moment.
+    fn collect_messages(&mut self, moment: &Moment) {
+        self.awaited.retain(|announced| {
+            let mut has_left = false;
+            for sent in moment.sent().filter(|sent| announced.includes(sent)) {
+                let state = match messages::state(moment.world, sent) {
+                    MessageState::InFlight if sent.sent_at > self.id.time => MessageState::Unsent,
+                    state => state,
+                };
+                self.data.add_message(moment.world, sent, state);
+                has_left = true;
+            }
+            !has_left && announced.may_wait()
+        });
+    }
+
+    fn headline(&self) -> Claim {
+        Claim {
+            time: self.id.time,
+            fact: self.note.headline.clone(),
+        }
+    }
+
+    fn headlines(&self) -> impl Iterator<Item = &Fact> {
+        let similar = self.similar.iter().map(|claim| &claim.fact);
+        similar.chain([&self.note.headline])
+    }
+
+    /// Tells whether other actors have done the same in an earlier step, so that one step can tell
+    /// of all.
+    fn resembles(&self, earlier: &ChosenStep) -> bool {
+        let Some(plural) = self.note.headline.plural() else {
+            return false;
+        };
+        let is_alike = |fact: &Fact| {
+            fact.plural()
+                .is_some_and(|other| other.verb == plural.verb && other.actor != plural.actor)
+        };
+        let says_more = |step: &ChosenStep| {
+            !step.note.mentions.is_empty()
+                || step.note.details.contains(&Fact::IsScripted)
+                || step.note.details.iter().any(events::is_deviation)
+        };
+        self.note.rank == earlier.note.rank
+            && !says_more(self)
+            && !says_more(earlier)
+            && earlier.headlines().all(is_alike)
+    }
+
+    fn absorb(&mut self, earlier: ChosenStep) {
+        let headline = earlier.headline();
+        self.similar = earlier.similar;
+        self.similar.push(headline);
+        self.data.add_data(&earlier.data);
+        self.awaited.extend(earlier.awaited);
+
+        let title = self.words().title;
+        if let Some(event) = &mut self.event {
+            event.caption = format!("{title}.");
+        }
+    }
+
+    /// Renders the headline, in the plural if the step is shared.
+    fn words(&self) -> Words {
+        match self.note.headline.plural() {
+            Some(plural) if !self.similar.is_empty() => {
+                let plurals = self.headlines().filter_map(Fact::plural);
+                let mut actors = Vec::from_iter(plurals.map(|plural| plural.actor));
+                actors.sort();
+                Words::new(format!("{} {}", list(actors), plural.verb), plural.text)
+            }
+            _ => self.note.headline.words(),
+        }
+    }
+
+    /// Returns everything that the step says, each fact with its moment.
+    #[cfg(test)]
+    pub fn claims(&self) -> Vec<Claim> {
+        let note = &self.note;
+        let current = [&note.headline].into_iter().chain(&note.mentions);
+        let current = current.chain(&note.details).map(|fact| Claim {
+            time: self.id.time,
+            fact: fact.clone(),
+        });
+        let others = self.similar.iter().chain(&self.repetitions).cloned();
+        current.chain(others).collect()
+    }
+
+    /// Renders the step. `ending` are the facts about the final state, if they have its moment.
+    pub fn view(&self, ending: &[Fact]) -> StoryStepView {
+        let Note {
+            details, mentions, ..
+        } = &self.note;
+        let Words { mut title, text } = self.words();
+        if details.contains(&Fact::IsScripted) {
+            title += " (scripted)";
+        }
+        let repeats = match self.repetitions.len() {
+            0 => "",
+            1 => "This happens again later.",
+            _ => "This happens again and again.",
+        };
+
+        let mut sentences = vec![text];
+        sentences.extend(details.iter().map(Fact::sentences));
+        sentences.extend(mentions.iter().map(Fact::mention));
+        sentences.push(repeats.into());
+        sentences.extend(ending.iter().map(Fact::sentences));
+
+        let at = self.id.time.since(Instant::ZERO);
+        let mut step = StoryStep::at_moment(at, &title, &paragraph(sentences));
+        let mut subject = StepSubject::of(
+            self.headlines()
+                .chain(mentions)
+                .chain(details)
+                .chain(ending),
+        );
+        subject.add_data(&self.data);
+        step.mark = subject.marks();
+
+        StoryStepView {
+            step,
+            time: Some(self.id.time.0),
+            position: self.id.position,
+            event: self.event.clone(),
+            evidence: self.evidence.clone(),
+            subject: Some(subject),
+        }
+    }
+}
