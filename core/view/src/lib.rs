@@ -12,6 +12,10 @@
 //! 3. The moment shown: `frame` draws it, and `observer` keeps the history that it needs.
 //! 4. Whole runs: `analysis` (causes, incidents, comparisons, failure search) and `walkthrough`.
 //! 5. Entry points: `session`, `trace` (for a user's own Raft) and `released` (the stable API).
+//!
+//! There are two exceptions. `record` re-exports a function of `released`, whose public path must
+//! stay. `scenario/editor.rs` opens a [`Session`], because only playing a story gives the times of
+//! its steps.
 
 pub mod record;
 

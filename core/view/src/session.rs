@@ -17,6 +17,7 @@
 use crate::analysis::causes;
 use crate::analysis::diagram::{Diagram, WindowQuery};
 use crate::command_log::Journal;
+use crate::events::{Recorded, split_event_id, views};
 use crate::explain::question::question;
 use crate::frame::logs::Logs;
 use crate::frame::{cache, messages, series};
@@ -65,8 +66,7 @@ use branches::{Branches, name_for};
 use checked_run::CheckedRun;
 pub(crate) use commands::redis_keys;
 pub use commands::sends_command;
-use event_log::{EventLog, Recorded};
-pub(super) use event_log::{event_id, event_step, marker, views};
+use event_log::EventLog;
 use exercise::OpenExercise;
 pub use frame_diff::Look;
 use frame_diff::PageState;
@@ -75,7 +75,6 @@ pub use search::EventFilter;
 use search::Search;
 use stage::WantedKeys;
 use story::OpenStory;
-pub(crate) use story::evidence_at;
 pub use walkthrough::StepQuery;
 use walkthrough::{KnownSteps, StepSearch};
 
@@ -383,18 +382,14 @@ impl Session {
     /// such event exists.
     #[must_use]
     pub fn why(&self, event: u64, max_causes: usize) -> Option<WhyView> {
-        causes::why(
-            &self.timeline,
-            event_log::split_event_id(event)?,
-            max_causes,
-        )
+        causes::why(&self.timeline, split_event_id(event)?, max_causes)
     }
 
     /// Returns the question that [`Session::why`] answers: `Why did n2 commit entry 13?` Not every
     /// event has one.
     #[must_use]
     pub fn question(&self, event: u64) -> Option<String> {
-        let (number, event_index) = event_log::split_event_id(event)?;
+        let (number, event_index) = split_event_id(event)?;
         let mut found = None;
         self.timeline
             .replay(number.checked_sub(1)?, number, &mut |_, step| {

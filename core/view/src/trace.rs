@@ -18,13 +18,14 @@ mod verdict;
 
 use crate::analysis::diagram::slice::Slice;
 use crate::analysis::diagram::{self, WindowQuery};
+use crate::events::event_step;
 use crate::model::trace::{
     PrintedView, TraceFrame, TraceMessageDetail, TraceStory, TraceUpdate, TraceView,
 };
 use crate::model::{
     EventView, LogsView, ScenarioView, SearchResult, StageView, Weight, WhyView, WindowView,
 };
-use crate::session::{EventFilter, Look, Stops, event_step};
+use crate::session::{EventFilter, Look, Stops};
 use flotilla_trace::internal::{ReadError, Trace};
 use flotilla_types::Instant;
 use network::Network;

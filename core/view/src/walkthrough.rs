@@ -34,7 +34,6 @@ mod tour;
 
 pub(crate) use consequences::Walkthrough;
 pub use fact::Fact;
-pub(crate) use moment::replay_to_before;
 pub(crate) use step_list::StepId;
 pub(crate) use subject::Scene;
 

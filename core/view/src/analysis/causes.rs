@@ -8,6 +8,8 @@
 mod tests;
 mod words;
 
+use crate::events::markers::marker;
+use crate::events::{event_id, views};
 use crate::explain::actions;
 use crate::frame::messages::sent_in;
 use crate::model::{
@@ -17,7 +19,6 @@ use crate::model::{
 use crate::observer::RunObserver;
 use crate::observer::caption_context::Context;
 use crate::observer::causal_link::{Link, Reason};
-use crate::session::{event_id, marker, views};
 use flotilla_raft::CommitReason;
 use flotilla_raft::internal::Event as RaftEvent;
 use flotilla_replica::ClientId;

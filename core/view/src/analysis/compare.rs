@@ -24,11 +24,12 @@ mod tests;
 mod variant;
 mod verdict;
 
-pub(crate) use fields::{ELECTION_TIMEOUT, differences};
+pub(crate) use fields::differences;
 pub(crate) use meter::{Measures, of_commands};
 pub use report::compare_report;
 
 use crate::model::{CompareSetup, CompareSubject, Measured, RunOutcome, SettingChange};
+use crate::scenario::settings::ELECTION_TIMEOUT;
 use flotilla_sim::internal::{Action, Scenario, TimedAction};
 use flotilla_sim::{Rerun, World};
 use flotilla_types::{ConfigError, Instant, NodeId};

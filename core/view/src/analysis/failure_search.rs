@@ -5,11 +5,11 @@
 
 pub(crate) mod harm;
 
+use crate::events::violation;
 use crate::model::{
     FailureView, ModeInfo, MutantInfo, ScenarioRunReport, SearchReport, ShrinkView, ShrunkView,
     SizeView,
 };
-use crate::session::checks::violation;
 use flotilla_check::Checker;
 use flotilla_check::failure_search::{CheckedRun, Counts, Coverage, CoverageMark};
 use flotilla_check::internal::failure_search::{Failure, Shrinking, Verdict};

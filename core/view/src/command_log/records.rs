@@ -2,7 +2,7 @@
 //! command, because it runs in every step.
 
 use crate::cluster::key::{Key, requests};
-use crate::session::{event_id, event_step};
+use crate::events::{event_id, event_step};
 use bytes::Bytes;
 use flotilla_cache::internal::{LogCommand, Removed};
 use flotilla_cache::{Answer, Command, Execution, Operation, Refusal, Sequence, SessionId};

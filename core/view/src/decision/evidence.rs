@@ -2,8 +2,10 @@
 //!
 //! The texts are in the first person, like the comments of the rules.
 
+use crate::cluster::replay_to_before;
+use crate::events::split_event_id;
 use crate::explain::entries;
-use crate::model::{Evidence, EvidenceCell, EvidenceLook, EvidenceRow, Tone};
+use crate::model::{EventView, Evidence, EvidenceCell, EvidenceLook, EvidenceRow, Tone};
 use flotilla_raft::internal::{BugEffect, Event};
 use flotilla_raft::{
     AppendRefusal, CommitReason, FollowReason, Log, Message, Raft, Role, VoteRefusal,
@@ -16,6 +18,17 @@ use flotilla_types::{Index, NodeId, Position, Term};
 
 /// How many entries of each log are drawn.
 const COLUMNS: u64 = 3;
+
+/// Replays `world` up to an event, and returns what its server compared. That needs the world from
+/// before the event's step, and a second run is cheaper than copying the world at every step while
+/// searching for the event.
+pub(crate) fn evidence_at(world: World, event: &EventView) -> Option<Evidence> {
+    let (number, event_index) = split_event_id(event.id)?;
+    let mut world = replay_to_before(world, number)?;
+    let before = world.clone();
+    let step = world.take_step()?;
+    of(&before, &world, &step, event_index)
+}
 
 /// Builds the card for event `at` of a step, from the states around that step. `None` if nothing
 /// was compared.

@@ -3,8 +3,7 @@
 //! source, and on a card beside the server.
 
 use super::Reason;
-use crate::frame::disk::snapshot_index;
-use crate::frame::logs::short_name;
+use crate::cluster::{short_name, snapshot_index};
 use crate::model::{DecisionView, Evidence, EvidenceRow, Tone};
 use flotilla_replica::StartError;
 use flotilla_replica::internal::Event;

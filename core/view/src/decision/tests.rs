@@ -1,8 +1,8 @@
 use super::reasons::ROWS;
 use super::{RECOVERY, of_case, quote_rule};
 use crate::Session;
+use crate::events::views;
 use crate::model::{DecisionView, EventView, Tone};
-use crate::session::views;
 use expect_test::expect;
 use flotilla_types::Instant;
 use flotilla_types::internal::with_header;

@@ -1,5 +1,6 @@
 //! A server's disk as the playground draws it.
 
+use crate::cluster::snapshot_index;
 use crate::explain::faults::name_change;
 use crate::explain::recovery;
 use crate::model::{
@@ -224,13 +225,6 @@ fn indexes(disk: &SimDisk, file: &str) -> Option<(Index, Index)> {
         offset += len;
     }
     range
-}
-
-/// Parses the index and term in the name of a snapshot.
-pub(crate) fn snapshot_index(name: &str) -> Option<(u64, u64)> {
-    let middle = name.strip_prefix("snapshot-")?.strip_suffix(".snap")?;
-    let (index, term) = middle.split_once('-')?;
-    Some((index.parse().ok()?, term.parse().ok()?))
 }
 
 #[cfg(test)]

@@ -11,6 +11,7 @@ mod running;
 pub(crate) mod tests;
 
 use super::recovery::Recovery;
+use crate::cluster::short_name;
 use crate::model::{BarLook, BarView, LogRow, LogsView, ServerLog};
 use files::Files;
 use flotilla_sim::{Node, Status, Survivors, World};
@@ -105,12 +106,6 @@ impl Logs {
         let slot = self.disks.get_or_default(node.id());
         cached(slot, (world.cluster(), device.changes(), has_failed), read)
     }
-}
-
-/// Abbreviates a cluster's id to four digits, enough to tell the few clusters of a run apart:
-/// `7c02`.
-pub(crate) fn short_name(cluster: ClusterId) -> String {
-    format!("{:04x}", cluster.0 >> 48)
 }
 
 impl BarView {

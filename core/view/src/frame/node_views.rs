@@ -2,16 +2,15 @@
 //! calls.
 
 use super::stage::elections::is_given;
-use super::{cache, disk, messages, metrics};
+use super::{cache, disk, metrics};
 use crate::explain::cache::entry_text;
 use crate::explain::membership::members;
 use crate::explain::world::result_text;
 use crate::model::{
-    ClientView, ClockView, CutView, EntryView, LeaseView, MembershipView, MessageView, NodeDetail,
-    NodeStatus, NodeView, PositionView, ProgressView, SnapshotProgressView, StickinessView,
-    TimerView, VotesView,
+    ClientView, ClockView, CutView, EntryView, LeaseView, MembershipView, NodeDetail, NodeStatus,
+    NodeView, PositionView, ProgressView, SnapshotProgressView, StickinessView, TimerView,
+    VotesView,
 };
-use crate::observer::open_causes::OpenCauses;
 use flotilla_cache::internal::StampedCommand;
 use flotilla_raft::{Payload as EntryPayload, Progress, ProgressState, Raft, Role, Standing};
 use flotilla_replica::{Replica, RoleKind};
@@ -289,13 +288,6 @@ pub(crate) fn client(client: &Client, last_target: Option<NodeId>) -> ClientView
         has_workload: client.has_workload(),
         paused: client.paused_until().is_some(),
     }
-}
-
-pub(crate) fn messages(world: &World, causes: &OpenCauses) -> Vec<MessageView> {
-    let messages = world.network().in_flight();
-    messages
-        .map(|message| messages::message(world, message, causes.kind(message)))
-        .collect()
 }
 
 pub(crate) fn cuts(world: &World) -> Vec<CutView> {

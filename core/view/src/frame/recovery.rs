@@ -13,7 +13,7 @@ mod differences;
 mod tests;
 
 use super::logs::files::Files;
-use super::logs::short_name;
+use crate::cluster::short_name;
 use crate::decision::of_case;
 use crate::decision::recovery_rules::Start;
 use crate::explain::{count, list};

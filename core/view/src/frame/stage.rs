@@ -12,13 +12,14 @@ pub(crate) mod network;
 pub(crate) mod partition;
 mod recent;
 
+use crate::cluster::command_of;
 use crate::cluster::key::{Key, requests};
 use crate::explain::cache::{command_text, is_ok, told};
 use crate::explain::membership::on_hold;
 use crate::explain::requests::short;
 use crate::model::{EventSubject, StageClient, StageEntry, StageSnapshot};
 use flotilla_cache::Operation;
-use flotilla_cache::internal::{LogCommand, StampedCommand};
+use flotilla_cache::internal::LogCommand;
 use flotilla_raft::{Entry, Membership, Payload};
 use flotilla_sim::internal::AsCommand;
 use flotilla_sim::{Client, Operation as Request, OperationResult, World};
@@ -28,14 +29,6 @@ pub(crate) use recent::Recent;
 const SHOWN_KEYS: usize = 3;
 /// How many entries before and after the end of a log show their commands, however old they are.
 const AROUND_END: u64 = 8;
-
-/// Decodes an entry's command. None for the entries of Raft itself.
-pub(crate) fn command_of(entry: &Entry) -> Option<LogCommand> {
-    let Payload::Command(bytes) = &entry.payload else {
-        return None;
-    };
-    Some(StampedCommand::decode(bytes).ok()?.command)
-}
 
 /// Returns a label that is short enough for an entry's cell.
 fn label(command: &LogCommand) -> String {

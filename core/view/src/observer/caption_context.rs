@@ -3,9 +3,9 @@
 //! The event of a disk write doesn't name its entries. That of an answer doesn't know how long
 //! its command had waited at a server before it became a request.
 
+use crate::events::event_id;
 use crate::explain::{entries, explain};
 use crate::model::EventView;
-use crate::session::event_id;
 use flotilla_replica::{ClientId, DiskQueue};
 use flotilla_sim::internal::{SimEvent, SimEventKind, Step};
 use flotilla_sim::{Answered, ClientEvent, Place, Traffic, World};

@@ -1,11 +1,14 @@
 //! A scenario's settings, for the playground to offer, and their values as people type them.
 
-use crate::analysis::compare::ELECTION_TIMEOUT;
 use crate::model::{SettingChange, SettingRefusal, SettingView, SettingsTable};
 use flotilla_sim::World;
 use flotilla_sim::internal::Scenario;
 use flotilla_types::internal::units;
 use flotilla_types::{ConfigError, Setting, SettingKind, Settings};
+
+/// The path of one field that sets both the minimum and the maximum election timeout. A large
+/// change to only one of them would make the range invalid.
+pub(crate) const ELECTION_TIMEOUT: &str = "raft.election_timeout";
 
 /// Returns the run's settings by table. The defaults of a recording are those of real servers.
 pub(crate) fn of_world(world: &World) -> Vec<SettingsTable> {

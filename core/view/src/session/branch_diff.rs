@@ -1,7 +1,8 @@
 //! Two branches of a run side by side: where they start to differ, why, and what follows from it.
 
 use super::branches::Label;
-use super::{Session, checks, commands, views};
+use super::{Session, commands};
+use crate::events::{views, violation};
 use crate::explain::actions;
 use crate::frame::node_views;
 use crate::model::{
@@ -126,10 +127,7 @@ impl Side {
             name: name.into(),
             actions: self.actions.clone(),
             events: self.only_here(other),
-            violations: violations
-                .skip(self.violations)
-                .map(checks::violation)
-                .collect(),
+            violations: violations.skip(self.violations).map(violation).collect(),
         }
     }
 

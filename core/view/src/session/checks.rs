@@ -7,7 +7,7 @@ use crate::explain::requests;
 use crate::explain::world::result_text;
 use crate::model::{
     CheckInfo, CheckStanding, CheckState, ContradictionView, FateView, HistoryQuery, HistoryView,
-    KeyView, LabeledHistory, OperationView, ViolationView,
+    KeyView, LabeledHistory, OperationView,
 };
 use flotilla_check::internal::Check;
 use flotilla_check::{Call, Checker, Contradiction, OperationStatus, Recorded};
@@ -50,16 +50,6 @@ pub(super) fn states(checks: &CheckedRun, world: &World) -> Vec<CheckState> {
         CheckState { standing, compared }
     };
     checks.compared(world).map(state).collect()
-}
-
-pub(crate) fn violation(violation: &flotilla_check::internal::Violation) -> ViolationView {
-    ViolationView {
-        step: violation.step,
-        time: violation.time.0,
-        check: violation.check.name().into(),
-        nodes: violation.nodes.iter().map(|node| node.0).collect(),
-        sentence: violation.seen.clone(),
-    }
 }
 
 impl Session {

@@ -1,8 +1,9 @@
 //! Finds the rule that decided an event, and opens a branch on which an injected bug skips that
 //! rule.
 
-use super::{Session, event_log, views};
+use super::Session;
 use crate::decision;
+use crate::events::{split_event_id, views};
 use crate::model::{DecisionView, EventView, Evidence};
 use flotilla_replica::internal::{BugEffect, Event};
 use flotilla_sim::internal::SimEventKind;
@@ -20,7 +21,7 @@ impl Session {
         if self.hides_rules() {
             return None;
         }
-        let (number, event_index) = event_log::split_event_id(event)?;
+        let (number, event_index) = split_event_id(event)?;
         let mut found = None;
         self.timeline
             .replay(number.checked_sub(1)?, number, &mut |world, step| {
@@ -37,7 +38,7 @@ impl Session {
             return None;
         }
 
-        let (number, event_index) = event_log::split_event_id(event)?;
+        let (number, event_index) = split_event_id(event)?;
         let mut replay = self.timeline.replay_from(number.checked_sub(1)?);
         let before = replay.world().clone();
         let step = replay

@@ -1,7 +1,7 @@
 //! The event log for other programs: a line of JSON for each event.
 
-use super::views;
 use crate::analysis::causes;
+use crate::events::views;
 use crate::model::{ExportView, MessageKind, Rule, Weight};
 use crate::observer::RunObserver;
 use crate::observer::causal_link::SentMessage;

@@ -1,10 +1,12 @@
 //! What changed on the screen: [`Session`] remembers what the playground has, and sends only the
 //! difference.
 
-use super::event_log::Recorded;
-use super::{Session, checks, views};
-use crate::frame::{cache, node_views};
+use super::{Session, checks};
+use crate::events::{Recorded, views, violation};
+use crate::frame::{cache, messages, node_views};
 use crate::model::{EventView, Frame, LogsView, MessageView, NodeDetail, PageUpdate};
+use crate::observer::open_causes::OpenCauses;
+use flotilla_sim::World;
 use flotilla_sim::internal::Step;
 use flotilla_types::{Fingerprint, SmallMap};
 use serde::Serialize;
@@ -166,7 +168,7 @@ impl Session {
         let clients = clients.filter(|view| self.page.clients.update(view.id, view));
         let clients = clients.collect();
         let (messages, messages_gone) =
-            changed_messages(&mut self.page.messages, node_views::messages(world, causes));
+            changed_messages(&mut self.page.messages, messages_in_flight(world, causes));
 
         let end = world
             .recording()
@@ -193,7 +195,7 @@ impl Session {
                 .log
                 .checks
                 .violations(world.steps())
-                .map(checks::violation)
+                .map(violation)
                 .collect(),
             checks: checks::states(&self.log.checks, world),
             expectations: if has_ended {
@@ -298,4 +300,11 @@ fn changed_messages(
     let gone = gone.filter(|id| find(&current, *id).is_err()).collect();
     *sent = current;
     (new, gone)
+}
+
+pub(super) fn messages_in_flight(world: &World, causes: &OpenCauses) -> Vec<MessageView> {
+    let messages = world.network().in_flight();
+    messages
+        .map(|message| messages::message(world, message, causes.kind(message)))
+        .collect()
 }

@@ -3,7 +3,8 @@
 //!
 //! `transcript.rs` shows them in the client's prompt, between those on its connection.
 
-use super::{Session, event_id};
+use super::Session;
+use crate::events::event_id;
 use crate::model::{ExchangeView, PromptView, RedisCommandInfo};
 use flotilla_cache::{Answer, Found, Seen};
 use flotilla_redis::{COMMANDS, Error, Flag, Run, Value, Version, find, split_line};

@@ -2,6 +2,7 @@
 //! for keys to show on it.
 
 use super::Session;
+use crate::cluster::command_of;
 use crate::cluster::key::{Key, requests};
 use crate::frame::stage::caches::{Caches, newest};
 use crate::frame::{cache, stage};
@@ -165,7 +166,7 @@ impl Session {
                 .raft()
                 .log()
                 .range(Index(index.checked_sub(1)?), Index(index));
-            stage::command_of(found.next()?)
+            command_of(found.next()?)
         });
         let mut names = Vec::new();
         for key in command.iter().flat_map(requests).flat_map(Key::all_of) {

@@ -3,10 +3,11 @@
 
 mod lag;
 
-use super::{Session, event_log, views};
-use crate::decision::evidence;
-use crate::model::{EventView, Evidence, StepSubject, StoryRun, StoryStepView, StoryView};
-use crate::walkthrough::{Scene, replay_to_before};
+use super::Session;
+use crate::decision::evidence::evidence_at;
+use crate::events::views;
+use crate::model::{EventView, StepSubject, StoryRun, StoryStepView, StoryView};
+use crate::walkthrough::Scene;
 use flotilla_sim::internal::{Scenario, Step, Story, branch_point};
 use flotilla_sim::{StoryStep, World};
 use flotilla_types::{Duration, Instant, NodeId};
@@ -221,17 +222,6 @@ fn find_moment(world: &mut World, step: &StoryStep, before: Instant) -> Option<S
         }
     }
     None
-}
-
-/// Replays `world` up to an event, and returns what its server compared. That needs the world from
-/// before the event's step, and a second run is cheaper than copying the world at every step while
-/// searching for the event.
-pub(crate) fn evidence_at(world: World, event: &EventView) -> Option<Evidence> {
-    let (number, event_index) = event_log::split_event_id(event.id)?;
-    let mut world = replay_to_before(world, number)?;
-    let before = world.clone();
-    let step = world.take_step()?;
-    evidence::of(&before, &world, &step, event_index)
 }
 
 #[cfg(test)]

@@ -1,7 +1,7 @@
 use flotilla_types::internal::with_header;
 use std::collections::BTreeMap;
 
-use super::{Look, Session};
+use super::{Look, Session, frame_diff};
 use crate::explain::{explain, weight};
 use crate::frame::node_views;
 use crate::{MarkerKind, SettingChange, Weight};
@@ -81,7 +81,7 @@ fn frames_put_together_are_all_messages_in_flight() {
             assert!(known.remove(&id).is_some(), "{id} was never there");
         }
         known.extend(frame.messages.into_iter().map(|view| (view.id, view)));
-        let in_flight = node_views::messages(
+        let in_flight = frame_diff::messages_in_flight(
             session.timeline.world(),
             &session.timeline.observer().open_causes,
         );

@@ -9,7 +9,8 @@ mod stage;
 #[cfg(test)]
 mod tests;
 
-use super::{Session, event_id};
+use super::Session;
+use crate::events::event_id;
 use crate::explain::prompt as words;
 use crate::model::{Awaited, OpenCommand, PromptState, TranscriptLine};
 use crate::observer::caption_context::PROMPT;

@@ -4,8 +4,8 @@
 use super::network::Network;
 use super::run::Run;
 use crate::analysis::diagram::slice::{Arrow, LaneState, LinkChange, Mark, RoleChange, Slice};
+use crate::events::event_id;
 use crate::model::{BandRole, MessageKind};
-use crate::session::event_id;
 use flotilla_trace::internal::{Field, Role, Server};
 use flotilla_types::{Index, Instant, SmallSet};
 use std::collections::BTreeMap;

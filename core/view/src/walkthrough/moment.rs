@@ -48,14 +48,6 @@ pub(super) fn running(world: &World) -> impl Iterator<Item = &Replica> {
     world.nodes().iter().filter_map(Node::replica)
 }
 
-/// Runs `world` until just before step `number`. Returns `None` if the run ends earlier.
-pub(crate) fn replay_to_before(mut world: World, number: u64) -> Option<World> {
-    while world.steps() + 1 < number {
-        world.take_step()?;
-    }
-    Some(world)
-}
-
 /// Returns the index that follows a follower's last entry, if the leader has compacted it away.
 pub(super) fn compacted_next(leader: &Replica, follower_last: Position) -> Option<Index> {
     let next = follower_last.index.next();

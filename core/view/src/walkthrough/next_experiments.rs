@@ -5,9 +5,9 @@
 
 use super::ending::{has_majority, leader, served};
 use super::repairs;
+use crate::cluster::command_of;
 use crate::cluster::key::requests;
 use crate::frame::stage::caches::newest;
-use crate::frame::stage::command_of;
 use crate::model::NextExperiment;
 use flotilla_raft::Standing;
 use flotilla_replica::Replica;

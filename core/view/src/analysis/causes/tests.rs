@@ -2,11 +2,11 @@
 
 use super::why;
 use crate::Session;
+use crate::events::views;
 use crate::frame::messages::sent_in;
 use crate::model::{CauseView, ReasonKind, WhyView};
 use crate::observer::RunObserver;
 use crate::observer::causal_link::{Link, Reason};
-use crate::session::views;
 use expect_test::expect;
 use flotilla_raft::CommitReason;
 use flotilla_raft::internal::Event as RaftEvent;

@@ -10,9 +10,6 @@ use flotilla_sim::internal::Scenario;
 use flotilla_types::internal::units;
 use flotilla_types::{KnownBug, SettingKind};
 
-/// The path of one field that sets both the minimum and the maximum election timeout. A large
-/// change to only one of them would make the range invalid.
-pub(crate) const ELECTION_TIMEOUT: &str = "raft.election_timeout";
 /// The path of the field for the number of servers. A path is the name by which a change refers to
 /// a field.
 pub(super) const NODES: &str = "nodes";
@@ -81,8 +78,8 @@ impl CompareField {
 fn setting_fields(scenario: &Scenario) -> impl Iterator<Item = CompareField> + use<> {
     let raft = &scenario.server.raft;
     let timeout = CompareField::new(
-        ELECTION_TIMEOUT,
-        &settings::name(ELECTION_TIMEOUT),
+        settings::ELECTION_TIMEOUT,
+        &settings::name(settings::ELECTION_TIMEOUT),
         "How long a follower waits for a leader before it starts an election. One time stands for that to twice that.",
         format!(
             "{} to {}",
@@ -90,7 +87,8 @@ fn setting_fields(scenario: &Scenario) -> impl Iterator<Item = CompareField> + u
         ),
     );
 
-    let others = settings::all(scenario).filter(|named| !named.path.starts_with(ELECTION_TIMEOUT));
+    let others =
+        settings::all(scenario).filter(|named| !named.path.starts_with(settings::ELECTION_TIMEOUT));
     let others = others.map(|named| {
         let value = units::typed(named.setting.kind, &named.setting.given);
         CompareField {

@@ -293,7 +293,7 @@ impl Writer {
             _ => Index(0),
         };
         self.slice.marks.push(Mark {
-            id: crate::session::event_id(step.number, index),
+            id: crate::events::event_id(step.number, index),
             time: step.time,
             lane: self.lanes.of_place(event.place),
             kind: explanation.kind,

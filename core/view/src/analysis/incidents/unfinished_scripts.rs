@@ -4,9 +4,9 @@
 use super::Summary;
 use super::command_text::{MAX_CHARS, code, line};
 use super::faults::{Fault, Kind};
+use crate::cluster::command_of;
 use crate::cluster::key::requests;
 use crate::explain::{list, span};
-use crate::frame::stage::command_of;
 use flotilla_cache::Operation;
 use flotilla_sim::World;
 use flotilla_types::{Duration, Index};

@@ -4,9 +4,10 @@
 use super::Summary;
 use super::estimate::{Part, string_of_length};
 use super::faults::Kind;
-use crate::analysis::compare::{self, ELECTION_TIMEOUT, Incident, Measures};
+use crate::analysis::compare::{self, Incident, Measures};
 use crate::model::{CompareSubject, Measured};
 use crate::observer::RunObserver;
+use crate::scenario::settings::ELECTION_TIMEOUT;
 use flotilla_cache::Cache;
 use flotilla_redis::join_line;
 use flotilla_sim::internal::{Scenario, Timeline};

@@ -8,10 +8,10 @@
 //! corrected when a reply reveals it.
 
 use super::{Command, Commands, digest};
+use crate::cluster::command_of;
 use crate::cluster::key::requests;
 use crate::command_log::AppliedEntry;
 use crate::command_log::records::Applied;
-use crate::frame::stage::command_of;
 use flotilla_redis::Flag;
 use flotilla_sim::{Payload, World};
 use flotilla_types::Instant;

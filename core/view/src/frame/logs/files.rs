@@ -2,8 +2,7 @@
 //! drawing of logs. It shows all data, whether recovery will use it or not.
 
 use super::entries::{push, range_text, within};
-use super::short_name;
-use crate::frame::disk::snapshot_index;
+use crate::cluster::{short_name, snapshot_index};
 use crate::model::{BarLook, BarView, EntriesLook, EntriesView, LogRow, LogRowKind};
 use flotilla_storage::{
     Disk, Ending, Identity, Record, SnapshotError, SurveyedSegment, SurveyedSnapshot, survey,

@@ -2,7 +2,7 @@
 //! of logs.
 
 use super::entries::{push, range_text};
-use super::short_name;
+use crate::cluster::short_name;
 use crate::frame::node_views::stored_last;
 use crate::model::{BarView, EntriesLook, EntriesView, LogRow, LogRowKind, Tone};
 use flotilla_raft::{IncomingSnapshot, Log, Raft};

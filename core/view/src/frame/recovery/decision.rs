@@ -1,10 +1,10 @@
 //! Describes the third phase of a recovery, after reading and comparing: which data the server
 //! starts with, and which files it quarantines.
 
+use crate::cluster::short_name;
 use crate::explain::{entries as entries_text, list, size};
 use crate::frame::logs::entries::{push, range_text, within};
 use crate::frame::logs::files::Files;
-use crate::frame::logs::short_name;
 use crate::model::{
     BarLook, BarView, EntriesLook, EntriesView, LogRow, LogRowKind, RecoveryPhase, Tone,
 };

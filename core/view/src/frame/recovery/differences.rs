@@ -1,10 +1,10 @@
 //! The comparison phase of a recovery. For each finding on the disk, it says what was expected
 //! instead, and which part of the drawing to mark.
 
+use crate::cluster::short_name;
 use crate::explain::count;
 use crate::frame::logs::entries::{self, range_text};
 use crate::frame::logs::files::Files;
-use crate::frame::logs::short_name;
 use crate::model::{BarLook, BarView, ComparedView, EntriesLook, LogRow, LogRowKind, Tone};
 use flotilla_storage::cases::Case;
 use flotilla_storage::{

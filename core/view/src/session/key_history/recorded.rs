@@ -2,9 +2,10 @@
 
 use super::ROWS;
 use crate::cluster::key::Key;
+use crate::events::event_id;
 use crate::explain::cache::removal_text;
 use crate::model::{KeyHistory, KeyHistoryRow};
-use crate::session::{Session, event_id};
+use crate::session::Session;
 use flotilla_types::{Index, Instant};
 
 /// Returns the items before the moment shown and after it, with one more than is shown on each

@@ -1,4 +1,4 @@
-use crate::session::views;
+use crate::events::views;
 use crate::{KeyName, Look, Session, ValueState, Weight, WindowQuery};
 use flotilla_types::Instant;
 use flotilla_types::internal::with_header;

@@ -1,6 +1,6 @@
+use crate::events::views;
 use crate::frame::messages::labeled;
 use crate::session::stage::tests::{at, caches, network};
-use crate::session::views;
 use crate::{EventView, Evidence, EvidenceLook, Session, StepSubject, StoryRun};
 use core::fmt::Write;
 use flotilla_sim::World;

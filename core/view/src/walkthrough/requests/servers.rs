@@ -1,9 +1,9 @@
 //! The stages of a followed request at the servers: a write in the logs, and a read at the leader.
 
 use super::{Answer, Request};
+use crate::cluster::command_of;
 use crate::cluster::key::Key;
 use crate::frame::node_views::stored_last;
-use crate::frame::stage::command_of;
 use crate::walkthrough::Moment;
 use crate::walkthrough::caches::has_result;
 use crate::walkthrough::ending::served;

@@ -1,13 +1,13 @@
 //! The data that moves in a step: the messages that it sends, and the entries that it removes.
 
 use super::round_trip::acknowledged;
+use crate::cluster::replay_to_before;
 use crate::frame::messages;
 use crate::model::{
     CarriedSnapshot, EntriesLook, EntriesView, MessageState, RemovedEntries, SnapshotChunk,
     StepMessage, StepSubject,
 };
 use crate::walkthrough::fact::{Asked, Content, Fact, Message};
-use crate::walkthrough::replay_to_before;
 use flotilla_raft::internal::Event as RaftEvent;
 use flotilla_raft::{Log, Message as RaftMessage};
 use flotilla_replica::internal::Event;
