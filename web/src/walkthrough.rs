@@ -34,6 +34,8 @@ impl Playground {
 
     /// Returns the steps that `lookAhead` has found, once it is done.
     #[wasm_bindgen(unchecked_return_type = "SequelView | undefined")]
+    // Without `cfg_attr`, wasm-bindgen would copy the alias into the JavaScript comment.
+    #[cfg_attr(doc, doc(alias = "walkthrough"))]
     pub fn sequel(&self) -> Result<JsValue, JsError> {
         to_js(&self.0.sequel())
     }

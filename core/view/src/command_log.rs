@@ -1,8 +1,9 @@
 //! What clients asked, what they were answered, and which entries came of it.
 //!
 //! `records.rs` reads that from the steps. `commands.rs` joins records to commands, by the rule in
-//! `commands/entries.rs`. The [`Journal`] keeps the newest records, and the history of a key joins
-//! those around the moment shown. A summary needs all of a run, so it joins them as they are read.
+//! `commands/entries.rs`. The [`CommandLog`] keeps the newest records, and the history of a key
+//! joins those around the moment shown. A summary needs all of a run, so it joins them as they are
+//! read.
 
 pub(crate) mod commands;
 mod records;
@@ -20,7 +21,7 @@ pub(crate) use records::{Reader, Record, What};
 const MIN_RETAINED: usize = 100_000;
 
 #[derive(Debug, Default)]
-pub(crate) struct Journal {
+pub(crate) struct CommandLog {
     pub records: Vec<Record>,
     progress: SmallMap<NodeId, Vec<Progress>>,
     /// When an operator began a new cluster, whose indexes start again.
@@ -81,7 +82,7 @@ pub(crate) struct Progress {
     request: Option<(SessionId, Sequence)>,
 }
 
-impl Journal {
+impl CommandLog {
     /// Records a step. `world` is the state after the step.
     pub fn observe(&mut self, world: &World, step: &Step) {
         self.reader

@@ -17,6 +17,7 @@
 //! stay. `scenario/editor.rs` opens a [`Session`], because only playing a story gives the times of
 //! its steps.
 
+#[doc(alias = "transcript format")]
 pub mod record;
 
 mod analysis;

@@ -55,8 +55,8 @@ impl Session {
                 text: request.to_string(),
             })
         };
-        let records = &self.journal().records;
-        // The journal keeps only the newest records, so its oldest step may be incomplete. That
+        let records = &self.command_log().records;
+        // The command log keeps only the newest records, so its oldest step may be incomplete. That
         // step and earlier ones are replayed below, if more commands are needed.
         let oldest = records.first().map_or(0, Record::step);
         let newer = records

@@ -16,7 +16,7 @@
 
 use crate::analysis::causes;
 use crate::analysis::diagram::{Diagram, WindowQuery};
-use crate::command_log::Journal;
+use crate::command_log::CommandLog;
 use crate::events::{Recorded, split_event_id, views};
 use crate::explain::question::question;
 use crate::frame::logs::Logs;
@@ -61,15 +61,15 @@ mod tests;
 pub(super) mod transcript;
 mod walkthrough;
 
-use branch_diff::Comparison;
+use branch_diff::BranchDiff;
 use branches::{Branches, name_for};
 use checked_run::CheckedRun;
 pub(crate) use commands::redis_keys;
 pub use commands::sends_command;
 use event_log::EventLog;
 use exercise::OpenExercise;
+use frame_diff::FrameDiff;
 pub use frame_diff::Look;
-use frame_diff::PageState;
 pub use recovery::Stops;
 pub use search::EventFilter;
 use search::Search;
@@ -80,10 +80,11 @@ use walkthrough::{KnownSteps, StepSearch};
 
 /// A simulated or recorded run that can be played, rewound and changed.
 #[derive(Debug)]
+#[doc(alias = "playground run")]
 pub struct Session {
     timeline: Timeline<RunObserver>,
     log: EventLog,
-    page: PageState,
+    frame_diff: FrameDiff,
     logs: Logs,
     diagram: Diagram,
     search: Option<Search>,
@@ -92,7 +93,7 @@ pub struct Session {
     known_steps: Option<KnownSteps>,
     step_search: Option<StepSearch>,
     branches: Branches,
-    comparison: Option<Comparison>,
+    branch_diff: Option<BranchDiff>,
     exercise: Option<OpenExercise>,
     story: Option<OpenStory>,
     /// The comments of the file that was opened. An exercise keeps none, because its comments may
@@ -140,7 +141,7 @@ impl Session {
         Session {
             timeline: Timeline::of(world, RunObserver::default()),
             log: EventLog::default(),
-            page: PageState::default(),
+            frame_diff: FrameDiff::default(),
             logs: Logs::default(),
             diagram: Diagram::default(),
             search: None,
@@ -148,7 +149,7 @@ impl Session {
             known_steps: None,
             step_search: None,
             branches: Branches::default(),
-            comparison: None,
+            branch_diff: None,
             exercise: None,
             story: None,
             comments: Arc::default(),
@@ -219,11 +220,11 @@ impl Session {
     /// Runs until `time`, but at most `max_steps`. Returns whether `time` is reached.
     pub fn run_until(&mut self, time: Instant, max_steps: u64) -> bool {
         let log = &mut self.log;
-        let page = &mut self.page;
+        let frame_diff = &mut self.frame_diff;
         self.timeline
             .run_until(time, max_steps, &mut |world, step| {
                 log.record(world, step);
-                page.add_events(step);
+                frame_diff.add_events(step);
             })
     }
 
@@ -240,13 +241,13 @@ impl Session {
 
     /// Goes to just after the previous step. Returns false at the start.
     pub fn step_back(&mut self) -> bool {
-        self.page.replace_events();
+        self.frame_diff.replace_events();
         self.timeline.step_back()
     }
 
     /// Goes to any moment. Simulates at most `max_steps` new steps for it.
     pub fn seek(&mut self, time: Instant, max_steps: u64) {
-        self.page.replace_events();
+        self.frame_diff.replace_events();
         let log = &mut self.log;
         self.timeline
             .seek(time, max_steps, &mut |world, step| log.record(world, step));
@@ -255,7 +256,7 @@ impl Session {
     /// Goes to any moment in parts, each of at most `max_steps` steps. Returns whether it has
     /// arrived; until then, the moment shown is one on the way.
     pub fn go_towards(&mut self, time: Instant, max_steps: u64) -> bool {
-        self.page.overrun();
+        self.frame_diff.overrun();
         let log = &mut self.log;
         self.timeline
             .go_towards(time, max_steps, &mut |world, step| log.record(world, step))
@@ -272,7 +273,7 @@ impl Session {
     /// Goes to just after a step that was simulated before, or to the start if it is 0. Several
     /// steps can share one moment, so [`Session::seek`] cannot do this.
     pub fn go_to_step(&mut self, number: u64) {
-        self.page.replace_events();
+        self.frame_diff.replace_events();
         self.timeline.go_to_step(number);
     }
 
@@ -299,7 +300,7 @@ impl Session {
     /// Forgets events after `step`, because history differs from there on.
     fn forget_after(&mut self, step: u64) {
         self.log.forget_after(&self.timeline, step);
-        self.page.replace_markers();
+        self.frame_diff.replace_markers();
         self.logs = Logs::default();
         self.walkthrough = None;
         self.known_steps = None;
@@ -308,15 +309,15 @@ impl Session {
 
     fn record(&mut self, step: &Step) {
         self.log.record(self.timeline.world(), step);
-        self.page.add_events(step);
+        self.frame_diff.add_events(step);
     }
 
     pub(crate) fn timeline(&self) -> &Timeline<RunObserver> {
         &self.timeline
     }
 
-    pub(crate) fn journal(&self) -> &Journal {
-        &self.log.journal
+    pub(crate) fn command_log(&self) -> &CommandLog {
+        &self.log.command_log
     }
 
     /// Returns the metrics over time, until the moment shown.

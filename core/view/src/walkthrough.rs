@@ -2,9 +2,9 @@
 //!
 //! A step is something that a calm cluster doesn't do (`events.rs`, `actions.rs`), or a stage of
 //! something that an action has touched: a request (`requests.rs`), a message (`messages.rs`) or a
-//! key (`keys.rs`). Each gives a [`Note`] of typed [`Fact`]s, from which `narration/` renders the
-//! text. `step_list.rs` merges the notes of one moment, similar notes and repetitions. The
-//! [`Chooser`] does all that on a copy of the run, so looking ahead changes no history.
+//! key (`keys.rs`). Each gives a [`StepDraft`] of typed [`Fact`]s, from which `narration/` renders
+//! the text. `step_list.rs` merges the drafts of one moment, similar drafts and repetitions. The
+//! [`StepSelector`] does all that on a copy of the run, so looking ahead changes no history.
 //!
 //! Two modules use the chosen steps. `consequences.rs` lists those that follow an action, and its
 //! outcome (`ending.rs`) with what to try next (`next_experiments.rs`, `tour.rs`).
@@ -50,7 +50,7 @@ use keys::WatchedKeys;
 use messages::WatchedMessages;
 use moment::{Before, Moment};
 use requests::Request;
-use step_draft::{Note, Rank};
+use step_draft::{Rank, StepDraft};
 use step_list::{ChosenStep, StepList};
 
 /// How often the world is copied, in moments. Showing what a server compared needs the state before
@@ -87,7 +87,7 @@ pub(crate) struct Followed {
 
 /// Reads a copy of the run, moment by moment, and collects its steps.
 #[derive(Debug)]
-pub(crate) struct Chooser {
+pub(crate) struct StepSelector {
     replay: Replay<RunObserver>,
     checker: Checker,
     earlier: World,
@@ -108,16 +108,16 @@ struct Watched {
     keys: WatchedKeys,
 }
 
-impl Chooser {
+impl StepSelector {
     /// Begins where `replay` stands. `checker` has seen the run up to there.
-    pub fn new(replay: Replay<RunObserver>, checker: Checker, followed: Followed) -> Chooser {
+    pub fn new(replay: Replay<RunObserver>, checker: Checker, followed: Followed) -> StepSelector {
         let writers = followed.actions.iter().chain(&followed.by_hand);
         let watched = Watched {
             requests: Vec::new(),
             messages: WatchedMessages::of_delayed(replay.world(), replay.observer()),
             keys: WatchedKeys::of_actions(replay.world(), writers),
         };
-        Chooser {
+        StepSelector {
             earlier: replay.world().clone(),
             earlier_requests: replay.observer().open_requests.clone(),
             replay,
@@ -155,25 +155,26 @@ impl Chooser {
             open_requests: &self.earlier_requests,
         };
 
-        let mut notes = failed_checks(&mut self.checker, &moment);
+        let mut drafts = failed_checks(&mut self.checker, &moment);
         if let Some(action) = moment.action()
-            && let Some(note) = self.watched.on_action(&moment, action, &self.followed)
+            && let Some(draft) = self.watched.on_action(&moment, action, &self.followed)
         {
             // After a fault or a repair, a repeated event may have another outcome, so it gets a
             // step again.
             self.steps.forget_repetitions();
-            notes.push(note);
+            drafts.push(draft);
         }
-        notes.extend(events::notes(&moment));
+        drafts.extend(events::drafts(&moment));
         if self.followed.has_stages {
-            replace_start(&mut notes, actions::recovery_stages(&moment));
+            replace_start(&mut drafts, actions::recovery_stages(&moment));
         }
-        for note in &mut notes {
-            note.details
-                .splice(..0, actions::awaited_commit(&moment, &note.headline));
+        for draft in &mut drafts {
+            draft
+                .details
+                .splice(..0, actions::awaited_commit(&moment, &draft.headline));
         }
-        self.watched.follow(&moment, &mut notes);
-        self.steps.add(&moment, notes);
+        self.watched.follow(&moment, &mut drafts);
+        self.steps.add(&moment, drafts);
 
         let is_idle = self.other_write.is_none() && self.watched.requests.is_empty();
         if self.followed.other_writes && is_idle {
@@ -218,9 +219,14 @@ impl Chooser {
 }
 
 impl Watched {
-    /// Begins to follow what an action touches. Returns the note for the action itself, unless it
+    /// Begins to follow what an action touches. Returns the draft for the action itself, unless it
     /// is a request, or belongs to the usual traffic.
-    fn on_action(&mut self, moment: &Moment, action: &Action, followed: &Followed) -> Option<Note> {
+    fn on_action(
+        &mut self,
+        moment: &Moment,
+        action: &Action,
+        followed: &Followed,
+    ) -> Option<StepDraft> {
         let is_followed = followed.actions.contains(&moment.world.actions_done());
         let interest = if followed.are_own {
             Interest::Own
@@ -236,11 +242,11 @@ impl Watched {
         }
 
         let message = self.messages.on_action(moment);
-        let mut note =
-            actions::note(moment, action).and_all(message.and_then(messages::introduction));
+        let mut draft =
+            actions::draft(moment, action).and_all(message.and_then(messages::introduction));
         let number = moment.world.actions_done();
         if followed.marks_script && !is_followed && !followed.by_hand.contains(&number) {
-            note = note.and(Fact::IsScripted);
+            draft = draft.and(Fact::IsScripted);
         }
         if !self.requests.iter().any(Request::is_open_write)
             && let Some(write) = Request::adopt(moment, message)
@@ -248,7 +254,7 @@ impl Watched {
             self.add_request(write);
         }
         let write = self.requests.iter().find(|request| request.is_open_write());
-        Some(note.and_all(write.and_then(|write| write.open_fact(moment.world))))
+        Some(draft.and_all(write.and_then(|write| write.open_fact(moment.world))))
     }
 
     fn add_request(&mut self, request: Request) {
@@ -258,32 +264,33 @@ impl Watched {
         self.requests.push(request);
     }
 
-    /// Adds a note for each stage that something reaches at this moment.
-    fn follow(&mut self, moment: &Moment, notes: &mut Vec<Note>) {
+    /// Adds a draft for each stage that something reaches at this moment.
+    fn follow(&mut self, moment: &Moment, drafts: &mut Vec<StepDraft>) {
         for request in &mut self.requests {
-            notes.extend(request.follow(moment));
+            drafts.extend(request.follow(moment));
         }
-        notes.extend(self.keys.removals(moment, &self.requests));
-        self.messages.follow(moment, notes);
+        drafts.extend(self.keys.removals(moment, &self.requests));
+        self.messages.follow(moment, drafts);
         self.requests
             .retain(|request| !request.is_over(moment.world));
     }
 }
 
-/// Puts a recovery's stages, if any, in the place of the notes about the start and its findings.
-/// The first stage keeps what the action's note has added.
-fn replace_start(notes: &mut Vec<Note>, mut stages: Vec<Note>) {
+/// Puts a recovery's stages, if any, in the place of the drafts about the start and its findings.
+/// The first stage keeps what the action's draft has added.
+fn replace_start(drafts: &mut Vec<StepDraft>, mut stages: Vec<StepDraft>) {
     let Some(first) = stages.first_mut() else {
         return;
     };
-    let is_about_start = |note: &mut Note| note.rank <= Rank::Usual || note.rank == Rank::Action;
-    for note in notes.extract_if(.., is_about_start) {
-        first.details.extend(note.details);
+    let is_about_start =
+        |draft: &mut StepDraft| draft.rank <= Rank::Usual || draft.rank == Rank::Action;
+    for draft in drafts.extract_if(.., is_about_start) {
+        first.details.extend(draft.details);
     }
-    notes.extend(stages);
+    drafts.extend(stages);
 }
 
-fn failed_checks(checker: &mut Checker, moment: &Moment) -> Vec<Note> {
+fn failed_checks(checker: &mut Checker, moment: &Moment) -> Vec<StepDraft> {
     checker.observe(moment.world, moment.step);
     let new = first_failures(checker).filter(|violation| violation.step == moment.step.number);
     new.map(|violation| {
@@ -292,7 +299,7 @@ fn failed_checks(checker: &mut Checker, moment: &Moment) -> Vec<Note> {
             servers: violation.nodes.clone(),
             seen: violation.seen.clone(),
         };
-        Note::new(fact).ranked(Rank::FailedCheck)
+        StepDraft::new(fact).ranked(Rank::FailedCheck)
     })
     .collect()
 }

@@ -279,7 +279,7 @@ impl Commands {
         }
     }
 
-    /// Updates the commands from a journal record. Connection traffic comes separately, through
+    /// Updates the commands from a command log record. Connection traffic comes separately, through
     /// `on_step` or `on_note`. `world` is the state after the record's step.
     pub fn on_record(&mut self, world: &World, record: Record) {
         let time = record.time;

@@ -7,6 +7,7 @@ use serde::Serialize;
 
 border! {
     #[non_exhaustive]
+    #[doc(alias = "walkthrough")]
     pub struct SequelView {
         /// Names the actions: `You crashed n1`.
         pub title: String,

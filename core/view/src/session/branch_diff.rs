@@ -22,7 +22,7 @@ const MAX_EVENTS: usize = 24;
 const MAX_COMPARED: usize = 2_000;
 
 #[derive(Debug)]
-pub(super) struct Comparison {
+pub(super) struct BranchDiff {
     other: Label,
     branches: [Branch; 2],
     at: Instant,
@@ -152,7 +152,7 @@ impl Session {
     #[must_use]
     pub fn compares_redis_commands(&self) -> bool {
         let mut sides = self
-            .comparison
+            .branch_diff
             .iter()
             .flat_map(|comparison| &comparison.sides);
         sides.any(|side| side.has_commands)
@@ -168,7 +168,7 @@ impl Session {
     pub fn compare(&mut self, id: u32, max_steps: u64) -> Result<bool, ConfigError> {
         let branch = self.branches.get(id)?;
         let ours = self.timeline.branch();
-        let in_progress = self.comparison.take().filter(|in_progress| {
+        let in_progress = self.branch_diff.take().filter(|in_progress| {
             let is_same = |side: usize, branch: &Branch| {
                 Arc::ptr_eq(in_progress.branches[side].scenario(), branch.scenario())
             };
@@ -195,7 +195,7 @@ impl Session {
             comparison.done &= side.run_until(at, max_steps);
         }
         let done = comparison.done;
-        self.comparison = Some(comparison);
+        self.branch_diff = Some(comparison);
         Ok(done)
     }
 
@@ -207,7 +207,7 @@ impl Session {
         branches: [Branch; 2],
         other_start: Option<World>,
         simulated: Instant,
-    ) -> Comparison {
+    ) -> BranchDiff {
         let timeline = &self.timeline;
         let [ours, theirs] = &branches;
 
@@ -237,7 +237,7 @@ impl Session {
             Side::new(our_replay, checker.clone(), own_changes(ours, theirs)),
             Side::new(other_replay, checker, own_changes(theirs, ours)),
         ];
-        Comparison {
+        BranchDiff {
             other,
             branches,
             at,
@@ -251,7 +251,7 @@ impl Session {
     #[must_use]
     pub fn branch_comparison(&self) -> Option<BranchComparison> {
         let comparison = self
-            .comparison
+            .branch_diff
             .as_ref()
             .filter(|comparison| comparison.done)?;
         let [ours, theirs] = &comparison.sides;

@@ -368,7 +368,7 @@ impl Session {
     fn switch_timeline_to(&mut self, branch: &Branch) {
         self.timeline.switch_to(branch);
         self.forget_after(self.timeline.head_step());
-        self.page.replace_events();
+        self.frame_diff.replace_events();
     }
 
     /// # Errors

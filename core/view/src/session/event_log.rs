@@ -7,7 +7,7 @@ use super::commands::sends_command;
 use super::prompt::Exchanges;
 use super::transcript::Transcripts;
 use crate::analysis::incidents::Summary;
-use crate::command_log::Journal;
+use crate::command_log::CommandLog;
 use crate::events::markers::marker;
 use crate::events::{Recorded, RecordedKind, event_id};
 use crate::explain::{actions, weight};
@@ -29,7 +29,7 @@ pub(super) struct EventLog {
     pub(super) checks: CheckedRun,
     /// The step of the first Redis command that went to the cluster.
     pub(super) first_command: Option<u64>,
-    pub(super) journal: Journal,
+    pub(super) command_log: CommandLog,
     pub(super) summary: Summary,
     pub(super) exchanges: Exchanges,
     pub(super) transcripts: Transcripts,
@@ -87,7 +87,7 @@ impl EventLog {
         if self.first_command.is_none() && sends_command(step) {
             self.first_command = Some(step.number);
         }
-        self.journal.observe(world, step);
+        self.command_log.observe(world, step);
         if world.recording().is_some() {
             self.summary.observe(world, step);
         }
@@ -134,7 +134,7 @@ impl EventLog {
         self.key_recoveries
             .retain(|recovery| recovery.time <= time.0);
         self.first_command.take_if(|first| *first > step);
-        self.journal.forget_after(step, time);
+        self.command_log.forget_after(step, time);
         if step < self.summary.steps {
             self.summary = Summary::default();
         }

@@ -24,6 +24,7 @@ const EVENTS_AT_A_GLANCE: usize = 40;
 
 /// What the playground wants to know besides the frame.
 #[derive(Clone, Copy, Debug, Default)]
+#[doc(alias = "detail query")]
 pub struct Look {
     /// How many changed servers get their details sent. Those that have waited longest come first.
     pub servers: usize,
@@ -38,7 +39,7 @@ pub struct Look {
 
 /// What has been sent to the playground so far.
 #[derive(Debug)]
-pub(super) struct PageState {
+pub(super) struct FrameDiff {
     nodes: SentViews,
     details: SentViews,
     /// The index of the server whose details are compared next.
@@ -66,9 +67,9 @@ enum NewEvents {
     Replacing(usize),
 }
 
-impl Default for PageState {
-    fn default() -> PageState {
-        PageState {
+impl Default for FrameDiff {
+    fn default() -> FrameDiff {
+        FrameDiff {
             nodes: SentViews::default(),
             details: SentViews::default(),
             next_detail: 0,
@@ -83,7 +84,7 @@ impl Default for PageState {
     }
 }
 
-impl PageState {
+impl FrameDiff {
     pub(super) fn add_events(&mut self, step: &Step) {
         match &mut self.events {
             NewEvents::Replacing(new) => *new += step.events.len(),
@@ -115,7 +116,7 @@ impl Session {
         // After going back in time, the playground drops the servers that don't exist yet. Forget
         // them here too, so that they are sent again when they reappear.
         let servers = self.timeline.world().nodes().len() as u32;
-        for sent in [&mut self.page.nodes, &mut self.page.details] {
+        for sent in [&mut self.frame_diff.nodes, &mut self.frame_diff.details] {
             sent.0.retain(|id, _| *id <= servers);
         }
         let open = look.server.and_then(|id| id.checked_sub(1));
@@ -135,15 +136,15 @@ impl Session {
             self.timeline.world().steps(),
             self.timeline.head_step(),
         ];
-        if self.page.logs_read_at == Some(version) {
+        if self.frame_diff.logs_read_at == Some(version) {
             return None;
         }
-        self.page.logs_read_at = Some(version);
+        self.frame_diff.logs_read_at = Some(version);
         let logs = self.logs();
-        if self.page.logs.as_ref() == Some(&logs) {
+        if self.frame_diff.logs.as_ref() == Some(&logs) {
             return None;
         }
-        Some(self.page.logs.insert(logs))
+        Some(self.frame_diff.logs.insert(logs))
     }
 
     pub fn frame(&mut self) -> Frame {
@@ -153,22 +154,24 @@ impl Session {
     fn next_frame(&mut self, glance: bool) -> Frame {
         let (events_replaced, events) = self.new_events(glance);
         let markers = &self.log.markers;
-        let sent = self.page.sent_markers.replace(markers.len());
+        let sent = self.frame_diff.sent_markers.replace(markers.len());
 
         let world = self.timeline.world();
         let nodes = world
             .nodes()
             .iter()
             .map(|node| node_views::node(world, node));
-        let nodes = nodes.filter(|view| self.page.nodes.update(view.id, view));
+        let nodes = nodes.filter(|view| self.frame_diff.nodes.update(view.id, view));
         let nodes = nodes.collect();
         let causes = &self.timeline.observer().open_causes;
         let clients = world.clients().iter();
         let clients = clients.map(|client| node_views::client(client, causes.asked(client.id())));
-        let clients = clients.filter(|view| self.page.clients.update(view.id, view));
+        let clients = clients.filter(|view| self.frame_diff.clients.update(view.id, view));
         let clients = clients.collect();
-        let (messages, messages_gone) =
-            changed_messages(&mut self.page.messages, messages_in_flight(world, causes));
+        let (messages, messages_gone) = changed_messages(
+            &mut self.frame_diff.messages,
+            messages_in_flight(world, causes),
+        );
 
         let end = world
             .recording()
@@ -215,15 +218,15 @@ impl Session {
         let view = |event: &Recorded| context.complete(event.view());
         let shown = self.timeline.world().steps();
         let next = NewEvents::Following(Vec::new());
-        match std::mem::replace(&mut self.page.events, next) {
-            NewEvents::Following(new) if glance || !self.page.partial_events => {
+        match std::mem::replace(&mut self.frame_diff.events, next) {
+            NewEvents::Following(new) if glance || !self.frame_diff.partial_events => {
                 return (false, new.iter().map(view).collect());
             }
             NewEvents::Replacing(new) if glance => {
-                self.page.partial_events = true;
+                self.frame_diff.partial_events = true;
                 // Events come too fast to list, so don't collect them for the next frame either.
                 if new >= MAX_NEW_EVENTS {
-                    self.page.events = NewEvents::Replacing(0);
+                    self.frame_diff.events = NewEvents::Replacing(0);
                 }
                 let past = logged.partition_point(|event| event.step <= shown);
                 let newest = &logged[past.saturating_sub(EVENTS_AT_A_GLANCE)..past];
@@ -231,7 +234,7 @@ impl Session {
             }
             NewEvents::Following(_) | NewEvents::Replacing(_) => {}
         }
-        self.page.partial_events = false;
+        self.frame_diff.partial_events = false;
 
         let recent = shown.saturating_sub(TRACE_STEPS);
         let past = logged.partition_point(|event| event.step <= recent);
@@ -252,8 +255,8 @@ impl Session {
             if new.len() >= max {
                 break;
             }
-            let next = self.page.next_detail;
-            self.page.next_detail = (next + 1) % servers;
+            let next = self.frame_diff.next_detail;
+            self.frame_diff.next_detail = (next + 1) % servers;
             new.extend(self.changed_detail(next));
         }
         new
@@ -265,7 +268,7 @@ impl Session {
         let world = self.timeline.world();
         let now = self.timeline.cursor();
         let detail = node_views::node_detail(world, world.nodes().get(index)?, now);
-        let is_new = self.page.details.update(detail.id, &detail);
+        let is_new = self.frame_diff.details.update(detail.id, &detail);
         is_new.then_some(detail)
     }
 }

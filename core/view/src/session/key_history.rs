@@ -19,7 +19,7 @@ use flotilla_types::Instant;
 
 /// How many rows are shown before the moment shown, and again after it.
 const ROWS: usize = 12;
-/// How many journal records are read on each side of the moment shown. It far exceeds `ROWS`,
+/// How many command log records are read on each side of the moment shown. It far exceeds `ROWS`,
 /// because many requests can be open at once.
 const RECORDS: usize = 600;
 /// The size in bytes from which a value's size is mentioned.
@@ -80,8 +80,9 @@ impl Session {
             return history;
         }
 
-        let journal = &self.log.journal.records;
-        let (past, future) = journal.split_at(journal.partition_point(|record| record.time <= now));
+        let command_log = &self.log.command_log.records;
+        let (past, future) =
+            command_log.split_at(command_log.partition_point(|record| record.time <= now));
         let mut records = Vec::from_iter(
             past.iter()
                 .rev()
@@ -186,7 +187,7 @@ impl Session {
         let now = self.timeline.cursor();
         let reached = self
             .log
-            .journal
+            .command_log
             .reached(id, entry)
             .filter(|reached| reached.time <= now);
 

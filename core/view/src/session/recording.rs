@@ -24,7 +24,7 @@ impl Session {
             let mut recording = Recording::clone(current);
             recording.extend(frames)?;
             self.timeline.set_recording(&Arc::new(recording));
-            self.page.logs_read_at = None;
+            self.frame_diff.logs_read_at = None;
         } else if let Some(kept) = &mut self.branches.recording {
             Arc::make_mut(kept).extend(frames)?;
         }

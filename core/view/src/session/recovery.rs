@@ -14,6 +14,7 @@ use serde::Deserialize;
 #[cfg_attr(feature = "typescript", derive(tsify::Tsify))]
 #[serde(rename_all = "camelCase")]
 #[non_exhaustive]
+#[doc(alias = "breakpoints")]
 pub struct Stops {
     /// A message is in flight.
     pub message: bool,

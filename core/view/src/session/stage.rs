@@ -78,7 +78,7 @@ impl Session {
                 })
                 .collect(),
             caches: world.nodes().iter().filter_map(cache).collect(),
-            down: self.log.journal.down(world),
+            down: self.log.command_log.down(world),
             entries: [
                 recent.older_entries(world, followed.as_ref()),
                 recent.entries(followed.as_ref()),

@@ -6,7 +6,7 @@
 
 use super::Session;
 use crate::model::{SequelView, StoryStepView};
-use crate::walkthrough::{Chooser, Followed, StepId, Walkthrough, reaction_time};
+use crate::walkthrough::{Followed, StepId, StepSelector, Walkthrough, reaction_time};
 use flotilla_sim::World;
 use flotilla_types::Instant;
 use serde::Deserialize;
@@ -35,10 +35,10 @@ pub struct StepQuery {
 /// The steps of a part of the run. They are kept, so that going back meets the same ones.
 #[derive(Debug)]
 pub(super) struct KnownSteps {
-    chooser: Chooser,
+    selector: StepSelector,
     /// The part begins after this step of the simulator.
     from: u64,
-    /// The chooser has read everything up to this time.
+    /// The selector has read everything up to this time.
     until: Instant,
     /// Whether ordinary writes get steps. It follows the query, because a search that passes over
     /// writes would otherwise pile up their steps.
@@ -104,7 +104,7 @@ impl Session {
             other_writes: false,
             has_stages: !self.hides_bug(),
         };
-        self.walkthrough = Some(Walkthrough::new(self.chooser(before, followed)));
+        self.walkthrough = Some(Walkthrough::new(self.selector(before, followed)));
     }
 
     /// Looks further, for at most `max_steps` steps of the simulator. Returns true when it is done.
@@ -161,10 +161,10 @@ impl Session {
         earlier.clamp(step.saturating_sub(MAX_CONTEXT), step)
     }
 
-    fn chooser(&mut self, after: u64, followed: Followed) -> Chooser {
+    fn selector(&mut self, after: u64, followed: Followed) -> StepSelector {
         let start = self.context_before(after);
         let checker = self.log.checks.checker_at(&self.timeline, start);
-        Chooser::new(self.timeline.replay_from(start), checker, followed)
+        StepSelector::new(self.timeline.replay_from(start), checker, followed)
     }
 
     /// Begins to read the steps after this step of the simulator.
@@ -178,10 +178,10 @@ impl Session {
             other_writes: with_writes,
             has_stages: !self.hides_bug(),
         };
-        let chooser = self.chooser(from, followed);
+        let selector = self.selector(from, followed);
         KnownSteps {
-            until: chooser.world().now(),
-            chooser,
+            until: selector.world().now(),
+            selector,
             from,
             with_writes,
         }
@@ -193,9 +193,9 @@ impl Session {
         let shown = self.timeline.world().steps();
         let recording_end = |world: &World| world.recording().map(|recording| recording.end());
         self.known_steps.take_if(|cached| {
-            let steps_read = cached.chooser.world().steps();
+            let steps_read = cached.selector.world().steps();
             let has_grown =
-                recording_end(cached.chooser.world()) != recording_end(self.timeline.world());
+                recording_end(cached.selector.world()) != recording_end(self.timeline.world());
             let fits = cached.with_writes == query.with_writes
                 && (cached.from..=steps_read).contains(&shown);
             has_grown || !fits || steps_read > cached.from + MAX_KEPT
@@ -247,7 +247,7 @@ impl Session {
             time: self.timeline.time_of(cached.from),
             position: 0,
         };
-        let ids = cached.chooser.ids();
+        let ids = cached.selector.ids();
         let nearest = if forward {
             ids.filter(|id| *id > search.beyond).min()
         } else {
@@ -261,7 +261,7 @@ impl Session {
             Some(nearest) => nearest.time,
             None => self.search_end(search.beyond.time),
         };
-        let steps_read = cached.chooser.world().steps();
+        let steps_read = cached.selector.world().steps();
         search
             .best
             .take_if(|best| best.time != target || cached.until < target);
@@ -292,7 +292,7 @@ impl Session {
     #[must_use]
     pub fn found_step(&self) -> Option<StoryStepView> {
         let id = self.step_search.as_ref()?.found?;
-        let mut step = self.known_steps.as_ref()?.chooser.step(id)?;
+        let mut step = self.known_steps.as_ref()?.selector.step(id)?;
         if self.hides_rules() {
             step.evidence = None;
         }
@@ -303,12 +303,12 @@ impl Session {
 impl KnownSteps {
     fn read(&mut self, until: Instant, max_steps: u64) {
         for _ in 0..max_steps.min(MAX_CONTEXT) {
-            let has_read = self.chooser.read(until);
+            let has_read = self.selector.read(until);
             if !has_read {
                 self.until = until;
                 return;
             }
         }
-        self.until = self.chooser.world().now();
+        self.until = self.selector.world().now();
     }
 }

@@ -1,4 +1,4 @@
-//! Makes the note that shows an action itself. It says what has changed, and never what will
+//! Makes the draft that shows an action itself. It says what has changed, and never what will
 //! follow.
 //!
 //! The facts are chosen by the action's events, because a recording has the same events without
@@ -6,7 +6,7 @@
 
 use super::Moment;
 use super::fact::{Entries, Fact};
-use super::step_draft::{Note, Rank};
+use super::step_draft::{Rank, StepDraft};
 use crate::explain::{actions, weight};
 use crate::frame::recovery::{self, Recovery};
 use crate::model::Weight;
@@ -55,7 +55,7 @@ pub(super) fn done_by_reader(action: &Action) -> Option<String> {
     })
 }
 
-pub(super) fn note(moment: &Moment, action: &Action) -> Note {
+pub(super) fn draft(moment: &Moment, action: &Action) -> StepDraft {
     let describes_action = |event: &SimEvent| match event.kind {
         SimEventKind::ActionRefused { .. } => true,
         SimEventKind::AlertRaised { .. } | SimEventKind::AlertCleared { .. } => false,
@@ -68,40 +68,40 @@ pub(super) fn note(moment: &Moment, action: &Action) -> Note {
         .filter(|(_, event)| describes_action(event))
         .min_by_key(|(_, event)| event.place != Place::World);
 
-    let mut note = match main_event {
+    let mut draft = match main_event {
         Some((event_index, event)) => of_event(moment, event).at(Some(event_index)),
-        None => Note::new(Fact::Acts(action.clone().into())),
+        None => StepDraft::new(Fact::Acts(action.clone().into())),
     };
-    if note.details.is_empty() && note.headline.words().text.is_empty() {
-        note = note.and(Fact::Rule("The next steps show what comes of it"));
+    if draft.details.is_empty() && draft.headline.words().text.is_empty() {
+        draft = draft.and(Fact::Rule("The next steps show what comes of it"));
     }
-    note.ranked(Rank::Action)
+    draft.ranked(Rank::Action)
 }
 
 /// Describes any event. Crashes, starts and ordered timeouts also get the server's state.
-pub(super) fn of_event(moment: &Moment, event: &SimEvent) -> Note {
+pub(super) fn of_event(moment: &Moment, event: &SimEvent) -> StepDraft {
     let Place::Node(server) = event.place else {
-        return Note::of_event(event);
+        return StepDraft::of_event(event);
     };
     match &event.kind {
         // Restarting a server that has stopped itself crashes it first, in the same step. So
         // describe how its start has ended instead.
         SimEventKind::Crashed { .. } => match (start(moment, server), failed_start(moment)) {
-            (Some(start), _) => Note::new(start),
-            (None, Some(failure)) => Note::of_event(failure),
-            (None, None) => Note::new(crash(moment, server)),
+            (Some(start), _) => StepDraft::new(start),
+            (None, Some(failure)) => StepDraft::of_event(failure),
+            (None, None) => StepDraft::new(crash(moment, server)),
         },
         SimEventKind::Started { .. } | SimEventKind::Replica(Event::Recovery(_)) => {
             match start(moment, server) {
-                Some(start) => Note::new(start),
-                None => Note::of_event(failed_start(moment).unwrap_or(event)),
+                Some(start) => StepDraft::new(start),
+                None => StepDraft::of_event(failed_start(moment).unwrap_or(event)),
             }
         }
         SimEventKind::TimeoutOrdered {
             waits: Some(Duration::ZERO),
             ..
-        } => Note::of_event(event).and_all(campaign(moment, server)),
-        _ => Note::of_event(event),
+        } => StepDraft::of_event(event).and_all(campaign(moment, server)),
+        _ => StepDraft::of_event(event),
     }
 }
 
@@ -159,9 +159,9 @@ pub(super) fn awaited_commit(moment: &Moment, headline: &Fact) -> Option<Fact> {
     (entries.first <= entries.last).then_some(Fact::AwaitsCommit { server, entries })
 }
 
-/// Returns a note for each stage of a recovery, if a server starts with an unusual disk at this
+/// Returns a draft for each stage of a recovery, if a server starts with an unusual disk at this
 /// moment.
-pub(super) fn recovery_stages(moment: &Moment) -> Vec<Note> {
+pub(super) fn recovery_stages(moment: &Moment) -> Vec<StepDraft> {
     let recovery = moment.world.nodes().iter().find_map(|node| {
         let start = node
             .last_start()
@@ -179,15 +179,18 @@ pub(super) fn recovery_stages(moment: &Moment) -> Vec<Note> {
         .iter()
         .position(|event| Some(event) == finding);
     let stages = recovery.into_stages().into_iter().enumerate();
-    let notes = stages.map(|(stage, phase)| {
+    let drafts = stages.map(|(stage, phase)| {
         let fact = Fact::Recovers {
             server,
             stage,
             phase: phase.into(),
         };
-        Note::new(fact).ranked(Rank::Action).alone().at(event_index)
+        StepDraft::new(fact)
+            .ranked(Rank::Action)
+            .alone()
+            .at(event_index)
     });
-    notes.collect()
+    drafts.collect()
 }
 
 /// Finds the event that says why a server doesn't run after its start.

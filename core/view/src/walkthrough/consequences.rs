@@ -6,10 +6,10 @@ use super::fact::{Fact, Message};
 use super::keys::WatchedKeys;
 use super::moment::running;
 use super::requests::Request;
-use super::step_draft::{Note, Rank};
+use super::step_draft::{Rank, StepDraft};
 use super::step_list::{ChosenStep, StepId};
 use super::{
-    Chooser, Followed, actions, first_failures, next_experiments, reaction_time, repairs, tour,
+    Followed, StepSelector, actions, first_failures, next_experiments, reaction_time, repairs, tour,
 };
 use crate::cluster::key::Key;
 use crate::explain::actions::label;
@@ -33,7 +33,7 @@ const AWAITED_EXPIRY: u64 = 3;
 
 #[derive(Debug)]
 pub(crate) struct Walkthrough {
-    chooser: Chooser,
+    selector: StepSelector,
     /// Where the bounds of looking ahead count from: the latest followed action, or the place at
     /// which the reader has continued.
     start: Start,
@@ -103,13 +103,13 @@ fn has_slow_fault(world: &World) -> bool {
 }
 
 impl Walkthrough {
-    /// Starts a walkthrough. `chooser` must stand before its beginning, and reads up to there as
+    /// Starts a walkthrough. `selector` must stand before its beginning, and reads up to there as
     /// context.
-    pub fn new(chooser: Chooser) -> Walkthrough {
+    pub fn new(selector: StepSelector) -> Walkthrough {
         Walkthrough {
-            start: Start::at(&chooser),
-            keys: WatchedKeys::of_actions(chooser.world(), chooser.followed.actions.iter()),
-            chooser,
+            start: Start::at(&selector),
+            keys: WatchedKeys::of_actions(selector.world(), selector.followed.actions.iter()),
+            selector,
             awaited: Index::ZERO,
             end: None,
             stop: None,
@@ -131,23 +131,23 @@ impl Walkthrough {
 
     /// Lets `look_ahead` go as far again, from where it has stopped.
     pub fn resume(&mut self) {
-        self.start = Start::at(&self.chooser);
+        self.start = Start::at(&self.selector);
         self.stop = None;
     }
 
     /// Reads one moment, or says why it stops.
     fn read(&mut self) -> Option<Stop> {
-        let done = self.chooser.world().actions_done();
-        let Followed { actions, from, .. } = &self.chooser.followed;
+        let done = self.selector.world().actions_done();
+        let Followed { actions, from, .. } = &self.selector.followed;
         let is_context = match from {
-            Some(from) => self.chooser.world().now() < *from,
+            Some(from) => self.selector.world().now() < *from,
             None => actions.iter().all(|number| *number > done),
         };
         let awaits_action = is_context || actions.iter().any(|number| *number > done);
         if is_context {
-            self.chooser.steps.clear();
+            self.selector.steps.clear();
         } else if self.at_beginning.is_none() {
-            self.at_beginning = Some(self.chooser.replay.observer().recent.clone());
+            self.at_beginning = Some(self.selector.replay.observer().recent.clone());
         }
 
         let until = if awaits_action {
@@ -155,38 +155,38 @@ impl Walkthrough {
         } else {
             self.horizon()
         };
-        let has_read = self.chooser.read(until);
+        let has_read = self.selector.read(until);
         if !has_read {
             return Some(Stop::Calm(until));
         }
 
         if awaits_action {
-            let steps = self.chooser.steps.all().len().saturating_sub(1);
+            let steps = self.selector.steps.all().len().saturating_sub(1);
             self.start = Start {
                 steps,
-                ..Start::at(&self.chooser)
+                ..Start::at(&self.selector)
             };
         }
         if self.first_key.is_none() {
-            self.first_key = self.chooser.watched.requests.iter().find_map(Request::key);
+            self.first_key = self.selector.watched.requests.iter().find_map(Request::key);
         }
         self.update_end();
 
-        let is_long = self.chooser.world().steps() >= self.start.moments + MAX_MOMENTS;
-        let is_full = self.chooser.steps.all().len() >= self.start.steps + MAX_STEPS;
+        let is_long = self.selector.world().steps() >= self.start.moments + MAX_MOMENTS;
+        let is_full = self.selector.steps.all().len() >= self.start.steps + MAX_STEPS;
         (is_long || is_full).then_some(Stop::Bound)
     }
 
     /// Returns the time until which a further step would still belong to this walkthrough.
     fn horizon(&self) -> Instant {
-        let world = self.chooser.world();
+        let world = self.selector.world();
         let reaction = reaction_time(world);
-        let last = self.chooser.steps.all().last().map(|step| step.id.time);
+        let last = self.selector.steps.all().last().map(|step| step.id.time);
         let last = last.unwrap_or(Instant::ZERO).max(self.start.time);
 
         let is_calm = self.end.as_ref().is_some_and(|end| end.is_settled) && !has_slow_fault(world);
         let mut horizon = last + reaction.times(if is_calm { 1 } else { UNSETTLED_TIMEOUT });
-        if let Some(due) = self.chooser.watched.messages.due(world) {
+        if let Some(due) = self.selector.watched.messages.due(world) {
             // The simulator runs one event in a microsecond, so a message can be a little late.
             horizon = horizon.max(due + Duration::millis(1));
         }
@@ -202,15 +202,15 @@ impl Walkthrough {
     /// Sets `end` to the first moment after the last step at which the cluster is settled. Until
     /// there is one, `end` is the moment at which one `reaction_time` had passed.
     fn update_end(&mut self) {
-        let Some(last) = self.chooser.steps.all().last() else {
+        let Some(last) = self.selector.steps.all().last() else {
             return;
         };
-        let world = self.chooser.world();
+        let world = self.selector.world();
         if last.id.time == world.now() {
             self.end = None;
             let commits = running(world).map(|replica| replica.raft().commit());
             self.awaited = commits.max().unwrap_or(Index::ZERO);
-            if !last.note.may_end {
+            if !last.draft.may_end {
                 return;
             }
         }
@@ -218,8 +218,8 @@ impl Walkthrough {
             return;
         }
 
-        let mut catch_ups = self.chooser.replay.observer().recent.catch_ups.all();
-        let is_settled = !self.chooser.watched.requests.iter().any(Request::is_busy)
+        let mut catch_ups = self.selector.replay.observer().recent.catch_ups.all();
+        let is_settled = !self.selector.watched.requests.iter().any(Request::is_busy)
             && catch_ups.all(|(_, catch_up)| catch_up.ended.is_some())
             && is_settled(world, self.awaited);
         let has_reacted = world.now().since(last.id.time) >= reaction_time(world);
@@ -233,15 +233,15 @@ impl Walkthrough {
 
     /// Describes the state after the last moment that was read.
     fn current_state(&self) -> FinalState {
-        let world = self.chooser.world();
-        let watched = &self.chooser.watched;
+        let world = self.selector.world();
+        let watched = &self.selector.watched;
         let requests = watched
             .requests
             .iter()
             .filter_map(|request| request.open_fact(world));
         let messages = watched.messages.in_flight(world).map(Message::of);
 
-        let failed = first_failures(&self.chooser.checker);
+        let failed = first_failures(&self.selector.checker);
         let failed_checks = failed.map(|violation| Fact::CheckHasFailed {
             check: violation.check,
             at: violation.time,
@@ -263,7 +263,7 @@ impl Walkthrough {
     /// Returns the steps with their ending, or `None` until looking ahead is done.
     pub(super) fn outline(&self) -> Option<Outline> {
         let stop = self.stop?;
-        let mut steps = self.chooser.steps.all().to_vec();
+        let mut steps = self.selector.steps.all().to_vec();
         tour::summarize_missed_write(&mut steps);
         let present = self.current_state();
 
@@ -273,14 +273,17 @@ impl Walkthrough {
             is_calm && (end.is_settled || end.ending.cluster == present.ending.cluster)
         };
         let end = self.end.as_ref().filter(holds).unwrap_or(&present);
-        let is_waiting = self.chooser.watched.requests.iter().any(Request::is_busy);
+        let is_waiting = self.selector.watched.requests.iter().any(Request::is_busy);
         let mut ending = self.ending_facts(end, stop, &steps);
 
         // An ending without bad news shares the last step, if that has the same moment.
         let id = StepId::after(&steps, end.time);
         let shares_last_step = id.position > 0 && end.is_settled && end.failed_checks.is_empty();
         if !shares_last_step {
-            steps.push(ChosenStep::without_event(Note::new(ending.remove(0)), id));
+            steps.push(ChosenStep::without_event(
+                StepDraft::new(ending.remove(0)),
+                id,
+            ));
         }
         Some(Outline {
             steps,
@@ -295,7 +298,7 @@ impl Walkthrough {
 
     /// Puts the facts of an ending in order, the gravest first.
     fn ending_facts(&self, end: &FinalState, stop: Stop, steps: &[ChosenStep]) -> Vec<Fact> {
-        let world = self.chooser.world();
+        let world = self.selector.world();
         let caches = end.ending.caches.iter().cloned();
         let (mut facts, caches): (Vec<_>, Vec<_>) =
             caches.partition(|fact| matches!(fact, Fact::WrongData { .. }));
@@ -303,7 +306,7 @@ impl Walkthrough {
         facts.extend_from_slice(&end.ending.cluster);
 
         let has_absent = end.ending.cluster.len() > 1;
-        let has_only_actions = steps.iter().all(|step| step.note.rank == Rank::Action);
+        let has_only_actions = steps.iter().all(|step| step.draft.rank == Rank::Action);
         let read_until = match stop {
             Stop::Calm(until) => until,
             Stop::Bound => end.time,
@@ -318,7 +321,7 @@ impl Walkthrough {
         let began = steps.first().map_or(end.time, |step| step.id.time);
         facts.extend_from_slice(&end.ending.minor_faults);
         facts.extend_from_slice(&end.open);
-        facts.extend(self.chooser.watched.messages.not_resent(began, read_until));
+        facts.extend(self.selector.watched.messages.not_resent(began, read_until));
         facts.extend(caches);
         facts.extend(end.expiry.clone());
         if matches!(stop, Stop::Bound) {
@@ -334,7 +337,7 @@ impl Walkthrough {
         let mut steps = Vec::from_iter(earlier.iter().map(|step| step.view(&[])));
         steps.push(last.view(&outline.ending));
 
-        let mut requests = self.chooser.watched.requests.iter();
+        let mut requests = self.selector.watched.requests.iter();
         Some(SequelView {
             title: self.title().or_else(|| title_of_recovery(&outline.steps))?,
             rows: self.rows(&steps),
@@ -346,7 +349,7 @@ impl Walkthrough {
             has_open_request: requests.any(|request| !request.is_adopted()),
             can_continue: outline.can_continue,
             tour: TourView {
-                shown: tour::shown(self.chooser.world(), &outline.steps),
+                shown: tour::shown(self.selector.world(), &outline.steps),
                 offers: outline.tour,
             },
         })
@@ -364,8 +367,8 @@ impl Walkthrough {
     }
 
     fn title(&self) -> Option<String> {
-        let followed = &self.chooser.followed;
-        let scenario = self.chooser.world().current_scenario();
+        let followed = &self.selector.followed;
+        let scenario = self.selector.world().current_scenario();
         let numbers = followed.actions.iter();
         let all = Vec::from_iter(numbers.map(|number| &scenario.actions[number - 1].action));
 
@@ -402,18 +405,18 @@ impl Walkthrough {
 }
 
 fn title_of_recovery(steps: &[ChosenStep]) -> Option<String> {
-    match steps.first()?.note.headline {
+    match steps.first()?.draft.headline {
         Fact::Recovers { server, .. } => Some(format!("{server} starts from its disk")),
         _ => None,
     }
 }
 
 impl Start {
-    fn at(chooser: &Chooser) -> Start {
+    fn at(selector: &StepSelector) -> Start {
         Start {
-            moments: chooser.world().steps(),
-            steps: chooser.steps.all().len(),
-            time: chooser.world().now(),
+            moments: selector.world().steps(),
+            steps: selector.steps.all().len(),
+            time: selector.world().now(),
         }
     }
 }

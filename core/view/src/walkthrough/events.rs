@@ -8,7 +8,7 @@ mod elections;
 mod logs;
 
 use super::fact::Fact;
-use super::step_draft::{Note, Rank};
+use super::step_draft::{Rank, StepDraft};
 use super::{Moment, actions};
 use crate::explain::membership::on_hold;
 use crate::explain::weight;
@@ -20,18 +20,18 @@ use flotilla_sim::Place;
 use flotilla_sim::internal::{SimEvent, SimEventKind};
 use flotilla_types::NodeId;
 
-pub(super) fn notes(moment: &Moment) -> Vec<Note> {
-    let mut notes = Vec::new();
+pub(super) fn drafts(moment: &Moment) -> Vec<StepDraft> {
+    let mut drafts = Vec::new();
     for (event_index, event) in moment.step.events.iter().enumerate() {
         let Place::Node(server) = event.place else {
             continue;
         };
         if !moment.step.is_of_throttle(event) {
-            notes.extend(note(moment, server, event).map(|note| note.at(Some(event_index))));
+            drafts.extend(draft(moment, server, event).map(|draft| draft.at(Some(event_index))));
         }
     }
-    notes.extend(logs::caught_up(moment));
-    notes
+    drafts.extend(logs::caught_up(moment));
+    drafts
 }
 
 /// Tells whether a fact says that an injected bug or a reader's rule has departed from Raft.
@@ -48,7 +48,7 @@ pub(super) fn is_deviation(fact: &Fact) -> bool {
     )
 }
 
-fn note(moment: &Moment, server: NodeId, event: &SimEvent) -> Option<Note> {
+fn draft(moment: &Moment, server: NodeId, event: &SimEvent) -> Option<StepDraft> {
     match &event.kind {
         // These get no step: alerts repeat what other steps have said, and eviction parameters
         // change in a healthy cluster too.
@@ -56,7 +56,7 @@ fn note(moment: &Moment, server: NodeId, event: &SimEvent) -> Option<Note> {
         | SimEventKind::AlertCleared { .. }
         | SimEventKind::Replica(ReplicaEvent::ParametersChanged { .. }) => None,
         SimEventKind::Replica(ReplicaEvent::MakesWay { work, waited }) => {
-            Some(Note::new(Fact::GivesUp {
+            Some(StepDraft::new(Fact::GivesUp {
                 leader: server,
                 work: *work,
                 waited: *waited,
@@ -68,7 +68,7 @@ fn note(moment: &Moment, server: NodeId, event: &SimEvent) -> Option<Note> {
     }
 }
 
-fn of_raft(moment: &Moment, server: NodeId, raft: &Event, event: &SimEvent) -> Option<Note> {
+fn of_raft(moment: &Moment, server: NodeId, raft: &Event, event: &SimEvent) -> Option<StepDraft> {
     match raft {
         // The leader only changes its plan, maybe for a follower that is down. The step comes when
         // the snapshot really leaves.
@@ -81,25 +81,25 @@ fn of_raft(moment: &Moment, server: NodeId, raft: &Event, event: &SimEvent) -> O
         }
         Event::MembershipCommitted { leads: true, .. }
         | Event::IncarnationHeard { .. }
-        | Event::VoteRestored { .. } => Some(Note::of_event(event)),
+        | Event::VoteRestored { .. } => Some(StepDraft::of_event(event)),
         Event::ClockJumped {
             jump: ClockJump::Forward { .. },
         }
-        | Event::TimersContinued { .. } => Some(Note::of_event(event).ranked(Rank::Minor)),
+        | Event::TimersContinued { .. } => Some(StepDraft::of_event(event).ranked(Rank::Minor)),
         _ => {
             let change = elections::election(moment, server, raft, event)
                 .or_else(|| elections::role(moment, server, raft))
                 .or_else(|| logs::repair(moment, server, raft));
             match change {
                 // A server that stops in the same step, as on a full disk, doesn't keep the change.
-                Some(note) => moment.replica(server).and(Some(note)),
+                Some(draft) => moment.replica(server).and(Some(draft)),
                 None => by_weight(moment, event),
             }
         }
     }
 }
 
-fn by_weight(moment: &Moment, event: &SimEvent) -> Option<Note> {
+fn by_weight(moment: &Moment, event: &SimEvent) -> Option<StepDraft> {
     if weight(event) != Weight::Story {
         return None;
     }

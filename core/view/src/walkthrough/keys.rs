@@ -7,7 +7,7 @@
 use super::Moment;
 use super::fact::Fact;
 use super::requests::Request;
-use super::step_draft::{Note, Rank};
+use super::step_draft::{Rank, StepDraft};
 use crate::analysis::incidents::nearest_limit;
 use crate::cluster::key::Key;
 use crate::frame::stage::caches::newest;
@@ -41,10 +41,10 @@ impl WatchedKeys {
         WatchedKeys(keys.map(|key| key.bytes).collect())
     }
 
-    /// Returns the notes for the keys that a leader removes at this moment. Followers do the same
+    /// Returns the drafts for the keys that a leader removes at this moment. Followers do the same
     /// later, which needs no further step.
-    pub fn removals(&self, moment: &Moment, requests: &[Request]) -> Vec<Note> {
-        let mut notes = Vec::new();
+    pub fn removals(&self, moment: &Moment, requests: &[Request]) -> Vec<StepDraft> {
+        let mut drafts = Vec::new();
         for (event_index, event) in moment.step.events.iter().enumerate() {
             if let SimEventKind::Replica(Event::KeysRemoved { index, removed }) = &event.kind
                 && let Place::Node(server) = event.place
@@ -52,12 +52,12 @@ impl WatchedKeys {
             {
                 let displaces = requests.iter().any(|request| request.wrote(*index));
                 for group in removed.chunk_by(|one, next| one.why == next.why) {
-                    let note = self.removal(moment, server, *index, group, displaces);
-                    notes.extend(note.map(|note| note.at(Some(event_index))));
+                    let draft = self.removal(moment, server, *index, group, displaces);
+                    drafts.extend(draft.map(|draft| draft.at(Some(event_index))));
                 }
             }
         }
-        notes
+        drafts
     }
 
     /// Describes keys that are removed for one reason. `displaces` says whether the entry is the
@@ -69,7 +69,7 @@ impl WatchedKeys {
         index: Index,
         removed: &[Removed],
         displaces: bool,
-    ) -> Option<Note> {
+    ) -> Option<StepDraft> {
         let cache = moment.replica(server)?.cache();
         let why = removed.first()?.why;
         let is_eviction = why != RemovalReason::Expired;
@@ -86,7 +86,7 @@ impl WatchedKeys {
         };
 
         let named = watched.iter().chain(&others).take(NAMED_KEYS);
-        let note = Note::new(Fact::RemovesKeys {
+        let draft = StepDraft::new(Fact::RemovesKeys {
             server,
             index,
             keys: named.map(|removal| KeyName::new(0, &removal.key)).collect(),
@@ -94,14 +94,14 @@ impl WatchedKeys {
             why,
             limit: nearest_limit(cache),
         });
-        let note = note.ranked(rank).alone();
+        let draft = draft.ranked(rank).alone();
 
         // In a large cache, one step stands for all such removals.
         if cache.len() <= FEW_KEYS {
-            return Some(note);
+            return Some(draft);
         }
         let topic = if is_eviction { "eviction" } else { "expiry" };
-        Some(note.about(topic.into()))
+        Some(draft.about(topic.into()))
     }
 
     /// Announces the watched key that expires next, by the most advanced cache.

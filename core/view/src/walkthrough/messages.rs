@@ -3,7 +3,7 @@
 
 use super::fact::{Content, Delivery, Entries, Fact, Message};
 use super::moment::{Before, Moment};
-use super::step_draft::{Note, Rank};
+use super::step_draft::{Rank, StepDraft};
 use super::{events, reaction_time};
 use crate::explain::weight;
 use crate::model::Weight;
@@ -184,21 +184,21 @@ impl WatchedMessages {
         });
     }
 
-    /// Adds the notes for this moment's arrivals and resends. `notes` has those of its other
+    /// Adds the drafts for this moment's arrivals and resends. `drafts` has those of its other
     /// events.
-    pub fn follow(&mut self, moment: &Moment, notes: &mut Vec<Note>) {
-        let is_explained = notes.iter().any(is_decision);
+    pub fn follow(&mut self, moment: &Moment, drafts: &mut Vec<StepDraft>) {
+        let is_explained = drafts.iter().any(is_decision);
         let mut ended = Vec::new();
         for travelling in &self.travelling {
-            if let Some((note, has_ended)) = travelling.advance(moment, is_explained) {
+            if let Some((draft, has_ended)) = travelling.advance(moment, is_explained) {
                 if has_ended {
                     ended.push(travelling.message);
                 }
                 // What the message causes must not be taken for a repetition.
-                for other in notes.iter_mut().filter(|other| is_decision(other)) {
+                for other in drafts.iter_mut().filter(|other| is_decision(other)) {
                     other.rank = other.rank.max(Rank::Followed);
                 }
-                notes.push(note.ranked(Rank::Followed));
+                drafts.push(draft.ranked(Rank::Followed));
             }
         }
         ended.iter().for_each(|message| self.forget(message));
@@ -209,21 +209,21 @@ impl WatchedMessages {
         for (event_index, event) in moment.step.events.iter().enumerate() {
             if let SimEventKind::Sent { message, .. } = event.kind
                 && let Some(sent) = moment.world.network().get(message)
-                && let Some(note) = self.on_sent(moment, Message::of(sent))
+                && let Some(draft) = self.on_sent(moment, Message::of(sent))
             {
-                notes.push(note.at(Some(event_index)));
+                drafts.push(draft.at(Some(event_index)));
             }
         }
     }
 
-    fn on_sent(&mut self, moment: &Moment, message: Message) -> Option<Note> {
+    fn on_sent(&mut self, moment: &Moment, message: Message) -> Option<StepDraft> {
         let index = self.missed.iter().position(|missed| {
             message.replaces(&missed.message)
                 && missed.until.is_none_or(|until| moment.step.time <= until)
         })?;
         let original = self.missed.remove(index).message.id;
         self.await_arrival(message, Delivery::Resent);
-        Some(Note::new(Fact::Resends { message, original }).ranked(Rank::Followed))
+        Some(StepDraft::new(Fact::Resends { message, original }).ranked(Rank::Followed))
     }
 
     /// Returns the time until which a walkthrough must read on to learn the messages' fate.
@@ -263,9 +263,9 @@ fn resend_time(world: &World) -> Duration {
 }
 
 impl Travelling {
-    /// Returns a note if the message is lost, queued or handled at this moment, and whether its way
-    /// ends with that. With `is_explained`, another note says what its receiver does.
-    fn advance(&self, moment: &Moment, is_explained: bool) -> Option<(Note, bool)> {
+    /// Returns a draft if the message is lost, queued or handled at this moment, and whether its
+    /// way ends with that. With `is_explained`, another draft says what its receiver does.
+    fn advance(&self, moment: &Moment, is_explained: bool) -> Option<(StepDraft, bool)> {
         let id = self.message.id;
         let mut events = moment.step.events.iter().enumerate();
         events.find_map(|(event_index, event)| match event.kind {
@@ -273,17 +273,17 @@ impl Travelling {
                 Some((self.arrival(moment, is_explained), true))
             }
             SimEventKind::MessageLost { message, .. } if message == id => {
-                Some((Note::of_event(event).at(Some(event_index)), true))
+                Some((StepDraft::of_event(event).at(Some(event_index)), true))
             }
             SimEventKind::InputQueued { message, .. } if message == Some(id) => {
-                Some((Note::of_event(event).at(Some(event_index)), false))
+                Some((StepDraft::of_event(event).at(Some(event_index)), false))
             }
             _ => None,
         })
     }
 
     /// Describes the arrival, with the receiver's weightiest event as its decision.
-    fn arrival(&self, moment: &Moment, is_explained: bool) -> Note {
+    fn arrival(&self, moment: &Moment, is_explained: bool) -> StepDraft {
         let receiver = self.message.to.into();
         let events = moment.step.events.iter().enumerate();
         let decisions = events.filter(|(_, event)| {
@@ -295,15 +295,15 @@ impl Travelling {
         });
         let decision = decisions.min_by_key(|(_, event)| Reverse(importance(event)));
 
-        let note = Note::new(Fact::Receives {
+        let draft = StepDraft::new(Fact::Receives {
             message: self.message,
             which: self.which,
             is_ignored: decision.is_some_and(|(_, event)| discards(event)),
         });
         match decision {
-            _ if is_explained => note,
-            Some((event_index, event)) => note.and(fact_of_decision(event)).at(Some(event_index)),
-            None => note.and_all(self.no_effect(moment)),
+            _ if is_explained => draft,
+            Some((event_index, event)) => draft.and(fact_of_decision(event)).at(Some(event_index)),
+            None => draft.and_all(self.no_effect(moment)),
         }
         .may_end()
     }
@@ -331,9 +331,9 @@ impl Travelling {
     }
 }
 
-/// Tells whether a note says what a server does, so that an arrival needs no caption for that.
-fn is_decision(note: &Note) -> bool {
-    note.rank >= Rank::Usual && !events::is_deviation(&note.headline)
+/// Tells whether a draft says what a server does, so that an arrival needs no caption for that.
+fn is_decision(draft: &StepDraft) -> bool {
+    draft.rank >= Rank::Usual && !events::is_deviation(&draft.headline)
 }
 
 fn fact_of_decision(event: &SimEvent) -> Fact {

@@ -11,7 +11,7 @@ use super::fact::{Asked, Content, Fact, Interest, Message, Progress};
 use super::keys::NAMED_KEYS;
 use super::moment::running;
 use super::narration::quoted;
-use super::step_draft::Note;
+use super::step_draft::StepDraft;
 use crate::cluster::key::Key;
 use crate::observer::open_requests::{OpenWrite, WriteNumber};
 use client::Attempts;
@@ -281,13 +281,13 @@ impl Request {
         }
     }
 
-    /// Returns a note for each stage that the request reaches at this moment.
-    pub fn follow(&mut self, moment: &Moment) -> Vec<Note> {
+    /// Returns a draft for each stage that the request reaches at this moment.
+    pub fn follow(&mut self, moment: &Moment) -> Vec<StepDraft> {
         let client = self.label.client;
         let appended = self.appended(moment);
-        let mut notes = Vec::new();
+        let mut drafts = Vec::new();
         for (event_index, event) in moment.step.events.iter().enumerate() {
-            let note = match (event.place, &event.kind) {
+            let draft = match (event.place, &event.kind) {
                 (_, SimEventKind::Connection(traffic)) if traffic.client == client => {
                     self.on_connection(moment, traffic.connection, &traffic.traffic)
                 }
@@ -297,26 +297,26 @@ impl Request {
                     None
                 }
                 (Place::Client(id), _) if id == client && self.answer.is_none() => {
-                    let note = self.client_stage(moment, event);
-                    note.map(|note| note.at(Some(event_index)))
+                    let draft = self.client_stage(moment, event);
+                    draft.map(|draft| draft.at(Some(event_index)))
                 }
                 (Place::Node(server), _) => {
                     self.attempts.record_redirect(client, server, event);
                     let write = self.log_stage(moment, server, event);
-                    let write = write.map(|note| note.at(Some(event_index)));
+                    let write = write.map(|draft| draft.at(Some(event_index)));
                     write.or_else(|| self.read_stage(moment, server, event))
                 }
                 _ => None,
             };
-            notes.extend(note);
+            drafts.extend(draft);
         }
 
-        notes.extend(appended);
-        notes.extend(self.applied_everywhere(moment));
+        drafts.extend(appended);
+        drafts.extend(self.applied_everywhere(moment));
         if moment.step.time == self.sent_at && !self.is_adopted() {
-            notes.push(self.sending(moment));
+            drafts.push(self.sending(moment));
         }
-        notes
+        drafts
     }
 }
 

@@ -1,14 +1,14 @@
-//! A note: the facts about one event that deserves a step in the walkthrough of a run.
+//! The draft of a step: the facts about one event that deserves a step in the walkthrough of a run.
 
 use super::fact::Fact;
 use flotilla_sim::internal::SimEvent;
 
-/// Decides which of several notes of one moment gives the step its title. The highest does.
+/// Decides which of several drafts of one moment gives the step its title. The highest does.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Rank {
-    /// The note is shown only if nothing else happens at that moment.
+    /// The draft is shown only if nothing else happens at that moment.
     Minor,
-    /// Repetitions of the note are only counted. Every note of a higher rank is shown.
+    /// Repetitions of the draft are only counted. Every draft of a higher rank is shown.
     Usual,
     /// A catch-up or a write is complete.
     Completion,
@@ -21,31 +21,31 @@ pub(super) enum Rank {
 }
 
 #[derive(Clone, Debug)]
-pub(super) struct Note {
+pub(super) struct StepDraft {
     pub rank: Rank,
     /// The fact that gives the step its title.
     pub headline: Fact,
     /// Further facts, which follow in the step's text.
     pub details: Vec<Fact>,
-    /// The headlines of other notes of the same moment, which the text only mentions.
+    /// The headlines of other drafts of the same moment, which the text only mentions.
     pub mentions: Vec<Fact>,
     /// The index of its event in the simulator's step. Some changes have no event.
     pub event: Option<usize>,
-    /// A later note with the same topic is a repetition. Topics are only compared with each other,
+    /// A later draft with the same topic is a repetition. Topics are only compared with each other,
     /// so that the reader doesn't get the same sentence twice.
     pub topic: String,
-    /// Whether it gets its own step, even if other notes have the same moment.
+    /// Whether it gets its own step, even if other drafts have the same moment.
     pub stands_alone: bool,
     /// Whether its step can be the last one, and also describe the cluster's final state.
     pub may_end: bool,
 }
 
-impl Note {
-    /// Makes a note whose topic is its title without the numbers of terms and entries.
-    pub fn new(headline: Fact) -> Note {
+impl StepDraft {
+    /// Makes a draft whose topic is its title without the numbers of terms and entries.
+    pub fn new(headline: Fact) -> StepDraft {
         let title = headline.words().title;
         let is_number = |word: &&str| word.starts_with(|letter: char| letter.is_ascii_digit());
-        Note {
+        StepDraft {
             rank: Rank::Usual,
             headline,
             details: Vec::new(),
@@ -57,42 +57,42 @@ impl Note {
         }
     }
 
-    pub fn of_event(event: &SimEvent) -> Note {
-        Note::new(Fact::Happens(event.clone().into()))
+    pub fn of_event(event: &SimEvent) -> StepDraft {
+        StepDraft::new(Fact::Happens(event.clone().into()))
     }
 
-    pub fn and(self, detail: Fact) -> Note {
+    pub fn and(self, detail: Fact) -> StepDraft {
         self.and_all([detail])
     }
 
-    pub fn and_all(mut self, details: impl IntoIterator<Item = Fact>) -> Note {
+    pub fn and_all(mut self, details: impl IntoIterator<Item = Fact>) -> StepDraft {
         self.details.extend(details);
         self
     }
 
-    pub fn ranked(self, rank: Rank) -> Note {
-        Note { rank, ..self }
+    pub fn ranked(self, rank: Rank) -> StepDraft {
+        StepDraft { rank, ..self }
     }
 
-    pub fn alone(self) -> Note {
-        Note {
+    pub fn alone(self) -> StepDraft {
+        StepDraft {
             stands_alone: true,
             ..self
         }
     }
 
-    pub fn may_end(self) -> Note {
-        Note {
+    pub fn may_end(self) -> StepDraft {
+        StepDraft {
             may_end: true,
             ..self
         }
     }
 
-    pub fn about(self, topic: String) -> Note {
-        Note { topic, ..self }
+    pub fn about(self, topic: String) -> StepDraft {
+        StepDraft { topic, ..self }
     }
 
-    pub fn at(self, event: Option<usize>) -> Note {
-        Note { event, ..self }
+    pub fn at(self, event: Option<usize>) -> StepDraft {
+        StepDraft { event, ..self }
     }
 }

@@ -1,10 +1,10 @@
-//! Turns notes, which each describe one event, into the steps of a walkthrough. The notes of one
-//! moment are joined, consecutive similar notes share a step, and a repetition is only counted. A
+//! Turns drafts, which each describe one event, into the steps of a walkthrough. The drafts of one
+//! moment are joined, consecutive similar drafts share a step, and a repetition is only counted. A
 //! moment is one step of the simulator.
 
 use super::fact::{Claim, CommitCause, Content, Fact};
 use super::narration::{Words, paragraph};
-use super::step_draft::{Note, Rank};
+use super::step_draft::{Rank, StepDraft};
 use super::subject::{Announced, Arrivals};
 use super::{Moment, events, reaction_time};
 use crate::decision::evidence::evidence_at;
@@ -34,8 +34,8 @@ pub(crate) struct StepId {
 #[derive(Clone, Debug)]
 pub(super) struct ChosenStep {
     pub id: StepId,
-    pub note: Note,
-    /// The headlines of the earlier, similar notes that share this step.
+    pub draft: StepDraft,
+    /// The headlines of the earlier, similar drafts that share this step.
     similar: Vec<Claim>,
     /// The first later occurrences of the headline.
     repetitions: Vec<Claim>,
@@ -79,24 +79,24 @@ impl StepList {
         self.steps.clear();
     }
 
-    /// Adds the notes of one moment. Of those that stand alone, an action's stages and a
+    /// Adds the drafts of one moment. Of those that stand alone, an action's stages and a
     /// message's arrival come before the step that joins the others, and the rest after it.
-    pub fn add(&mut self, moment: &Moment, notes: Vec<Note>) {
+    pub fn add(&mut self, moment: &Moment, drafts: Vec<StepDraft>) {
         self.arrivals.observe(moment);
-        for note in &notes {
-            if let Fact::Installs { follower, covers } = note.headline {
+        for draft in &drafts {
+            if let Fact::Installs { follower, covers } = draft.headline {
                 self.add_transfer_time(follower, covers, moment.step.time);
             }
         }
 
         let (alone, others): (Vec<_>, Vec<_>) =
-            notes.into_iter().partition(|note| note.stands_alone);
-        let is_cause = |note: &Note| {
-            note.rank == Rank::Action || matches!(note.headline, Fact::Receives { .. })
+            drafts.into_iter().partition(|draft| draft.stands_alone);
+        let is_cause = |draft: &StepDraft| {
+            draft.rank == Rank::Action || matches!(draft.headline, Fact::Receives { .. })
         };
         let (causes, later): (Vec<_>, Vec<_>) = alone.into_iter().partition(is_cause);
-        for note in causes.into_iter().chain(joined(others)).chain(later) {
-            self.add_step(moment, note);
+        for draft in causes.into_iter().chain(joined(others)).chain(later) {
+            self.add_step(moment, draft);
         }
 
         let raft = &moment.world.current_scenario().server.raft;
@@ -113,21 +113,21 @@ impl StepList {
         }
     }
 
-    fn add_step(&mut self, moment: &Moment, note: Note) {
-        let is_usual = note.rank <= Rank::Usual;
+    fn add_step(&mut self, moment: &Moment, draft: StepDraft) {
+        let is_usual = draft.rank <= Rank::Usual;
         if is_usual {
-            let is_repetition = self.count_repetition(moment, &note);
+            let is_repetition = self.count_repetition(moment, &draft);
             if is_repetition {
                 return;
             }
         }
-        if is_usual || note.rank == Rank::Major {
-            self.restore_repetitions(moment, &note);
+        if is_usual || draft.rank == Rank::Major {
+            self.restore_repetitions(moment, &draft);
         }
 
-        let mut step = ChosenStep::new(moment, note);
+        let mut step = ChosenStep::new(moment, draft);
         // The stages of a recovery share one event, but the first has compared nothing yet.
-        let only_reads = matches!(step.note.headline, Fact::Recovers { stage: 0, .. });
+        let only_reads = matches!(step.draft.headline, Fact::Recovers { stage: 0, .. });
         if !only_reads && let Some(event) = &step.event {
             step.evidence = evidence_at(moment.earlier.clone(), event);
         }
@@ -158,13 +158,13 @@ impl StepList {
                 .of_client(Address::Client(client), moment.step.time)
         };
 
-        for fact in &step.note.details {
+        for fact in &step.draft.details {
             if let Fact::AnswersLocally { client, index, .. } = *fact {
                 return step.data.add_late_reply(moment.world, client, index);
             }
         }
 
-        let arrived = match &step.note.headline {
+        let arrived = match &step.draft.headline {
             Fact::Appends { request, .. } => arrival(request.client).filter(|sent| !is_shown(sent)),
             Fact::GetsAnswer { request, .. } => arrival(request.client),
             Fact::Commits {
@@ -190,7 +190,7 @@ impl StepList {
     /// snapshot that fits into one message needs none.
     fn add_transfer_time(&mut self, follower: NodeId, covers: Index, now: Instant) {
         for step in self.steps.iter_mut().rev() {
-            if let Fact::SendsSnapshot { message } = step.note.headline
+            if let Fact::SendsSnapshot { message } = step.draft.headline
                 && let Content::Snapshot {
                     covers: sent,
                     end,
@@ -201,7 +201,7 @@ impl StepList {
             {
                 if sent == covers && end < total {
                     let took = now.since(step.id.time);
-                    step.note
+                    step.draft
                         .details
                         .insert(0, Fact::TransferTakes { follower, took });
                 }
@@ -210,16 +210,20 @@ impl StepList {
         }
     }
 
-    /// Counts a note that repeats a recent topic. Returns false if the topic is new, and remembers
+    /// Counts a draft that repeats a recent topic. Returns false if the topic is new, and remembers
     /// it.
-    fn count_repetition(&mut self, moment: &Moment, note: &Note) -> bool {
+    fn count_repetition(&mut self, moment: &Moment, draft: &StepDraft) -> bool {
         let now = moment.step.time;
         let remembered = Duration(REMEMBERED_FOR * reaction_time(moment.world).0);
         self.topics.retain(|seen| now.since(seen.last) < remembered);
 
-        let Some(seen) = self.topics.iter_mut().find(|seen| seen.topic == note.topic) else {
+        let Some(seen) = self
+            .topics
+            .iter_mut()
+            .find(|seen| seen.topic == draft.topic)
+        else {
             self.topics.push(SeenTopic {
-                topic: note.topic.clone(),
+                topic: draft.topic.clone(),
                 first: now,
                 last: now,
                 repetition: None,
@@ -235,7 +239,7 @@ impl StepList {
             return true;
         }
 
-        let repetition = ChosenStep::new(moment, note.clone());
+        let repetition = ChosenStep::new(moment, draft.clone());
         if let Some(step) = step_of(&mut self.steps, seen)
             && step.repetitions.len() < KEPT_REPETITIONS
         {
@@ -245,17 +249,17 @@ impl StepList {
         true
     }
 
-    /// Turns a counted repetition into a step after all, if `news`, a new note about the same
+    /// Turns a counted repetition into a step after all, if `news`, a new draft about the same
     /// server or entry, follows it at once. So an election that succeeds at the second attempt
     /// shows that attempt.
-    fn restore_repetitions(&mut self, moment: &Moment, news: &Note) {
+    fn restore_repetitions(&mut self, moment: &Moment, news: &StepDraft) {
         let Some(last) = self.steps.last().map(|step| step.id.time) else {
             return;
         };
         let raft = &moment.world.current_scenario().server.raft;
         let concerned = StepSubject::of([&news.headline]).marks();
         let leads_to_it = |repetition: &mut ChosenStep| {
-            let marks = StepSubject::of([&repetition.note.headline]).marks();
+            let marks = StepSubject::of([&repetition.draft.headline]).marks();
             repetition.id.time > last
                 && moment.step.time.since(repetition.id.time) < raft.heartbeat_interval
                 && marks.iter().any(|mark| concerned.contains(mark))
@@ -290,23 +294,23 @@ impl StepId {
 }
 
 /// Finds the step that first showed a topic, unless that was dropped. It may be later than
-/// `seen.first`, because a shared step has the time of its last note.
+/// `seen.first`, because a shared step has the time of its last draft.
 fn step_of<'a>(steps: &'a mut [ChosenStep], seen: &SeenTopic) -> Option<&'a mut ChosenStep> {
     let from = steps.partition_point(|step| step.id.time < seen.first);
     steps[from..].iter_mut().find(|step| {
         let is_shared = step.similar.iter().any(|claim| claim.time == seen.first);
-        is_shared || step.note.topic == seen.topic
+        is_shared || step.draft.topic == seen.topic
     })
 }
 
-/// Joins the notes of one moment. The highest in rank keeps its text, and mentions the other
+/// Joins the drafts of one moment. The highest in rank keeps its text, and mentions the other
 /// important ones. What an injected bug does is always important, because it breaks the rule that
-/// the step teaches. Sending a follower what it has missed keeps a note of its own, or the data
+/// the step teaches. Sending a follower what it has missed keeps a draft of its own, or the data
 /// would seem to come from nowhere.
-fn joined(mut notes: Vec<Note>) -> Vec<Note> {
-    notes.sort_by_key(|note| Reverse(note.rank));
+fn joined(mut drafts: Vec<StepDraft>) -> Vec<StepDraft> {
+    drafts.sort_by_key(|draft| Reverse(draft.rank));
     let mut transfers = Vec::new();
-    let first = notes.into_iter().reduce(|mut first, other| {
+    let first = drafts.into_iter().reduce(|mut first, other| {
         if other.headline == first.headline {
             return first;
         }
@@ -328,17 +332,17 @@ fn joined(mut notes: Vec<Note>) -> Vec<Note> {
 }
 
 impl ChosenStep {
-    fn new(moment: &Moment, note: Note) -> ChosenStep {
-        // A note without an event takes the moment's first one, for the panel Why? to explain.
-        let mut event = views(moment.step).nth(note.event.unwrap_or(0));
-        if note.event.is_none()
+    fn new(moment: &Moment, draft: StepDraft) -> ChosenStep {
+        // A draft without an event takes the moment's first one, for the panel Why? to explain.
+        let mut event = views(moment.step).nth(draft.event.unwrap_or(0));
+        if draft.event.is_none()
             && let Some(event) = &mut event
         {
-            event.caption = format!("{}.", note.headline.words().title);
+            event.caption = format!("{}.", draft.headline.words().title);
         }
 
         let mut data = StepSubject::default();
-        let facts = [&note.headline].into_iter().chain(&note.details);
+        let facts = [&draft.headline].into_iter().chain(&draft.details);
         for message in facts.filter_map(Fact::message) {
             if let Some(sent) = moment.world.network().get(message.id) {
                 data.add_sent(moment.world, sent);
@@ -352,15 +356,15 @@ impl ChosenStep {
         ChosenStep {
             event,
             data,
-            awaited: Vec::from_iter(Announced::of(&note.headline)),
-            ..ChosenStep::without_event(note, StepId::after(&[], moment.step.time))
+            awaited: Vec::from_iter(Announced::of(&draft.headline)),
+            ..ChosenStep::without_event(draft, StepId::after(&[], moment.step.time))
         }
     }
 
-    pub fn without_event(note: Note, id: StepId) -> ChosenStep {
+    pub fn without_event(draft: StepDraft, id: StepId) -> ChosenStep {
         ChosenStep {
             id,
-            note,
+            draft,
             similar: Vec::new(),
             repetitions: Vec::new(),
             event: None,
@@ -389,19 +393,19 @@ impl ChosenStep {
     fn headline(&self) -> Claim {
         Claim {
             time: self.id.time,
-            fact: self.note.headline.clone(),
+            fact: self.draft.headline.clone(),
         }
     }
 
     fn headlines(&self) -> impl Iterator<Item = &Fact> {
         let similar = self.similar.iter().map(|claim| &claim.fact);
-        similar.chain([&self.note.headline])
+        similar.chain([&self.draft.headline])
     }
 
     /// Tells whether other actors have done the same in an earlier step, so that one step can tell
     /// of all.
     fn resembles(&self, earlier: &ChosenStep) -> bool {
-        let Some(plural) = self.note.headline.plural() else {
+        let Some(plural) = self.draft.headline.plural() else {
             return false;
         };
         let is_alike = |fact: &Fact| {
@@ -409,11 +413,11 @@ impl ChosenStep {
                 .is_some_and(|other| other.verb == plural.verb && other.actor != plural.actor)
         };
         let says_more = |step: &ChosenStep| {
-            !step.note.mentions.is_empty()
-                || step.note.details.contains(&Fact::IsScripted)
-                || step.note.details.iter().any(events::is_deviation)
+            !step.draft.mentions.is_empty()
+                || step.draft.details.contains(&Fact::IsScripted)
+                || step.draft.details.iter().any(events::is_deviation)
         };
-        self.note.rank == earlier.note.rank
+        self.draft.rank == earlier.draft.rank
             && !says_more(self)
             && !says_more(earlier)
             && earlier.headlines().all(is_alike)
@@ -434,23 +438,23 @@ impl ChosenStep {
 
     /// Renders the headline, in the plural if the step is shared.
     fn words(&self) -> Words {
-        match self.note.headline.plural() {
+        match self.draft.headline.plural() {
             Some(plural) if !self.similar.is_empty() => {
                 let plurals = self.headlines().filter_map(Fact::plural);
                 let mut actors = Vec::from_iter(plurals.map(|plural| plural.actor));
                 actors.sort();
                 Words::new(format!("{} {}", list(actors), plural.verb), plural.text)
             }
-            _ => self.note.headline.words(),
+            _ => self.draft.headline.words(),
         }
     }
 
     /// Returns everything that the step says, each fact with its moment.
     #[cfg(test)]
     pub fn claims(&self) -> Vec<Claim> {
-        let note = &self.note;
-        let current = [&note.headline].into_iter().chain(&note.mentions);
-        let current = current.chain(&note.details).map(|fact| Claim {
+        let draft = &self.draft;
+        let current = [&draft.headline].into_iter().chain(&draft.mentions);
+        let current = current.chain(&draft.details).map(|fact| Claim {
             time: self.id.time,
             fact: fact.clone(),
         });
@@ -460,9 +464,9 @@ impl ChosenStep {
 
     /// Renders the step. `ending` are the facts about the final state, if they have its moment.
     pub fn view(&self, ending: &[Fact]) -> StoryStepView {
-        let Note {
+        let StepDraft {
             details, mentions, ..
-        } = &self.note;
+        } = &self.draft;
         let Words { mut title, text } = self.words();
         if details.contains(&Fact::IsScripted) {
             title += " (scripted)";

@@ -5,7 +5,7 @@ use super::ending::{has_majority, leader, served};
 use super::fact::Fact;
 use super::next_experiments::{can_write, has_missed_write, last_stored, skips_writes};
 use super::repairs;
-use super::step_draft::{Note, Rank};
+use super::step_draft::{Rank, StepDraft};
 use super::step_list::ChosenStep;
 use crate::model::{NextExperiment, TourOffer, TourSubject};
 use flotilla_replica::Replica;
@@ -140,8 +140,8 @@ pub(super) fn shown(world: &World, steps: &[ChosenStep]) -> Vec<TourSubject> {
     let mut has_restarted = false;
     let mut has_foreign_snapshot = false;
 
-    let notes = steps.iter().map(|step| &step.note);
-    for fact in notes.flat_map(|note| [&note.headline].into_iter().chain(&note.mentions)) {
+    let drafts = steps.iter().map(|step| &step.draft);
+    for fact in drafts.flat_map(|draft| [&draft.headline].into_iter().chain(&draft.mentions)) {
         match fact {
             Fact::Crashes { was_leader, .. } => has_leader_crashed |= was_leader,
             Fact::Restarts { .. } => has_restarted = true,
@@ -171,14 +171,14 @@ pub(super) fn shown(world: &World, steps: &[ChosenStep]) -> Vec<TourSubject> {
 /// Replaces the stages of a write by one step, if a server restarts without it later in the same
 /// walkthrough. Such a write only prepares the catch-up.
 pub(super) fn summarize_missed_write(steps: &mut Vec<ChosenStep>) {
-    let is_sending = |step: &ChosenStep| matches!(step.note.headline, Fact::Sends(_));
+    let is_sending = |step: &ChosenStep| matches!(step.draft.headline, Fact::Sends(_));
     let Some(first) = steps.iter().position(is_sending) else {
         return;
     };
     let is_stage = |step: &&ChosenStep| {
-        step.note.rank == Rank::Followed
+        step.draft.rank == Rank::Followed
             || matches!(
-                step.note.headline,
+                step.draft.headline,
                 Fact::Retries { .. } | Fact::GetsSession { .. }
             )
     };
@@ -187,7 +187,7 @@ pub(super) fn summarize_missed_write(steps: &mut Vec<ChosenStep>) {
         return;
     };
 
-    steps[last].note = Note::new(misses);
+    steps[last].draft = StepDraft::new(misses);
     steps.drain(first..last);
 }
 
@@ -198,11 +198,11 @@ fn missed_write(steps: &[ChosenStep]) -> Option<Fact> {
         index,
         servers,
         ..
-    } = &steps.first()?.note.headline
+    } = &steps.first()?.draft.headline
     else {
         return None;
     };
-    steps.iter().find_map(|step| match step.note.headline {
+    steps.iter().find_map(|step| match step.draft.headline {
         Fact::Restarts { server, last, .. } if last < *index && !servers.contains(&server) => {
             Some(Fact::Misses {
                 server,

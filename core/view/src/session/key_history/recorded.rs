@@ -91,7 +91,7 @@ impl Session {
         if let Some((index, applied)) = entry
             && applied <= self.timeline.cursor()
         {
-            let records = &self.log.journal.records;
+            let records = &self.log.command_log.records;
             let later = records[records.partition_point(|record| record.time < applied)..].iter();
             if let Some(record) = later
                 .take_while(|record| record.time == applied)

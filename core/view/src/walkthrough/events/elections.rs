@@ -1,10 +1,10 @@
-//! Makes the notes for an election, and for other changes of a server's role.
+//! Makes the drafts for an election, and for other changes of a server's role.
 
 use crate::cluster::connectivity::working;
 use crate::walkthrough::Moment;
 use crate::walkthrough::fact::{ElectionCause, Fact, StepDownCause};
 use crate::walkthrough::moment::running;
-use crate::walkthrough::step_draft::{Note, Rank};
+use crate::walkthrough::step_draft::{Rank, StepDraft};
 use flotilla_raft::internal::Event;
 use flotilla_raft::{CampaignReason, CommitReason, FollowReason, Role};
 use flotilla_replica::{Replica, RoleKind};
@@ -16,7 +16,7 @@ pub(super) fn election(
     server: NodeId,
     raft: &Event,
     event: &SimEvent,
-) -> Option<Note> {
+) -> Option<StepDraft> {
     // A vote or refusal gets no step if its candidate has already changed its role, because it then
     // decides nothing.
     let has_role = |candidate: &NodeId, role| moment.role(*candidate).is_none_or(|now| now == role);
@@ -30,7 +30,7 @@ pub(super) fn election(
             // A server that stops because it can't store its vote never sends it.
             moment.replica(server)?;
             if working(moment.node(server)?).is_none() {
-                return Some(Note::new(Fact::CannotStoreVote {
+                return Some(StepDraft::new(Fact::CannotStoreVote {
                     voter: server,
                     candidate: *candidate,
                 }));
@@ -41,18 +41,18 @@ pub(super) fn election(
                 candidate: *candidate,
                 term: *term,
             };
-            Note::new(fact).alone()
+            StepDraft::new(fact).alone()
         }
         Event::VoteRefused { candidate, .. } if has_role(candidate, RoleKind::Candidate) => {
-            Note::of_event(event)
+            StepDraft::of_event(event)
         }
         Event::PreVoteRefused { candidate, .. } if has_role(candidate, RoleKind::PreCandidate) => {
-            Note::of_event(event)
+            StepDraft::of_event(event)
         }
         Event::BecameLeader { term, votes, .. } => {
             // The winner may stop at once, because its disk refuses its first entry.
             let Some(is_majority) = moment.is_majority(server, votes) else {
-                return Some(Note::of_event(event).ranked(Rank::Major));
+                return Some(StepDraft::of_event(event).ranked(Rank::Major));
             };
             let fact = Fact::Wins {
                 server,
@@ -60,7 +60,7 @@ pub(super) fn election(
                 votes: in_order(votes),
                 is_majority,
             };
-            Note::new(fact).ranked(Rank::Major)
+            StepDraft::new(fact).ranked(Rank::Major)
         }
         Event::CommitAdvanced {
             from,
@@ -69,7 +69,7 @@ pub(super) fn election(
         } => {
             let index =
                 first_of_term(moment, server).filter(|first| from < first && first <= to)?;
-            Note::new(Fact::CommitsFirst {
+            StepDraft::new(Fact::CommitsFirst {
                 leader: server,
                 index,
                 count: moment.count(server, index, matched)?,
@@ -85,7 +85,7 @@ fn in_order(servers: &[NodeId]) -> Vec<NodeId> {
     servers
 }
 
-fn timeout(moment: &Moment, server: NodeId, why: &CampaignReason, is_pre_vote: bool) -> Note {
+fn timeout(moment: &Moment, server: NodeId, why: &CampaignReason, is_pre_vote: bool) -> StepDraft {
     let silence = match why {
         CampaignReason::NoLeader { waited } => Some(*waited),
         _ => None,
@@ -96,10 +96,10 @@ fn timeout(moment: &Moment, server: NodeId, why: &CampaignReason, is_pre_vote: b
         cause: moment.cause_of_silence().map(Box::new),
         is_pre_vote,
     };
-    Note::new(fact).about(format!("{server} times out"))
+    StepDraft::new(fact).about(format!("{server} times out"))
 }
 
-fn candidate(moment: &Moment, server: NodeId, term: Term, why: &CampaignReason) -> Note {
+fn candidate(moment: &Moment, server: NodeId, term: Term, why: &CampaignReason) -> StepDraft {
     let why = match why {
         CampaignReason::PreVoteWon { votes } => ElectionCause::PreVotes(in_order(votes)),
         CampaignReason::AskedByLeader { leader } => ElectionCause::AskedBy(*leader),
@@ -114,7 +114,7 @@ fn candidate(moment: &Moment, server: NodeId, term: Term, why: &CampaignReason) 
             && matches!(other.raft().role(), Role::Candidate(_))
     };
     let rival = running(moment.world).find(is_rival).map(Replica::id);
-    Note::new(Fact::StartsElection { server, term, why })
+    StepDraft::new(Fact::StartsElection { server, term, why })
         .and_all(rival.map(|rival| Fact::Competes { server, rival }))
 }
 
@@ -128,7 +128,7 @@ fn first_of_term(moment: &Moment, server: NodeId) -> Option<Index> {
 }
 
 /// Describes how a leader or a candidate becomes a follower.
-pub(super) fn role(moment: &Moment, server: NodeId, raft: &Event) -> Option<Note> {
+pub(super) fn role(moment: &Moment, server: NodeId, raft: &Event) -> Option<StepDraft> {
     let Event::BecameFollower { term, why } = raft else {
         return None;
     };
@@ -149,7 +149,7 @@ pub(super) fn role(moment: &Moment, server: NodeId, raft: &Event) -> Option<Note
                 leader: *leader,
                 term: *term,
             };
-            return Some(Note::new(fact).ranked(Rank::Minor));
+            return Some(StepDraft::new(fact).ranked(Rank::Minor));
         }
         _ => return None,
     };
@@ -158,5 +158,5 @@ pub(super) fn role(moment: &Moment, server: NodeId, raft: &Event) -> Option<Note
         term: before.term,
         why,
     };
-    Some(Note::new(fact).ranked(Rank::Major))
+    Some(StepDraft::new(fact).ranked(Rank::Major))
 }

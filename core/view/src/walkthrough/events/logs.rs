@@ -1,4 +1,4 @@
-//! Makes the notes in which a follower's log comes to match the leader's, by entries or by a
+//! Makes the drafts in which a follower's log comes to match the leader's, by entries or by a
 //! snapshot. Their numbers come from the real logs, because a leader only guesses what a follower
 //! has.
 
@@ -6,7 +6,7 @@ use crate::cluster::connectivity::are_linked;
 use crate::walkthrough::Moment;
 use crate::walkthrough::fact::{Content, Entries, Fact, Message};
 use crate::walkthrough::moment::compacted_next;
-use crate::walkthrough::step_draft::{Note, Rank};
+use crate::walkthrough::step_draft::{Rank, StepDraft};
 use flotilla_raft::internal::Event;
 use flotilla_raft::{AppendRefusal, Message as RaftMessage};
 use flotilla_replica::RoleKind;
@@ -14,7 +14,7 @@ use flotilla_sim::{Address, MessageId, Payload};
 use flotilla_types::{Index, NodeId, Position};
 
 /// Describes a message that brings a follower what it has missed, if it can arrive and will fit.
-pub(super) fn repair_message(moment: &Moment, id: MessageId) -> Option<Note> {
+pub(super) fn repair_message(moment: &Moment, id: MessageId) -> Option<StepDraft> {
     let sent = moment.world.network().get(id)?;
     let (Address::Node(leader), Address::Node(follower)) = (sent.from, sent.to) else {
         return None;
@@ -37,12 +37,12 @@ pub(super) fn repair_message(moment: &Moment, id: MessageId) -> Option<Note> {
             if !is_catching_up(moment, follower) || !has(append.previous) || !has_new_entries {
                 return None;
             }
-            let note = Note::new(Fact::SendsMissing { message });
-            Some(note.about(format!("{follower} gets what it missed")))
+            let draft = StepDraft::new(Fact::SendsMissing { message });
+            Some(draft.about(format!("{follower} gets what it missed")))
         }
         (_, Content::Snapshot { offset: 0, .. }) => {
-            let note = Note::new(Fact::SendsSnapshot { message });
-            Some(note.and_all(needed_entry(moment, leader, follower)))
+            let draft = StepDraft::new(Fact::SendsSnapshot { message });
+            Some(draft.and_all(needed_entry(moment, leader, follower)))
         }
         _ => None,
     }
@@ -65,12 +65,12 @@ fn needed_entry(moment: &Moment, leader: NodeId, follower: NodeId) -> Option<Fac
     })
 }
 
-pub(super) fn repair(moment: &Moment, server: NodeId, raft: &Event) -> Option<Note> {
+pub(super) fn repair(moment: &Moment, server: NodeId, raft: &Event) -> Option<StepDraft> {
     let log = moment.replica(server)?.raft().log();
     Some(match raft {
         Event::AppendRejected { leader, why } => {
             let fact = rejection(moment, server, *leader, why)?;
-            Note::new(fact).about(format!("{server} rejects {leader}"))
+            StepDraft::new(fact).about(format!("{server} rejects {leader}"))
         }
         Event::FollowerProbed { follower, next, .. } if *next >= log.first() => {
             let fact = Fact::GoesBack {
@@ -78,7 +78,7 @@ pub(super) fn repair(moment: &Moment, server: NodeId, raft: &Event) -> Option<No
                 follower: *follower,
                 next: *next,
             };
-            Note::new(fact).ranked(Rank::Minor)
+            StepDraft::new(fact).ranked(Rank::Minor)
         }
         Event::EntriesAppended {
             leader: Some(leader),
@@ -93,7 +93,7 @@ pub(super) fn repair(moment: &Moment, server: NodeId, raft: &Event) -> Option<No
                     last: last.index,
                 },
             };
-            Note::new(fact).about(format!("{server} catches up"))
+            StepDraft::new(fact).about(format!("{server} catches up"))
         }
         Event::LogTruncated { first, last, term } => {
             let fact = Fact::Truncates {
@@ -105,14 +105,14 @@ pub(super) fn repair(moment: &Moment, server: NodeId, raft: &Event) -> Option<No
                 held: first.term,
                 replaced_by: *term,
             };
-            Note::new(fact).ranked(Rank::Major)
+            StepDraft::new(fact).ranked(Rank::Major)
         }
         Event::SnapshotInstalled { covers, .. } => {
             let fact = Fact::Installs {
                 follower: server,
                 covers: covers.index,
             };
-            Note::new(fact).ranked(Rank::Major)
+            StepDraft::new(fact).ranked(Rank::Major)
         }
         Event::LogCompacted {
             entries: 1..,
@@ -152,16 +152,16 @@ fn rejection(
 }
 
 /// Describes a compaction. For a leader, it names the followers that will need its snapshot.
-fn compaction(moment: &Moment, server: NodeId, first: Index) -> Option<Note> {
-    let note = Note::new(Fact::Compacts { server, first }).may_end();
+fn compaction(moment: &Moment, server: NodeId, first: Index) -> Option<StepDraft> {
+    let draft = StepDraft::new(Fact::Compacts { server, first }).may_end();
     if moment.role(server) != Some(RoleKind::Leader) {
-        return Some(note);
+        return Some(draft);
     }
     let members = moment.replica(server)?.raft().membership().members();
     let needs = members
         .into_iter()
         .filter_map(|id| needed_entry(moment, server, id));
-    Some(note.and_all(needs))
+    Some(draft.and_all(needs))
 }
 
 fn is_catching_up(moment: &Moment, server: NodeId) -> bool {
@@ -169,14 +169,14 @@ fn is_catching_up(moment: &Moment, server: NodeId) -> bool {
     catch_ups.any(|(id, catch_up)| id == server && catch_up.lacked > 0 && catch_up.ended.is_none())
 }
 
-pub(super) fn caught_up(moment: &Moment) -> impl Iterator<Item = Note> {
+pub(super) fn caught_up(moment: &Moment) -> impl Iterator<Item = StepDraft> {
     let catch_ups = moment.observer.recent.catch_ups.all();
     let done = catch_ups.filter(|(_, catch_up)| {
         catch_up.ended == Some(moment.step.time) && !catch_up.was_interrupted
     });
     done.filter_map(|(server, _)| {
         let applied = moment.replica(server)?.applied().index;
-        let note = Note::new(Fact::HasCaughtUp { server, applied });
-        Some(note.ranked(Rank::Completion).may_end())
+        let draft = StepDraft::new(Fact::HasCaughtUp { server, applied });
+        Some(draft.ranked(Rank::Completion).may_end())
     })
 }

@@ -8,7 +8,7 @@ use crate::model::Tone;
 use crate::observer::open_requests::WriteNumber;
 use crate::walkthrough::Moment;
 use crate::walkthrough::fact::{Fact, Message, ServerState};
-use crate::walkthrough::step_draft::{Note, Rank};
+use crate::walkthrough::step_draft::{Rank, StepDraft};
 use bytes::Bytes;
 use flotilla_cache::Command;
 use flotilla_cache::internal::LogCommand;
@@ -96,39 +96,39 @@ impl Request {
         }
     }
 
-    pub(super) fn sending(&self, moment: &Moment) -> Note {
+    pub(super) fn sending(&self, moment: &Moment) -> StepDraft {
         let client = self.label.client;
-        let note = Note::new(Fact::Sends(self.label.clone())).ranked(Rank::Action);
+        let draft = StepDraft::new(Fact::Sends(self.label.clone())).ranked(Rank::Action);
         let tried = moment.observer.open_causes.asked(client);
         let is_sent = self.attempts.request.or(self.attempts.session).is_some();
 
         match (self.via(moment), tried) {
             (Some(server), _) => {
-                let note = note.and(Fact::IsConnected { client, server });
+                let draft = draft.and(Fact::IsConnected { client, server });
                 if self.answer.is_some() {
-                    return note;
+                    return draft;
                 }
-                let note = note.and_all(moment.state_fact(server));
+                let draft = draft.and_all(moment.state_fact(server));
                 match moment.state(server) {
-                    Some(ServerState::Follows(leader)) => note
+                    Some(ServerState::Follows(leader)) => draft
                         .and(Fact::Rule("A follower needs its leader for this"))
                         .and_all(obstacle(moment, server, leader)),
-                    _ => note,
+                    _ => draft,
                 }
             }
-            (None, Some(server)) if is_sent => note
+            (None, Some(server)) if is_sent => draft
                 .and(Fact::Tries { client, server })
                 .and_all(moment.state_fact(server)),
             (None, _) if self.operation.is_none() => {
                 let sender = &moment.world.clients()[client.0 as usize - 1];
                 let is_paused = sender.paused_until().is_some();
-                note.and(Fact::IsQueued { client, is_paused })
+                draft.and(Fact::IsQueued { client, is_paused })
             }
-            (None, _) => note,
+            (None, _) => draft,
         }
     }
 
-    pub(super) fn client_stage(&mut self, moment: &Moment, event: &SimEvent) -> Option<Note> {
+    pub(super) fn client_stage(&mut self, moment: &Moment, event: &SimEvent) -> Option<StepDraft> {
         let client = self.label.client;
         let has_begun =
             self.operation.is_some() || matches!(self.source, Source::Connection { .. });
@@ -145,7 +145,7 @@ impl Request {
                     return None;
                 }
                 let via = self.via(moment);
-                Some(Note::new(Fact::GetsSession { client, via }))
+                Some(StepDraft::new(Fact::GetsSession { client, via }))
             }
             SimEventKind::Client(ClientEvent::Retried { why, .. }) if has_begun => {
                 self.on_retried(moment, *why);
@@ -157,10 +157,10 @@ impl Request {
                 match (&self.source, &answered.result) {
                     (Source::Connection { number, .. }, _) => self.blocked(moment, *number),
                     (_, OperationResult::GivenUp { .. }) if self.has_lost_connection(moment) => {
-                        Some(self.fail(Note::new(Fact::LosesConnection(self.label.clone()))))
+                        Some(self.fail(StepDraft::new(Fact::LosesConnection(self.label.clone()))))
                     }
                     (_, OperationResult::GivenUp { .. } | OperationResult::Refused(_)) => {
-                        Some(self.fail(Note::of_event(event)))
+                        Some(self.fail(StepDraft::of_event(event)))
                     }
                     (_, result) => {
                         let (reply, tone) = told(result);
@@ -252,8 +252,8 @@ impl Request {
         }
     }
 
-    /// Recognizes the request's messages. Returns a note for an attempt other than the first.
-    fn on_sent(&mut self, moment: &Moment, id: MessageId) -> Option<Note> {
+    /// Recognizes the request's messages. Returns a draft for an attempt other than the first.
+    fn on_sent(&mut self, moment: &Moment, id: MessageId) -> Option<StepDraft> {
         let sent = moment.world.network().get(id)?;
         let Payload::Request(request) = &sent.payload else {
             return None;
@@ -320,7 +320,12 @@ impl Request {
         })
     }
 
-    fn retry(&mut self, moment: &Moment, message: Message, is_for_session: bool) -> Option<Note> {
+    fn retry(
+        &mut self,
+        moment: &Moment,
+        message: Message,
+        is_for_session: bool,
+    ) -> Option<StepDraft> {
         let Address::Node(to) = message.to else {
             return None;
         };
@@ -332,7 +337,7 @@ impl Request {
 
         let why = self.attempts.why.take();
         let via = self.via(moment);
-        let mut note = Note::new(Fact::Retries {
+        let mut draft = StepDraft::new(Fact::Retries {
             request: self.label.clone(),
             message,
             via,
@@ -344,20 +349,20 @@ impl Request {
         let redirect =
             redirect.filter(|redirect| redirect.leader == to && delivers_response(moment));
         if let Some(Redirect { by, obstacle, .. }) = redirect {
-            note = note.and(Fact::WasRedirected {
+            draft = draft.and(Fact::WasRedirected {
                 client: self.label.client,
                 by,
                 leader: to,
                 obstacle,
             });
         } else if let Some(server) = via.filter(|server| *server != to && !reaches_leader) {
-            note = note.and_all(moment.state_fact(server));
+            draft = draft.and_all(moment.state_fact(server));
         }
 
         let state = via.and_then(|server| obstacle(moment, server, to));
-        let note = note.and_all(state.or_else(|| moment.state_fact(to)));
+        let draft = draft.and_all(state.or_else(|| moment.state_fact(to)));
         let topic = format!("the request of {} reaches {reaches_leader}", self.sent_at);
-        Some(note.about(topic))
+        Some(draft.about(topic))
     }
 
     pub(super) fn on_connection(
@@ -365,7 +370,7 @@ impl Request {
         moment: &Moment,
         number: u32,
         traffic: &Traffic,
-    ) -> Option<Note> {
+    ) -> Option<StepDraft> {
         let Source::Connection {
             number: followed_number,
             ahead,
@@ -386,21 +391,21 @@ impl Request {
                 Some(self.answered(moment, text, tone))
             }
             Traffic::Closed(_) => {
-                Some(self.fail(Note::new(Fact::LosesConnection(self.label.clone()))))
+                Some(self.fail(StepDraft::new(Fact::LosesConnection(self.label.clone()))))
             }
             _ => None,
         }
     }
 
-    fn answered(&mut self, moment: &Moment, reply: String, tone: Tone) -> Note {
-        let note = Note::new(Fact::GetsAnswer {
+    fn answered(&mut self, moment: &Moment, reply: String, tone: Tone) -> StepDraft {
+        let draft = StepDraft::new(Fact::GetsAnswer {
             request: self.label.clone(),
             reply,
             took: moment.step.time.since(self.sent_at),
         })
         .and_all(self.local_answer(moment));
         if tone != Tone::Plain {
-            return self.fail(note);
+            return self.fail(draft);
         }
         self.answer = Some(Answer::Success);
 
@@ -414,7 +419,7 @@ impl Request {
         } else {
             self.durability(moment)
         };
-        note.and_all(fate).ranked(Rank::Followed).may_end()
+        draft.and_all(fate).ranked(Rank::Followed).may_end()
     }
 
     /// Says that this moment's answer comes from the session table of the client's server, if so.
@@ -439,15 +444,15 @@ impl Request {
         })
     }
 
-    fn fail(&mut self, note: Note) -> Note {
+    fn fail(&mut self, draft: StepDraft) -> StepDraft {
         self.answer = Some(Answer::Failure);
         self.is_blocked = false;
-        note.ranked(Rank::Followed).may_end()
+        draft.ranked(Rank::Followed).may_end()
     }
 
-    /// Returns a note if the cluster's answer leaves the connection blocked. Otherwise the reply
-    /// gets the note.
-    fn blocked(&mut self, moment: &Moment, connection: u32) -> Option<Note> {
+    /// Returns a draft if the cluster's answer leaves the connection blocked. Otherwise the reply
+    /// gets the draft.
+    fn blocked(&mut self, moment: &Moment, connection: u32) -> Option<StepDraft> {
         let client = self.label.client;
         let asks_again = invoked(moment).any(|(other, _)| other == client);
         if asks_again || !moment.world.connection(client, connection)?.is_blocked {
@@ -455,7 +460,7 @@ impl Request {
         }
         self.is_blocked = true;
         self.log_progress = LogProgress::default();
-        Some(Note::new(Fact::Blocks(self.label.clone())))
+        Some(StepDraft::new(Fact::Blocks(self.label.clone())))
     }
 }
 

@@ -9,7 +9,7 @@ use crate::walkthrough::caches::has_result;
 use crate::walkthrough::ending::served;
 use crate::walkthrough::fact::{CommitCause, Entries, Fact, ReadBasis};
 use crate::walkthrough::moment::running;
-use crate::walkthrough::step_draft::{Note, Rank};
+use crate::walkthrough::step_draft::{Rank, StepDraft};
 use flotilla_cache::Execution;
 use flotilla_cache::internal::LogCommand;
 use flotilla_raft::internal::Event as RaftEvent;
@@ -89,8 +89,8 @@ impl Request {
         self.log_progress.executions.push(entry.index);
     }
 
-    /// Returns a note if a leader has just appended the request to its log. No event reports that.
-    pub(super) fn appended(&mut self, moment: &Moment) -> Option<Note> {
+    /// Returns a draft if a leader has just appended the request to its log. No event reports that.
+    pub(super) fn appended(&mut self, moment: &Moment) -> Option<StepDraft> {
         // A recording may lack the message that had the request's number. Then match the entry by
         // its keys.
         let matches_by_keys = moment.world.is_replay()
@@ -123,14 +123,14 @@ impl Request {
         let from = leader.id();
         let mut unreached = leader.raft().membership().members();
         unreached.retain(|to| moment.world.blocking_fault(from, *to).is_some());
-        let mut note = Note::new(Fact::Appends {
+        let mut draft = StepDraft::new(Fact::Appends {
             leader: from,
             request: self.label.clone(),
             entry,
             is_repeated,
         });
         if !unreached.is_empty() {
-            note = note.and(Fact::CannotReach {
+            draft = draft.and(Fact::CannotReach {
                 from,
                 to: unreached,
             });
@@ -138,9 +138,9 @@ impl Request {
 
         // Retries at a leader that can't commit would add a step each.
         Some(if is_in_same_term {
-            note
+            draft
         } else {
-            note.ranked(Rank::Followed)
+            draft.ranked(Rank::Followed)
         })
     }
 
@@ -159,13 +159,13 @@ impl Request {
         moment: &Moment,
         server: NodeId,
         event: &SimEvent,
-    ) -> Option<Note> {
+    ) -> Option<StepDraft> {
         let SimEventKind::Replica(event) = &event.kind else {
             return None;
         };
         let replica = moment.replica(server)?;
 
-        let note = match event {
+        let draft = match event {
             Event::Raft(RaftEvent::EntriesAppended {
                 leader: Some(leader),
                 first,
@@ -176,7 +176,7 @@ impl Request {
                 let last = last.index;
                 self.add_entries_in(replica, first.prev()?, last);
                 let index = self.entry_in(replica, Entries { first, last })?.index;
-                Note::new(Fact::Accepts {
+                StepDraft::new(Fact::Accepts {
                     follower: server,
                     leader: *leader,
                     entries: Entries {
@@ -209,7 +209,7 @@ impl Request {
             }
             _ => return None,
         };
-        Some(note.ranked(Rank::Followed))
+        Some(draft.ranked(Rank::Followed))
     }
 
     /// Describes whether the entries that a leader commits include the request, or rule it out.
@@ -219,7 +219,7 @@ impl Request {
         leader: &Replica,
         entries: Entries,
         matched: &[(NodeId, Index)],
-    ) -> Option<Note> {
+    ) -> Option<StepDraft> {
         // The entry may be from a server that was down when the write was adopted.
         let log = leader.raft().log();
         if self.is_adopted() {
@@ -240,7 +240,7 @@ impl Request {
         }
         let Some(entry) = self.entry_in(leader, entries) else {
             self.log_progress.executions.clear();
-            return Some(Note::new(Fact::CommitsWithout {
+            return Some(StepDraft::new(Fact::CommitsWithout {
                 leader: leader.id(),
                 request,
                 entry: lost?,
@@ -254,7 +254,7 @@ impl Request {
         } else {
             CommitCause::Counted(moment.count(leader.id(), entry.index, matched)?)
         };
-        Some(Note::new(Fact::Commits {
+        Some(StepDraft::new(Fact::Commits {
             leader: leader.id(),
             request,
             entry,
@@ -262,14 +262,14 @@ impl Request {
         }))
     }
 
-    /// Notes that a server applies an entry. Returns a note if a leader finds it to be a copy of
+    /// Notes that a server applies an entry. Returns a draft if a leader finds it to be a copy of
     /// the request, which has run before.
     fn on_applied(
         &mut self,
         replica: &Replica,
         index: Index,
         execution: Execution,
-    ) -> Option<Note> {
+    ) -> Option<StepDraft> {
         let entry = Position::new(replica.raft().log().term_at(index)?, index);
         let pending_index = self
             .log_progress
@@ -296,7 +296,7 @@ impl Request {
             }
             // A refusal of the first entry reaches the client as its answer.
             Execution::Refused if self.log_progress.committed == Some(entry) => None,
-            Execution::Duplicate | Execution::Refused => Some(Note::new(Fact::Deduplicates {
+            Execution::Duplicate | Execution::Refused => Some(StepDraft::new(Fact::Deduplicates {
                 leader: replica.id(),
                 request: self.label.clone(),
                 index,
@@ -322,8 +322,8 @@ impl Request {
         is_durable.then_some(Fact::IsDurable(entry))
     }
 
-    /// Returns a note when every server that the leader reaches has got past the committed entry.
-    pub(super) fn applied_everywhere(&mut self, moment: &Moment) -> Option<Note> {
+    /// Returns a draft when every server that the leader reaches has got past the committed entry.
+    pub(super) fn applied_everywhere(&mut self, moment: &Moment) -> Option<StepDraft> {
         let index = self.log_progress.committed?.index;
         let leader = moment.replica(moment.world.leader()?)?;
         // A cache that is ahead of its log passes the entry only when it hears of the commit.
@@ -370,9 +370,9 @@ impl Request {
         };
         // A skipped write matters most, so it gives the step its title.
         let mut facts = skips.into_iter().chain([have]);
-        let mut note = Note::new(facts.next()?);
-        note.mentions.extend(facts);
-        Some(note.ranked(Rank::Completion).may_end())
+        let mut draft = StepDraft::new(facts.next()?);
+        draft.mentions.extend(facts);
+        Some(draft.ranked(Rank::Completion).may_end())
     }
 
     /// Describes what a server does with the request, if it is a read.
@@ -381,7 +381,7 @@ impl Request {
         moment: &Moment,
         server: NodeId,
         event: &SimEvent,
-    ) -> Option<Note> {
+    ) -> Option<StepDraft> {
         if !self.is_read() {
             return None;
         }
@@ -402,11 +402,11 @@ impl Request {
                 if !begins_round(moment, server) {
                     return None;
                 }
-                let note = Note::new(Fact::ConfirmsRead {
+                let draft = StepDraft::new(Fact::ConfirmsRead {
                     leader: server,
                     asked_by,
                 });
-                Some(note.about(format!("{server} confirms the read of {}", self.sent_at)))
+                Some(draft.about(format!("{server} confirms the read of {}", self.sent_at)))
             }
             SimEventKind::Replica(Event::ReadServed {
                 client,
@@ -420,12 +420,12 @@ impl Request {
                     None if moment.world.current_scenario().mutants.any() => (None, None),
                     None => (Some(ReadBasis::ReadIndex), None),
                 };
-                let note = Note::new(Fact::ReadsCache {
+                let draft = StepDraft::new(Fact::ReadsCache {
                     server,
                     applied: index,
                     basis,
                 });
-                Some(note.at(event_index).ranked(Rank::Followed))
+                Some(draft.at(event_index).ranked(Rank::Followed))
             }
             _ => None,
         }
