@@ -138,7 +138,7 @@ impl Summary {
 }
 
 /// Sorts pairs of a rank and a number by rank, and returns the numbers.
-fn ranked(mut all: Vec<(u64, usize)>) -> Vec<usize> {
+fn ranked<Rank: Ord>(mut all: Vec<(Rank, usize)>) -> Vec<usize> {
     all.sort_unstable();
     all.into_iter().map(|(_, number)| number).collect()
 }

@@ -29,7 +29,7 @@ pub(super) fn names(servers: impl IntoIterator<Item = NodeId>) -> String {
     let mut ids = ranked(
         servers
             .into_iter()
-            .map(|node| (node.0.into(), node.0 as usize))
+            .map(|node| (u64::from(node.0), node.0 as usize))
             .collect(),
     );
     ids.dedup();

@@ -8,6 +8,7 @@ use crate::command_log::commands::Command;
 use crate::model::{LatestWrite, SentList, SentQuery, SentRow, SeriesView, Tone};
 use flotilla_cache::{Operation, RedisCommand};
 use flotilla_types::Instant;
+use std::cmp::Reverse;
 
 /// About how many characters of a command or a reply a row shows.
 const MAX_CHARS: usize = 300;
@@ -114,16 +115,8 @@ impl Summary {
             whereabouts = self.whereabouts(query.text.trim(), &ids);
         }
         if query.slowest_first {
-            // Lower ranks come first, so the wait is subtracted from a base. Blocking commands wait
-            // on purpose and belong last.
-            let rank = |command: &Command| {
-                let base = if command.blocks {
-                    u64::MAX
-                } else {
-                    u64::MAX / 2
-                };
-                base - command.took(self.now).0
-            };
+            // Blocking commands wait on purpose and belong last.
+            let rank = |command: &Command| (command.blocks, Reverse(command.took(self.now)));
             ids = ranked(ids.iter().map(|id| (rank(&commands[*id]), *id)).collect());
             around = 0;
         }

@@ -9,6 +9,7 @@ use crate::model::{Affected, SummaryView};
 use flotilla_redis::Family;
 use flotilla_sim::World;
 use flotilla_types::{Duration, Instant, NodeId};
+use std::cmp::Reverse;
 
 /// The lowest threshold above which a command counts as having waited. The threshold is
 /// `MEDIAN_FACTOR` times the median, kept between this and three times this.
@@ -241,7 +242,7 @@ impl Summary {
     fn worst_first(&self, incidents: Vec<Incident>) -> Vec<Incident> {
         let ranks = incidents
             .iter()
-            .map(|incident| u64::MAX - incident.severity(self.now));
+            .map(|incident| Reverse(incident.severity(self.now)));
         let order = ranked(ranks.zip(0..).collect());
         let mut incidents = Vec::from_iter(incidents.into_iter().map(Some));
         order
