@@ -160,7 +160,7 @@ impl ClusterSettings {
                 return Ok(());
             }
         }
-        if level >= Level::FOUR && name == POLICY {
+        if level >= EvictionPolicy::LATER_LEVEL && name == POLICY {
             let policy = EvictionPolicy::read(level, value)
                 .map_err(|accepted| ConfigError::unread(name, value, accepted))?;
             self.config.policy = policy.nearest();
@@ -221,6 +221,7 @@ impl Config {
 #[cfg(test)]
 mod tests {
     use super::{ClusterSettings, known_at, level_of_list};
+    use crate::config::level_of_table;
     use flotilla_types::Level;
 
     fn with(level: Level, changes: &str) -> Result<ClusterSettings, String> {
@@ -260,7 +261,9 @@ mod tests {
         let settings = ClusterSettings::default();
         let all = settings.named();
         for level in (2..).map_while(Level::new) {
-            assert!(all.starts_with(&known_at(level, all.clone())), "{level}");
+            let known = known_at(level, all.clone());
+            assert!(all.starts_with(&known), "{level}");
+            assert_eq!(level_of_list(&known), level_of_table(level));
         }
         assert_eq!(level_of_list(&settings.config.named()), Level::TWO);
         assert_eq!(level_of_list(&known_at(Level::THREE, all)), Level::THREE);

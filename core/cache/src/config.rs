@@ -9,7 +9,9 @@ use super::store::DATABASES;
 use bytes::Bytes;
 use core::ops::RangeInclusive;
 use flotilla_types::{ConfigError, Settings};
-pub use table::{AddedConfig, Config, HIGHEST_TTL_MAX, level_needed};
+pub use table::{
+    AddedConfig, Config, HIGHEST_TTL_MAX, level_needed, level_of_table, setting_aliases,
+};
 
 /// The bytes allowed for options, in a command that has the longest key and the longest value.
 const OPTION_BYTES: u64 = 64;

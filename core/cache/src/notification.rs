@@ -8,6 +8,7 @@ use crate::Kind;
 use bytes::Bytes;
 use core::fmt;
 use core::ops::RangeInclusive;
+use flotilla_types::internal::ValueKind;
 use flotilla_types::{ConfigError, SettingKind, SettingValue};
 use serde::{Deserialize, Serialize};
 
@@ -62,12 +63,12 @@ impl fmt::Display for NotifyFlags {
     }
 }
 
-/// Any combination of letters is valid, so the setting lists no choices and has no range.
+/// Any combination of letters is valid, so the setting has no range.
 impl SettingValue for NotifyFlags {
     type Bound = NotifyFlags;
 
     fn kind(_: &str) -> SettingKind {
-        SettingKind::Choice
+        ValueKind::String.released()
     }
 
     fn read(text: &str) -> Result<NotifyFlags, String> {

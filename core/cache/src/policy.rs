@@ -48,6 +48,9 @@ released! {
 }
 
 impl EvictionPolicy {
+    /// The level that a [later](Self::is_later) policy needs.
+    pub const LATER_LEVEL: Level = Level::FOUR;
+
     /// Returns the name that settings use.
     #[must_use]
     pub fn name(self) -> &'static str {
@@ -69,7 +72,7 @@ impl EvictionPolicy {
     /// Returns the policy that a cluster of this level uses for this one.
     #[must_use]
     pub fn at(self, level: Level) -> EvictionPolicy {
-        if level >= Level::FOUR {
+        if level >= EvictionPolicy::LATER_LEVEL {
             self
         } else {
             self.nearest().into()

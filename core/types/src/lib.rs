@@ -70,6 +70,7 @@ pub mod internal {
     pub use crate::extensible::{Convert, Convertible, convert_all, field};
     pub use crate::fingerprint::StableHash;
     pub use crate::release::{FormerBehavior, HEADER, Release};
+    pub use crate::settings::ValueKind;
     pub use crate::toml_hints::cause_of_syntax_error;
     pub use crate::with_header;
 

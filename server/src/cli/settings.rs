@@ -25,7 +25,7 @@ pub(crate) use sources::{names, variables};
 use std::fmt;
 pub use table::OWN;
 pub(crate) use table::ServerSettings;
-pub(crate) use units::{REDIS_NAMES, from_redis};
+pub(crate) use units::from_redis;
 pub(crate) use writing::described_defaults;
 
 /// An error that says where the wrong setting is.

@@ -3,10 +3,10 @@
 
 use super::registry::{Registry, lock};
 use super::timeouts::Timeouts;
-use crate::cli::settings::{REDIS_NAMES, from_redis, names, redis_names};
+use crate::cli::settings::{from_redis, names, redis_names};
 use crate::operators::policies;
 use bytes::Bytes;
-use flotilla_cache::internal::EvictionPolicy;
+use flotilla_cache::internal::{EvictionPolicy, setting_aliases};
 use flotilla_cache::{ClusterSettings, Config, DATABASES, NamedSettings, Operation};
 use flotilla_client::Handled;
 use flotilla_redis::internal::setting_value;
@@ -26,7 +26,7 @@ static REPLICATED: LazyLock<Vec<String>> = LazyLock::new(|| {
         .named()
         .into_iter()
         .map(|(name, _)| format!("{TABLE}{name}"));
-    let of_redis = REDIS_NAMES.map(|(name, _)| name.into());
+    let of_redis = setting_aliases().into_keys().map(String::from);
     cache.chain([LEVEL.into()]).chain(of_redis).collect()
 });
 

@@ -11,7 +11,7 @@ use flotilla_core::sim::internal::{Action, Scenario, editing};
 use flotilla_core::sim::{FieldKind, RunMode};
 use flotilla_core::storage::cases::{self, Row};
 use flotilla_core::trace;
-use flotilla_core::types::internal::{Release, units};
+use flotilla_core::types::internal::{Release, ValueKind, units};
 use flotilla_core::types::{KnownBug, Level, RuleKind, Setting, SettingKind, Settings};
 use generated::check;
 
@@ -125,11 +125,11 @@ fn setting_row(setting: &Setting) -> String {
         _ if plain.is_empty() => r#""""#.into(),
         _ => plain.into(),
     };
-    let accepted = match setting.kind {
-        SettingKind::Switch => "`true`, `false`".into(),
-        SettingKind::Choice if setting.choices.is_empty() => setting.unit.into(),
-        SettingKind::Choice => format!("`{}`", setting.choices.join("`, `")),
-        SettingKind::Bytes => format!("{} to {}", typed(&setting.low), typed(&setting.high)),
+    let accepted = match ValueKind::of(setting) {
+        ValueKind::Switch => "`true`, `false`".into(),
+        ValueKind::String => setting.unit.into(),
+        ValueKind::Choice => format!("`{}`", setting.choices.join("`, `")),
+        ValueKind::Bytes => format!("{} to {}", typed(&setting.low), typed(&setting.high)),
         _ => format!("{} to {} {}", setting.low, setting.high, setting.unit),
     };
     format!(

@@ -2,9 +2,11 @@
 //!
 //! The rows are those of [`settings!`]. Lists of settings are stored in this order, so a new row
 //! goes last, under a level that no release has. Below that level, a setting has its default.
+//! `as "name"` gives a setting's alias, which is its name in Redis.
 
 use crate::{MAX_WORK, NotifyFlags, PolicyKind};
 use flotilla_types::{Duration, Level, settings};
+use std::collections::BTreeMap;
 
 /// The highest value of [`Config::ttl_max`], which is 100 years. From level 6 on, it means no
 /// limit for Redis commands.
@@ -14,16 +16,24 @@ pub const HIGHEST_TTL_MAX: Duration = Duration::secs(36_600 * 86_400);
 /// under a level become fields of [`AddedConfig`].
 macro_rules! cache_settings {
     (
-        { $($first:tt)* }
+        {$(
+            $(#[doc = $base_doc:literal])*
+            $base:ident $(as $base_alias:literal)?: $base_type:ty = $base_default:expr,
+                in $base_range:expr $(, $base_unit:literal)? $(=> $serde:ident)?;
+        )*}
         $($level:path {$(
             $(#[doc = $doc:literal])*
-            $field:ident: $type:ty = $default:expr $(, in $range:expr)? $(, $unit:literal)?;
+            $field:ident $(as $alias:literal)?: $type:ty = $default:expr
+                $(, in $range:expr)? $(, $unit:literal)?;
         )*})*
     ) => {
         settings! {
             /// Limits that affect command results. At feature level 2 or later, they are
             /// replicated. At level 1, all servers must use the same values.
-            pub struct Config { $($first)* }
+            pub struct Config {$(
+                $(#[doc = $base_doc])*
+                $base: $base_type = $base_default, in $base_range $(, $base_unit)? $(=> $serde)?;
+            )*}
         }
 
         settings! {
@@ -41,6 +51,21 @@ macro_rules! cache_settings {
                 _ => None,
             }
         }
+
+        /// Returns the highest level up to `level` that added a setting, or else level 2.
+        #[must_use]
+        pub fn level_of_table(level: Level) -> Level {
+            [$($level),*].into_iter().rfind(|added| *added <= level).unwrap_or(Level::TWO)
+        }
+
+        /// Maps each alias to the name of its setting.
+        #[must_use]
+        pub fn setting_aliases() -> BTreeMap<&'static str, &'static str> {
+            BTreeMap::from([
+                $($(($base_alias, stringify!($base)),)?)*
+                $($($(($alias, stringify!($field)),)?)*)*
+            ])
+        }
     };
 }
 
@@ -50,7 +75,7 @@ cache_settings! {
         /// The capacity in bytes of keys and values. A write that needs room evicts other keys.
         capacity_bytes: u64 = 64 << 20, in 1 << 10..=1 << 40, "bytes";
         /// The eviction policy, which decides which keys are evicted first.
-        policy: PolicyKind = PolicyKind::S3Fifo, in 0..=4;
+        policy as "maxmemory-policy": PolicyKind = PolicyKind::S3Fifo, in 0..=4;
         /// The maximum length of a key.
         key_bytes: u64 = 256, in 1..=65_536, "bytes";
         /// The maximum length of a value. At least 20 bytes, so that an increment can write any
@@ -88,7 +113,7 @@ cache_settings! {
         answer_bytes: u64 = 1 << 20, in 1..=1 << 30, "bytes";
         /// The memory limit for keys and values, including their estimated overhead. 0 means no
         /// limit other than the capacity. Requires feature level 2.
-        maxmemory: u64 = 0, in 0..=1 << 44, "bytes" => skip;
+        maxmemory as "maxmemory": u64 = 0, in 0..=1 << 44, "bytes" => skip;
     }
     Level::THREE {
         /// The work limit for one command, transaction or script. A unit is about one Lua
@@ -105,7 +130,7 @@ cache_settings! {
     Level::SEVEN {
         /// Which keyspace notifications are published, using Redis's flags: `Ex` for expired keys,
         /// or `KEA` for all writes. Empty means none. Requires feature level 7.
-        notify_keyspace_events: NotifyFlags = NotifyFlags::NONE,
+        notify_keyspace_events as "notify-keyspace-events": NotifyFlags = NotifyFlags::NONE,
             in NotifyFlags::NONE..=NotifyFlags::NONE, "letters of KEAg$lshzxetdn";
     }
 }

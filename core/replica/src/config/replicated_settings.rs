@@ -12,7 +12,9 @@ use crate::bootstrap::bootstrap_id::BootstrapState;
 use crate::io::Effects;
 use crate::io::event::Event;
 use crate::server::Replica;
-use flotilla_cache::internal::{LogCommand, known_at, level_of_list, with_policy_of};
+use flotilla_cache::internal::{
+    EvictionPolicy, LogCommand, known_at, level_of_list, level_of_table, with_policy_of,
+};
 use flotilla_cache::{AddedConfig, NamedSettings, Restarted};
 use flotilla_types::{Instant, Level, NodeId};
 
@@ -20,12 +22,12 @@ use flotilla_types::{Instant, Level, NodeId};
 /// server reports the policy `volatile-lru` as `volatile-ttl`. Without the mark, raising the level
 /// would look as if the operator had changed the policy.
 const MARK_NAME: &str = "level";
-const MARK_VALUE: &str = "4";
+const MARK_LEVEL: Level = EvictionPolicy::LATER_LEVEL;
 
 /// Puts the [mark](MARK_NAME) before the settings if the level needs it.
 pub(crate) fn marked(level: Level, mut settings: NamedSettings) -> NamedSettings {
-    if level >= Level::FOUR {
-        settings.insert(0, (MARK_NAME.into(), MARK_VALUE.into()));
+    if level >= MARK_LEVEL {
+        settings.insert(0, (MARK_NAME.into(), MARK_LEVEL.number().to_string()));
     }
     settings
 }
@@ -108,12 +110,11 @@ impl Replica {
         // overrides, the mark or later settings, so their values would look like edits.
         let has_overrides = self.shared.overrides.apply_at(self.level());
         let reported = self.status.settings(self.shared.member.node);
-        let expected = (has_overrides, self.level() >= Level::FOUR);
-        let reported =
-            reported.filter(|(_, list)| (are_overridden(list), is_marked(list)) == expected);
-        let has_later = has_overrides && self.level() >= Level::SEVEN;
-        let reported =
-            reported.filter(|(_, list)| (level_of_list(list) >= Level::SEVEN) == has_later);
+        let table = has_overrides.then(|| level_of_table(self.level()));
+        let reported = reported.filter(|(_, list)| {
+            are_overridden(list).then(|| level_of_list(list)) == table
+                && is_marked(list) == (self.level() >= MARK_LEVEL)
+        });
 
         let changes = bootstrap_state.and_then(|state| state.changes(reported, &voters));
         if let Some(restarted) = changes {

@@ -2,6 +2,7 @@
 
 use crate::scenario::sent_value;
 use bytes::Bytes;
+use flotilla_cache::internal::{level_needed, setting_aliases};
 use flotilla_cache::{NamedSettings, Operation};
 use flotilla_client::{Caller, ConnectionHost, Handled};
 use flotilla_redis::internal::setting_value;
@@ -19,9 +20,13 @@ pub(super) struct Host {
 
 const LEVEL: &str = "level";
 const TABLE: &str = "cache.";
-/// The setting of keyspace notifications, by its names in Redis and in the cache's table.
-const NOTIFY_IN_REDIS: &str = "notify-keyspace-events";
-const NOTIFY: &str = "notify_keyspace_events";
+
+/// Lists the aliases of the settings that were added up to `level`, each with its setting's name.
+/// Simulated servers don't know the aliases of the settings of levels 1 and 2.
+fn aliases(level: Level) -> impl Iterator<Item = (&'static str, &'static str)> {
+    let all = setting_aliases().into_iter();
+    all.filter(move |(_, name)| level_needed(name).is_some_and(|needed| needed <= level))
+}
 
 fn needs_server() -> Error {
     Error::new("this command needs the real server. Start one with \"flotilla dev\"")
@@ -30,11 +35,8 @@ fn needs_server() -> Error {
 /// Translates a CONFIG SET into the operation that replicates it.
 fn change(name: &str, value: &str, release: Release) -> Result<Operation, Error> {
     let highest_level = release.highest_level();
-    let of_cache = match name {
-        NOTIFY_IN_REDIS if highest_level >= Level::SEVEN => Some(NOTIFY),
-        _ => name.strip_prefix(TABLE),
-    };
-    if let Some(name) = of_cache {
+    let aliased = aliases(highest_level).find_map(|(alias, own)| (alias == name).then_some(own));
+    if let Some(name) = aliased.or(name.strip_prefix(TABLE)) {
         let changes = vec![(name.into(), sent_value(release, name, value))];
         flotilla_cache::Config::default().with(&changes)?;
         return Ok(Operation::Configure(changes));
@@ -81,10 +83,10 @@ impl ConnectionHost for Host {
             let mut patterns = patterns.iter();
             patterns.any(|pattern| matches(&pattern.to_ascii_lowercase(), name.as_bytes()))
         };
-        let of_redis = settings
-            .iter()
-            .filter(|(name, _)| name == NOTIFY)
-            .map(|(_, value)| (NOTIFY_IN_REDIS.into(), value.clone()));
+        let of_redis = aliases(Level::NEWEST).filter_map(|(alias, own)| {
+            let (_, value) = settings.iter().find(|(name, _)| name == own)?;
+            Some((alias.into(), value.clone()))
+        });
         let settings = of_cache
             .chain(of_redis)
             .chain([(LEVEL.into(), level.to_string())]);

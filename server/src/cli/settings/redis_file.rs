@@ -1,20 +1,24 @@
 //! Recognizes a `redis.conf` that was given as a file of settings, and says what it means here.
 
 use super::{Given, names, redis_names};
+use flotilla_cache::internal::setting_aliases;
 use std::collections::BTreeMap;
 
-/// The settings that carry over, by their names in Redis and here. `bind` and `port` together
-/// become `listen`.
-const CARRIED: [(&str, &str); 8] = [
-    ("maxmemory", "maxmemory"),
-    ("maxmemory-policy", "maxmemory-policy"),
-    ("maxmemory-clients", "maxmemory-clients"),
-    ("maxclients", "maxclients"),
-    ("notify-keyspace-events", "notify-keyspace-events"),
-    ("timeout", "timeout"),
-    ("tcp-keepalive", "tcp-keepalive"),
-    ("proto-max-bulk-len", "cache.value_bytes"),
-];
+/// Lists the settings that carry over, by their names in Redis and here, with the `max*` limits
+/// first. `bind` and `port` together become `listen`.
+fn equivalents() -> Vec<(&'static str, &'static str)> {
+    let of_server = [
+        "maxmemory-clients",
+        "maxclients",
+        "timeout",
+        "tcp-keepalive",
+    ];
+    let same = setting_aliases().into_keys().chain(of_server);
+    let mut all = Vec::from_iter(same.map(|name| (name, name)));
+    all.push(("proto-max-bulk-len", "cache.value_bytes"));
+    all.sort_by_key(|(name, _)| !name.starts_with("max"));
+    all
+}
 
 /// The first argument of each directive. As in Redis, a later line replaces an earlier one.
 type Directives<'t> = BTreeMap<String, &'t str>;
@@ -35,7 +39,7 @@ pub(super) fn explain(text: &str) -> Option<String> {
         }
     }
 
-    for (of_redis, own) in CARRIED {
+    for (of_redis, own) in equivalents() {
         match directives.get(of_redis) {
             Some(value) if is_valid(own, value) => {
                 carried.push(format!("{own} = \"{value}\""));
@@ -71,7 +75,7 @@ fn directives(text: &str) -> Option<Directives<'_>> {
         all.insert(name.to_ascii_lowercase(), value.trim_matches(['"', '\'']));
     }
     let is_known = |name: &String| {
-        redis_names::instead(name).is_some() || CARRIED.iter().any(|(known, _)| known == name)
+        redis_names::instead(name).is_some() || equivalents().iter().any(|(known, _)| known == name)
     };
     all.keys().any(is_known).then_some(all)
 }

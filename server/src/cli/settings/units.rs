@@ -1,25 +1,23 @@
 //! Settings as people type them, and as Redis names them.
 
 use super::described_tables;
+use flotilla_cache::internal::setting_aliases;
+use flotilla_types::internal::ValueKind;
 use flotilla_types::internal::units::{share, size, time};
-use flotilla_types::{Duration, SettingKind, SettingValue};
+use flotilla_types::{Duration, SettingValue};
 use std::collections::BTreeMap;
 use std::sync::LazyLock;
 
-/// The only setting whose letters differ by case.
-const NOTIFICATIONS: &str = "cache.notify_keyspace_events";
+/// The full names of the cache's settings, by their aliases.
+static ALIASES: LazyLock<BTreeMap<&str, String>> = LazyLock::new(|| {
+    let all = setting_aliases().into_iter();
+    BTreeMap::from_iter(all.map(|(alias, name)| (alias, format!("cache.{name}"))))
+});
 
-/// The settings that Redis has too, by their names there and here.
-pub(crate) const REDIS_NAMES: [(&str, &str); 3] = [
-    ("maxmemory", "cache.maxmemory"),
-    ("maxmemory-policy", "cache.policy"),
-    ("notify-keyspace-events", NOTIFICATIONS),
-];
-
-static KINDS: LazyLock<BTreeMap<String, SettingKind>> = LazyLock::new(|| {
+static KINDS: LazyLock<BTreeMap<String, ValueKind>> = LazyLock::new(|| {
     let tables = described_tables().map(|(table, _, all)| {
         all.into_iter()
-            .map(move |setting| (format!("{table}.{}", setting.name), setting.kind))
+            .map(move |setting| (format!("{table}.{}", setting.name), ValueKind::of(&setting)))
     });
     tables.into_iter().flatten().collect()
 });
@@ -27,17 +25,13 @@ static KINDS: LazyLock<BTreeMap<String, SettingKind>> = LazyLock::new(|| {
 /// Translates a setting's name and units into the core's. Anything unknown is left unchanged, so
 /// that the error can quote it.
 pub(crate) fn from_redis(name: &str, text: String) -> (&str, String) {
-    let own = REDIS_NAMES
-        .iter()
-        .find(|(known, _)| *known == name)
-        .map_or(name, |(_, own)| own);
+    let own = ALIASES.get(name).map_or(name, String::as_str);
     let text = match KINDS.get(own) {
-        _ if own == NOTIFICATIONS => text,
-        Some(SettingKind::Bytes) => size(&text).map_or(text, |bytes| bytes.to_string()),
-        Some(SettingKind::Ppm) => share(&text).map_or(text, |ppm| ppm.to_string()),
-        Some(SettingKind::Count) if own.ends_with("_percent") => text.trim_end_matches('%').into(),
-        Some(SettingKind::Duration) => duration(&text),
-        Some(SettingKind::Choice | SettingKind::Switch) => text.trim().to_ascii_lowercase(),
+        Some(ValueKind::Bytes) => size(&text).map_or(text, |bytes| bytes.to_string()),
+        Some(ValueKind::Ppm) => share(&text).map_or(text, |ppm| ppm.to_string()),
+        Some(ValueKind::Count) if own.ends_with("_percent") => text.trim_end_matches('%').into(),
+        Some(ValueKind::Duration) => duration(&text),
+        Some(ValueKind::Choice | ValueKind::Switch) => text.trim().to_ascii_lowercase(),
         _ => text,
     };
     (own, text)
