@@ -1,22 +1,20 @@
-//! The program `flotilla`. `program.rs` has its commands.
+//! The program `flotilla`. `args.rs` has its commands.
 
+mod admin;
+pub mod args;
 pub(crate) mod check;
 pub mod dev;
 mod export;
-pub(crate) mod files;
+pub mod fuzz_entry;
 mod import;
 mod inspect;
-mod live;
-mod messages;
-mod operate;
-mod page;
+mod live_view;
+mod logging;
 mod play;
-pub mod program;
 mod progress;
-pub mod readers;
 mod record;
-mod remote;
+mod redis_client;
 mod restore;
-pub(crate) mod settings;
 mod signals;
 mod usage;
+mod web_server;

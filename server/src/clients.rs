@@ -4,15 +4,16 @@
 //! commands and replies, and leaves the commands about this server to `session.rs`, `config.rs`,
 //! `registry.rs` and `slowlog.rs`.
 
-pub(crate) mod announce;
 pub(crate) mod budget;
 mod config;
 pub(crate) mod connection;
 pub mod level_one;
 pub(crate) mod listener;
 pub(crate) mod registry;
+mod reserved_connections;
 pub mod resp;
 pub(crate) mod session;
 mod slowlog;
-mod spare;
-pub(crate) mod timeouts;
+
+/// The release of Redis whose commands these are. Clients choose by it what they send.
+pub const REDIS_VERSION: &str = "7.2.0";

@@ -1,9 +1,10 @@
 //! The connections between servers. Start with `network.rs`, which knows the addresses, and
 //! `peer.rs`, which has the protocol.
 
-pub(crate) mod bootstrap;
-pub(crate) mod lookup;
+pub(crate) mod announce;
+pub(crate) mod catch_up;
+pub(crate) mod control_message;
+pub(crate) mod heartbeat_relay;
 pub(crate) mod network;
-pub(crate) mod note;
 pub mod peer;
-pub(crate) mod repeater;
+pub(crate) mod report;

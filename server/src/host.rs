@@ -4,39 +4,36 @@
 //! Sockets and the disk have tasks and threads of their own. They send [`Event`]s; only this loop
 //! touches the core. Everything that waits becomes one step of the replica.
 
-pub(crate) mod disk;
-pub(crate) mod folder;
-mod inbox;
+mod admin;
+mod admin_commands;
+mod bootstrap;
+pub(crate) mod data_dir;
+pub mod eviction_model;
+pub(crate) mod instrumented_replica;
 mod known_members;
-pub mod model;
-mod operations;
-mod orders;
 pub(crate) mod ports;
 pub(crate) mod serve;
 mod sockets;
-pub(crate) mod timed;
 
-use crate::clients::announce::SentinelReport;
 use crate::clients::registry::Registry;
 use crate::clients::session::Session;
+use crate::cluster::announce::SentinelReport;
+use crate::cluster::heartbeat_relay::Repeater;
 use crate::cluster::peer::{Connection, Frame, Link, MAX_FRAME, Traffic};
-use crate::cluster::repeater::Repeater;
-use crate::host::disk::DiskThreads;
-use crate::host::model::ModelThread;
-pub use inbox::{Asker, Event, Events, FromSocket, Inbox, Inquiry, ToSocket, inbox};
-use operations::Operations;
-
-use crate::operators::http::Probes;
-use crate::operators::log;
-
-use crate::host::timed::{Clock, TimedReplica, calendar};
+use crate::disk::DiskThreads;
+use crate::inbox::{Event, Events};
+use crate::observability::http::Probes;
+use crate::observability::log;
+use crate::system::clock::{Clock, calendar};
+use admin::Operations;
+use eviction_model::ModelThread;
 use flotilla_client::Connections;
 use flotilla_client::internal::fit_response;
 use flotilla_raft::{AppendOutcome, Message};
 use flotilla_replica::internal::{Alert, Effects, Input, Inputs};
 use flotilla_replica::{DiskQueue, Envelope, OperatorCommand, Outcome, Request, Response};
-
 use flotilla_types::{ClusterId, Duration, Incarnation, Instant, Level, NodeId};
+use instrumented_replica::TimedReplica;
 use std::collections::BTreeMap;
 use std::pin::pin;
 use std::sync::Arc;
@@ -66,10 +63,6 @@ const TURN_REPLY_BYTES: usize = 8 << 20;
 
 /// The sockets also get their turn after steps that have taken this long together.
 const TURN_TIME: Duration = Duration::millis(50);
-
-/// A loop that is busy for longer may never continue. Its probes fail, and the other servers elect
-/// a leader. The step itself goes on, because only counted work may stop a command.
-pub(crate) const LONGEST_STEP: time::Duration = time::Duration::from_secs(10);
 
 /// The longest sleep of an idle loop. A pause of the process may seem longer by this much.
 const LONGEST_SLEEP: Duration = Duration::millis(50);

@@ -13,12 +13,18 @@
 //! | `operators` | what a server tells about itself, and what it does for an operator |
 //! | `security` | passwords and TLS |
 
-mod accept;
+mod backup;
 mod cli;
 mod clients;
 mod cluster;
+mod counters;
+mod disk;
+mod flight_recorder;
+mod format;
 mod host;
-mod operators;
+mod inbox;
+mod observability;
+pub mod record;
 // `released` keeps the interface of earlier releases for other programs. It is deprecated only
 // under Clippy, so that the lint stops this crate from using it, while those programs get no
 // warning.
@@ -29,30 +35,23 @@ mod operators;
 #[allow(deprecated)]
 mod released;
 mod security;
+pub mod settings;
+mod system;
 
+#[doc(hidden)]
+pub use cli::args::main;
 pub use cli::dev;
 #[doc(hidden)]
-pub use cli::program::main;
-#[doc(hidden)]
-pub use cli::readers;
+pub use cli::fuzz_entry as readers;
 pub use clients::{level_one as commands, resp};
 pub use cluster::peer;
-pub use host::model;
-pub use operators::record;
+pub use host::eviction_model as model;
 
 /// Prepares the directory of a server, and runs the server.
 pub mod serve {
     pub use crate::host::serve::ServeError;
     #[allow(deprecated)]
     pub use crate::released::{init, serve, serve_with};
-}
-
-/// The settings of a server, from a TOML file, from the environment and from flags.
-pub mod settings {
-    pub use crate::cli::settings::{Given, OWN, SettingsError, loopback};
-    #[allow(deprecated)]
-    pub use crate::released::{AddedSettings, AllSettings, Settings, core_defaults, core_tables};
-    pub use crate::security::passwords::Passwords;
 }
 
 /// Returns a random number that differs between processes, and that no client can guess.

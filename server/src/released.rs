@@ -3,10 +3,10 @@
 
 pub(crate) mod record;
 
-use crate::cli::settings::{Given, ServerSettings, SettingsError};
-use crate::host::model::ModelUrl;
 use crate::host::serve::{self as host, ServeError};
 use crate::security::passwords::Passwords;
+use crate::settings::values::ModelUrl;
+use crate::settings::{Given, ServerSettings, SettingsError};
 use flotilla_replica::{CacheOverrides, Config, Consistency};
 use flotilla_types::{ClusterId, Duration, NodeId};
 use std::collections::BTreeMap;

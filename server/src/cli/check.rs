@@ -1,15 +1,17 @@
 //! `check`: an error for what keeps a server from running in its cluster, and a warning for what is
 //! probably a mistake.
 
-use super::program::print;
-use super::settings::ServerSettings;
-use crate::cluster::lookup::{self, SLOW_LOOKUP, host_of};
-use crate::host::folder;
+use super::args::print;
+use crate::format::date;
+use crate::host::data_dir;
 use crate::host::ports::Port;
-use crate::host::timed::calendar;
-use crate::operators::words::{date, size};
-use crate::operators::{alerts, limits, policies};
+use crate::observability::alerts;
 use crate::security::tls::Tls;
+use crate::settings::warnings::warnings;
+use crate::settings::{ServerSettings, limits, policies};
+use crate::system::clock::calendar;
+use crate::system::dns::{self, SLOW_LOOKUP, host_of};
+use crate::system::files::has_data;
 use anyhow::{Context as _, Error, Result, ensure};
 use flotilla_replica::internal::Monitor;
 use flotilla_storage::{DirectoryReader, Finding, Identity, RecoveryError, recover_in_parts};
@@ -19,9 +21,6 @@ use std::io;
 use std::net::ToSocketAddrs as _;
 use std::path::Path;
 use std::time::Instant;
-
-/// A cache limit below this many bytes gets a warning, because it probably lacks its unit.
-const SMALL_CACHE: u64 = 1 << 20;
 
 struct Check<'s> {
     settings: &'s ServerSettings,
@@ -66,27 +65,6 @@ pub fn check(settings: &ServerSettings) -> Result<()> {
     Ok(())
 }
 
-/// Returns the warnings that both `check` and a starting server print.
-pub fn warnings(settings: &ServerSettings) -> Vec<String> {
-    let cache = &settings.core.cache;
-    let mut all = settings.warnings.clone();
-    all.extend(settings.passwords.warnings());
-    for (name, bytes) in [
-        ("maxmemory", cache.maxmemory),
-        ("cache.capacity_bytes", cache.capacity_bytes),
-    ] {
-        if (1..SMALL_CACHE).contains(&bytes) {
-            all.push(format!(
-                "`{name}` is only {}. A number without a unit means bytes: add a unit, as in \
-                 512mb",
-                size(bytes)
-            ));
-        }
-    }
-    all.extend(limits::of_process());
-    all
-}
-
 #[cfg(unix)]
 fn may_write(dir: &Path) -> io::Result<()> {
     Ok(rustix::fs::access(dir, rustix::fs::Access::WRITE_OK)?)
@@ -101,7 +79,7 @@ impl Check<'_> {
     fn folder(&mut self) -> Result<()> {
         let dir = std::path::absolute(&self.settings.dir)?;
         let shown = dir.display();
-        let has_data = folder::has_data(&dir);
+        let has_data = has_data(&dir);
         self.facts.push(format!(
             "{shown} has {}",
             if has_data { "data" } else { "no data yet" }
@@ -137,7 +115,7 @@ impl Check<'_> {
     /// Checks the stored data by a dry run of recovery, which writes nothing.
     fn data(&mut self, disk: &DirectoryReader) -> Result<()> {
         let settings = self.settings;
-        folder::stored_founders(settings, disk)?;
+        data_dir::stored_founders(settings, disk)?;
         let identity = Identity {
             cluster: settings.cluster,
             node: settings.node,
@@ -239,7 +217,7 @@ impl Check<'_> {
                 self.warnings
                     .push(format!("{address} can't be resolved now: {error}"));
             } else if begin.elapsed() > SLOW_LOOKUP {
-                self.warnings.push(lookup::slow(&address, begin.elapsed()));
+                self.warnings.push(dns::slow(&address, begin.elapsed()));
             }
         }
     }
@@ -250,7 +228,7 @@ impl Check<'_> {
         };
         // An existing cluster may be at another level than the setting says, so warn for all
         // levels.
-        if folder::has_data(&self.settings.dir) {
+        if has_data(&self.settings.dir) {
             self.warnings.extend(policies::substitutions(name));
         } else {
             let level = self.settings.core.level;

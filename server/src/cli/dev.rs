@@ -5,19 +5,18 @@
 /// Prints a line. Unlike `println!`, it does not panic if the terminal is closed.
 macro_rules! say {
     ($($text:tt)*) => {
-        $crate::cli::program::print(&(format!($($text)*) + "\n"))
+        $crate::cli::args::print(&(format!($($text)*) + "\n"))
     };
 }
 
 mod supervisor;
 
-use super::files::replace;
-use super::live::{self, ProcessEvents};
-use super::page::Page;
-use crate::cli::settings::{Given, ServerSettings, SettingsError, variables};
-use crate::host::folder::has_data as is_used;
+use super::live_view::{self, ProcessEvents};
+use super::web_server::Page;
 use crate::host::serve::{self, ServeError};
 use crate::random;
+use crate::settings::{Given, ServerSettings, SettingsError, variables};
+use crate::system::files::{has_data as is_used, replace};
 use flotilla_storage::{Directory, DirectoryError, DirectoryReader};
 use flotilla_types::internal::files::FileKind;
 use flotilla_types::{ClusterId, Level};
@@ -202,7 +201,7 @@ pub(super) async fn run_with_page(
     mut stop: watch::Receiver<bool>,
 ) -> Result<(), DevError> {
     for name in variables() {
-        super::messages::warn(&format!(
+        super::logging::warn(&format!(
             "the environment variable {name} has no effect: `flotilla dev` takes settings only \
              from --set"
         ));
@@ -250,7 +249,7 @@ pub(super) async fn run_with_page(
 
     let address = match page {
         Some(page) => Some(
-            live::start(
+            live_view::start(
                 page,
                 options.port.saturating_add(PAGE_PORT),
                 servers,

@@ -7,13 +7,13 @@ mod rdb;
 pub use listpack::Trailers;
 pub use rdb::Version;
 
-use super::files::{Unfinished, check_output, kind_of};
+use super::admin::fetch_backup;
+use super::args::print;
 use super::import::{Key, now_ms};
-use super::operate::fetch_backup;
-use super::program::print;
 use super::progress::Progress;
-use super::remote::Target;
-use crate::operators::backup::{self, Saved};
+use super::redis_client::Target;
+use crate::backup::{self, Saved};
+use crate::system::files::{Unfinished, check_output, kind_of};
 use anyhow::{Context, Result, anyhow};
 use bytes::Bytes;
 use clap::Args;

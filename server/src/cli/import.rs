@@ -11,9 +11,9 @@ mod source;
 mod stream;
 mod writer;
 
-use super::files::check_input;
 use super::progress::Progress;
-use super::remote::Target;
+use super::redis_client::Target;
+use crate::system::files::check_input;
 use anyhow::{Context, Result, ensure};
 use bytes::Bytes;
 use clap::Args;
@@ -94,7 +94,7 @@ impl fmt::Display for Key {
 
 /// Returns the time in milliseconds since 1970.
 pub fn now_ms() -> i64 {
-    (crate::host::timed::calendar().0 / 1_000) as i64
+    (crate::system::clock::calendar().0 / 1_000) as i64
 }
 
 fn word(value: impl ToString) -> Bytes {

@@ -1,9 +1,9 @@
 //! `inspect`: checks a server's directory or a backup, and changes nothing.
 
-use super::program::print;
+use super::args::print;
 use super::progress::Progress;
-use crate::host::timed::calendar;
-use crate::operators::backup;
+use crate::backup;
+use crate::system::clock::calendar;
 use anyhow::{Result, ensure};
 use clap::Args;
 use flotilla_storage::inspection::{DirectoryInspection, is_damage};

@@ -1,8 +1,8 @@
 //! `flotilla play`: serves the playground on this machine. Its cluster runs in the browser, so no
 //! server starts.
 
-use super::page::{self, Page};
-use super::program::print;
+use super::args::print;
+use super::web_server::{self, Page};
 use anyhow::{Context, Result};
 use clap::Args;
 use std::future::ready;
@@ -46,7 +46,7 @@ impl Play {
             if !self.no_open && open::that_detached(&address).is_err() {
                 print("Could not open a browser. Open that address yourself.\n");
             }
-            page::serve(listener, move |request| ready(page.file(&request))).await;
+            web_server::serve(listener, move |request| ready(page.file(&request))).await;
             Ok(())
         })
     }

@@ -1,17 +1,17 @@
 //! `record save` merges the recordings of all servers into one file, and `replay` repeats it.
 
-use super::files::{Unfinished, check_output};
-use super::operate::fetch;
-use super::program::print;
+use super::admin::fetch;
+use super::args::print;
 use super::progress::Progress;
-use super::remote::{Remote, Target};
-use crate::cluster::note::Report;
-use crate::host::timed::calendar;
-use crate::operators::record::{Start, catch_panic};
-use crate::operators::recorder::merge::{Merger, beginning};
-use crate::operators::recorder::parts::Folder;
-use crate::operators::recorder::reader::{Reader, Source};
-use crate::operators::status::client_address;
+use super::redis_client::{Remote, Target};
+use crate::cluster::report::Report;
+use crate::flight_recorder::directory::Folder;
+use crate::flight_recorder::merge::{Merger, beginning};
+use crate::flight_recorder::reader::{Reader, Source};
+use crate::observability::status::client_address;
+use crate::record::{Start, catch_panic};
+use crate::system::clock::calendar;
+use crate::system::files::{Unfinished, check_output};
 use anyhow::{Context, Result, anyhow, bail, ensure};
 use bytes::Bytes;
 use flotilla_raft::EventLevel;
@@ -141,7 +141,7 @@ fn find_servers(target: &Target, folders: &[PathBuf]) -> Result<Servers> {
             )
         }
         Err(error) if target.has_address() => {
-            super::messages::warn(&format!("reading only the data directories: {error:#}"));
+            super::logging::warn(&format!("reading only the data directories: {error:#}"));
             Servers::new()
         }
         asked => asked.unwrap_or_default(),

@@ -1,14 +1,14 @@
 //! `restore` and `rescue`: a new cluster with the data of a former one.
 
-use super::files::{Unfinished, check_output};
+use super::args::print;
 use super::inspect::{damage, owner};
-use super::program::print;
 use super::progress::Progress;
-use super::settings::ServerSettings;
-use crate::host::timed::Clock;
-use crate::host::{folder, serve};
-use crate::operators::backup::{self, Backup};
-use crate::operators::record::Start;
+use crate::backup::{self, Backup};
+use crate::host::{data_dir, serve};
+use crate::record::Start;
+use crate::settings::ServerSettings;
+use crate::system::clock::Clock;
+use crate::system::files::{Unfinished, check_output, has_data};
 use anyhow::{Context, Result, bail, ensure};
 use flotilla_cache::Cache;
 use flotilla_replica::internal::{Effects, Event};
@@ -28,7 +28,7 @@ fn check_new(former: ClusterId, settings: &ServerSettings) -> Result<()> {
         ClusterId(crate::random())
     );
     ensure!(
-        !folder::has_data(&settings.dir),
+        !has_data(&settings.dir),
         "{} already contains data: keep it, and choose a new `dir`",
         settings.dir.display()
     );
@@ -48,7 +48,7 @@ pub fn restore(file: &Path, settings: &ServerSettings) -> Result<()> {
 
 /// Writes the directory of a founding server of the new cluster, with `cache` as its state.
 fn bootstrap(cache: &Cache, entry: Index, settings: &ServerSettings) -> Result<()> {
-    let mut disk = folder::open_empty(settings)?;
+    let mut disk = data_dir::open_empty(settings)?;
     let count = settings.servers.len() as u32;
     let mut progress = Progress::new();
     let start = serve::start(settings, count, Clock::start());
@@ -56,7 +56,7 @@ fn bootstrap(cache: &Cache, entry: Index, settings: &ServerSettings) -> Result<(
 
     let context =
         || format!("can't write {dir}. Don't start a server there, and try again with a new `dir`");
-    folder::set_founders(&mut disk, count).with_context(context)?;
+    data_dir::set_founders(&mut disk, count).with_context(context)?;
     restore_disk(
         (cache, entry),
         &start.config,
@@ -98,7 +98,7 @@ pub fn rescue(dir: &Path, file: Option<&PathBuf>, settings: &ServerSettings) -> 
         owner(&disk).with_context(|| format!("{} contains no log or snapshot", dir.display()))?;
     check_new(former.cluster, settings)?;
 
-    let founders = folder::read_founders(&disk).unwrap_or(former.node.0);
+    let founders = data_dir::read_founders(&disk).unwrap_or(former.node.0);
     let start = Start {
         cluster: former.cluster,
         node: former.node,

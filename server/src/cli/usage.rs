@@ -91,7 +91,7 @@ pub fn unused_flags(matches: &ArgMatches) -> Vec<String> {
     if command == "rescue" && !has("yes") {
         unused(&["backup"], "nothing is written without --yes");
     }
-    if flags.ids().any(|id| id == "tls_dir") && !super::remote::may_use_tls() {
+    if flags.ids().any(|id| id == "tls_dir") && !super::redis_client::may_use_tls() {
         unused(&["tls_dir"], "FLOTILLA_TLS_CLIENTS is false");
     }
     all

@@ -4,8 +4,8 @@
 //! Above half of the limit, connections that use much begin no more commands. Above the limit, the
 //! largest is closed.
 
-use super::registry::lock;
-use crate::host::ToSocket;
+use crate::inbox::ToSocket;
+use crate::system::lock;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard};

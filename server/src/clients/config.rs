@@ -1,10 +1,10 @@
 //! CONFIG: the settings of the cache and the level, which the cluster replicates, and some of this
 //! server.
 
-use super::registry::{Registry, lock};
-use super::timeouts::Timeouts;
-use crate::cli::settings::{from_redis, names, redis_names};
-use crate::operators::policies;
+use super::registry::Registry;
+use crate::settings::client_timeouts::Timeouts;
+use crate::settings::{from_redis, names, policies, redis_names};
+use crate::system::lock;
 use bytes::Bytes;
 use flotilla_cache::internal::{EvictionPolicy, setting_aliases};
 use flotilla_cache::{ClusterSettings, Config, DATABASES, NamedSettings, Operation};

@@ -2,23 +2,24 @@
 //! server's main loop (`host.rs`), writes the replies, and bounds the memory of both. Start reading
 //! at `Connection::exchange`.
 
-mod last_words;
+mod graceful_close;
 mod output;
 mod read_ahead;
 
-pub use last_words::close_with;
+pub use graceful_close::close_with;
 pub use read_ahead::Input;
 
 use super::budget::Share;
-use super::registry::{Client, ClientPort, Registry, lock};
+use super::registry::{Client, ClientPort, Registry};
 use super::resp::Parser;
 use super::session::Session;
-use crate::host::{Event, FromSocket, ToSocket};
+use crate::inbox::{Event, FromSocket, ToSocket};
 use crate::security::tls::{Reader, Writer};
+use crate::system::lock;
 use bytes::{Buf, Bytes, BytesMut};
 use flotilla_client::{Closing, ConnectionId, ConnectionOutput, ConnectionState, Sent};
 use flotilla_redis::Error;
-use last_words::{CLOSE_TIMEOUT, DRAIN_TIMEOUT};
+use graceful_close::{CLOSE_TIMEOUT, DRAIN_TIMEOUT};
 use output::Output;
 use read_ahead::ReadAhead;
 use std::collections::VecDeque;
@@ -176,7 +177,7 @@ impl Connection {
                 self.invalid_since.is_some() || self.closing == Some(Closing::Finished);
             drop(self);
             return if has_last_reply {
-                last_words::close(socket).await
+                graceful_close::close(socket).await
             } else {
                 // Close without draining the input, so that a client that only sends notices soon.
                 timeout(CLOSE_TIMEOUT, socket.1.shutdown()).await?

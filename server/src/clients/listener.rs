@@ -1,11 +1,11 @@
 //! Accepts Redis clients, as many as `maxclients` allows at both ports together.
 
 use super::connection::{AUTH_TIMEOUT, Connection, Input, close_with};
-use super::registry::{ClientPort, Registry, lock};
-use super::spare;
-use crate::accept;
-use crate::host::Event;
+use super::registry::{ClientPort, Registry};
+use super::reserved_connections;
+use crate::inbox::Event;
 use crate::security::tls::{self, Caller, Tls};
+use crate::system::{accept, lock};
 use flotilla_client::ConnectionId;
 use flotilla_redis::Error;
 use std::io::{self, Read as _, Write as _};
@@ -38,7 +38,8 @@ pub async fn accept(
                     let registry = Arc::clone(&registry);
                     tokio::spawn(async move {
                         // An error concerns only this client, which is refused anyway.
-                        let _ = spare::serve(socket, tls.as_deref(), &registry).await;
+                        let _ =
+                            reserved_connections::serve(socket, tls.as_deref(), &registry).await;
                         drop(permit);
                     });
                 }

@@ -3,11 +3,12 @@
 
 use super::budget::Budget;
 use super::slowlog::Slowlog;
-use super::timeouts::Timeouts;
-use crate::host::timed::calendar;
-use crate::host::{Event, Inbox, ToSocket};
-use crate::operators::stats::Histogram;
+use crate::counters::{Counter, Histogram};
+use crate::inbox::{Event, Inbox, ToSocket};
 use crate::security::passwords::{Passwords, Right, public_words};
+use crate::settings::client_timeouts::Timeouts;
+use crate::system::clock::calendar;
+use crate::system::lock;
 use bytes::Bytes;
 use flotilla_cache::RedisCommand;
 use flotilla_client::{ConnectionId, ConnectionState};
@@ -15,7 +16,7 @@ use flotilla_redis::{COMMANDS, Command, Error, Outcome, Value, Version, integer,
 use flotilla_replica::Consistency;
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
-use std::sync::atomic::{AtomicBool, AtomicU64, Ordering::Relaxed};
+use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
 use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::{Duration, Instant};
 use tokio::sync::Semaphore;
@@ -61,24 +62,6 @@ pub struct CommandCounts {
     pub micros: Counter,
 }
 
-/// A counter that only the main loop's thread adds to, so it needs no locked instruction.
-#[derive(Debug, Default)]
-pub struct Counter(AtomicU64);
-
-impl Counter {
-    pub fn add(&self, more: u64) {
-        self.0.store(self.get() + more, Relaxed);
-    }
-
-    pub fn reset(&self) {
-        self.0.store(0, Relaxed);
-    }
-
-    pub fn get(&self) -> u64 {
-        self.0.load(Relaxed)
-    }
-}
-
 /// A port for clients.
 #[derive(Clone, Copy, Debug)]
 pub struct ClientPort {
@@ -122,12 +105,6 @@ pub struct Details {
     pub latest: &'static str,
     /// When its latest command came.
     pub active_at: Instant,
-}
-
-pub fn lock<T>(shared: &Mutex<T>) -> MutexGuard<'_, T> {
-    shared
-        .lock()
-        .expect("nothing panics while it holds the lock")
 }
 
 impl Client {

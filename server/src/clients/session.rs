@@ -1,12 +1,11 @@
 //! The server's part of a connection: its password, its name, and the commands about this server.
 
-use super::config;
 use super::level_one::requests;
 use super::registry::{Client, Registry, protocol};
-use crate::cluster::note::Order;
-use crate::host::{Asker, Event, Inquiry};
-use crate::operators::backup::Backup;
-use crate::operators::info::REDIS_VERSION;
+use super::{REDIS_VERSION, config};
+use crate::backup::Backup;
+use crate::cluster::control_message::Order;
+use crate::inbox::{Asker, Event, Inquiry};
 use crate::security::passwords::Right;
 use bytes::Bytes;
 use flotilla_cache::{NamedSettings, Operation, RedisCommand};

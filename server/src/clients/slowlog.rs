@@ -1,8 +1,8 @@
 //! SLOWLOG: the latest commands whose clients waited long. Unlike in Redis, that includes the wait
 //! for the cluster.
 
-use super::registry::lock;
-use crate::host::timed::calendar;
+use crate::system::clock::calendar;
+use crate::system::lock;
 use bytes::Bytes;
 use flotilla_redis::{Error, Outcome, Value, integer};
 use std::collections::VecDeque;

@@ -2,13 +2,12 @@
 //! connects to it and tells its address. So a new or moved server needs no change in the settings
 //! of the others.
 
-use super::lookup::Lookup;
 use super::peer::{self, Hello, Traffic};
-use crate::accept;
-use crate::cli::settings::ServerSettings;
-use crate::clients::registry::lock;
-use crate::host::Inbox;
+use crate::inbox::Inbox;
 use crate::security::tls::{self, Reader, Tls, Writer};
+use crate::settings::ServerSettings;
+use crate::system::dns::Lookup;
+use crate::system::{accept, lock};
 use flotilla_types::{ClusterId, NodeId};
 use std::collections::{BTreeMap, BTreeSet};
 use std::io;

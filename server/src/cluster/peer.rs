@@ -12,16 +12,15 @@
 //! Since version 3, both sides send [`Frame::Echo`] four times a second. After a partition, TCP
 //! would wait for up to two minutes before it tries again, so a server replaces a connection that
 //! stays silent for a second. A server in a long step sends no echoes. But another thread
-//! (`repeater.rs`) tells the other servers of that step, so they keep the connections.
+//! (`heartbeat_relay.rs`) tells the other servers of that step, so they keep the connections.
 
 mod framing;
 mod outgoing;
 
 use super::network::Network;
-use crate::accept;
-use crate::clients::registry::lock;
-use crate::host::{Event, Inbox};
+use crate::inbox::{Event, Inbox};
 use crate::security::tls::{self, Caller};
+use crate::system::{accept, lock};
 use bytes::BytesMut;
 use flotilla_replica::internal::{SLOW_MESSAGE, encoded_size, has_room_behind};
 use flotilla_replica::{Envelope, Outcome, Request, Response};
@@ -89,7 +88,7 @@ pub enum Frame {
     /// Follows the greeting since version 3. It comes back if the greeting was accepted. Later ones
     /// show that the connection works.
     Echo,
-    /// A note in JSON, since version 3: see `note.rs`.
+    /// A note in JSON, since version 3: see `control_message.rs`.
     Note(String),
 }
 
@@ -451,7 +450,7 @@ async fn receive(
     reader.watcher = Some((Arc::clone(network), from));
     reader.silence = (reader.version > FIRST_RELEASED).then_some(SILENCE_ACCEPTED);
     let mut next = reader.next().await?;
-    // Only a sender that begins with an echo gets echoes. Release 0.1.0 and `repeater.rs` don't.
+    // Only a sender that begins with an echo gets echoes. Release 0.1.0 and `heartbeat_relay.rs` don't.
     let echoes = next == Some(Frame::Echo);
     let mut link = start_writer(writer, echoes, &mut reader);
     if echoes {

@@ -1,7 +1,7 @@
 //! Keeps the addresses at which clients reach the other servers. So a server that restarts while it
 //! is cut off can still name one to a client of Sentinel.
 
-use crate::clients::announce::SentinelReport;
+use crate::cluster::announce::SentinelReport;
 use std::collections::BTreeMap;
 use std::fs;
 use std::path::{Path, PathBuf};

@@ -1,7 +1,7 @@
 //! The addresses on which a server listens.
 
 use super::serve::ServeError;
-use crate::cli::settings::ServerSettings;
+use crate::settings::ServerSettings;
 use socket2::SockRef;
 use std::io;
 use std::net::{Ipv4Addr, Ipv6Addr, SocketAddr};

@@ -1,29 +1,32 @@
 //! Starts one server, and starts it again if the cluster continues without its incarnation. An
 //! incarnation is a server's identity until it loses data.
 
-use super::folder;
-use super::operations::Operations;
+use super::admin::Operations;
+use super::bootstrap::is_new_cluster;
+use super::data_dir;
+use super::eviction_model::ModelThread;
+use super::instrumented_replica::TimedReplica;
 use super::ports::Port;
-use crate::accept;
-use crate::cli::check;
-use crate::cli::settings::ServerSettings;
-use crate::clients::announce::SentinelReport;
 use crate::clients::budget::Budget;
 use crate::clients::listener::{self, Listener};
 use crate::clients::registry::{ClientPort, Registry};
 use crate::clients::session::Session;
-use crate::cluster::bootstrap::is_new_cluster;
+use crate::cluster::announce::SentinelReport;
+use crate::cluster::heartbeat_relay::Repeater;
 use crate::cluster::network::Network;
-use crate::cluster::repeater::Repeater;
-use crate::host::disk::DiskThreads;
-use crate::host::model::ModelThread;
-use crate::host::timed::{Clock, TimedReplica};
-use crate::host::{self, End, Event, Host, Inbox, Threads};
-use crate::operators::http::Probes;
-use crate::operators::record::{QueuedRecorder, Recorder, Start};
-use crate::operators::recorder::FlightRecorder;
+use crate::disk::DiskThreads;
+use crate::flight_recorder::FlightRecorder;
+use crate::host::{End, Host, Threads};
+use crate::inbox::{Event, Inbox, inbox};
+use crate::observability::http::Probes;
+use crate::record::{QueuedRecorder, Recorder, Start};
 use crate::security::renewal::Renewal;
 use crate::security::tls::Tls;
+use crate::settings::ServerSettings;
+use crate::settings::warnings::warnings;
+use crate::system::accept;
+use crate::system::clock::Clock;
+use crate::system::files::has_data;
 use flotilla_cache::HashSecret;
 use flotilla_client::{Connections, ConnectionsConfig};
 use flotilla_raft::EventLevel;
@@ -87,7 +90,7 @@ pub enum ServeError {
 /// # Errors
 /// The directory is not empty, or the disk fails.
 pub(crate) fn init(settings: &ServerSettings) -> Result<(), ServeError> {
-    init_directory(settings, &mut folder::open_empty(settings)?)
+    init_directory(settings, &mut data_dir::open_empty(settings)?)
         .map_err(|error| in_directory(error, settings))
 }
 
@@ -102,7 +105,7 @@ fn in_directory(error: ServeError, settings: &ServerSettings) -> ServeError {
 }
 
 fn init_directory(settings: &ServerSettings, disk: &mut Directory) -> Result<(), ServeError> {
-    folder::set_founders(disk, settings.servers.len() as u32)?;
+    data_dir::set_founders(disk, settings.servers.len() as u32)?;
     let identity = Identity {
         cluster: settings.cluster,
         node: settings.node,
@@ -128,7 +131,7 @@ pub(crate) fn serve(
     stop: &watch::Receiver<bool>,
 ) -> Result<(), ServeError> {
     Port::all(settings)?;
-    for warning in check::warnings(settings) {
+    for warning in warnings(settings) {
         warn!(event = "configuration-warning", "{warning}");
     }
     serve_in_directory(settings, record, stop).map_err(|error| in_directory(error, settings))
@@ -155,8 +158,8 @@ fn serve_in_directory(
     let renewal = Renewal::start(tls.clone(), settings.passwords.clone())?;
 
     let mut disk = Directory::open(&settings.dir)?;
-    folder::make_private(&settings.dir);
-    if settings.bootstrap && !folder::has_data(&settings.dir) {
+    data_dir::make_private(&settings.dir);
+    if settings.bootstrap && !has_data(&settings.dir) {
         match in_runtime(bootstrap(settings, tls.clone(), stop.clone()))? {
             None => return Ok(()),
             Some(true) => {
@@ -176,7 +179,7 @@ fn serve_in_directory(
     // The alerts outlive each replica, so that the end of one is logged even if a restart ends it.
     let mut logged_alerts = Vec::new();
     loop {
-        let founders = folder::founders(settings, &mut disk)?;
+        let founders = data_dir::founders(settings, &mut disk)?;
         let end;
         (end, disk) = in_runtime(run(
             settings,
@@ -197,7 +200,7 @@ fn serve_in_directory(
                 );
                 execute(&flotilla_storage::supersede(by), &mut disk)?;
             }
-            End::OtherFounders(count) => folder::set_founders(&mut disk, count)?,
+            End::OtherFounders(count) => data_dir::set_founders(&mut disk, count)?,
         }
         drop(disk);
         disk = Directory::open(&settings.dir)?;
@@ -210,7 +213,7 @@ async fn bootstrap(
     tls: Option<Arc<Tls>>,
     mut stop: watch::Receiver<bool>,
 ) -> Result<Option<bool>, ServeError> {
-    let (inbox, mut events) = host::inbox();
+    let (inbox, mut events) = inbox();
     let (network, probes) = connect(settings, tls, &inbox)?;
     tokio::select! {
       is_new = is_new_cluster(settings, &network, probes, &mut events) => Ok(Some(is_new)),
@@ -253,7 +256,7 @@ async fn run(
     logged_alerts: &mut Vec<Alert>,
     mut stop: watch::Receiver<bool>,
 ) -> Result<(End, Directory), ServeError> {
-    let (inbox, events) = host::inbox();
+    let (inbox, events) = inbox();
     let (network, probes) = connect(settings, tls.clone(), &inbox)?;
     let clients = listen(Port::for_clients(settings), false)?;
     let sentinel = Port::for_sentinel(settings).map(|port| listen(port, true));

@@ -1,7 +1,7 @@
 //! Passes commands and replies between the sockets of Redis clients and the core's connections.
 
 use super::Host;
-use super::inbox::{FromSocket, ToSocket};
+use crate::inbox::{FromSocket, ToSocket};
 use flotilla_client::{Closing, ConnectionId};
 use flotilla_types::Instant;
 use std::collections::BTreeMap;

@@ -1,6 +1,6 @@
 //! Files of `--record`, with the inputs and effects of release 0.3.0.
 
-use crate::operators::record::{Recorder, Recording, ReplayError, Start};
+use crate::record::{Recorder, Recording, ReplayError, Start};
 use flotilla_replica::{CacheOverrides, Effects, Input, Replica, StartError, internal as open};
 use flotilla_storage::Disk;
 use flotilla_types::internal::{Convert, convert_all};

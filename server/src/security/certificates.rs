@@ -2,9 +2,9 @@
 
 use super::credentials::{AUTHORITY, CERTIFICATE, Credentials, Files, KEY, certificates, read};
 use super::x509;
-use crate::cli::files::{Unfinished, check_output};
-use crate::host::timed::calendar;
-use crate::operators::words::date;
+use crate::format::date;
+use crate::system::clock::calendar;
+use crate::system::files::{Unfinished, check_output};
 use anyhow::{Context, Error, Result, anyhow, ensure};
 use flotilla_types::internal::files::FileKind;
 use rcgen::{

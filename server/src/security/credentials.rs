@@ -2,8 +2,8 @@
 
 use super::tls::{Failure, client, provider};
 use super::x509;
-use crate::cli::files::read_small;
-use crate::operators::words::date;
+use crate::format::date;
+use crate::system::files::read_small;
 use flotilla_types::CalendarTime;
 use std::path::Path;
 use std::sync::Arc;

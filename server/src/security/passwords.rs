@@ -1,7 +1,7 @@
 //! A password gives a connection its rights.
 
-use crate::cli::files::read_text;
-use crate::clients::registry::lock;
+use crate::system::files::read_text;
+use crate::system::lock;
 use bytes::Bytes;
 use flotilla_redis::{Command, Family, Run, ServerCommand, find};
 use ring::digest::{SHA256, digest};

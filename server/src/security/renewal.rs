@@ -3,7 +3,7 @@
 
 use super::passwords::Passwords;
 use super::tls::Tls;
-use crate::clients::registry::lock;
+use crate::system::lock;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 use std::{io, thread};

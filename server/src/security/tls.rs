@@ -1,10 +1,10 @@
 //! Connections with or without TLS.
 
 use super::credentials::{AUTHORITY, Credentials, Files, certificates, fault, read, roots};
-use crate::cli::settings::ServerSettings;
-use crate::clients::registry::lock;
-use crate::cluster::lookup::{connect_to_any, host_of};
-use crate::operators::words::date;
+use crate::format::date;
+use crate::settings::ServerSettings;
+use crate::system::dns::{connect_to_any, host_of};
+use crate::system::lock;
 use std::error::Error;
 use std::io;
 use std::path::{Path, PathBuf};

@@ -1,8 +1,8 @@
 //! Starts, pauses and restarts the process of one server of `flotilla dev`.
 
 use super::{DevError, SERVER_FAILED, stopped};
-use crate::cli::live::{Act, ProcessEvents};
-use crate::cli::settings::variables;
+use crate::cli::live_view::{Act, ProcessEvents};
+use crate::settings::variables;
 use flotilla_replica::internal::recording::Record;
 use std::path::PathBuf;
 use std::process::Stdio;

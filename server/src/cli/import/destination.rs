@@ -3,7 +3,7 @@
 use super::source::Info;
 use super::{Command, Key, command, now_ms, transaction};
 use crate::cli::progress::Progress;
-use crate::cli::remote::Remote;
+use crate::cli::redis_client::Remote;
 use anyhow::{Result, bail};
 use flotilla_redis::Value;
 

@@ -6,7 +6,7 @@ mod streams;
 
 use super::source::Info;
 use super::{Command, Each, FIELD_EXPIRY, FUNCTIONS, Found, Key, command, now_ms, too_long, word};
-use crate::cli::remote::Remote;
+use crate::cli::redis_client::Remote;
 use anyhow::{Context, Result, ensure};
 use bytes::Bytes;
 use flotilla_redis::Value;

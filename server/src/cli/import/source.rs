@@ -1,9 +1,9 @@
 //! Connects to the Redis that a URL names, and reads a server's INFO.
 
-use crate::cli::files::read_text;
-use crate::cli::remote::{Remote, with_port};
+use crate::cli::redis_client::{Remote, with_port};
 use crate::security::credentials::reason;
 use crate::security::tls;
+use crate::system::files::read_text;
 use anyhow::{Context, Result, anyhow, bail, ensure};
 use clap::Args;
 use flotilla_redis::Value;

@@ -6,7 +6,7 @@
 use super::destination::Destination;
 use super::stream::{Builder, Stream};
 use super::{Command, FIELD_EXPIRY, Found, Key, command, now_ms, too_long, transaction};
-use crate::cli::program::print;
+use crate::cli::args::print;
 use crate::cli::progress::Progress;
 use anyhow::{Context, Result, bail, ensure};
 use bytes::Bytes;

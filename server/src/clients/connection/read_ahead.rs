@@ -1,8 +1,8 @@
 //! Finds out whether a client left while the server stood still, for example in a pause. The socket
 //! is read beyond the commands that may be forwarded, to see whether its input has ended.
 
-use crate::clients::registry::lock;
 use crate::security::tls::{Reader, Writer};
+use crate::system::lock;
 use socket2::SockRef;
 use std::io::{self, ErrorKind};
 use std::mem::MaybeUninit;

@@ -5,7 +5,7 @@ use super::output::MAX_UNSENT;
 use crate::clients::budget::Budget;
 use crate::clients::registry::{ClientPort, Registry};
 use crate::clients::session::Session;
-use crate::host::{Event, Events, FromSocket, ToSocket, inbox};
+use crate::inbox::{Event, Events, FromSocket, ToSocket, inbox};
 use bytes::Buf;
 use flotilla_client::{ConnectionId, Connections, ConnectionsConfig};
 use flotilla_replica::internal::Effects;

@@ -2,7 +2,7 @@
 
 use super::{not_a_number, quoted, syntax_error};
 use crate::clients::resp::{Reply, number};
-use crate::host::timed::calendar;
+use crate::system::clock::calendar;
 use bytes::Bytes;
 use flotilla_cache::{Condition, Expiry, Operation, TimeToLive};
 use flotilla_redis::matches;

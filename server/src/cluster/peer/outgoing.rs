@@ -5,7 +5,7 @@ use super::{
     SILENCE_CONNECTED, Traffic, greeting, is_refusal, report_corruption, start_writer, too_old_for,
 };
 use crate::cluster::network::{Network, NoConnection};
-use crate::host::{Event, Inbox};
+use crate::inbox::{Event, Inbox};
 use flotilla_types::NodeId;
 use std::io::{self, ErrorKind};
 use std::sync::Arc;

@@ -1,0 +1,83 @@
+//! The address by which SENTINEL names a server, and how it travels in reports.
+
+use super::report::Report;
+use crate::settings::ServerSettings;
+use crate::settings::values::host_and_port;
+use flotilla_client::Announcement;
+use serde::{Deserialize, Serialize};
+use std::net::SocketAddr;
+
+/// A server's address for clients, as it reports it to the others. Release 0.2.0 sends none.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct SentinelReport {
+    pub host: String,
+    pub port: u16,
+    /// Whether clients use this server as a Sentinel.
+    pub has_clients: bool,
+    /// Where clients reach `sentinel.listen`. Releases before 0.4.0 neither send nor read it.
+    pub own_port: Option<(String, u16)>,
+}
+
+impl SentinelReport {
+    pub(crate) fn new(settings: &ServerSettings) -> SentinelReport {
+        let own = settings.address_of(settings.node);
+        let reached_at = |listen: SocketAddr, given: Option<(String, Option<u16>)>| {
+            let (host, port) = given.unwrap_or_else(|| (default_host(listen, &own), None));
+            (host, port.unwrap_or(listen.port()))
+        };
+        let (host, port) = reached_at(settings.listen, settings.announce.clone());
+        let same_host = settings.announce.clone().map(|(host, _)| (host, None));
+        let given = settings.sentinel_announce.clone().or(same_host);
+        SentinelReport {
+            host,
+            port,
+            has_clients: false,
+            own_port: settings
+                .sentinel_listen
+                .map(|listen| reached_at(listen, given)),
+        }
+    }
+
+    pub fn announcement(&self) -> Announcement {
+        let mut announcement = Announcement::new(self.host.clone(), self.port);
+        announcement.has_sentinel_clients = self.has_clients;
+        announcement.sentinel_address.clone_from(&self.own_port);
+        announcement
+    }
+}
+
+/// Extracts a server's address for clients from its report. Returns `None` while it bootstraps.
+pub fn announcement(report: &Report) -> Option<Announcement> {
+    if let Some(sentinel) = &report.sentinel {
+        return Some(sentinel.announcement());
+    }
+    // The sender is of release 0.2.0: it serves clients, but is no Sentinel.
+    let listen: SocketAddr = report.listen.parse().ok()?;
+    let mut announcement = Announcement::new(default_host(listen, &report.address), listen.port());
+    announcement.is_sentinel = false;
+    Some(announcement)
+}
+
+/// Returns the IP address of `listen`, or for a wildcard the server's own host in `servers`.
+fn default_host(listen: SocketAddr, in_servers: &str) -> String {
+    match host_and_port(in_servers) {
+        Ok((host, _)) if listen.ip().is_unspecified() => host,
+        _ => listen.ip().to_string(),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::announcement;
+
+    #[test]
+    fn a_server_of_release_0_2_can_be_the_master_and_is_no_sentinel() {
+        for (listen, host) in [("0.0.0.0:7", "db1"), ("[::]:7", "db1"), ("[::1]:7", "::1")] {
+            let report = format!(r#"{{"address": "db1:7101", "listen": "{listen}"}}"#);
+            let found = announcement(&serde_json::from_str(&report).expect("a report"));
+            let found = found.map(|found| (found.host, found.port, found.is_sentinel));
+            assert_eq!(found, Some((host.into(), 7, false)));
+        }
+    }
+}

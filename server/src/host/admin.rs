@@ -1,0 +1,480 @@
+//! The loop's work for operators: reports between servers, alerts, readiness and backups.
+
+use super::admin_commands::Orders;
+use super::data_dir::{self, DirectoryWatch};
+use super::known_members::KnownMembers;
+use super::{Host, TURN_TIME};
+use crate::backup::Backup;
+use crate::cluster::announce::announcement;
+use crate::cluster::catch_up::CatchUps;
+use crate::cluster::control_message::Note;
+use crate::cluster::network::Network;
+use crate::cluster::peer::Traffic;
+use crate::cluster::report::{self, Report};
+use crate::flight_recorder::directory::Folder;
+use crate::inbox::{Asker, Inbox, Inquiry, LONGEST_STEP};
+use crate::observability::status::Status;
+use crate::observability::{advice, alerts, info, metrics};
+use crate::security::renewal::Renewal;
+use crate::settings::ServerSettings;
+use crate::settings::limits::{Limits, LimitsLog};
+use crate::system::clock::calendar;
+use flotilla_raft::Standing;
+use flotilla_redis::{Error, Value};
+use flotilla_replica::internal::{Alert, Duplicates, Event, Monitor, RoundTrips};
+use flotilla_replica::{Founders, HostFacts, NotReady, PeerReport, Readiness, Replica, StopError};
+use flotilla_types::{Index, Instant, Level, NodeId};
+use std::collections::BTreeMap;
+use std::io;
+use std::path::PathBuf;
+use std::sync::Arc;
+use tracing::{info, warn};
+
+pub struct Operations {
+    pub(super) network: Arc<Network>,
+    inbox: Inbox,
+    dir: PathBuf,
+    folder: DirectoryWatch,
+    founders: u32,
+    /// See [`End::OtherFounders`](super::End::OtherFounders).
+    pub other_founders: Option<u32>,
+    reports: BTreeMap<NodeId, (Instant, Report)>,
+    readiness: Readiness,
+    next_report: Instant,
+    facts: HostFacts,
+    pub(super) monitor: Monitor,
+    /// The alerts whose beginning is in the log, and whose end is not.
+    pub(super) logged_alerts: Vec<Alert>,
+    round_trips: RoundTrips,
+    duplicates: Duplicates,
+    pub(super) known_members: KnownMembers,
+    renewal: Renewal,
+    limits: LimitsLog,
+    catch_ups: CatchUps,
+    clients_use_tls: bool,
+    /// See [`Report::founded_at`].
+    founded_at: Option<u64>,
+    /// The requested backups, each with the index that must be applied first.
+    backups: Vec<(Index, Asker)>,
+    pub(super) orders: Orders,
+}
+
+impl Operations {
+    pub fn new(
+        settings: &ServerSettings,
+        network: Arc<Network>,
+        inbox: Inbox,
+        founders: u32,
+        monitor: Monitor,
+        renewal: Renewal,
+    ) -> io::Result<Operations> {
+        let mut facts = HostFacts::default();
+        facts.bootstraps_with = settings.bootstrap.then_some(settings.servers.len() as u32);
+        Ok(Operations {
+            network,
+            inbox,
+            facts,
+            monitor,
+            logged_alerts: Vec::new(),
+            round_trips: RoundTrips::default(),
+            duplicates: Duplicates::default(),
+            known_members: KnownMembers::read(&settings.dir),
+            renewal,
+            clients_use_tls: settings.tls_clients,
+            founded_at: data_dir::prepared_at(&settings.dir),
+            dir: settings.dir.clone(),
+            folder: DirectoryWatch::start(&settings.dir)?,
+            founders,
+            other_founders: None,
+            reports: BTreeMap::new(),
+            readiness: Readiness::default(),
+            next_report: Instant::ZERO,
+            limits: LimitsLog::new(settings),
+            catch_ups: CatchUps::default(),
+            backups: Vec::new(),
+            orders: Orders::default(),
+        })
+    }
+
+    /// Updates the alerts, and logs what has changed.
+    pub fn observe(&mut self, replica: &Replica, now: Instant) {
+        let facts = &mut self.facts;
+        facts.calendar = calendar();
+        facts.disk = self.folder.seen().usage;
+        facts.certificate_end = self.network.tls.as_ref().map(|tls| tls.credentials().end);
+        facts.renewal_failure = self.renewal.failure();
+        facts.is_removed = self.readiness.is_removed(replica);
+        facts.duplicates = self.duplicates.found(now);
+
+        let seen = &mut facts.connectivity;
+        seen.unreachable = self.network.failures().into_keys().map(NodeId).collect();
+        seen.working = self.network.take_working();
+        seen.round_trips = self.round_trips.measured(now);
+        self.monitor
+            .update(replica, self.readiness.judged_at(now), facts);
+
+        // At an earlier level, the directory has only the files of that level's release.
+        if replica.level() >= Level::FIVE {
+            self.known_members.store_if_changed();
+        }
+
+        alerts::log_changes(replica, &self.logged_alerts, self.monitor.alerts());
+        self.logged_alerts = self.monitor.alerts().to_vec();
+        self.limits.follow(replica);
+        self.catch_ups.follow(now, &replica.metrics(now));
+    }
+
+    /// Returns why the server must stop, if its directory is gone.
+    pub fn lost_directory(&self) -> Option<String> {
+        let is_gone = self.folder.seen().is_gone;
+        is_gone.then(|| advice::lost_directory(&self.dir))
+    }
+
+    pub(super) fn note_step(&mut self, began: Instant, ended: Instant) {
+        let took = ended.since(began);
+        if took >= TURN_TIME && u128::from(took.as_micros()) < LONGEST_STEP.as_micros() {
+            self.readiness.on_long_step(began, ended);
+        }
+    }
+
+    pub fn note_event(&mut self, event: &Event) {
+        if let Event::OperatorRefused { why } = event {
+            self.orders.refusal = Some(why.to_string());
+        }
+    }
+
+    /// Returns a server's latest report, unless it is outdated.
+    pub(super) fn report_of(&self, node: NodeId, now: Instant) -> Option<&Report> {
+        self.reports
+            .get(&node)
+            .filter(|(at, _)| now.since(*at) < PeerReport::LIFE)
+            .map(|(_, report)| report)
+    }
+}
+
+impl Host {
+    pub(super) fn on_inquiry(&mut self, inquiry: Inquiry, asker: Asker) {
+        match inquiry {
+            Inquiry::Info(sections) => {
+                // Its client may have left.
+                if let Some(session) = self.connections.host_mut(asker.command.connection()) {
+                    asker.reply(info::reply(
+                        &sections,
+                        (session.client.port, self.connections.describe_master()),
+                        self.core.now(),
+                        self.core.replica(),
+                        &self.core.stats,
+                        &self.clients,
+                    ));
+                }
+            }
+            Inquiry::ResetStats => {
+                let keys = self.core.replica().key_stats();
+                self.core.stats.reset(keys);
+                asker.reply(Value::OK);
+            }
+            Inquiry::Status => asker.reply(self.status_reply()),
+            Inquiry::Record(args) => {
+                let Some(mark) = self.core.mark_recording() else {
+                    return asker.reply(Error::new("it records nothing: set `record_size`").into());
+                };
+                let folder = Folder::of(&self.operations.dir);
+                tokio::task::spawn_blocking(move || {
+                    // Without arguments, the reply lists the files and their sizes. The client
+                    // reads only that much, so first wait until all steps so far are written.
+                    let reply = if args.is_empty() && !mark.wait() {
+                        Err(Error::new("the disk of its recording is blocked"))
+                    } else {
+                        folder.command(&args)
+                    };
+                    asker.reply(reply.unwrap_or_else(Value::from))
+                });
+            }
+            Inquiry::Order(order) => self.on_order(order, asker),
+            Inquiry::Backup(entry) => self.operations.backups.push((entry, asker)),
+        }
+    }
+
+    /// Begins each requested backup whose entry has been applied.
+    pub(super) fn begin_backups(&mut self) {
+        let replica = self.core.replica();
+        self.operations.backups.retain(|(entry, asker)| {
+            let Some(session) = self.connections.host_mut(asker.command.connection()) else {
+                return false;
+            };
+            if *entry > replica.applied().index {
+                return true;
+            }
+            let backup = Backup::new(self.cluster, replica.applied().index, replica.cache());
+            asker.reply(Value::Integer(backup.bytes as i64));
+            session.backup = Some(backup.into());
+            false
+        });
+    }
+
+    pub(super) fn on_connected(&mut self, to: NodeId) {
+        info!(
+            peer = %to, address = %self.operations.network.address(to), event = "peer-connected",
+            "peer connected"
+        );
+        self.operations.monitor.on_connected(to, self.core.now());
+        self.tell(to, &Note::Report(self.report().into()));
+    }
+
+    /// Sends a note to another server. Returns false if there is no connection.
+    pub(super) fn tell(&mut self, to: NodeId, note: &Note) -> bool {
+        let link = self
+            .peers
+            .get_mut(&(to, Traffic::Messages))
+            .filter(|link| link.knows_level_two());
+        link.map(|link| note.send(link)).is_some()
+    }
+
+    pub(super) fn on_note(&mut self, from: NodeId, note: Note) {
+        match note {
+            Note::Report(report) => self.on_report(from, *report),
+            Note::Order(id, order) => self.on_forwarded_order(from, id, order),
+            Note::Done(id, result) => self.operations.orders.done(id, result),
+            Note::LongStep => {
+                self.operations.network.note_long_step(from);
+                // Its latest report holds until the step ends.
+                if let Some((at, _)) = self.operations.reports.get_mut(&from) {
+                    *at = self.core.now();
+                }
+            }
+        }
+    }
+
+    fn on_report(&mut self, from: NodeId, mut report: Report) {
+        let operations = &mut self.operations;
+        let last = self.core.replica().raft().log().last().index;
+        if from == self.node {
+            return warn!(
+                address = %report.address, event = "duplicate-node",
+                "another server has this server's number: give each its own `node`"
+            );
+        }
+
+        // The settings of a server that has moved name its present address.
+        operations
+            .network
+            .learn(from, &report.address, &operations.inbox);
+        let now = self.core.now();
+        operations.duplicates.on_report(now, from, &report.address);
+        if let Some(sentinel) = &report.sentinel {
+            operations.known_members.on_report(from.0, sentinel);
+        }
+
+        let health = report.health.clone();
+        if let Some(times) = &report.times.take() {
+            let is_link_full = health
+                .as_ref()
+                .is_some_and(|health| health.working.contains(&self.node))
+                || operations.facts.connectivity.working.contains(&from);
+            operations
+                .round_trips
+                .on_report(now, self.node, from, times, is_link_full);
+        }
+
+        let mut peer = PeerReport::from(&report);
+        peer.has_removed_receiver = report.removed.contains(&self.node.0);
+        if let Some(announcement) = announcement(&report) {
+            self.connections.announce(from, announcement);
+        }
+        if let Some(other) = Founders::new(operations.founders).corrected_by(&peer, last) {
+            operations.other_founders = Some(other.count());
+        }
+
+        let replica = self.core.replica();
+        if !peer.has_other_founding(replica) {
+            operations.readiness.on_report(&peer);
+            operations
+                .monitor
+                .health
+                .on_report(from, peer.commit, health, now);
+        }
+        if peer.founding.is_some() && peer.founding == replica.founding() {
+            operations.founded_at = operations
+                .founded_at
+                .into_iter()
+                .chain(report.founded_at)
+                .min();
+        }
+
+        operations.monitor.on_report(from, &peer, now);
+        operations.reports.insert(from, (now, report));
+    }
+
+    pub(super) fn on_report_time(&mut self) {
+        let now = self.core.now();
+        if now < self.operations.next_report {
+            return;
+        }
+        let operations = &mut self.operations;
+        operations.next_report = now + PeerReport::PAUSE;
+        operations.facts.connectivity.writes = self.connections.client_writes();
+        operations.observe(self.core.replica(), now);
+        let health = &mut operations.monitor.health;
+        for input in health.take_inputs() {
+            self.inputs.push(input);
+        }
+        self.connections.follow_health(health);
+        operations.orders.give_up(now);
+        self.send_reports();
+    }
+
+    pub(super) fn send_reports(&mut self) {
+        let times = Some(self.operations.round_trips.times(self.core.now()));
+        let note = Note::Report(Box::new(Report {
+            times,
+            ..self.report()
+        }));
+        let links = self
+            .peers
+            .iter_mut()
+            .filter(|((_, traffic), _)| *traffic == Traffic::Messages);
+        links.for_each(|(_, link)| note.send(link));
+    }
+
+    pub(super) fn not_ready(&self) -> Option<&'static str> {
+        let replica = self.core.replica();
+        let now = self.core.now();
+        let why = self.operations.readiness.not_ready(replica, now);
+        let why = why.or_else(|| self.operations.monitor.health.not_ready(replica));
+        let facts = &self.operations.facts;
+        let has_ended = facts
+            .certificate_end
+            .is_some_and(|end| end < facts.calendar);
+        let refuses_clients = has_ended && self.operations.clients_use_tls;
+        why.or(refuses_clients.then_some(NotReady::CertificateEnded))
+            .map(NotReady::reason)
+    }
+
+    pub(super) fn explain_stop(&self, error: &StopError) -> String {
+        let Operations { dir, reports, .. } = &self.operations;
+        advice::stopped(error, dir, &self.report(), |node| {
+            Some(&reports.get(&node)?.1)
+        })
+    }
+
+    fn report(&self) -> Report {
+        let replica = self.core.replica();
+        let operations = &self.operations;
+        let raft = replica.raft();
+        let metrics = replica.metrics(self.core.now());
+        let numbers = |nodes: &[NodeId]| nodes.iter().map(|node| node.0).collect();
+        let facts = &operations.facts;
+        let standing = if facts.is_removed {
+            Standing::NonMember
+        } else {
+            metrics.standing
+        };
+
+        Report {
+            node: self.node.0,
+            address: operations.network.address(self.node),
+            listen: self.clients.address.to_string(),
+            sentinel: Some(self.sentinel.clone()),
+            level: replica.level().number(),
+            founders: operations.founders,
+            role: metrics.role.name().into(),
+            member_as: report::standing(standing).into(),
+            term: metrics.term.0,
+            leader: metrics.leader.map(|leader| leader.0),
+            last: metrics.last.0,
+            committed: metrics.commit.0,
+            applied: metrics.applied.0,
+            keys: metrics.cache_keys,
+            not_ready: self.not_ready().map(String::from),
+            disk_used_bytes: facts.disk.map_or(0, |disk| disk.used),
+            disk_capacity_bytes: facts.disk.map_or(0, |disk| disk.capacity),
+            alerts: operations
+                .monitor
+                .alerts()
+                .iter()
+                .map(alerts::report)
+                .collect(),
+            voters: numbers(&raft.membership().all_voters()),
+            learners: numbers(&raft.membership().learners),
+            is_changing: raft.membership().wanted.is_some()
+                || raft.membership_index() > raft.commit(),
+            lags: metrics
+                .followers
+                .iter()
+                .filter_map(|follower| Some((follower.node.0, follower.lag?)))
+                .collect(),
+            catching_up: operations.catch_ups.current.clone(),
+            removed: numbers(replica.removed_members()),
+            unreachable: operations
+                .network
+                .failures()
+                .into_iter()
+                .map(|(node, failure)| (node, failure.why))
+                .collect(),
+            bootstraps_with: facts.bootstraps_with,
+            founding: replica.founding().map(|id| id.to_string()),
+            founded_at: operations.founded_at,
+            data_bytes: Some(replica.cache().bytes()),
+            limits: (metrics.applied > Index::ZERO).then(|| Limits::of(replica.cache())),
+            certificate_end: facts.certificate_end.map(|end| end.0 / 1_000_000),
+            health: Some(operations.monitor.health.report().clone()),
+            ..Report::of_this_release()
+        }
+    }
+
+    pub(super) fn status_reply(&self) -> Value {
+        Value::text(serde_json::to_string(&self.status()).expect("it can be encoded"))
+    }
+
+    fn status(&self) -> Status {
+        let operations = &self.operations;
+        let own = self.report();
+        let others = operations
+            .reports
+            .keys()
+            .filter_map(|node| operations.report_of(*node, self.core.now()));
+        let mut servers = Vec::from_iter(others.cloned().chain([own.clone()]));
+
+        // Members without a recent report get a placeholder.
+        let members = own.voters.iter().chain(&own.learners).copied();
+        let silent = Vec::from_iter(
+            members.filter(|node| servers.iter().all(|report| report.node != *node)),
+        );
+        servers.extend(silent.into_iter().map(|node| {
+            let is_old = self
+                .peers
+                .get(&(NodeId(node), Traffic::Messages))
+                .is_some_and(|link| !link.knows_level_two());
+            let (role, version) = if is_old {
+                ("unknown", "0.1.0")
+            } else {
+                ("unreachable", "")
+            };
+            Report {
+                node,
+                address: operations.network.address(NodeId(node)),
+                role: role.into(),
+                version: version.into(),
+                ..Report::default()
+            }
+        }));
+
+        servers.sort_by_key(|report| report.node);
+        Status {
+            cluster: self.cluster.to_string(),
+            asked: self.node.0,
+            servers,
+        }
+    }
+
+    pub(super) fn metrics(&self) -> String {
+        metrics::text(
+            self.core.now(),
+            self.core.replica(),
+            &self.report(),
+            &self.core.stats,
+            &self.clients,
+            self.connections.client_writes(),
+        )
+    }
+}
