@@ -25,7 +25,7 @@ pub use clients::ClientNotes;
 use crate::disk::DiskThreads;
 use crate::record::Start;
 use crate::settings::values::MIN_RECORD_SIZE;
-use crate::system::background_writer::{Mark, Queue};
+use crate::system::background_writer::{BackgroundWriter, Mark};
 use crate::system::clock::{Clock, calendar};
 use bytes::Bytes;
 use directory::{Folder, Head};
@@ -76,7 +76,7 @@ pub struct FlightRecorder {
     clock: Clock,
     /// The number of the current part.
     number: u64,
-    queue: Queue<Piece>,
+    queue: BackgroundWriter<Piece>,
     failures: mpsc::Receiver<io::Error>,
     gap: Option<Gap>,
     /// The bytes of steps in the current part.
@@ -199,7 +199,7 @@ impl FlightRecorder {
             keeper,
             clock,
             number,
-            queue: Queue::start("steps", max_bytes, move |piece| writer.write(piece))?,
+            queue: BackgroundWriter::start("steps", max_bytes, move |piece| writer.write(piece))?,
             failures,
             gap: None,
             bytes: 0,

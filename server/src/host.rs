@@ -18,14 +18,14 @@ mod sockets;
 use crate::clients::registry::Registry;
 use crate::clients::session::Session;
 use crate::cluster::announce::SentinelReport;
-use crate::cluster::heartbeat_relay::Repeater;
+use crate::cluster::heartbeat_relay::HeartbeatRelay;
 use crate::cluster::peer::{Connection, Frame, Link, MAX_FRAME, Traffic};
 use crate::disk::DiskThreads;
 use crate::inbox::{Event, Events};
 use crate::observability::http::Probes;
 use crate::observability::log;
 use crate::system::clock::{Clock, calendar};
-use admin::Operations;
+use admin::Admin;
 use eviction_model::ModelThread;
 use flotilla_client::Connections;
 use flotilla_client::internal::fit_response;
@@ -33,7 +33,7 @@ use flotilla_raft::{AppendOutcome, Message};
 use flotilla_replica::internal::{Alert, Effects, Input, Inputs};
 use flotilla_replica::{DiskQueue, Envelope, OperatorCommand, Outcome, Request, Response};
 use flotilla_types::{ClusterId, Duration, Incarnation, Instant, Level, NodeId};
-use instrumented_replica::TimedReplica;
+use instrumented_replica::InstrumentedReplica;
 use std::collections::BTreeMap;
 use std::pin::pin;
 use std::sync::Arc;
@@ -76,7 +76,7 @@ const LAST_REPLIES: time::Duration = time::Duration::from_millis(10);
 pub struct Threads {
     pub model: ModelThread,
     /// Repeats the latest heartbeats while the loop is busy.
-    pub repeater: Repeater,
+    pub relay: HeartbeatRelay,
     pub probes: Option<Probes>,
 }
 
@@ -86,11 +86,11 @@ pub struct Host {
     node: NodeId,
     /// Dropped before `core`, so that no heartbeat is repeated while the recorders finish.
     threads: Threads,
-    core: TimedReplica,
+    core: InstrumentedReplica,
     clock: Clock,
     disk: DiskThreads,
     clients: Arc<Registry>,
-    operations: Operations,
+    admin: Admin,
     /// The inputs for the next step of the replica.
     inputs: Inputs,
     connections: Connections<Session>,
@@ -111,14 +111,14 @@ impl Host {
     #[must_use]
     pub fn new(
         cluster: ClusterId,
-        core: TimedReplica,
+        core: InstrumentedReplica,
         clock: Clock,
         (disk, threads): (DiskThreads, Threads),
         (mut connections, sentinel): (Connections<Session>, SentinelReport),
         clients: Arc<Registry>,
-        operations: Operations,
+        admin: Admin,
     ) -> Host {
-        for (node, known) in &operations.known_members.all {
+        for (node, known) in &admin.known_members.all {
             connections.announce(NodeId(*node), known.announcement());
         }
         connections.announce(core.replica().id(), sentinel.announcement());
@@ -131,7 +131,7 @@ impl Host {
             disk,
             threads,
             clients,
-            operations,
+            admin,
             inputs: Inputs::default(),
             connections,
             sentinel,
@@ -155,7 +155,7 @@ impl Host {
             self.carry_out();
             if let Some(end) = self.end() {
                 sleep(LAST_REPLIES).await;
-                return (end, self.disk, self.operations.logged_alerts);
+                return (end, self.disk, self.admin.logged_alerts);
             }
 
             // Waking too early does no harm, so a running timer is reset only if it would fire
@@ -184,7 +184,7 @@ impl Host {
             if !was_idle || count != 1 || is_due {
                 yield_now().await;
             }
-            self.threads.repeater.turn();
+            self.threads.relay.turn();
             if is_due {
                 // A heartbeat that came during the last step must count before the election timer
                 // does.
@@ -202,7 +202,7 @@ impl Host {
             return self.core.now();
         }
         let due = replica.into_iter().chain(self.connections.deadline()).min();
-        // The repeater must see that the loop runs.
+        // The relay must see that the loop runs.
         let interval = self.core.replica().config().raft.heartbeat_interval;
         let latest = self.core.now() + interval.min(LONGEST_SLEEP);
         due.map_or(latest, |due| due.min(latest))
@@ -218,7 +218,7 @@ impl Host {
     /// Returns why the loop must end, if it must.
     fn end(&mut self) -> Option<End> {
         let replica = self.core.replica();
-        if let Some(why) = self.operations.lost_directory() {
+        if let Some(why) = self.admin.lost_directory() {
             return Some(End::Failed(why));
         }
         if let Some(by) = replica.superseded() {
@@ -227,7 +227,7 @@ impl Host {
         if let Some(failure) = replica.failure() {
             return Some(End::Failed(self.explain_stop(failure)));
         }
-        if let Some(count) = self.operations.other_founders {
+        if let Some(count) = self.admin.other_founders {
             return Some(End::OtherFounders(count));
         }
         if self.disk.have_ended() {
@@ -249,10 +249,10 @@ impl Host {
             Event::Reply(command, reply) => self.connections.reply(command, &reply),
             Event::Monitored(id, line) => self.connections.push(id, line),
             Event::Killed(id) => self.connections.kill(id),
-            Event::Inquiry(inquiry, asker) => self.on_inquiry(inquiry, asker),
+            Event::Inquiry(inquiry, handle) => self.on_inquiry(inquiry, handle),
             Event::Metrics(answer) => drop(answer.send(self.metrics())),
             Event::Status(answer) => drop(answer.send(self.status_reply())),
-            Event::Note(from, note) => self.on_note(from, note),
+            Event::Control(from, message) => self.on_control_message(from, message),
             Event::Written {
                 write,
                 result,
@@ -293,7 +293,7 @@ impl Host {
             } => {
                 self.forwarders.insert(from, (connection, link));
             }
-            Event::Message(_) if self.operations.other_founders.is_some() => {}
+            Event::Message(_) if self.admin.other_founders.is_some() => {}
             Event::Message(envelope) => self.inputs.push(Input::Message(envelope)),
             Event::Complete(envelope) => self.send(envelope),
             Event::Model(response) => self.inputs.push(Input::Model(response)),
@@ -350,11 +350,11 @@ impl Host {
             }
 
             if busy_for < TURN_TIME && !self.inputs.is_empty(self.core.replica()) {
-                self.threads.repeater.begin_step();
+                self.threads.relay.begin_step();
                 let began = now;
                 now = self.core.step(&mut self.inputs);
                 busy_for = busy_for + now.since(began);
-                self.operations.note_step(began, now);
+                self.admin.note_step(began, now);
                 self.follow_replica(now);
             } else if self.core.effects == Effects::default() {
                 if had_requests {
@@ -389,7 +389,7 @@ impl Host {
             log::events(&effects.events, self.cluster, self.core.replica());
             for event in effects.events.drain(..) {
                 self.core.stats.count(&event);
-                self.operations.note_event(&event);
+                self.admin.note_event(&event);
             }
             for question in effects.questions.drain(..) {
                 self.threads.model.ask(question);
@@ -408,9 +408,9 @@ impl Host {
             self.send_reports();
         }
         self.forward_output();
-        // An operator's order, such as a change of members, arrives between calls of this function.
+        // An admin command, such as a change of members, arrives between calls of this function.
         // So the first step above has handled it, and it can be answered.
-        self.answer_order();
+        self.answer_admin_command();
         self.begin_backups();
         self.connections
             .take_events()
@@ -430,10 +430,10 @@ impl Host {
         let notices = self.core.take_notices();
         self.connections.follow(now, self.core.replica(), &notices);
         let raft = self.core.replica().raft();
-        self.threads.repeater.follow((raft.term(), raft.leader()));
+        self.threads.relay.follow((raft.term(), raft.leader()));
     }
 
-    /// Sends a message to another server, and gives heartbeats and their responses to the repeater.
+    /// Sends a message to another server, and gives heartbeats and their responses to the relay.
     fn send(&mut self, envelope: Envelope) {
         let Some(link) = self.peers.get_mut(&(envelope.to, Traffic::Messages)) else {
             return;
@@ -445,14 +445,14 @@ impl Host {
                     let is_delayed =
                         link.is_congested() || replica.raft().is_heartbeat_delayed(envelope.to);
                     if let Some(heartbeat) = replica.repeatable_heartbeat(envelope.to) {
-                        self.threads.repeater.note(heartbeat, is_delayed);
+                        self.threads.relay.note(heartbeat, is_delayed);
                     }
                 }
                 Message::AppendResponse(response)
                     if !matches!(response.outcome, AppendOutcome::Rejected(_)) =>
                 {
                     self.threads
-                        .repeater
+                        .relay
                         .note(envelope.clone(), link.is_congested());
                 }
                 _ => {}

@@ -1,7 +1,7 @@
 //! What the tasks and threads of a server send to its loop, and what sockets get back.
 
 use crate::clients::session::Session;
-use crate::cluster::control_message::{Note, Order};
+use crate::cluster::control_message::{AdminCommand, ControlMessage};
 use crate::cluster::peer::{Connection, Link, Traffic};
 use bytes::Bytes;
 use flotilla_client::{CommandNumber, ConnectionId, ConnectionOutput};
@@ -101,7 +101,7 @@ pub enum Event {
     /// The listener has accepted all connections that arrived while the process stood still.
     BacklogAccepted,
     /// A Redis client asks about this server.
-    Inquiry(Inquiry, Asker),
+    Inquiry(Inquiry, ReplyHandle),
     /// The reply to an [`Inquiry`].
     Reply(CommandNumber, Value),
     /// A line for MONITOR.
@@ -111,7 +111,7 @@ pub enum Event {
     Metrics(oneshot::Sender<String>),
     /// A connection beyond `maxclients` asks for the status.
     Status(oneshot::Sender<Value>),
-    Note(NodeId, Note),
+    Control(NodeId, ControlMessage),
     Written {
         write: WriteId,
         result: Result<(), DiskError>,
@@ -192,7 +192,7 @@ pub enum Inquiry {
     Info(Vec<Bytes>),
     ResetStats,
     Status,
-    Order(Order),
+    AdminCommand(AdminCommand),
     /// A backup, which must include the entry at this index.
     Backup(Index),
     /// `FLOTILLA RECORD`, with its arguments.
@@ -201,12 +201,12 @@ pub enum Inquiry {
 
 /// The command of a connection that waits for an answer.
 #[derive(Debug)]
-pub struct Asker {
+pub struct ReplyHandle {
     pub command: CommandNumber,
     pub inbox: Inbox,
 }
 
-impl Asker {
+impl ReplyHandle {
     pub fn reply(&self, reply: Value) {
         self.inbox.send(Event::Reply(self.command, reply));
     }

@@ -13,7 +13,7 @@
 //! [`Step`]. A server that was killed leaves the last one unfinished.
 
 use crate::settings::set_core;
-use crate::system::background_writer::Queue;
+use crate::system::background_writer::BackgroundWriter;
 use bytes::Bytes;
 use flotilla_raft::EventLevel;
 use flotilla_replica::internal::{Effects, Input, Setup};
@@ -199,7 +199,7 @@ impl Recorder {
 /// A [`Recorder`] on a thread of its own. The file has no checkpoints, so it ends where a step is
 /// dropped.
 pub(crate) struct QueuedRecorder {
-    queue: Queue<Vec<u8>>,
+    queue: BackgroundWriter<Vec<u8>>,
     /// The frames since the last flush. `None` once the recording has ended.
     frames: Option<Vec<u8>>,
 }
@@ -207,7 +207,7 @@ pub(crate) struct QueuedRecorder {
 impl QueuedRecorder {
     pub fn start(mut recorder: Recorder) -> io::Result<QueuedRecorder> {
         recorder.flush();
-        let queue = Queue::start("record", MAX_QUEUED_BYTES, move |frames: Vec<u8>| {
+        let queue = BackgroundWriter::start("record", MAX_QUEUED_BYTES, move |frames: Vec<u8>| {
             recorder.attempt(|file| file.write_all(&frames));
             recorder.flush();
         })?;

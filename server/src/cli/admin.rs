@@ -2,7 +2,7 @@
 
 use super::args::print;
 use super::progress::Progress;
-use super::redis_client::{Remote, Target};
+use super::redis_client::{RedisClient, Target};
 use crate::backup;
 use crate::cluster::report::Report;
 use crate::observability::advice::NO_QUORUM;
@@ -25,8 +25,8 @@ const POLL_INTERVAL: Duration = Duration::from_millis(100);
 /// How long a cluster may take to show what it was told, or to have a leader.
 const CHANGE_TIMEOUT: Duration = Duration::from_secs(10);
 
-pub(super) fn fetch(remote: &mut Remote) -> Result<Status> {
-    let Value::Bulk(json) = remote.ask(&["FLOTILLA", "STATUS"])? else {
+pub(super) fn fetch(client: &mut RedisClient) -> Result<Status> {
+    let Value::Bulk(json) = client.ask(&["FLOTILLA", "STATUS"])? else {
         bail!("this is not a Flotilla server")
     };
     Ok(serde_json::from_slice(&json)?)
@@ -73,7 +73,7 @@ fn warn_of_short_lists(status: &Status, add: &[u32], remove: &[u32]) {
 /// Adds and removes members, and waits as long as the change lasts: a new server may need hours to
 /// catch up.
 pub fn change(target: &Target, add: &[u32], remove: &[u32]) -> Result<()> {
-    let mut remote = target.connect()?;
+    let mut client = target.connect()?;
     let changes = [("ADD", add), ("REMOVE", remove)]
         .into_iter()
         .flat_map(|(verb, nodes)| {
@@ -82,8 +82,8 @@ pub fn change(target: &Target, add: &[u32], remove: &[u32]) -> Result<()> {
                 .flat_map(move |node| [verb.into(), node.to_string()])
         });
     let changes = Vec::from_iter(changes);
-    let before = fetch(&mut remote)?;
-    remote.ask(&Vec::from_iter(
+    let before = fetch(&mut client)?;
+    client.ask(&Vec::from_iter(
         ["FLOTILLA", "CHANGE"]
             .into_iter()
             .chain(changes.iter().map(String::as_str)),
@@ -100,7 +100,7 @@ pub fn change(target: &Target, add: &[u32], remove: &[u32]) -> Result<()> {
     let mut progress = Progress::new();
     let mut moved_at = Instant::now();
     loop {
-        let status = fetch(&mut remote).context(
+        let status = fetch(&mut client).context(
             "the change has begun, and may be complete: ask another server for `flotilla status`",
         )?;
         if let Some(leader) = status.leader().filter(is_done) {
@@ -148,18 +148,18 @@ fn waiting(leader: &Report, add: &[u32]) -> String {
 }
 
 pub fn transfer(target: &Target, to: Option<u32>) -> Result<()> {
-    let mut remote = target.connect()?;
+    let mut client = target.connect()?;
     let node = to.map(|node| node.to_string());
-    let before = fetch(&mut remote)?.leader().map(|leader| leader.node);
+    let before = fetch(&mut client)?.leader().map(|leader| leader.node);
     let begin = Instant::now();
     if to.is_none() || before != to {
-        remote.ask(&Vec::from_iter(
+        client.ask(&Vec::from_iter(
             ["FLOTILLA", "TRANSFER"].into_iter().chain(node.as_deref()),
         ))?;
     }
 
     loop {
-        let status = fetch(&mut remote)?;
+        let status = fetch(&mut client)?;
         if let Some(leader) = status
             .leader()
             .filter(|leader| to.map_or(Some(leader.node) != before, |to| to == leader.node))
@@ -182,13 +182,13 @@ pub(super) fn fetch_backup(
     target: &Target,
     path: &Path,
 ) -> Result<(Unfinished, backup::Saved, u64)> {
-    let mut remote = target.connect()?;
+    let mut client = target.connect()?;
     let mut new = Unfinished::create(path)?;
 
     // A transaction goes through the log, so the backup has every write that was acknowledged
     // before it.
     for command in ["MULTI", "DBSIZE", "EXEC"] {
-        remote
+        client
             .ask(&[command])
             .map_err(|error| match error.to_string().split(' ').next() {
                 Some("CLUSTERDOWN" | "UNCERTAIN") => {
@@ -198,12 +198,12 @@ pub(super) fn fetch_backup(
             })?;
     }
 
-    let Value::Integer(total) = remote.ask(&["FLOTILLA", "BACKUP"])? else {
+    let Value::Integer(total) = client.ask(&["FLOTILLA", "BACKUP"])? else {
         bail!("this is not a Flotilla server")
     };
     let mut progress = Progress::new();
     let mut bytes = 0;
-    while let Value::Bulk(piece) = remote.ask(&["FLOTILLA", "BACKUP", "NEXT"])? {
+    while let Value::Bulk(piece) = client.ask(&["FLOTILLA", "BACKUP", "NEXT"])? {
         new.file
             .write_all(&piece)
             .with_context(|| format!("can't write {}", path.display()))?;

@@ -38,7 +38,7 @@ pub fn check(settings: &ServerSettings) -> Result<()> {
         is_running: false,
     };
 
-    check.folder()?;
+    check.data_dir()?;
     check.ports()?;
     check.certificate()?;
     check.host_names();
@@ -76,7 +76,7 @@ fn may_write(_: &Path) -> io::Result<()> {
 }
 
 impl Check<'_> {
-    fn folder(&mut self) -> Result<()> {
+    fn data_dir(&mut self) -> Result<()> {
         let dir = std::path::absolute(&self.settings.dir)?;
         let shown = dir.display();
         let has_data = has_data(&dir);

@@ -3,7 +3,7 @@
 use super::admin::fetch;
 use super::args::print;
 use super::progress::Progress;
-use super::redis_client::{Remote, Target};
+use super::redis_client::{RedisClient, Target};
 use crate::cluster::report::Report;
 use crate::flight_recorder::directory::Folder;
 use crate::flight_recorder::merge::{Merger, beginning};
@@ -37,7 +37,7 @@ const SILENCE: Duration = Duration::secs(2);
 /// The limit on the length to which a recorded file is padded with zeros.
 const MAX_FILE_BYTES: u64 = 1 << 32;
 
-impl Source for Remote {
+impl Source for RedisClient {
     fn list(&mut self) -> Result<Vec<(String, u64)>> {
         let Value::Array(all) = self.ask(&["FLOTILLA", "RECORD"])? else {
             bail!("this is not a Flotilla server")
@@ -83,11 +83,11 @@ fn ask_cluster(target: &Target) -> Result<Servers> {
     let mut open = |report: &Report| {
         ensure!(!report.listen.is_empty(), "it is not responding");
         let address = client_address(report);
-        let remote = asked
+        let client = asked
             .take_if(|_| report.node == status.asked)
             .map_or_else(|| target.connect_to(&address), Ok)?;
         Ok(Server {
-            reader: Reader::open(Box::new(remote))?,
+            reader: Reader::open(Box::new(client))?,
             is_running: true,
             is_responding: true,
             from: address,

@@ -52,7 +52,7 @@ pub struct Target {
 }
 
 impl Target {
-    pub fn connect(&self) -> Result<Remote> {
+    pub fn connect(&self) -> Result<RedisClient> {
         let local = env::var("FLOTILLA_LISTEN")
             .ok()
             .and_then(|listen| listening(&listen, true).ok());
@@ -106,18 +106,18 @@ impl Target {
     }
 
     /// Connects to `address` with this target's password and TLS settings.
-    pub fn connect_to(&self, address: &str) -> Result<Remote> {
+    pub fn connect_to(&self, address: &str) -> Result<RedisClient> {
         let passwords = self.passwords()?;
         let tls_dir = match self.tls_dir.as_deref() {
             Some(dir) if may_use_tls() => Some(dir),
             _ => None,
         };
-        let mut remote = Remote::connect(address, tls_dir)?;
+        let mut client = RedisClient::connect(address, tls_dir)?;
 
         // Try each password, because during a rotation the server may know only one of them.
         let mut reply = Ok(Value::OK);
         for password in passwords.iter().take(MAX_PASSWORDS) {
-            reply = remote.ask(&["AUTH", password]);
+            reply = client.ask(&["AUTH", password]);
             if !reply
                 .as_ref()
                 .is_err_and(|error| error.to_string().starts_with("WRONGPASS"))
@@ -125,7 +125,7 @@ impl Target {
                 break;
             }
         }
-        reply.map(|_| remote)
+        reply.map(|_| client)
     }
 
     fn passwords(&self) -> Result<Vec<String>> {
@@ -182,31 +182,31 @@ fn reworded(reply: &str) -> String {
     text
 }
 
-pub struct Remote {
+pub struct RedisClient {
     address: String,
     socket: (Reader, Writer),
     input: BytesMut,
     runtime: Runtime,
 }
 
-impl Remote {
-    pub fn connect(address: &str, tls_dir: Option<&Path>) -> Result<Remote> {
+impl RedisClient {
+    pub fn connect(address: &str, tls_dir: Option<&Path>) -> Result<RedisClient> {
         let config = tls_dir
             .map(tls::of_client)
             .transpose()
             .map_err(|error| anyhow!(error))?;
-        Remote::connect_with(address, config)
+        RedisClient::connect_with(address, config)
     }
 
-    pub fn connect_with(address: &str, config: Option<Arc<ClientConfig>>) -> Result<Remote> {
-        Remote::connect_within(TIMEOUT, address, config)
+    pub fn connect_with(address: &str, config: Option<Arc<ClientConfig>>) -> Result<RedisClient> {
+        RedisClient::connect_within(TIMEOUT, address, config)
     }
 
     fn connect_within(
         time_limit: Duration,
         address: &str,
         config: Option<Arc<ClientConfig>>,
-    ) -> Result<Remote> {
+    ) -> Result<RedisClient> {
         let address = if address.starts_with(':') {
             format!("127.0.0.1{address}")
         } else {
@@ -226,7 +226,7 @@ impl Remote {
             .map_err(|_| {
                 anyhow!("can't connect to {address}: timed out, so it may be paused or partitioned")
             })?;
-        Ok(Remote {
+        Ok(RedisClient {
             socket: socket.with_context(|| format!("can't connect to {address}{how}"))?,
             address,
             input: BytesMut::new(),
@@ -304,7 +304,7 @@ impl Remote {
 
 #[cfg(test)]
 mod tests {
-    use super::{Duration, Remote, Result, anyhow, tls};
+    use super::{Duration, RedisClient, Result, anyhow, tls};
     use crate::security::certificates;
     use std::net::TcpListener;
 
@@ -317,7 +317,7 @@ mod tests {
         let silent = TcpListener::bind("127.0.0.1:0")?;
         let address = silent.local_addr()?.to_string();
 
-        let result = Remote::connect_within(Duration::from_millis(50), &address, Some(config));
+        let result = RedisClient::connect_within(Duration::from_millis(50), &address, Some(config));
         let advice = "timed out, so it may be paused or partitioned";
         assert_eq!(
             result.err().map(|error| error.to_string()),

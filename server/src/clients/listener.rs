@@ -25,14 +25,14 @@ pub async fn accept(
     registry: Arc<Registry>,
 ) {
     let permits = Arc::new(Semaphore::new(registry.maxclients as usize));
-    let spare_permits = Arc::new(Semaphore::new(accept::SPARE_CLIENTS));
+    let reserved_permits = Arc::new(Semaphore::new(accept::RESERVED_CLIENTS));
     let mut last_id = 0;
 
     let mut open = |(socket, mut address): (TcpStream, SocketAddr), port: ClientPort| {
         last_id += 1;
         let Ok(permit) = Arc::clone(&permits).try_acquire_owned() else {
             registry.counts.rejected_connections.add(1);
-            match Arc::clone(&spare_permits).try_acquire_owned() {
+            match Arc::clone(&reserved_permits).try_acquire_owned() {
                 Ok(permit) if !port.only_sentinel => {
                     let tls = tls.clone();
                     let registry = Arc::clone(&registry);

@@ -4,8 +4,8 @@ use super::level_one::requests;
 use super::registry::{Client, Registry, protocol};
 use super::{REDIS_VERSION, config};
 use crate::backup::Backup;
-use crate::cluster::control_message::Order;
-use crate::inbox::{Asker, Event, Inquiry};
+use crate::cluster::control_message::AdminCommand;
+use crate::inbox::{Event, Inquiry, ReplyHandle};
 use crate::security::passwords::Right;
 use bytes::Bytes;
 use flotilla_cache::{NamedSettings, Operation, RedisCommand};
@@ -152,11 +152,11 @@ impl Session {
     /// Passes a question to the main loop, which replies later.
     fn inquire(&self, inquiry: Inquiry, caller: &Caller) -> Handled {
         let inbox = &self.registry.inbox;
-        let asker = Asker {
+        let handle = ReplyHandle {
             command: caller.command,
             inbox: inbox.clone(),
         };
-        inbox.send(Event::Inquiry(inquiry, asker));
+        inbox.send(Event::Inquiry(inquiry, handle));
         Handled::Later
     }
 
@@ -212,7 +212,7 @@ impl Session {
             (b"STATUS", []) => Inquiry::Status,
             (b"RECORD", args) => Inquiry::Record(args.to_vec()),
             (b"TRANSFER", to @ ([] | [_])) => {
-                Inquiry::Order(Order::Transfer(to.first().map(node).transpose()?))
+                Inquiry::AdminCommand(AdminCommand::Transfer(to.first().map(node).transpose()?))
             }
             (b"CHANGE", changes @ [_, ..]) if changes.len() % 2 == 0 => {
                 let mut add = Vec::new();
@@ -224,7 +224,7 @@ impl Session {
                         _ => return Err(Error::syntax()),
                     }
                 }
-                Inquiry::Order(Order::Change { add, remove })
+                Inquiry::AdminCommand(AdminCommand::Change { add, remove })
             }
             (b"BACKUP", []) => Inquiry::Backup(caller.written),
             (b"BACKUP", [next]) if next.eq_ignore_ascii_case(b"NEXT") => {

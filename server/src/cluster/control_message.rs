@@ -1,5 +1,5 @@
-//! What servers tell each other beside the messages of the core. It is JSON, so that releases can
-//! add to it: a server ignores a note that it can't read, and takes a missing field for empty.
+//! The messages that servers exchange beside those of the core. They are JSON, so that releases can
+//! add to them: a server ignores a message that it can't read, and takes a missing field for empty.
 
 use super::peer::{Frame, Link};
 use super::report::Report;
@@ -7,12 +7,13 @@ use serde::{Deserialize, Serialize};
 
 #[derive(Clone, Debug, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
-pub enum Note {
+pub enum ControlMessage {
     /// The sender's state. It is the first frame of a connection for messages, and is then sent
     /// twice a second.
     Report(Box<Report>),
-    /// An operator's order for the leader, with a number that `Done` repeats.
-    Order(u64, Order),
+    /// An operator's command for the leader, with a number that `Done` repeats.
+    #[serde(rename = "order")]
+    AdminCommand(u64, AdminCommand),
     Done(u64, Result<(), String>),
     /// The server's loop runs a long command, so it sends no reports.
     LongStep,
@@ -21,13 +22,13 @@ pub enum Note {
 /// What an operator asks of the leader.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
-pub enum Order {
+pub enum AdminCommand {
     Change { add: Vec<u32>, remove: Vec<u32> },
     Transfer(Option<u32>),
 }
 
-impl Note {
-    /// Sends the note, which may get lost. Release 0.1.0 gets none.
+impl ControlMessage {
+    /// Sends the message, which may get lost. Release 0.1.0 gets none.
     pub fn send(&self, link: &mut Link) {
         if link.knows_level_two() {
             link.send(&self.frame());
@@ -35,6 +36,6 @@ impl Note {
     }
 
     pub fn frame(&self) -> Frame {
-        Frame::Note(serde_json::to_string(self).expect("every note can be encoded"))
+        Frame::Note(serde_json::to_string(self).expect("every message can be encoded"))
     }
 }

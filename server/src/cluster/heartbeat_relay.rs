@@ -7,7 +7,7 @@
 //! because the core does no I/O. A loop that stands outside its steps may be blocked, so it gets
 //! only the patience that any leader without progress gets.
 
-use super::control_message::Note;
+use super::control_message::ControlMessage;
 use super::network::Network;
 use super::peer::{self, FIRST_RELEASED, Frame, Traffic};
 use crate::inbox::LONGEST_STEP;
@@ -31,8 +31,8 @@ const LONG_STEP: Duration = Duration::from_millis(250);
 /// after.
 const KEEP_CONNECTION: Duration = Duration::from_secs(5);
 
-/// The main loop's handle to the repeater thread, which ends when this is dropped.
-pub struct Repeater(Arc<Mutex<Latest>>);
+/// The main loop's handle to the relay thread, which ends when this is dropped.
+pub struct HeartbeatRelay(Arc<Mutex<Latest>>);
 
 struct Latest {
     /// When the main loop last let the sockets run. It does so at least once per heartbeat
@@ -59,8 +59,8 @@ fn lock(latest: &Mutex<Latest>) -> MutexGuard<'_, Latest> {
         .expect("nothing panics while it holds the lock")
 }
 
-impl Repeater {
-    pub fn start(network: Arc<Network>, interval: Duration) -> io::Result<Repeater> {
+impl HeartbeatRelay {
+    pub fn start(network: Arc<Network>, interval: Duration) -> io::Result<HeartbeatRelay> {
         let latest = Arc::new(Mutex::new(Latest {
             turn: Instant::now(),
             moved_at: Instant::now(),
@@ -73,7 +73,7 @@ impl Repeater {
         thread::Builder::new()
             .name("repeater".into())
             .spawn(move || runtime.block_on(run(network, interval, shared)))?;
-        Ok(Repeater(latest))
+        Ok(HeartbeatRelay(latest))
     }
 
     /// Notes that the main loop has let the sockets send, which it does only once per turn.
@@ -133,7 +133,7 @@ impl Latest {
                     frames.push(Frame::Message(envelope.clone()));
                 }
             }
-            frames.extend(is_in_long_step.then(|| Note::LongStep.frame()));
+            frames.extend(is_in_long_step.then(|| ControlMessage::LongStep.frame()));
             (version > FIRST_RELEASED && !frames.is_empty()).then_some(Repeated {
                 to,
                 version,
@@ -243,10 +243,10 @@ mod tests {
         let network = Network::new(ClusterId(1), NodeId(2), None);
         network.set_address(NodeId(1), &other.local_addr()?.to_string());
         network.set_version(NodeId(1), 3);
-        let repeater = Repeater::start(network, Duration::from_millis(20))?;
+        let relay = HeartbeatRelay::start(network, Duration::from_millis(20))?;
 
         let answer = answer();
-        repeater.note(answer.clone(), false);
+        relay.note(answer.clone(), false);
         let mut socket = other.accept()?.0;
         let mut bytes = [0; 100];
         socket.read_exact(&mut bytes)?;
@@ -263,8 +263,8 @@ mod tests {
             );
         }
 
-        repeater.follow((Term(2), None));
-        assert!(lock(&repeater.0).messages.is_empty());
+        relay.follow((Term(2), None));
+        assert!(lock(&relay.0).messages.is_empty());
         Ok(())
     }
 
@@ -281,7 +281,7 @@ mod tests {
             };
             let (due, _) = latest.take_due([(NodeId(1), 4)].into(), Duration::from_millis(20));
             due.first()
-                .map(|repeat| repeat.frames.contains(&Note::LongStep.frame()))
+                .map(|repeat| repeat.frames.contains(&ControlMessage::LongStep.frame()))
         };
         let all = [
             repeats(1, false),

@@ -88,7 +88,7 @@ pub enum Frame {
     /// Follows the greeting since version 3. It comes back if the greeting was accepted. Later ones
     /// show that the connection works.
     Echo,
-    /// A note in JSON, since version 3: see `control_message.rs`.
+    /// A control message in JSON, since version 3: see `control_message.rs`.
     Note(String),
 }
 
@@ -103,7 +103,7 @@ pub struct Hello {
 /// What a connection carries.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub enum Traffic {
-    /// Raft's messages, and notes.
+    /// Raft's messages, and control messages.
     Messages,
     /// Forwarded requests of clients, and their answers.
     Requests,
@@ -171,7 +171,7 @@ impl Link {
         self.waiting_bytes() > CONGESTED_BYTES
     }
 
-    /// Tells whether the other server is newer than release 0.1.0, and so understands notes.
+    /// Tells whether the other server is newer than release 0.1.0, and so reads control messages.
     pub(crate) fn knows_level_two(&self) -> bool {
         self.version > FIRST_RELEASED
     }
@@ -450,7 +450,7 @@ async fn receive(
     reader.watcher = Some((Arc::clone(network), from));
     reader.silence = (reader.version > FIRST_RELEASED).then_some(SILENCE_ACCEPTED);
     let mut next = reader.next().await?;
-    // Only a sender that begins with an echo gets echoes. Release 0.1.0 and `heartbeat_relay.rs` don't.
+    // Only a sender that begins with an echo gets echoes. Release 0.1.0 and the relay don't.
     let echoes = next == Some(Frame::Echo);
     let mut link = start_writer(writer, echoes, &mut reader);
     if echoes {
@@ -474,9 +474,8 @@ async fn receive(
         let is_running = match (traffic, frame) {
             (_, Frame::Echo) => true,
             (Traffic::Messages, Frame::Message(envelope)) => inbox.send(Event::Message(envelope)),
-            (Traffic::Messages, Frame::Note(note)) => {
-                serde_json::from_str(&note).map_or(true, |note| inbox.send(Event::Note(from, note)))
-            }
+            (Traffic::Messages, Frame::Note(json)) => serde_json::from_str(&json)
+                .map_or(true, |message| inbox.send(Event::Control(from, message))),
             (Traffic::Requests, Frame::Request(request)) => inbox.send(Event::Request(request)),
             _ => return Err(io::Error::other("it sent a frame of the wrong kind")),
         };

@@ -1,18 +1,18 @@
 //! The loop's work for operators: reports between servers, alerts, readiness and backups.
 
-use super::admin_commands::Orders;
+use super::admin_commands::AdminCommands;
 use super::data_dir::{self, DirectoryWatch};
 use super::known_members::KnownMembers;
 use super::{Host, TURN_TIME};
 use crate::backup::Backup;
 use crate::cluster::announce::announcement;
 use crate::cluster::catch_up::CatchUps;
-use crate::cluster::control_message::Note;
+use crate::cluster::control_message::ControlMessage;
 use crate::cluster::network::Network;
 use crate::cluster::peer::Traffic;
 use crate::cluster::report::{self, Report};
 use crate::flight_recorder::directory::Folder;
-use crate::inbox::{Asker, Inbox, Inquiry, LONGEST_STEP};
+use crate::inbox::{Inbox, Inquiry, LONGEST_STEP, ReplyHandle};
 use crate::observability::status::Status;
 use crate::observability::{advice, alerts, info, metrics};
 use crate::security::renewal::Renewal;
@@ -30,11 +30,11 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use tracing::{info, warn};
 
-pub struct Operations {
+pub struct Admin {
     pub(super) network: Arc<Network>,
     inbox: Inbox,
     dir: PathBuf,
-    folder: DirectoryWatch,
+    watch: DirectoryWatch,
     founders: u32,
     /// See [`End::OtherFounders`](super::End::OtherFounders).
     pub other_founders: Option<u32>,
@@ -55,11 +55,11 @@ pub struct Operations {
     /// See [`Report::founded_at`].
     founded_at: Option<u64>,
     /// The requested backups, each with the index that must be applied first.
-    backups: Vec<(Index, Asker)>,
-    pub(super) orders: Orders,
+    backups: Vec<(Index, ReplyHandle)>,
+    pub(super) commands: AdminCommands,
 }
 
-impl Operations {
+impl Admin {
     pub fn new(
         settings: &ServerSettings,
         network: Arc<Network>,
@@ -67,10 +67,10 @@ impl Operations {
         founders: u32,
         monitor: Monitor,
         renewal: Renewal,
-    ) -> io::Result<Operations> {
+    ) -> io::Result<Admin> {
         let mut facts = HostFacts::default();
         facts.bootstraps_with = settings.bootstrap.then_some(settings.servers.len() as u32);
-        Ok(Operations {
+        Ok(Admin {
             network,
             inbox,
             facts,
@@ -83,7 +83,7 @@ impl Operations {
             clients_use_tls: settings.tls_clients,
             founded_at: data_dir::prepared_at(&settings.dir),
             dir: settings.dir.clone(),
-            folder: DirectoryWatch::start(&settings.dir)?,
+            watch: DirectoryWatch::start(&settings.dir)?,
             founders,
             other_founders: None,
             reports: BTreeMap::new(),
@@ -92,7 +92,7 @@ impl Operations {
             limits: LimitsLog::new(settings),
             catch_ups: CatchUps::default(),
             backups: Vec::new(),
-            orders: Orders::default(),
+            commands: AdminCommands::default(),
         })
     }
 
@@ -100,7 +100,7 @@ impl Operations {
     pub fn observe(&mut self, replica: &Replica, now: Instant) {
         let facts = &mut self.facts;
         facts.calendar = calendar();
-        facts.disk = self.folder.seen().usage;
+        facts.disk = self.watch.seen().usage;
         facts.certificate_end = self.network.tls.as_ref().map(|tls| tls.credentials().end);
         facts.renewal_failure = self.renewal.failure();
         facts.is_removed = self.readiness.is_removed(replica);
@@ -126,7 +126,7 @@ impl Operations {
 
     /// Returns why the server must stop, if its directory is gone.
     pub fn lost_directory(&self) -> Option<String> {
-        let is_gone = self.folder.seen().is_gone;
+        let is_gone = self.watch.seen().is_gone;
         is_gone.then(|| advice::lost_directory(&self.dir))
     }
 
@@ -139,7 +139,7 @@ impl Operations {
 
     pub fn note_event(&mut self, event: &Event) {
         if let Event::OperatorRefused { why } = event {
-            self.orders.refusal = Some(why.to_string());
+            self.commands.refusal = Some(why.to_string());
         }
     }
 
@@ -153,12 +153,12 @@ impl Operations {
 }
 
 impl Host {
-    pub(super) fn on_inquiry(&mut self, inquiry: Inquiry, asker: Asker) {
+    pub(super) fn on_inquiry(&mut self, inquiry: Inquiry, handle: ReplyHandle) {
         match inquiry {
             Inquiry::Info(sections) => {
                 // Its client may have left.
-                if let Some(session) = self.connections.host_mut(asker.command.connection()) {
-                    asker.reply(info::reply(
+                if let Some(session) = self.connections.host_mut(handle.command.connection()) {
+                    handle.reply(info::reply(
                         &sections,
                         (session.client.port, self.connections.describe_master()),
                         self.core.now(),
@@ -171,14 +171,15 @@ impl Host {
             Inquiry::ResetStats => {
                 let keys = self.core.replica().key_stats();
                 self.core.stats.reset(keys);
-                asker.reply(Value::OK);
+                handle.reply(Value::OK);
             }
-            Inquiry::Status => asker.reply(self.status_reply()),
+            Inquiry::Status => handle.reply(self.status_reply()),
             Inquiry::Record(args) => {
                 let Some(mark) = self.core.mark_recording() else {
-                    return asker.reply(Error::new("it records nothing: set `record_size`").into());
+                    return handle
+                        .reply(Error::new("it records nothing: set `record_size`").into());
                 };
-                let folder = Folder::of(&self.operations.dir);
+                let folder = Folder::of(&self.admin.dir);
                 tokio::task::spawn_blocking(move || {
                     // Without arguments, the reply lists the files and their sizes. The client
                     // reads only that much, so first wait until all steps so far are written.
@@ -187,26 +188,26 @@ impl Host {
                     } else {
                         folder.command(&args)
                     };
-                    asker.reply(reply.unwrap_or_else(Value::from))
+                    handle.reply(reply.unwrap_or_else(Value::from))
                 });
             }
-            Inquiry::Order(order) => self.on_order(order, asker),
-            Inquiry::Backup(entry) => self.operations.backups.push((entry, asker)),
+            Inquiry::AdminCommand(command) => self.on_admin_command(command, handle),
+            Inquiry::Backup(entry) => self.admin.backups.push((entry, handle)),
         }
     }
 
     /// Begins each requested backup whose entry has been applied.
     pub(super) fn begin_backups(&mut self) {
         let replica = self.core.replica();
-        self.operations.backups.retain(|(entry, asker)| {
-            let Some(session) = self.connections.host_mut(asker.command.connection()) else {
+        self.admin.backups.retain(|(entry, handle)| {
+            let Some(session) = self.connections.host_mut(handle.command.connection()) else {
                 return false;
             };
             if *entry > replica.applied().index {
                 return true;
             }
             let backup = Backup::new(self.cluster, replica.applied().index, replica.cache());
-            asker.reply(Value::Integer(backup.bytes as i64));
+            handle.reply(Value::Integer(backup.bytes as i64));
             session.backup = Some(backup.into());
             false
         });
@@ -214,31 +215,33 @@ impl Host {
 
     pub(super) fn on_connected(&mut self, to: NodeId) {
         info!(
-            peer = %to, address = %self.operations.network.address(to), event = "peer-connected",
+            peer = %to, address = %self.admin.network.address(to), event = "peer-connected",
             "peer connected"
         );
-        self.operations.monitor.on_connected(to, self.core.now());
-        self.tell(to, &Note::Report(self.report().into()));
+        self.admin.monitor.on_connected(to, self.core.now());
+        self.tell(to, &ControlMessage::Report(self.report().into()));
     }
 
-    /// Sends a note to another server. Returns false if there is no connection.
-    pub(super) fn tell(&mut self, to: NodeId, note: &Note) -> bool {
+    /// Sends a control message to another server. Returns false if there is no connection.
+    pub(super) fn tell(&mut self, to: NodeId, message: &ControlMessage) -> bool {
         let link = self
             .peers
             .get_mut(&(to, Traffic::Messages))
             .filter(|link| link.knows_level_two());
-        link.map(|link| note.send(link)).is_some()
+        link.map(|link| message.send(link)).is_some()
     }
 
-    pub(super) fn on_note(&mut self, from: NodeId, note: Note) {
-        match note {
-            Note::Report(report) => self.on_report(from, *report),
-            Note::Order(id, order) => self.on_forwarded_order(from, id, order),
-            Note::Done(id, result) => self.operations.orders.done(id, result),
-            Note::LongStep => {
-                self.operations.network.note_long_step(from);
+    pub(super) fn on_control_message(&mut self, from: NodeId, message: ControlMessage) {
+        match message {
+            ControlMessage::Report(report) => self.on_report(from, *report),
+            ControlMessage::AdminCommand(id, command) => {
+                self.on_forwarded_admin_command(from, id, command)
+            }
+            ControlMessage::Done(id, result) => self.admin.commands.done(id, result),
+            ControlMessage::LongStep => {
+                self.admin.network.note_long_step(from);
                 // Its latest report holds until the step ends.
-                if let Some((at, _)) = self.operations.reports.get_mut(&from) {
+                if let Some((at, _)) = self.admin.reports.get_mut(&from) {
                     *at = self.core.now();
                 }
             }
@@ -246,7 +249,7 @@ impl Host {
     }
 
     fn on_report(&mut self, from: NodeId, mut report: Report) {
-        let operations = &mut self.operations;
+        let admin = &mut self.admin;
         let last = self.core.replica().raft().log().last().index;
         if from == self.node {
             return warn!(
@@ -256,13 +259,11 @@ impl Host {
         }
 
         // The settings of a server that has moved name its present address.
-        operations
-            .network
-            .learn(from, &report.address, &operations.inbox);
+        admin.network.learn(from, &report.address, &admin.inbox);
         let now = self.core.now();
-        operations.duplicates.on_report(now, from, &report.address);
+        admin.duplicates.on_report(now, from, &report.address);
         if let Some(sentinel) = &report.sentinel {
-            operations.known_members.on_report(from.0, sentinel);
+            admin.known_members.on_report(from.0, sentinel);
         }
 
         let health = report.health.clone();
@@ -270,8 +271,8 @@ impl Host {
             let is_link_full = health
                 .as_ref()
                 .is_some_and(|health| health.working.contains(&self.node))
-                || operations.facts.connectivity.working.contains(&from);
-            operations
+                || admin.facts.connectivity.working.contains(&from);
+            admin
                 .round_trips
                 .on_report(now, self.node, from, times, is_link_full);
         }
@@ -281,51 +282,47 @@ impl Host {
         if let Some(announcement) = announcement(&report) {
             self.connections.announce(from, announcement);
         }
-        if let Some(other) = Founders::new(operations.founders).corrected_by(&peer, last) {
-            operations.other_founders = Some(other.count());
+        if let Some(other) = Founders::new(admin.founders).corrected_by(&peer, last) {
+            admin.other_founders = Some(other.count());
         }
 
         let replica = self.core.replica();
         if !peer.has_other_founding(replica) {
-            operations.readiness.on_report(&peer);
-            operations
+            admin.readiness.on_report(&peer);
+            admin
                 .monitor
                 .health
                 .on_report(from, peer.commit, health, now);
         }
         if peer.founding.is_some() && peer.founding == replica.founding() {
-            operations.founded_at = operations
-                .founded_at
-                .into_iter()
-                .chain(report.founded_at)
-                .min();
+            admin.founded_at = admin.founded_at.into_iter().chain(report.founded_at).min();
         }
 
-        operations.monitor.on_report(from, &peer, now);
-        operations.reports.insert(from, (now, report));
+        admin.monitor.on_report(from, &peer, now);
+        admin.reports.insert(from, (now, report));
     }
 
     pub(super) fn on_report_time(&mut self) {
         let now = self.core.now();
-        if now < self.operations.next_report {
+        if now < self.admin.next_report {
             return;
         }
-        let operations = &mut self.operations;
-        operations.next_report = now + PeerReport::PAUSE;
-        operations.facts.connectivity.writes = self.connections.client_writes();
-        operations.observe(self.core.replica(), now);
-        let health = &mut operations.monitor.health;
+        let admin = &mut self.admin;
+        admin.next_report = now + PeerReport::PAUSE;
+        admin.facts.connectivity.writes = self.connections.client_writes();
+        admin.observe(self.core.replica(), now);
+        let health = &mut admin.monitor.health;
         for input in health.take_inputs() {
             self.inputs.push(input);
         }
         self.connections.follow_health(health);
-        operations.orders.give_up(now);
+        admin.commands.give_up(now);
         self.send_reports();
     }
 
     pub(super) fn send_reports(&mut self) {
-        let times = Some(self.operations.round_trips.times(self.core.now()));
-        let note = Note::Report(Box::new(Report {
+        let times = Some(self.admin.round_trips.times(self.core.now()));
+        let message = ControlMessage::Report(Box::new(Report {
             times,
             ..self.report()
         }));
@@ -333,25 +330,25 @@ impl Host {
             .peers
             .iter_mut()
             .filter(|((_, traffic), _)| *traffic == Traffic::Messages);
-        links.for_each(|(_, link)| note.send(link));
+        links.for_each(|(_, link)| message.send(link));
     }
 
     pub(super) fn not_ready(&self) -> Option<&'static str> {
         let replica = self.core.replica();
         let now = self.core.now();
-        let why = self.operations.readiness.not_ready(replica, now);
-        let why = why.or_else(|| self.operations.monitor.health.not_ready(replica));
-        let facts = &self.operations.facts;
+        let why = self.admin.readiness.not_ready(replica, now);
+        let why = why.or_else(|| self.admin.monitor.health.not_ready(replica));
+        let facts = &self.admin.facts;
         let has_ended = facts
             .certificate_end
             .is_some_and(|end| end < facts.calendar);
-        let refuses_clients = has_ended && self.operations.clients_use_tls;
+        let refuses_clients = has_ended && self.admin.clients_use_tls;
         why.or(refuses_clients.then_some(NotReady::CertificateEnded))
             .map(NotReady::reason)
     }
 
     pub(super) fn explain_stop(&self, error: &StopError) -> String {
-        let Operations { dir, reports, .. } = &self.operations;
+        let Admin { dir, reports, .. } = &self.admin;
         advice::stopped(error, dir, &self.report(), |node| {
             Some(&reports.get(&node)?.1)
         })
@@ -359,11 +356,11 @@ impl Host {
 
     fn report(&self) -> Report {
         let replica = self.core.replica();
-        let operations = &self.operations;
+        let admin = &self.admin;
         let raft = replica.raft();
         let metrics = replica.metrics(self.core.now());
         let numbers = |nodes: &[NodeId]| nodes.iter().map(|node| node.0).collect();
-        let facts = &operations.facts;
+        let facts = &admin.facts;
         let standing = if facts.is_removed {
             Standing::NonMember
         } else {
@@ -372,11 +369,11 @@ impl Host {
 
         Report {
             node: self.node.0,
-            address: operations.network.address(self.node),
+            address: admin.network.address(self.node),
             listen: self.clients.address.to_string(),
             sentinel: Some(self.sentinel.clone()),
             level: replica.level().number(),
-            founders: operations.founders,
+            founders: admin.founders,
             role: metrics.role.name().into(),
             member_as: report::standing(standing).into(),
             term: metrics.term.0,
@@ -388,12 +385,7 @@ impl Host {
             not_ready: self.not_ready().map(String::from),
             disk_used_bytes: facts.disk.map_or(0, |disk| disk.used),
             disk_capacity_bytes: facts.disk.map_or(0, |disk| disk.capacity),
-            alerts: operations
-                .monitor
-                .alerts()
-                .iter()
-                .map(alerts::report)
-                .collect(),
+            alerts: admin.monitor.alerts().iter().map(alerts::report).collect(),
             voters: numbers(&raft.membership().all_voters()),
             learners: numbers(&raft.membership().learners),
             is_changing: raft.membership().wanted.is_some()
@@ -403,9 +395,9 @@ impl Host {
                 .iter()
                 .filter_map(|follower| Some((follower.node.0, follower.lag?)))
                 .collect(),
-            catching_up: operations.catch_ups.current.clone(),
+            catching_up: admin.catch_ups.current.clone(),
             removed: numbers(replica.removed_members()),
-            unreachable: operations
+            unreachable: admin
                 .network
                 .failures()
                 .into_iter()
@@ -413,11 +405,11 @@ impl Host {
                 .collect(),
             bootstraps_with: facts.bootstraps_with,
             founding: replica.founding().map(|id| id.to_string()),
-            founded_at: operations.founded_at,
+            founded_at: admin.founded_at,
             data_bytes: Some(replica.cache().bytes()),
             limits: (metrics.applied > Index::ZERO).then(|| Limits::of(replica.cache())),
             certificate_end: facts.certificate_end.map(|end| end.0 / 1_000_000),
-            health: Some(operations.monitor.health.report().clone()),
+            health: Some(admin.monitor.health.report().clone()),
             ..Report::of_this_release()
         }
     }
@@ -427,12 +419,12 @@ impl Host {
     }
 
     fn status(&self) -> Status {
-        let operations = &self.operations;
+        let admin = &self.admin;
         let own = self.report();
-        let others = operations
+        let others = admin
             .reports
             .keys()
-            .filter_map(|node| operations.report_of(*node, self.core.now()));
+            .filter_map(|node| admin.report_of(*node, self.core.now()));
         let mut servers = Vec::from_iter(others.cloned().chain([own.clone()]));
 
         // Members without a recent report get a placeholder.
@@ -452,7 +444,7 @@ impl Host {
             };
             Report {
                 node,
-                address: operations.network.address(NodeId(node)),
+                address: admin.network.address(NodeId(node)),
                 role: role.into(),
                 version: version.into(),
                 ..Report::default()

@@ -1,9 +1,9 @@
-//! Changes of the members and of the leader. Any server takes an operator's order, and passes it on
-//! to the leader.
+//! Membership changes and leadership transfers. Any server accepts an operator's command, and
+//! forwards it to the leader.
 
 use super::Host;
-use crate::cluster::control_message::{Note, Order};
-use crate::inbox::Asker;
+use crate::cluster::control_message::{AdminCommand, ControlMessage};
+use crate::inbox::ReplyHandle;
 use crate::observability::advice::NO_MAJORITY;
 use flotilla_raft::MembershipChange;
 use flotilla_redis::{Error, Value};
@@ -12,33 +12,33 @@ use flotilla_replica::internal::Input;
 use flotilla_types::{Duration, Instant, Level, NodeId};
 use std::collections::BTreeMap;
 
-/// How long to wait for the leader's answer to a forwarded order.
-const ORDER_TIMEOUT: Duration = Duration::secs(3);
+/// How long to wait for the leader's answer to a forwarded command.
+const FORWARD_TIMEOUT: Duration = Duration::secs(3);
 
 #[derive(Default)]
-pub struct Orders {
-    /// The orders that were forwarded to the leader and await its answer, each with when it was
+pub struct AdminCommands {
+    /// The commands that were forwarded to the leader and await its answer, each with when it was
     /// sent.
-    forwarded: BTreeMap<u64, (Instant, Asker)>,
-    /// Whose order is among the inputs of the next step.
+    forwarded: BTreeMap<u64, (Instant, ReplyHandle)>,
+    /// Whose command is among the inputs of the next step.
     current: Option<Origin>,
     /// Why that step refused it.
     pub(super) refusal: Option<String>,
 }
 
 enum Origin {
-    Client(Asker),
+    Client(ReplyHandle),
     Server(NodeId, u64),
 }
 
-fn reply(asker: Asker, result: Result<(), String>) {
-    asker.reply(result.map_or_else(|why| Error::new(why).into(), |()| Value::OK));
+fn reply(handle: ReplyHandle, result: Result<(), String>) {
+    handle.reply(result.map_or_else(|why| Error::new(why).into(), |()| Value::OK));
 }
 
-impl Orders {
+impl AdminCommands {
     pub(super) fn done(&mut self, id: u64, result: Result<(), String>) {
-        if let Some((_, asker)) = self.forwarded.remove(&id) {
-            reply(asker, result);
+        if let Some((_, handle)) = self.forwarded.remove(&id) {
+            reply(handle, result);
         }
     }
 
@@ -46,84 +46,93 @@ impl Orders {
         let late = self
             .forwarded
             .iter()
-            .filter(|(_, (since, _))| now.since(*since) > ORDER_TIMEOUT);
+            .filter(|(_, (since, _))| now.since(*since) > FORWARD_TIMEOUT);
         for id in Vec::from_iter(late.map(|(id, _)| *id)) {
-            if let Some((_, asker)) = self.forwarded.remove(&id) {
+            if let Some((_, handle)) = self.forwarded.remove(&id) {
                 let why = "UNCERTAIN the leader did not answer. `flotilla status` shows whether it has begun";
-                asker.reply(Error(why.into()).into());
+                handle.reply(Error(why.into()).into());
             }
         }
     }
 }
 
 impl Host {
-    pub(super) fn on_order(&mut self, order: Order, asker: Asker) {
+    pub(super) fn on_admin_command(&mut self, command: AdminCommand, handle: ReplyHandle) {
         let now = self.core.now();
         let id = crate::random();
         // A server that is no member hears of the leader only in reports.
         let reported = self
             .peers
             .keys()
-            .filter_map(|(node, _)| self.operations.report_of(*node, now))
+            .filter_map(|(node, _)| self.admin.report_of(*node, now))
             .filter(|report| report.leader == Some(report.node));
         let reported = reported
             .max_by_key(|report| report.term)
             .map(|report| NodeId(report.node));
 
         match self.core.replica().metrics(now).leader.or(reported) {
-            Some(leader) if leader == self.node => self.begin_order(order, Origin::Client(asker)),
-            Some(leader) if self.tell(leader, &Note::Order(id, order)) => {
-                drop(self.operations.orders.forwarded.insert(id, (now, asker)))
+            Some(leader) if leader == self.node => {
+                self.begin_admin_command(command, Origin::Client(handle))
+            }
+            Some(leader) if self.tell(leader, &ControlMessage::AdminCommand(id, command)) => {
+                drop(self.admin.commands.forwarded.insert(id, (now, handle)))
             }
             Some(leader) => reply(
-                asker,
+                handle,
                 Err(format!(
                     "this server can't reach the leader {leader}, or that has an older release"
                 )),
             ),
             None => reply(
-                asker,
+                handle,
                 Err(format!("this server knows no leader. {NO_MAJORITY}")),
             ),
         }
     }
 
-    pub(super) fn on_forwarded_order(&mut self, from: NodeId, id: u64, order: Order) {
-        self.begin_order(order, Origin::Server(from, id));
+    pub(super) fn on_forwarded_admin_command(
+        &mut self,
+        from: NodeId,
+        id: u64,
+        command: AdminCommand,
+    ) {
+        self.begin_admin_command(command, Origin::Server(from, id));
     }
 
-    fn begin_order(&mut self, order: Order, origin: Origin) {
-        let command = match order {
-            _ if self.operations.orders.current.is_some() => {
+    fn begin_admin_command(&mut self, command: AdminCommand, origin: Origin) {
+        let planned = match command {
+            _ if self.admin.commands.current.is_some() => {
                 Err("another order is in progress".into())
             }
-            Order::Transfer(to) => Ok(OperatorCommand::TransferLeadership { to: to.map(NodeId) }),
-            Order::Change { add, remove } => self
+            AdminCommand::Transfer(to) => {
+                Ok(OperatorCommand::TransferLeadership { to: to.map(NodeId) })
+            }
+            AdminCommand::Change { add, remove } => self
                 .change(&add, &remove)
                 .map(OperatorCommand::ChangeMembership),
         };
-        match command {
+        match planned {
             Ok(command) => {
                 self.inputs.push(Input::Operator(command));
-                self.operations.orders.current = Some(origin);
+                self.admin.commands.current = Some(origin);
             }
             Err(why) => self.answer(origin, Err(why)),
         }
     }
 
-    /// Answers the current order. Call it after the step that has handled the order.
-    pub(super) fn answer_order(&mut self) {
-        let orders = &mut self.operations.orders;
-        let refusal = orders.refusal.take();
-        if let Some(origin) = orders.current.take() {
+    /// Answers the current command. Call it after the step that has handled the command.
+    pub(super) fn answer_admin_command(&mut self) {
+        let commands = &mut self.admin.commands;
+        let refusal = commands.refusal.take();
+        if let Some(origin) = commands.current.take() {
             self.answer(origin, refusal.map_or(Ok(()), Err));
         }
     }
 
     fn answer(&mut self, origin: Origin, result: Result<(), String>) {
         match origin {
-            Origin::Client(asker) => reply(asker, result),
-            Origin::Server(node, id) => drop(self.tell(node, &Note::Done(id, result))),
+            Origin::Client(handle) => reply(handle, result),
+            Origin::Server(node, id) => drop(self.tell(node, &ControlMessage::Done(id, result))),
         }
     }
 
@@ -131,21 +140,21 @@ impl Host {
         let now = self.core.now();
         let nodes = |numbers: &[u32]| Vec::from_iter(numbers.iter().copied().map(NodeId));
         let highest_level = |node| {
-            let report = self.operations.report_of(node, now)?;
+            let report = self.admin.report_of(node, now)?;
             // Only release 0.2.0, which has level 2, reports no highest level.
             Some(report.highest_level.unwrap_or(Level::TWO.number()))
         };
-        let order = self.core.replica().member_order(
+        let request = self.core.replica().member_order(
             &nodes(add),
             &nodes(remove),
             highest_level,
-            &self.operations.monitor.health,
+            &self.admin.monitor.health,
         );
-        let planned = self.core.replica().plan_change(now, &order);
+        let planned = self.core.replica().plan_change(now, &request);
 
         // A new server with wrong settings or certificates is the most useful error, so it comes
         // first.
-        let failures = self.operations.network.failures();
+        let failures = self.admin.network.failures();
         let mut of_added = add.iter().filter_map(|node| failures.get(node));
         match of_added.find(|failure| failure.is_refusal) {
             Some(failure) => Err(failure.why.clone()),

@@ -1,6 +1,6 @@
 //! Exchanges reports with the other servers until [`Bootstrap`] knows whether the cluster is new.
 
-use crate::cluster::control_message::Note;
+use crate::cluster::control_message::ControlMessage;
 use crate::cluster::network::Network;
 use crate::cluster::peer::Traffic;
 use crate::cluster::report::Report;
@@ -67,14 +67,14 @@ pub async fn is_new_cluster(
                     mut link,
                 } => {
                     if traffic == Traffic::Messages {
-                        Note::Report(own.clone().into()).send(&mut link);
+                        ControlMessage::Report(own.clone().into()).send(&mut link);
                         link.flush();
                     }
                     // Keep the link, because dropping it closes the connection.
                     links.insert((to, Some(traffic)), link);
                 }
                 Event::Accepted { from, link, .. } => drop(links.insert((from, None), link)),
-                Event::Note(from, Note::Report(report)) => {
+                Event::Control(from, ControlMessage::Report(report)) => {
                     bootstrap.on_report(from, &PeerReport::from(&*report))
                 }
                 Event::Metrics(answer) => drop(answer.send(metrics::before_start())),

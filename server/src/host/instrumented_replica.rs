@@ -21,7 +21,7 @@ const STEP_PRECISION: Duration = Duration::millis(1);
 const LONG_STEP: Duration = Duration::millis(20);
 const MOSTLY_PAUSED: u64 = 32;
 
-pub struct TimedReplica {
+pub struct InstrumentedReplica {
     replica: Replica,
     clock: Clock,
     recorder: Option<QueuedRecorder>,
@@ -35,7 +35,7 @@ pub struct TimedReplica {
     pub stats: Stats,
 }
 
-impl TimedReplica {
+impl InstrumentedReplica {
     pub fn start(
         start: &Start,
         overrides: &CacheOverrides,
@@ -43,7 +43,7 @@ impl TimedReplica {
         clock: Clock,
         recorder: Option<QueuedRecorder>,
         mut flight_recorder: Option<FlightRecorder>,
-    ) -> Result<TimedReplica, StartError> {
+    ) -> Result<InstrumentedReplica, StartError> {
         let mut effects = Effects::default();
         let mut setup = start.setup(overrides);
         if let Some(recorder) = &flight_recorder {
@@ -55,7 +55,7 @@ impl TimedReplica {
             recorder.started(&effects);
         }
 
-        Ok(TimedReplica {
+        Ok(InstrumentedReplica {
             replica,
             clock,
             recorder,

@@ -1,18 +1,18 @@
 //! Starts one server, and starts it again if the cluster continues without its incarnation. An
 //! incarnation is a server's identity until it loses data.
 
-use super::admin::Operations;
+use super::admin::Admin;
 use super::bootstrap::is_new_cluster;
 use super::data_dir;
 use super::eviction_model::ModelThread;
-use super::instrumented_replica::TimedReplica;
+use super::instrumented_replica::InstrumentedReplica;
 use super::ports::Port;
 use crate::clients::budget::Budget;
 use crate::clients::listener::{self, Listener};
 use crate::clients::registry::{ClientPort, Registry};
 use crate::clients::session::Session;
 use crate::cluster::announce::SentinelReport;
-use crate::cluster::heartbeat_relay::Repeater;
+use crate::cluster::heartbeat_relay::HeartbeatRelay;
 use crate::cluster::network::Network;
 use crate::disk::DiskThreads;
 use crate::flight_recorder::FlightRecorder;
@@ -285,7 +285,7 @@ async fn run(
         path: settings.dir.clone(),
         error,
     })?;
-    let replica = TimedReplica::start(
+    let replica = InstrumentedReplica::start(
         &start,
         &settings.cache,
         &disk,
@@ -319,14 +319,13 @@ async fn run(
         std::time::Duration::from_micros(settings.core.raft.heartbeat_interval.as_micros());
     let threads = Threads {
         model: ModelThread::start(settings.model_url.clone(), inbox.clone())?,
-        repeater: Repeater::start(Arc::clone(&network), interval)?,
+        relay: HeartbeatRelay::start(Arc::clone(&network), interval)?,
         probes,
     };
     let monitor = Monitor::new(replica.replica(), clock.now());
-    let mut operations =
-        Operations::new(settings, network, inbox.clone(), founders, monitor, renewal)?;
-    operations.logged_alerts.append(logged_alerts);
-    operations.observe(replica.replica(), clock.now());
+    let mut admin = Admin::new(settings, network, inbox.clone(), founders, monitor, renewal)?;
+    admin.logged_alerts.append(logged_alerts);
+    admin.observe(replica.replica(), clock.now());
     tokio::spawn(async move {
         // An error means that no request to stop can come any more.
         if stop.wait_for(|stop| *stop).await.is_ok() {
@@ -353,7 +352,7 @@ async fn run(
         (disk, threads),
         (connections, SentinelReport::new(settings)),
         registry,
-        operations,
+        admin,
     );
     // Run the loop as a task, which runs right after the task that wakes it. The runtime's own
     // future would wait until the sockets are polled again.

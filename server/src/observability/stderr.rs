@@ -2,7 +2,7 @@
 //! block.
 
 use super::journald::with_priority;
-use crate::system::background_writer::Queue;
+use crate::system::background_writer::BackgroundWriter;
 use std::backtrace::{Backtrace, BacktraceStatus};
 use std::io::{self, Write};
 use std::sync::OnceLock;
@@ -12,7 +12,7 @@ use tracing::{Level, warn};
 
 const MAX_QUEUED_BYTES: usize = 1 << 20;
 
-static QUEUE: OnceLock<Queue<Vec<u8>>> = OnceLock::new();
+static QUEUE: OnceLock<BackgroundWriter<Vec<u8>>> = OnceLock::new();
 static DROPPED: AtomicU64 = AtomicU64::new(0);
 
 /// A writer to the standard error. Each write must be a whole line.
@@ -41,7 +41,7 @@ impl Write for Output {
 /// Starts the thread that prints, so that no other thread blocks on output. The program must
 /// [`drain`] the queue before it ends.
 pub fn start_queue() -> io::Result<()> {
-    let queue = Queue::start("output", MAX_QUEUED_BYTES, |line: Vec<u8>| print(&line))?;
+    let queue = BackgroundWriter::start("output", MAX_QUEUED_BYTES, |line: Vec<u8>| print(&line))?;
     let queue = QUEUE.get_or_init(|| queue);
     // Print panics through the queue too. The default hook would print ahead of queued lines, and
     // hang if the output is blocked.
@@ -62,7 +62,7 @@ pub fn start_queue() -> io::Result<()> {
 fn print(line: &[u8]) {
     // The reader of the output may have closed it.
     let _ = io::stderr().write_all(line);
-    if QUEUE.get().is_some_and(Queue::is_empty)
+    if QUEUE.get().is_some_and(BackgroundWriter::is_empty)
         && let count @ 1.. = DROPPED.swap(0, Relaxed)
     {
         warn!(

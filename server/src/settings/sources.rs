@@ -12,6 +12,7 @@ use std::path::{Path, PathBuf};
 
 /// Settings as texts, each with the place that it comes from.
 #[derive(Clone, Default)]
+#[doc(alias = "raw settings")]
 pub struct Given {
     pub(super) texts: BTreeMap<String, (String, String)>,
     /// The name of the file that was read, and its directory.

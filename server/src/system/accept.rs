@@ -22,7 +22,7 @@ const MAX_BACKLOG: usize = 4_096;
 const OWN_FILES: u64 = 48;
 
 /// Connections beyond `maxclients`, for `flotilla status`.
-pub const SPARE_CLIENTS: usize = 4;
+pub const RESERVED_CLIENTS: usize = 4;
 
 /// How many connections one server accepts from each other one, also those that are about to be
 /// replaced.
@@ -68,7 +68,7 @@ pub fn backlog(listener: &TcpListener) -> impl Iterator<Item = (TcpStream, Socke
 
 /// Raises the limit of open files as far as `wanted` clients need, and returns how many fit.
 pub fn room_for_clients(wanted: u64, servers: usize) -> u64 {
-    let reserve = OWN_FILES + (SPARE_CLIENTS + servers * (PER_SERVER + TO_SERVER)) as u64;
+    let reserve = OWN_FILES + (RESERVED_CLIENTS + servers * (PER_SERVER + TO_SERVER)) as u64;
     let limit = raise_open_files(wanted + reserve);
     let room = limit.saturating_sub(reserve).clamp(1, wanted);
     if room < wanted {

@@ -10,7 +10,7 @@ const FLUSH_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// The queue of a writing thread. Pushing never blocks: the owner decides what to drop while it is
 /// full.
-pub struct Queue<T> {
+pub struct BackgroundWriter<T> {
     tasks: mpsc::Sender<Task<T>>,
     /// The size of the items that the thread has not begun.
     bytes: Arc<AtomicUsize>,
@@ -32,12 +32,12 @@ impl Mark {
     }
 }
 
-impl<T: Send + 'static> Queue<T> {
+impl<T: Send + 'static> BackgroundWriter<T> {
     pub fn start(
         name: &str,
         max_bytes: usize,
         mut write: impl FnMut(T) + Send + 'static,
-    ) -> io::Result<Queue<T>> {
+    ) -> io::Result<BackgroundWriter<T>> {
         let (tasks, waiting) = mpsc::channel();
         let bytes = Arc::new(AtomicUsize::new(0));
         let queued = Arc::clone(&bytes);
@@ -54,7 +54,7 @@ impl<T: Send + 'static> Queue<T> {
             }
         })?;
 
-        Ok(Queue {
+        Ok(BackgroundWriter {
             tasks,
             bytes,
             max_bytes,

@@ -3,7 +3,7 @@
 use super::source::Info;
 use super::{Command, Key, command, now_ms, transaction};
 use crate::cli::progress::Progress;
-use crate::cli::redis_client::Remote;
+use crate::cli::redis_client::RedisClient;
 use anyhow::{Result, bail};
 use flotilla_redis::Value;
 
@@ -20,18 +20,18 @@ const EXISTS_BYTES: usize = 128 << 10;
 const BATCH_KEYS: usize = 5_000;
 
 pub struct Destination {
-    remote: Remote,
+    client: RedisClient,
     pub value_bytes: u64,
     pub has_groups: bool,
     evicted_before: u64,
 }
 
 impl Destination {
-    pub fn new(mut remote: Remote) -> Result<Destination> {
+    pub fn new(mut client: RedisClient) -> Result<Destination> {
         // Fail early if the cluster can't serve a read, or wants a password.
-        remote.ask(&["DBSIZE"])?;
-        let info = Info::of(&mut remote)?;
-        let limit: Option<u64> = match remote.ask(&["CONFIG", "GET", "cache.value_bytes"]) {
+        client.ask(&["DBSIZE"])?;
+        let info = Info::of(&mut client)?;
+        let limit: Option<u64> = match client.ask(&["CONFIG", "GET", "cache.value_bytes"]) {
             Ok(Value::Array(pair)) => match &pair[..] {
                 [_, Value::Bulk(digits)] => String::from_utf8_lossy(digits).parse().ok(),
                 _ => None,
@@ -39,7 +39,7 @@ impl Destination {
             _ => None,
         };
         Ok(Destination {
-            remote,
+            client,
             value_bytes: limit.unwrap_or(ASSUMED_VALUE_BYTES),
             has_groups: info.has_groups(),
             evicted_before: info.number("evicted_keys").unwrap_or(0),
@@ -47,14 +47,14 @@ impl Destination {
     }
 
     pub fn ask(&mut self, database: u64, commands: &[Command]) -> Result<Vec<Value>> {
-        self.remote.ask(&["SELECT", &database.to_string()])?;
-        self.remote.ask_all(commands)
+        self.client.ask(&["SELECT", &database.to_string()])?;
+        self.client.ask_all(commands)
     }
 
     /// Counts the evictions since the import began. A follower may count too few, if it lags or
     /// installs a snapshot.
     pub fn evicted(&mut self) -> Result<u64> {
-        let evicted = Info::of(&mut self.remote)?.number("evicted_keys");
+        let evicted = Info::of(&mut self.client)?.number("evicted_keys");
         Ok(evicted.unwrap_or(0).saturating_sub(self.evicted_before))
     }
 

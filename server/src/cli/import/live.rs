@@ -6,7 +6,7 @@ mod streams;
 
 use super::source::Info;
 use super::{Command, Each, FIELD_EXPIRY, FUNCTIONS, Found, Key, command, now_ms, too_long, word};
-use crate::cli::redis_client::Remote;
+use crate::cli::redis_client::RedisClient;
 use anyhow::{Context, Result, ensure};
 use bytes::Bytes;
 use flotilla_redis::Value;
@@ -20,7 +20,7 @@ const MAX_PAGE: usize = 2_000;
 const PAGE_BYTES: usize = 1 << 20;
 
 struct Database<'a> {
-    redis: &'a mut Remote,
+    redis: &'a mut RedisClient,
     number: u64,
     value_bytes: u64,
     has_groups: bool,
@@ -39,7 +39,12 @@ enum Kind {
 
 /// Reports the keys of all databases, or of the database `only`, to `each`. It fetches at most
 /// `value_bytes + 1` bytes of a string.
-pub fn read(mut redis: Remote, only: Option<u64>, value_bytes: u64, each: Each<'_>) -> Result<()> {
+pub fn read(
+    mut redis: RedisClient,
+    only: Option<u64>,
+    value_bytes: u64,
+    each: Each<'_>,
+) -> Result<()> {
     let info = Info::of(&mut redis)
         .context("can't read from Redis; if it needs a password, set REDISCLI_AUTH")?;
     if let Some(why) = why_partial(&mut redis, &info)? {
@@ -74,7 +79,7 @@ pub fn read(mut redis: Remote, only: Option<u64>, value_bytes: u64, each: Each<'
 }
 
 /// Returns why the source has only a part of the data, if so. Fails if it has none to read.
-fn why_partial(redis: &mut Remote, info: &Info) -> Result<Option<String>> {
+fn why_partial(redis: &mut RedisClient, info: &Info) -> Result<Option<String>> {
     ensure!(
         info.get("redis_mode").or(info.get("server_mode")) != Some("sentinel"),
         "the source is a Sentinel, which has no keys: import from its master"

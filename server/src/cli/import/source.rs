@@ -1,6 +1,6 @@
 //! Connects to the Redis that a URL names, and reads a server's INFO.
 
-use crate::cli::redis_client::{Remote, with_port};
+use crate::cli::redis_client::{RedisClient, with_port};
 use crate::security::credentials::reason;
 use crate::security::tls;
 use crate::system::files::read_text;
@@ -93,7 +93,7 @@ pub fn connect(
     scheme: &str,
     address: &str,
     certificates: &Certificates,
-) -> Result<(Remote, Option<u64>)> {
+) -> Result<(RedisClient, Option<u64>)> {
     let (config, advice) = match scheme {
         "redis" | "valkey" => (
             None,
@@ -118,13 +118,12 @@ pub fn connect(
     let only = (!only.is_empty()).then(|| only.parse::<u64>()).transpose();
     let only = only.context("only a database number may follow the address")?;
 
-    let mut redis =
-        Remote::connect_with(&with_port(address), config).map_err(|error| {
-            match error.downcast_ref().and_then(tls::refused_certificate) {
-                Some(cause) => refusal("the source", cause),
-                None => error.context(advice),
-            }
-        })?;
+    let mut redis = RedisClient::connect_with(&with_port(address), config).map_err(|error| {
+        match error.downcast_ref().and_then(tls::refused_certificate) {
+            Some(cause) => refusal("the source", cause),
+            None => error.context(advice),
+        }
+    })?;
     // Send a PING, because a refusal of the client's certificate shows only after the handshake.
     // Any reply means that it was accepted.
     redis.ask_all(&[vec!["PING".into()]]).context(advice)?;
@@ -141,7 +140,7 @@ pub fn connect(
 pub struct Info(String);
 
 impl Info {
-    pub fn of(server: &mut Remote) -> Result<Info> {
+    pub fn of(server: &mut RedisClient) -> Result<Info> {
         match server.ask_all(&[vec!["INFO".into()]])?.remove(0) {
             Value::Bulk(text) => Ok(Info(String::from_utf8_lossy(&text).into())),
             other => bail!("unexpected reply to INFO: {other}"),
