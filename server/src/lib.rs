@@ -4,14 +4,23 @@
 //! crate gives them sockets, a disk and a clock. Start reading at `host.rs`, the main loop, and
 //! then at `clients/connection.rs`.
 //!
-//! | directory | what it does |
+//! The modules are layers. Each imports only from the rows below its own.
+//!
+//! | modules | contents |
 //! |---|---|
-//! | `cli` | the program: its commands, and its settings |
-//! | `host` | the main loop, the disk, and the model that predicts which keys to evict |
-//! | `clients` | Redis clients |
-//! | `cluster` | other servers |
-//! | `operators` | what a server tells about itself, and what it does for an operator |
-//! | `security` | passwords and TLS |
+//! | `cli`, `released` | The program's subcommands, and the API of earlier releases |
+//! | `host` | Startup, the main loop, admin commands and the eviction model |
+//! | `observability`, `flight_recorder` | INFO, logs, metrics and alerts; the recent steps |
+//! | `clients` | Connections of Redis clients |
+//! | `cluster`, `disk` | Connections between servers; the threads that use the disk |
+//! | `inbox`, `backup`, `record` | The main loop's event queue; two file formats |
+//! | `settings` | The table of settings, their sources and their validation |
+//! | `security` | Passwords and TLS |
+//! | `system`, `counters`, `format` | Clocks, files and DNS; histograms; sizes and times as text |
+//!
+//! There are two exceptions. `inbox` names the types of `clients` and `cluster` that its events
+//! carry, because one enum is simpler than a channel for each sender. `record` and `settings`
+//! import from `released`, whose items keep their public paths and define the digests of `record`.
 
 mod backup;
 mod cli;

@@ -6,7 +6,6 @@ use crate::format::date;
 use crate::host::data_dir;
 use crate::host::ports::Port;
 use crate::observability::alerts;
-use crate::security::tls::Tls;
 use crate::settings::warnings::warnings;
 use crate::settings::{ServerSettings, limits, policies};
 use crate::system::clock::calendar;
@@ -180,7 +179,7 @@ impl Check<'_> {
 
     fn certificate(&mut self) -> Result<()> {
         let settings = self.settings;
-        let Some(tls) = Tls::open(settings).map_err(Error::msg)? else {
+        let Some(tls) = settings.open_tls().map_err(Error::msg)? else {
             return Ok(());
         };
         match tls.serves_own_name() {

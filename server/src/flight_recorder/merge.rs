@@ -10,7 +10,7 @@ use bytes::Bytes;
 use flotilla_replica::internal::Input;
 use flotilla_replica::internal::recording::Record;
 use flotilla_replica::recording::{Header, MAGIC, encode, frame, message_key};
-use flotilla_types::{CalendarTime, Instant, NodeId};
+use flotilla_types::{CalendarTime, Duration, Instant, NodeId};
 use std::collections::{BTreeMap, HashMap, VecDeque};
 
 /// Sender, receiver and [`message_key`].
@@ -41,7 +41,7 @@ pub struct Merger {
 struct Server {
     items: VecDeque<Item>,
     /// How far its clock is put forward.
-    forward: u64,
+    clock_offset: Duration,
     checkpoint: Option<u64>,
     /// It was running when it was read.
     was_running: bool,
@@ -52,14 +52,22 @@ struct Item {
     node: NodeId,
     time: u64,
     record: Bytes,
-    is_start: bool,
-    is_end: bool,
-    is_kill: bool,
-    is_gap: bool,
+    kind: RecordKind,
     received: Vec<Key>,
     sent: Vec<Key>,
     /// For each of `sent`, the microseconds until it arrived, if it did.
     delays: Vec<Option<u64>>,
+}
+
+/// The kinds of records that merging tells apart.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum RecordKind {
+    /// The start of a server. A checkpoint doesn't count.
+    Start,
+    End,
+    Kill,
+    Gap,
+    Other,
 }
 
 #[derive(Clone, Default)]
@@ -90,6 +98,11 @@ struct Candidate {
 }
 
 impl Server {
+    /// Returns the time of one of its records on the common clock.
+    fn time_of(&self, item: &Item) -> u64 {
+        item.time + self.clock_offset.as_micros()
+    }
+
     /// Tells whether the record's messages may be copies of ones sent before the recording began.
     fn may_repeat_unrecorded(&self, time: CalendarTime, record: &Record) -> bool {
         let follows_checkpoint = self
@@ -129,10 +142,13 @@ impl Item {
             node,
             time: time.0,
             record: bytes.into_boxed_slice().into(),
-            is_start: matches!(record, Record::Begin(begin) if begin.checkpoint.is_none()),
-            is_end: *record == Record::End,
-            is_kill: *record == Record::Killed,
-            is_gap: *record == Record::Missing,
+            kind: match record {
+                Record::Begin(begin) if begin.checkpoint.is_none() => RecordKind::Start,
+                Record::End => RecordKind::End,
+                Record::Killed => RecordKind::Kill,
+                Record::Missing => RecordKind::Gap,
+                _ => RecordKind::Other,
+            },
             received: received.collect(),
             delays: vec![None; sent.len()],
             sent,
@@ -186,7 +202,7 @@ impl Merger {
         let mut trial = self.clone();
         trial.order(CalendarTime(u64::MAX));
         for (server, tried) in self.servers.values_mut().zip(trial.servers.values()) {
-            server.forward = tried.forward;
+            server.clock_offset = tried.clock_offset;
         }
     }
 
@@ -198,7 +214,7 @@ impl Merger {
             server
                 .items
                 .front()
-                .map(|first| (first.time + server.forward, first.is_start))
+                .map(|first| (server.time_of(first), first.kind == RecordKind::Start))
         });
         let mut firsts = Vec::from_iter(firsts);
         firsts.sort_unstable();
@@ -257,7 +273,7 @@ impl Merger {
             let item = server.items.front()?;
             Some(Candidate {
                 awaits_sender: item.received.iter().any(is_awaited),
-                time: item.time + server.forward,
+                time: server.time_of(item),
                 node: *node,
             })
         });
@@ -287,7 +303,8 @@ impl Merger {
             .iter()
             .map(|copy| copy.sent_at + 1)
             .fold(time, u64::max);
-        self.servers.entry(item.node).or_default().forward += arrived - time;
+        let server = self.servers.entry(item.node).or_default();
+        server.clock_offset = server.clock_offset + Duration(arrived - time);
         item.time = arrived.max(self.latest);
 
         for copy in copies {
@@ -344,7 +361,8 @@ impl Merger {
         {
             self.written += 1;
             // Put the end 5 ms later, to leave time for the last messages.
-            time = Instant(item.time.saturating_sub(began.0) + if item.is_end { 5_000 } else { 0 });
+            let is_end = item.kind == RecordKind::End;
+            time = Instant(item.time.saturating_sub(began.0) + if is_end { 5_000 } else { 0 });
             // Encode a `Timed` field by field, because its record is encoded already.
             frame(out, |out| {
                 encode(&(time, item.node, &item.delays), out);
@@ -517,7 +535,10 @@ mod tests {
             }
             merger.mark_unwritten();
             merger.order_to_end();
-            let found = merger.ordered.iter().any(|item| item.is_gap);
+            let found = merger
+                .ordered
+                .iter()
+                .any(|item| item.kind == RecordKind::Gap);
             assert_eq!(found, has_gap, "{last:?}, {count}, {pause}");
         }
     }
@@ -540,7 +561,12 @@ mod tests {
         }
 
         merger.order_to_end();
-        let all = Vec::from_iter(merger.ordered.iter().map(|item| (item.time, item.is_end)));
+        let all = Vec::from_iter(
+            merger
+                .ordered
+                .iter()
+                .map(|item| (item.time, item.kind == RecordKind::End)),
+        );
         assert_eq!(all, [(100, false), (200, false), (300, false), (300, true)]);
     }
 

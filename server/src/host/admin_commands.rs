@@ -70,23 +70,22 @@ impl Host {
             .max_by_key(|report| report.term)
             .map(|report| NodeId(report.node));
 
-        match self.core.replica().metrics(now).leader.or(reported) {
-            Some(leader) if leader == self.node => {
-                self.begin_admin_command(command, Origin::Client(handle))
-            }
-            Some(leader) if self.tell(leader, &ControlMessage::AdminCommand(id, command)) => {
-                drop(self.admin.commands.forwarded.insert(id, (now, handle)))
-            }
-            Some(leader) => reply(
-                handle,
-                Err(format!(
-                    "this server can't reach the leader {leader}, or that has an older release"
-                )),
-            ),
-            None => reply(
-                handle,
-                Err(format!("this server knows no leader. {NO_MAJORITY}")),
-            ),
+        let Some(leader) = self.core.replica().metrics(now).leader.or(reported) else {
+            let why = format!("this server knows no leader. {NO_MAJORITY}");
+            return reply(handle, Err(why));
+        };
+        if leader == self.node {
+            return self.begin_admin_command(command, Origin::Client(handle));
+        }
+
+        let is_sent = self.tell(leader, &ControlMessage::AdminCommand(id, command));
+        if is_sent {
+            self.admin.commands.forwarded.insert(id, (now, handle));
+        } else {
+            let why = format!(
+                "this server can't reach the leader {leader}, or that has an older release"
+            );
+            reply(handle, Err(why));
         }
     }
 

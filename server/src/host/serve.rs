@@ -151,7 +151,7 @@ fn serve_in_directory(
     mut record: Option<&Path>,
     stop: &watch::Receiver<bool>,
 ) -> Result<(), ServeError> {
-    let tls = Tls::open(settings).map_err(ServeError::Tls)?;
+    let tls = settings.open_tls().map_err(ServeError::Tls)?;
     if let Some(Err(why)) = tls.as_ref().map(|tls| tls.serves_own_name()) {
         warn!(event = "certificate-mismatch", "{why}");
     }

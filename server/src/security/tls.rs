@@ -2,7 +2,6 @@
 
 use super::credentials::{AUTHORITY, Credentials, Files, certificates, fault, read, roots};
 use crate::format::date;
-use crate::settings::ServerSettings;
 use crate::system::dns::{connect_to_any, host_of};
 use crate::system::lock;
 use std::error::Error;
@@ -53,21 +52,18 @@ pub fn client() -> Result<ConfigBuilder<ClientConfig, WantsVerifier>, Failure> {
 }
 
 impl Tls {
-    /// Loads the certificates, or returns `None` without `tls.dir`.
-    pub fn open(settings: &ServerSettings) -> Result<Option<Arc<Tls>>, String> {
-        let Some(dir) = &settings.tls_dir else {
-            return Ok(None);
-        };
+    /// Loads the certificates in `dir`, for the server that its peers reach at `address`.
+    pub fn open(dir: &Path, address: &str) -> Result<Arc<Tls>, String> {
         let files = Files::read(dir).map_err(|why| {
             format!("{why}. Copy it from the output directory of `flotilla certs`")
         })?;
         let credentials =
             Credentials::new(files).map_err(|why| format!("{}: {why}", dir.display()))?;
-        Ok(Some(Arc::new(Tls {
-            dir: dir.clone(),
-            host: host_of(&settings.address_of(settings.node)).into(),
+        Ok(Arc::new(Tls {
+            dir: dir.into(),
+            host: host_of(address).into(),
             in_use: Mutex::new(credentials.into()),
-        })))
+        }))
     }
 
     pub fn credentials(&self) -> Arc<Credentials> {

@@ -9,12 +9,14 @@ use super::client_timeouts::Timeouts;
 use super::values::{self, ModelUrl};
 use super::{Given, SettingsError};
 use crate::security::passwords::Passwords;
+use crate::security::tls::Tls;
 use flotilla_client::ConnectionsConfig;
 use flotilla_replica::{CacheOverrides, Config, Consistency};
 use flotilla_types::{ClusterId, Duration, NodeId};
 use std::collections::BTreeMap;
 use std::net::{Ipv4Addr, SocketAddr};
 use std::path::PathBuf;
+use std::sync::Arc;
 
 macro_rules! server_settings {
     (
@@ -154,6 +156,12 @@ impl ServerSettings {
             socket,
         }
         .to_string()
+    }
+
+    /// Loads the certificates, or returns `None` without `tls.dir`.
+    pub(crate) fn open_tls(&self) -> Result<Option<Arc<Tls>>, String> {
+        let open = |dir| Tls::open(dir, &self.address_of(self.node));
+        self.tls_dir.as_deref().map(open).transpose()
     }
 
     pub(crate) fn nodes(&self) -> impl Iterator<Item = NodeId> + use<> {

@@ -1,7 +1,7 @@
 //! Detects steps that a recorder had queued but not written. They show where another server has
 //! received a message that no record sends.
 
-use super::{Item, Key, Merger};
+use super::{Item, Key, Merger, RecordKind};
 use flotilla_replica::internal::recording::Record;
 use flotilla_types::{CalendarTime, NodeId};
 use std::collections::HashMap;
@@ -21,19 +21,20 @@ impl Merger {
             for index in 0..server.items.len() {
                 let item = &server.items[index];
                 let next = server.items.get(index + 1);
-                let falls_silent = next.is_none() && !server.was_running && !item.is_gap;
-                if !item.is_kill && !falls_silent {
+                let falls_silent =
+                    next.is_none() && !server.was_running && item.kind != RecordKind::Gap;
+                if item.kind != RecordKind::Kill && !falls_silent {
                     continue;
                 }
-                let until = next.map_or(u64::MAX, |next| next.time + server.forward);
-                let unrecorded = item.time + server.forward..until;
+                let until = next.map_or(u64::MAX, |next| server.time_of(next));
+                let unrecorded = server.time_of(item)..until;
                 let own = arrivals.iter().filter(|((from, ..), _)| from == node);
                 let mut times = Vec::from_iter(own.map(|(_, time)| *time));
                 times.retain(|time| unrecorded.contains(time));
                 times.sort_unstable();
                 let gap = Item::new(*node, CalendarTime(item.time), &Record::Missing);
                 match times[..] {
-                    [_, ..] if !item.is_kill => server.items.push_back(gap),
+                    [_, ..] if item.kind != RecordKind::Kill => server.items.push_back(gap),
                     [first, .., last]
                         if times.len() >= MANY_MESSAGES && last - first >= LONG_TIME =>
                     {
@@ -51,7 +52,7 @@ impl Merger {
         for server in self.servers.values() {
             for item in &server.items {
                 for key in self.unsent(item) {
-                    arrivals.entry(*key).or_insert(item.time + server.forward);
+                    arrivals.entry(*key).or_insert(server.time_of(item));
                 }
             }
         }
