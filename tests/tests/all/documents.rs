@@ -55,7 +55,7 @@ fn every_case_of_recovery_is_documented() {
 fn every_action_is_documented() {
     let mut text = String::new();
     for verb in Action::all_verbs() {
-        text += &format!("## `{}`\n\n{}\n\n", verb.name, for_new_cluster(&verb.about));
+        text += &format!("## `{}`\n\n{}\n\n", verb.name, verb.about);
         for field in &verb.fields {
             let name = format!(
                 "`{}`{}",
@@ -84,22 +84,6 @@ fn item(name: &str, value: &str, about: &str) -> String {
     format!("- {name}: {value}. {about}").trim_end().to_owned() + "\n"
 }
 
-/// Removes the remarks about older levels from a description. Only `docs/reference/levels.md`
-/// speaks of those.
-fn for_new_cluster(about: &str) -> String {
-    let changes = [
-        (" Requires feature level 2.", ""),
-        (" Requires feature level 3.", ""),
-        (" Requires feature level 7.", ""),
-        (" Values above 65,536 require feature level 3.", ""),
-        (" at level 2.", "."),
-        ("At feature level 2 or later, the ", "The "),
-        ("At feature level 3 or later, the ", "The "),
-    ];
-    let changes = changes.into_iter();
-    changes.fold(about.into(), |text, (from, to)| text.replace(from, to))
-}
-
 #[test]
 fn every_setting_of_a_scenario_is_documented() {
     let scenario = Scenario::new("Defaults", 1, 3);
@@ -115,7 +99,6 @@ fn every_setting_of_a_scenario_is_documented() {
     });
 
     let text = tables.join("\n");
-    assert!(!text.contains("level"), "`for_new_cluster` lacks a phrase");
     check("reference/scenario-settings.md", "the settings", &text);
 }
 
@@ -137,7 +120,7 @@ fn setting_row(setting: &Setting) -> String {
         setting.name,
         typed(&setting.given),
         accepted.trim_end(),
-        for_new_cluster(&setting.about)
+        setting.about
     )
 }
 
