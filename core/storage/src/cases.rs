@@ -129,19 +129,18 @@ cases! {
     OtherServer, "other-server", Refused,
         "A segment belongs to another server of this cluster; or there is no log, and a \
          snapshot does.",
-        "If two servers use the same data, both may vote with one memory. Give each server its \
-         own disk.",
+        "Two servers that share data could vote twice in one term. Give each server its own disk.",
         "docs/reference/recovery.md";
     OtherCluster, "other-cluster", VoteOnHold,
         "A segment belongs to another cluster; or there is no log, and a snapshot does.",
-        "The server sets this data aside and deletes nothing. If it had data of its own cluster, \
+        "The server quarantines this data and deletes nothing. If it had data of its own cluster, \
          the leader sends that again.",
         "docs/reference/recovery.md";
     EarlierIncarnation, "earlier-incarnation", SetAside,
         "Before the segments of the newest incarnation, there are segments of an earlier one or \
          of another cluster.",
-        "The newest incarnation wrote their intact entries again. A crash came before it set \
-         these files aside.",
+        "The newest incarnation wrote their intact entries again. It crashed before quarantining \
+         these files.",
         "docs/reference/recovery.md";
     StraySegment, "stray-segment", VoteOnHold,
         "After the segments of the newest incarnation, there is a segment of an earlier one or \
@@ -156,14 +155,14 @@ cases! {
         "docs/reference/recovery.md";
     TornTail, "torn-tail", Repaired,
         "The last write is incomplete, and nothing proves that another write began after it.",
-        "Mostly, a crash interrupted this write before it was durable, so the server never \
-         acknowledged it. If the disk damaged it later, the leader notices that acknowledged entries are \
-         missing, and the server begins a new incarnation.",
+        "The usual cause is a crash during the write, which the server therefore never \
+         acknowledged. If the disk damaged it later, the leader notices that acknowledged entries \
+         are missing, and the server begins a new incarnation.",
         "Protocol-Aware Recovery, FAST 2018";
     SegmentUnfinished, "segment-unfinished", Repaired,
         "A segment is empty or its header is incomplete, and nothing proves that another write \
          began after it.",
-        "The crash came while the server created the segment. Nothing in it was durable.",
+        "The server crashed while creating the segment. Nothing in it was durable.",
         "All File Systems Are Not Created Equal, OSDI 2014";
     Damage, "damage", VoteOnHold,
         "Bytes that were durable are damaged, and no snapshot covers them.",
@@ -227,8 +226,7 @@ cases! {
         "docs/reference/recovery.md";
     OldLog, "old-log", SetAside,
         "A new incarnation begins, and there are segments of the old one.",
-        "Their intact entries are in the new log. The rest can help a person to find out what \
-         happened.",
+        "Their intact entries are in the new log. The rest is kept for diagnosis.",
         "docs/reference/recovery.md";
 
     // Snapshots.
@@ -262,12 +260,12 @@ cases! {
         "docs/reference/recovery.md";
     SnapshotUnnamed, "snapshot-unnamed", SetAside,
         "The log does not name a snapshot file.",
-        "A snapshot counts once the log names it. The crash came before that, or a newer \
+        "A snapshot counts once the log names it. The server crashed before that, or a newer \
          snapshot replaced this one.",
         "docs/reference/recovery.md";
     SnapshotUnfinished, "snapshot-unfinished", SetAside,
         "A snapshot file still has its temporary name.",
-        "The crash came while the server wrote it.",
+        "The server crashed while writing it.",
         "docs/reference/recovery.md";
     SnapshotForeign, "snapshot-foreign", SetAside,
         "Beside this server's log, there is a snapshot of another server or another cluster.",
@@ -275,11 +273,11 @@ cases! {
         "docs/reference/recovery.md";
     SnapshotDamaged, "snapshot-damaged", SetAside,
         "A snapshot that the log names is damaged.",
-        "The server uses the one before, if the log reaches back to it.",
+        "The server uses the previous snapshot if the log reaches back to it.",
         "docs/reference/recovery.md";
     SnapshotMissing, "snapshot-missing", Repaired,
         "A snapshot that the log names is missing.",
-        "The server uses the one before, if the log reaches back to it.",
+        "The server uses the previous snapshot if the log reaches back to it.",
         "docs/reference/recovery.md";
     Gap, "gap", VoteOnHold,
         "Between the newest usable snapshot and the first entry of the log, entries are missing.",
@@ -294,13 +292,14 @@ cases! {
 
     // Since level 2.
     TakenBack, "taken-back", Repaired,
-        "A start with another cluster's id set this server's files aside, and it has stored nothing in its own cluster since.",
-        "The files are as the server left them, so it continues with them, and its vote counts. \
-         It sets the files of the other cluster aside.",
+        "A start with another cluster's id quarantined this server's files, and it has stored \
+         nothing in its own cluster since.",
+        "The files are as the server left them, so it continues with them, and its vote counts. It \
+         quarantines the other cluster's files.",
         "docs/reference/recovery.md";
     Diverged, "diverged", VoteOnHold,
         "A note on the disk says that this server's results differ from those of a majority.",
-        "The server sets all its data aside, and the leader sends a snapshot.",
+        "The server quarantines all its data, and the leader sends a snapshot.",
         "Chandra and others, Paxos Made Live, 6.2";
 }
 

@@ -9,7 +9,7 @@ use flotilla_core::redis::{COMMANDS, Command, Family, Run, commands_at, lacking_
 use flotilla_core::replica::internal::AlertKind;
 use flotilla_core::sim::internal::{Action, Scenario, editing};
 use flotilla_core::sim::{FieldKind, RunMode};
-use flotilla_core::storage::cases::{self, Row};
+use flotilla_core::storage::cases::{self, Outcome, Row};
 use flotilla_core::trace;
 use flotilla_core::types::internal::{Release, ValueKind, units};
 use flotilla_core::types::{KnownBug, Level, RuleKind, Setting, SettingKind, Settings};
@@ -41,10 +41,13 @@ fn cited(sources: &str) -> String {
 fn every_case_of_recovery_is_documented() {
     let row = |case: &Row| {
         let why = format!("{}{}", case.explanation, cited(case.source));
-        format!(
-            "`{}` | {} | {} | {why}",
-            case.id, case.situation, case.outcome
-        )
+        // The reference uses the same term as the server's log.
+        let outcome = if case.outcome == Outcome::SetAside {
+            "quarantined".to_string()
+        } else {
+            case.outcome.to_string()
+        };
+        format!("`{}` | {} | {outcome} | {why}", case.id, case.situation)
     };
     let head = "case | condition | outcome | explanation and remedy";
     let text = table(head, cases::all().iter().map(row));
