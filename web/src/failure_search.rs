@@ -57,7 +57,7 @@ impl ScenarioRun {
     }
 }
 
-/// Tests a reader's rule on random runs.
+/// Tests a custom rule on random runs.
 #[wasm_bindgen]
 pub struct RuleSearch(view::RuleSearch);
 

@@ -1,4 +1,4 @@
-//! Tests a reader's rules, the versions of Raft's rules that a learner writes, on random runs: does
+//! Tests custom rules, the versions of Raft's rules that a learner writes, on random runs: does
 //! a check fail, or does the cluster stop committing?
 //!
 //! The runs are the same for every rule and on every target, so the playground and a grader agree.
@@ -29,7 +29,7 @@ const SHRINK_RUNS: u64 = 300;
 const FEWEST_SERVERS: u32 = 3;
 
 open! {
-    /// What the runs say about a reader's rules.
+    /// What the runs say about custom rules.
     #[derive(Clone, Debug, PartialEq, Eq)]
     pub enum RuleVerdict {
         /// No run failed. That is no proof.
@@ -202,7 +202,7 @@ fn difficulty(found: &Counterexample) -> (bool, u64) {
     (needs_restart, found.step)
 }
 
-/// Tells whether the reader's rule caused the failure. A cluster without a majority commits nothing
+/// Tells whether the custom rule caused the failure. A cluster without a majority commits nothing
 /// under any rule. So Raft must pass the same actions.
 fn is_due_to_rule(found: &Counterexample) -> bool {
     let RuleFailure::NoProgress { .. } = found.failure else {

@@ -18,7 +18,7 @@ released! {
     #[derive(Clone, Debug, PartialEq, Eq)]
     pub struct Violation from open::Violation;
 
-    /// What went wrong in a run with a reader's rules. The failure of a check that was added after
+    /// What went wrong in a run with custom rules. The failure of a check that was added after
     /// 0.3.0 is reported as `NoProgress`.
     #[derive(Clone, Debug, PartialEq, Eq)]
     pub enum RuleFailure from open::RuleFailure;

@@ -244,7 +244,7 @@ open! {
             mutant: KnownBug,
             effect: BugEffect,
         },
-        /// A reader's rule decided otherwise than Raft.
+        /// A custom rule decided otherwise than Raft.
         RuleDiffers(RuleDecision),
         [later]
         /// Messages wait on the link to a follower, so the leader keeps fewer bytes in flight.
@@ -284,7 +284,7 @@ open! {
         },
         [since V0_7]
         /// A snapshot contradicts the log by the time it is stored, so the server doesn't use it.
-        /// Only an injected bug or a reader's rule leads to this.
+        /// Only an injected bug or a custom rule leads to this.
         SnapshotDiscarded {
             covers: Position,
         },

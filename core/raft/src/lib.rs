@@ -79,7 +79,7 @@
 //! | `paper/` | elections, replication, changes of members, snapshots and reads |
 //! | `dissertation/` | pre-votes, check-quorum, leases and leadership transfer |
 //! | `extensions/` | what Flotilla adds for lost data, slow disks and links, and jumping clocks |
-//! | `fault_injection/` | injected bugs and readers' rules, with which the playground breaks Raft |
+//! | `fault_injection/` | injected bugs and custom rules, with which the playground breaks Raft |
 //!
 //! A handler asks its rule, passes the answer through one call `deviate_*`, and acts. In a real
 //! server, that call and those named `bug_*` change nothing, so you can read past them.

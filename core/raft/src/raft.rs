@@ -81,7 +81,7 @@ pub struct Raft {
     pub(crate) incoming: Option<IncomingSnapshot>,
     /// The time of the latest input.
     pub(crate) latest: Instant,
-    /// The injected bugs and readers' rules that are on. A real server has none.
+    /// The injected bugs and custom rules that are on. A real server has none.
     #[serde(skip)]
     pub(crate) mutants: Mutants,
     /// See [`Raft::set_founding_command`].

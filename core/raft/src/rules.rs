@@ -3,7 +3,7 @@
 //! Each rule is a pure function: it takes what a server knows, and returns
 //! a decision with its reason. The other modules ask a rule, and then do
 //! what it says. "I" is the server that decides, and § is a section of the
-//! paper. Injected bugs and readers' own rules never stand here. They change
+//! paper. Injected bugs and custom rules never stand here. They change
 //! a rule's input or its answer, in `fault_injection/`.
 //!
 //! The page quotes these functions, so this file has short lines and is

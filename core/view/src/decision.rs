@@ -30,7 +30,7 @@ const RECOVERY: &str = "recovery";
 /// Returns the decision behind event `at` of a step. `world` is the state after that step.
 pub(crate) fn of(world: &World, step: &Step, at: usize) -> Option<DecisionView> {
     let direct = of_event(world, step, at)?;
-    // After an injected bug or a reader's rule has decided, a server emits the usual events, as if
+    // After an injected bug or a custom rule has decided, a server emits the usual events, as if
     // Raft's rule had. So such an earlier decision of the same rule is the real cause.
     let earlier = (0..at).rev().filter_map(|at| of_event(world, step, at));
     let mut same_rule = earlier.filter(|decision| decision.rule == direct.rule);
@@ -128,7 +128,7 @@ impl DecisionView {
         self
     }
 
-    /// Tells whether the rule itself decided, and no injected bug or reader's rule.
+    /// Tells whether the rule itself decided, and no injected bug or custom rule.
     fn is_by_raft(&self) -> bool {
         !self.is_ignored && !self.reason.is_empty()
     }

@@ -1,4 +1,4 @@
-//! Judges one run in which a reader's own rules replace Raft's.
+//! Judges one run in which custom rules replace Raft's.
 
 use super::Counterexample;
 use crate::Checker;
@@ -20,7 +20,7 @@ const PROGRESS_TIMEOUT: Duration = Duration::secs(5);
 const MAX_STEPS: u64 = 15_000;
 
 open! {
-    /// What went wrong in a run with a reader's rules.
+    /// What went wrong in a run with custom rules.
     #[derive(Clone, Debug, PartialEq, Eq)]
     pub enum RuleFailure {
         CheckFailed(Violation),

@@ -1,7 +1,7 @@
 //! What a server does when a deviation has broken a guarantee that its snapshots rely on.
 //!
 //! Snapshots assume that a committed entry is never replaced, and that a leader has all of them.
-//! An injected bug or a reader's rule can break both, also through another server. A server follows
+//! An injected bug or a custom rule can break both, also through another server. A server follows
 //! such a run as far as it can, so that the invariants show the harm. This file has the cases in
 //! which it can't. Without a deviation, none of them applies, and the handlers' assertions hold.
 

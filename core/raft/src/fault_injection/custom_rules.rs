@@ -1,4 +1,4 @@
-//! Readers' rules: expressions that someone has typed into the playground, to decide votes, appends
+//! Custom rules: expressions that someone has typed into the playground, to decide votes, appends
 //! or commits in place of Raft (see [`Rules`](flotilla_types::Rules)).
 //!
 //! Each function `readers_*` asks the expression and Raft's own rule, and returns a
@@ -11,7 +11,7 @@ use crate::{AppendRefusal, AppendRequest, Raft, Role, VoteRefusal};
 use flotilla_types::{Index, NodeId, RuleKind, Term};
 use serde::Serialize;
 
-/// A reader's rule decided otherwise than Raft.
+/// A custom rule decided otherwise than Raft.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
 #[non_exhaustive]
 pub struct RuleDecision {
@@ -21,7 +21,7 @@ pub struct RuleDecision {
     pub values: Vec<u64>,
 }
 
-/// What a reader's rule was asked to decide.
+/// What a custom rule was asked to decide.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize)]
 pub enum RuleQuestion {
     PreVote { candidate: NodeId },
@@ -30,7 +30,7 @@ pub enum RuleQuestion {
     Commit { index: Index },
 }
 
-/// What a reader's rule has answered.
+/// What a custom rule has answered.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize)]
 pub enum RuleAnswer {
     Yes,
@@ -88,7 +88,7 @@ impl Output {
 }
 
 impl Raft {
-    /// Asks the reader's rule for a vote. The rule replaces the reasons of the Raft paper's figure
+    /// Asks the custom rule for a vote. The rule replaces the reasons of the Raft paper's figure
     /// 2. Sticking to a leader, a vote on hold and a tie still come first. A pre-vote is judged as
     /// the vote that the candidate would ask for next.
     pub(crate) fn readers_vote(&self, me: &Voter, ask: &Ask) -> Option<RuleDecision> {
@@ -132,7 +132,7 @@ impl Raft {
         Some(RuleDecision::new(question, grants, &values))
     }
 
-    /// Asks the reader's rule whether to accept an append.
+    /// Asks the custom rule whether to accept an append.
     pub(crate) fn readers_append(
         &self,
         leader: NodeId,
@@ -179,7 +179,7 @@ impl Raft {
         Some(decision)
     }
 
-    /// Asks the reader's rule about each uncommitted entry, newest first, until it commits one.
+    /// Asks the custom rule about each uncommitted entry, newest first, until it commits one.
     /// Returns the first decision that differs from Raft's, and the new commit index. During joint
     /// consensus, the rule must hold for the old and for the new voters.
     pub(crate) fn readers_commit(&self) -> Option<(RuleDecision, Index)> {

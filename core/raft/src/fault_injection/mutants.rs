@@ -17,7 +17,7 @@ use crate::{
 use flotilla_types::{Duration, Index, Instant, KnownBug, Mutants, NodeId, Position, Term};
 
 impl Raft {
-    /// Switches injected bugs and readers' rules on.
+    /// Switches injected bugs and custom rules on.
     #[must_use]
     pub fn with_mutants(mut self, mutants: Mutants) -> Raft {
         self.mutants = mutants;

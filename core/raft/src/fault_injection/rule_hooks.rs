@@ -1,7 +1,7 @@
 //! The one call through which a handler passes each rule's answer.
 //!
 //! For the rule `x`, the function `deviate_x` gets Raft's answer, and returns it unchanged unless
-//! an injected bug or a reader's rule is on. If both are, the reader's rule has the last word.
+//! an injected bug or a custom rule is on. If both are, the custom rule has the last word.
 
 use crate::internal::{BugEffect, Event, Output};
 use crate::quorum::majority;
@@ -16,7 +16,7 @@ use std::sync::Arc;
 pub(crate) enum Verdict<Why> {
     Yes,
     No(Why),
-    /// An injected bug or a reader's rule has decided, so Raft's reason must not be reported.
+    /// An injected bug or a custom rule has decided, so Raft's reason must not be reported.
     Overruled {
         is_yes: bool,
         /// What the handler reports instead, unless the deviation is reported already.
@@ -56,7 +56,7 @@ impl Raft {
         from: NodeId,
         message: &Message,
     ) -> MessageTerm {
-        // Raft refuses such an append, so a reader's rule that differs accepts it.
+        // Raft refuses such an append, so a custom rule that differs accepts it.
         if let (MessageTerm::Stale, Message::AppendRequest(request)) = (&answer, message)
             && (self.has_mutant(KnownBug::AcceptsLowerTerm)
                 || self.readers_append(from, request).is_some())

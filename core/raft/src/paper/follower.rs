@@ -151,7 +151,7 @@ impl Raft {
             self.commit
         );
 
-        // Only an injected bug or a reader's rule can make the commit index go back here.
+        // Only an injected bug or a custom rule can make the commit index go back here.
         let last_kept = first.index.prev().unwrap_or(Index::ZERO);
         self.commit = self.commit.min(last_kept);
 

@@ -4,7 +4,7 @@ use super::{Explanation, paper, story};
 use flotilla_raft::{RuleAnswer, RuleDecision, RuleQuestion};
 use flotilla_types::NodeId;
 
-/// Explains a decision in which the reader's rule differs from Raft's.
+/// Explains a decision in which the custom rule differs from Raft's.
 pub(crate) fn decision(node: NodeId, decision: &RuleDecision) -> Explanation {
     let says_yes = decision.answer != RuleAnswer::No;
     let (yes, no, section) = match decision.question {

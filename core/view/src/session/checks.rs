@@ -1,5 +1,5 @@
 //! The session's methods for the invariants at the moment shown, for the history of clients'
-//! requests, and for switching on injected bugs and readers' rules.
+//! requests, and for switching on injected bugs and custom rules.
 
 use super::commands::redis_keys;
 use super::{CheckedRun, Session};

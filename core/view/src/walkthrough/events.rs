@@ -34,7 +34,7 @@ pub(super) fn drafts(moment: &Moment) -> Vec<StepDraft> {
     drafts
 }
 
-/// Tells whether a fact says that an injected bug or a reader's rule has departed from Raft.
+/// Tells whether a fact says that an injected bug or a custom rule has departed from Raft.
 pub(super) fn is_deviation(fact: &Fact) -> bool {
     let Fact::Happens(event) = fact else {
         return false;

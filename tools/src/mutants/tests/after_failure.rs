@@ -1,4 +1,4 @@
-//! A visitor can play on after an injected bug or a reader's rule has broken an invariant, and the
+//! A visitor can play on after an injected bug or a custom rule has broken an invariant, and the
 //! core never panics. `FLOTILLA_PLAY_ON_SEEDS` sets the number of random runs for each of them.
 
 use super::visitor::play_on;
