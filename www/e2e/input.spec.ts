@@ -10,9 +10,12 @@ import {
   expect,
   FIRST_VISIT,
   goTo,
+  isolatedTest,
   notice,
   open,
+  openLesson,
   panel,
+  pauseClock,
   requestForm,
   SMALL,
   server,
@@ -185,4 +188,26 @@ test('a form keeps the focus after Enter, and its steps are only offered', async
   await field.press('Enter');
   await expect(button(page, 'Step by step')).toBeVisible();
   await expect(field).toBeFocused();
+});
+
+isolatedTest('a field that opens takes typing before any timer or frame runs', async ({ page }) => {
+  await page.clock.install();
+  await openLesson(page, 'story-write');
+  await command(page, 'Isolate n3');
+  await expect(page.locator('[data-goal="met"]')).toHaveCount(1);
+  await pauseClock(page);
+
+  async function typeInto(name: string, text: string): Promise<void> {
+    const field = page.getByRole('textbox', { name });
+    await field.waitFor();
+    await page.keyboard.type(text);
+    await expect.soft(field).toHaveValue(text);
+    await page.keyboard.press('Escape');
+  }
+  await page.keyboard.press('Shift+1');
+  await typeInto('Command', 'SET fruit fig');
+  await command(page, 'Type a Redis command');
+  await typeInto('Command', 'GET fruit');
+  await command(page, 'Setting: Heartbeat interval');
+  await typeInto('Heartbeat interval', '20ms');
 });

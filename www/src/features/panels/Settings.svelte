@@ -2,7 +2,7 @@
 /**
  * The panel Settings, a searchable list of the run's settings. A change runs the scenario again.
  */
-import { onMount, untrack } from 'svelte';
+import { onMount, tick, untrack } from 'svelte';
 import { settingName } from '../../drawing/format';
 import type { SettingView } from '../../engine/core';
 import { CLUSTER_SIZES } from '../../state/commands/command';
@@ -24,7 +24,7 @@ onMount(() => {
   page.wantedSetting = undefined;
   if (requestedPath === undefined) return;
   filter = requestedPath;
-  requestAnimationFrame(() => {
+  void tick().then(() => {
     const field = document.querySelector<HTMLElement>(
       `[data-setting="${requestedPath}"] :is(input, select)`,
     );

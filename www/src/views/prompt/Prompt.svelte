@@ -4,7 +4,7 @@
  * in a client's card, and in a compact form below the steps.
  */
 import CornerDownLeft from '@lucide/svelte/icons/corner-down-left';
-import { onMount, untrack } from 'svelte';
+import { onMount, tick, untrack } from 'svelte';
 import { formatDuration } from '../../drawing/format';
 import type { ClientView } from '../../engine/core';
 import { getPage } from '../../state/context';
@@ -144,8 +144,9 @@ $effect(() => {
     if (field && field.value === wanted) field.select();
   };
   untrack(takeFocus);
-  // A dialog that has opened the line gives its own focus back first.
-  setTimeout(takeFocus);
+  // Repeat it once the field shows its text and a closing dialog has restored its own focus. A timer
+  // would be too late, because browsers deliver waiting keys first.
+  void tick().then(takeFocus);
 });
 </script>
 
