@@ -124,7 +124,8 @@ Benchmark:
                     Round-trip times in milliseconds [default: 0,100]
     --writes N      Writes of 10 kB per second [default: 10]
   bench overload  Count successes, errors and lost writes under network, CPU or disk overload
-    --loads LIST    Workloads [default: requests,replies,scripts,replies-and-cheap,one-slow-script]
+    --loads LIST    Workloads [default: requests,replies,mixed-jobs,scripts,replies-and-cheap,
+                    one-slow-script]
                     Also available: scripts-and-cheap, bursts, disk-stalls, slow-disks
     --clients LIST  Client counts [default: 3,30,100]
     --at LIST       The server that the clients connect to [default: leader,follower]
