@@ -11,6 +11,7 @@ import {
   drop,
   expect,
   fits,
+  goTo,
   open,
   panel,
   SMALL,
@@ -76,6 +77,15 @@ const edge = async (bar: ReturnType<typeof bars>, side: 'left' | 'right'): Promi
   const { x, width } = await boxOf(bar);
   return side === 'left' ? x : x + width;
 };
+
+test('no order is drawn before a request has taken effect', async ({ page }) => {
+  await open(page);
+  await drop(page, 'stale.toml', STALE);
+  await goTo(page, 350_100);
+  await openRequests(page);
+  await expect(bars(page)).toHaveCount(1);
+  await expect(requests(page).locator('.order')).toHaveCount(0);
+});
 
 test('a bar reaches from a request to its answer, and a click goes there', async ({ page }) => {
   await openMany(page);

@@ -603,7 +603,7 @@ export const routePath = ({ from, to, bend, via }: Route): string =>
  * them.
  */
 export const areaPath = (places: readonly Point[]): string =>
-  `M${places.map(({ x, y }) => `${x} ${y}`).join('L')}Z`;
+  places.length === 0 ? '' : `M${places.map(({ x, y }) => `${x} ${y}`).join('L')}Z`;
 
 /** Colors repeat after this many terms. */
 export const TERM_COLORS = 7;

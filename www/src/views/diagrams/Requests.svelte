@@ -361,7 +361,7 @@ function menu(): MenuEntry[] {
               {/each}
             </g>
             <!-- Through very many rows, the line would hide the requests. -->
-            {#if !thin}
+            {#if !thin && order.length > 1}
               <path
                 class="order"
                 class:thin={chart.bars.length > MANY_REQUESTS}
