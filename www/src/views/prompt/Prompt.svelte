@@ -144,8 +144,8 @@ $effect(() => {
     if (field && field.value === wanted) field.select();
   };
   untrack(takeFocus);
-  // Repeat it once the field shows its text and a closing dialog has restored its own focus. A timer
-  // would be too late, because browsers deliver waiting keys first.
+  // Take the focus again once the field shows its text, and a closing dialog has restored its own
+  // focus. A timer would be too late, because browsers deliver waiting keys first.
   void tick().then(takeFocus);
 });
 </script>
