@@ -1,4 +1,7 @@
 /** Tests the npm package's class from its source, with the playground's build of the core. */
+import { readFile, writeFile } from 'node:fs/promises';
+import { pathToFileURL } from 'node:url';
+import { format } from 'node:util';
 import { test } from '@playwright/test';
 import { Cluster } from '../library/cluster';
 import { ADDRESS } from './browser';
@@ -106,6 +109,28 @@ test('a bad argument throws a clear error, and leaves the cluster usable', async
 
   cluster.free();
   expect(() => cluster.advance(1)).toThrow('has been freed');
+});
+
+test('the program of 0.8.0 prints the same results and fingerprints', async () => {
+  const folder = new URL('../../tests/released/0.8.0/programs/', import.meta.url);
+  const read = (name: string): Promise<string> => readFile(new URL(name, folder), 'utf8');
+
+  // The package is not installed here, so a copy of the program imports its source.
+  const library = JSON.stringify(new URL('../library/cluster.ts', import.meta.url));
+  const copy = test.info().outputPath('cluster.mjs');
+  await writeFile(copy, (await read('cluster.mjs')).replace("'flotilla-sim'", library));
+
+  let printed = '';
+  const { log } = console;
+  console.log = (...values) => {
+    printed += `${format(...values)}\n`;
+  };
+  try {
+    await import(pathToFileURL(copy).href);
+  } finally {
+    console.log = log;
+  }
+  expect(printed).toBe(await read('cluster.txt'));
 });
 
 browserTest("a cluster's link opens the same history", async ({ page }) => {

@@ -2,18 +2,25 @@
 import { readFile } from 'node:fs/promises';
 import type { Page } from '@playwright/test';
 import { ADDRESS } from './browser';
-import { command, expect, isolatedTest, open, openHome, title } from './cluster';
+import { command, expect, isolatedTest, open, openHome, settled, title } from './cluster';
 import { isAt, type Moment } from './moment';
 
-declare const flotilla: { scenario?: { actions: unknown[] }; undo: () => Promise<void> };
+declare const flotilla: {
+  scenario?: { actions: { time: number; byHand: boolean }[]; mutants: string[] };
+  undo: () => Promise<void>;
+};
 
 isolatedTest.use({ reducedMotion: 'reduce' });
 
 const draft = (page: Page) => page.getByRole('textbox', { name: 'Scenario' });
 
-for (const release of ['0.5.0', '0.6.0', '0.7.0']) {
-  const file = new URL(`../../tests/released/${release}/browser.json`, import.meta.url);
-  const stored = JSON.parse(await readFile(file, 'utf8'));
+async function readReleased(release: string, name: string) {
+  const file = new URL(`../../tests/released/${release}/${name}`, import.meta.url);
+  return JSON.parse(await readFile(file, 'utf8'));
+}
+
+for (const release of ['0.5.0', '0.6.0', '0.7.0', '0.8.0']) {
+  const stored = await readReleased(release, 'browser.json');
   const { moment, recent = [], sessionStorage: ofTab, ...ofOrigin } = stored;
 
   isolatedTest.describe(`the storage of ${release}`, () => {
@@ -56,12 +63,28 @@ for (const release of ['0.5.0', '0.6.0', '0.7.0']) {
   });
 }
 
-/** What a tab has stored before a reload, and where the reload leads. */
-interface SavedLocation {
-  what: string;
+/** What a tab has stored before a reload. */
+interface SavedTab {
   address: string;
   historyState: number;
   sessionStorage: Record<string, string>;
+}
+
+/** Loads the page as a reload of that tab would, or in a new tab if there is none. */
+async function load(page: Page, tab: SavedTab | undefined): Promise<void> {
+  if (tab) {
+    await page.addInitScript(({ historyState, sessionStorage: items }) => {
+      history.replaceState(historyState, '');
+      for (const [name, value] of Object.entries(items)) sessionStorage.setItem(name, value);
+    }, tab);
+  }
+  await page.goto(`./${tab?.address ?? ''}`);
+  await page.waitForFunction(() => typeof flotilla !== 'undefined' && !!flotilla.scenario);
+}
+
+/** A saved tab, and where its reload leads. */
+interface SavedLocation extends SavedTab {
+  what: string;
   moment: Moment;
   hasOpenSteps: boolean;
   lesson?: { id: string; step: string };
@@ -69,33 +92,96 @@ interface SavedLocation {
   /** How many actions the run has after the visitor's last one is undone. */
   actionsAfterUndo?: number;
 }
-const LOCATIONS: SavedLocation[] = JSON.parse(
-  await readFile(new URL('../../tests/released/0.7.0/locations.json', import.meta.url), 'utf8'),
-);
 
-for (const saved of LOCATIONS) {
-  isolatedTest(`a reload restores a location of 0.7.0 ${saved.what}`, async ({ page }) => {
-    await page.addInitScript(({ historyState, sessionStorage: items }) => {
-      history.replaceState(historyState, '');
-      for (const [name, value] of Object.entries(items)) sessionStorage.setItem(name, value);
-    }, saved);
-    await page.goto(`./${saved.address}`);
-    await page.waitForFunction(() => typeof flotilla !== 'undefined' && !!flotilla.scenario);
-    await isAt(page, saved.moment);
+for (const release of ['0.7.0', '0.8.0']) {
+  const locations: SavedLocation[] = await readReleased(release, 'locations.json');
+  for (const saved of locations) {
+    isolatedTest(`a reload restores a location of ${release} ${saved.what}`, async ({ page }) => {
+      await load(page, saved);
+      await isAt(page, saved.moment);
 
-    const { lesson, view, actionsAfterUndo } = saved;
-    const currentStep = page.locator('[aria-current="step"][data-phase]');
-    await expect(currentStep).toHaveCount(saved.hasOpenSteps ? 1 : 0);
-    if (view) await expect(page).toHaveURL(new RegExp(`[?&]view=${view}`));
-    if (lesson) {
-      const shown = page.locator(`[data-lesson="${lesson.id}"]`);
-      await expect(shown).toHaveAttribute('data-step', lesson.step);
-    }
+      const { lesson, view, actionsAfterUndo } = saved;
+      const currentStep = page.locator('[aria-current="step"][data-phase]');
+      await expect(currentStep).toHaveCount(saved.hasOpenSteps ? 1 : 0);
+      if (view) await expect(page).toHaveURL(new RegExp(`[?&]view=${view}`));
+      if (lesson) {
+        const shown = page.locator(`[data-lesson="${lesson.id}"]`);
+        await expect(shown).toHaveAttribute('data-step', lesson.step);
+      }
 
-    if (actionsAfterUndo === undefined) return;
-    await page.evaluate(() => flotilla.undo());
-    await expect
-      .poll(() => page.evaluate(() => flotilla.scenario?.actions.length))
-      .toBe(actionsAfterUndo);
+      if (actionsAfterUndo === undefined) return;
+      await page.evaluate(() => flotilla.undo());
+      await expect
+        .poll(() => page.evaluate(() => flotilla.scenario?.actions.length))
+        .toBe(actionsAfterUndo);
+    });
+  }
+}
+
+/** What the visitor has changed in a run: the times of their actions, and the injected bugs. */
+interface Changes {
+  actionTimes: number[];
+  bugs: string[];
+}
+
+/** A stored run with undo groups, and perhaps with progress in the tour. */
+interface SavedProgress {
+  what: string;
+  moment: Moment;
+  changes: Changes;
+  /** The subject that the tour's next experiment completes. */
+  nextSubject?: string;
+  afterEachUndo: Changes[];
+  /** Without it, the run continues in a new tab, from IndexedDB. */
+  tab?: SavedTab;
+  /** The origin's storage, in Playwright's form. */
+  storage: { localStorage: { name: string; value: string }[] };
+}
+
+async function hasChanges(page: Page, expected: Changes): Promise<void> {
+  const changes = (): Promise<Changes> =>
+    page.evaluate(() => {
+      const { actions = [], mutants = [] } = flotilla.scenario ?? {};
+      const actionTimes = actions.filter(({ byHand }) => byHand).map(({ time }) => time);
+      return { actionTimes, bugs: [...mutants] };
+    });
+  await expect.poll(changes).toEqual(expected);
+}
+
+/** Returns the tour's completed subjects. Their stored names are stable, unlike their labels. */
+const completedSubjects = (page: Page): Promise<string[]> =>
+  page.evaluate(() => {
+    const { tour = [] } = JSON.parse(sessionStorage.getItem('flotilla.left') ?? '{}');
+    return tour.map(({ subject }: { subject: string }) => subject);
+  });
+
+const PROGRESS: SavedProgress[] = await readReleased('0.8.0', 'progress.json');
+
+for (const { what, moment, changes, nextSubject, afterEachUndo, tab, storage } of PROGRESS) {
+  isolatedTest.describe('the progress of 0.8.0', () => {
+    isolatedTest.use({
+      storageState: { cookies: [], origins: [{ origin: new URL(ADDRESS).origin, ...storage }] },
+    });
+
+    isolatedTest(what, async ({ page }) => {
+      await load(page, tab);
+      await isAt(page, moment);
+      await hasChanges(page, changes);
+
+      if (nextSubject) {
+        // The last step offers the next experiment.
+        await page.keyboard.press('End');
+        await page.locator('[data-tour-next]').click();
+        await expect.poll(async () => (await completedSubjects(page)).at(-1)).toBe(nextSubject);
+        await settled(page);
+        await page.evaluate(() => flotilla.undo());
+        await hasChanges(page, changes);
+      }
+
+      for (const remaining of afterEachUndo) {
+        await page.evaluate(() => flotilla.undo());
+        await hasChanges(page, remaining);
+      }
+    });
   });
 }

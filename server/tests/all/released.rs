@@ -64,6 +64,7 @@ fn no_file_was_edited() -> Result<()> {
         ("0.5.0", 0xc802_7514),
         ("0.6.0", 0x2875_160a),
         ("0.7.0", 0x8f2c_4fb3),
+        ("0.8.0", 0x00fe_82cf),
     ] {
         let sum = checksum(&release(version), 0)?;
         ensure!(
@@ -77,7 +78,7 @@ fn no_file_was_edited() -> Result<()> {
 #[test]
 fn every_setting_gets_its_value() -> Result<()> {
     for version in [
-        "0.1.0", "0.2.0", "0.3.0", "0.4.0", "0.5.0", "0.6.0", "0.7.0",
+        "0.1.0", "0.2.0", "0.3.0", "0.4.0", "0.5.0", "0.6.0", "0.7.0", "0.8.0",
     ] {
         settings_of(&release(version).join("server.toml")).context(version)?;
     }

@@ -12,7 +12,9 @@ use std::fs;
 use std::path::Path;
 use std::process::{Command, Stdio};
 
-const RELEASES: [&str; 6] = ["0.2.0", "0.3.0", "0.4.0", "0.5.0", "0.6.0", "0.7.0"];
+const RELEASES: [&str; 7] = [
+    "0.2.0", "0.3.0", "0.4.0", "0.5.0", "0.6.0", "0.7.0", "0.8.0",
+];
 
 /// Compares `found` with a release's text file, and reports the first line that differs.
 fn compare_lines(version: &str, name: &str, found: &str) -> Result<()> {
@@ -38,8 +40,11 @@ fn every_entry_has_the_same_answer_work_and_digests() -> Result<()> {
 
 #[test]
 fn every_entry_has_the_same_memory_notifications_and_snapshots() -> Result<()> {
-    let found = states(&release("0.7.0").join("log"))?;
-    compare_lines("0.7.0", "log.states.txt", &found)
+    for version in ["0.7.0", "0.8.0"] {
+        let found = states(&release(version).join("log"))?;
+        compare_lines(version, "log.states.txt", &found)?;
+    }
+    Ok(())
 }
 
 /// A command for the server whose directory is `n1` in `place`, and that server's port for clients.
@@ -163,6 +168,8 @@ fn the_recordings_have_the_same_effects() -> Result<()> {
         ("0.6.0", "n1.recording", "840 steps"),
         ("0.7.0", "cluster.flotilla", "979 steps"),
         ("0.7.0", "n1.recording", "213 steps"),
+        ("0.8.0", "cluster.flotilla", "642 steps"),
+        ("0.8.0", "n1.recording", "81 steps"),
     ] {
         let said = output(program().arg("replay").arg(release(version).join(name)))?;
         ensure!(

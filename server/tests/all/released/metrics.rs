@@ -33,8 +33,11 @@ fn every_metric_keeps_its_name_type_and_labels() -> Result<()> {
     ask(&cluster, leader, "SET color blue")?;
 
     // Some series exist only on the leader, which may change, so both servers are scraped.
-    let released = fs::read_to_string(release("0.7.0").join("metrics.txt"))?;
-    let mut missing = Vec::from_iter(released.lines());
+    let mut released = String::new();
+    for version in ["0.7.0", "0.8.0"] {
+        released += &fs::read_to_string(release(version).join("metrics.txt"))?;
+    }
+    let mut missing = BTreeSet::from_iter(released.lines());
     wait_for("the released metrics", || {
         for port in &ports {
             let found = names(&get(*port, "/metrics").ok()?);
