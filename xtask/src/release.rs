@@ -11,7 +11,7 @@ pub(crate) struct Release {
 }
 
 /// All releases, oldest first.
-pub(crate) const RELEASES: [Release; 7] = [
+pub(crate) const RELEASES: [Release; 8] = [
     Release {
         name: "0.1.0",
         commit: "ef3943701106cf6f17bba79b3d8a5855ace9a0e2",
@@ -46,6 +46,11 @@ pub(crate) const RELEASES: [Release; 7] = [
         name: "0.7.0",
         commit: "1f6d3934b9ca17e3ceff7ec7c6f1303d8b5aeda0",
         level: 7,
+    },
+    Release {
+        name: "0.8.0",
+        commit: "8f0edb5b113e31a952736ecd379724da1efa934c",
+        level: 8,
     },
 ];
 

@@ -266,6 +266,7 @@ mod tests {
             (Level::SIX, 10),
             (Level::SEVEN, 11),
             (Level::EIGHT, 12),
+            (Level::NINE, 13),
         ] {
             cache.apply_entry(Index(level.number().into()), &founding(level));
             let snapshot = cache.snapshot();
@@ -274,8 +275,8 @@ mod tests {
             assert_eq!(restored.map(|cache| cache.level()), Ok(level));
         }
 
-        let newer = [&[13, 0], &cache.snapshot()[2..]].concat();
+        let newer = [&[14, 0], &cache.snapshot()[2..]].concat();
         let restored = Cache::restore(Config::default(), &newer);
-        assert_eq!(restored, Err(RestoreError::Format { given: 13 }));
+        assert_eq!(restored, Err(RestoreError::Format { given: 14 }));
     }
 }

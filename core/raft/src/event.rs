@@ -288,7 +288,7 @@ open! {
         SnapshotDiscarded {
             covers: Position,
         },
-        [since V0_8]
+        [since V0_9]
     }
 }
 

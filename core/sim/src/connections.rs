@@ -87,7 +87,7 @@ open! {
         SubstituteNamed {
             member: NodeId,
         },
-        [since V0_8]
+        [since V0_9]
     }
 }
 

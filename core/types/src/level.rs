@@ -23,10 +23,12 @@ impl Level {
     pub const SIX: Level = Level(6);
     /// Keyspace notifications and compact collections. Servers of release 0.6.0 can't be members.
     pub const SEVEN: Level = Level(7);
-    /// What release 0.8.0 adds. Servers of release 0.7.0 can't be members.
+    /// Small collections count less memory. Servers of release 0.7.0 can't be members.
     pub const EIGHT: Level = Level(8);
+    /// What release 0.9.0 adds. Servers of release 0.8.0 can't be members.
+    pub const NINE: Level = Level(9);
     /// The highest level that this version supports.
-    pub const NEWEST: Level = Level::EIGHT;
+    pub const NEWEST: Level = Level::NINE;
 
     /// Returns the level with this number, or `None` if this version does not know it.
     #[must_use]

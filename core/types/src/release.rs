@@ -16,7 +16,7 @@ pub const HEADER: &str = crate::with_header!();
 #[macro_export]
 macro_rules! with_header {
     ($($text:literal)?) => {
-        concat!("flotilla = 8" $(, "\n", $text)?)
+        concat!("flotilla = 9" $(, "\n", $text)?)
     };
 }
 
@@ -29,8 +29,9 @@ pub enum Release {
     V0_5,
     V0_6,
     V0_7,
-    #[default]
     V0_8,
+    #[default]
+    V0_9,
 }
 
 /// A behavior that a later release has changed. Each variant describes the old behavior, and is one
@@ -153,15 +154,16 @@ pub enum FormerBehavior {
 }
 
 impl Release {
-    pub const ALL: [Release; 6] = [
+    pub const ALL: [Release; 7] = [
         Release::V0_3,
         Release::V0_4,
         Release::V0_5,
         Release::V0_6,
         Release::V0_7,
         Release::V0_8,
+        Release::V0_9,
     ];
-    pub const NEWEST: Release = Release::V0_8;
+    pub const NEWEST: Release = Release::V0_9;
 
     /// Tells whether this release still has the old behavior.
     #[must_use]
@@ -225,6 +227,7 @@ impl Release {
             Release::V0_6 => "0.6.0",
             Release::V0_7 => "0.7.0",
             Release::V0_8 => "0.8.0",
+            Release::V0_9 => "0.9.0",
         }
     }
 
@@ -238,6 +241,7 @@ impl Release {
             Release::V0_6 => Level::SIX,
             Release::V0_7 => Level::SEVEN,
             Release::V0_8 => Level::EIGHT,
+            Release::V0_9 => Level::NINE,
         }
     }
 
@@ -258,6 +262,7 @@ impl Release {
             (Some(0), Some(5)) => Release::V0_5,
             (Some(0), Some(6)) => Release::V0_6,
             (Some(0), Some(7)) => Release::V0_7,
+            (Some(0), Some(8)) => Release::V0_8,
             _ => Release::NEWEST,
         }
     }

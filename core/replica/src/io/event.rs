@@ -268,6 +268,7 @@ open! {
             index: Index,
             keys: u64,
         },
+        [since V0_9]
     }
 }
 
