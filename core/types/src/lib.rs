@@ -12,8 +12,10 @@
 //! - Teaching: `mutants.rs` switches injected bugs on, and `custom_rules.rs` replaces Raft's rules.
 //! - Files: `file_kinds.rs` recognizes the kinds of files that commands read and write.
 //! - Output: `words.rs` formats parts of sentences, and `terminal.rs` escapes untrusted text.
+//!   `compact_text.rs` formats values for the transcripts of tests.
 
 mod collections;
+mod compact_text;
 pub mod crc32c;
 mod custom_rules;
 mod error;
@@ -73,6 +75,10 @@ pub mod internal {
     pub use crate::settings::ValueKind;
     pub use crate::toml_hints::cause_of_syntax_error;
     pub use crate::with_header;
+
+    pub mod compact_text {
+        pub use crate::compact_text::{fields, text};
+    }
 
     pub mod files {
         pub use crate::file_kinds::*;

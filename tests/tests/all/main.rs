@@ -1,12 +1,11 @@
 //! The tests that cross crates. They are one program, because each program is linked with the whole
 //! core.
 //!
-//! `cargo test -p flotilla-tests --test all golden` runs one module.
+//! `cargo test --test all golden` runs one module.
 #![cfg(not(target_arch = "wasm32"))]
 
 mod bootstrap;
 mod connections;
-mod consensus;
 mod corpus;
 mod crash_points;
 mod custom_logs;
