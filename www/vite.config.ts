@@ -49,6 +49,8 @@ export default defineConfig({
     // Not `localhost`: another program may have the same port on the other interface of that name.
     host: '127.0.0.1',
     port: 7878,
+    // `play --host` may be reached by any name, and the site has nothing private.
+    allowedHosts: true,
     // Files are cached but revalidated, so a new build shows at once and no file is loaded twice.
     headers: { 'Cache-Control': 'no-cache' },
   },

@@ -53,9 +53,9 @@ jobs:
           cd "$CLONE"
           rm -rf .git
           cargo xtask test
-          cargo xtask test --only clippy --only doc
+          cargo xtask test --only native-rest --only clippy --only doc
       - name: Test again after a rename
         run: |
           mv "$CLONE" renamed
           cd renamed
-          cargo xtask test
+          cargo xtask test --force

@@ -22,10 +22,10 @@ jobs:
       matrix:
         include:
           - { name: lints, cache: lints, options: --only fmt --only clippy --only doc }
-          - { name: native, cache: native, options: --only native --only long --only external }
+          - { name: native, cache: native, options: --only native --only documents --only native-rest --only long --only external }
           - { name: sweep, cache: sweep, options: --only sweep }
-          - { name: WebAssembly, cache: wasm, options: --only wasm-node --only wasm-long --only wasm-browser --only page-main }
-          - { name: page 1, cache: page, options: --only wasm-size --only page-check --only page-e2e --shard 1/2 }
+          - { name: WebAssembly, cache: wasm, options: --only page-check --only wasm-node --only wasm-long --only wasm-browser --only page-main }
+          - { name: page 1, cache: page, options: --only wasm-size --only page-e2e --shard 1/2 }
           - { name: page 2, cache: page, options: --only page-e2e --shard 2/2 }
     # It comes with Node.js, Chrome, ChromeDriver and Firefox, and has Redis 7.0 like Debian 12.
     runs-on: ubuntu-24.04
@@ -42,7 +42,7 @@ jobs:
           xargs sudo apt-get install --yes < "$RUNNER_TEMP/packages"
       # With it, the tests get Redis 7.2, nextest and wasm-pack without compiling them.
       - uses: mamba-org/setup-micromamba@v3
-      - run: cargo xtask test --all ${{ matrix.options }}
+      - run: cargo xtask test --all --force ${{ matrix.options }}
 
   # README's test command, with only the programs that the runners come with.
   laptop:
@@ -57,7 +57,7 @@ jobs:
       - uses: ./.github/actions/prepare
         with:
           cache: laptop
-      - run: cargo xtask test
+      - run: cargo xtask test --force
 
   interface:
     runs-on: ubuntu-latest

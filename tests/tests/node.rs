@@ -103,10 +103,25 @@ fn a_run_with_many_faults_has_the_same_history_as_in_native_code() {
     assert_eq!(Some(&*run.fingerprint()), recorded);
 }
 
-#[wasm_bindgen_test]
-fn random_runs_pass_in_every_mode() {
-    for (&mode, seed) in RunMode::ALL.iter().zip(0..) {
+/// Runs every third mode, beginning with the mode `first`. `cargo xtask test` draws one third.
+fn assert_random_runs_pass(first: usize) {
+    for (&mode, seed) in RunMode::ALL.iter().zip(0..).skip(first).step_by(3) {
         let verdict = CheckedRun::in_mode(mode, seed, Mutants::default()).run_to_end();
         assert_eq!(verdict, Verdict::Passed, "{} {seed}", mode.name());
     }
+}
+
+#[wasm_bindgen_test]
+fn random_runs_pass_in_third_1() {
+    assert_random_runs_pass(0);
+}
+
+#[wasm_bindgen_test]
+fn random_runs_pass_in_third_2() {
+    assert_random_runs_pass(1);
+}
+
+#[wasm_bindgen_test]
+fn random_runs_pass_in_third_3() {
+    assert_random_runs_pass(2);
 }

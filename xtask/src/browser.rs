@@ -25,25 +25,17 @@ pub(crate) fn script<'a>(sh: &'a Shell, name: &str) -> Result<Cmd<'a>> {
     Ok(cmd!(sh, "{NPM} --prefix www run {name}").env("FLOTILLA_PORT", port.to_string()))
 }
 
-/// Sets [`CHROMIUM_PATH`] in the shell, unless it is set. Playwright must be installed.
+/// Sets [`CHROMIUM_PATH`] in the shell, unless it is set. Installs a browser only if none of the
+/// machine's starts. Playwright must be installed.
 pub(crate) fn choose(sh: &Shell) -> Result<()> {
     if sh.var_os(CHROMIUM_PATH).is_some() {
         return Ok(());
     }
-    if on_path(&[HEADLESS_SHELL]).is_none()
-        && let Err(error) = system::install_as_root(sh, &[HEADLESS_SHELL, system::FONTS])
-    {
-        progress::say(&format!(
-            "note: without {HEADLESS_SHELL}, the page's tests take longer: {error}"
-        ));
-    }
 
     let _in_www = sh.push_dir("www");
-    let mut installed = on_path(&[HEADLESS_SHELL])
-        .into_iter()
-        .chain(system::chromiums());
-    let browser = installed
-        .find(|browser| starts(sh, browser))
+    let find = || installed().into_iter().find(|browser| starts(sh, browser));
+    let browser = find()
+        .or_else(|| install_package(sh).then(find)?)
         .or_else(|| download(sh).ok().filter(|browser| starts(sh, browser)))
         .context(
             "no Chrome, Chromium or Edge was found that starts, and Playwright could not get one.\n\
@@ -51,6 +43,24 @@ pub(crate) fn choose(sh: &Shell) -> Result<()> {
         )?;
     sh.set_var(CHROMIUM_PATH, browser);
     Ok(())
+}
+
+/// Returns the browsers of this machine that the tests could use, the best first.
+pub(crate) fn installed() -> Vec<PathBuf> {
+    if let Some(named) = env::var_os(CHROMIUM_PATH) {
+        return vec![named.into()];
+    }
+    let shell = on_path(&[HEADLESS_SHELL]);
+    Vec::from_iter(shell.into_iter().chain(system::chromiums()))
+}
+
+/// Installs the system's package of a browser, and returns whether that was possible.
+fn install_package(sh: &Shell) -> bool {
+    let installed = system::install_as_root(sh, &[HEADLESS_SHELL, system::FONTS]);
+    installed.unwrap_or_else(|error| {
+        progress::say(&format!("note: can't install {HEADLESS_SHELL}: {error}"));
+        false
+    })
 }
 
 /// Tries the browser, which may lack libraries, or be Ubuntu's placeholder for a snap.

@@ -1,17 +1,19 @@
 //! The project's files, found without git, and the files that builds share.
 
 use std::fs::{self, File};
-use std::io;
-use std::path::Path;
+use std::hash::{DefaultHasher, Hash, Hasher};
+use std::path::{Path, PathBuf};
+use std::{env, io};
 
 use anyhow::{Context, Result};
 use xshell::Shell;
 
-use crate::progress;
+use crate::{progress, site};
 
 /// What builds, tests and tools leave in a clone.
-const NOT_SOURCE: [&str; 6] = [
+const NOT_SOURCE: [&str; 7] = [
     ".git",
+    "__pycache__",
     "dist",
     "failures",
     "node_modules",
@@ -34,6 +36,51 @@ pub(crate) fn below(root: &Path) -> io::Result<Vec<String>> {
     }
     files.sort();
     Ok(files)
+}
+
+/// The name and a digest of each of the project's source files, at one moment.
+pub(crate) struct Digests(Vec<(String, u64)>);
+
+impl Digests {
+    pub(crate) fn read(sh: &Shell) -> Result<Digests> {
+        let mut names = below(&sh.current_dir())?;
+        names.retain(|name| !Path::new(name).starts_with(site::BINDINGS));
+        let digests = names.into_iter().map(|name| {
+            let mut hash = DefaultHasher::new();
+            sh.read_binary_file(&name).ok().hash(&mut hash);
+            (name, hash.finish())
+        });
+        Ok(Digests(digests.collect()))
+    }
+
+    /// Returns one digest of the names and contents of the chosen files. A copy of the clone has
+    /// the same.
+    pub(crate) fn of(&self, is_chosen: impl Fn(&str) -> bool) -> String {
+        let mut hash = DefaultHasher::new();
+        for file in self.0.iter().filter(|(name, _)| is_chosen(name)) {
+            file.hash(&mut hash);
+        }
+        hash.finish().to_string()
+    }
+}
+
+/// The file in a built directory that has a digest of what the directory was made from.
+const MADE_FROM: &str = ".made-from";
+
+pub(crate) fn is_made_from(sh: &Shell, directory: &Path, digest: &str) -> bool {
+    sh.read_file(directory.join(MADE_FROM))
+        .is_ok_and(|found| found == digest)
+}
+
+pub(crate) fn mark_made_from(sh: &Shell, directory: &Path, digest: &str) -> Result<()> {
+    Ok(sh.write_file(directory.join(MADE_FROM), digest)?)
+}
+
+/// Returns the directory of Cargo's builds, which is `target` unless the user has moved it.
+pub(crate) fn cargo_target() -> Result<PathBuf> {
+    let program = env::current_exe()?;
+    let target = program.ancestors().nth(2);
+    Ok(target.context("xtask is not in target/debug")?.into())
 }
 
 /// Copies a file. It leaves an equal one alone, because another program may be reading that.

@@ -6,10 +6,12 @@ use std::path::{Path, PathBuf};
 use anyhow::{Result, ensure};
 use xshell::{Cmd, Shell, cmd};
 
-use crate::site::NPM;
+use crate::site::{Core, NPM};
 use crate::{files, job, system};
 
 pub(crate) const WASM_TARGET: &str = "wasm32-unknown-unknown";
+
+const WASM_PACK_VERSION: &str = "0.14.0";
 
 /// The directory for installed tools. The tests of the server look for Redis and its clients there.
 const TOOLS: &str = "target/tools";
@@ -102,23 +104,26 @@ fn bindgen_programs(sh: &Shell, names: &[&str]) -> Result<PathBuf> {
     Ok(target.join("debug"))
 }
 
-/// Returns `wasm-pack test`, which finds the test runner of `wasm-bindgen` on the path. `args` end
-/// with the package, and further arguments go to Cargo.
-pub(crate) fn wasm_pack<'a>(sh: &'a Shell, args: &[&str]) -> Result<Cmd<'a>> {
+/// Completes a command that tests the unoptimized WebAssembly, so that it finds the test runner of
+/// `wasm-bindgen`. The command must pass further options on to Cargo.
+pub(crate) fn with_wasm_runner<'a>(sh: &Shell, test: Cmd<'a>) -> Result<Cmd<'a>> {
     let runner = bindgen_programs(sh, &["wasm-bindgen", "wasm-bindgen-test-runner"])?;
     let path = env::var_os("PATH").unwrap_or_default();
     let path = env::join_paths([runner].into_iter().chain(env::split_paths(&path)))?;
-    let name = "wasm-pack";
-    let version = "0.14.0";
-    let program = prebuilt(sh, name, version).map_or_else(|| compile(sh, name, version), Ok)?;
 
     // wasm-pack names the runner by its full path, which Cargo would split at spaces.
     let by_name = format!("--config=target.{WASM_TARGET}.runner='wasm-bindgen-test-runner'");
-    let test = cmd!(
-        sh,
-        "{program} test --mode no-install {args...} --locked {by_name}"
-    );
-    Ok(test.env("PATH", path))
+    let profile = Core::Unoptimized.profile();
+    let options = ["--locked", &by_name, "--profile", profile];
+    Ok(test.args(options).env("PATH", path))
+}
+
+pub(crate) fn prebuilt_wasm_pack(sh: &Shell) -> Option<PathBuf> {
+    prebuilt(sh, "wasm-pack", WASM_PACK_VERSION)
+}
+
+pub(crate) fn wasm_pack(sh: &Shell) -> Result<PathBuf> {
+    prebuilt_wasm_pack(sh).map_or_else(|| compile(sh, "wasm-pack", WASM_PACK_VERSION), Ok)
 }
 
 /// Returns nextest if it can be had without compiling it, which takes longer than it saves.
@@ -238,7 +243,8 @@ fn pip(sh: &Shell) -> Cmd<'_> {
 /// Installs Go and PySyncObj, which `tests/own` runs under `test-raft`. It needs the Python of
 /// [`redis_clients`].
 pub(crate) fn other_rafts(sh: &Shell) -> Result<()> {
-    let has_go = system::has_go(sh) || from_conda_forge(sh, "go=1.26", "go").is_some();
+    let has_go =
+        system::go_version(sh).is_some() || from_conda_forge(sh, "go=1.26", "go").is_some();
     ensure!(
         has_go,
         "micromamba can't install Go. Get 1.25 or later from go.dev"

@@ -5,14 +5,11 @@
 //! compares no types and no values, and does not follow a re-export into another crate. So the
 //! programs of a release are also compiled with today's core.
 
-use std::fs;
-use std::path::Path;
-
 use anyhow::{Context, Result, ensure};
 use xshell::{Shell, cmd};
 
-use crate::install;
 use crate::release::{RELEASES, Release};
+use crate::{install, rustdoc};
 
 /// The libraries of the releases.
 const PACKAGES: [&str; 14] = [
@@ -53,14 +50,9 @@ pub(crate) fn run(sh: &Shell, only: Option<&str>) -> Result<()> {
     let unpacked = unpacked.collect::<Result<Vec<_>>>()?;
 
     let checker = install::semver_checks(sh)?;
-    // All workspaces can use one target directory because their packages have different versions.
-    let directory = sh.current_dir().join("target/interface");
-    let target = directory.join("target");
-    let old = directory.join("released");
-    let new = directory.join("current");
-    write_rustdoc_json(sh, &target, &new)?;
+    let new = rustdoc::current(sh)?;
     for (name, release) in unpacked {
-        write_rustdoc_json(&release, &target, &old)?;
+        let old = rustdoc::released(&release, name, &PACKAGES)?;
         let mut broken = Vec::new();
         for package in PACKAGES {
             let file = format!("{}.json", package.replace('-', "_"));
@@ -87,33 +79,7 @@ pub(crate) fn run(sh: &Shell, only: Option<&str>) -> Result<()> {
         );
         eprintln!("\nAll libraries keep the interface of release {name}.");
     }
-    check_programs(sh, RELEASE_OF_PROGRAMS, &target)
-}
-
-/// Writes rustdoc's JSON for the libraries of a workspace into the directory `to`.
-///
-/// The checker could do that, but it would compile the dependencies for each library and version
-/// again.
-fn write_rustdoc_json(workspace: &Shell, target: &Path, to: &Path) -> Result<()> {
-    let packages = PACKAGES.iter().flat_map(|name| ["--package", name]);
-    // Together, these packages switch on every other feature but `page`, which adds nothing to a
-    // library.
-    let options = [
-        "--locked",
-        "--lib",
-        "--no-deps",
-        "--features=flotilla-core/directory",
-    ];
-    let json = "-Z unstable-options --output-format=json --cap-lints=allow \
-                --document-private-items --document-hidden-items";
-    cmd!(workspace, "cargo doc {options...} {packages...}")
-        .env("CARGO_TARGET_DIR", target)
-        // Stable Rust writes JSON only with this.
-        .env("RUSTC_BOOTSTRAP", "1")
-        .env("RUSTDOCFLAGS", json)
-        .run()?;
-    workspace.remove_path(to)?;
-    Ok(fs::rename(target.join("doc"), to)?)
+    check_programs(sh, RELEASE_OF_PROGRAMS)
 }
 
 fn features(workspace: &Shell, package: &str) -> Result<Vec<String>> {
@@ -130,7 +96,7 @@ fn features(workspace: &Shell, package: &str) -> Result<Vec<String>> {
 }
 
 /// Checks the release's [`PROGRAMS`] in a copy of its workspace, whose manifests name today's core.
-fn check_programs(sh: &Shell, release: &Release, target: &Path) -> Result<()> {
+fn check_programs(sh: &Shell, release: &Release) -> Result<()> {
     let name = release.name;
     let copy = release.unpack_in(sh, "target/interface/programs")?;
     let core = "../../../core";
@@ -159,8 +125,8 @@ fn check_programs(sh: &Shell, release: &Release, target: &Path) -> Result<()> {
 
     let packages = PROGRAMS.iter().flat_map(|name| ["--package", name]);
     cmd!(copy, "cargo check {packages...}")
-        .env("CARGO_TARGET_DIR", target)
-        // Set as in `write_rustdoc_json`, or some dependencies would be compiled again.
+        .env("CARGO_TARGET_DIR", rustdoc::target()?)
+        // Set as in `rustdoc.rs`, or some dependencies would be compiled again.
         .env("RUSTC_BOOTSTRAP", "1")
         .run()
         .with_context(|| format!("programs of release {name} don't compile with today's core"))?;

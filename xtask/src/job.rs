@@ -27,6 +27,10 @@ pub(crate) struct Job {
 /// Announces a phase, runs its command to the end, and returns the output.
 pub(crate) fn run(phase: &str, command: Cmd<'_>) -> Result<String> {
     progress::say(phase);
+    if !progress::is_verbose() {
+        // Take the line for the progress before the program can print a prompt there.
+        progress::show("");
+    }
     Job::start(command.to_string(), command.into())?.finish(progress::show)
 }
 
@@ -94,6 +98,7 @@ impl Job {
             }
         }
 
+        progress::hide();
         let status = self.process.root.wait()?;
         if !status.success() {
             progress::say_unless_verbose(output.trim_end());

@@ -1,4 +1,5 @@
-//! Runs Clippy and rustdoc. Each version of Rust adds lints, so warnings are errors only on one.
+//! Runs Clippy and other linters. Each version of Rust adds lints, so warnings are errors only on
+//! one.
 
 use anyhow::Result;
 use xshell::{Cmd, Shell, cmd};
@@ -47,14 +48,8 @@ pub(crate) fn clippy(sh: &Shell) -> Result<()> {
     Ok(())
 }
 
-pub(crate) fn rustdoc(sh: &Shell) -> Result<()> {
-    let flags = flags(sh)?.join(" ");
-    let doc = cmd!(sh, "cargo doc --locked --workspace --no-deps");
-    check("the documentation", doc.env("RUSTDOCFLAGS", flags))
-}
-
 /// Returns the compiler's flags for the installed version of Rust.
-fn flags(sh: &Shell) -> Result<&'static [&'static str]> {
+pub(crate) fn flags(sh: &Shell) -> Result<&'static [&'static str]> {
     if is_pinned(&cmd!(sh, "rustc --version").read()?) {
         return Ok(&["-D", "warnings"]);
     }
@@ -69,7 +64,7 @@ fn is_pinned(version: &str) -> bool {
 }
 
 /// Runs a linter, and prints its output from the first warning on.
-fn check(what: &str, linter: Cmd<'_>) -> Result<()> {
+pub(crate) fn check(what: &str, linter: Cmd<'_>) -> Result<()> {
     let linter = linter.env("CARGO_TERM_COLOR", "never");
     let output = job::run(&format!("Checking {what}"), linter)?;
     let warnings = output

@@ -10,16 +10,20 @@ mod install;
 mod interface;
 mod job;
 mod lint;
+mod native;
 mod package;
 mod plan;
 mod play;
 mod process_tree;
 mod progress;
+mod records;
 mod release;
 mod runner;
+mod rustdoc;
 mod seed;
 mod server_process;
 mod site;
+mod stages;
 mod system;
 mod test;
 mod upgrade;
@@ -34,7 +38,7 @@ use pico_args::Arguments;
 use xshell::{Shell, cmd};
 
 use plan::Plan;
-use system::{C_COMPILER, CHROMIUM, ETCD, MICROMAMBA, MINGW, NODE, Need, PROTOC, REDIS, WINE};
+use system::{C_COMPILER, ETCD, MICROMAMBA, MINGW, NODE, Need, PROTOC, REDIS, WINE};
 
 const USAGE: &str = "\
 Usage: cargo xtask COMMAND
@@ -49,14 +53,16 @@ Build and test:
     --fast          Use only the unoptimized core, which has debug assertions, and skip the
                     optimized build that otherwise runs in the background
     --verbose       Show all compiler and tool output
-  test            Run the native tests, the WebAssembly tests and the playground's smoke tests
-    --all           Also run lints, third-party compatibility tests, long simulations and all
+  test            Run the main native tests, the WebAssembly tests and the playground's main flows.
+                  A stage that has passed is skipped until its inputs change
+    --force         Run the stages even if they have passed with the same inputs
+    --all           Also run lints, all native tests, third-party compatibility tests and all
                     playground tests, but not `upgrade`, `package`, `windows`, `soak` or `fuzz`
     --rest          Run only the stages that --all adds
     --quick         Run all stages that need neither a browser nor a production build
-    --only STAGE    Run only this stage (repeatable): fmt, clippy, doc, native, long, external,
-                    sweep, wasm-node, wasm-long, wasm-browser, wasm-size, page-check, page-main,
-                    page-e2e
+    --only STAGE    Run only this stage (repeatable): fmt, clippy, doc, page-check, native,
+                    wasm-node, page-main, documents, native-rest, long, external, sweep,
+                    wasm-long, wasm-browser, wasm-size, page-e2e
     --shard I/N     Run all stages, but only shard I of N of page-e2e
     --verbose       Show the output of passing stages too
   packages        List the missing Debian or Ubuntu packages that `test --all` needs
@@ -221,14 +227,14 @@ fn run() -> Result<()> {
                 let only: Option<String> = args.opt_value_from_str("--only")?;
                 let grep = only.map(|name| format!("--grep={name}"));
                 Box::new(move |sh| {
-                    require(&[&C_COMPILER, &NODE, &CHROMIUM])?;
+                    require(&[&C_COMPILER, &NODE])?;
                     site::build(sh)?;
                     build_server()?;
                     let bench = browser::script(sh, "bench")?;
                     Ok(bench
                         .env(
                             "FLOTILLA_PROGRAM",
-                            env::current_exe()?.with_file_name("../release/flotilla"),
+                            files::cargo_target()?.join("release/flotilla"),
                         )
                         .env("BENCH_MINUTES", minutes.to_string())
                         .arg("--")
@@ -265,7 +271,8 @@ fn run() -> Result<()> {
             Box::new(move |sh| test::run(sh, &plan))
         }
         "packages" => Box::new(|sh| {
-            system::print_missing(sh, &Plan::all().needs());
+            let plan = Plan::all();
+            system::print_missing(sh, &plan.needs(&Vec::from_iter(plan.stages())));
             Ok(())
         }),
         "build" => {
@@ -311,7 +318,7 @@ fn run() -> Result<()> {
         }),
         "bless" => Box::new(bless),
         "shots" => Box::new(|sh| {
-            require(&[&NODE, &CHROMIUM])?;
+            require(&[&NODE])?;
             site::build(sh)?;
             Ok(browser::script(sh, "shots")?.run()?)
         }),
@@ -393,7 +400,7 @@ fn help(_: &Shell) -> Result<()> {
 
 /// Runs the default benchmarks. It builds first, so that the figures follow each other.
 fn bench(sh: &Shell) -> Result<()> {
-    require(&[&C_COMPILER, &NODE, &CHROMIUM, &REDIS, &PROTOC])?;
+    require(&[&C_COMPILER, &NODE, &REDIS, &PROTOC])?;
     site::build(sh)?;
     build_server()?;
     let page = browser::script(sh, "bench")?;
@@ -416,10 +423,10 @@ fn bench(sh: &Shell) -> Result<()> {
 
 /// Records the tests' expected results and the generated parts of the manual again.
 fn bless(sh: &Shell) -> Result<()> {
-    let tests = ["--test", "all", "--lib"];
+    let tests = ["--test=all", "--test=transcripts", "--lib"];
     let modules = [
         "golden::",
-        "consensus::",
+        "every_script_names_its_source",
         "documents::",
         "mutants::",
         "quotations::",

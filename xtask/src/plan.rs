@@ -3,8 +3,8 @@
 use anyhow::{Result, ensure};
 use pico_args::Arguments;
 
+use crate::stages::{STAGES, Stage};
 use crate::system::{MICROMAMBA, Need};
-use crate::test::{STAGES, Stage};
 
 /// The stages that run without options. They need only Rust, a C compiler and Node.js.
 const DEFAULT_STAGES: [&str; 3] = ["native", "wasm-node", "page-main"];
@@ -12,9 +12,11 @@ const DEFAULT_STAGES: [&str; 3] = ["native", "wasm-node", "page-main"];
 /// The stages that need a browser or the build for publishing.
 const SLOW_STAGES: [&str; 4] = ["wasm-browser", "wasm-size", "page-main", "page-e2e"];
 
-/// The options of the test command. Each of them chooses from all stages.
-#[derive(Default, PartialEq)]
+/// The options of the test command. Each of them, except `force`, chooses from all stages.
+#[derive(Default)]
 pub(crate) struct Plan {
+    /// Also runs the stages that have passed with the same inputs.
+    pub(crate) force: bool,
     /// Makes a missing program an error, even if the tests could do less without it.
     pub(crate) all: bool,
     /// Leaves out the [`DEFAULT_STAGES`].
@@ -46,6 +48,7 @@ impl Plan {
         }
 
         Ok(Plan {
+            force: args.contains("--force"),
             all: args.contains("--all"),
             rest: args.contains("--rest"),
             quick: args.contains("--quick"),
@@ -54,9 +57,9 @@ impl Plan {
         })
     }
 
-    /// Returns whether no option was given.
+    /// Returns whether no option chooses the stages.
     pub(crate) fn is_default(&self) -> bool {
-        *self == Plan::default()
+        !(self.all || self.rest || self.quick) && self.only.is_empty() && self.shard.is_none()
     }
 
     pub(crate) fn has(&self, stage: &str) -> bool {
@@ -75,11 +78,21 @@ impl Plan {
         STAGES.iter().filter(|stage| self.has(stage.name))
     }
 
-    /// Returns the system's programs that each of the stages needs.
-    pub(crate) fn needs(&self) -> Vec<&'static Need> {
-        let for_redis = (self.all && self.has("external")).then_some(&MICROMAMBA);
-        let needs = self.stages().flat_map(|stage| stage.needs).copied();
+    /// Returns the system's programs that each of these stages needs.
+    pub(crate) fn needs(&self, stages: &[&Stage]) -> Vec<&'static Need> {
+        let has_external = stages.iter().any(|stage| stage.name == "external");
+        let for_redis = (self.all && has_external).then_some(&MICROMAMBA);
+        let needs = stages.iter().flat_map(|stage| stage.needs).copied();
         needs.chain(for_redis).collect()
+    }
+
+    /// Returns the option that changes how much a stage tests, if there is one.
+    pub(crate) fn variant_of(&self, stage: &str) -> Option<&str> {
+        match stage {
+            "external" => self.all.then_some("all"),
+            "page-e2e" => self.shard.as_deref(),
+            _ => None,
+        }
     }
 }
 
@@ -98,6 +111,7 @@ mod tests {
         let default = stages("");
         let rest = stages("--all --rest");
         assert_eq!(default, ["native", "wasm-node", "page-main"]);
+        assert_eq!(stages("--force"), default);
         for name in STAGES.iter().map(|stage| stage.name) {
             assert_ne!(default.contains(&name), rest.contains(&name), "{name}");
         }
@@ -110,7 +124,8 @@ mod tests {
         assert_eq!(stages("--quick --only page-e2e"), ["page-e2e"]);
         assert_eq!(
             stages("--quick").join(" "),
-            "fmt clippy doc native long external sweep wasm-node wasm-long page-check"
+            "fmt clippy doc page-check native wasm-node documents native-rest long external sweep \
+             wasm-long"
         );
     }
 

@@ -7,32 +7,57 @@ use std::process::{Child, Command, Stdio};
 
 /// A running program and its descendants, which are stopped on drop. On Unix, they also stop if
 /// this process is killed.
+///
+/// They stay in this process's group, so they can ask for a passphrase on the terminal, and Ctrl-C
+/// and Ctrl-Z reach them.
 pub(crate) struct ProcessTree {
     pub(crate) root: Child,
-    /// A shell that leads the program's process group, and stops the group when its input closes.
+    /// A shell that runs [`WATCHDOG`].
     #[cfg(unix)]
     watchdog: Child,
 }
 
+/// A script that waits until its input closes, and then stops the process `$1` and its descendants.
+/// It interrupts them first, so that test runners can clean up.
+#[cfg(unix)]
+const WATCHDOG: &str = r#"
+    read line
+    descendants=$(ps -A -o pid= -o ppid= | awk -v root="$1" '
+        { parent[$1] = $2 }
+        END {
+            for (pid in parent) {
+                for (up = parent[pid]; up > 1 && up != root && up in parent; up = parent[up]);
+                if (up == root) print pid
+            }
+        }')
+    kill -s INT "$1" $descendants
+    sleep 3
+    kill -s KILL "$1" $descendants
+"#;
+
 #[cfg(unix)]
 impl ProcessTree {
     pub(crate) fn spawn(mut command: Command) -> io::Result<ProcessTree> {
-        // Interrupt first, so that test runners can stop their own process groups.
-        let script = "trap '' INT; read line; kill -s INT 0; sleep 3; kill -s KILL 0";
+        let root = command.spawn()?;
         let watchdog = Command::new("/bin/sh")
-            .args(["-c", script])
+            .args(["-c", WATCHDOG, "watchdog", &root.id().to_string()])
             .stdin(Stdio::piped())
             .stdout(Stdio::null())
             .stderr(Stdio::null())
+            // In a group of its own, it outlives the signal that ends this process.
             .process_group(0)
             .spawn()?;
-
-        let root = command.process_group(watchdog.id().cast_signed()).spawn()?;
         Ok(ProcessTree { root, watchdog })
     }
 
     fn stop(&mut self) {
-        self.watchdog.stdin = None;
+        if matches!(self.root.try_wait(), Ok(None)) {
+            self.watchdog.stdin = None;
+        } else {
+            // The program has ended, so another process may get its id.
+            let _ = self.watchdog.kill();
+            let _ = self.watchdog.wait();
+        }
     }
 }
 
@@ -76,6 +101,16 @@ mod tests {
 
         drop(tree);
         assert_eq!(lines.next().transpose()?, None);
+        Ok(())
+    }
+
+    /// The terminal sends its signals to one group, and lets only that group read.
+    #[test]
+    fn a_program_stays_in_the_process_group_of_its_parent() -> io::Result<()> {
+        let script = "test $(ps -o pgid= -p $$) = $(ps -o pgid= -p $PPID)";
+        let mut command = Command::new("sh");
+        command.args(["-c", script]);
+        assert!(ProcessTree::spawn(command)?.root.wait()?.success());
         Ok(())
     }
 }

@@ -1,7 +1,8 @@
 //! Prints messages, and the progress of long phases between them.
 //!
-//! On a terminal, the progress is one line that is overwritten. In a log, it is a new line now and
-//! then. In verbose mode, the programs' own output takes its place.
+//! On a terminal, the progress is one line that is overwritten. It is above the cursor, so it never
+//! erases a program's prompt for a passphrase. In a log, it is a new line now and then. In verbose
+//! mode, the programs' own output takes its place.
 
 use std::env;
 use std::io::{IsTerminal, stderr};
@@ -13,7 +14,9 @@ const PREFIX: &str = "  ... ";
 
 // ANSI escape sequences. A line that wraps can't be overwritten, so the terminal is told to clip
 // the progress: only it knows its own width, and that of each character.
-const ERASE_LINE: &str = "\x1b[K";
+const ERASE_LINE_ABOVE: &str = "\x1b[A\r\x1b[K";
+const SAVE_CURSOR: &str = "\x1b7";
+const RESTORE_CURSOR: &str = "\x1b8";
 const WRAP_OFF: &str = "\x1b[?7l";
 const WRAP_ON: &str = "\x1b[?7h";
 
@@ -25,6 +28,17 @@ struct Console {
     is_verbose: bool,
     started_at: Instant,
     printed_at: Instant,
+    /// Whether the line above the cursor shows the progress.
+    shows_progress: bool,
+}
+
+impl Console {
+    fn erase_progress(&mut self) {
+        if self.shows_progress {
+            eprint!("{ERASE_LINE_ABOVE}");
+            self.shows_progress = false;
+        }
+    }
 }
 
 fn console() -> MutexGuard<'static, Console> {
@@ -33,6 +47,7 @@ fn console() -> MutexGuard<'static, Console> {
             is_verbose: true,
             started_at: Instant::now(),
             printed_at: Instant::now(),
+            shows_progress: false,
         })
     });
     CONSOLE.lock().unwrap_or_else(PoisonError::into_inner)
@@ -47,19 +62,25 @@ pub(crate) fn is_verbose() -> bool {
     console().is_verbose
 }
 
-/// Tells whether standard error is a terminal that understands escape sequences.
+/// Tells whether standard error is a terminal that understands escape sequences. Windows's
+/// classic console does only after this call has enabled them.
 fn is_terminal() -> bool {
-    stderr().is_terminal() && env::var_os("TERM").is_none_or(|name| name != "dumb")
+    let is_enabled = || anstyle_query::windows::enable_ansi_colors().unwrap_or(true);
+    let has_escape_codes = || env::var_os("TERM").map_or_else(is_enabled, |name| name != "dumb");
+    stderr().is_terminal() && has_escape_codes()
 }
 
 /// Prints a message that stays.
 pub(crate) fn say(message: &str) {
     let mut console = console();
     console.printed_at = Instant::now();
-    if !console.is_verbose && is_terminal() {
-        eprint!("{ERASE_LINE}");
-    }
+    console.erase_progress();
     eprintln!("{message}");
+}
+
+/// Removes the progress from the terminal, so that anything may print.
+pub(crate) fn hide() {
+    console().erase_progress();
 }
 
 /// Prints a part of a program's output, which verbose mode has printed already.
@@ -78,7 +99,8 @@ pub(crate) fn show(latest: &str) {
     } else {
         INTERVAL_IN_LOG
     };
-    if console.printed_at.elapsed() < interval {
+    let needs_line = is_terminal && !console.shows_progress;
+    if !needs_line && console.printed_at.elapsed() < interval {
         return;
     }
     console.printed_at = Instant::now();
@@ -88,8 +110,13 @@ pub(crate) fn show(latest: &str) {
     let line = format!("{PREFIX}{}:{:02} {latest}", seconds / 60, seconds % 60);
     if is_terminal {
         let line = line.replace(char::is_control, " ");
+        if needs_line {
+            eprintln!();
+            console.shows_progress = true;
+        }
         // Print it in one write, so that Ctrl-C can't leave wrapping off.
-        let clipped = format!("{ERASE_LINE}{WRAP_OFF}{line}{WRAP_ON}\r");
+        let clipped =
+            format!("{SAVE_CURSOR}{ERASE_LINE_ABOVE}{WRAP_OFF}{line}{WRAP_ON}{RESTORE_CURSOR}");
         eprint!("{clipped}");
     } else {
         eprintln!("{line}");

@@ -5,6 +5,9 @@ use xshell::Cmd;
 
 use crate::{job, progress};
 
+/// The usual name of the phase in which a runner works.
+pub(crate) const PHASE: &str = "Compiling and running the tests";
+
 /// Runs tests, prints the runner's closing lines, and returns the number of passed tests.
 pub(crate) fn run(phase: &str, command: Cmd<'_>) -> Result<usize> {
     // Escape codes would hide the closing lines.

@@ -3,14 +3,20 @@
 use std::path::Path;
 use std::{fs, io};
 
+use xshell::Shell;
+
 use crate::files;
 
 /// The extensions of the files that are hashed. Editors and file managers leave files with other
 /// endings.
 const EXTENSIONS: [&str; 3] = [".rs", ".toml", ".txt"];
 
+pub(crate) fn of_core(sh: &Shell) -> io::Result<u64> {
+    of(&sh.current_dir().join("core"))
+}
+
 /// A hash of the files below `directory`. It has 40 bits, since a scenario's seed has at most 53.
-pub(crate) fn of(directory: &Path) -> io::Result<u64> {
+fn of(directory: &Path) -> io::Result<u64> {
     // FNV-1a: the hasher of the standard library may change with Rust's version.
     let mut hash: u64 = 0xcbf2_9ce4_8422_2325;
     for name in files::below(directory)? {

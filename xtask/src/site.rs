@@ -1,22 +1,22 @@
 //! Builds the playground: the core as wasm, its JavaScript bindings, and the site around them.
 
-use std::env;
 use std::fs::File;
 use std::hash::{DefaultHasher, Hash, Hasher};
 use std::path::{Path, PathBuf};
 use std::thread;
 
-use anyhow::{Context, Result, ensure};
+use anyhow::{Result, ensure};
 use xshell::{Shell, cmd};
 
+use crate::files::{self, Digests, is_made_from, mark_made_from};
 use crate::install::{self, Packages, WASM_TARGET};
-use crate::{files, job, progress};
+use crate::{job, progress};
 
 /// The command for npm. On Windows, npm is a batch file, and a program is found without its
 /// extension only if that is `.exe`.
 pub(crate) const NPM: &str = if cfg!(windows) { "npm.cmd" } else { "npm" };
 
-const BINDINGS: &str = "www/src/wasm";
+pub(crate) const BINDINGS: &str = "www/src/wasm";
 
 /// The name of the compiled core, and of its bindings.
 const CORE: &str = "flotilla_web";
@@ -26,9 +26,6 @@ pub(crate) const PUBLISHED: &str = "dist";
 
 /// The variable that tells Vite which directory to build or to serve.
 pub(crate) const DIRECTORY_VARIABLE: &str = "FLOTILLA_SITE_DIR";
-
-/// The file in a built directory that has a digest of what the directory was made from.
-const MADE_FROM: &str = ".made-from";
 
 /// The files and directories that decide what the site contains.
 const SOURCE: [&str; 13] = [
@@ -71,7 +68,7 @@ pub(crate) fn build(sh: &Shell) -> Result<()> {
     // The digest comes first, so that an edit during the build counts as a change.
     let source = source_digest(sh)?;
     build_into(sh, Core::Published, PUBLISHED)?;
-    Ok(sh.write_file(Path::new(PUBLISHED).join(MADE_FROM), source)?)
+    mark_made_from(sh, Path::new(PUBLISHED), &source)
 }
 
 /// Builds the published site, unless it is current.
@@ -95,34 +92,12 @@ pub(crate) fn is_current(sh: &Shell) -> Result<bool> {
     Ok(is_made_from(sh, Path::new(PUBLISHED), &source_digest(sh)?))
 }
 
-fn is_made_from(sh: &Shell, directory: &Path, digest: &str) -> bool {
-    sh.read_file(directory.join(MADE_FROM))
-        .is_ok_and(|found| found == digest)
-}
-
-/// Hashes the names and contents in [`SOURCE`], so a copy of the clone has the same digest.
+/// Returns a digest of [`SOURCE`], without the hidden files of editors and file managers.
 fn source_digest(sh: &Shell) -> Result<String> {
-    let mut names = Vec::new();
-    for top in SOURCE {
-        let path = sh.current_dir().join(top);
-        if path.is_dir() {
-            names.extend(
-                files::below(&path)?
-                    .iter()
-                    .map(|name| format!("{top}/{name}")),
-            )
-        } else {
-            names.push(top.to_owned())
-        }
-    }
-    // Leave out the generated bindings, and the hidden files of editors and file managers.
-    names.retain(|name| !name.contains("/.") && !Path::new(name).starts_with(BINDINGS));
-
-    let mut hash = DefaultHasher::new();
-    for name in names {
-        (sh.read_binary_file(&name).ok(), name).hash(&mut hash);
-    }
-    Ok(hash.finish().to_string())
+    let is_source = |name: &str| {
+        SOURCE.iter().any(|top| Path::new(name).starts_with(top)) && !name.contains("/.")
+    };
+    Ok(Digests::read(sh)?.of(is_source))
 }
 
 /// Compiles the core and puts its bindings where the playground imports them. Returns a lock, which
@@ -162,13 +137,7 @@ fn compile(sh: &Shell, core: Core) -> Result<PathBuf> {
     let build = cmd!(sh, "cargo {command...} -p flotilla-web {options...}");
     job::run("Compiling the core to WebAssembly", build)?;
 
-    // This program is target/debug/xtask, wherever `target` is.
-    let program = env::current_exe()?;
-    let target = program
-        .ancestors()
-        .nth(2)
-        .context("xtask is not in target/debug")?;
-    Ok(target.join(format!("{WASM_TARGET}/{profile}/{CORE}.wasm")))
+    Ok(files::cargo_target()?.join(format!("{WASM_TARGET}/{profile}/{CORE}.wasm")))
 }
 
 /// Writes the bindings of a compiled core, unless they exist, and returns their directory.
@@ -188,7 +157,7 @@ fn generate_bindings(sh: &Shell, core: Core, compiled: &Path, bindgen: &Path) ->
         let generate = cmd!(sh, "{bindgen} {compiled} {directory} {names...}");
         job::run("Generating the JavaScript bindings", generate)?;
         write_released_names(sh, &directory)?;
-        sh.write_file(directory.join(MADE_FROM), digest)?;
+        mark_made_from(sh, &directory, &digest)?;
     }
     Ok(directory)
 }

@@ -2,7 +2,7 @@
 //! `cargo xtask packages`.
 
 use std::collections::BTreeSet;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::{env, fs};
 
 use anyhow::{Context, Result, bail};
@@ -21,7 +21,8 @@ pub(crate) struct Need {
     ubuntu_has_them: bool,
     /// How to get it where there are no such packages.
     install_hint: &'static str,
-    is_installed: fn(&Shell) -> bool,
+    /// Returns what identifies the installed version, or `None` if no usable one is installed.
+    pub(crate) version: fn(&Shell) -> Option<String>,
 }
 
 /// The compiler for Lua, the allocator and TLS.
@@ -31,7 +32,10 @@ pub(crate) const C_COMPILER: Need = Need {
     ubuntu_has_them: true,
     install_hint: "install GCC or Clang, or set CC",
     // Assume a compiler on Windows: Rust itself needs Visual Studio's, which is not on the path.
-    is_installed: |_| cfg!(windows) || find("CC", &["cc"]).is_some(),
+    version: |_| {
+        let found = find("CC", &["cc"]).map(|file| identity(&file));
+        found.or_else(|| cfg!(windows).then(String::new))
+    },
 };
 
 /// Node.js has no packages here, because those of Debian 12 and Ubuntu 24.04 are too old for Vite.
@@ -40,10 +44,10 @@ pub(crate) const NODE: Need = Need {
     packages: &[],
     ubuntu_has_them: false,
     install_hint: "get it from nodejs.org",
-    is_installed: |sh| {
-        let version = cmd!(sh, "node --version").read();
-        version.is_ok_and(|text| is_supported_node(&text))
-            && cmd!(sh, "{NPM} --version").read().is_ok()
+    version: |sh| {
+        let node = cmd!(sh, "node --version").read().ok()?;
+        let npm = cmd!(sh, "{NPM} --version").read().ok()?;
+        is_supported_node(&node).then(|| format!("{node} {npm}"))
     },
 };
 
@@ -53,11 +57,11 @@ pub(crate) const PYTHON: Need = Need {
     packages: &["python3-venv"],
     ubuntu_has_them: true,
     install_hint: "get it from python.org",
-    is_installed: |sh| {
+    version: |sh| {
         // Import `ensurepip`, because on Debian `venv` can be imported even without `python3-venv`.
         let script = "import ensurepip, platform; print(platform.python_version())";
         let version = cmd!(sh, "python3 -c {script}").ignore_stderr().read();
-        version.is_ok_and(|text| is_at_least(&text, [3, 10]))
+        version.ok().filter(|text| is_at_least(text, [3, 10]))
     },
 };
 
@@ -68,12 +72,13 @@ pub(crate) const GO: Need = Need {
     packages: &[],
     ubuntu_has_them: false,
     install_hint: "get it from go.dev",
-    is_installed: |sh| has_go(sh) || on_path(&["micromamba"]).is_some(),
+    version: |sh| go_version(sh).or_else(|| identities(&["micromamba"])),
 };
 
-pub(crate) fn has_go(sh: &Shell) -> bool {
-    let version = cmd!(sh, "go env GOVERSION").ignore_stderr().read();
-    version.is_ok_and(|text| is_at_least(text.trim_start_matches("go"), [1, 25]))
+/// Returns the version of Go, if it is recent enough.
+pub(crate) fn go_version(sh: &Shell) -> Option<String> {
+    let version = cmd!(sh, "go env GOVERSION").ignore_stderr().read().ok();
+    version.filter(|text| is_at_least(text.trim_start_matches("go"), [1, 25]))
 }
 
 pub(crate) const REDIS: Need = Need {
@@ -81,10 +86,7 @@ pub(crate) const REDIS: Need = Need {
     packages: &["redis-server", "redis-tools"],
     ubuntu_has_them: true,
     install_hint: "install Redis",
-    is_installed: |_| {
-        let names = ["redis-server", "redis-cli", "redis-benchmark"];
-        names.iter().all(|name| on_path(&[name]).is_some())
-    },
+    version: |_| identities(&["redis-server", "redis-cli", "redis-benchmark"]),
 };
 
 pub(crate) const ETCD: Need = Need {
@@ -92,7 +94,7 @@ pub(crate) const ETCD: Need = Need {
     packages: &["etcd-server"],
     ubuntu_has_them: true,
     install_hint: "get it from etcd.io",
-    is_installed: |_| on_path(&["etcd"]).is_some(),
+    version: |_| identities(&["etcd"]),
 };
 
 /// The compiler for raft-rs's messages. raft-rs brings its own except on macOS with ARM, and
@@ -102,11 +104,13 @@ pub(crate) const PROTOC: Need = Need {
     packages: &[],
     ubuntu_has_them: false,
     install_hint: "get release 21.12 from github.com/protocolbuffers/protobuf, and set PROTOC to its file",
-    is_installed: |sh| {
+    version: |sh| {
+        if !cfg!(all(target_os = "macos", target_arch = "aarch64")) {
+            return Some("built in".into());
+        }
         let protoc = env::var_os("PROTOC").unwrap_or("protoc".into());
-        let version = cmd!(sh, "{protoc} --version").read();
-        !cfg!(all(target_os = "macos", target_arch = "aarch64"))
-            || version.is_ok_and(|text| text.starts_with("libprotoc 3."))
+        let version = cmd!(sh, "{protoc} --version").read().ok();
+        version.filter(|text| text.starts_with("libprotoc 3."))
     },
 };
 
@@ -121,8 +125,9 @@ pub(crate) const CHROMIUM: Need = Need {
     packages: &["chromium", "chromium-driver", FONTS],
     ubuntu_has_them: false,
     install_hint: "install both, or set CHROMIUM_PATH and CHROMEDRIVER to their files",
-    is_installed: |_| {
-        (env::var_os(CHROMIUM_PATH).is_some() || !chromiums().is_empty()) && chromedriver().is_ok()
+    version: |_| {
+        let browser = find(CHROMIUM_PATH, &[]).or_else(|| chromiums().into_iter().next())?;
+        Some(identity(&browser) + &identity(&chromedriver().ok()?))
     },
 };
 
@@ -131,7 +136,7 @@ pub(crate) const FIREFOX: Need = Need {
     packages: &["firefox-esr"],
     ubuntu_has_them: false,
     install_hint: "install it, or set FIREFOX_PATH to its file",
-    is_installed: |_| firefox().is_ok(),
+    version: |_| Some(identity(&firefox().ok()?)),
 };
 
 pub(crate) const MINGW_GCC: &str = "x86_64-w64-mingw32-gcc";
@@ -141,7 +146,7 @@ pub(crate) const MINGW: Need = Need {
     packages: &["gcc-mingw-w64-x86-64-win32"],
     ubuntu_has_them: true,
     install_hint: "install MinGW-w64",
-    is_installed: |_| on_path(&[MINGW_GCC]).is_some(),
+    version: |_| identities(&[MINGW_GCC]),
 };
 
 pub(crate) const WINE: Need = Need {
@@ -149,7 +154,7 @@ pub(crate) const WINE: Need = Need {
     packages: &["wine", "wine64"],
     ubuntu_has_them: true,
     install_hint: "get it from winehq.org",
-    is_installed: |_| on_path(&["wine"]).is_some(),
+    version: |_| identities(&["wine"]),
 };
 
 /// micromamba installs the releases of Redis that the tests compare with, and a Python for Windows.
@@ -158,7 +163,7 @@ pub(crate) const MICROMAMBA: Need = Need {
     packages: &[],
     ubuntu_has_them: false,
     install_hint: "get it from mamba.readthedocs.io",
-    is_installed: |_| on_path(&["micromamba"]).is_some(),
+    version: |_| identities(&["micromamba"]),
 };
 
 /// Returns each Chromium, Chrome and Edge on the path or in its usual place.
@@ -211,6 +216,19 @@ fn find(variable: &str, names: &[&str]) -> Option<PathBuf> {
     given.or_else(|| on_path(names))
 }
 
+/// Identifies a program's version by its file's path, size and time. Asking the program would open
+/// a window if it is a browser on Windows.
+pub(crate) fn identity(program: &Path) -> String {
+    let facts = fs::metadata(program).map(|file| (file.len(), file.modified().ok()));
+    format!("{} {:?}", program.display(), facts.ok())
+}
+
+/// Identifies these programs, if all of them are on the path.
+fn identities(names: &[&str]) -> Option<String> {
+    let find = |name: &&str| Some(identity(&on_path(&[name])?));
+    names.iter().map(find).collect()
+}
+
 /// Checks that the needed programs exist. If run as root, installs missing packages. The error
 /// lists all that is still missing, and the command that installs it.
 pub(crate) fn require(sh: &Shell, needs: &[&Need]) -> Result<()> {
@@ -240,7 +258,7 @@ pub(crate) fn print_missing(sh: &Shell, needs: &[&Need]) {
 fn missing<'a>(sh: &Shell, needs: &[&'a Need]) -> Vec<&'a Need> {
     let mut seen = BTreeSet::new();
     let needs = needs.iter().copied().filter(|need| seen.insert(need.name));
-    needs.filter(|need| !(need.is_installed)(sh)).collect()
+    needs.filter(|need| (need.version)(sh).is_none()).collect()
 }
 
 /// Installs packages with `apt-get`. Returns false if the user is not root, or the system lacks

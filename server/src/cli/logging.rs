@@ -91,10 +91,17 @@ pub fn start_log(verbose: u8, is_json: bool, node: Option<NodeId>) {
     if is_json {
         log.json().flatten_event(true).init()
     } else {
-        log.with_ansi(wants_color && io::stderr().is_terminal())
+        log.with_ansi(wants_color && has_escape_codes())
             .fmt_fields(fields.delimited(" "))
             .init()
     }
+}
+
+/// Tells whether the standard error is a terminal that understands ANSI escape codes. Windows's
+/// classic console does only after this call has enabled them.
+pub(super) fn has_escape_codes() -> bool {
+    let is_enabled = || anstyle_query::windows::enable_ansi_colors().unwrap_or(true);
+    io::stderr().is_terminal() && (is_enabled() || anstyle_query::term_supports_ansi_color())
 }
 
 /// Prints a warning for a command without a log. It goes to the standard error, so that it doesn't

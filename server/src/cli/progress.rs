@@ -1,6 +1,7 @@
 //! Shows how far long work has come, on the standard error.
 
-use std::io::{self, IsTerminal as _, Write as _};
+use super::logging::has_escape_codes;
+use std::io::{self, Write as _};
 use std::time::{Duration, Instant};
 
 pub struct Progress {
@@ -21,7 +22,7 @@ impl Progress {
     /// Prints a line of progress if one is due.
     pub fn show(&mut self, text: impl FnOnce() -> String) {
         if Instant::now() >= self.due {
-            self.has_open_line = io::stderr().is_terminal();
+            self.has_open_line = has_escape_codes();
             let (line, pause_ms) = if self.has_open_line {
                 (format!("\r\x1b[K{}", text()), 200)
             } else {

@@ -94,7 +94,9 @@ fn with_published_names(manifest: &str) -> String {
     let published = |name: &str| name.replacen(SERVER, PUBLISHED, 1);
     let mut text = String::new();
     let mut library = String::new();
-    for line in manifest.lines() {
+    // Only tests need the package of features, which is not copied.
+    let is_needed = |line: &&str| !line.starts_with("flotilla-features");
+    for line in manifest.lines().filter(is_needed) {
         text += &match line.split_once(" = ") {
             Some(("name", name)) if name.contains(SERVER) && library.is_empty() => {
                 library = format!("\n[lib]\nname = {}\n", name.replace('-', "_"));

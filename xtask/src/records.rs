@@ -1,0 +1,180 @@
+//! Remembers which stages have passed, and with which inputs: the project's files, the versions of
+//! the tools, and the options and variables that change what a test does.
+
+use std::env;
+use std::hash::{DefaultHasher, Hash, Hasher};
+
+use anyhow::Result;
+use xshell::{Shell, cmd};
+
+use crate::files::Digests;
+use crate::plan::Plan;
+use crate::stages::Stage;
+use crate::{browser, install, system};
+
+/// The directory of the records. `.ci/run` empties it.
+const DIRECTORY: &str = "target/passed";
+
+/// The beginnings of the names of the environment variables that count as inputs.
+const VARIABLES: [&str; 8] = [
+    "CARGO_BUILD_",
+    "CARGO_PROFILE_",
+    "FLOTILLA_",
+    "NEXTEST_",
+    "PROPTEST_",
+    "RUSTDOCFLAGS",
+    "RUSTFLAGS",
+    "UPDATE_",
+];
+
+/// The files that can change a stage's result. A file counts unless it is known not to.
+#[derive(Clone, Copy)]
+pub(crate) enum Inputs {
+    /// All files except the manual and the playground's code.
+    Rust,
+    /// All files except the playground's code.
+    RustAndManual,
+    All,
+}
+
+impl Inputs {
+    pub(crate) fn contain(self, file: &str) -> bool {
+        let has_ending = |endings: &[&str]| endings.iter().any(|ending| file.ends_with(ending));
+        // The playground's scenarios and examples always count, because Rust tests run them.
+        let is_page_code = file.starts_with("www/") && has_ending(&[".css", ".svelte", ".ts"]);
+        let is_manual = file.starts_with("docs/") || (!file.contains('/') && has_ending(&[".md"]));
+        match self {
+            Inputs::Rust => !is_page_code && !is_manual,
+            Inputs::RustAndManual => !is_page_code,
+            Inputs::All => true,
+        }
+    }
+}
+
+/// The digest of a stage's inputs at one moment, and the file that stores it.
+#[derive(PartialEq)]
+pub(crate) struct Record {
+    path: String,
+    digest: String,
+}
+
+impl Record {
+    pub(crate) fn of(sh: &Shell, plan: &Plan, stage: &Stage, files: &Digests) -> Record {
+        let mut hash = DefaultHasher::new();
+        files.of(|file| stage.inputs.contain(file)).hash(&mut hash);
+        tool_versions(sh, stage).hash(&mut hash);
+        plan.variant_of(stage.name).hash(&mut hash);
+
+        let mut variables = Vec::from_iter(env::vars_os());
+        variables.retain(|(name, _)| {
+            let name = name.to_string_lossy();
+            VARIABLES.iter().any(|start| name.starts_with(start))
+        });
+        variables.sort();
+        variables.hash(&mut hash);
+
+        Record {
+            path: format!("{DIRECTORY}/{}", stage.name),
+            digest: hash.finish().to_string(),
+        }
+    }
+
+    pub(crate) fn is_stored(&self, sh: &Shell) -> bool {
+        let stored = sh.read_file(&self.path);
+        stored.is_ok_and(|digest| digest == self.digest)
+    }
+
+    pub(crate) fn store(&self, sh: &Shell) -> Result<()> {
+        Ok(sh.write_file(&self.path, &self.digest)?)
+    }
+
+    /// Forgets that the stage has passed, with whichever inputs.
+    pub(crate) fn remove(&self, sh: &Shell) -> Result<()> {
+        Ok(sh.remove_path(&self.path)?)
+    }
+}
+
+/// Identifies the user's own tools that a stage runs. The project's files pin all others.
+fn tool_versions(sh: &Shell, stage: &Stage) -> Vec<Option<String>> {
+    let mut versions = vec![cmd!(sh, "rustc --version --verbose").read().ok()];
+    versions.extend(stage.needs.iter().map(|need| (need.version)(sh)));
+
+    let runners = ["cargo-nextest", "wasm-pack"].map(|name| install::on_path(&[name]));
+    let mut programs = Vec::from_iter(runners.into_iter().flatten());
+    if stage.opens_playground() {
+        programs.extend(browser::installed());
+    }
+    versions.extend(programs.iter().map(|file| Some(system::identity(file))));
+    versions
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{Digests, Inputs, Plan, Record, Result, Shell};
+    use crate::files;
+    use crate::native::DOCUMENT_TESTS;
+    use crate::stages::STAGES;
+
+    #[test]
+    fn a_stage_has_passed_until_one_of_its_inputs_changes() -> Result<()> {
+        let sh = Shell::new()?;
+        let clone = sh.create_temp_dir()?;
+        sh.change_dir(clone.path());
+        let names = ["native", "external", "documents"];
+        let stages = names.map(|name| STAGES.iter().find(|stage| stage.name == name));
+        let records = |plan: &Plan| -> Result<[Record; 3]> {
+            let files = Digests::read(&sh)?;
+            Ok(stages.map(|stage| Record::of(&sh, plan, stage.expect("it exists"), &files)))
+        };
+        let stored = |plan: &Plan| records(plan).map(|all| all.map(|it| it.is_stored(&sh)));
+
+        let plan = &Plan::default();
+        assert_eq!(stored(plan)?, [false; 3]);
+        for (file, expected) in [
+            ("core/raft/src/lib.rs", [false; 3]),
+            ("a new directory/file", [false; 3]),
+            ("www/src/state/lessons/scenarios/a.toml", [false; 3]),
+            ("docs/use/differences.md", [true, false, false]),
+            ("README.md", [true, false, false]),
+            ("www/src/main.ts", [true, true, false]),
+            ("www/src/wasm/flotilla_web.js", [true; 3]),
+            ("www/node_modules/vite/index.js", [true; 3]),
+        ] {
+            records(plan)?.iter().try_for_each(|it| it.store(&sh))?;
+            sh.write_file(file, "new")?;
+            assert_eq!(stored(plan)?, expected, "{file}");
+        }
+
+        // Only with `--all` is it certain that every comparison with Redis has run.
+        assert_eq!(stored(&Plan::all())?, [true, false, true]);
+        Ok(())
+    }
+
+    #[test]
+    fn only_the_stage_documents_reads_what_the_other_native_stages_ignore() -> Result<()> {
+        let sh = crate::project_shell()?;
+        let reads_ignored_file = |line: &str| {
+            let strings = line.split('"').skip(1).step_by(2);
+            let paths = strings.filter(|text| text.contains("../") && !text.contains("]("));
+            let mut paths = paths.filter_map(|path| path.rsplit("../").next());
+            paths.any(|path| path == "docs" || !Inputs::Rust.contain(path))
+        };
+
+        let mut readers = files::below(&sh.current_dir())?;
+        readers.retain(|name| name.ends_with(".rs") && !name.starts_with("xtask/"));
+        // The stage `external` counts the manual, and only modules `documents` use `generated.rs`.
+        readers.retain(|name| !name.contains("/external/") && !name.ends_with("/generated.rs"));
+        let mut found = 0;
+        for name in readers {
+            let source = sh.read_file(&name)?;
+            if source.lines().any(reads_ignored_file) {
+                let module = name.replace(".rs", "::");
+                let is_listed = |test: &&str| module.ends_with(test) || source.contains(test);
+                assert!(DOCUMENT_TESTS.iter().any(is_listed), "{name}");
+                found += 1;
+            }
+        }
+        assert!(found > 0, "no test reads the manual");
+        Ok(())
+    }
+}
