@@ -151,6 +151,14 @@ impl Session {
         Some((index.unwrap_or(Index(self.active_index)), answer))
     }
 
+    /// Returns that upper bound, if the answer comes from a snapshot.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn index_bound(&self, sequence: Sequence) -> Option<Index> {
+        let saved = self.answers.get(&sequence.0)?;
+        saved.index.is_none().then_some(Index(self.active_index))
+    }
+
     /// Returns the highest request number that was applied.
     #[must_use]
     pub fn newest(&self) -> u64 {

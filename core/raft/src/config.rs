@@ -3,7 +3,8 @@
 use flotilla_types::{ConfigError, Duration, Settings, settings};
 
 settings! {
-    /// Timeouts and limits of one server. All servers of a cluster should use the same values.
+    /// Timeouts and limits of one server. All servers of a cluster should use the same values, and
+    /// leases need that, unless a `Replica` at feature level 9 drives them.
     pub struct Config {
         /// The minimum election timeout: how long a follower waits for a leader's message before it
         /// starts an election. Must be at least twice the heartbeat interval. Each timeout is

@@ -289,6 +289,13 @@ open! {
             covers: Position,
         },
         [since V0_9]
+        /// A follower has committed entries up to `matched`, but this leader's log ends at `last`.
+        /// So a majority has lost data. The leader names its last entry to that follower.
+        AcknowledgedBeyondLog {
+            follower: NodeId,
+            matched: Index,
+            last: Index,
+        },
     }
 }
 

@@ -3,17 +3,21 @@
 //! | problem | files |
 //! |---|---|
 //! | a disk has lost data | `rejoin` |
+//! | a majority of the disks has lost data | `lost_commits` |
 //! | a disk is from an earlier founding of the cluster | `bootstrap_id` |
 //! | a disk is slow | `slow_disk` |
 //! | a link is slow | `flow_control`, `window` |
 //! | the log does not fit into memory | `read_ahead` |
 //! | a clock jumps, or a server is paused | `clock`, `pause_aware_timers` |
+//! | servers have different timeouts | `promises` |
 //! | a leader gets nothing done | `step_down` |
 
 pub(crate) mod bootstrap_id;
 pub(crate) mod clock;
 pub(crate) mod flow_control;
+mod lost_commits;
 pub(crate) mod pause_aware_timers;
+pub(crate) mod promises;
 pub(crate) mod read_ahead;
 pub(crate) mod rejoin;
 pub(crate) mod slow_disk;

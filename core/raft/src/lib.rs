@@ -91,6 +91,7 @@
 //! | whether a candidate has won | `election` | `count_vote` in `paper/election.rs` |
 //! | whether to accept an append | `append` | `on_append` in `paper/follower.rs` |
 //! | which entries are removed | `merge` | `append_entries` in `paper/follower.rs` |
+//! | whether to stop instead | `keep_committed` | `extensions/lost_commits.rs` |
 //! | how far a follower commits | `follower_commit` | `append_entries` in `paper/follower.rs` |
 //! | how far the leader commits | `leader_commit` | `advance_commit` in `paper/commit.rs` |
 //! | whether a read is confirmed | `read` | `confirm_reads` in `paper/reads.rs` |
@@ -165,6 +166,6 @@ pub mod internal {
     pub use crate::extensions::read_ahead::StoredEntries;
     pub use crate::fault_injection::bug_effect::BugEffect;
     pub use crate::output::Output;
-    pub use crate::release::{ReleaseFive, ReleaseFour};
+    pub use crate::release::{ReleaseFive, ReleaseFour, ReleaseNine};
     pub use crate::rules::{Ask, Election, Voter, election, vote};
 }

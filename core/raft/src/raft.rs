@@ -3,6 +3,7 @@
 //! The other modules add their methods to [`Raft`]. `inputs.rs` shows how they are reached.
 
 use crate::extensions::flow_control::FlowControl;
+use crate::extensions::promises::EarlierPromise;
 use crate::extensions::slow_disk::VoteTimes;
 use crate::paper::durability::Durability;
 use crate::paper::membership_log::Memberships;
@@ -102,6 +103,11 @@ pub struct Raft {
     /// Until when the server starts no election: see `extensions/step_down.rs`.
     #[serde(skip)]
     pub(crate) abstains_until: Option<Instant>,
+    /// See [`Raft::count_promises`].
+    #[serde(skip)]
+    pub(crate) counts_promises: bool,
+    #[serde(skip)]
+    pub(crate) earlier_promise: Option<EarlierPromise>,
 }
 
 impl Raft {
@@ -175,6 +181,8 @@ impl Raft {
             release: Release::NEWEST,
             short_timers_until: None,
             abstains_until: None,
+            counts_promises: false,
+            earlier_promise: None,
             config,
         };
 
@@ -273,7 +281,11 @@ impl Raft {
 
     #[must_use]
     pub fn stickiness(&self) -> LeaderStickiness {
-        self.stickiness
+        let bound_until = self.bound_until(self.stickiness.until);
+        LeaderStickiness {
+            until: bound_until.unwrap_or(self.stickiness.until),
+            ..self.stickiness
+        }
     }
 
     /// Returns the snapshot that is arriving from a leader.

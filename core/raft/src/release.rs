@@ -5,6 +5,7 @@
 //! recording is replayed. Its format is fixed, so each release stores its new fields separately.
 
 use crate::extensions::flow_control::{FlowControl, Limits};
+use crate::extensions::promises::{EarlierPromise, Promises};
 use crate::extensions::window::Window;
 use crate::internal::Output;
 use crate::{FollowReason, Raft, Role};
@@ -25,6 +26,15 @@ pub struct ReleaseFour {
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub struct ReleaseFive {
     abstains_until: Option<Instant>,
+}
+
+/// The state that release 0.9.0 added.
+// Checkpoints store its fields by position.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+pub struct ReleaseNine {
+    counts_promises: bool,
+    earlier_promise: Option<EarlierPromise>,
+    promises: Promises,
 }
 
 /// All that differs between today's flow control and [`FormerBehavior::FixedWindows`].
@@ -138,5 +148,27 @@ impl Raft {
     #[doc(hidden)]
     pub fn restore_release_five(&mut self, stored: &ReleaseFive) {
         self.abstains_until = stored.abstains_until;
+    }
+
+    #[doc(hidden)]
+    #[must_use]
+    pub fn release_nine(&self) -> ReleaseNine {
+        ReleaseNine {
+            counts_promises: self.counts_promises,
+            earlier_promise: self.earlier_promise,
+            promises: match &self.role {
+                Role::Leader(leader) => leader.lease.promises.clone(),
+                _ => Promises::default(),
+            },
+        }
+    }
+
+    #[doc(hidden)]
+    pub fn restore_release_nine(&mut self, stored: ReleaseNine) {
+        self.counts_promises = stored.counts_promises;
+        self.earlier_promise = stored.earlier_promise;
+        if let Role::Leader(leader) = &mut self.role {
+            leader.lease.promises = stored.promises;
+        }
     }
 }

@@ -216,6 +216,39 @@ pub fn merge(log: &Log, entries: &[Entry]) -> Merge {
     Merge::KeepAll
 }
 
+/// What a follower knows of the entries that it has committed.
+pub struct Committed {
+    pub commit: Index,
+    /// The term of its entry at the index in question, if it still knows.
+    pub term_there: Option<Term>,
+    /// The last entry that it has only in its snapshot.
+    pub snapshot: Position,
+}
+
+pub enum Lost {
+    OtherTerm(Position),
+    LaterTerm(Position),
+}
+
+/// Whether I may follow a leader whose log has the entry `sent`. A leader
+/// has all committed entries (§5.4), unless a majority of the disks has
+/// lost some. Then I stop, because I may have the only copy.
+pub fn keep_committed(me: &Committed, sent: Position) -> Result<(), Lost> {
+    // I have committed an entry of another term at that index.
+    if let Some(term) = me.term_there
+        && sent.index <= me.commit && term != sent.term
+    {
+        return Err(Lost::OtherTerm(Position { term, index: sent.index }));
+    }
+    // Terms never fall along a log, so no entry in my snapshot has a
+    // later term than its last one. The leader's entry is not mine.
+    if sent.index <= me.snapshot.index && sent.term > me.snapshot.term {
+        return Err(Lost::LaterTerm(me.snapshot));
+    }
+    // The leader's entry contradicts nothing that I have committed.
+    Ok(())
+}
+
 pub enum Follow {
     NothingNew,
     UpToMatch(Index),
@@ -305,8 +338,8 @@ pub fn read(me: &Leading, answered: &[NodeId]) -> Read {
 pub struct Lease {
     pub is_on: bool,
     pub is_given_up: bool,
-    /// A little less than an election timeout after it sent the newest
-    /// heartbeat that a majority has answered.
+    /// A little before the promises of a majority end. Each counts from
+    /// when the leader sent the newest heartbeat that the voter answered.
     pub until: Option<Instant>,
 }
 

@@ -8,6 +8,7 @@
 //! | `wal-00000001.log`, ... | [`Record`]s; each segment begins with a summary of all older ones |
 //! | `snapshot-INDEX-TERM.snap` | one snapshot; it counts once a [`Record::Snapshot`] names it |
 //! | `*.quarantine` | files that recovery could not use; deleted only by [`Quarantine::trim`] |
+//! | `promise-MICROSECONDS` | nothing; its name says for how long the server will not vote |
 //!
 //! The log is a series of files, called *segments*. A server that may have lost data continues as a
 //! new *incarnation*, which does not vote until it has caught up.
@@ -31,6 +32,7 @@ mod disk;
 mod entry_range;
 mod explanation;
 pub mod inspection;
+mod promise_marker;
 mod quarantine;
 mod record;
 mod recover;
@@ -74,6 +76,10 @@ pub use wal::{Segment, Wal, segment_file, segment_sequence};
 #[doc(hidden)]
 pub mod internal {
     pub use crate::rules::{Owner, file_owner};
+
+    pub mod promise_marker {
+        pub use crate::promise_marker::{find, replace};
+    }
 }
 
 #[cfg(all(feature = "directory", target_arch = "wasm32"))]

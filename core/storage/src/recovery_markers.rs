@@ -28,21 +28,25 @@ pub fn note_divergence(of: Incarnation) -> Vec<DiskOp> {
     DIVERGED.write(of)
 }
 
+/// Returns the operations that durably create an empty file.
+pub(super) fn create_empty(file: String) -> Vec<DiskOp> {
+    vec![
+        DiskOp::Append {
+            file: file.clone(),
+            bytes: Bytes::new(),
+        },
+        DiskOp::Sync { file },
+        DiskOp::SyncDir,
+    ]
+}
+
 impl Marker {
     pub(super) fn file(self, incarnation: Incarnation) -> String {
         format!("{}{incarnation}", self.0)
     }
 
     fn write(self, incarnation: Incarnation) -> Vec<DiskOp> {
-        let file = self.file(incarnation);
-        vec![
-            DiskOp::Append {
-                file: file.clone(),
-                bytes: Bytes::new(),
-            },
-            DiskOp::Sync { file },
-            DiskOp::SyncDir,
-        ]
+        create_empty(self.file(incarnation))
     }
 
     /// Returns the highest incarnation that a marker of this kind names.

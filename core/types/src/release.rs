@@ -151,6 +151,9 @@ pub enum FormerBehavior {
     /// already applied the write. One small reply makes a connection's pops count as cheap, and a
     /// write that a full session turns away is retried up to its deadline.
     OnlyLeaderReplies,
+    /// A leader ignores an acknowledgement of entries that it lacks, and a follower doesn't compare
+    /// the leader's terms with that of its snapshot.
+    SnapshotAheadUnnoticed,
 }
 
 impl Release {
@@ -213,6 +216,7 @@ impl Release {
             | FormerBehavior::StallReportsLinger
             | FormerBehavior::ReportedVotesOnHoldIgnored => Release::V0_6,
             FormerBehavior::ReadsWaitForWrites | FormerBehavior::OnlyLeaderReplies => Release::V0_7,
+            FormerBehavior::SnapshotAheadUnnoticed => Release::V0_8,
         };
         self <= last
     }

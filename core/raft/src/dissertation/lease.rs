@@ -6,8 +6,10 @@
 //! [`Config::lease`](crate::Config::lease) is short enough to end first even with the worst clocks.
 //!
 //! `renew_lease` follows the answers, and `reads_by_lease` asks [`rules::lease`] for each read.
-//! This is the only part of Raft whose safety depends on clocks.
+//! This is the only part of Raft whose safety depends on clocks. It also needs equal settings on
+//! all servers, unless the host uses `extensions/promises.rs`.
 
+use crate::extensions::promises::Promises;
 use crate::internal::{Event, Output};
 use crate::{Leader, Raft, Role, rules};
 use flotilla_types::{Index, Instant, NodeId};
@@ -26,6 +28,8 @@ pub struct Lease {
     confirmed: Option<Instant>,
     /// Whether the leader has given up its lease for the rest of the term.
     forfeited: bool,
+    #[serde(skip)]
+    pub(crate) promises: Promises,
 }
 
 /// How many rounds a leader remembers. Answers to older rounds do not renew the lease. That is
@@ -61,6 +65,7 @@ impl Lease {
     /// Ends the lease and forgets all times, which mean nothing after a jump of the clock.
     pub(crate) fn reset(&mut self) {
         self.confirmed = None;
+        self.promises.until = None;
         self.began.clear();
     }
 
@@ -112,10 +117,15 @@ impl Raft {
             return None;
         };
         let lasts = self.bug_ignoring_drift(self.config.lease());
+        let until = if self.counts_promises {
+            lease.promises.until
+        } else {
+            lease.confirmed.map(|sent| sent + lasts)
+        };
         Some(rules::Lease {
             is_on: self.config.check_quorum,
             is_given_up: lease.forfeited,
-            until: lease.confirmed.map(|sent| sent + lasts),
+            until,
         })
     }
 

@@ -47,11 +47,11 @@ impl Raft {
     #[doc(hidden)]
     #[must_use]
     pub fn sticks_until(&self) -> Option<Instant> {
-        let LeaderStickiness { until, why } = self.stickiness;
+        let LeaderStickiness { until, why } = self.stickiness();
         let left = until.since(self.latest);
         let answer = self.deviate_stick_to_leader(Err(VoteRefusal::SticksToLeader { why, left }));
 
-        let is_on = self.config.pre_vote || self.config.check_quorum;
+        let is_on = self.config.pre_vote || self.promised_until().is_some();
         if !is_on || answer.is_ok() || matches!(self.role, Role::Leader(_)) {
             return None;
         }

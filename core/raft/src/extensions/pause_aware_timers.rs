@@ -59,6 +59,9 @@ impl Raft {
             until: moved_end(self.stickiness.until, self.config.election_timeout_min),
             why: StickinessReason::ClockJumped,
         };
+        if let Some(promise) = &mut self.earlier_promise {
+            promise.until = moved_end(promise.until, promise.wait);
+        }
         let abstention = self.abstention();
         self.abstains_until = self
             .abstains_until

@@ -280,6 +280,7 @@ impl Raft {
             return;
         };
         self.flow.links.forget(node);
+        leader.lease.promises.forget(node);
         if let Some(known) = leader
             .progress
             .iter_mut()

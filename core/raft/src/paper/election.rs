@@ -21,10 +21,11 @@ use std::sync::Arc;
 impl Raft {
     /// Starts an election, because the election timer ran out.
     pub(crate) fn campaign(&mut self, now: Instant, out: &mut Output) {
-        // A server waits for another timeout if its last vote has not even left yet, or if it has
-        // just stepped down to let another server lead.
+        // A server waits for another timeout if its last vote has not even left yet, if it has just
+        // stepped down to let another server lead, or if an earlier run has promised to wait.
         self.abstains_until = self.abstains_until.filter(|until| now < *until);
-        if self.is_storing_vote() || self.abstains_until.is_some() {
+        let must_wait = self.abstains_until.or(self.bound_until(now)).is_some();
+        if self.is_storing_vote() || must_wait {
             return self.reset_election_timer(now);
         }
 

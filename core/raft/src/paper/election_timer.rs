@@ -61,7 +61,7 @@ impl Raft {
     #[doc(hidden)]
     #[must_use]
     pub fn earliest_election(&self) -> Option<Instant> {
-        let promised = self.config.check_quorum.then_some(self.stickiness.until);
+        let promised = self.promised_until();
         let earliest = promised.max(self.abstains_until).unwrap_or_default();
         (!self.is_storing_vote()).then_some(earliest)
     }

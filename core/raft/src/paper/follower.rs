@@ -17,10 +17,9 @@ use crate::paper::durability::After;
 use crate::paper::reads::ForwardedReads;
 use crate::rules::{self, Merge};
 use crate::{
-    AppendOutcome, AppendRequest, AppendResponse, CommittedConflict, Conflict, Entry, Fit,
-    FollowReason, Follower, LeaderStickiness, Message, Persist, Raft, Role, StickinessReason,
+    AppendOutcome, AppendRequest, AppendResponse, Conflict, Entry, FollowReason, Follower,
+    LeaderStickiness, Message, Persist, Raft, Role, StickinessReason,
 };
-use core::iter;
 use flotilla_types::{Index, Instant, NodeId, Position, Term};
 
 impl Raft {
@@ -178,33 +177,6 @@ impl Raft {
         })
     }
 
-    /// The first entry of the leader that contradicts a committed one. There is none unless a
-    /// majority lost entries that it had stored (Leader Completeness; Raft paper, section 5.4).
-    pub(crate) fn committed_conflict(
-        &self,
-        leader: NodeId,
-        request: &AppendRequest,
-    ) -> Option<CommittedConflict> {
-        let entries = request.entries.iter().map(|entry| entry.position);
-        let sent = iter::once(request.previous).chain(entries);
-        let mut committed = sent.take_while(|sent| sent.index <= self.commit);
-        let conflict = committed.find_map(|sent| match self.log.fit(sent) {
-            Fit::Conflict(held) => Some(CommittedConflict {
-                leader,
-                sent,
-                held: Position::new(held, sent.index),
-                commit: self.commit,
-            }),
-            Fit::Matches | Fit::BelowBase | Fit::Missing => None,
-        });
-
-        // With an injected bug the server carries on, so that the invariants can show the harm.
-        if self.mutants.has_bugs() {
-            return None;
-        }
-        conflict
-    }
-
     /// Follows `leader` and resets the election timer. Returns false if this server leads the term
     /// itself.
     pub(crate) fn follow(&mut self, now: Instant, leader: NodeId, out: &mut Output) -> bool {
@@ -222,6 +194,7 @@ impl Raft {
             until: now + self.config.election_timeout_min,
             why: StickinessReason::HeardFrom { leader },
         };
+        self.renew_earlier_promise(now);
         true
     }
 

@@ -227,7 +227,9 @@ impl Raft {
         let matched_before = follower.matched;
         match &response.outcome {
             // No follower can match entries that the leader doesn't have.
-            AppendOutcome::Accepted { matched } if *matched > last => return,
+            AppendOutcome::Accepted { matched } if *matched > last => {
+                return self.on_impossible_match(from, *matched, out);
+            }
             AppendOutcome::Accepted { matched } => {
                 let awaits_read = follower.awaits_read(response.round);
                 let has_advanced = follower.acknowledge(*matched, round);
@@ -291,7 +293,7 @@ impl Raft {
         }
     }
 
-    fn progress_mut(&mut self, node: NodeId) -> Option<&mut Progress> {
+    pub(crate) fn progress_mut(&mut self, node: NodeId) -> Option<&mut Progress> {
         match &mut self.role {
             Role::Leader(leader) => leader
                 .progress

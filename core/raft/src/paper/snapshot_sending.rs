@@ -343,8 +343,11 @@ impl Raft {
                         next,
                     });
                 }
+                SnapshotOutcome::Installed { matched } => {
+                    self.on_impossible_match(from, matched, out)
+                }
                 // The answer is about an earlier snapshot.
-                SnapshotOutcome::Received { .. } | SnapshotOutcome::Installed { .. } => {}
+                SnapshotOutcome::Received { .. } => {}
             }
         }
 

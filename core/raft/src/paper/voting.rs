@@ -80,12 +80,13 @@ impl Raft {
 
     /// Puts a request into the form that the rules take.
     fn ask_for_vote(&self, candidate: NodeId, request: &VoteRequest) -> Ask {
+        let has_promised = self.config.check_quorum || self.bound_until(self.latest).is_some();
         Ask {
             candidate,
             term: request.term,
             last: request.last,
             is_pre_vote: false,
-            respects_leader: request.campaign == CampaignType::Election && self.config.check_quorum,
+            respects_leader: request.campaign == CampaignType::Election && has_promised,
         }
     }
 
@@ -99,7 +100,7 @@ impl Raft {
             voted_for: if is_about_this_term { self.vote } else { None },
             last: self.log.last(),
             leads: matches!(self.role, Role::Leader(_)),
-            stickiness: self.stickiness,
+            stickiness: self.stickiness(),
             now,
             lost_data: self.is_vote_on_hold().then_some(self.incarnation),
             asks_too: ask.is_pre_vote && self.breaks_tie_with(ask.candidate),

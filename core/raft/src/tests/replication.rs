@@ -4,15 +4,14 @@ use super::{Cluster, N1, N2, N3, at, entries, paper_config, snapshot, start};
 use crate::internal::{BugEffect, Event};
 use crate::{
     AppendOutcome, AppendRequest, AppendResponse, CommittedConflict, Config, Membership, Message,
-    Restored, Role,
+    Raft, Restored, Role,
 };
 use bytes::Bytes;
-use flotilla_types::{Index, KnownBug, NodeId, Term};
+use flotilla_types::{Index, Instant, KnownBug, NodeId, Term};
 use std::sync::Arc;
 
-/// Only a server of another cluster could send one.
 #[test]
-fn a_leader_ignores_an_acknowledgement_beyond_its_own_log() {
+fn a_leader_reports_an_acknowledgement_beyond_its_log_and_does_not_count_it() {
     let mut cluster = Cluster::new(&[&[], &[], &[]]);
     cluster.elect(N1);
 
@@ -34,6 +33,75 @@ fn a_leader_ignores_an_acknowledgement_beyond_its_own_log() {
     let known = leader.progress.iter().find(|progress| progress.node == N2);
     let known = known.expect("it is a member");
     assert_eq!((known.matched, known.next), (Index(1), Index(2)));
+    let reported = Event::AcknowledgedBeyondLog {
+        follower: N2,
+        matched: Index(9),
+        last: Index(1),
+    };
+    assert!(cluster.events(N1).contains(&reported));
+}
+
+/// Returns a server that has only a snapshot, which ends at entry 9 of term 2.
+fn with_snapshot(id: NodeId) -> Raft {
+    let restored = Restored {
+        term: Term(2),
+        snapshot: Some(snapshot(at(2, 9), Bytes::new())),
+        commit: Index(9),
+        ..Restored::default()
+    };
+    start(id, (Arc::new(paper_config()), 7), restored, Instant::ZERO)
+}
+
+#[test]
+fn a_follower_whose_snapshot_is_ahead_of_its_leader_stops() {
+    let mut cluster = Cluster::new(&[&[1, 1, 2], &[1, 1, 2], &[]]);
+    cluster.isolated = vec![N3];
+    cluster.elect(N1);
+    *cluster.server(N3) = with_snapshot(N3);
+
+    cluster.isolated.clear();
+    cluster.wake(N1);
+    cluster.deliver();
+
+    let conflict = CommittedConflict {
+        leader: N1,
+        sent: at(3, 4),
+        held: at(2, 9),
+        commit: Index(9),
+    };
+    assert_eq!(cluster.output(N3).conflict, Some(conflict));
+}
+
+/// A deposed leader may have had other entries where the snapshot now is, even of a later term.
+#[test]
+fn a_late_append_of_a_deposed_leader_stops_no_server() {
+    for (term, previous, stops) in [
+        (3, at(3, 4), false),
+        (4, at(2, 4), false),
+        (4, at(3, 4), true),
+    ] {
+        let mut cluster = Cluster::new(&[&[], &[], &[]]);
+        *cluster.server(N3) = with_snapshot(N3);
+        let append = |term, previous| {
+            Message::AppendRequest(AppendRequest {
+                term: Term(term),
+                previous,
+                entries: Vec::new(),
+                commit: Index::ZERO,
+                to_read: 0,
+                round: 1,
+            })
+        };
+
+        cluster.with(N3, |server, now, out| {
+            server.handle_message(now, N1, append(4, at(2, 9)), out);
+            let from = if term == 4 { N1 } else { N2 };
+            server.handle_message(now, from, append(term, previous), out);
+        });
+
+        let has_stopped = cluster.output(N3).conflict.is_some();
+        assert_eq!(has_stopped, stops, "term {term}, {previous}");
+    }
 }
 
 /// Raft paper, end of section 5.3. The follower has more entries of a common term, or entries of a

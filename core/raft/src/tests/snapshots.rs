@@ -268,28 +268,28 @@ fn answers_about_an_older_snapshot_do_not_count_for_a_newer_one() {
 }
 
 #[test]
-fn a_leader_ignores_a_snapshot_answer_beyond_its_own_log() {
-    let mut cluster = sending(5_000, UNBOUNDED);
-    let last = cluster.server(N1).log().last().index;
-    let before = transfer(&mut cluster);
-    let mut answer = |matched| {
+fn a_leader_reports_a_snapshot_answer_beyond_its_own_log_and_does_not_count_it() {
+    for beyond in [0, 1] {
+        let mut cluster = sending(5_000, UNBOUNDED);
+        let last = cluster.server(N1).log().last().index;
         let response = SnapshotResponse {
             term: Term(1),
             round: 0,
-            covers: at(1, 6),
-            outcome: SnapshotOutcome::Installed { matched },
+            covers: transfer(&mut cluster).covers,
+            outcome: SnapshotOutcome::Installed {
+                matched: Index(last.0 + beyond),
+            },
         };
-        let message = Message::SnapshotResponse(response);
-        cluster.with(N1, |server, now, out| {
-            server.handle_message(now, N3, message, out);
-        });
-        let finished = |event: &Event| matches!(event, Event::SnapshotSendFinished { .. });
-        cluster.events(N1).iter().any(finished)
-    };
 
-    assert!(!answer(last.next()));
-    assert!(answer(last));
-    assert_eq!(before.covers, at(1, 6));
+        cluster.with(N1, |server, now, out| {
+            server.handle_message(now, N3, Message::SnapshotResponse(response), out);
+        });
+
+        let finished = |event: &Event| matches!(event, Event::SnapshotSendFinished { .. });
+        let reported = |event: &Event| matches!(event, Event::AcknowledgedBeyondLog { .. });
+        assert_eq!(cluster.events(N1).iter().any(finished), beyond == 0);
+        assert_eq!(cluster.events(N1).iter().any(reported), beyond == 1);
+    }
 }
 
 /// The snapshot of the tests below.

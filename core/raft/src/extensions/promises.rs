@@ -1,0 +1,205 @@
+//! Leases that are safe although the servers have different settings.
+//!
+//! The dissertation's lease assumes that all voters wait as long as the leader would. Here, each
+//! voter states its **promise**: for how long after a leader's message it will neither vote nor
+//! campaign. The lease lasts only as long as the promises of a majority.
+//!
+//! A promise holds for a whole term, because the leader can't tell from an acknowledgement whether
+//! the voter has restarted. So a server that restarts with a shorter timeout keeps its earlier
+//! promise for the rest of the term. The host stores the promises and carries them to the leader.
+//! If it doesn't call [`Raft::count_promises`], the lease is that of the dissertation.
+
+use crate::paper::durability::After;
+use crate::{Config, Raft, Role};
+use flotilla_types::{Duration, Index, Instant, NodeId, Term};
+use serde::{Deserialize, Serialize};
+
+const MILLION: u64 = 1_000_000;
+
+/// What the voters have promised a leader in its term.
+// Checkpoints store its fields by position.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub(crate) struct Promises {
+    by_voter: Vec<(NodeId, Duration)>,
+    /// The end of the lease that they allow.
+    pub(crate) until: Option<Instant>,
+}
+
+/// A promise of an earlier run that is longer than the present settings would make.
+// Checkpoints store its fields by position.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub(crate) struct EarlierPromise {
+    /// The last term in which that run may have made it.
+    term: Term,
+    /// How long it lasts on this server's clock.
+    pub(crate) wait: Duration,
+    pub(crate) until: Instant,
+}
+
+impl Config {
+    /// Returns the promise of these settings, in true time: the server's clock may be fast.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn promise(&self) -> Duration {
+        if !self.check_quorum {
+            return Duration::ZERO;
+        }
+        Duration(self.election_timeout_min.0 * MILLION / (MILLION + self.clock_drift_ppm))
+    }
+
+    /// Returns the lease that a voter's promise allows a leader with these settings, whose clock
+    /// may be slow. It is never longer than the leader's own.
+    fn lease_by(&self, promise: Duration) -> Duration {
+        if promise >= self.promise() {
+            return self.lease();
+        }
+        let on_slow_clock = promise.0 * (MILLION - self.clock_drift_ppm) / MILLION;
+        Duration(on_slow_clock.saturating_sub(self.clock_jump_bound.0))
+    }
+}
+
+impl Promises {
+    fn of(&self, node: NodeId) -> Duration {
+        let known = self.by_voter.iter().find(|(voter, _)| *voter == node);
+        known.map_or(Duration::ZERO, |(_, promise)| *promise)
+    }
+
+    /// Forgets a voter's promise, which it may have lost with its data.
+    pub(crate) fn forget(&mut self, node: NodeId) {
+        self.by_voter.retain(|(voter, _)| *voter != node);
+    }
+}
+
+/// The leader.
+impl Raft {
+    /// Sets whether a lease counts only the promises that [`Raft::record_promise`] has recorded.
+    #[doc(hidden)]
+    pub fn count_promises(&mut self, counts: bool) {
+        self.counts_promises = counts;
+    }
+
+    /// Records what a voter has promised for this leader's term.
+    #[doc(hidden)]
+    pub fn record_promise(&mut self, voter: NodeId, promise: Duration) {
+        if let Role::Leader(leader) = &mut self.role {
+            let promises = &mut leader.lease.promises;
+            let longest = promises.of(voter).max(promise);
+            promises.forget(voter);
+            promises.by_voter.push((voter, longest));
+            self.extend_promised_lease();
+        }
+    }
+
+    /// Extends the lease to the moment until which a majority keeps its promise.
+    pub(crate) fn extend_promised_lease(&mut self) {
+        let Role::Leader(leader) = &self.role else {
+            return;
+        };
+        let lease = &leader.lease;
+        let longest = lease.confirmed().map(|sent| sent + self.config.lease());
+        if !self.counts_promises || lease.promises.until >= longest {
+            return;
+        }
+
+        let end = self.promised_by_majority(|voter, lasts| {
+            let sent = lease.began(self.progress(voter)?.round)?;
+            Some((sent + lasts).0)
+        });
+        if let (Some(end), Role::Leader(leader)) = (end, &mut self.role) {
+            let until = &mut leader.lease.promises.until;
+            *until = longest.min(Some(Instant(end))).max(*until);
+        }
+    }
+
+    /// Returns the length of a lease if the voters' promises make it shorter than the leader's own
+    /// settings would.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn shortened_lease(&self) -> Option<Duration> {
+        let promised = self.promised_by_majority(|_, lasts| Some(lasts.0));
+        let lease = Duration(promised.unwrap_or(0));
+        (self.counts_promises && lease < self.config.lease()).then_some(lease)
+    }
+
+    /// Returns the highest value that a majority reaches. `value` gets a voter, and the length of
+    /// the lease that its promise allows. The leader itself votes for no other server.
+    fn promised_by_majority(&self, value: impl Fn(NodeId, Duration) -> Option<u64>) -> Option<u64> {
+        let Role::Leader(leader) = &self.role else {
+            return None;
+        };
+        let on_hold = self.votes_on_hold();
+        let of_voter = |voter: NodeId| {
+            let promise = leader.lease.promises.of(voter);
+            if voter == self.id {
+                Some(u64::MAX)
+            } else if promise == Duration::ZERO || on_hold.contains(&voter) {
+                None
+            } else {
+                value(voter, self.config.lease_by(promise))
+            }
+        };
+
+        // The values pass as indexes, because a majority reaches both in the same way.
+        let quorum = self.membership().quorum();
+        let Index(reached) =
+            quorum.reached_by_majority(|voter| Index(of_voter(voter).unwrap_or(0)));
+        (reached > 0).then_some(reached)
+    }
+}
+
+/// A voter.
+impl Raft {
+    /// Tells whether this server may make a promise for `term`. After a restart, it keeps promises
+    /// only up to the term on its disk.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn may_promise_for(&self, term: Term) -> bool {
+        term == self.term && self.durability.has_stored(After::HardState)
+    }
+
+    /// Makes a server that has just started keep a promise of its earlier runs.
+    #[doc(hidden)]
+    pub fn keep_promise(&mut self, promise: Duration) {
+        if promise > self.config.promise() {
+            let on_fast_clock = promise.0 * (MILLION + self.config.clock_drift_ppm);
+            let wait = Duration(on_fast_clock.div_ceil(MILLION));
+            self.earlier_promise = Some(EarlierPromise {
+                term: self.term,
+                wait,
+                until: self.latest + wait,
+            });
+        }
+    }
+
+    /// Tells whether a promise of an earlier run still binds this server. It does until a later
+    /// term has begun, and the promise has run out.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn keeps_earlier_promise(&self) -> bool {
+        let binds =
+            |promise: EarlierPromise| promise.term == self.term || self.latest < promise.until;
+        self.earlier_promise.is_some_and(binds)
+    }
+
+    /// Counts the earlier promise from a leader's message, if it holds for that leader's term.
+    pub(crate) fn renew_earlier_promise(&mut self, now: Instant) {
+        if let Some(promise) = &mut self.earlier_promise
+            && promise.term == self.term
+        {
+            promise.until = now + promise.wait;
+        }
+    }
+
+    /// Returns the end of the earlier promise, if that is still to come.
+    pub(crate) fn bound_until(&self, now: Instant) -> Option<Instant> {
+        Some(self.earlier_promise?.until).filter(|until| now < *until)
+    }
+
+    /// Returns until when this server neither votes nor campaigns, unless its leader asks for that.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn promised_until(&self) -> Option<Instant> {
+        let by_settings = self.config.check_quorum.then_some(self.stickiness.until);
+        by_settings.max(self.earlier_promise.map(|promise| promise.until))
+    }
+}
