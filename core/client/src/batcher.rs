@@ -286,7 +286,11 @@ impl<W> Calls<W> {
         }
 
         self.client.set_leader(replica.raft().leader());
-        for response in self.local_answers(replica) {
+        let local_answers = self.local_answers(replica);
+        if !local_answers.is_empty() {
+            self.client.note_snapshot_answers(replica.cache());
+        }
+        for response in local_answers {
             self.answered_writes += 1;
             self.client.on_local_answer(now, response, &mut self.output);
             self.take_client_events(now);
@@ -306,10 +310,12 @@ impl<W> Calls<W> {
 
     /// Returns the answers that [`Calls::follow`] takes from this replica. A leader has none,
     /// because it replies in the step that applies a write. At level 1, a follower's result may
-    /// differ from the leader's, because each server has its own settings.
+    /// differ from the leader's, because each server has its own settings. So may that of a
+    /// returning follower, until the leader has confirmed its history.
     pub(crate) fn local_answers(&self, replica: &Replica) -> Vec<Response> {
         let leads = replica.raft().leader() == Some(replica.id());
-        if self.only_leader_replies || leads || replica.cache().level() == Level::ONE {
+        let may_differ = replica.cache().level() == Level::ONE || !replica.is_confirmed();
+        if self.only_leader_replies || leads || may_differ {
             return Vec::new();
         }
         self.client.answers_in(replica.cache())

@@ -48,6 +48,8 @@ pub struct Client {
     doubts_refusals: bool,
     /// See [`Client::trust_connections`].
     connected: Option<Connected>,
+    /// See [`Client::snapshot_reply_index`].
+    snapshot_reply_index: Option<Index>,
 }
 
 #[derive(Clone, Copy, Debug)]
@@ -90,6 +92,7 @@ impl Client {
             shutting_down: false,
             doubts_refusals: false,
             connected: None,
+            snapshot_reply_index: None,
         }
     }
 

@@ -343,6 +343,13 @@ impl<H: ConnectionHost> Connections<H> {
         self.shared.calls.local_answers(replica)
     }
 
+    /// See [`Client::snapshot_reply_index`](crate::Client::snapshot_reply_index).
+    #[doc(hidden)]
+    #[must_use]
+    pub fn snapshot_reply_index(&self) -> Option<Index> {
+        self.shared.calls.client().snapshot_reply_index()
+    }
+
     pub fn on_response(&mut self, now: Instant, from: NodeId, response: Response) {
         if response.outcome == (Outcome::NotLeader { leader: None }) {
             self.end_last_tries();

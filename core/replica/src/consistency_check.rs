@@ -8,9 +8,10 @@
 //! This module doesn't know how digests and verdicts travel (`status/`), and neither proposes an
 //! entry nor takes a snapshot itself. Start with [`ConsistencyCheck::judge`]. `verdicts.rs` finds
 //! who differs. `contents.rs` adds digests of what the caches contain, which are judged in the same
-//! way.
+//! way. `confirmation.rs` is a quicker comparison, for a follower that returns.
 
 pub(crate) mod applied_digest;
+pub(crate) mod confirmation;
 mod contents;
 pub(crate) mod term_history;
 mod verdicts;

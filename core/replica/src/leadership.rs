@@ -1,7 +1,9 @@
 //! When a server gives up or declines leadership, beyond the rules of Raft: its work or its disk
 //! has stalled, or a request to take over is outdated. Start with `stall_detector.rs`.
+//! `promise.rs` has the opposite: for how long a server leaves leadership to its leader.
 
 pub(crate) mod disk_stall;
 mod former_stalls;
+pub(crate) mod promise;
 mod stale_timeout_now;
 pub(crate) mod stall_detector;

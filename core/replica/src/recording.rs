@@ -152,7 +152,7 @@ pub fn decode<T: DeserializeOwned>(mut bytes: &[u8]) -> Option<T> {
 }
 
 /// Decodes a value from the start of `bytes`, and moves past it.
-fn take<T: DeserializeOwned>(bytes: &mut &[u8]) -> Option<T> {
+pub(crate) fn take<T: DeserializeOwned>(bytes: &mut &[u8]) -> Option<T> {
     let (value, rest) = postcard::take_from_bytes(bytes).ok()?;
     *bytes = rest;
     Some(value)

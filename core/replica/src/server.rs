@@ -8,11 +8,13 @@ pub(crate) mod shutdown;
 mod start;
 
 use crate::consistency_check::ConsistencyCheck;
+use crate::consistency_check::confirmation::Confirmation;
 use crate::eviction::Eviction;
 use crate::io::error::StopError;
 use crate::io::event::{Event, OperatorRefusal, ReadObstacle, SnapshotReason};
 use crate::io::{DiskQueue, Effects, Envelope, Input, ModelResponse, OperatorCommand, WriteId};
 use crate::leadership::disk_stall::DiskStall;
+use crate::leadership::promise::StoredPromise;
 use crate::leadership::stall_detector::StallDetector;
 use crate::monitoring::Monitoring;
 use crate::persistence::codec;
@@ -52,7 +54,9 @@ pub struct Replica {
     pub(super) snapshots: Snapshots,
     pub(super) disk_stall: DiskStall,
     pub(super) stalls: StallDetector,
+    pub(super) promise: StoredPromise,
     pub(super) consistency: ConsistencyCheck,
+    pub(super) confirmation: Confirmation,
     pub(super) eviction: Eviction,
     pub(super) monitoring: Monitoring,
     pub(super) status: Statuses,
@@ -74,6 +78,7 @@ impl Replica {
         inputs: impl IntoIterator<Item = Input>,
         out: &mut Effects,
     ) {
+        self.confirmation.note_silence(&self.shared, now);
         self.reads.answered_bytes = 0;
         self.shared.step_work = 0;
 
@@ -175,6 +180,7 @@ impl Replica {
         }
         self.shared.cache.free_garbage();
         self.shared.called_at = now;
+        self.confirmation.note_contact(&self.shared);
     }
 
     /// Proposes an entry that only advances log time, if keys or sessions are due to expire.
@@ -336,6 +342,7 @@ impl Replica {
                 let Some(durable) = shared.log_queue.durable(write.number) else {
                     return;
                 };
+                self.promise.on_written(write.number);
                 if let Some(covers) = durable.snapshot {
                     out.events.push(Event::SnapshotDurable { covers });
                 }
@@ -399,6 +406,7 @@ impl Replica {
 
         self.snapshots.take_if_due(&mut self.shared, out);
         self.trim_quarantine(now, out);
+        self.advance_promise();
         self.advance_shutdown(now, out);
 
         // Begin the next write last, so that it has all records of this step.

@@ -7,7 +7,7 @@ pub(crate) mod pending_requests;
 mod redis_commands;
 pub(crate) mod wakeups;
 
-use crate::io::event::{Event, OperatorRefusal};
+use crate::io::event::{Event, OperatorRefusal, ReadObstacle};
 use crate::io::{Busy, Consistency, Effects, Outcome, Request, RequestBody, Staleness};
 use crate::leadership::stall_detector::Work;
 use crate::server::Replica;
@@ -238,11 +238,13 @@ impl Replica {
         while self.has_room_for_replies()
             && let Some((origin, query)) = self.next_answerable(out)
         {
-            if let Some(query) = self
-                .time
-                .delay_if_expired(&self.shared, now, origin, query, out)
-            {
-                self.answer_read(now, origin, query, None, out);
+            let shared = &self.shared;
+            match self.time.delay_if_expired(shared, now, origin, query, out) {
+                Some(query) if self.is_confirmed() => {
+                    self.answer_read(now, origin, query, None, out)
+                }
+                Some(_) => shared.decline_read(origin, ReadObstacle::Unconfirmed, out),
+                None => {}
             }
         }
     }

@@ -19,6 +19,7 @@ use crate::config::replicated_settings::marked;
 use crate::io::event::SnapshotReason;
 use crate::io::{Effects, Request};
 use crate::leadership::stall_detector::Work;
+use crate::recording::take;
 use crate::server::Replica;
 use crate::serving::pending_requests::RequestOrigin;
 use crate::time::Source;
@@ -149,10 +150,12 @@ impl Replica {
             Message::StatusResponse(status)
                 if is_current && Some(status.term) == self.status.leads =>
             {
-                if let Ok((report, rest)) = postcard::take_from_bytes(&status.content) {
+                let mut content = &status.content[..];
+                if let Some(report) = take(&mut content) {
                     self.on_report(now, from.node, report);
-                    if let Ok(addition) = postcard::from_bytes(rest) {
-                        self.on_addition(now, from.node, &addition);
+                    if let Some(addition) = take(&mut content) {
+                        let assurances = take(&mut content).unwrap_or_default();
+                        self.on_addition(now, from.node, &addition, &assurances, out);
                     }
                 }
             }

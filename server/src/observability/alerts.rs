@@ -188,8 +188,8 @@ fn lease_advice(cause: LeaseObstacle) -> String {
             advised,
         } => format!(
             "the lease of {} ms is too short for a round trip of {} ms. Restart all servers with \
-             {}. Leases are unsafe while the servers' timeouts differ, so use reads=quorum during \
-             a rolling change",
+             {}. Below feature level 9, first restart all servers with reads=quorum, and return \
+             to leases only once all have the new timeouts",
             lease.0 / 1_000,
             round_trip.0 / 1_000,
             timeouts(advised)
@@ -205,6 +205,11 @@ fn lease_advice(cause: LeaseObstacle) -> String {
                 .into()
         }
         LeaseObstacle::CheckQuorumOff => "set raft.check_quorum=true on all servers".into(),
+        LeaseObstacle::ShortPromises { lease } => format!(
+            "the other voters promise only enough for a lease of {} ms. Give all servers this \
+             one's raft.election_timeout_min and raft.clock_drift_ppm, and raft.check_quorum=true",
+            lease.0 / 1_000
+        ),
     }
 }
 

@@ -141,6 +141,10 @@ fn replica_event(event: &Event, cluster: ClusterId, replica: &Replica) {
                 "a server's state has diverged"
             );
         }
+        Event::HistoryRefuted { follower, index } => error!(
+            %node, peer = %follower, index = index.0, event = "history-refuted",
+            "a server has applied entries that this leader lacks: a majority has lost data"
+        ),
         Event::Diverged { index } => error!(
             %node, index = index.0, event = "diverged",
             "local state has diverged from the majority; quarantining it and fetching a snapshot"
@@ -197,6 +201,15 @@ fn raft_event(event: &RaftEvent, replica: &Replica) {
             advice = advice::too_many_votes_on_hold(replica.raft().log()),
             event = "too-many-votes-on-hold",
             "no leader can be elected: too many servers may have lost data"
+        ),
+        RaftEvent::AcknowledgedBeyondLog {
+            follower,
+            matched,
+            last,
+        } => error!(
+            %node, peer = %follower, index = matched.0, last_index = last.0,
+            event = "acknowledged-beyond-log",
+            "a server has committed more entries than this leader has: a majority has lost data"
         ),
         RaftEvent::MembershipCommitted { membership, .. } if !membership.is_joint() => info!(
             %node, voters = %joined(&membership.voters), learners = %joined(&membership.learners),

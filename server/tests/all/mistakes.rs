@@ -2,6 +2,7 @@
 
 use crate::common::{ask, output, stop_all, three, wait_for_keys, write};
 use anyhow::{Result, ensure};
+use flotilla_soak::client::Reply;
 use flotilla_soak::cluster::{Cluster, wait_for};
 use std::fs;
 use std::path::Path;
@@ -113,6 +114,60 @@ fn a_server_keeps_committed_writes_that_the_others_have_lost() -> Result<()> {
     cluster.start(1)?;
 
     wait_for_its_keys(&cluster)
+}
+
+#[test]
+fn a_server_answers_nothing_for_a_majority_that_returns_from_old_disks() -> Result<()> {
+    // Each start of all servers begins a term. So after one in between, the restored servers use
+    // n3's term again.
+    for (entries, reuses_term) in [(100_000, false), (30, false), (100_000, true), (30, true)] {
+        let (mut cluster, place) = three(&[&format!("snapshot.entries={entries}")])?;
+        let old = |node: usize| place.path().join(format!("old-{node}"));
+        write(&cluster, 1, "all", 3)?;
+        cluster.wait_until_whole()?;
+        for node in [1, 2] {
+            cluster.signal(node, "STOP")?;
+            copy(&cluster.folder(node), &old(node))?;
+            cluster.signal(node, "CONT")?;
+        }
+        if reuses_term {
+            cluster.nodes().try_for_each(|node| cluster.kill(node))?;
+            cluster.start_all()?;
+        }
+        assert_eq!(ask(&cluster, 1, "SET owner forgotten")?, "OK");
+        write(&cluster, 1, "lost", 100)?;
+        wait_for_keys(&cluster, 104)?;
+        let last_term = term(&cluster, 3)?;
+        cluster.nodes().try_for_each(|node| cluster.kill(node))?;
+
+        for node in [1, 2] {
+            fs::remove_dir_all(cluster.folder(node))?;
+            copy(&old(node), &cluster.folder(node))?;
+            cluster.start(node)?;
+        }
+        assert_eq!(ask(&cluster, 1, "SET owner new")?, "OK");
+        // With a later term, n3 would depose the leader.
+        while term(&cluster, 1)? < last_term {
+            let leader = cluster.wait_for_leader()?;
+            cluster.kill(leader)?;
+            cluster.start(leader)?;
+            write(&cluster, 1, "later", 1)?;
+        }
+        cluster.start(3)?;
+
+        let mut replies = Vec::new();
+        let status = wait_for("n3 to exit", || {
+            let client = cluster.client(3).ok();
+            replies.extend(client.and_then(|mut client| client.ask(&["GET", "owner"]).ok()));
+            cluster.process(3).ok()?.try_wait().ok()?
+        })?;
+        ensure!(!status.success());
+        cluster.wait_for_log(3, "Copy the disks of all servers")?;
+        let replies = format!("{replies:?}");
+        let forgotten = format!("{:?}", Reply::Bulk("forgotten".into()));
+        ensure!(!replies.contains(&forgotten), "{replies}");
+    }
+    Ok(())
 }
 
 #[test]

@@ -10,7 +10,7 @@ use crate::call::Output;
 use crate::in_flight::Purpose;
 use flotilla_cache::Cache;
 use flotilla_replica::{Outcome, Response};
-use flotilla_types::Instant;
+use flotilla_types::{Index, Instant};
 
 impl Client {
     /// Returns a response for each write in flight that `cache` has applied.
@@ -31,6 +31,25 @@ impl Client {
             })
         });
         applied.collect()
+    }
+
+    /// Notes whether some of [`Client::answers_in`] have come into `cache` with a snapshot.
+    pub(crate) fn note_snapshot_answers(&mut self, cache: &Cache) {
+        let bound = self.requests.values().find_map(|sent| match sent.purpose {
+            Purpose::Write {
+                session, sequence, ..
+            } => cache.session(session)?.index_bound(sequence),
+            _ => None,
+        });
+        self.snapshot_reply_index = bound.or(self.snapshot_reply_index);
+    }
+
+    /// Returns the index in the latest replies that were taken from a snapshot. It is only an upper
+    /// bound for their entries, which a check of the replies must know.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn snapshot_reply_index(&self) -> Option<Index> {
+        self.snapshot_reply_index
     }
 
     /// Ends a write with a response from [`Client::answers_in`]. Unlike a server's response, it

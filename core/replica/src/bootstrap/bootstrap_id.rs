@@ -172,6 +172,12 @@ impl Shared {
         (entry.index <= self.raft.commit()).then_some(ClusterId(entry.id))
     }
 
+    /// Returns the index of the founding in this server's log, committed or not, or else 0.
+    pub(crate) fn founding_index(&self) -> Index {
+        let entry = self.foundings.in_log;
+        entry.map_or(Index::ZERO, |entry| entry.index)
+    }
+
     /// The founding that this server would propose as its next entry. A cluster keeps the identity
     /// that it has.
     pub(crate) fn draw_founding(
@@ -199,7 +205,7 @@ impl Shared {
 
     /// Tells whether the checks of this file are on. They are off with injected bugs, which would
     /// not show if the server refused what they lead to.
-    fn has_guards(&self) -> bool {
+    pub(crate) fn has_guards(&self) -> bool {
         !self.member.mutants.any()
     }
 
@@ -333,15 +339,8 @@ impl Shared {
             .chain(entries.iter().map(|entry| entry.position));
         let mut applied = sent.take_while(|sent| sent.index <= self.applied.index);
         applied.find_map(|sent| {
-            let held = terms
-                .term_at(sent.index)
-                .filter(|held| *held != sent.term)?;
-            Some(CommittedConflict {
-                leader: envelope.from,
-                sent,
-                held: Position::new(held, sent.index),
-                commit: self.raft.commit(),
-            })
+            let term_there = terms.term_at(sent.index);
+            self.raft.conflict_with(envelope.from, sent, term_there)
         })
     }
 

@@ -2,6 +2,7 @@
 
 use super::bootstrap_id::given_founding;
 use crate::config::Setup;
+use crate::leadership::promise::first_marker;
 use crate::persistence::codec;
 use flotilla_cache::internal::StampedCommand;
 use flotilla_raft::{Entry, Payload};
@@ -41,6 +42,9 @@ pub fn write_given_log(
     let mut ops = wal.append(&records);
     // A later write shows recovery that the first one was durable.
     ops.extend(wal.append(&[]));
+    if setup.config.level >= Level::NINE {
+        ops.extend(first_marker(&setup.config.raft));
+    }
     let written = ops.iter().try_for_each(|op| op.execute(disk));
     written.map_err(RecoveryError::Disk)
 }

@@ -48,8 +48,14 @@ impl TermHistory {
 
     /// The term of an applied entry. `None` if the history begins later.
     pub(crate) fn term_at(&self, index: Index) -> Option<Term> {
-        let mark = self.0.iter().rfind(|mark| mark.position.index <= index)?;
-        Some(mark.position.term)
+        Some(self.mark_at(index)?.position.term)
+    }
+
+    /// Returns the newest mark up to an applied entry. Servers with the same mark there have
+    /// applied the same entries.
+    pub(crate) fn mark_at(&self, index: Index) -> Option<Mark> {
+        let mark = self.0.iter().rfind(|mark| mark.position.index <= index);
+        mark.copied()
     }
 
     /// The first index up to `applied` at which a longer history is known to have another entry.

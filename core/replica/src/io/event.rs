@@ -269,6 +269,17 @@ open! {
             keys: u64,
         },
         [since V0_9]
+        /// The leader has the same entries up to `index`, so this returning follower may answer
+        /// from its own state.
+        HistoryConfirmed {
+            leader: NodeId,
+            index: Index,
+        },
+        /// A returning follower has applied entries up to `index` that this leader lacks.
+        HistoryRefuted {
+            follower: NodeId,
+            index: Index,
+        },
     }
 }
 
@@ -281,6 +292,8 @@ pub enum ReadObstacle {
     TimeUnknown,
     /// A key of the read may have expired by the leader's time, and only the log can decide that.
     KeyMayHaveExpired,
+    /// It has returned, and the leader has not confirmed its history yet.
+    Unconfirmed,
 }
 
 open! {

@@ -44,6 +44,10 @@ pub enum LeaseObstacle {
     /// A leadership transfer failed, after the leader had given up its lease for the term.
     FailedTransfer,
     CheckQuorumOff,
+    /// The settings of the other voters allow only this lease, which is shorter than the leader's.
+    ShortPromises {
+        lease: Duration,
+    },
 }
 
 #[derive(Clone, Debug, Default)]
@@ -104,9 +108,11 @@ impl Fallbacks {
         }
         let lasting = self.lease.update(now, have_most_waited(self.reads))?;
 
-        let cause = match replica.monitoring.lease_refusal {
-            Some(LeaseRefusal::SwitchedOff) => LeaseObstacle::CheckQuorumOff,
-            Some(LeaseRefusal::GivenUp) => LeaseObstacle::FailedTransfer,
+        let refusal = &replica.monitoring.lease_refusal;
+        let cause = match (refusal, replica.raft().shortened_lease()) {
+            (Some(LeaseRefusal::SwitchedOff), _) => LeaseObstacle::CheckQuorumOff,
+            (Some(LeaseRefusal::GivenUp), _) => LeaseObstacle::FailedTransfer,
+            (_, Some(lease)) => LeaseObstacle::ShortPromises { lease },
             _ => quorum_round_trip(replica, seen)
                 .and_then(|round_trip| distance_obstacle(&replica.config().raft, round_trip))
                 .unwrap_or(LeaseObstacle::LateRenewal),

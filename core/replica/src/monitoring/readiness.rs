@@ -35,6 +35,8 @@ pub enum NotReady {
     LeaderUnreachable,
     /// Work has waited for 5 s, and none of it has moved.
     NoProgress,
+    /// It has returned, and the leader has not confirmed its history yet.
+    Unconfirmed,
 }
 
 impl NotReady {
@@ -51,6 +53,7 @@ impl NotReady {
             NotReady::DiskStalled => "its disk does not finish a write",
             NotReady::LeaderUnreachable => "it can't reach its leader",
             NotReady::NoProgress => "its work makes no progress",
+            NotReady::Unconfirmed => "the leader has not confirmed its data yet",
         }
     }
 }
@@ -181,10 +184,10 @@ impl Readiness {
             Some(NotReady::DiskStalled)
         } else if lacks_leader {
             Some(NotReady::NoLeader)
-        } else if metrics.standing == Standing::Voter && has_caught_up {
-            None
-        } else {
+        } else if metrics.standing != Standing::Voter || !has_caught_up {
             Some(NotReady::CatchesUp)
+        } else {
+            (!replica.is_confirmed()).then_some(NotReady::Unconfirmed)
         }
     }
 }

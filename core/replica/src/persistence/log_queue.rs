@@ -95,6 +95,11 @@ impl LogQueue {
         self.inflight.map(|write| write.number)
     }
 
+    /// Returns the number of the write that will take along whatever is added now.
+    pub(crate) fn next_write(&self) -> u64 {
+        self.written + 1
+    }
+
     pub(crate) fn wal(&self) -> &Wal {
         &self.wal
     }

@@ -37,6 +37,9 @@ const RELEASE_FIVE: &[u8] = &[0, 5];
 /// The mark before [`format::ReleaseEight`].
 const RELEASE_EIGHT: &[u8] = &[0, 8];
 
+/// The mark before [`format::ReleaseNine`].
+const RELEASE_NINE: &[u8] = &[0, 9];
+
 /// The size of a piece, small enough to stay in the processor's cache until it is copied.
 const PIECE_BYTES: usize = 32 << 10;
 
@@ -66,6 +69,10 @@ impl Replica {
         if self.shared.release >= Release::V0_8 {
             head.extend_from_slice(RELEASE_EIGHT);
             encode(&self.release_eight(), &mut head);
+        }
+        if self.shared.release >= Release::V0_9 {
+            head.extend_from_slice(RELEASE_NINE);
+            encode(&self.release_nine(), &mut head);
         }
 
         let mut writer = SnapshotWriter::new(&self.shared.cache);
@@ -132,6 +139,14 @@ impl Replica {
     fn release_eight(&self) -> format::ReleaseEight {
         format::ReleaseEight {
             flush_budget: self.eviction.flush_budget(),
+        }
+    }
+
+    fn release_nine(&self) -> format::ReleaseNine {
+        format::ReleaseNine {
+            raft: self.shared.raft.release_nine(),
+            promise: self.promise.clone(),
+            confirmation: self.confirmation.clone(),
         }
     }
 
@@ -246,6 +261,13 @@ impl Replica {
             release_eight = take(&mut bytes)?;
         }
 
+        let mut release_nine = format::ReleaseNine::default();
+        if let Some(rest) = bytes.strip_prefix(RELEASE_NINE) {
+            bytes = rest;
+            release_nine = take(&mut bytes)?;
+            stored.raft.restore_release_nine(release_nine.raft);
+        }
+
         // Hand the stored fields back to the parts that own them.
         stored.log_queue.commit_waits_since = level_three.commit_waits_since;
         let status = stored.status;
@@ -306,6 +328,8 @@ impl Replica {
             }),
             disk_stall: release_four.disk_stall,
             stalls: release_five.stalls,
+            promise: release_nine.promise,
+            confirmation: release_nine.confirmation,
             consistency: ConsistencyCheck::restored(consistency_check::Stored {
                 results: stored.consistency,
                 contents: level_three.contents,

@@ -2,9 +2,11 @@
 //! never changes.
 
 use crate::bootstrap::bootstrap_id::{BootstrapState, Foundings};
+use crate::consistency_check::confirmation::Confirmation;
 use crate::consistency_check::{Contents, Digests, Results};
 use crate::eviction::{FlushBudget, ModelClient, ReadDigest};
 use crate::leadership::disk_stall::DiskStall;
+use crate::leadership::promise::StoredPromise;
 use crate::leadership::stall_detector::StallDetector;
 use crate::monitoring::Observations;
 use crate::persistence::log_queue::LogQueue;
@@ -81,6 +83,14 @@ pub(super) struct ReleaseFive {
 #[derive(Default, Serialize, Deserialize)]
 pub(super) struct ReleaseEight {
     pub(super) flush_budget: FlushBudget,
+}
+
+/// What release 0.9.0 adds. It follows [`ReleaseEight`].
+#[derive(Default, Serialize, Deserialize)]
+pub(super) struct ReleaseNine {
+    pub(super) raft: flotilla_raft::internal::ReleaseNine,
+    pub(super) promise: StoredPromise,
+    pub(super) confirmation: Confirmation,
 }
 
 #[derive(Serialize, Deserialize)]

@@ -254,6 +254,14 @@ impl Replica {
         self.shared.cache.flip_bit(key)
     }
 
+    /// Tells whether the server may answer from its own state. A follower that has returned may
+    /// not, until the leader has confirmed its history.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn is_confirmed(&self) -> bool {
+        self.confirmation.is_confirmed(&self.shared)
+    }
+
     /// Sets when the election timer fires, for teaching only: see [`Raft::set_election_timer`].
     pub fn set_election_timer(&mut self, fires_at: Instant) {
         self.shared.raft.set_election_timer(fires_at);

@@ -5,11 +5,13 @@ use crate::bootstrap::bootstrap_id::{FoundingEntry, Foundings};
 use crate::config::{Config, Setup};
 use crate::consistency_check::ConsistencyCheck;
 use crate::consistency_check::applied_digest::AppliedDigest;
+use crate::consistency_check::confirmation::Confirmation;
 use crate::eviction::Eviction;
 use crate::io::Effects;
 use crate::io::error::StartError;
 use crate::io::event::{BugEffect, Event};
 use crate::leadership::disk_stall::DiskStall;
+use crate::leadership::promise::StoredPromise;
 use crate::leadership::stall_detector::StallDetector;
 use crate::monitoring::Monitoring;
 use crate::persistence::log_queue::LogQueue;
@@ -144,7 +146,9 @@ impl Replica {
             snapshots: Snapshots::new(&shared, awaits_repairs),
             disk_stall: DiskStall::default(),
             stalls: StallDetector::default(),
+            promise: StoredPromise::default(),
             consistency,
+            confirmation: Confirmation::at_start(&shared),
             eviction: Eviction::new(seed),
             monitoring: Monitoring::default(),
             status: Statuses::default(),
@@ -173,6 +177,7 @@ impl Replica {
 
         // Apply the committed entries, and begin to write the repairs.
         replica.apply_from_disk(disk, unloaded, now, out)?;
+        replica.restore_promise(disk);
         replica.process_output(now, out);
         replica.measure_writes(now);
         Ok(replica)

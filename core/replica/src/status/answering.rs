@@ -1,7 +1,7 @@
 //! A member's side of the exchange of statuses: it answers the leader's questions, and reports
-//! digests and reads without being asked.
+//! digests, reads and claims without being asked.
 
-use super::encoding::{Addition, Answer, Question, Report, encode};
+use super::encoding::{Addition, Answer, Assurances, Question, Report, encode};
 use crate::io::Effects;
 use crate::server::Replica;
 use crate::time::Source;
@@ -23,6 +23,10 @@ impl Replica {
             return self.consistency.on_verdict(&mut self.shared, verdict, out);
         }
 
+        if let Some(ruling) = question.ruling {
+            self.confirmation
+                .on_ruling(&mut self.shared, leader, ruling, out);
+        }
         if let Some((asked, (time, index))) = question.echo.zip(question.state) {
             if self.time.measure_time(&self.shared, now, asked, time) {
                 self.learn_time(Source::Leader, index);
@@ -48,7 +52,8 @@ impl Replica {
         self.report(now, leader, term, Some(answer));
     }
 
-    /// Sends the leader the answer, a new digest and recent reads, if there is any of them.
+    /// Sends the leader the answer, a new digest, recent reads and a claim, if there is any of
+    /// them.
     pub(super) fn report(
         &mut self,
         now: Instant,
@@ -58,23 +63,33 @@ impl Replica {
     ) {
         let digest = self.consistency.take_new();
         let reads = self.eviction.take_report(&self.shared, now);
-        if digest.is_some() || answer.is_some() || !reads.is_empty() {
-            let adds = answer.is_some() && self.level() >= Level::THREE;
-            let report = Report {
-                digest,
-                answer,
-                reads,
-            };
-            let report = if adds {
-                encode(term, &(report, self.addition(now)))
-            } else {
-                encode(term, &report)
-            };
-            self.shared
-                .output
-                .messages
-                .push((leader, Message::StatusResponse(report)));
+        let is_asked = answer.is_some();
+        let assurances = Assurances {
+            promise: self.promise_for(term).filter(|_| is_asked),
+            claim: self.confirmation.claim(&self.shared, now, is_asked),
+        };
+        let has_assurances = assurances != Assurances::default();
+        if digest.is_none() && reads.is_empty() && !is_asked && !has_assurances {
+            return;
         }
+
+        let report = Report {
+            digest,
+            answer,
+            reads,
+        };
+        let report = if has_assurances {
+            let mut addition = self.addition(now);
+            // The ruling on a claim comes with the echo, so even a host without a calendar asks.
+            addition.asked = addition.asked.or(assurances.claim.map(|_| now));
+            encode(term, &(report, addition, assurances))
+        } else if is_asked && self.level() >= Level::THREE {
+            encode(term, &(report, self.addition(now)))
+        } else {
+            encode(term, &report)
+        };
+        let report = Message::StatusResponse(report);
+        self.shared.output.messages.push((leader, report));
     }
 
     fn addition(&mut self, now: Instant) -> Addition {
@@ -101,6 +116,15 @@ impl Replica {
             answer: Some(answer),
             reads: Vec::new(),
         };
-        Some(Message::StatusResponse(encode(status.term, &report)))
+        let addition = Addition {
+            asked: None,
+            contents: self.consistency.report_contents(&self.shared),
+        };
+        let assurances = Assurances {
+            promise: Some(self.shared.config.raft.promise()),
+            claim: None,
+        };
+        let report = encode(status.term, &(report, addition, assurances));
+        Some(Message::StatusResponse(report))
     }
 }

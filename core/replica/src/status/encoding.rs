@@ -1,10 +1,12 @@
 //! The leader's questions and the members' reports, as statuses carry them.
 
 use crate::consistency_check::applied_digest::AppliedDigest;
+use crate::consistency_check::confirmation::{Claim, Ruling};
 use crate::consistency_check::{ContentReport, Judgement};
+use crate::recording::take;
 use flotilla_cache::{NamedSettings, ReadCount};
 use flotilla_raft::Status;
-use flotilla_types::{CalendarTime, Index, Instant, Level, LogTime, Term};
+use flotilla_types::{CalendarTime, Duration, Index, Instant, Level, LogTime, Term};
 use serde::{Deserialize, Serialize};
 
 /// What the leader sends a member. A later release may add fields at its end, as at that of a
@@ -22,24 +24,28 @@ pub(super) struct Question {
     /// The echo of [`Addition::asked`]. It follows the level, and such a question needs no answer.
     #[serde(skip)]
     pub(super) echo: Option<Instant>,
+    /// The answer to [`Assurances::claim`]. It follows the echo.
+    #[serde(skip)]
+    pub(super) ruling: Option<Ruling>,
 }
 
 impl Question {
     pub(super) fn encode(&self, term: Term) -> Status {
-        match (self.level, self.echo) {
-            (None, None) => encode(term, self),
-            (Some(level), None) => encode(term, &(self, level)),
-            (level, Some(echo)) => encode(term, &(self, level.unwrap_or(Level::THREE), echo)),
+        let level = self.level.unwrap_or(Level::THREE);
+        match (self.level, self.echo, self.ruling) {
+            (None, None, _) => encode(term, self),
+            (Some(_), None, _) => encode(term, &(self, level)),
+            (_, Some(echo), None) => encode(term, &(self, level, echo)),
+            (_, Some(echo), Some(ruling)) => encode(term, &(self, level, echo, ruling)),
         }
     }
 
-    pub(super) fn decode(content: &[u8]) -> Option<Question> {
-        let (question, rest) = postcard::take_from_bytes(content).ok()?;
-        let (level, rest) = postcard::take_from_bytes(rest).ok().unzip();
-        let echo = rest.and_then(|rest| postcard::from_bytes(rest).ok());
+    pub(super) fn decode(mut content: &[u8]) -> Option<Question> {
+        let question = take(&mut content)?;
         Some(Question {
-            level,
-            echo,
+            level: take(&mut content),
+            echo: take(&mut content),
+            ruling: take(&mut content),
             ..question
         })
     }
@@ -55,12 +61,21 @@ pub(super) struct Report {
     pub(super) reads: Vec<ReadCount>,
 }
 
-/// What level 3 adds after each report that has an answer.
+/// What level 3 adds after each report that has an answer or [`Assurances`].
 #[derive(Serialize, Deserialize)]
 pub(super) struct Addition {
     /// A reading of the member's monotonic clock, for the leader to echo. See `time/follower.rs`.
     pub(super) asked: Option<Instant>,
     pub(super) contents: ContentReport,
+}
+
+/// What level 9 adds after the [`Addition`], unless it is empty.
+#[derive(Default, PartialEq, Serialize, Deserialize)]
+pub(super) struct Assurances {
+    /// See `leadership/promise.rs`.
+    pub(super) promise: Option<Duration>,
+    /// See `consistency_check/confirmation.rs`.
+    pub(super) claim: Option<Claim>,
 }
 
 #[derive(Serialize, Deserialize)]

@@ -2,9 +2,9 @@
 //! answers to `time/`, `consistency_check/` and `eviction/`, and proposes the entries that those
 //! need.
 
-use super::encoding::{Addition, Asked, Question, Report};
+use super::encoding::{Addition, Asked, Assurances, Question, Report};
 use super::{Heard, INTERVAL};
-use crate::consistency_check::{Judgement, Subject};
+use crate::consistency_check::{Judgement, Subject, confirmation};
 use crate::io::Effects;
 use crate::io::event::Event;
 use crate::server::Replica;
@@ -58,12 +58,26 @@ impl Replica {
         self.status.has_news = true;
     }
 
-    /// Takes a member's report on its contents, and echoes its clock reading with the log time.
-    pub(super) fn on_addition(&mut self, now: Instant, from: NodeId, addition: &Addition) {
+    /// Takes a member's promise and its report on its contents. Echoes its clock reading with the
+    /// log time, and with the ruling on its claim.
+    pub(super) fn on_addition(
+        &mut self,
+        now: Instant,
+        from: NodeId,
+        addition: &Addition,
+        assurances: &Assurances,
+        out: &mut Effects,
+    ) {
         self.consistency.hear_contents(from, addition.contents);
+        if let Some(promise) = assurances.promise {
+            self.shared.raft.record_promise(from, promise);
+        }
+
         if addition.asked.is_some() && self.time.is_known() {
+            let rule = |claim| confirmation::rule_on(&self.shared, from, claim, out);
             let echo = Question {
                 echo: addition.asked,
+                ruling: assurances.claim.and_then(rule),
                 ..self.question(now)
             };
             self.send_question(from, &echo);
@@ -198,6 +212,7 @@ impl Replica {
             verdict: None,
             level: self.highest_wanted().filter(|level| *level > Level::TWO),
             echo: None,
+            ruling: None,
         }
     }
 

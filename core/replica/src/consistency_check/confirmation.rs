@@ -1,0 +1,179 @@
+//! From level 9 on, a returning follower answers from its own state only once the leader has
+//! confirmed that state.
+//!
+//! While a server is away, the others may return from old copies of their disks, and use a term
+//! again. Equal terms then prove nothing, and the rounds of digests take seconds. So after its
+//! start, or an election timeout without a leader, a follower sends a [`Claim`] in a status, and
+//! the leader compares it with its own history. Until then, the follower isn't ready, passes reads
+//! on, and takes no reply from its session table.
+//!
+//! With an injected bug, the same messages are sent, so that a run differs only where the bug
+//! shows. But nothing waits for them, and every claim is confirmed.
+
+use super::term_history::Mark;
+use crate::io::Effects;
+use crate::io::error::StopError;
+use crate::io::event::Event;
+use crate::shared::Shared;
+use flotilla_types::{Duration, Index, Instant, Level, NodeId};
+use serde::{Deserialize, Serialize};
+
+/// The [work](flotilla_cache::MAX_WORK) from which a step counts as long: about 10 ms.
+const LONG_STEP_WORK: u64 = 1_000_000;
+
+/// How long a follower waits for a ruling before it sends its claim again.
+const RETRY_AFTER: Duration = Duration::millis(250);
+
+/// A follower's statement of what it has applied.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct Claim {
+    applied: Index,
+    /// The newest mark of its history of terms.
+    mark: Mark,
+}
+
+/// The leader's answer to a claim.
+#[derive(Clone, Copy, Debug, Serialize, Deserialize)]
+pub(crate) enum Ruling {
+    Confirmed(Claim),
+    Refuted(Claim),
+}
+
+// Checkpoints store its fields by position.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+pub(crate) struct Confirmation {
+    /// The end of the log with which the server has returned, until that is confirmed. Entries that
+    /// it has not applied yet may be from a lost history too.
+    returned_with: Option<Index>,
+    /// When the server last heard from a leader, or led a majority.
+    heard_at: Instant,
+    /// Whether the latest step was long.
+    was_busy: bool,
+    /// When it may send a claim without being asked.
+    next_claim: Instant,
+}
+
+impl Confirmation {
+    pub(crate) fn at_start(shared: &Shared) -> Confirmation {
+        Confirmation {
+            returned_with: Some(shared.raft.log().last().index),
+            heard_at: shared.called_at,
+            ..Confirmation::default()
+        }
+    }
+
+    pub(crate) fn is_confirmed(&self, shared: &Shared) -> bool {
+        !self.is_waiting(shared) || !shared.has_guards()
+    }
+
+    fn is_waiting(&self, shared: &Shared) -> bool {
+        self.returned_with.is_some() && is_required(shared) && shared.leads_in().is_none()
+    }
+
+    /// Asks for a new confirmation if the server was without a leader. Call it before a step.
+    pub(crate) fn note_silence(&mut self, shared: &Shared, now: Instant) {
+        // The leader's messages have only waited for the server's own long command.
+        if std::mem::take(&mut self.was_busy) {
+            self.heard_at = self.heard_at + now.since(shared.called_at);
+        }
+
+        // The clock may have jumped back.
+        self.heard_at = self.heard_at.min(now);
+        self.next_claim = self.next_claim.min(now + RETRY_AFTER);
+
+        if now.since(self.heard_at) > shared.config.raft.election_timeout_min {
+            self.returned_with = Some(shared.raft.log().last().index);
+            self.next_claim = now;
+        }
+    }
+
+    /// Notes the contact with a leader. Call it after a step.
+    pub(crate) fn note_contact(&mut self, shared: &Shared) {
+        self.was_busy = shared.step_work >= LONG_STEP_WORK;
+        self.heard_at = shared.raft.heard_at().unwrap_or(self.heard_at);
+
+        // A follower that has caught up below level 9 stays ready when the level rises.
+        let is_exempt = !is_required(shared) && self.suffices(shared, shared.applied.index);
+        if is_exempt || shared.leads_in().is_some() {
+            self.returned_with = None;
+        }
+    }
+
+    /// Tells whether a claim up to `applied` covers all that is left of the log at the return.
+    fn suffices(&self, shared: &Shared, applied: Index) -> bool {
+        let last = shared.raft.log().last().index;
+        self.returned_with
+            .is_some_and(|returned_with| applied >= returned_with.min(last))
+    }
+
+    /// Returns the claim to send now, if any. Each answer to the leader's question has one. A claim
+    /// travels alone once the leader can confirm it, which it can if it has committed in its term.
+    pub(crate) fn claim(&mut self, shared: &Shared, now: Instant, is_asked: bool) -> Option<Claim> {
+        if !self.is_waiting(shared) {
+            return None;
+        }
+        let applied = shared.applied;
+        let suffices = self.suffices(shared, applied.index);
+        let is_due = suffices && applied.term == shared.raft.term() && self.next_claim <= now;
+        if !is_asked && !is_due {
+            return None;
+        }
+
+        if suffices {
+            self.next_claim = now + RETRY_AFTER;
+        }
+        claim_at(shared, applied.index)
+    }
+
+    /// Follows the leader's answer, unless it is about a history that this server doesn't have.
+    pub(crate) fn on_ruling(
+        &mut self,
+        shared: &mut Shared,
+        leader: NodeId,
+        ruling: Ruling,
+        out: &mut Effects,
+    ) {
+        let (Ruling::Confirmed(claim) | Ruling::Refuted(claim)) = ruling;
+        let index = claim.applied;
+        if claim_at(shared, index) != Some(claim) {
+            return;
+        }
+
+        match ruling {
+            Ruling::Refuted(_) => shared.stop(StopError::OtherEntries { index }, out),
+            Ruling::Confirmed(_) if self.suffices(shared, index) => {
+                self.returned_with = None;
+                out.events.push(Event::HistoryConfirmed { leader, index });
+            }
+            Ruling::Confirmed(_) => {}
+        }
+    }
+}
+
+/// Compares a follower's claim with this leader's history. Returns `None` if the leader can't tell
+/// yet, or no longer remembers that term. The follower then claims again.
+pub(crate) fn rule_on(
+    shared: &Shared,
+    follower: NodeId,
+    claim: Claim,
+    out: &mut Effects,
+) -> Option<Ruling> {
+    // A leader's log has all that any server has committed in its term or an earlier one.
+    let index = claim.applied;
+    let is_same = index <= shared.raft.log().last().index && claim_at(shared, index)? == claim;
+    if is_same || !shared.has_guards() {
+        return Some(Ruling::Confirmed(claim));
+    }
+    out.events.push(Event::HistoryRefuted { follower, index });
+    Some(Ruling::Refuted(claim))
+}
+
+/// Returns what this server would claim for an entry, or `None` if it has not applied that.
+fn claim_at(shared: &Shared, applied: Index) -> Option<Claim> {
+    let mark = shared.bootstrap_state.as_ref()?.terms.mark_at(applied)?;
+    (applied <= shared.applied.index).then_some(Claim { applied, mark })
+}
+
+fn is_required(shared: &Shared) -> bool {
+    shared.level() >= Level::NINE
+}

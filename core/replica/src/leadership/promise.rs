@@ -1,0 +1,120 @@
+//! From level 9 on, a server tells its leader what it promises for leases, and keeps that promise
+//! across restarts. `flotilla_raft` has the rest, in `extensions/promises.rs`.
+//!
+//! Invariant: the disk never names a shorter promise than one that a leader may still count on.
+
+use crate::server::Replica;
+use crate::shared::Shared;
+use flotilla_cache::internal::{LogCommand, Raise, StampedCommand};
+use flotilla_raft::{Config, Entry, Payload};
+use flotilla_storage::internal::promise_marker;
+use flotilla_storage::{Disk, DiskOp};
+use flotilla_types::{Duration, Index, Level, Term};
+use serde::{Deserialize, Serialize};
+
+/// What a disk at level 9 names if it has no marker: the promise of 150 ms with 1% of drift. So a
+/// cluster with the core's default settings needs no further write before its first lease.
+const WITHOUT_MARKER: Duration = Duration::micros(148_514);
+
+// Checkpoints store its fields by position.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+pub(crate) struct StoredPromise {
+    marker: Option<Duration>,
+    /// The number of the write that replaces the marker, and the new promise.
+    storing: Option<(u64, Duration)>,
+    /// Whether the next run is sure to find level 9 on the disk, and so to keep the promise.
+    is_level_durable: bool,
+}
+
+impl StoredPromise {
+    /// Returns the promise that the next run would keep, if the server crashed now.
+    fn durable(&self) -> Duration {
+        let old = self.marker.unwrap_or(WITHOUT_MARKER);
+        self.storing.map_or(old, |(_, new)| old.min(new))
+    }
+
+    /// Notes that a write to the log's queue has finished.
+    pub(crate) fn on_written(&mut self, write: u64) {
+        if let Some((_, promise)) = self.storing.take_if(|(number, _)| *number <= write) {
+            self.marker = Some(promise);
+        }
+    }
+}
+
+/// Returns the operations that prepare a new disk for a server with these settings.
+pub(crate) fn first_marker(config: &Config) -> Vec<DiskOp> {
+    match config.promise() {
+        WITHOUT_MARKER => Vec::new(),
+        promise => promise_marker::replace(None, promise),
+    }
+}
+
+impl Replica {
+    /// Makes a server that starts keep what its earlier runs may have promised.
+    pub(crate) fn restore_promise(&mut self, disk: &dyn Disk) {
+        self.promise.marker = promise_marker::find(disk);
+        let shared = &mut self.shared;
+        if shared.has_promises_at(shared.raft.log().last().index) && shared.heeds_promises() {
+            shared.raft.keep_promise(self.promise.durable());
+        }
+    }
+
+    /// Switches promises on with level 9, and brings the marker in line with the settings.
+    pub(crate) fn advance_promise(&mut self) {
+        // A new cluster has its first lease before the founding is applied.
+        let shared = &mut self.shared;
+        let needed = shared.applied.index.max(shared.founding_index());
+        let has_promises = shared.has_promises_at(needed);
+        let counts = has_promises && shared.heeds_promises();
+        shared.raft.count_promises(counts);
+
+        let stored = &mut self.promise;
+        stored.is_level_durable |= shared.raft.durable_last() >= needed;
+        stored.is_level_durable &= has_promises;
+
+        let promise = shared.config.raft.promise();
+        let may_replace = has_promises
+            && shared.level() >= Level::NINE
+            && stored.storing.is_none()
+            && !shared.raft.keeps_earlier_promise();
+        if may_replace && promise != stored.durable() {
+            let ops = promise_marker::replace(stored.marker, promise);
+            shared.log_queue.add_ops(ops);
+            stored.storing = Some((shared.log_queue.next_write(), promise));
+        }
+    }
+
+    /// Returns what this server promises the leader of `term`, if it can promise anything yet.
+    pub(crate) fn promise_for(&self, term: Term) -> Option<Duration> {
+        let may_promise = self.promise.is_level_durable && self.shared.raft.may_promise_for(term);
+        let promise = self.shared.config.raft.promise();
+        may_promise.then(|| promise.min(self.promise.durable()))
+    }
+}
+
+impl Shared {
+    /// Tells whether the cluster has level 9 once the entries up to `index` are applied.
+    fn has_promises_at(&self, index: Index) -> bool {
+        let applied = self.applied.index;
+        let mut pending = self.raft.log().range(applied, index.max(applied));
+        self.level() >= Level::NINE || pending.any(begins_level_nine)
+    }
+
+    /// With an injected bug, promises are stored and sent as usual. But they don't count, because
+    /// they would hide the bugs of leases.
+    fn heeds_promises(&self) -> bool {
+        !self.member.mutants.has_bugs()
+    }
+}
+
+fn begins_level_nine(entry: &Entry) -> bool {
+    let Payload::Command(bytes) = &entry.payload else {
+        return false;
+    };
+    let level = match StampedCommand::decode(bytes).map(|stamped| stamped.command) {
+        Ok(LogCommand::Found(founding)) => Some(founding.level),
+        Ok(LogCommand::Apply(apply)) => Raise::of(&apply.operation).map(|Raise(level)| level),
+        _ => None,
+    };
+    level >= Some(Level::NINE)
+}
