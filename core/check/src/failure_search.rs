@@ -11,6 +11,8 @@ mod coverage;
 pub(crate) mod impact;
 #[cfg(test)]
 mod level_tests;
+#[cfg(test)]
+mod mismatch_tests;
 pub(crate) mod run;
 pub(crate) mod shrink;
 #[cfg(test)]

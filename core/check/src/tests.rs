@@ -275,11 +275,14 @@ fn a_lease_that_outlasts_an_election_fails_once() {
 /// Leases guarantee nothing beyond the bound.
 #[test]
 fn leases_are_ignored_when_clocks_drift_beyond_the_bound() {
-    let beyond = STRANDED.replace("clock_drift_ppm = 300000", "clock_drift_ppm = 10000");
+    // A lease is compared only after an event of its leader.
+    let write = "actions = [{ at = '600ms', do = 'put', client = 1, key = 'k', value = '1' },";
+    let within = STRANDED.replace("actions = [", write);
+    let beyond = within.replace("clock_drift_ppm = 300000", "clock_drift_ppm = 10000");
     assert_eq!(lease_failures(&beyond), Vec::<String>::new());
     let compared = |text: &str| run(text).observer().comparisons(Check::LeaseExcludes);
     assert!(compared(&beyond) > 0, "before the clocks drift");
-    assert!(compared(&beyond) < compared(STRANDED));
+    assert!(compared(&beyond) < compared(&within));
 }
 
 /// Leases guarantee nothing after a clock was set, however little.

@@ -15,7 +15,7 @@ use flotilla_client::{CallError, CallId, CallResult};
 use flotilla_replica::internal::ClientWrites;
 use flotilla_replica::{ClientId, Request, Response};
 use flotilla_types::{
-    ConfigError, Duration, Instant, List, NodeId, Rng, Settings, SmallMap, earlier, settings,
+    ConfigError, Duration, Index, Instant, List, NodeId, Rng, Settings, SmallMap, earlier, settings,
 };
 use protocol::Protocol;
 use serde::Serialize;
@@ -528,6 +528,10 @@ impl Client {
     #[must_use]
     pub fn server(&self) -> Option<NodeId> {
         self.protocol.server()
+    }
+
+    pub(crate) fn snapshot_reply_index(&self) -> Option<Index> {
+        self.protocol.client().snapshot_reply_index()
     }
 
     /// Returns the oldest operation in flight, and how many times it was sent.

@@ -31,7 +31,7 @@ use flotilla_client::ConnectionState;
 use flotilla_replica::internal::ClientWrites;
 use flotilla_replica::{ClientId, Response};
 use flotilla_types::internal::{FormerBehavior, StableHash};
-use flotilla_types::{Duration, Instant, NodeId, Rng, SmallMap, open};
+use flotilla_types::{Duration, Index, Instant, NodeId, Rng, SmallMap, open};
 use serde::Serialize;
 use std::sync::Arc;
 
@@ -110,6 +110,17 @@ impl World {
     #[must_use]
     pub fn server_of(&self, client: ClientId) -> Option<NodeId> {
         self.connections.get(&client)?.server()
+    }
+
+    /// Tells whether the client's latest replies that a server took from a snapshot have this
+    /// index. It is only an upper bound for their entries.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn is_snapshot_reply_index(&self, client: ClientId, index: Index) -> bool {
+        let connections = self.connections.get(&client);
+        let proxied = self.clients().get(client.0 as usize - 1);
+        connections.and_then(|all| all.snapshot_reply_index()) == Some(index)
+            || proxied.and_then(|client| client.snapshot_reply_index()) == Some(index)
     }
 
     /// Tells whether the client has ever had a connection.

@@ -11,8 +11,9 @@
 //!
 //! Start with `mode.rs` (the faults of each mode) and `cluster.rs` (what is drawn before the run),
 //! then read this file. `requests.rs` and `commands.rs` draw extra requests, `operators.rs` what
-//! operators do, `production.rs` the runs of real servers and their clients, `episodes.rs` those
-//! whose faults last, and `endurance.rs` is a run of days.
+//! operators do, `own_settings.rs` the settings of single servers, `production.rs` the runs of real
+//! servers and their clients, `episodes.rs` those whose faults last, and `endurance.rs` is a run of
+//! days.
 
 mod cluster;
 mod commands;
@@ -21,6 +22,7 @@ mod episodes;
 mod faults;
 mod mode;
 mod operators;
+mod own_settings;
 mod production;
 mod requests;
 mod rule_run;
@@ -142,6 +144,9 @@ impl FaultyRun {
 
         let mut drawn = cluster::draw(mode, seed, level, &mut rng);
         drawn.scenario.mutants = mutants;
+        if mode == RunMode::MixedSettings {
+            own_settings::at_start(&mut drawn.scenario, &mut rng);
+        }
         let sends_commands = commands::are_sent(mode, seed);
         let ends = FAULTS_BEGIN + FAULTS_LAST;
         let nemesis = Nemesis {

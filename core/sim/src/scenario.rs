@@ -65,6 +65,7 @@ pub use model::{DiskConfig, Expect, Scenario, bounds};
 pub use operation::Operation;
 pub use parse::{ScenarioError, VERSION};
 pub use schema::{Field, FieldKind, Verb};
+pub(crate) use setting_paths::set_own_setting;
 pub use story::{Story, StoryStage, StoryStep, WhatIf};
 pub use syntax::SyntaxError;
 pub(super) use validate::{MAX_CONNECTIONS, check_totals};

@@ -98,10 +98,15 @@ fn every_known_bug_is_caught_by_its_stored_seed() -> Result<()> {
         }
 
         let name = bug.name();
-        let job = stored_job(bug, &stored)?.filter(|job| job.level == Level::NEWEST);
+        let job = stored_job(bug, &stored)?;
+        let mode = job.as_ref().map(|job| job.mode);
+        let job = job.filter(|job| job.level == Level::NEWEST);
         let mut caught = catching(bug, job.as_slice())?;
         if caught.is_none() && env::var_os("UPDATE_EXPECT").is_some() {
-            caught = catching(bug, &jobs(SEEDS))?;
+            // The mode that has caught the bug before is the likeliest to do so again.
+            let mut candidates = jobs(SEEDS);
+            candidates.sort_by_key(|job| Some(job.mode) != mode);
+            caught = catching(bug, &candidates)?;
         }
         let Some(job) = caught else {
             missed.push(name);

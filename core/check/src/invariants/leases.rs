@@ -58,13 +58,14 @@ impl Leases {
         newest: Option<(Term, NodeId)>,
     ) -> Option<Result<(), WrongLease>> {
         let server = world.node(node);
-        let raft = server.replica()?.raft();
+        let replica = server.replica()?;
+        let raft = replica.raft();
         let now = server.clock().at(world.now());
         let until = raft.lease_until().filter(|until| now < *until)?;
 
         // A lease begins when a message is sent, and followers refuse to vote for only this long
         // after it.
-        let promised = world.current_scenario().server.raft.election_timeout_min;
+        let promised = replica.config().raft.election_timeout_min;
         if until > now + promised && !self.unaware.contains(&node) {
             let left = until.since(now);
             let seen = format!(

@@ -81,14 +81,6 @@ fn reply(answered: &Answered) -> Option<(Index, &Answer)> {
     }
 }
 
-/// Returns the last entry in the snapshot of the server that a client goes through.
-fn snapshot_at_server_of(world: &World, client: ClientId) -> Option<Index> {
-    let proxy = world.clients().get(client.0 as usize - 1)?.server();
-    let servers = world.server_of(client).into_iter().chain(proxy);
-    let snapshots = servers.filter_map(|server| world.node(server).replica()?.raft().snapshot());
-    snapshots.map(|snapshot| snapshot.covers.index).max()
-}
-
 impl Replies {
     /// Checks the replies of one step. `record` has the answers of this step already.
     pub(crate) fn observe(&mut self, world: &World, step: &Step, record: &Record) -> Compared {
@@ -114,9 +106,9 @@ impl Replies {
                     if is_command(&answered.operation) =>
                 {
                     let at_send = self.end((client, answered.invoked_at));
-                    let snapshot = snapshot_at_server_of(world, client);
+                    let is_bound = |index| world.is_snapshot_reply_index(client, index);
                     let Some(verdict) =
-                        at_send.and_then(|at_send| self.judge(answered, at_send, snapshot))
+                        at_send.and_then(|at_send| self.judge(answered, at_send, is_bound))
                     else {
                         continue;
                     };
@@ -152,13 +144,13 @@ impl Replies {
         Some(at_send)
     }
 
-    /// Checks one reply. Returns `None` if the right reply is not known. `snapshot` is the last
-    /// entry that the client's server may have skipped.
+    /// Checks one reply. Returns `None` if the right reply is not known. A reply that a follower
+    /// has taken from a snapshot has only an upper bound as its index, which `is_bound` tells.
     fn judge(
         &mut self,
         answered: &Arc<Answered>,
         at_send: SendState,
-        snapshot: Option<Index>,
+        is_bound: impl FnOnce(Index) -> bool,
     ) -> Option<Result<(), Wrong>> {
         let (index, answer) = reply(answered)?;
         if let Some(earlier) = at_send.newest.filter(|(seen, _)| *seen > index) {
@@ -171,11 +163,8 @@ impl Replies {
         let single = self.single.as_ref()?;
         let judge_at = |index| single.judge(&answered.operation, at_send.applied, index, answer);
         let verdict = judge_at(index)?;
-        if verdict.is_err()
-            && let Some(snapshot) = snapshot
-        {
-            // A reply that a follower has found in a snapshot has only an upper bound as its index.
-            for skipped in at_send.applied.next().0..index.min(snapshot.next()).0 {
+        if verdict.is_err() && is_bound(index) {
+            for skipped in at_send.applied.next().0..index.0 {
                 if judge_at(Index(skipped))?.is_ok() {
                     return Some(Ok(()));
                 }

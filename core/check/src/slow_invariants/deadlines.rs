@@ -263,8 +263,7 @@ impl DeadlineChecker {
 
         // A follower's read waits five timeouts for its index, by a clock that may be slow, so
         // allow ten.
-        let config = &world.current_scenario().server.raft;
-        let limit = config.election_timeout_max.times(10);
+        let limit = follower.config().raft.election_timeout_max.times(10);
         let id = follower.id();
         for ((_, request), since) in self.unanswered.range(requests_at(id)) {
             let waited = world.now().since(*since);

@@ -81,7 +81,7 @@ impl Leases {
 /// Whether a server would vote for another leader now.
 fn would_vote(world: &World, node: &Node, raft: &Raft) -> bool {
     let leads = matches!(raft.role(), Role::Leader(_));
-    let sticks = node.clock().at(world.now()) < raft.stickiness().until;
+    let sticks = Some(node.clock().at(world.now())) < raft.promised_until();
     !leads && !sticks && !raft.is_vote_on_hold()
 }
 

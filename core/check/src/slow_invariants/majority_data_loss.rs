@@ -1,14 +1,21 @@
 //! Checks what must hold even after an operator has made a majority lose its data: a server that
-//! still has committed entries keeps them, and does not follow a leader that has others.
+//! still has committed entries keeps them, and does not follow a leader that lacks them.
+//! From level 9 on, it doesn't answer a single read for such a leader.
 
 use flotilla_replica::internal::Event;
 use flotilla_replica::{AppliedDigest, Replica};
 use flotilla_sim::internal::{SimEventKind, Step};
 use flotilla_sim::{Place, World};
-use flotilla_types::{Fingerprint, Index, Level, List, NodeId, SmallMap};
+use flotilla_types::{Duration, Fingerprint, Index, Instant, Level, List, NodeId, SmallMap};
 
 /// A digest of each applied entry, from the first on.
 type History = List<u64>;
+
+/// How often the histories of followers are compared with their leader's.
+const COMPARE_EVERY: Duration = Duration::millis(50);
+
+/// For how long a ready server may follow a leader that lacks its entries: a few round trips.
+const NOTICED_WITHIN: Duration = Duration::secs(1);
 
 #[derive(Clone, Debug, Default)]
 pub(crate) struct DataLossChecker {
@@ -16,14 +23,18 @@ pub(crate) struct DataLossChecker {
     applied: SmallMap<NodeId, History>,
     /// The history of every state seen so far, to recognize it after a restart or in a snapshot.
     by_digest: SmallMap<AppliedDigest, History>,
+    /// Since when each server has been ready, and has followed a leader that lacks its entries.
+    misled_since: SmallMap<NodeId, Instant>,
+    compared_at: Instant,
     /// Whether servers have lost data without knowing it. No other check holds then.
     pub(crate) is_majority_wrong: bool,
 }
 
 impl DataLossChecker {
-    /// Returns which server has given up what it had applied.
+    /// Returns which server has given up what it had applied, or serves what its leader lacks.
     pub(crate) fn observe(&mut self, world: &World, step: &Step) -> Option<String> {
         let mut wrong = None;
+        let mut readers = Vec::new();
         for event in &step.events {
             let Place::Node(node) = event.place else {
                 continue;
@@ -38,6 +49,9 @@ impl DataLossChecker {
                 )) => {
                     wrong = wrong.or(self.on_installed(world, node));
                 }
+                SimEventKind::Replica(Event::ReadServed {
+                    staleness: None, ..
+                }) => readers.push(node),
                 _ => {}
             }
         }
@@ -45,6 +59,57 @@ impl DataLossChecker {
         let running = world.nodes().iter().filter_map(|node| node.replica());
         running.for_each(|replica| self.follow(replica));
         wrong
+            .or_else(|| {
+                readers
+                    .iter()
+                    .find_map(|node| self.wrong_read(world, *node))
+            })
+            .or_else(|| self.misled_for_long(world))
+    }
+
+    fn wrong_read(&self, world: &World, node: NodeId) -> Option<String> {
+        let replica = world.node(node).replica()?;
+        let lacking = self.lacking_leader(world, replica)?;
+        (replica.level() >= Level::NINE).then(|| format!("{node} answers a read, and {lacking}"))
+    }
+
+    fn misled_for_long(&mut self, world: &World) -> Option<String> {
+        let now = world.now();
+        if now.since(self.compared_at) < COMPARE_EVERY {
+            return None;
+        }
+        self.compared_at = now;
+
+        for node in world.nodes() {
+            let id = node.id();
+            let replica = node.replica().filter(|replica| must_notice(world, replica));
+            let lacking = replica.and_then(|replica| self.lacking_leader(world, replica));
+            let Some(lacking) = lacking.filter(|_| world.not_ready(id).is_none()) else {
+                self.misled_since.remove(&id);
+                continue;
+            };
+            let lasting = now.since(*self.misled_since.get_or_insert_with(id, || now));
+            if lasting > NOTICED_WITHIN {
+                return Some(format!("{id} has been ready for {lasting}, and {lacking}"));
+            }
+        }
+        None
+    }
+
+    /// Says which of a follower's applied entries its leader lacks, if any.
+    fn lacking_leader(&self, world: &World, follower: &Replica) -> Option<String> {
+        let leader = leader_of(world, follower)?;
+        let last = leader.raft().log().last().index;
+        let index = if follower.applied().index > last {
+            last.next().0 as usize
+        } else {
+            let history = |replica: &Replica| self.applied.get(&replica.id());
+            first_difference(history(follower)?, history(leader)?)?
+        };
+        Some(format!(
+            "its leader {} lacks its entry {index}",
+            leader.id()
+        ))
     }
 
     fn on_installed(&mut self, world: &World, node: NodeId) -> Option<String> {
@@ -93,19 +158,31 @@ impl DataLossChecker {
     /// Reports a server that still follows a leader with another history.
     pub(crate) fn unnoticed(&self, world: &World) -> Option<String> {
         let leader = world.leader()?;
-        let history_of_leader = self.applied.get(&leader)?;
-        self.applied.iter().find_map(|(node, history_of_node)| {
-            let replica = world.node(*node).replica()?;
-            let follows = replica.raft().leader() == Some(leader) && replica.level() > Level::ONE;
-            if !follows {
-                return None;
-            }
-            let index = first_difference(history_of_node, history_of_leader)?;
-            Some(format!(
-                "{node} follows {leader}, which has applied another entry {index}"
-            ))
+        let running = world.nodes().iter().filter_map(|node| node.replica());
+        let mut followers = running.filter(|replica| replica.raft().leader() == Some(leader));
+        followers.find_map(|replica| {
+            let lacking = self.lacking_leader(world, replica)?;
+            (replica.level() > Level::ONE).then(|| format!("{} runs, and {lacking}", replica.id()))
         })
     }
+}
+
+/// Returns the server that `follower` follows, if that still leads in the follower's term.
+fn leader_of<'w>(world: &'w World, follower: &Replica) -> Option<&'w Replica> {
+    let id = follower.raft().leader()?;
+    let leader = world.node(id).replica()?;
+    (leader.raft().leader() == Some(id) && leader.term() == follower.term()).then_some(leader)
+}
+
+/// Tells whether a follower must notice at once if its leader lacks its entries. Below level 9,
+/// only the terms show that quickly: the leader's log is too short, and ends in a later term.
+fn must_notice(world: &World, follower: &Replica) -> bool {
+    let applied = follower.applied();
+    let shows_by_term = leader_of(world, follower).is_some_and(|leader| {
+        let last = leader.raft().log().last();
+        last.index < applied.index && last.term > applied.term
+    });
+    follower.level() >= Level::NINE || shows_by_term
 }
 
 fn first_difference(one: &History, other: &History) -> Option<usize> {

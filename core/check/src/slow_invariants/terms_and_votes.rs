@@ -166,8 +166,9 @@ impl TermsAndVotes {
 
         let candidate = voted?;
         let (incarnation, heard) = self.heard.get(&node)?;
-        let raft = world.node(node).replica()?.raft();
-        let config = &world.current_scenario().server.raft;
+        let replica = world.node(node).replica()?;
+        let raft = replica.raft();
+        let config = &replica.config().raft;
         let comparable = raft.incarnation() == *incarnation && !self.clock_set.contains(&node);
         // Allow for a clock that is fast by the whole drift bound.
         let min_wait_micros =

@@ -1,9 +1,9 @@
 //! What operators do to one machine, rightly or not: its files of settings, its calendar clock, and
 //! `init`.
 
-use crate::scenario::set_cache_setting;
+use crate::scenario::{set_cache_setting, set_own_setting};
 use crate::world::World;
-use crate::world::step::{Place, SimEventKind};
+use crate::world::step::{ActionRefusal, Place, SimEventKind};
 use flotilla_cache::internal::later_policy;
 use flotilla_replica::{CacheOverrides, Config};
 use flotilla_types::internal::FormerBehavior;
@@ -49,6 +49,10 @@ impl World {
     }
 
     pub(crate) fn edit_setting(&mut self, id: NodeId, name: &str, value: &str) {
+        if name.contains('.') {
+            return self.edit_own_setting(id, name, value);
+        }
+
         let shared = Arc::clone(&self.config);
         let overrides = Arc::new(self.current_scenario().overrides.clone());
         // In the former behavior, an edit changes only `config`, so a policy in `overrides` stays
@@ -65,6 +69,24 @@ impl World {
             let value = value.into();
             self.record(Place::Node(id), SimEventKind::SettingEdited { name, value });
         }
+    }
+
+    /// Edits a setting outside `[cache]`, unless it doesn't fit the machine's other settings.
+    fn edit_own_setting(&mut self, node: NodeId, name: &str, value: &str) {
+        let present = self.node(node).setup.config.as_ref();
+        let mut config = Config::clone(present.unwrap_or(&self.config));
+        if let Err(error) = set_own_setting(&mut config, name, value).and(config.validate()) {
+            let error = error.to_string();
+            return self.refuse(ActionRefusal::UnfitSetting { node, error });
+        }
+
+        self.node_mut(node).setup.config = Some(Arc::new(config));
+        let name = name.into();
+        let value = value.into();
+        self.record(
+            Place::Node(node),
+            SimEventKind::SettingEdited { name, value },
+        );
     }
 
     pub(super) fn edit_cluster(&mut self, id: NodeId, is_mistyped: bool) {

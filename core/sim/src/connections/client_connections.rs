@@ -18,7 +18,7 @@ use flotilla_redis::split_line;
 use flotilla_replica::internal::ClientWrites;
 use flotilla_replica::{ClientId, Consistency, PeerReport, Response};
 use flotilla_types::internal::{FormerBehavior, Release};
-use flotilla_types::{Duration, Instant, NodeId, Rng, SmallMap, SmallSet};
+use flotilla_types::{Duration, Index, Instant, NodeId, Rng, SmallMap, SmallSet};
 
 /// [`Connections`] numbers its requests from here on, and a client that asks by itself from 1.
 const FIRST_REQUEST: u64 = 1 << 32;
@@ -154,6 +154,10 @@ impl ClientConnections {
 
     pub(super) fn server(&self) -> Option<NodeId> {
         self.serving.as_ref().map(|serving| serving.server)
+    }
+
+    pub(super) fn snapshot_reply_index(&self) -> Option<Index> {
+        self.serving.as_ref()?.connections.snapshot_reply_index()
     }
 
     pub(super) fn client_writes(&self, server: NodeId) -> Option<ClientWrites> {

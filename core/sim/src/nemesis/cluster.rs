@@ -185,6 +185,13 @@ fn kinds(mode: RunMode, rng: &mut Rng) -> Vec<FaultKind> {
     if kinds.is_empty() {
         kinds.extend(pick(rng, of_mode));
     }
+    if kinds.contains(&FaultKind::OldVolumes) && rng.chance(500_000) {
+        // After further elections, the other servers have later terms, and depose the new leader.
+        kinds = vec![FaultKind::OldVolumes, FaultKind::Snapshot];
+    }
+    if mode == RunMode::MixedSettings {
+        kinds.push(FaultKind::Reconfigure);
+    }
     if kinds.contains(&FaultKind::IsolateDuringChange) {
         kinds.push(FaultKind::Membership);
     }

@@ -1,8 +1,8 @@
 //! The actions of each kind of fault, and the actions that undo it.
 
 use super::mode::FaultKind;
-use super::operators;
 use super::{in_flight, pick, random_subset, requests, restarts, sometimes, targeted_faults};
+use super::{operators, own_settings};
 use crate::client::Client;
 use crate::model_service::ServiceMode;
 use crate::node::Node;
@@ -314,7 +314,9 @@ pub(super) fn draw(
         | FaultKind::EditSetting
         | FaultKind::MistypeCluster
         | FaultKind::InitAgain
-        | FaultKind::OldCopy => operators::draw(kind, world, rng),
+        | FaultKind::OldCopy
+        | FaultKind::OldVolumes => operators::draw(kind, world, rng),
+        FaultKind::Reconfigure => own_settings::reconfigure(world, rng),
         FaultKind::LateSnapshot => {
             // The original arrives late, and its copy on time.
             let (_, message) = targeted_faults::last_piece(world)?;

@@ -101,6 +101,10 @@ open! {
         [later]
         /// A server times out early. Half of the time, it no longer hears its leader.
         TimeOut,
+        /// A server restarts with other timeouts and limits.
+        Reconfigure,
+        /// A majority returns from old copies of its disks, and the other servers come later.
+        OldVolumes,
     }
 }
 
@@ -117,6 +121,7 @@ impl FaultKind {
             FaultKind::RestartReader => 300_000,
             FaultKind::Model => 600_000,
             FaultKind::InitAgain | FaultKind::OldCopy => 1_500_000,
+            FaultKind::OldVolumes => 700_000,
             _ => 0,
         }
     }
@@ -181,6 +186,7 @@ impl FaultKind {
             FaultKind::SnapshotDuringTransfer => &[FaultKind::SnapshotDuringTransfer],
             FaultKind::LateSnapshot => &[FaultKind::LateSnapshot],
             FaultKind::Transfer => &[FaultKind::LateAnswerToOldLeader],
+            FaultKind::Reconfigure => &[FaultKind::IsolateLeader],
             FaultKind::Membership => &[
                 FaultKind::IsolateDuringChange,
                 FaultKind::SnapshotDuringChange,
@@ -235,6 +241,8 @@ pub enum RunMode {
     /// Any lasting fault hits any server, also with distance and overload. A healthy majority must
     /// serve Redis clients.
     HalfBroken,
+    /// Each server has its own timeouts and limits, and changes them at restarts.
+    MixedSettings,
 }
 
 impl RunMode {
@@ -256,6 +264,7 @@ impl RunMode {
         RunMode::Safeguards,
         RunMode::Overload,
         RunMode::HalfBroken,
+        RunMode::MixedSettings,
     ];
 
     #[must_use]
@@ -278,6 +287,7 @@ impl RunMode {
             RunMode::Safeguards => "safeguards",
             RunMode::Overload => "overload",
             RunMode::HalfBroken => "half-broken",
+            RunMode::MixedSettings => "mixed-settings",
         }
     }
 
@@ -328,6 +338,9 @@ impl RunMode {
             }
             RunMode::HalfBroken => {
                 "A server half works for good, also with distance and overload, and the majority must serve"
+            }
+            RunMode::MixedSettings => {
+                "Each server has its own timeouts and limits, and changes them at restarts"
             }
         }
     }
@@ -535,6 +548,26 @@ impl RunMode {
                 F::Partition,
                 F::InitAgain,
                 F::OldCopy,
+                F::OldVolumes,
+                F::Snapshot,
+            ],
+            RunMode::MixedSettings => &[
+                F::Crash,
+                F::ShutDown,
+                F::Wipe,
+                F::Partition,
+                F::OneWay,
+                F::IsolateLeader,
+                F::IsolateOldLeader,
+                F::IsolateSlowLeader,
+                F::MuteLeader,
+                F::LateAnswer,
+                F::RestartVoter,
+                F::Transfer,
+                F::Drift,
+                F::Pause,
+                F::TimeOut,
+                F::EditSetting,
             ],
             RunMode::ClocksBeyond => &[
                 F::DriftBeyond,

@@ -145,6 +145,9 @@ pub(super) fn draw(kind: FaultKind, world: &World, rng: &mut Rng) -> Option<Faul
             })
         }
         FaultKind::OldCopy if is_level_two && servers.len() == 3 => old_copy(world, &servers),
+        FaultKind::OldVolumes if is_level_two && servers.len() > 2 => {
+            old_volumes(world, &servers, rng)
+        }
         _ => None,
     }
 }
@@ -251,4 +254,49 @@ fn old_copy(world: &World, servers: &[NodeId]) -> Option<Fault> {
         actions,
         undo: restarts(&[leader]).collect(),
     })
+}
+
+/// Puts old disks back under a majority. The first call copies the disks, and later ones restore
+/// the copies. The other servers crash or are cut off, and return to the new leader.
+fn old_volumes(world: &World, servers: &[NodeId], rng: &mut Rng) -> Option<Fault> {
+    let seed = world.current_scenario().seed;
+    let mut rotated = servers.to_vec();
+    rotated.rotate_left(seed as usize % servers.len());
+    let (majority, others) = rotated.split_at(servers.len() / 2 + 1);
+
+    let image = |node: NodeId| format!("volume-{node}");
+    let copies = majority.iter().map(|&node| Action::KeepImage {
+        node,
+        image: image(node),
+    });
+    let Some(copy) = world.saved_disks().get(&image(majority[0])) else {
+        // A copy from before the founding would begin another cluster.
+        world.leader()?;
+        return Some(Fault {
+            actions: copies.collect(),
+            undo: Vec::new(),
+        });
+    };
+
+    // The older the copies, the longer the new leader's log stays behind the others' snapshots.
+    let age = Duration::millis(700 << (seed / 2 % 4));
+    let are_others_running = others.iter().all(|node| world.member(*node).is_some());
+    if world.now().since(copy.saved_at) < age || !are_others_running {
+        return None;
+    }
+
+    let (mut actions, undo): (Vec<Action>, Vec<Action>) = if rng.chance(700_000) {
+        (crashes(world, others).collect(), restarts(others).collect())
+    } else {
+        let groups = vec![majority.to_vec(), others.to_vec()];
+        (vec![Action::Partition { groups }], vec![Action::Heal {}])
+    };
+    actions.extend(crashes(world, majority));
+    actions.extend(majority.iter().map(|&node| Action::RestoreImage {
+        node,
+        image: image(node),
+    }));
+    // Copying them again begins the wait for the next restore.
+    actions.extend(copies.chain(restarts(majority)));
+    Some(Fault { actions, undo })
 }

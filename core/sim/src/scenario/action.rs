@@ -214,11 +214,11 @@ described! {
             ahead: Option<TimeSpan> = None,
             behind: Option<TimeSpan> = None,
         },
-        /// Changes a cache setting in one server's configuration file. The change takes effect at
-        /// its next startup.
+        /// Changes a setting in one server's configuration file. The change takes effect at its
+        /// next startup.
         EditSetting {
             node: NodeId,
-            /// As in `[cache]`.
+            /// As in `[cache]`, or with another table of a server: `raft.election_timeout`.
             name: String,
             value: String,
         },

@@ -4,10 +4,34 @@
 use super::aliases::{known_settings, plain_settings};
 use super::cache_settings::set_cache_setting;
 use super::model::Scenario;
+use flotilla_replica::Config;
 use flotilla_types::internal::units;
 use flotilla_types::{ConfigError, Instant, Settings};
 
 const TABLES: usize = 12;
+
+/// Sets a setting that each server has for itself, such as `raft.pre_vote`, and checks its range.
+/// It doesn't check whether the settings fit together.
+pub(crate) fn set_own_setting(
+    config: &mut Config,
+    path: &str,
+    text: &str,
+) -> Result<(), ConfigError> {
+    let (table, name) = path.split_once('.').unwrap_or((path, ""));
+    let mut tables = Vec::from(config.tables());
+    tables.retain(|(name, _)| *name != "cache");
+    let names = Vec::from_iter(tables.iter().map(|(name, _)| *name));
+    let known = tables.into_iter().find(|(name, _)| *name == table);
+    let (_, settings) = known.ok_or_else(|| ConfigError::unknown(path, &names))?;
+
+    let mut set = || {
+        for (name, value) in plain_settings(&settings.settings(), name, text)? {
+            units::set(settings, name, &value)?;
+        }
+        settings.check_ranges()
+    };
+    set().map_err(|error| error.within(table))
+}
 
 impl Scenario {
     /// Lists the tables of settings, in the order of the file.

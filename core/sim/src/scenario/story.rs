@@ -22,7 +22,7 @@ const MAX_CHOICES: usize = 6;
 const MAX_MARKS: usize = 9;
 
 /// The kinds of events that a step can wait for, as the event log names them.
-pub(super) const EVENTS: [&str; 36] = [
+pub(super) const EVENTS: [&str; 38] = [
     "asks",
     "answered",
     "retries",
@@ -59,6 +59,8 @@ pub(super) const EVENTS: [&str; 36] = [
     "read-confirmed",
     "delivered",
     "known-bug",
+    "acknowledged-beyond-log",
+    "committed-conflict",
 ];
 
 described! {

@@ -1030,7 +1030,7 @@ fn a_file_keeps_its_release_when_it_is_written_again() {
         );
     }
 
-    let error = Scenario::parse(&file("release = \"0.9.0\"\n"))
+    let error = Scenario::parse(&file("release = \"0.99.0\"\n"))
         .expect_err("it is unknown")
         .to_string();
     assert!(

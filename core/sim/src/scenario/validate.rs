@@ -148,6 +148,9 @@ impl Action {
             }
             Action::EditSetting { node, name, value } => {
                 server("node", *node)?;
+                if name.contains('.') {
+                    return super::set_own_setting(&mut Default::default(), name, value);
+                }
                 let mut config = flotilla_cache::Config::default();
                 super::set_cache_setting(&mut config, &mut Default::default(), name, value)?;
                 config.validate()

@@ -619,5 +619,7 @@ open! {
         Leads { node: NodeId },
         #[error("{node} has no election timer now. Choose a server that may vote.")]
         NoTimer { node: NodeId },
+        #[error("{node} could not start with that: {error}.")]
+        UnfitSetting { node: NodeId, error: String },
     }
 }

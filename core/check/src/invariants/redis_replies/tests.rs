@@ -239,3 +239,27 @@ fn released_applications_pass() {
         assert!(checker.applications.is_judging());
     }
 }
+
+#[test]
+fn a_snapshot_excuses_no_reply_that_was_not_taken_from_it() {
+    let actions = "{ at = '1s', do = 'send', client = 1, node = 2, lines = ['INCR k'] },
+        { at = '1s', do = 'send', client = 2, node = 2, lines = ['INCR k'] },
+        { at = '1001ms', do = 'send', client = 2, lines = ['INCR k'] }";
+    let always_snapshots = scenario("snapshot.entries = 1", actions);
+
+    // The last INCR gets the index of the one before it, as if it had that reply too.
+    let mut replies: Vec<Answer> = Vec::new();
+    let checker = checked(&always_snapshots, |step| {
+        for event in &mut step.events {
+            if let SimEventKind::Client(ClientEvent::Answered(answered)) = &mut event.kind
+                && let OperationResult::Applied { answer, .. } = &mut Arc::make_mut(answered).result
+            {
+                replies.push(answer.clone());
+                *answer = replies[0].clone();
+            }
+        }
+    });
+
+    assert_eq!(replies.len(), 3);
+    assert!(!wrong(&checker).is_empty());
+}

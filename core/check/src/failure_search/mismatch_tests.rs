@@ -1,0 +1,220 @@
+//! Old disks under a majority, and servers whose settings differ: what release 0.8.0 got wrong, and
+//! what servers do now.
+
+use super::run::{CheckedRun, Verdict};
+use flotilla_replica::StopError;
+use flotilla_replica::internal::Event;
+use flotilla_sim::internal::{Scenario, SimEventKind};
+use flotilla_sim::{FaultyRun, Place, RunMode, World};
+use flotilla_storage::Disk;
+use flotilla_types::internal::{HEADER, Release};
+use flotilla_types::{Duration, Instant, Level, Mutants, NodeId};
+use std::sync::Arc;
+
+fn scenario(nodes: u32, settings: &str, actions: &str) -> Scenario {
+    let text = format!(
+        "{HEADER}\nname = 'n'\nseed = 4\nend = '20s'\nnodes = {nodes}\nclients.count = 2
+        {settings}\nactions = [\n{actions}]"
+    );
+    let mut scenario = Scenario::parse(&text).unwrap_or_else(|error| panic!("{error}"));
+    scenario.actions.sort_by_key(|timed| timed.at);
+    scenario
+}
+
+fn as_in_release_0_8(mut scenario: Scenario) -> Scenario {
+    scenario.release = Release::V0_8;
+    at_level_8(scenario)
+}
+
+fn at_level_8(mut scenario: Scenario) -> Scenario {
+    scenario.server.level = Level::EIGHT;
+    scenario
+}
+
+/// Returns what a check has seen, or nothing if all have passed.
+fn failure(scenario: Scenario, mode: RunMode) -> String {
+    match CheckedRun::of_scenario(scenario, Some(mode)).run_to_end() {
+        Verdict::Passed => String::new(),
+        Verdict::Failed(failure) => failure.to_string(),
+    }
+}
+
+/// Runs a scenario for a while, and returns its events with their places and times.
+fn run(scenario: Scenario, until: Duration) -> (World, Vec<(Instant, Place, SimEventKind)>) {
+    let mut world = World::of(Arc::new(scenario));
+    let mut events = Vec::new();
+    while world.next_time().is_some_and(|next| next.0 < until.0) {
+        let step = world.take_step().expect("it has a time");
+        let time = step.time;
+        events.extend(step.events.into_iter().map(|it| (time, it.place, it.kind)));
+    }
+    (world, events)
+}
+
+fn stop_of_n3(scenario: Scenario) -> Option<StopError> {
+    let (_, events) = run(scenario, Duration::secs(8));
+    events.into_iter().find_map(|(_, place, kind)| match kind {
+        SimEventKind::Stopped { error } if place == Place::Node(NodeId(3)) => Some(error),
+        _ => None,
+    })
+}
+
+/// n1 and n2 forget 30 writes. n3 returns at 5 s, and a client reads there.
+fn old_volumes(settings: &str, more: &str) -> Scenario {
+    let actions = format!(
+        "{{ at = '1s', do = 'keep_image', node = 1, image = 'one' }},
+        {{ at = '1s', do = 'keep_image', node = 2, image = 'two' }},
+        {{ at = '1100ms', do = 'write', client = 1, keys = 30, prefix = 'old-' }},
+        {{ at = '3500ms', do = 'crash', node = 1 }},
+        {{ at = '3500ms', do = 'crash', node = 2 }},
+        {{ at = '3500ms', do = 'crash', node = 3 }},
+        {{ at = '3600ms', do = 'restore_image', node = 1, image = 'one' }},
+        {{ at = '3600ms', do = 'restore_image', node = 2, image = 'two' }},
+        {{ at = '3700ms', do = 'restart', node = 1 }},
+        {{ at = '3700ms', do = 'restart', node = 2 }},
+        {{ at = '5s', do = 'restart', node = 3 }},
+        {{ at = '5s', do = 'read', client = 2, node = 3, keys = 30, prefix = 'old-' }},
+        {more}"
+    );
+    scenario(3, settings, &actions)
+}
+
+#[test]
+fn a_snapshot_beyond_the_leaders_log_stops_its_server_at_every_level() {
+    let snapshot = "{ at = '3s', do = 'take_snapshot', node = 3 }";
+    let ahead = old_volumes("raft.trailing_entries = 0", snapshot);
+
+    let former = as_in_release_0_8(ahead.clone());
+    assert_eq!(stop_of_n3(former.clone()), None);
+    assert!(failure(former, RunMode::DisksBeyond).contains("n3 has been ready for"));
+
+    for scenario in [at_level_8(ahead.clone()), ahead] {
+        let stop = stop_of_n3(scenario.clone());
+        assert!(matches!(stop, Some(StopError::Conflict(_))), "{stop:?}");
+        assert_eq!(failure(scenario, RunMode::DisksBeyond), "");
+    }
+}
+
+/// All restart once before the forgotten writes, so those have the term of the later leader.
+#[test]
+fn a_follower_answers_no_read_for_a_leader_that_has_reused_its_term() {
+    let restart = |node| {
+        format!(
+            "{{ at = '1001ms', do = 'crash', node = {node} }},
+            {{ at = '1002ms', do = 'restart', node = {node} }},"
+        )
+    };
+    let more = [1, 2, 3].map(restart).concat()
+        + "{ at = '3800ms', do = 'write', client = 1, keys = 10, prefix = 'new-' }";
+    let reused = old_volumes("", &more);
+    let reads_at_n3 = |scenario| {
+        let (_, events) = run(scenario, Duration::secs(8));
+        let at_n3 = events.iter().filter(|it| it.1 == Place::Node(NodeId(3)));
+        let is_read = |kind: &_| matches!(kind, SimEventKind::Replica(Event::ReadServed { .. }));
+        at_n3.filter(|(.., kind)| is_read(kind)).count()
+    };
+
+    assert!(reads_at_n3(at_level_8(reused.clone())) > 0);
+
+    assert_eq!(reads_at_n3(reused.clone()), 0);
+    let stop = stop_of_n3(reused);
+    let is_refuted = matches!(stop, Some(StopError::OtherEntries { .. }));
+    assert!(is_refuted, "{stop:?}");
+}
+
+#[test]
+fn a_follower_is_confirmed_after_a_restart_and_after_a_silence() {
+    let actions = "{ at = '500ms', do = 'write', client = 1, keys = 5, prefix = 'k' },
+        { at = '1s', do = 'transfer_leadership', to = 1 },
+        { at = '2s', do = 'crash', node = 3 },
+        { at = '2100ms', do = 'restart', node = 3 },
+        { at = '3s', do = 'isolate', node = 3 },
+        { at = '3050ms', do = 'heal' },
+        { at = '4s', do = 'isolate', node = 3 },
+        { at = '4500ms', do = 'heal' }";
+    let (world, events) = run(scenario(3, "", actions), Duration::secs(6));
+
+    let confirmations = events.iter().filter(|(time, _, kind)| {
+        time.0 > 1_000_000 && matches!(kind, SimEventKind::Replica(Event::HistoryConfirmed { .. }))
+    });
+    let seconds = Vec::from_iter(confirmations.map(|(time, ..)| time.0 / 1_000_000));
+    assert_eq!(seconds, [2, 4]);
+    assert_eq!(world.not_ready(NodeId(3)), None);
+}
+
+fn edit(at: &str, node: u32, name: &str, value: &str) -> String {
+    format!(
+        "{{ at = '{at}', do = 'edit_setting', node = {node}, name = 'raft.{name}', value = '{value}' }},"
+    )
+}
+
+/// Makes n1 the leader, and cuts it off at 6 s.
+const N1_IS_CUT_OFF: &str = "{ at = '4s', do = 'transfer_leadership', to = 1 },
+    { at = '6s', do = 'isolate', node = 1 },
+    { at = '12s', do = 'heal' }";
+
+#[test]
+fn a_lease_is_safe_with_settings_that_differ_from_level_9_on() {
+    let others = |at, name, value| edit(at, 2, name, value) + &edit(at, 3, name, value);
+    let restarts = "{ at = '6001ms', do = 'crash', node = 2 },
+        { at = '6001ms', do = 'crash', node = 3 },
+        { at = '6002ms', do = 'restart', node = 2 },
+        { at = '6002ms', do = 'restart', node = 3 },";
+    let table = [
+        ("", edit("0s", 1, "election_timeout", "1s")),
+        ("", others("0s", "check_quorum", "false")),
+        (
+            "raft.election_timeout = '1s'",
+            others("5s", "election_timeout", "150ms") + restarts,
+        ),
+    ];
+
+    for (settings, edits) in table {
+        let mixed = scenario(3, settings, &format!("{edits}{N1_IS_CUT_OFF}"));
+        let former = failure(at_level_8(mixed.clone()), RunMode::MixedSettings);
+        assert!(former.contains("n1 has a lease"), "{edits}: {former}");
+        assert_eq!(failure(mixed, RunMode::MixedSettings), "", "{edits}");
+    }
+}
+
+#[test]
+fn a_shorter_promise_is_stored_only_in_a_later_term() {
+    let actions = edit("4s", 3, "election_timeout", "200ms")
+        + "{ at = '3s', do = 'transfer_leadership', to = 1 },
+        { at = '4s', do = 'crash', node = 3 },
+        { at = '4100ms', do = 'restart', node = 3 },
+        { at = '7s', do = 'transfer_leadership', to = 2 }";
+    let shortened = scenario(3, "raft.election_timeout = '1s'", &actions);
+    let markers_at = |seconds| {
+        let (world, _) = run(shortened.clone(), Duration::secs(seconds));
+        let files = world.node(NodeId(3)).device().disk().list();
+        let names = files.into_iter().map(|file| file.name);
+        Vec::from_iter(names.filter(|name| name.starts_with("promise-")))
+    };
+
+    assert_eq!(markers_at(7), ["promise-990099"]);
+    assert_eq!(markers_at(9), ["promise-198019"]);
+}
+
+/// Tells whether a random run of the mode fails with these words, if it is repeated as in release
+/// 0.8.0.
+fn is_found_in_release_0_8(mode: RunMode, words: &str) -> bool {
+    (0..300).any(|seed| {
+        let mut run = FaultyRun::at_level(mode, seed, Level::NINE, Mutants::default());
+        while !run.is_over() && run.take_step().is_some() {}
+        let scenario = (**run.world().current_scenario()).clone();
+        failure(as_in_release_0_8(scenario), mode).contains(words)
+    })
+}
+
+#[test]
+fn random_runs_find_both_faults_of_release_0_8() {
+    assert!(is_found_in_release_0_8(
+        RunMode::DisksBeyond,
+        "has been ready for"
+    ));
+    assert!(is_found_in_release_0_8(
+        RunMode::MixedSettings,
+        "has a lease"
+    ));
+}
