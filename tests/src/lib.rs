@@ -65,6 +65,7 @@ pub const FILES: &[File] = files![
     "model-silent",
     "model-slow",
     "never-catches-up",
+    "old-volumes",
     "older-disk",
     "one-broken-link",
     "one-way-partition",

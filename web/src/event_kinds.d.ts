@@ -1,6 +1,7 @@
 /** What `EventView.kind` can be. `cargo xtask bless` writes this. */
 export type EventKind =
   | "abandoned"
+  | "acknowledged-beyond-log"
   | "alert"
   | "alert-cleared"
   | "answered"
@@ -46,6 +47,8 @@ export type EventKind =
   | "foreign"
   | "healed"
   | "heartbeat-overtakes"
+  | "history-confirmed"
+  | "history-refuted"
   | "image"
   | "incarnation"
   | "initialized"

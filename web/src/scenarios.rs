@@ -61,6 +61,7 @@ pub(crate) const ALL: &[File] = menu![
         "wiped-disk",
         "older-disk",
         "majority-forgot",
+        "old-volumes",
         "log-lost",
         "log-lost-believed",
         "another-life",

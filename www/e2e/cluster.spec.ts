@@ -328,8 +328,8 @@ test('every scenario runs to its end and meets what it expects', async ({ page }
     }, id);
     await expect(page.locator('[data-met="true"]'), id).not.toHaveCount(0);
     await expect(page.locator('[data-met="false"]'), id).toHaveCount(0);
-    // An injected bug fails a check, unless it only stops progress.
-    const fails = /-believed$|^lost-lock$|^longest-log-wins$/.test(id)
+    // An injected bug fails a check, unless it only stops progress. So does a majority's data loss.
+    const fails = /-believed$|^lost-lock$|^longest-log-wins$|^old-volumes$/.test(id)
       ? /Check failed/
       : /pass|alert/;
     const says = id === 'retry-storm' ? /Injected bug is on/ : fails;

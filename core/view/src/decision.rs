@@ -2,10 +2,12 @@
 //!
 //! `reasons.rs` lists the reasons of each rule, `events.rs` finds the one behind an event of Raft,
 //! and `quote.rs` finds its lines in the source. `evidence.rs` has what the server compared.
-//! `recovery_rules.rs` has the reason and the comparison for the rules of recovery.
+//! `recovery_rules.rs` has the reason and the comparison for the rules of recovery, and
+//! `lost_commits.rs` for a server that stops.
 
 mod events;
 pub(crate) mod evidence;
+mod lost_commits;
 mod quote;
 mod reasons;
 pub(crate) mod recovery_rules;
@@ -66,6 +68,9 @@ pub(crate) fn of_event(world: &World, step: &Step, at: usize) -> Option<Decision
 
     match &event.kind {
         SimEventKind::Replica(Event::Raft(event)) => server()?.decision(event),
+        SimEventKind::Replica(Event::CommittedConflict { error }) => {
+            Some(lost_commits::compared(id, error).decision)
+        }
         SimEventKind::Replica(Event::OperatorRefused {
             why: OperatorRefusal::Change(why),
         }) => server()?.change_refused(why),

@@ -172,6 +172,18 @@ fn rare() -> Vec<SimEvent> {
                 commit: Index(13),
             },
         }),
+        SimEventKind::Replica(Replica::CommittedConflict {
+            error: CommittedConflict {
+                leader: second,
+                sent: Position::new(Term(3), Index(9)),
+                held: Position::new(Term(2), Index(12)),
+                commit: Index(13),
+            },
+        }),
+        SimEventKind::Replica(Replica::HistoryRefuted {
+            follower: second,
+            index: Index(13),
+        }),
         SimEventKind::Replica(Replica::ForeignMessageRefused {
             from: second,
             cluster: ClusterId(0xf107),

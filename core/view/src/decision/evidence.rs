@@ -41,6 +41,10 @@ pub(crate) fn of(before: &World, after: &World, step: &Step, at: usize) -> Optio
     let Place::Node(id) = event.place else {
         return None;
     };
+    if let SimEventKind::Replica(ReplicaEvent::CommittedConflict { error }) = &event.kind {
+        return Some(super::lost_commits::compared(id, error).card);
+    }
+
     let decider = Decider {
         id,
         before,

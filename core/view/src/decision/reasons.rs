@@ -67,6 +67,11 @@ reasons! {
         ReplaceFrom: "ReplaceFrom";
         KeepAll: "KeepAll", TruncatesOnEveryAppend;
     }
+    keep_committed {
+        OtherTerm: "OtherTerm";
+        LaterTerm: "LaterTerm";
+        NoContradiction: "Ok";
+    }
     follower_commit {
         NothingNew: "NothingNew";
         UpToMatch: "UpToMatch", CommitsBeyondMatch;

@@ -302,6 +302,10 @@ fn lease_obstacle(node: NodeId, cause: LeaseObstacle) -> String {
         LeaseObstacle::CheckQuorumOff => {
             "Leases need the setting check_quorum, which is off.".into()
         }
+        LeaseObstacle::ShortPromises { lease } => format!(
+            "The other servers' settings allow a lease of only {}.",
+            span(lease)
+        ),
     }
 }
 

@@ -163,6 +163,18 @@ pub(super) fn explain(node: NodeId, event: &Event) -> Explanation {
             )
             .by("Conflicting entries are removed", &paper("5.3"))
         }
+        Event::AcknowledgedBeyondLog {
+            follower,
+            matched,
+            last,
+        } => story(
+            "acknowledged-beyond-log",
+            format!("{follower} confirms more entries than {node} has."),
+            Some(format!(
+                "It names entry {matched}, but {node}'s log ends at {last}. So a majority has lost data."
+            )),
+        )
+        .by("Leader Completeness", &paper("5.4")),
         Event::FollowerProbed {
             follower,
             refused,

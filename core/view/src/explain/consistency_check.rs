@@ -65,6 +65,33 @@ pub(super) fn differ(node: NodeId, server: NodeId, index: Index) -> Explanation 
     ))
 }
 
+fn by_confirmation(explanation: Explanation) -> Explanation {
+    explanation.by(
+        "A returning follower answers from its own cache only once the leader has confirmed it.",
+        "docs/reference/recovery.md",
+    )
+}
+
+pub(super) fn confirmed(node: NodeId, leader: NodeId, index: Index) -> Explanation {
+    by_confirmation(detail(
+        "history-confirmed",
+        format!("{node} may answer from its own cache again."),
+        Some(format!(
+            "{leader} has confirmed that it has the same entries up to {index}."
+        )),
+    ))
+}
+
+pub(super) fn refuted(node: NodeId, follower: NodeId, index: Index) -> Explanation {
+    by_confirmation(story(
+        "history-refuted",
+        format!("{node} tells {follower} that their histories differ."),
+        Some(format!(
+            "{follower} has applied entries up to {index}, and {node} lacks some of them."
+        )),
+    ))
+}
+
 #[cfg(test)]
 mod tests {
     use crate::Session;

@@ -32,7 +32,8 @@ pub(super) fn calendar_set(place: Place, offset: i64) -> Explanation {
 }
 
 pub(super) fn setting_edited(place: Place, name: &str, value: &str) -> Explanation {
-    let caption = format!("An operator sets cache.{name} to {value} for {place}.");
+    let table = if name.contains('.') { "" } else { "cache." };
+    let caption = format!("An operator sets {table}{name} to {value} for {place}.");
     story("setting-edited", caption, Some(NEXT_START.into()))
 }
 

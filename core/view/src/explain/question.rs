@@ -63,6 +63,7 @@ fn of_raft(event: &Raft) -> Option<String> {
             format!("remove {}", entries(first.index, last.index))
         }
         Raft::FollowerProbed { next, .. } => format!("go back to entry {next}"),
+        Raft::AcknowledgedBeyondLog { follower, .. } => format!("doubt {follower}'s answer"),
         Raft::CommitAdvanced {
             why: CommitReason::LeaderCommit { .. },
             ..
@@ -111,6 +112,7 @@ fn of_replica(event: &Replica) -> Option<String> {
         }
         Replica::ModelAsked { .. } => "ask the model".into(),
         Replica::MakesWay { .. } | Replica::MakesWayFor { .. } => "make way".into(),
+        Replica::CommittedConflict { .. } => "stop".into(),
         Replica::Superseded { .. } => "restart".into(),
         _ => return None,
     })

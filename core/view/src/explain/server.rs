@@ -270,20 +270,13 @@ pub(super) fn explain(node: NodeId, event: &Event) -> Explanation {
             format!("{node} stops: its disk has failed to store a write."),
             Some(sentence(error)),
         ),
-        Event::CommittedConflict {
-            error: CommittedConflict {
-                leader, sent, held, ..
-            },
-        } => story(
-            "committed-conflict",
-            format!("{node} stops: {leader} would replace an entry that is committed."),
-            Some(format!(
-                "{leader} sends {}, and {} is committed.",
-                entry(*sent),
-                entry(*held)
-            )),
-        )
-        .by("Leader Completeness", &paper("5.4")),
+        Event::CommittedConflict { error } => committed_conflict(node, error),
+        Event::HistoryConfirmed { leader, index } => {
+            consistency_check::confirmed(node, *leader, *index)
+        }
+        Event::HistoryRefuted { follower, index } => {
+            consistency_check::refuted(node, *follower, *index)
+        }
         Event::RestoreFailed { covers, error } => story(
             "restore-failed",
             format!("{node} can't restore its cache from the snapshot."),
@@ -293,6 +286,24 @@ pub(super) fn explain(node: NodeId, event: &Event) -> Explanation {
             )),
         ),
     }
+}
+
+fn committed_conflict(node: NodeId, conflict: &CommittedConflict) -> Explanation {
+    let leader = conflict.leader;
+    let sent = entry(conflict.sent);
+    let held = entry(conflict.held);
+    let (caption, reason) = if conflict.sent.index == conflict.held.index {
+        (
+            format!("{node} stops: {leader} would replace an entry that is committed."),
+            format!("{leader} sends {sent}, and {held} is committed."),
+        )
+    } else {
+        (
+            format!("{node} stops: {leader} lacks entries that are in {node}'s snapshot."),
+            format!("{leader} has {sent}, which can't come before the snapshot's {held}."),
+        )
+    };
+    story("committed-conflict", caption, Some(reason)).by("Leader Completeness", &paper("5.4"))
 }
 
 fn applied(node: NodeId, index: Index, command: &LogCommand, taken: Execution) -> Explanation {
@@ -377,6 +388,9 @@ pub(crate) fn read_obstacle(why: ReadObstacle) -> &'static str {
         }
         ReadObstacle::KeyMayHaveExpired => {
             "A key of the read may have just expired, and only the leader can decide that."
+        }
+        ReadObstacle::Unconfirmed => {
+            "It has just returned, and the leader has not confirmed its entries yet."
         }
     }
 }

@@ -8,7 +8,7 @@ use flotilla_core::raft::{
 };
 use flotilla_core::replica::Outcome;
 use flotilla_core::replica::internal::Event;
-use flotilla_core::types::{Incarnation, Index, Level, NodeId, Term};
+use flotilla_core::types::{Incarnation, Index, NodeId, Term};
 use std::sync::Arc;
 
 /// A set of flags: the discriminants of an enum.
@@ -57,7 +57,7 @@ pub enum Rule {
     ReadsAreFresh,
     NoAssertionFails,
     NoServerStops,
-    LevelIsNewest,
+    LevelIsConfigured,
     DigestIsComplete,
 }
 
@@ -148,8 +148,8 @@ impl Rule {
             kept::<{ Rule::NoServerStops as u32 }>,
         ),
         (
-            "the first entry brings the newest level",
-            kept::<{ Rule::LevelIsNewest as u32 }>,
+            "the first entry brings the model's level",
+            kept::<{ Rule::LevelIsConfigured as u32 }>,
         ),
         (
             "servers with equal digests take equal steps",
@@ -321,8 +321,8 @@ pub fn check(state: &mut State, node: NodeId, before: &Server, step: &Step) {
     if replica.superseded().is_some() {
         state.seen.add(CoverageMark::Superseded as u32);
     }
-    if replica.applied().index > Index::ZERO && replica.level() != Level::NEWEST {
-        state.broken.insert(Rule::LevelIsNewest);
+    if replica.applied().index > Index::ZERO && replica.level() != replica.config().level {
+        state.broken.insert(Rule::LevelIsConfigured);
     }
     state.broken.0.join(output.broken.0);
 

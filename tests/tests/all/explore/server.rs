@@ -7,6 +7,7 @@ use flotilla_core::replica::internal::{Effects, Event, Input, Setup};
 use flotilla_core::replica::{
     CacheOverrides, Config, DiskQueue, Envelope, Member, Outcome, Replica, Response, Write,
 };
+use flotilla_core::storage::internal::promise_marker;
 use flotilla_core::storage::{self, HardState, Identity, LogEntry};
 use flotilla_core::types::{ClusterId, Incarnation, Index, Instant, Mutants, NodeId, Position};
 use std::sync::Arc;
@@ -85,11 +86,18 @@ impl Server {
     pub fn start(
         config: &Arc<Config>,
         member: Member,
-        disk: MemoryDisk,
+        mut disk: MemoryDisk,
         clock: Instant,
         disks: Disks,
         output: &mut StepOutput,
     ) -> Server {
+        // The disk has the server's promise for leases already, so no state differs only in that.
+        if promise_marker::find(&disk).is_none() {
+            for op in promise_marker::replace(None, config.raft.promise()) {
+                op.execute(&mut disk).expect("this disk never fails");
+            }
+        }
+
         let seed = u64::from(member.node.0);
         let mut effects = Effects::default();
         let setup = Setup {

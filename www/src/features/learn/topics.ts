@@ -106,6 +106,7 @@ export const TOPICS: readonly Topic[] = [
     ],
     more: [
       scenario('another-life', 'recovery, snapshot of another cluster'),
+      scenario('old-volumes', 'stale snapshot, snapshot ahead of the leader, backup, restore'),
       scenario('snapshot-in-pieces'),
       scenario('wiped-disk', 'incarnation, disk failure, replace a disk'),
       scenario('older-disk', 'backup, restore'),

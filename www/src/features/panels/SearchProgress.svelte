@@ -21,6 +21,7 @@ export const FAULT_NAMES: Record<string, string> = {
   orders: 'Changes of members',
   safeguards: 'Expired keys and an altered cache',
   overload: 'Too many writers',
+  'mixed-settings': 'Servers with different settings',
 };
 </script>
 

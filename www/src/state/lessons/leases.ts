@@ -63,7 +63,8 @@ const timeLeft: NonNullable<Step['note']> = ({ status, role, lease, stickiness }
 export const lesson: Lesson = {
   id: 'leases',
   title: 'Fast reads, wrong clocks',
-  opening: { scenario: 'lesson-leases', at: 600_000 },
+  // The lease has its full length only once the followers have stored and sent their promises.
+  opening: { scenario: 'lesson-leases', at: 1_600_000 },
   needsRequests: true,
   steps: [
     {
@@ -212,7 +213,7 @@ export const lesson: Lesson = {
         'Send `SET harbor open`. Then make the clocks wrong and get a **stale read**: a lease read that returns `open` after `closed` was acknowledged.',
       ],
       source: 'Raft dissertation, section 6.4.1',
-      open: { scenario: 'lesson-leases', at: 600_000 },
+      open: { scenario: 'lesson-leases', at: 1_600_000 },
       note: timeLeft,
       goals: [
         {

@@ -16,6 +16,7 @@ const RAFT_RULES: Readonly<Record<string, Rule>> = {
   election: { subject: 'winning an election', keywords: 'counting majority votes' },
   append: { subject: 'an append', keywords: 'AppendEntries log matching', own: 'append' },
   merge: { subject: 'removing entries', keywords: 'truncate conflict' },
+  keep_committed: { subject: 'keeping committed entries', keywords: 'stop old disks' },
   follower_commit: { subject: "a follower's commit", keywords: 'leaderCommit' },
   leader_commit: { subject: "the leader's commit", keywords: 'matchIndex figure 8', own: 'commit' },
   read: { subject: 'confirming a read', keywords: 'ReadIndex majority' },

@@ -8,7 +8,7 @@ use flotilla_sim::internal::Action;
 use flotilla_types::{Instant, NodeId};
 use std::sync::Arc;
 
-const STORIES: [&str; 26] = [
+const STORIES: [&str; 27] = [
     "story-write",
     "story-crash",
     "story-catch-up",
@@ -29,6 +29,7 @@ const STORIES: [&str; 26] = [
     "growing-and-shrinking",
     "log-lost-believed",
     "majority-forgot",
+    "old-volumes",
     "lease-expiry",
     "four-ways-to-read",
     "exactly-once",

@@ -433,6 +433,7 @@ impl Request {
         let release = moment.world.current_scenario().release;
         let can_answer = !release.has(FormerBehavior::OnlyLeaderReplies)
             && replica.cache().level() > Level::ONE
+            && replica.is_confirmed()
             && replica.raft().leader() != Some(server);
         let number = self.number?;
         let session = replica.cache().session(number.session)?;
