@@ -132,7 +132,7 @@ interface SavedProgress {
   /** The subject that the tour's next experiment completes. */
   nextSubject?: string;
   afterEachUndo: Changes[];
-  /** Without it, the run continues in a new tab, from IndexedDB. */
+  /** The tab's saved state. Without it, the run continues in a new tab, from IndexedDB. */
   tab?: SavedTab;
   /** The origin's storage, in Playwright's form. */
   storage: { localStorage: { name: string; value: string }[] };

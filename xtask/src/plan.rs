@@ -15,7 +15,7 @@ const SLOW_STAGES: [&str; 4] = ["wasm-browser", "wasm-size", "page-main", "page-
 /// The options of the test command. Each of them, except `force`, chooses from all stages.
 #[derive(Default)]
 pub(crate) struct Plan {
-    /// Also runs the stages that have passed with the same inputs.
+    /// Whether to also run the stages that have passed with the same inputs.
     pub(crate) force: bool,
     /// Makes a missing program an error, even if the tests could do less without it.
     pub(crate) all: bool,

@@ -14,7 +14,7 @@ type History = List<u64>;
 /// How often the histories of followers are compared with their leader's.
 const COMPARE_EVERY: Duration = Duration::millis(50);
 
-/// For how long a ready server may follow a leader that lacks its entries: a few round trips.
+/// The longest time for which a ready server may follow a leader that lacks its entries.
 const NOTICED_WITHIN: Duration = Duration::secs(1);
 
 #[derive(Clone, Debug, Default)]

@@ -100,7 +100,7 @@ impl Shared {
         self.level() >= Level::NINE || pending.any(begins_level_nine)
     }
 
-    /// With an injected bug, promises are stored and sent as usual. But they don't count, because
+    /// Tells whether promises count. With an injected bug they are only stored and sent, because
     /// they would hide the bugs of leases.
     fn heeds_promises(&self) -> bool {
         !self.member.mutants.has_bugs()
