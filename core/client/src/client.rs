@@ -48,8 +48,8 @@ pub struct Client {
     doubts_refusals: bool,
     /// See [`Client::trust_connections`].
     connected: Option<Connected>,
-    /// See [`Client::snapshot_reply_index`].
-    snapshot_reply_index: Option<Index>,
+    /// See [`Client::is_snapshot_reply_index`]. The newest is the first.
+    snapshot_reply_indexes: Vec<Index>,
 }
 
 #[derive(Clone, Copy, Debug)]
@@ -92,7 +92,7 @@ impl Client {
             shutting_down: false,
             doubts_refusals: false,
             connected: None,
-            snapshot_reply_index: None,
+            snapshot_reply_indexes: Vec::new(),
         }
     }
 

@@ -343,11 +343,11 @@ impl<H: ConnectionHost> Connections<H> {
         self.shared.calls.local_answers(replica)
     }
 
-    /// See [`Client::snapshot_reply_index`](crate::Client::snapshot_reply_index).
+    /// See [`Client::is_snapshot_reply_index`](crate::Client::is_snapshot_reply_index).
     #[doc(hidden)]
     #[must_use]
-    pub fn snapshot_reply_index(&self) -> Option<Index> {
-        self.shared.calls.client().snapshot_reply_index()
+    pub fn is_snapshot_reply_index(&self, index: Index) -> bool {
+        self.shared.calls.client().is_snapshot_reply_index(index)
     }
 
     pub fn on_response(&mut self, now: Instant, from: NodeId, response: Response) {

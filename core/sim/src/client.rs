@@ -530,8 +530,8 @@ impl Client {
         self.protocol.server()
     }
 
-    pub(crate) fn snapshot_reply_index(&self) -> Option<Index> {
-        self.protocol.client().snapshot_reply_index()
+    pub(crate) fn is_snapshot_reply_index(&self, index: Index) -> bool {
+        self.protocol.client().is_snapshot_reply_index(index)
     }
 
     /// Returns the oldest operation in flight, and how many times it was sent.

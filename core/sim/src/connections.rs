@@ -112,15 +112,15 @@ impl World {
         self.connections.get(&client)?.server()
     }
 
-    /// Tells whether the client's latest replies that a server took from a snapshot have this
+    /// Tells whether the client's recent replies that a server took from a snapshot have this
     /// index. It is only an upper bound for their entries.
     #[doc(hidden)]
     #[must_use]
     pub fn is_snapshot_reply_index(&self, client: ClientId, index: Index) -> bool {
         let connections = self.connections.get(&client);
         let proxied = self.clients().get(client.0 as usize - 1);
-        connections.and_then(|all| all.snapshot_reply_index()) == Some(index)
-            || proxied.and_then(|client| client.snapshot_reply_index()) == Some(index)
+        connections.is_some_and(|all| all.is_snapshot_reply_index(index))
+            || proxied.is_some_and(|client| client.is_snapshot_reply_index(index))
     }
 
     /// Tells whether the client has ever had a connection.

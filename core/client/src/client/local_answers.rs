@@ -7,10 +7,14 @@
 
 use super::Client;
 use crate::call::Output;
-use crate::in_flight::Purpose;
+use crate::in_flight::{InFlight, Purpose};
 use flotilla_cache::Cache;
 use flotilla_replica::{Outcome, Response};
 use flotilla_types::{Index, Instant};
+
+/// How many indexes of replies from snapshots a client remembers. A snapshot gives one for each
+/// session, and a reply may wait behind an earlier command while further snapshots arrive.
+const REMEMBERED_BOUNDS: usize = 16;
 
 impl Client {
     /// Returns a response for each write in flight that `cache` has applied.
@@ -33,23 +37,27 @@ impl Client {
         applied.collect()
     }
 
-    /// Notes whether some of [`Client::answers_in`] have come into `cache` with a snapshot.
+    /// Notes which of [`Client::answers_in`] have come into `cache` with a snapshot.
     pub(crate) fn note_snapshot_answers(&mut self, cache: &Cache) {
-        let bound = self.requests.values().find_map(|sent| match sent.purpose {
+        let bound_of = |sent: &InFlight| match sent.purpose {
             Purpose::Write {
                 session, sequence, ..
             } => cache.session(session)?.index_bound(sequence),
             _ => None,
-        });
-        self.snapshot_reply_index = bound.or(self.snapshot_reply_index);
+        };
+        for bound in self.requests.values().filter_map(bound_of) {
+            self.snapshot_reply_indexes.retain(|known| *known != bound);
+            self.snapshot_reply_indexes.insert(0, bound);
+        }
+        self.snapshot_reply_indexes.truncate(REMEMBERED_BOUNDS);
     }
 
-    /// Returns the index in the latest replies that were taken from a snapshot. It is only an upper
-    /// bound for their entries, which a check of the replies must know.
+    /// Tells whether recent replies with this index were taken from a snapshot. The index is then
+    /// only an upper bound for their entries, which a check of the replies must know.
     #[doc(hidden)]
     #[must_use]
-    pub fn snapshot_reply_index(&self) -> Option<Index> {
-        self.snapshot_reply_index
+    pub fn is_snapshot_reply_index(&self, index: Index) -> bool {
+        self.snapshot_reply_indexes.contains(&index)
     }
 
     /// Ends a write with a response from [`Client::answers_in`]. Unlike a server's response, it

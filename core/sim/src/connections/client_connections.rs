@@ -156,8 +156,9 @@ impl ClientConnections {
         self.serving.as_ref().map(|serving| serving.server)
     }
 
-    pub(super) fn snapshot_reply_index(&self) -> Option<Index> {
-        self.serving.as_ref()?.connections.snapshot_reply_index()
+    pub(super) fn is_snapshot_reply_index(&self, index: Index) -> bool {
+        let serving = self.serving.as_ref();
+        serving.is_some_and(|serving| serving.connections.is_snapshot_reply_index(index))
     }
 
     pub(super) fn client_writes(&self, server: NodeId) -> Option<ClientWrites> {

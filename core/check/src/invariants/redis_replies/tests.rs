@@ -243,11 +243,10 @@ fn released_applications_pass() {
 #[test]
 fn a_snapshot_excuses_no_reply_that_was_not_taken_from_it() {
     let actions = "{ at = '1s', do = 'send', client = 1, node = 2, lines = ['INCR k'] },
-        { at = '1s', do = 'send', client = 2, node = 2, lines = ['INCR k'] },
-        { at = '1001ms', do = 'send', client = 2, lines = ['INCR k'] }";
+        { at = '1001ms', do = 'send', client = 2, node = 3, lines = ['INCR k'] }";
     let always_snapshots = scenario("snapshot.entries = 1", actions);
 
-    // The last INCR gets the index of the one before it, as if it had that reply too.
+    // Both INCRs return 1, which is right for an entry between the second one's start and end.
     let mut replies: Vec<Answer> = Vec::new();
     let checker = checked(&always_snapshots, |step| {
         for event in &mut step.events {
@@ -260,6 +259,6 @@ fn a_snapshot_excuses_no_reply_that_was_not_taken_from_it() {
         }
     });
 
-    assert_eq!(replies.len(), 3);
-    assert!(!wrong(&checker).is_empty());
+    assert_eq!(replies.len(), 2);
+    assert_eq!(wrong(&checker).len(), 1);
 }
