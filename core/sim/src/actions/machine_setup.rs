@@ -49,10 +49,20 @@ impl World {
     }
 
     pub(crate) fn edit_setting(&mut self, id: NodeId, name: &str, value: &str) {
-        if name.contains('.') {
-            return self.edit_own_setting(id, name, value);
+        let is_edited = if name.contains('.') {
+            self.edit_own_setting(id, name, value)
+        } else {
+            self.edit_cache_setting(id, name, value)
+        };
+        if is_edited {
+            let name = name.into();
+            let value = value.into();
+            self.record(Place::Node(id), SimEventKind::SettingEdited { name, value });
         }
+    }
 
+    /// Edits a setting in `[cache]`, and tells whether that has worked.
+    fn edit_cache_setting(&mut self, id: NodeId, name: &str, value: &str) -> bool {
         let shared = Arc::clone(&self.config);
         let overrides = Arc::new(self.current_scenario().overrides.clone());
         // In the former behavior, an edit changes only `config`, so a policy in `overrides` stays
@@ -64,29 +74,21 @@ impl World {
         let overrides = Arc::make_mut(setup.overrides.get_or_insert(overrides));
         let is_set = policy_stays && config.cache.set(name, value).is_ok();
         // A valid scenario has no action for which this fails.
-        if is_set || set_cache_setting(&mut config.cache, overrides, name, value).is_ok() {
-            let name = name.into();
-            let value = value.into();
-            self.record(Place::Node(id), SimEventKind::SettingEdited { name, value });
-        }
+        is_set || set_cache_setting(&mut config.cache, overrides, name, value).is_ok()
     }
 
-    /// Edits a setting outside `[cache]`, unless it doesn't fit the machine's other settings.
-    fn edit_own_setting(&mut self, node: NodeId, name: &str, value: &str) {
+    /// Edits a setting outside `[cache]`, and tells whether it fits the machine's other settings.
+    fn edit_own_setting(&mut self, node: NodeId, name: &str, value: &str) -> bool {
         let present = self.node(node).setup.config.as_ref();
         let mut config = Config::clone(present.unwrap_or(&self.config));
         if let Err(error) = set_own_setting(&mut config, name, value).and(config.validate()) {
             let error = error.to_string();
-            return self.refuse(ActionRefusal::UnfitSetting { node, error });
+            self.refuse(ActionRefusal::UnfitSetting { node, error });
+            return false;
         }
 
         self.node_mut(node).setup.config = Some(Arc::new(config));
-        let name = name.into();
-        let value = value.into();
-        self.record(
-            Place::Node(node),
-            SimEventKind::SettingEdited { name, value },
-        );
+        true
     }
 
     pub(super) fn edit_cluster(&mut self, id: NodeId, is_mistyped: bool) {
