@@ -48,3 +48,28 @@ pub(super) fn compared(id: NodeId, conflict: &CommittedConflict) -> Compared {
         card: card.with_verdict(Tone::Bad, "No. So I stop, and keep my data."),
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::compared;
+    use flotilla_raft::CommittedConflict;
+    use flotilla_types::{Index, NodeId, Position, Term};
+
+    #[test]
+    fn an_entry_below_the_snapshot_is_compared_with_the_end_of_the_snapshot() {
+        let conflict = CommittedConflict {
+            leader: NodeId(1),
+            sent: Position::new(Term(2), Index(6)),
+            held: Position::new(Term(1), Index(16)),
+            commit: Index(16),
+        };
+        let compared = compared(NodeId(3), &conflict);
+
+        assert_eq!(compared.decision.reason, "LaterTerm");
+        assert_eq!(
+            compared.decision.numbers,
+            "n1 has entry 6 of term 2, n3's committed data ends at entry 16 of term 1"
+        );
+        assert_eq!(compared.card.question, "Can my snapshot have n1's entry 6?");
+    }
+}
