@@ -160,12 +160,18 @@ fn a_lease_is_safe_with_settings_that_differ_from_level_9_on() {
         { at = '6001ms', do = 'crash', node = 3 },
         { at = '6002ms', do = 'restart', node = 2 },
         { at = '6002ms', do = 'restart', node = 3 },";
+    let snapshots = "{ at = '5s', do = 'take_snapshot', node = 2 },
+        { at = '5s', do = 'take_snapshot', node = 3 },";
     let table = [
         ("", edit("0s", 1, "election_timeout", "1s")),
         ("", others("0s", "check_quorum", "false")),
         (
             "raft.election_timeout = '1s'",
             others("5s", "election_timeout", "150ms") + restarts,
+        ),
+        (
+            "raft.election_timeout = '1s'\nraft.trailing_entries = 0",
+            others("5s", "election_timeout", "150ms") + snapshots + restarts,
         ),
     ];
 
