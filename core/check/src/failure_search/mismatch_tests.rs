@@ -122,6 +122,36 @@ fn a_follower_answers_no_read_for_a_leader_that_has_reused_its_term() {
     assert!(is_refuted, "{stop:?}");
 }
 
+/// n3 has the forgotten writes of term 2, and leads term 3 when it is cut off. n1 and n2 use term 2
+/// again. Then n3 returns, and is elected before either of them has missed a leader for long.
+#[test]
+fn followers_stop_for_a_leader_with_the_lost_history_that_is_elected_at_once() {
+    let actions = "{ at = '1s', do = 'keep_image', node = 1, image = 'one' },
+        { at = '1s', do = 'keep_image', node = 2, image = 'two' },
+        { at = '1001ms', do = 'crash', node = 1 },
+        { at = '1001ms', do = 'crash', node = 2 },
+        { at = '1001ms', do = 'crash', node = 3 },
+        { at = '1002ms', do = 'restart', node = 1 },
+        { at = '1002ms', do = 'restart', node = 2 },
+        { at = '1500ms', do = 'restart', node = 3 },
+        { at = '1600ms', do = 'write', client = 1, keys = 30, prefix = 'old-' },
+        { at = '3s', do = 'transfer_leadership', to = 3 },
+        { at = '3500ms', do = 'isolate', node = 3 },
+        { at = '3500ms', do = 'crash', node = 1 },
+        { at = '3500ms', do = 'crash', node = 2 },
+        { at = '3600ms', do = 'restore_image', node = 1, image = 'one' },
+        { at = '3600ms', do = 'restore_image', node = 2, image = 'two' },
+        { at = '3700ms', do = 'restart', node = 1 },
+        { at = '3700ms', do = 'restart', node = 2 },
+        { at = '4200ms', do = 'write', client = 1, keys = 10, prefix = 'new-' },
+        { at = '5s', do = 'heal' },
+        { at = '5070ms', do = 'time_out', node = 3 }";
+    let (world, _) = run(scenario(3, "", actions), Duration::secs(6));
+
+    let runs = [1, 2, 3].map(|id| world.node(NodeId(id)).replica().is_some());
+    assert_eq!(runs, [false, false, true]);
+}
+
 #[test]
 fn a_follower_is_confirmed_after_a_restart_and_after_a_silence() {
     let actions = "{ at = '500ms', do = 'write', client = 1, keys = 5, prefix = 'k' },

@@ -3,9 +3,9 @@
 //!
 //! While a server is away, the others may return from old copies of their disks, and use a term
 //! again. Equal terms then prove nothing, and the rounds of digests take seconds. So after its
-//! start, or an election timeout without a leader, a follower sends a [`Claim`] in a status, and
-//! the leader compares it with its own history. Until then, the follower isn't ready, passes reads
-//! on, and takes no reply from its session table.
+//! start, an election timeout without a leader, or a whole term without one, a follower sends a
+//! [`Claim`] in a status, and the leader compares it with its own history. Until then, the follower
+//! isn't ready, passes reads on, and takes no reply from its session table.
 //!
 //! With an injected bug, the same messages are sent, so that a run differs only where the bug
 //! shows. But nothing waits for them, and every claim is confirmed.
@@ -15,7 +15,7 @@ use crate::io::Effects;
 use crate::io::error::StopError;
 use crate::io::event::Event;
 use crate::shared::Shared;
-use flotilla_types::{Duration, Index, Instant, Level, NodeId};
+use flotilla_types::{Duration, Index, Instant, Level, NodeId, Term};
 use serde::{Deserialize, Serialize};
 
 /// The [work](flotilla_cache::MAX_WORK) from which a step counts as long: about 10 ms.
@@ -47,6 +47,8 @@ pub(crate) struct Confirmation {
     returned_with: Option<Index>,
     /// When the server last heard from a leader, or led a majority.
     heard_at: Instant,
+    /// The term of the last leader that it knew.
+    led_term: Term,
     /// Whether the latest step was long.
     was_busy: bool,
     /// When it may send a claim without being asked.
@@ -91,6 +93,16 @@ impl Confirmation {
     pub(crate) fn note_contact(&mut self, shared: &Shared) {
         self.was_busy = shared.step_work >= LONG_STEP_WORK;
         self.heard_at = shared.raft.heard_at().unwrap_or(self.heard_at);
+
+        // A server that returns with the lost history can depose the restored leader, and win
+        // before any follower's timeout. It has a later term already, so its own skips one.
+        if shared.raft.leader().is_some() {
+            let before = std::mem::replace(&mut self.led_term, shared.raft.term());
+            if self.led_term > before.next() && is_required(shared) {
+                let last = shared.raft.log().last().index;
+                self.returned_with.get_or_insert(last);
+            }
+        }
 
         // A follower that has caught up below level 9 stays ready when the level rises.
         let is_exempt = !is_required(shared) && self.suffices(shared, shared.applied.index);
