@@ -154,6 +154,9 @@ pub enum FormerBehavior {
     /// A leader ignores an acknowledgement of entries that it lacks, and a follower doesn't compare
     /// the leader's terms with that of its snapshot.
     SnapshotAheadUnnoticed,
+    /// A server that starts from a snapshot is at level 1, without a founding, until its first step
+    /// ends.
+    FoundingUnknownAtStart,
 }
 
 impl Release {
@@ -216,7 +219,8 @@ impl Release {
             | FormerBehavior::StallReportsLinger
             | FormerBehavior::ReportedVotesOnHoldIgnored => Release::V0_6,
             FormerBehavior::ReadsWaitForWrites | FormerBehavior::OnlyLeaderReplies => Release::V0_7,
-            FormerBehavior::SnapshotAheadUnnoticed => Release::V0_8,
+            FormerBehavior::SnapshotAheadUnnoticed
+            | FormerBehavior::FoundingUnknownAtStart => Release::V0_8,
         };
         self <= last
     }

@@ -97,8 +97,7 @@ impl Shared {
     fn has_promises_at(&self, index: Index) -> bool {
         let applied = self.applied.index;
         let mut pending = self.raft.log().range(applied, index.max(applied));
-        // Ask the cache: after a start from a snapshot, `level` is right only from the first step.
-        self.cache.level() >= Level::NINE || pending.any(begins_level_nine)
+        self.level() >= Level::NINE || pending.any(begins_level_nine)
     }
 
     /// Tells whether promises count. With an injected bug they are only stored and sent, because

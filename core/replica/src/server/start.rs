@@ -27,6 +27,7 @@ use flotilla_cache::internal::StampedCommand;
 use flotilla_raft::internal::Output;
 use flotilla_raft::{EventLevel, Membership, Raft, Restored};
 use flotilla_storage::{Disk, Quarantine};
+use flotilla_types::internal::FormerBehavior;
 use flotilla_types::{CalendarTime, Incarnation, Instant, KnownBug, Level, Position};
 use std::sync::Arc;
 
@@ -106,7 +107,12 @@ impl Replica {
             snapshot,
             entries: entries.collect::<Result<_, _>>()?,
         };
-        let founding = restored.entries.iter().find_map(FoundingEntry::of);
+        let founding = match &state.bootstrap_state {
+            Some(of_snapshot) if !release.has(FormerBehavior::FoundingUnknownAtStart) => {
+                Some(of_snapshot.entry)
+            }
+            _ => restored.entries.iter().find_map(FoundingEntry::of),
+        };
         let setup = (Arc::new(config.raft.clone()), seed);
         let mut raft = Raft::new(member.node, setup, restored, now).with_mutants(member.mutants);
         raft.set_release(release);
