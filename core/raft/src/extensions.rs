@@ -9,10 +9,12 @@
 //! | a link is slow | `flow_control`, `window` |
 //! | the log does not fit into memory | `read_ahead` |
 //! | a clock jumps, or a server is paused | `clock`, `pause_aware_timers` |
+//! | a server is busy with one long command | `busy_peers` |
 //! | servers have different timeouts | `promises` |
 //! | a leader gets nothing done | `step_down` |
 
 pub(crate) mod bootstrap_id;
+mod busy_peers;
 pub(crate) mod clock;
 pub(crate) mod flow_control;
 mod lost_commits;

@@ -7,6 +7,7 @@ use flotilla_types::{Duration, Index, Instant, KnownBug, Level, Mutants, NodeId,
 use std::collections::VecDeque;
 use std::sync::Arc;
 
+mod busy_peers;
 mod clocks;
 mod elections;
 mod flow_control;

@@ -52,6 +52,10 @@ open! {
             from: NodeId,
             progress: PeerProgress,
         },
+        /// The host of another server says that its loop is too busy to answer.
+        PeerBusy {
+            from: NodeId,
+        },
         /// The host could not read a piece of this server's snapshot. The leader then writes a new
         /// one.
         #[serde(skip)]

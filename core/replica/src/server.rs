@@ -137,6 +137,7 @@ impl Replica {
             Input::ReadFailed(failed) => self.snapshots.on_read_failed(shared, now, failed, out),
             Input::Calendar(time) => self.on_calendar(now, time),
             Input::PeerProgress { from, progress } => self.on_peer_progress(from, progress),
+            Input::PeerBusy { from } => shared.raft.handle_busy_peer(now, from, &mut shared.output),
         }
     }
 

@@ -17,6 +17,8 @@ pub enum ControlMessage {
     Done(u64, Result<(), String>),
     /// The server's loop runs a long command, so it sends no reports.
     LongStep,
+    /// The server's loop is too busy to send its heartbeats or answers in time.
+    Busy,
 }
 
 /// What an operator asks of the leader.

@@ -6,6 +6,9 @@
 //! so the copies break no rule. They have old rounds, and extend no lease. A step can't block,
 //! because the core does no I/O. A loop that stands outside its steps may be blocked, so it gets
 //! only the patience that any leader without progress gets.
+//!
+//! A term may begin with a long step, before there is anything to repeat. So the relay also says
+//! that the server is busy, which `core/raft/src/extensions/busy_peers.rs` handles.
 
 use super::control_message::ControlMessage;
 use super::network::Network;
@@ -133,6 +136,7 @@ impl Latest {
                     frames.push(Frame::Message(envelope.clone()));
                 }
             }
+            frames.extend(is_late.then(|| ControlMessage::Busy.frame()));
             frames.extend(is_in_long_step.then(|| ControlMessage::LongStep.frame()));
             (version > FIRST_RELEASED && !frames.is_empty()).then_some(Repeated {
                 to,
@@ -248,7 +252,7 @@ mod tests {
         let answer = answer();
         relay.note(answer.clone(), false);
         let mut socket = other.accept()?.0;
-        let mut bytes = [0; 100];
+        let mut bytes = [0; 200];
         socket.read_exact(&mut bytes)?;
 
         let mut input = BytesMut::from(&bytes[peer::MAGIC.len()..]);
@@ -256,11 +260,9 @@ mod tests {
             peer::decode(&mut input),
             Ok(Some(Frame::Hello(_)))
         ));
-        for _ in 0..2 {
-            assert_eq!(
-                peer::decode(&mut input),
-                Ok(Some(Frame::Message(answer.clone())))
-            );
+        let frames = [Frame::Message(answer), ControlMessage::Busy.frame()];
+        for frame in frames.iter().chain(&frames) {
+            assert_eq!(peer::decode(&mut input), Ok(Some(frame.clone())));
         }
 
         relay.follow((Term(2), None));

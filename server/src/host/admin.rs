@@ -21,7 +21,7 @@ use crate::settings::limits::{Limits, LimitsLog};
 use crate::system::clock::calendar;
 use flotilla_raft::Standing;
 use flotilla_redis::{Error, Value};
-use flotilla_replica::internal::{Alert, Duplicates, Event, Monitor, RoundTrips};
+use flotilla_replica::internal::{Alert, Duplicates, Event, Input, Monitor, RoundTrips};
 use flotilla_replica::{Founders, HostFacts, NotReady, PeerReport, Readiness, Replica, StopError};
 use flotilla_types::{Index, Instant, Level, NodeId};
 use std::collections::BTreeMap;
@@ -238,6 +238,7 @@ impl Host {
                 self.on_forwarded_admin_command(from, id, command)
             }
             ControlMessage::Done(id, result) => self.admin.commands.done(id, result),
+            ControlMessage::Busy => self.inputs.push(Input::PeerBusy { from }),
             ControlMessage::LongStep => {
                 self.admin.network.note_long_step(from);
                 // Its latest report holds until the step ends.

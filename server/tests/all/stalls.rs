@@ -133,3 +133,28 @@ fn clients_that_write_the_largest_values_without_a_pause_depose_no_leader() -> R
     ensure!(number(&cluster, leader, "raft_term")? == term, "{logs}");
     Ok(())
 }
+
+#[test]
+fn a_slow_script_at_the_start_of_a_term_deposes_no_leader() -> Result<()> {
+    // It runs for several election timeouts.
+    const SLOW: &str = "for i = 1, 30000000 do end return redis.call('INCR', 'runs')";
+    let (mut cluster, _place) = three(&["request_timeout=60s"])?;
+    let killed = cluster.wait_for_leader()?;
+    let survivors = [killed % 3 + 1, (killed + 1) % 3 + 1];
+    let mut client = cluster.client(survivors[0])?;
+    client.ask(&["SET", "runs", "0"])?;
+
+    let stored = |node| number(&cluster, node, "raft_last").ok();
+    let before = stored(survivors[0]);
+    client.send(&["EVAL", SLOW, "0"])?;
+    wait_for("the script's entry", || {
+        (stored(survivors[0]) > before).then_some(())
+    })?;
+    cluster.kill(killed)?;
+
+    assert_eq!(client.receive()?, Reply::Integer(1));
+    assert_eq!(client.ask(&["INCR", "runs"])?, Reply::Integer(2));
+    let logs = cluster.log(survivors[0])? + &cluster.log(survivors[1])?;
+    assert_eq!(logs.matches("event=became-leader").count(), 1, "{logs}");
+    Ok(())
+}

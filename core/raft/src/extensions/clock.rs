@@ -6,7 +6,7 @@
 //! the last input can't be noticed here, so hosts use a monotonic clock.
 
 use crate::internal::{Event, Output};
-use crate::{AppendResponse, ClockJump, Raft, Role};
+use crate::{AppendResponse, ClockJump, Progress, Raft, Role};
 use flotilla_types::{Duration, Instant, NodeId};
 use serde::{Deserialize, Serialize};
 
@@ -87,6 +87,16 @@ impl ClockReadings {
     }
 }
 
+impl Progress {
+    /// Drops the readings of a follower's clock after a silence of more than `timeout`. The
+    /// follower may have restarted, and its clock with it.
+    pub(super) fn forget_clock_if_silent(&mut self, now: Instant, timeout: Duration) {
+        if now.since(self.heard_at) > timeout {
+            self.clock.forget();
+        }
+    }
+}
+
 impl Raft {
     /// Records the time in a follower's response. Two readings of the follower's clock, far enough
     /// apart, show its speed.
@@ -103,10 +113,7 @@ impl Raft {
             .iter_mut()
             .find(|progress| progress.node == from);
         if let (Some(follower), Some(sent)) = (follower, sent) {
-            // After a long silence the follower may have restarted, and its clock with it.
-            if now.since(follower.heard_at) > timeout {
-                follower.clock.forget();
-            }
+            follower.forget_clock_if_silent(now, timeout);
             let received = now;
             let theirs = response.clock;
             let reading = Reading {

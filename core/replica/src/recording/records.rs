@@ -253,7 +253,9 @@ impl Step {
                 | Input::ReadFailed(_)
                 | Input::SnapshotUnreadable { .. },
             ) => "a report of its disk".into(),
-            Some(Input::PeerProgress { from, .. }) => format!("a report of {from}"),
+            Some(Input::PeerProgress { from, .. } | Input::PeerBusy { from }) => {
+                format!("a report of {from}")
+            }
             Some(Input::Operator(_)) => "an operator's command".into(),
             Some(Input::Model(_)) => "an answer of the model".into(),
         };
