@@ -64,6 +64,9 @@ pub enum Flag {
     /// It is a common write whose reply is a status or a number, so a server judges its cost by its
     /// bytes alone. Other writes need a few round trips to reach their full speed.
     Plain,
+    /// It takes elements from a queue that workers share, so one reply says nothing about the size
+    /// of the next.
+    Takes,
 }
 
 /// Which words are keys.

@@ -165,15 +165,15 @@ pub static COMMANDS: &[Command] = table! {
             "key", "Returns the values of all fields";
     }
     List {
-        "blmove"       6 TWO         [Blocking DenyOom] 2 => Write(|keyspace, args| timeout_last(args, |args| lists::lmove(keyspace, args))),
+        "blmove"       6 TWO         [Blocking DenyOom Takes] 2 => Write(|keyspace, args| timeout_last(args, |args| lists::lmove(keyspace, args))),
             "key destination <LEFT|RIGHT> <LEFT|RIGHT> timeout", "LMOVE that waits for an element";
-        "blmpop"      -5 COUNTED     [Blocking]    2 => Write(|keyspace, args| timeout_first(args, |args| lists::lmpop(keyspace, args))),
+        "blmpop"      -5 COUNTED     [Blocking Takes] 2 => Write(|keyspace, args| timeout_first(args, |args| lists::lmpop(keyspace, args))),
             "timeout numkeys key ... <LEFT|RIGHT> [COUNT count]", "LMPOP that waits for an element";
-        "blpop"       -3 BUT_LAST    [Blocking]    2 => Write(|keyspace, args| timeout_last(args, |args| lists::pop_first(keyspace, args, Left))),
+        "blpop"       -3 BUT_LAST    [Blocking Takes] 2 => Write(|keyspace, args| timeout_last(args, |args| lists::pop_first(keyspace, args, Left))),
             "key ... timeout", "Takes the first element, or waits for one";
-        "brpop"       -3 BUT_LAST    [Blocking]    2 => Write(|keyspace, args| timeout_last(args, |args| lists::pop_first(keyspace, args, Right))),
+        "brpop"       -3 BUT_LAST    [Blocking Takes] 2 => Write(|keyspace, args| timeout_last(args, |args| lists::pop_first(keyspace, args, Right))),
             "key ... timeout", "Takes the last element, or waits for one";
-        "brpoplpush"   4 TWO         [Blocking DenyOom] 2 => Write(|keyspace, args| timeout_last(args, |args| lists::lmove(keyspace, args))),
+        "brpoplpush"   4 TWO         [Blocking DenyOom Takes] 2 => Write(|keyspace, args| timeout_last(args, |args| lists::lmove(keyspace, args))),
             "key destination timeout", "RPOPLPUSH that waits for an element";
         "lindex"       3 ONE         []            2 => Read(lists::lindex),
             "key index", "Returns the element at an index";
@@ -181,11 +181,11 @@ pub static COMMANDS: &[Command] = table! {
             "key <BEFORE|AFTER> pivot element", "Adds an element beside another one";
         "llen"         2 ONE         [Fast]        2 => Read(|keyspace, args| collections::len(keyspace, args, List)),
             "key", "Counts the elements";
-        "lmove"        5 TWO         [DenyOom]     2 => Write(lists::lmove),
+        "lmove"        5 TWO         [DenyOom Takes] 2 => Write(lists::lmove),
             "key destination <LEFT|RIGHT> <LEFT|RIGHT>", "Moves an element from one list to another";
-        "lmpop"       -4 COUNT_FIRST []            2 => Write(lists::lmpop),
+        "lmpop"       -4 COUNT_FIRST [Takes]       2 => Write(lists::lmpop),
             "numkeys key ... <LEFT|RIGHT> [COUNT count]", "Takes elements from the first list that has any";
-        "lpop"        -2 ONE         [Fast]        2 => Write(|keyspace, args| lists::pop(keyspace, args, Left)),
+        "lpop"        -2 ONE         [Fast Takes]  2 => Write(|keyspace, args| lists::pop(keyspace, args, Left)),
             "key [count]", "Takes the first elements";
         "lpos"        -3 ONE         []            2 => Read(lists::lpos),
             "key element [RANK rank] [COUNT count] [MAXLEN length]", "Finds the indexes of an element";
@@ -201,9 +201,9 @@ pub static COMMANDS: &[Command] = table! {
             "key index element", "Replaces the element at an index";
         "ltrim"        4 ONE         []            2 => Write(lists::ltrim),
             "key start stop", "Keeps only the elements between two indexes";
-        "rpop"        -2 ONE         [Fast]        2 => Write(|keyspace, args| lists::pop(keyspace, args, Right)),
+        "rpop"        -2 ONE         [Fast Takes]  2 => Write(|keyspace, args| lists::pop(keyspace, args, Right)),
             "key [count]", "Takes the last elements";
-        "rpoplpush"    3 TWO         [DenyOom]     2 => Write(lists::lmove),
+        "rpoplpush"    3 TWO         [DenyOom Takes] 2 => Write(lists::lmove),
             "key destination", "Moves the last element to the beginning of a list";
         "rpush"       -3 ONE         [Fast DenyOom Plain] 2 => Write(|keyspace, args| lists::push(keyspace, args, Right)),
             "key element ...", "Adds elements at the end";
@@ -233,7 +233,7 @@ pub static COMMANDS: &[Command] = table! {
             "key member ...", "SISMEMBER for several members";
         "smove"        4 TWO         [Fast]        2 => Write(sets::smove),
             "key destination member", "Moves a member from one set to another";
-        "spop"        -2 ONE         [Fast Varies] 2 => Write(sets::spop),
+        "spop"        -2 ONE         [Fast Varies Takes] 2 => Write(sets::spop),
             "key [count]", "Takes random members";
         "srandmember" -2 ONE         [Varies]      2 => Read(|keyspace, args| collections::random(keyspace, args, Set)),
             "key [number]", "Returns random members";
@@ -247,11 +247,11 @@ pub static COMMANDS: &[Command] = table! {
             "destination key ...", "Stores the result of SUNION";
     }
     SortedSet {
-        "bzmpop"      -5 COUNTED     [Blocking]    2 => Write(|keyspace, args| timeout_first(args, |args| sorted_sets::zmpop(keyspace, args))),
+        "bzmpop"      -5 COUNTED     [Blocking Takes] 2 => Write(|keyspace, args| timeout_first(args, |args| sorted_sets::zmpop(keyspace, args))),
             "timeout numkeys key ... <MIN|MAX> [COUNT count]", "ZMPOP that waits for a member";
-        "bzpopmax"    -3 BUT_LAST    [Fast Blocking] 2 => Write(|keyspace, args| timeout_last(args, |args| sorted_sets::pop_first(keyspace, args, Right))),
+        "bzpopmax"    -3 BUT_LAST    [Fast Blocking Takes] 2 => Write(|keyspace, args| timeout_last(args, |args| sorted_sets::pop_first(keyspace, args, Right))),
             "key ... timeout", "Takes the member with the highest score, or waits for one";
-        "bzpopmin"    -3 BUT_LAST    [Fast Blocking] 2 => Write(|keyspace, args| timeout_last(args, |args| sorted_sets::pop_first(keyspace, args, Left))),
+        "bzpopmin"    -3 BUT_LAST    [Fast Blocking Takes] 2 => Write(|keyspace, args| timeout_last(args, |args| sorted_sets::pop_first(keyspace, args, Left))),
             "key ... timeout", "Takes the member with the lowest score, or waits for one";
         "zadd"        -4 ONE         [Fast DenyOom Plain] 2 => Write(sorted_sets::zadd),
             "key [NX|XX] [GT|LT] [CH] [INCR] <score member> ...", "Adds members, or changes their scores";
@@ -273,13 +273,13 @@ pub static COMMANDS: &[Command] = table! {
             "destination numkeys key ... [WEIGHTS weight ...] [AGGREGATE <SUM|MIN|MAX>]", "Stores the result of ZINTER";
         "zlexcount"    4 ONE         [Fast]        2 => Read(|keyspace, args| ranges::count(keyspace, args, By::Name)),
             "key min-name max-name", "Counts the members between two names, if all scores are equal";
-        "zmpop"       -4 COUNT_FIRST []            2 => Write(sorted_sets::zmpop),
+        "zmpop"       -4 COUNT_FIRST [Takes]       2 => Write(sorted_sets::zmpop),
             "numkeys key ... <MIN|MAX> [COUNT count]", "Takes members from the first set that has any";
         "zmscore"     -3 ONE         [Fast]        2 => Read(|keyspace, args| collections::find_all(keyspace, args, SortedSet, |member| member.map_or(Value::Nil, collections::score(keyspace)))),
             "key member ...", "Returns the scores of several members";
-        "zpopmax"     -2 ONE         [Fast]        2 => Write(|keyspace, args| sorted_sets::pop(keyspace, args, Right)),
+        "zpopmax"     -2 ONE         [Fast Takes]  2 => Write(|keyspace, args| sorted_sets::pop(keyspace, args, Right)),
             "key [count]", "Takes the members with the highest scores";
-        "zpopmin"     -2 ONE         [Fast]        2 => Write(|keyspace, args| sorted_sets::pop(keyspace, args, Left)),
+        "zpopmin"     -2 ONE         [Fast Takes]  2 => Write(|keyspace, args| sorted_sets::pop(keyspace, args, Left)),
             "key [count]", "Takes the members with the lowest scores";
         "zrandmember" -2 ONE         [Varies]      2 => Read(|keyspace, args| collections::random(keyspace, args, SortedSet)),
             "key [number [WITHSCORES]]", "Returns random members";
@@ -323,9 +323,9 @@ pub static COMMANDS: &[Command] = table! {
             "key group entry-id ...", "Acknowledges pending entries";
         "xadd"        -5 ONE         [Fast Varies DenyOom Plain] 2 => Write(streams::xadd),
             "key [NOMKSTREAM] [<MAXLEN [=|~] count|MINID [=|~] entry-id> [LIMIT count]] new-id <field value> ...", "Adds an entry. With `*`, its id is the time";
-        "xautoclaim"  -6 ONE         [Fast Varies] 3 => Write(consumer_groups::claims::xautoclaim),
+        "xautoclaim"  -6 ONE         [Fast Varies Takes] 3 => Write(consumer_groups::claims::xautoclaim),
             "key group consumer idle-milliseconds min-id [COUNT count] [JUSTID]", "Takes over the entries that have been pending for so long, page by page";
-        "xclaim"      -6 ONE         [Fast Varies] 3 => Write(consumer_groups::claims::xclaim),
+        "xclaim"      -6 ONE         [Fast Varies Takes] 3 => Write(consumer_groups::claims::xclaim),
             "key group consumer idle-milliseconds entry-id ... [IDLE milliseconds] [TIME unix-milliseconds] [RETRYCOUNT count] [FORCE] [JUSTID] [LASTID entry-id]", "Takes over these entries if they have been pending for so long";
         "xdel"        -3 ONE         [Fast]        2 => Write(streams::xdel),
             "key entry-id ...", "Removes entries";
@@ -341,7 +341,7 @@ pub static COMMANDS: &[Command] = table! {
             "key min-id max-id [COUNT count]", "Returns the entries between two ids";
         "xread"       -4 STREAMS     [Blocking]    2 => Read(streams::xread),
             "[COUNT count] [BLOCK wait-milliseconds] STREAMS key ... after-id ...", "Returns the entries after an id, or waits for one";
-        "xreadgroup"  -7 GROUPED     [Blocking]    3 => Write(consumer_groups::delivery::xreadgroup),
+        "xreadgroup"  -7 GROUPED     [Blocking Takes] 3 => Write(consumer_groups::delivery::xreadgroup),
             "GROUP group consumer [COUNT count] [BLOCK wait-milliseconds] [NOACK] STREAMS key ... pending-id ...", "With the id `>`, delivers new entries or waits for one. Otherwise repeats the consumer's pending entries after the id";
         "xrevrange"   -4 ONE         []            2 => Read(|keyspace, args| streams::range(keyspace, args, Right)),
             "key max-id min-id [COUNT count]", "XRANGE, the youngest entry first";

@@ -157,6 +157,9 @@ pub enum FormerBehavior {
     /// A server that starts from a snapshot is at level 1, without a founding, until its first step
     /// ends.
     FoundingUnknownAtStart,
+    /// Only a list stays costly for all connections after a large reply, and each of its commands
+    /// is judged by itself.
+    OnlyListsAreQueues,
 }
 
 impl Release {
@@ -220,7 +223,8 @@ impl Release {
             | FormerBehavior::ReportedVotesOnHoldIgnored => Release::V0_6,
             FormerBehavior::ReadsWaitForWrites | FormerBehavior::OnlyLeaderReplies => Release::V0_7,
             FormerBehavior::SnapshotAheadUnnoticed
-            | FormerBehavior::FoundingUnknownAtStart => Release::V0_8,
+            | FormerBehavior::FoundingUnknownAtStart
+            | FormerBehavior::OnlyListsAreQueues => Release::V0_8,
         };
         self <= last
     }

@@ -24,32 +24,33 @@ const MAX_REMEMBERED: usize = 16 << 10;
 
 /// What decides an operation's cost.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) struct Kind {
-    /// A hash of its commands, with their scripts or lists.
+struct Kind {
+    /// A hash of its commands, with their scripts or queues.
     hash: u64,
-    /// Whether the reply comes from a list, whose next element may go to any connection.
-    uses_list: bool,
+    /// Whether the reply comes from a shared queue, whose next element may go to any connection.
+    takes_element: bool,
 }
 
 impl Kind {
     /// Returns `None` for a plain write: a command with [`Flag::Plain`], or a `SET` without `GET`.
-    pub(super) fn of(operation: &Operation) -> Option<Kind> {
+    fn of(operation: &Operation, release: Release) -> Option<Kind> {
         match operation {
             Operation::Batch(all) => {
-                let kinds = all.iter().filter_map(Kind::of);
+                let kinds = all.iter().filter_map(|part| Kind::of(part, release));
                 kinds.reduce(|left, right| Kind {
                     hash: StableHash::of(left.hash).number(right.hash).finish(),
-                    uses_list: left.uses_list || right.uses_list,
+                    takes_element: left.takes_element || right.takes_element,
                 })
             }
-            Operation::Redis(command) => Kind::of_command(&command.words),
+            Operation::Redis(command) => Kind::of_command(&command.words, release),
             Operation::Read(_) | Operation::Series(_) => Some(Kind::default()),
             // The cache's other typed operations each change one key or setting.
             _ => None,
         }
     }
 
-    fn of_command(words: &[Bytes]) -> Option<Kind> {
+    fn of_command(words: &[Bytes], release: Release) -> Option<Kind> {
+        let has_only_lists = release.has(FormerBehavior::OnlyListsAreQueues);
         let family = match words {
             [] => return None,
             [name, _key, _value, options @ ..] if name.eq_ignore_ascii_case(b"SET") => {
@@ -60,6 +61,13 @@ impl Kind {
             }
             _ => match find(words) {
                 Ok(row) if row.flags.contains(&Flag::Plain) => return None,
+                // All commands that take from one queue get the same elements.
+                Ok(row) if row.flags.contains(&Flag::Takes) && !has_only_lists => {
+                    return Some(Kind {
+                        hash: hash_of(row.keys(words).take(1)),
+                        takes_element: true,
+                    });
+                }
                 found => found.ok().map(|row| row.family),
             },
         };
@@ -68,13 +76,16 @@ impl Kind {
             Some(Family::Scripting | Family::List) => 2,
             _ => 1,
         };
-        let words = words.iter().take(significant);
-        let hash = words.fold(StableHash::default(), |hash, word| hash.bytes(word));
         Some(Kind {
-            hash: hash.finish(),
-            uses_list: family == Some(Family::List),
+            hash: hash_of(words.iter().take(significant)),
+            takes_element: has_only_lists && family == Some(Family::List),
         })
     }
+}
+
+fn hash_of<'a>(words: impl Iterator<Item = &'a Bytes>) -> u64 {
+    let hash = words.fold(StableHash::default(), |hash, word| hash.bytes(word));
+    hash.finish()
 }
 
 /// The operations of one kind from one connection.
@@ -82,13 +93,6 @@ impl Kind {
 pub(super) struct Flow {
     kind: Kind,
     connection: Option<ConnectionId>,
-}
-
-impl Flow {
-    /// Returns `None` for a plain write.
-    pub(super) fn of(operation: &Operation, connection: Option<ConnectionId>) -> Option<Flow> {
-        Kind::of(operation).map(|kind| Flow { kind, connection })
-    }
 }
 
 /// What replies have shown about the cost of each kind of operation.
@@ -105,7 +109,7 @@ pub(super) struct Costs {
 enum CheapFor {
     Everyone,
     /// The kind was costly recently, so each connection is judged by its own latest reply. A
-    /// list stays costly for all, because a small element says nothing about the next one.
+    /// queue stays costly for all, because a small element says nothing about the next one.
     Only {
         connections: BTreeSet<Option<ConnectionId>>,
         until: Instant,
@@ -118,6 +122,15 @@ impl Costs {
             release,
             ..Costs::default()
         }
+    }
+
+    /// Returns the flow of an operation, or `None` for a plain write.
+    pub(super) fn flow(
+        &self,
+        operation: &Operation,
+        connection: Option<ConnectionId>,
+    ) -> Option<Flow> {
+        Kind::of(operation, self.release).map(|kind| Flow { kind, connection })
     }
 
     pub(super) fn lane(&self, flow: Flow) -> Lane {
@@ -161,7 +174,7 @@ impl Costs {
     fn note_cheap(&mut self, now: Instant, flow: Flow) {
         match self.kinds.entry(flow.kind).or_insert(CheapFor::Everyone) {
             CheapFor::Only { connections, until } if now < *until => {
-                if !flow.kind.uses_list || self.release.has(FormerBehavior::OnlyLeaderReplies) {
+                if !flow.kind.takes_element || self.release.has(FormerBehavior::OnlyLeaderReplies) {
                     self.added_connections += usize::from(connections.insert(flow.connection));
                 }
             }
@@ -198,17 +211,22 @@ mod tests {
     fn a_cost_is_known_only_if_the_request_shows_it() {
         let of = |line| Operation::Redis(command(line));
         for line in ["SET get get EX 1", "rpush list a"] {
-            assert!(Kind::of(&of(line)).is_none(), "{line}");
+            assert!(Kind::of(&of(line), Release::NEWEST).is_none(), "{line}");
         }
         for line in ["SET k v NX get", "LPOP list", "EVAL s 0", "GET k"] {
             let transaction = Operation::Batch(vec![of("INCR n"), of(line)]);
-            assert!(Kind::of(&transaction).is_some(), "{line}");
+            assert!(Kind::of(&transaction, Release::NEWEST).is_some(), "{line}");
         }
     }
 
     fn flow(line: &str, connection: i64) -> Flow {
+        flow_in(&Costs::default(), line, connection)
+    }
+
+    fn flow_in(costs: &Costs, line: &str, connection: i64) -> Flow {
         let operation = Operation::Redis(command(line));
-        Flow::of(&operation, Some(ConnectionId(connection))).expect("it is not plain")
+        let flow = costs.flow(&operation, Some(ConnectionId(connection)));
+        flow.expect("it is not plain")
     }
 
     /// Learns from a series of `flow` and a plain write, which has got these replies.
@@ -237,17 +255,28 @@ mod tests {
     }
 
     #[test]
-    fn one_large_job_makes_its_list_costly_for_all_connections() {
+    fn one_large_job_makes_its_queue_costly_for_all_connections() {
         let large = "x".repeat(2_000);
-        for (release, lane) in [
-            (Release::NEWEST, Lane::Costly),
-            (Release::V0_7, Lane::Cheap),
+        let group = "XREADGROUP GROUP g c STREAMS jobs >";
+        for (release, [one, other], lane) in [
+            (Release::NEWEST, ["LPOP jobs", "RPOP jobs"], Lane::Costly),
+            (Release::NEWEST, ["SPOP jobs"; 2], Lane::Costly),
+            (Release::NEWEST, [group; 2], Lane::Costly),
+            (
+                Release::NEWEST,
+                ["ZPOPMIN jobs", "ZMPOP 1 jobs MIN"],
+                Lane::Costly,
+            ),
+            (Release::V0_8, ["LPOP jobs"; 2], Lane::Costly),
+            (Release::V0_8, ["ZPOPMIN jobs"; 2], Lane::Cheap),
+            (Release::V0_7, ["LPOP jobs"; 2], Lane::Cheap),
         ] {
             let mut costs = Costs::new(release);
-            let [first, second] = [1, 2].map(|connection| flow("LPOP jobs", connection));
+            let [first, second] = [flow_in(&costs, one, 1), flow_in(&costs, other, 2)];
             learn(&mut costs, Instant::ZERO, first, &[&large, "+OK"]);
             learn(&mut costs, Instant::ZERO, second, &["x", "+OK"]);
-            assert_eq!(costs.lane(second), lane);
+            assert_eq!(costs.lane(second), lane, "{other}");
+            assert_eq!(costs.lane(flow("LPOP mail", 1)), Lane::Untried);
 
             learn(
                 &mut costs,

@@ -103,8 +103,10 @@ impl<W> Calls<W> {
             series.load.operations += added.operations;
             series.count += next.parts.iter().map(Operation::count).sum::<usize>();
             series.since = series.since.min(next.since);
-            if lane != Lane::Small {
-                series.flows.extend(next.flows());
+            if lane != Lane::Small
+                && let Some(window) = &self.window
+            {
+                series.flows.extend(next.flows(&window.costs));
             }
             series.waiters.push((next.parts.len(), next.waiter));
             series.operations.extend(next.parts);

@@ -4,7 +4,7 @@
 //! combined into a *series*: one entry of the log, whose operations run one after the other. A
 //! waiter asks again for the operations that got no answer.
 
-use super::cost::{Flow, Kind};
+use super::cost::{Costs, Flow};
 use super::lane::SMALL_BYTES;
 use super::{
     ACKNOWLEDGE_AFTER, Answered, Calls, InFlight, LARGE_ANSWER_BYTES, Lane, MAX_COMBINED, NOT_SENT,
@@ -27,10 +27,10 @@ pub(super) fn bytes_of(operations: &[Operation]) -> u64 {
 
 impl<W> Question<Operation, W> {
     /// Returns the flow of each operation, or `None` for a plain one.
-    pub(super) fn flows(&self) -> impl Iterator<Item = Option<Flow>> {
+    pub(super) fn flows(&self, costs: &Costs) -> impl Iterator<Item = Option<Flow>> {
         self.parts
             .iter()
-            .map(|operation| Flow::of(operation, self.connection))
+            .map(|operation| costs.flow(operation, self.connection))
     }
 }
 
@@ -81,10 +81,9 @@ impl<W> Calls<W> {
 
     /// Tells whether the operation counts for the window's limit on operations.
     pub(super) fn is_counted(&self, operation: &Operation) -> bool {
-        self.window
-            .as_ref()
-            .is_some_and(|window| !window.counts_only_bytes())
-            && Kind::of(operation).is_some()
+        self.window.as_ref().is_some_and(|window| {
+            !window.counts_only_bytes() && window.costs.flow(operation, None).is_some()
+        })
     }
 
     /// Returns the lane for the size of a question and its most costly operation.
@@ -100,7 +99,7 @@ impl<W> Calls<W> {
             return Lane::Small;
         }
         let lanes = question
-            .flows()
+            .flows(&window.costs)
             .flatten()
             .map(|flow| window.costs.lane(flow));
         lanes.max().unwrap_or(Lane::Small)

@@ -65,6 +65,8 @@ struct Draw {
     rng: Rng,
     /// The release whose commands may be drawn.
     release: Release,
+    /// The run's seed, for what all of its programs must draw alike.
+    seed: u64,
     client: ClientId,
     /// The program's unique name.
     name: String,
@@ -95,6 +97,8 @@ enum Memory {
     Subscribed,
     /// It has read the keys with these numbers.
     Read(Vec<u64>),
+    /// It has seen that the templates of jobs are stored.
+    HasTemplates,
     /// The rest of a dialogue.
     Unsent(Vec<String>),
 }
@@ -217,6 +221,7 @@ impl Program {
             draw: Draw {
                 rng,
                 release,
+                seed,
                 client,
                 name: format!("{client}.{number}"),
                 index,
@@ -337,7 +342,7 @@ impl Program {
             Application::Commands => random_commands::turn(draw),
             Application::CacheAside => cache_aside::turn(draw, memory, replies),
             Application::Bulk => bulk::turn(draw, bulk::large_request),
-            Application::LargeReplies => bulk::take_job(draw),
+            Application::LargeReplies => bulk::take_job(draw, &memory, replies),
             Application::CostlyScripts => bulk::turn(draw, bulk::costly_script),
             Application::Wakeups => wakeups::turn(draw, replies)?,
             Application::Dialogues if self.has_long_strings => {

@@ -46,7 +46,8 @@ pub enum Application {
     /// Writes small values with its first connection. Its other ones write values of 20 kB, and
     /// wait for each reply.
     Bulk,
-    /// Like `bulk`, but its other connections take jobs of up to 60 kB with small requests.
+    /// Like `bulk`, but its other connections take jobs of up to 60 kB from a list, a set, a sorted
+    /// set or a stream.
     LargeReplies,
     /// Like `bulk`, but its other connections run scripts that take each server 25 ms.
     CostlyScripts,

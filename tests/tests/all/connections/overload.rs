@@ -3,6 +3,7 @@
 use super::{Run, application, run, run_changed, send};
 use flotilla_core::sim::internal::Scenario;
 use flotilla_core::types::internal::Release;
+use std::collections::BTreeSet;
 
 /// Runs the actions as in release 0.5.0, and as today.
 fn before_and_now(actions: &[String], change: fn(&mut Scenario)) -> [Run; 2] {
@@ -85,6 +86,21 @@ fn no_pop_is_uncertain_if_a_full_link_falls_to_a_third_of_its_speed() {
     let run = run(&actions);
     assert!(count(&run, 2, "-CLUSTERDOWN") > 0);
     assert_eq!(count(&run, 2, "-UNCERTAIN"), 0);
+}
+
+#[test]
+fn workers_of_every_type_of_queue_get_jobs_of_all_sizes_and_lose_none() {
+    let mut actions = slow_links();
+    actions.push(application("large_replies", 2, 40, "8s"));
+
+    for (seed, take) in (0..).zip(["LPOP", "SPOP", "ZPOPMIN", "XREADGROUP"]) {
+        let run = run_changed(&actions, |scenario| scenario.seed = seed);
+        let replies = run.replies(2).into_iter();
+        let jobs = replies.filter(|reply| reply.starts_with("*3"));
+        let sizes = BTreeSet::from_iter(jobs.map(|job| job.len() / 20_000));
+        assert_eq!(sizes, [0, 1, 2, 3].into(), "{take}");
+        assert_eq!(count(&run, 2, "-UNCERTAIN"), 0, "{take}");
+    }
 }
 
 #[test]
