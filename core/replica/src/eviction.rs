@@ -189,6 +189,10 @@ impl Eviction {
         self.read_digest.take(keys)
     }
 
+    pub(crate) fn suspend_flushes(&mut self, now: Instant) {
+        self.flush_budget.suspend(now);
+    }
+
     pub(crate) fn flush_budget(&self) -> FlushBudget {
         self.flush_budget
     }

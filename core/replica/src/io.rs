@@ -56,6 +56,9 @@ open! {
         PeerBusy {
             from: NodeId,
         },
+        /// The disk of this server or of another one is almost full. It comes from
+        /// [`Health::take_inputs`](crate::internal::Health::take_inputs) for as long as that lasts.
+        LowDiskSpace,
         /// The host could not read a piece of this server's snapshot. The leader then writes a new
         /// one.
         #[serde(skip)]

@@ -160,6 +160,11 @@ pub enum FormerBehavior {
     /// Only a list stays costly for all connections after a large reply, and each of its commands
     /// is judged by itself.
     OnlyListsAreQueues,
+    /// The alert `quorum-at-risk` names one end of a cut link, even if the other is as likely to be
+    /// at fault.
+    EitherEndBlamed,
+    /// Servers flush their reads into the log, however little disk space is left.
+    FlushesIgnoreDiskSpace,
 }
 
 impl Release {
@@ -224,7 +229,9 @@ impl Release {
             FormerBehavior::ReadsWaitForWrites | FormerBehavior::OnlyLeaderReplies => Release::V0_7,
             FormerBehavior::SnapshotAheadUnnoticed
             | FormerBehavior::FoundingUnknownAtStart
-            | FormerBehavior::OnlyListsAreQueues => Release::V0_8,
+            | FormerBehavior::OnlyListsAreQueues
+            | FormerBehavior::EitherEndBlamed
+            | FormerBehavior::FlushesIgnoreDiskSpace => Release::V0_8,
         };
         self <= last
     }

@@ -24,6 +24,11 @@ pub fn text(alert: &Alert) -> String {
                 span(*lasting)
             )
         }
+        Alert::QuorumAtRisk(count) if count.silent.is_empty() => {
+            "quorum at risk: some servers can't reach each other, so one more failure can stop the \
+             cluster"
+                .into()
+        }
         Alert::QuorumAtRisk(count) => format!(
             "quorum at risk: with {} unavailable, one more failure stops the cluster",
             list(&count.silent)

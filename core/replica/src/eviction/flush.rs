@@ -5,10 +5,12 @@
 //! when it is half full: the leader appends an `Advance` entry, and a follower sends a report.
 //!
 //! Under S3-FIFO, flushes end once the keys in use have their highest count. Under LRU, every read
-//! changes the policy's state, so a [`FlushBudget`] limits them.
+//! changes the policy's state, so a [`FlushBudget`] limits them. Flushes also stop while any
+//! server's disk is almost full, because reads alone must never stop a server.
 
 use crate::io::Effects;
 use crate::io::event::Event;
+use crate::io::peer_report::PeerReport;
 use crate::server::Replica;
 use crate::shared::Shared;
 use flotilla_cache::internal::{EvictionPolicy, LogCommand};
@@ -65,9 +67,14 @@ impl FlushBudget {
         now < self.not_before
     }
 
+    /// Pauses the flushes until the next reports of disk space are overdue.
+    pub(super) fn suspend(&mut self, now: Instant) {
+        self.not_before = now + PeerReport::LIFE;
+    }
+
     pub(super) fn spend(&mut self, now: Instant, keys: usize) {
         self.full_at = self.full_at.max(now) + REFILL_TIME.times(keys as u64);
-        self.not_before = now + PAUSE_PER_KEY.times(keys as u64);
+        self.not_before = self.not_before.max(now + PAUSE_PER_KEY.times(keys as u64));
     }
 }
 

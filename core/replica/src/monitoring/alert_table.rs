@@ -89,7 +89,7 @@ alerts! {
         "One more failure would stop the cluster. A voter counts as down if the leader has not heard from it within \
             `alerts.follower_silence`, or if it can't write to its disk, makes no progress or can't reach the others.",
         "Restart or [replace](../operate/members.md) the unavailable server. Don't stop any \
-         other server.";
+         other server. If the log line names none, check the network between the servers.";
     QuorumLost(QuorumCount):
         "quorum-lost", Critical, "no majority",
         "The leader has not heard from a quorum within `alerts.follower_silence`, and is about \
@@ -323,7 +323,8 @@ pub struct QuorumCount {
     pub reachable: u64,
     /// The size of the smallest majority.
     pub needed: u64,
-    /// The others: they are silent or count as down, or their vote is on hold.
+    /// The others: they are silent or count as down, or their vote is on hold. Of two servers that
+    /// only can't reach each other, neither is listed.
     pub silent: Vec<NodeId>,
 }
 

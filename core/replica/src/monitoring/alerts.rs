@@ -5,6 +5,7 @@ use super::alert_table::{Alert, DiskUsage, QuorumCount};
 use super::{Impaired, Monitoring};
 use crate::shared::Shared;
 use flotilla_raft::{Leader, Membership, Progress, Role, Standing};
+use flotilla_types::internal::FormerBehavior;
 use flotilla_types::{Duration, Instant, NodeId};
 
 impl Monitoring {
@@ -152,12 +153,16 @@ impl Monitoring {
         }
 
         let missing = impaired.missing(&membership.all_voters(), |node| !is_reachable(node));
-        let is_able = |node| !missing.contains(&node);
+        let is_able = |node| !missing.all.contains(&node);
         // A cluster that survives no failure even when all voters run is not at risk.
         if quorum.failures_tolerated(is_able) <= Some(0)
             && quorum.failures_tolerated(|_| true) > Some(0)
         {
-            alerts.push(Alert::QuorumAtRisk(count_voters(membership, is_able)));
+            let mut count = count_voters(membership, is_able);
+            if !shared.release.has(FormerBehavior::EitherEndBlamed) {
+                count.silent = missing.certain;
+            }
+            alerts.push(Alert::QuorumAtRisk(count));
         }
     }
 

@@ -4,7 +4,7 @@
 //! of a leader. This adds what only a host sees: its clients' writes, bytes that move, and the
 //! reports of the others. Start with [`Health::update`].
 
-use super::alert_table::Alert;
+use super::alert_table::{Alert, DiskUsage};
 use super::impaired_voters::Impaired;
 use super::readiness::NotReady;
 use super::stalled_writes::StalledWrites;
@@ -36,6 +36,9 @@ pub(super) const LONGEST_GAP: Duration = Duration::secs(2);
 /// For how long a server of a release before 0.5.0, which reports no progress, is assumed to be
 /// receiving a large entry.
 const UNREPORTED_WORK: Duration = Duration::secs(60);
+
+/// The disk space that a server needs beyond that for its next snapshot.
+const SPARE_DISK_BYTES: u64 = 16 << 20;
 
 /// What a host has seen since the last update.
 #[derive(Clone, Debug, Default)]
@@ -73,6 +76,8 @@ pub struct HealthReport {
     /// Its [`Connectivity::working`].
     pub working: Vec<NodeId>,
     pub unreachable: Vec<NodeId>,
+    /// Whether its disk may lack the space for more log and the snapshot that this would cause.
+    pub is_low_on_disk: bool,
 }
 
 /// The likely reason why a server makes no progress.
@@ -187,7 +192,13 @@ impl Health {
     }
 
     /// Advances all waits, and judges the server anew. It runs after each [`PeerReport::PAUSE`].
-    pub(super) fn update(&mut self, replica: &Replica, now: Instant, seen: &Connectivity) {
+    pub(super) fn update(
+        &mut self,
+        replica: &Replica,
+        now: Instant,
+        seen: &Connectivity,
+        disk: Option<DiskUsage>,
+    ) {
         // Cap the span, so that a pause or a long command does not count as a stall.
         let span = now.since(std::mem::replace(&mut self.updated_at, now));
         let span = span.min(RECENT);
@@ -267,9 +278,18 @@ impl Health {
             longest_write: replica.longest_write(now).unwrap_or_default(),
             working: seen.working.clone(),
             unreachable: seen.unreachable.clone(),
+            is_low_on_disk: disk.is_some_and(|usage| is_low(usage, replica)),
         };
         let others = raft.membership().members().into_iter();
         self.inputs = Vec::from_iter(others.filter_map(|from| self.input_about(from, replica)));
+        if self.is_any_disk_low() {
+            self.inputs.push(Input::LowDiskSpace);
+        }
+    }
+
+    fn is_any_disk_low(&self) -> bool {
+        let mut others = self.reports_within(PeerReport::LIFE);
+        self.own.is_low_on_disk || others.any(|(_, report)| report.is_low_on_disk)
     }
 
     /// Returns what the replica must know of another server's progress, if anything.
@@ -385,10 +405,10 @@ impl Health {
         causes.into_iter().flatten().next()
     }
 
-    /// Returns the servers and links that don't work, according to the reports. `own` is this
-    /// server.
+    /// Returns the servers and links that don't work, according to the reports.
     #[must_use]
-    pub fn impaired(&self, own: NodeId) -> Impaired {
+    pub fn impaired(&self, replica: &Replica) -> Impaired {
+        let own = replica.id();
         let reports = Vec::from_iter(self.reports_within(PeerReport::LIFE));
         let is_impaired = |report: &HealthReport| {
             report.longest_write >= STALL || report.stalled_for > self.limit
@@ -400,12 +420,13 @@ impl Health {
         let has_run = |node: &&NodeId| {
             (self.peers.get(node)).is_some_and(|peer| peer.at.since(peer.since) >= PeerReport::LIFE)
         };
-        let cuts = reports.iter().flat_map(|(from, report)| {
-            report
-                .unreachable
-                .iter()
-                .filter(has_run)
-                .map(|to| (*from, *to))
+        let blames_either_end = replica.shared.release.has(FormerBehavior::EitherEndBlamed);
+        let witnesses = all
+            .clone()
+            .filter(|(node, _)| *node != own || !blames_either_end);
+        let cuts = witnesses.flat_map(|(from, report)| {
+            let unreachable = report.unreachable.iter().filter(has_run);
+            unreachable.map(move |to| (from, *to))
         });
 
         Impaired {
@@ -415,6 +436,14 @@ impl Health {
             cuts: cuts.collect(),
         }
     }
+}
+
+/// See [`HealthReport::is_low_on_disk`].
+fn is_low(usage: DiskUsage, replica: &Replica) -> bool {
+    let free = usage.capacity.saturating_sub(usage.used);
+    let release = replica.shared.release;
+    free < replica.cache().memory() + SPARE_DISK_BYTES
+        && !release.has(FormerBehavior::FlushesIgnoreDiskSpace)
 }
 
 /// Returns a number that changes whenever a follower gets, stores or applies something.

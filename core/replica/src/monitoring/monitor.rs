@@ -139,7 +139,8 @@ impl Monitor {
             return &self.of_cluster;
         }
 
-        self.health.update(replica, now, &host.connectivity);
+        self.health
+            .update(replica, now, &host.connectivity, host.disk);
         let mut alerts = self.health.alerts(replica, &host.connectivity);
         let duplicates = host.duplicates.iter().cloned();
         alerts.extend(
@@ -198,7 +199,7 @@ impl Monitor {
 
         self.update_contacts(replica);
         let answered = |progress: &Progress| self.contacts[&progress.node].answered;
-        let impaired = self.health.impaired(replica.id());
+        let impaired = self.health.impaired(replica);
         let mut alerts = replica.alerts_by(now, disk, &answered, &impaired);
         alerts.retain(|alert| !self.is_caused_by_start(alert, replica, now));
 

@@ -256,6 +256,7 @@ impl Step {
             Some(Input::PeerProgress { from, .. } | Input::PeerBusy { from }) => {
                 format!("a report of {from}")
             }
+            Some(Input::LowDiskSpace) => "a report of low disk space".into(),
             Some(Input::Operator(_)) => "an operator's command".into(),
             Some(Input::Model(_)) => "an answer of the model".into(),
         };

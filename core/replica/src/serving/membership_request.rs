@@ -102,7 +102,7 @@ impl Replica {
             connected: add.iter().copied().filter(is_connected).collect(),
             unreachable,
             too_old: add.iter().copied().filter(is_too_old).collect(),
-            impaired: health.impaired(self.id()),
+            impaired: health.impaired(self),
         }
     }
 
@@ -140,7 +140,7 @@ impl Replica {
         // Only present voters can count as missing: a new one gets its vote once it has caught up.
         let mut staying = voters.clone();
         staying.retain(|node| self.shared.raft.membership().is_voter(*node));
-        let missing = order.impaired.missing(&staying, is_silent);
+        let missing = order.impaired.missing(&staying, is_silent).all;
         let quorum = Voters {
             incoming: &voters,
             outgoing: &[],

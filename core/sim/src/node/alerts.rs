@@ -6,6 +6,7 @@
 //! whatever the thresholds are.
 
 use super::{Node, Status};
+use crate::disk::SimDisk;
 use crate::network::Address;
 use crate::world::World;
 use crate::world::step::{Place, SimEventKind};
@@ -14,6 +15,15 @@ use flotilla_replica::internal::{Alert, AlertKind, Health, HealthReport, Monitor
 use flotilla_replica::{DiskUsage, HostFacts, NotReady, PeerReport, Readiness, Replica};
 use flotilla_types::internal::{Convertible, FormerBehavior};
 use flotilla_types::{Instant, Level, NodeId, open};
+
+/// Returns how full a disk is, unless it has no limit.
+fn usage_of(disk: &SimDisk) -> Option<DiskUsage> {
+    let capacity = disk.capacity().bytes()?;
+    Some(DiskUsage {
+        used: disk.used(),
+        capacity,
+    })
+}
 
 /// The alerts of one server, and the state from which they are computed.
 #[derive(Clone, Debug, Default)]
@@ -172,12 +182,7 @@ impl World {
                 alerts.due = replica
                     .alert_deadline(clock_now)
                     .map(|due| node.clock.when(due));
-                let disk = node.device.disk();
-                let capacity = node.device.disk().capacity().bytes();
-                let usage = capacity.map(|capacity| DiskUsage {
-                    used: disk.used(),
-                    capacity,
-                });
+                let usage = usage_of(node.device.disk());
                 alerts.of_replica = if is_uncorrected && replica.level() < Level::THREE {
                     replica.present_alerts(clock_now, usage)
                 } else {
@@ -230,6 +235,7 @@ impl World {
             return host;
         }
 
+        host.disk = usage_of(self.node(id).device.disk());
         let connectivity = &mut host.connectivity;
         connectivity.writes = self.client_writes(id);
         let is_cut = |from, to| self.network.is_cut(Address::Node(from), Address::Node(to));

@@ -68,10 +68,13 @@ pub(crate) fn explain(node: NodeId, alert: &Alert) -> (String, String) {
                 number(count.reachable),
                 number(count.voters)
             ),
-            format!(
-                "It can't count on {}. A voter must answer, store, and reach the others.",
-                list(&count.silent)
-            ),
+            match &count.silent[..] {
+                [] => "All voters answer it, but some of them can't reach each other.".into(),
+                silent => format!(
+                    "It can't count on {}. A voter must answer, store, and reach the others.",
+                    list(silent)
+                ),
+            },
         ),
         Alert::QuorumLost(count) => (
             format!("{} Writes must wait.", reaches(node, count)),

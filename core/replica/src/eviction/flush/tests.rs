@@ -1,5 +1,5 @@
 use crate::Consistency;
-use crate::internal::Event;
+use crate::internal::{Event, Input};
 use crate::testing::cluster::TestCluster;
 use flotilla_types::Duration;
 use flotilla_types::internal::Release;
@@ -80,6 +80,16 @@ fn reads_append_nothing_with_room_without_eviction_or_in_release_0_7() {
         read(&mut cluster, 2, 2);
         assert_eq!(cluster.replica(1).applied(), before);
     }
+}
+
+#[test]
+fn reads_append_nothing_for_a_while_after_a_report_of_low_disk_space() {
+    let mut cluster = filled("lru", 99);
+    cluster.server(1).inputs.push(Input::LowDiskSpace);
+    assert_eq!(read(&mut cluster, 1, 3) + read(&mut cluster, 2, 3), 0);
+
+    cluster.wait(crate::PeerReport::LIFE);
+    assert!(read(&mut cluster, 1, 3) > 0);
 }
 
 #[test]

@@ -1,9 +1,10 @@
 //! The alarms that depend on exact times. The tests of the server raise the other alerts.
 
 use super::{HostFacts, Monitor};
-use crate::internal::{Alert, Input};
+use crate::DiskUsage;
+use crate::internal::{Alert, HealthReport, Input};
 use crate::testing::bench::TestBench;
-use flotilla_types::{CalendarTime, Duration, NodeId};
+use flotilla_types::{CalendarTime, Duration, Index, NodeId};
 
 const MS: fn(u64) -> Duration = Duration::millis;
 const NONE: [&str; 0] = [];
@@ -101,4 +102,55 @@ fn a_certificate_raises_an_alert_thirty_days_before_its_end() {
     assert_eq!(at(70 * day - 1), None);
     assert_eq!(at(70 * day), Some(Alert::CertificateEndsSoon { end }));
     assert_eq!(at(end.0 + 1), Some(Alert::CertificateEnded { end }));
+}
+
+#[test]
+fn the_replica_learns_that_its_own_disk_or_another_is_almost_full() {
+    let is_told = |free: u64, is_low_on_disk| {
+        let (bench, mut monitor) = leader();
+        let report = HealthReport {
+            is_low_on_disk,
+            ..HealthReport::default()
+        };
+        let health = &mut monitor.health;
+        health.on_report(NodeId(2), Index::ZERO, Some(report), bench.now);
+        let host = HostFacts {
+            disk: Some(DiskUsage {
+                used: 1 << 40,
+                capacity: (1 << 40) + free,
+            }),
+            ..HostFacts::default()
+        };
+        monitor.update(&bench.replica, bench.now, &host);
+        monitor.health.take_inputs().contains(&Input::LowDiskSpace)
+    };
+    assert!(is_told(1 << 20, false) && is_told(1 << 30, true));
+    assert!(!is_told(1 << 30, false));
+}
+
+#[test]
+fn a_new_leader_names_the_server_that_no_other_reaches() {
+    let named = |own_unreachable: &[NodeId]| {
+        let (mut bench, mut monitor) = leader();
+        let mut host = HostFacts::default();
+        host.connectivity.unreachable = own_unreachable.to_vec();
+        for _ in 0..10 {
+            bench.wait(MS(500));
+            for (from, unreachable) in [(2, vec![NodeId(3)]), (3, Vec::new())] {
+                let report = HealthReport {
+                    unreachable,
+                    ..HealthReport::default()
+                };
+                let health = &mut monitor.health;
+                health.on_report(NodeId(from), Index::ZERO, Some(report), bench.now);
+            }
+            monitor.update(&bench.replica, bench.now, &host);
+        }
+        match monitor.alerts() {
+            [Alert::QuorumAtRisk(count)] => count.silent.clone(),
+            other => panic!("{other:?}"),
+        }
+    };
+    assert_eq!(named(&[NodeId(3)]), [NodeId(3)]);
+    assert_eq!(named(&[]), []);
 }
