@@ -11,7 +11,10 @@ use flotilla_replica::Replica;
 use flotilla_replica::internal::Event;
 use flotilla_storage::Finding;
 use flotilla_types::{ClusterId, Duration, NodeId};
+use std::fmt::Debug;
 use tracing::{debug, error, field, info, trace, warn};
+
+const MAX_TRACE_BYTES: usize = 2 << 10;
 
 /// Logs the events of one step. `cluster` is the id in this server's settings.
 pub fn events(events: &[Event], cluster: ClusterId, replica: &Replica) {
@@ -149,7 +152,7 @@ fn replica_event(event: &Event, cluster: ClusterId, replica: &Replica) {
             %node, index = index.0, event = "diverged",
             "local state has diverged from the majority; quarantining it and fetching a snapshot"
         ),
-        other => trace!("{other:?}"),
+        other => trace!("{}", shortened(other)),
     }
 }
 
@@ -217,7 +220,7 @@ fn raft_event(event: &RaftEvent, replica: &Replica) {
             "membership committed"
         ),
         RaftEvent::ClockJumped { jump } => debug!(%node, ?jump, "clock jump or process pause"),
-        other => trace!("{other:?}"),
+        other => trace!("{}", shortened(other)),
     }
 }
 
@@ -228,8 +231,19 @@ pub fn client_event(event: &ClientEvent) {
             %session, event = "session-expired",
             "session expired"
         ),
-        other => trace!("{other:?}"),
+        other => trace!("{}", shortened(other)),
     }
+}
+
+/// Formats an event for a trace line. Events hold keys and values of any size, and systemd's
+/// journal would split a long line into entries whose priority the key could choose.
+fn shortened(event: &impl Debug) -> String {
+    let mut text = format!("{event:?}");
+    if text.len() > MAX_TRACE_BYTES {
+        text.truncate(text.floor_char_boundary(MAX_TRACE_BYTES));
+        text.push('…');
+    }
+    text
 }
 
 /// Formats servers as one field value: `n1,n2`.
@@ -239,4 +253,15 @@ fn joined(nodes: &[NodeId]) -> String {
 
 fn millis(duration: Duration) -> u64 {
     duration.as_micros() / 1_000
+}
+
+#[cfg(test)]
+mod tests {
+    use super::shortened;
+
+    #[test]
+    fn a_trace_line_ends_after_two_kibibytes() {
+        assert_eq!(shortened(&"<2>"), r#""<2>""#);
+        assert_eq!(shortened(&"é".repeat(50_000)).len(), 2_047 + "…".len());
+    }
 }
