@@ -23,6 +23,8 @@ tests:
       - { series: 'flotilla_ready{job="flotilla", instance="well"}', values: 1x20 }
       - { series: 'flotilla_uncertain_writes_total{instance="sick"}', values: 0+1x20 }
       - { series: 'flotilla_uncertain_writes_total{instance="well"}', values: 0x17 9 9 9 }
+      - { series: 'flotilla_shed_writes_total{instance="sick"}', values: 0+9x4 36+9x4 72+9x4 108+9x5 }
+      - { series: 'flotilla_shed_writes_total{instance="well"}', values: 0x17 9 9 9 }
       - { series: 'flotilla_term{instance="sick"}', values: 1+1x20 }
       - { series: 'flotilla_term{instance="well"}', values: 1x15 2 3 4 4 4 }
       - { series: 'flotilla_log_sync_duration_seconds_bucket{instance="sick", le="0.1"}', values: 0+50x20 }
@@ -36,6 +38,7 @@ tests:
           - { labels: '{alertname="FlotillaNotReady", instance="sick"}', value: 1 }
           - { labels: '{alertname="FlotillaFrequentElections", instance="sick"}', value: 1 }
           - { labels: '{alertname="FlotillaUncertainWrites", instance="sick"}', value: 1 }
+          - { labels: '{alertname="FlotillaShedWrites", instance="sick"}', value: 1 }
           - { labels: '{alertname="FlotillaSlowDisk", instance="sick"}', value: 1 }
 
   - name: alerts about certificates, settings and a full cache reach the operator

@@ -80,6 +80,15 @@ groups:
         annotations:
           summary: "Writes at {{ $labels.instance }} keep failing with UNCERTAIN. Check the network and the disks, or raise request_timeout."
 
+      # Writes are shed in waves, and each gap restarts the five minutes of FlotillaWarning.
+      - alert: FlotillaShedWrites
+        expr: rate(flotilla_shed_writes_total[5m]) > 0
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.instance }} keeps refusing writes, because the cluster is overloaded."
+
       - alert: FlotillaDamagedBytes
         expr: increase(flotilla_checksum_mismatches_total[1h]) > 0
         labels:
