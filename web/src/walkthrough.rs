@@ -40,6 +40,15 @@ impl Playground {
         to_js(&self.0.sequel())
     }
 
+    /// Like `sequel`, but tells the steps as the answer to a question of the tour, if they are one.
+    #[wasm_bindgen(js_name = sequelFor, unchecked_return_type = "SequelView | undefined")]
+    pub fn sequel_for(
+        &self,
+        #[wasm_bindgen(unchecked_param_type = "TourSubject | undefined")] question: JsValue,
+    ) -> Result<JsValue, JsError> {
+        to_js(&self.0.sequel_for(serde_wasm_bindgen::from_value(question)?))
+    }
+
     /// Starts a search for the next or previous explained step, which `seekStep` performs.
     #[wasm_bindgen(js_name = beginStepSearch)]
     pub fn begin_step_search(

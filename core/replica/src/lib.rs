@@ -92,6 +92,7 @@ pub mod internal {
     pub use crate::monitoring::{
         Duplicates, LeaseObstacle, Monitor, ReadCounts, RoundTrips, Times,
     };
+    pub use crate::persistence::snapshots::cache_in_snapshot;
     pub use crate::server::sending::{MAX_UNSENT, SLOW_MESSAGE, encoded_size, has_room_behind};
 
     pub mod recording {

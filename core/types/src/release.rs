@@ -157,6 +157,8 @@ pub enum FormerBehavior {
     /// A server that starts from a snapshot is at level 1, without a founding, until its first step
     /// ends.
     FoundingUnknownAtStart,
+    /// The snapshot of `add_foreign_snapshot` has none of this cluster's keys.
+    ForeignKeysUnrelated,
     /// Only a list stays costly for all connections after a large reply, and each of its commands
     /// is judged by itself.
     OnlyListsAreQueues,
@@ -229,6 +231,7 @@ impl Release {
             FormerBehavior::ReadsWaitForWrites | FormerBehavior::OnlyLeaderReplies => Release::V0_7,
             FormerBehavior::SnapshotAheadUnnoticed
             | FormerBehavior::FoundingUnknownAtStart
+            | FormerBehavior::ForeignKeysUnrelated
             | FormerBehavior::OnlyListsAreQueues
             | FormerBehavior::EitherEndBlamed
             | FormerBehavior::FlushesIgnoreDiskSpace => Release::V0_8,

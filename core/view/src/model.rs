@@ -107,7 +107,7 @@ pub use transcript::{
 };
 pub use walkthrough::{
     CarriedSnapshot, MessageState, NeededEntry, NextExperiment, RecoveryStage, RemovedEntries,
-    RepairView, SequelView, SnapshotChunk, StepMessage, StepSubject,
+    RepairView, SequelView, SnapshotChunk, SnapshotRole, StepMessage, StepSnapshot, StepSubject,
 };
 
 /// Declares types for the playground: camel case in JSON, and a TypeScript declaration if asked

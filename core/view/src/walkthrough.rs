@@ -8,11 +8,13 @@
 //!
 //! Two modules use the chosen steps. `consequences.rs` lists those that follow an action, and its
 //! outcome (`ending.rs`) with what to try next (`next_experiments.rs`, `tour.rs`).
-//! `session/walkthrough.rs` goes to the next or previous step.
+//! `answers.rs` shortens them for the tour. `session/walkthrough.rs` goes to the next or previous
+//! step.
 //!
 //! The simulator also calls the handling of one input a step. Here, that is a [`Moment`].
 
 mod actions;
+mod answers;
 mod caches;
 mod consequences;
 mod ending;
@@ -172,6 +174,9 @@ impl StepSelector {
             draft
                 .details
                 .splice(..0, actions::awaited_commit(&moment, &draft.headline));
+            draft
+                .details
+                .extend(events::deposed_leaders(&moment, &draft.headline));
         }
         self.watched.follow(&moment, &mut drafts);
         self.steps.add(&moment, drafts);

@@ -14,6 +14,7 @@ mod restoration;
 pub(crate) use backpressure::{Backpressure, log_allowance};
 pub(crate) use corrupt::Refusals;
 pub(crate) use queue::SnapshotQueue;
+pub use restoration::cache_in_snapshot;
 pub(crate) use restoration::{RestoredSnapshot, RestoredState, restore, restore_file};
 
 use super::codec::{SnapshotEncoder, SnapshotHead};

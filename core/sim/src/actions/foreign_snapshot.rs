@@ -1,11 +1,13 @@
 //! Puts a snapshot of another cluster on the disk of a server.
 
 use crate::disk::SimDisk;
-use crate::scenario::Scenario;
+use crate::scenario::{Action, Operation, Scenario, TimedAction};
 use crate::world::World;
 use crate::world::step::{Place, SimEventKind};
+use flotilla_replica::ClientId;
 use flotilla_storage::{Disk, Identity, open_snapshot, save_snapshot};
-use flotilla_types::{Index, NodeId, Position};
+use flotilla_types::internal::FormerBehavior;
+use flotilla_types::{Index, Instant, NodeId, Position};
 use std::sync::Arc;
 
 /// How many entries the snapshot is ahead of every server.
@@ -21,7 +23,32 @@ actions = [
 ]
 "#;
 
+/// When the other cluster writes one of this cluster's keys: between its two actions.
+const RIVAL_WRITE_AT: Instant = Instant(800_000);
+
 impl World {
+    /// Makes a write that gives the key of this run's latest `SET` another value, so that a server
+    /// that trusts the snapshot shows a wrong one.
+    fn rival_write(&self) -> Option<TimedAction> {
+        if self.has(FormerBehavior::ForeignKeysUnrelated) {
+            return None;
+        }
+        let done = self.current_scenario().actions[..self.actions_done()].iter();
+        let (key, own_value) = done.rev().find_map(|timed| timed.action.as_set())?;
+        let value = if own_value == "goat" { "yak" } else { "goat" };
+        Some(TimedAction {
+            at: RIVAL_WRITE_AT,
+            action: Action::Ask {
+                client: ClientId(1),
+                operation: Operation::Put {
+                    key,
+                    value: value.into(),
+                    ttl: None,
+                },
+            },
+        })
+    }
+
     /// Simulates a short run of another cluster, and copies its snapshot to `node`. The snapshot's
     /// index is simply raised, because simulating that many entries would slow down every replay.
     pub(super) fn add_foreign_snapshot(&mut self, node: NodeId) {
@@ -32,6 +59,7 @@ impl World {
         let mut scenario = Scenario::parse(OTHER_CLUSTER).expect("it is a valid scenario");
         // The cluster's id derives from the seed, so the other cluster needs a different seed.
         scenario.seed = self.current_scenario().seed ^ 1;
+        scenario.actions.splice(1..1, self.rival_write());
         let end = scenario.end;
         let mut other = World::of(Arc::new(scenario));
         while other.step_before(Some(end)).is_some() {}

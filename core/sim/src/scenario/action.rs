@@ -205,7 +205,7 @@ described! {
         #[cfg_attr(feature = "typescript", serde(skip))]
         Ask { client: ClientId, operation: Operation },
         /// Puts a snapshot of another cluster on a server's disk, 1000 entries ahead of all logs.
-        /// The server must be down.
+        /// It has another value for the key that was set last. The server must be down.
         AddForeignSnapshot { node: NodeId },
         /// Sets a server's wall clock, which is used for key expiry at level 2. Omit both fields to
         /// restore the correct time.
@@ -472,6 +472,28 @@ impl Action {
         match self {
             Action::Ask { operation, .. } => operation.into(),
             action => action.into(),
+        }
+    }
+
+    /// Returns the key and the value, if this action is one plain `SET`.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn as_set(&self) -> Option<(String, String)> {
+        match self {
+            Action::Ask {
+                operation: Operation::Put { key, value, .. },
+                ..
+            } => Some((key.clone(), value.clone())),
+            Action::Send { lines, .. } => {
+                let words = flotilla_redis::split_line(lines.last()?.as_bytes())?;
+                let [name, key, value] = &words[..] else {
+                    return None;
+                };
+                let text = |word: &[u8]| String::from_utf8(word.into()).ok();
+                let is_set = name.eq_ignore_ascii_case(b"SET");
+                is_set.then_some((text(key)?, text(value)?))
+            }
+            _ => None,
         }
     }
 

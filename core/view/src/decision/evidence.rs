@@ -243,17 +243,27 @@ impl Decider<'_> {
             *first = low.min(*first);
         }
 
-        let row = |name: String, log: Option<&Log>, end: Position| {
-            let cell_at = |index: &u64| match log.and_then(|log| position(log, Index(*index))) {
-                _ if *index == end.index.0 => cell(end, EvidenceLook::Compared),
-                Some(earlier) if earlier.index < end.index => cell(earlier, EvidenceLook::Earlier),
-                _ => cell(Position::new(Term(0), Index(*index)), EvidenceLook::Absent),
+        // `dropped` is the last entry that the row's server has replaced by a snapshot.
+        let row = |name: String, log: Option<&Log>, dropped: Index, end: Position| {
+            let cell_at = |index: &u64| {
+                let unknown = Position::new(Term(0), Index(*index));
+                match log.and_then(|log| position(log, unknown.index)) {
+                    _ if unknown.index <= dropped.min(end.index) => {
+                        cell(unknown, EvidenceLook::InSnapshot)
+                    }
+                    _ if unknown.index == end.index => cell(end, EvidenceLook::Compared),
+                    Some(earlier) if earlier.index < end.index => {
+                        cell(earlier, EvidenceLook::Earlier)
+                    }
+                    _ => cell(unknown, EvidenceLook::Absent),
+                }
             };
             EvidenceRow {
                 name,
                 cells: columns.iter().map(cell_at).collect(),
                 note: match end.index {
                     Index::ZERO => "empty".into(),
+                    index if index <= dropped => format!("snapshot, term {}", end.term),
                     _ => format!("term {}", end.term),
                 },
             }
@@ -261,13 +271,16 @@ impl Decider<'_> {
 
         // The sender's log may have changed since it sent the message. So draw any log with the
         // compared entry, which by Log Matching has the same entries before it.
-        let running = self.before.nodes().iter().filter_map(Node::replica);
-        let matching_log = running
+        let running = || self.before.nodes().iter().filter_map(Node::replica);
+        let matching_log = running()
             .map(|replica| replica.raft().log())
             .find(|log| position(log, theirs.index) == Some(theirs));
+        let sender = running().find(|replica| replica.id() == other);
+        let sender_dropped = sender.map_or(Index::ZERO, |sender| sender.raft().log().base().index);
+        let own_log = self.old.log();
         let rows = [
-            row(other.to_string(), matching_log, theirs),
-            row("mine".into(), Some(self.old.log()), own),
+            row(other.to_string(), matching_log, sender_dropped, theirs),
+            row("mine".into(), Some(own_log), own_log.base().index, own),
         ];
         self.card(question, rows)
     }

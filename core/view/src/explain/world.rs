@@ -8,6 +8,7 @@ use super::{
     Explanation, alerts, count, detail, dissertation, end, faults, list, moment, number, paper,
     quote, sentence, server, span, story, trace,
 };
+use crate::cluster::short_name;
 use flotilla_cache::text;
 use flotilla_replica::{DiskQueue, Staleness, WriteId};
 use flotilla_sim::internal::SimEventKind;
@@ -301,8 +302,9 @@ pub(super) fn explain(place: Place, what: &SimEventKind) -> Explanation {
             "image",
             format!("A snapshot of another cluster is put on {place}'s disk."),
             Some(format!(
-                "It covers everything up to entry {} of cluster {cluster}.",
-                covers.index
+                "It covers everything up to entry {} of cluster {}.",
+                covers.index,
+                short_name(*cluster)
             )),
         ),
         SimEventKind::ClusterRecreated { cluster, except } => faults::recreated(*cluster, except),

@@ -16,7 +16,7 @@ use super::logs::files::Files;
 use crate::cluster::short_name;
 use crate::decision::of_case;
 use crate::decision::recovery_rules::Start;
-use crate::explain::{count, list};
+use crate::explain::list;
 use crate::model::{ComparedView, DecisionView, LogRow, RecoveryPhase, RecoveryView, Tone};
 use differences::{Comparison, Difference};
 use flotilla_replica::StartError;
@@ -294,10 +294,8 @@ fn is_implied(finding: &Finding, findings: &[Finding]) -> bool {
 }
 
 fn read(node: NodeId, disk: &dyn Disk, files: &Files, rows: Vec<LogRow>) -> RecoveryPhase {
-    let names = disk.list().into_iter();
-    let segments = names
-        .filter_map(|info| segment_sequence(&info.name))
-        .count();
+    let mut names = disk.list().into_iter();
+    let has_log = names.any(|info| segment_sequence(&info.name).is_some());
     let snapshots = files.snapshots.iter().map(|snapshot| snapshot.covers.index);
     let snapshots = match snapshots.len() {
         0 => "no snapshot".into(),
@@ -305,8 +303,8 @@ fn read(node: NodeId, disk: &dyn Disk, files: &Files, rows: Vec<LogRow>) -> Reco
         2 | 3 => format!("snapshots to {}", list(snapshots.rev())),
         many => format!("{many} snapshots"),
     };
-    let segments = count(segments as u64, "log file", "log files");
-    let contents = format!("{segments} and {snapshots}");
+    let log = if has_log { "a log" } else { "no log" };
+    let contents = format!("{log} and {snapshots}");
     RecoveryPhase {
         title: "Read what is there".into(),
         caption: format!("{node} finds {contents}."),

@@ -60,8 +60,10 @@ border! {
         Removed,
         /// The leader knows of no copy there.
         Awaited,
-        /// The log has no such entry, or has dropped it.
+        /// The log has no such entry.
         Absent,
+        /// The log has dropped it, and a snapshot stands in its place.
+        InSnapshot,
     }
 
     #[non_exhaustive]

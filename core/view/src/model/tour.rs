@@ -2,7 +2,7 @@
 //! bug.
 
 use super::{NextExperiment, border};
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 
 border! {
     /// What a walkthrough contributes to the tour, and how the tour can go on after it.
@@ -12,6 +12,8 @@ border! {
         pub shown: Vec<TourSubject>,
         /// An experiment for each subject that the cluster's state allows, in the tour's order.
         pub offers: Vec<TourOffer>,
+        /// The server that the question is about, if the steps answer one of the tour's questions.
+        pub answered_for: Option<u32>,
     }
 
     #[derive(Copy)]
@@ -21,7 +23,7 @@ border! {
         pub experiment: NextExperiment,
     }
 
-    #[derive(Copy)]
+    #[derive(Copy, Deserialize)]
     #[non_exhaustive]
     pub enum TourSubject {
         Replication,

@@ -52,6 +52,39 @@ border! {
         pub recovery: Option<RecoveryStage>,
         pub needed: Vec<NeededEntry>,
         pub removed: Vec<RemovedEntries>,
+        /// The snapshot at a server. One that travels is part of its message instead.
+        pub snapshot: Option<StepSnapshot>,
+        /// The clients' commands, as the step's words quote them.
+        pub commands: Vec<String>,
+    }
+
+    /// A server's snapshot that a step is about.
+    #[non_exhaustive]
+    pub struct StepSnapshot {
+        pub server: u32,
+        /// The last index that it covers.
+        pub last: u64,
+        pub role: SnapshotRole,
+        pub is_foreign: bool,
+        /// The keys that were written last, with their values, the newest first. There are none if
+        /// the snapshot is too large to read, or a recording lacks it.
+        pub values: Vec<(KeyName, String)>,
+        /// How many further keys it has.
+        pub more_keys: usize,
+    }
+
+    /// What becomes of a snapshot in a step.
+    #[derive(Copy)]
+    #[non_exhaustive]
+    pub enum SnapshotRole {
+        /// The server writes its cache into it.
+        Taken,
+        OnDisk,
+        /// The server replaces its cache with the leader's snapshot.
+        Installed,
+        SetAside,
+        /// An injected bug fills the cache from it, without a check.
+        Trusted,
     }
 
     /// A message of a step, with its content. It leaves after the step's moment if it waits for its

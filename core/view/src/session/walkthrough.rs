@@ -5,7 +5,7 @@
 //! several calls, so that the playground can draw in between.
 
 use super::Session;
-use crate::model::{SequelView, StoryStepView};
+use crate::model::{SequelView, StoryStepView, TourSubject};
 use crate::walkthrough::{Followed, StepId, StepSelector, Walkthrough, reaction_time};
 use flotilla_sim::World;
 use flotilla_types::Instant;
@@ -132,7 +132,14 @@ impl Session {
     #[doc(hidden)]
     #[must_use]
     pub fn sequel(&self) -> Option<SequelView> {
-        let mut view = self.walkthrough.as_ref()?.view()?;
+        self.sequel_for(None)
+    }
+
+    /// Like `sequel`, but tells the steps as the answer to a question of the tour, if they are one.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn sequel_for(&self, question: Option<TourSubject>) -> Option<SequelView> {
+        let mut view = self.walkthrough.as_ref()?.view(question)?;
         if self.hides_rules() {
             for step in &mut view.steps {
                 step.evidence = None;

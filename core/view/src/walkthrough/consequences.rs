@@ -2,21 +2,23 @@
 //! all that it touched is known. A "moment" is one step of the simulator.
 
 use super::ending::{Ending, is_settled};
-use super::fact::{Fact, Message};
+use super::fact::{Fact, LatestWrite, Message};
 use super::keys::WatchedKeys;
 use super::moment::running;
 use super::requests::Request;
 use super::step_draft::{Rank, StepDraft};
 use super::step_list::{ChosenStep, StepId};
 use super::{
-    Followed, StepSelector, actions, first_failures, next_experiments, reaction_time, repairs, tour,
+    Followed, StepSelector, actions, answers, first_failures, next_experiments, reaction_time,
+    repairs, tour,
 };
 use crate::cluster::key::Key;
 use crate::explain::actions::label;
 use crate::explain::sentence;
 use crate::frame::stage::Recent;
 use crate::model::{
-    KeyName, NextExperiment, RepairView, SequelView, StoryStepView, TourOffer, TourView,
+    KeyName, NextExperiment, RepairView, SequelView, StepSnapshot, StoryStepView, TourOffer,
+    TourSubject, TourView,
 };
 use flotilla_sim::World;
 use flotilla_sim::internal::{Action, Prevents};
@@ -66,6 +68,9 @@ struct FinalState {
     open: Vec<Fact>,
     expiry: Option<Fact>,
     tour: Vec<TourOffer>,
+    latest_write: Option<LatestWrite>,
+    /// The snapshot that a cache with wrong data has come from, if any.
+    trusted: Option<StepSnapshot>,
     failed_checks: Vec<Fact>,
     experiments: Vec<NextExperiment>,
 }
@@ -87,7 +92,7 @@ pub(super) struct Outline {
     pub ending: Vec<Fact>,
     repairs: Vec<RepairView>,
     needs_rescue: bool,
-    tour: Vec<TourOffer>,
+    tour: TourView,
     can_continue: bool,
     experiments: Vec<NextExperiment>,
 }
@@ -247,21 +252,27 @@ impl Walkthrough {
             at: violation.time,
         });
 
+        let ending = Ending::of(world);
+        let mut caches = ending.caches.iter();
+
         FinalState {
             time: world.now(),
             is_settled: false,
-            ending: Ending::of(world),
+            trusted: caches.find_map(|fact| StepSnapshot::of_fact(world, fact)),
+            ending,
             repairs: repairs::all(world),
             open: requests.chain(messages.map(Fact::IsInFlight)).collect(),
             expiry: self.keys.next_expiry(world),
             tour: tour::offers(world),
+            latest_write: answers::latest_write(world, &self.selector.followed),
             failed_checks: failed_checks.collect(),
             experiments: next_experiments::offered(world),
         }
     }
 
-    /// Returns the steps with their ending, or `None` until looking ahead is done.
-    pub(super) fn outline(&self) -> Option<Outline> {
+    /// Returns the steps with their ending, or `None` until looking ahead is done. They are told as
+    /// the answer to `question`, if they are one.
+    pub(super) fn outline(&self, question: Option<TourSubject>) -> Option<Outline> {
         let stop = self.stop?;
         let mut steps = self.selector.steps.all().to_vec();
         tour::summarize_missed_write(&mut steps);
@@ -276,21 +287,43 @@ impl Walkthrough {
         let is_waiting = self.selector.watched.requests.iter().any(Request::is_busy);
         let mut ending = self.ending_facts(end, stop, &steps);
 
+        let world = self.selector.world();
+        let shown = tour::shown(world, &steps);
+        let answer = question.and_then(|question| {
+            let write = end.latest_write.as_ref()?;
+            let is_bug = question == TourSubject::SkippedWrite;
+            if !end.is_settled || !end.open.is_empty() || end.failed_checks.is_empty() == is_bug {
+                return None;
+            }
+            answers::tell(question, world, &steps, write, end.time)
+        });
+
         // An ending without bad news shares the last step, if that has the same moment.
         let id = StepId::after(&steps, end.time);
         let shares_last_step = id.position > 0 && end.is_settled && end.failed_checks.is_empty();
-        if !shares_last_step {
-            steps.push(ChosenStep::without_event(
-                StepDraft::new(ending.remove(0)),
-                id,
-            ));
+        if let Some(told) = answer {
+            steps = told;
+            ending.clear();
+        } else if !shares_last_step {
+            let draft = StepDraft::new(ending.remove(0));
+            let last = ChosenStep::without_event(draft, id);
+            steps.push(last.with_snapshot(end.trusted.clone()));
         }
+
+        let answered_for = steps.last().and_then(|last| match &last.draft.headline {
+            Fact::Answers(answer) => Some(answer.server.0),
+            _ => None,
+        });
         Some(Outline {
             steps,
             ending,
             repairs: end.repairs.clone(),
             needs_rescue: end.ending.needs_rescue,
-            tour: end.tour.clone(),
+            tour: TourView {
+                shown,
+                offers: end.tour.clone(),
+                answered_for,
+            },
             can_continue: matches!(stop, Stop::Bound) || is_waiting,
             experiments: end.experiments.clone(),
         })
@@ -331,8 +364,8 @@ impl Walkthrough {
     }
 
     /// Renders the walkthrough, or returns `None` until looking ahead is done.
-    pub fn view(&self) -> Option<SequelView> {
-        let outline = self.outline()?;
+    pub fn view(&self, question: Option<TourSubject>) -> Option<SequelView> {
+        let outline = self.outline(question)?;
         let (last, earlier) = outline.steps.split_last()?;
         let mut steps = Vec::from_iter(earlier.iter().map(|step| step.view(&[])));
         steps.push(last.view(&outline.ending));
@@ -348,10 +381,7 @@ impl Walkthrough {
             needs_rescue: outline.needs_rescue,
             has_open_request: requests.any(|request| !request.is_adopted()),
             can_continue: outline.can_continue,
-            tour: TourView {
-                shown: tour::shown(self.selector.world(), &outline.steps),
-                offers: outline.tour,
-            },
+            tour: outline.tour,
         })
     }
 

@@ -7,7 +7,8 @@
 mod elections;
 mod logs;
 
-use super::fact::Fact;
+use super::fact::{Fact, ServerState};
+use super::moment::running;
 use super::step_draft::{Rank, StepDraft};
 use super::{Moment, actions};
 use crate::explain::membership::on_hold;
@@ -15,6 +16,7 @@ use crate::explain::weight;
 use crate::model::Weight;
 use flotilla_raft::ClockJump;
 use flotilla_raft::internal::Event;
+use flotilla_replica::Replica;
 use flotilla_replica::internal::Event as ReplicaEvent;
 use flotilla_sim::Place;
 use flotilla_sim::internal::{SimEvent, SimEventKind};
@@ -32,6 +34,21 @@ pub(super) fn drafts(moment: &Moment) -> Vec<StepDraft> {
     }
     drafts.extend(logs::caught_up(moment));
     drafts
+}
+
+/// Explains a second crown on the stage, if `headline` is about a new leader.
+pub(super) fn deposed_leaders(moment: &Moment, headline: &Fact) -> Vec<Fact> {
+    if !matches!(headline, Fact::Wins { .. } | Fact::CommitsFirst { .. }) {
+        return Vec::new();
+    }
+    let state = ServerState::BelievesItLeads;
+    let servers = running(moment.world).map(Replica::id);
+    let deposed = servers.filter(|server| moment.state(*server) == Some(state));
+    let mut facts = Vec::from_iter(deposed.map(|server| Fact::Is { server, state }));
+    if !facts.is_empty() {
+        facts.push(Fact::Rule("Without a majority, a leader can't commit"));
+    }
+    facts
 }
 
 /// Tells whether a fact says that an injected bug or a custom rule has departed from Raft.

@@ -5,7 +5,7 @@
 //! a server or a state into a step.
 
 use crate::cluster::connectivity::NoWinner;
-use crate::model::{KeyName, RecoveryPhase};
+use crate::model::{KeyName, RecoveryPhase, TourSubject};
 use flotilla_cache::internal::RemovalReason;
 use flotilla_check::internal::Check;
 use flotilla_replica::ClientId;
@@ -421,6 +421,38 @@ pub enum Fact {
     Lasts(Duration),
     /// Looking ahead has stopped at this time, although more may follow.
     LookAheadEnds(Instant),
+    /// The run has answered a question of the tour.
+    Answers(Box<TourAnswer>),
+}
+
+/// The outcome of one of the tour's experiments.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct TourAnswer {
+    pub question: TourSubject,
+    /// The server that the experiment is about, such as the one that has crashed or caught up.
+    pub server: NodeId,
+    pub write: LatestWrite,
+}
+
+/// What has become of the visitor's latest `SET`.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct LatestWrite {
+    pub key: KeyName,
+    pub value: String,
+    pub index: Index,
+    pub leader: NodeId,
+    /// The servers whose caches have the write. These are all that run, except `skipped_by`.
+    pub holders: Vec<NodeId>,
+    pub skipped_by: Option<SkippingServer>,
+}
+
+/// A server that claims to have applied a write, and has not.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct SkippingServer {
+    pub server: NodeId,
+    pub claims: Index,
+    /// What its cache has for the write's key.
+    pub value: Option<String>,
 }
 
 /// A fact with the moment at which it is true.

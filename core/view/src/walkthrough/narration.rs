@@ -2,7 +2,8 @@
 //! claim more than the fact does.
 //!
 //! This file has the one complete list of cases. Longer texts are in `servers.rs`, `requests.rs`,
-//! `messages.rs` and `ending.rs`, and `events.rs` adds to the captions of events.
+//! `messages.rs` and `ending.rs`, and `events.rs` adds to the captions of events. `tour.rs` has the
+//! tour's own words.
 
 mod ending;
 mod events;
@@ -10,6 +11,7 @@ mod faults;
 mod messages;
 mod requests;
 mod servers;
+pub(super) mod tour;
 
 use super::fact::{Entries, Fact};
 use crate::explain::{self, Explanation, count, ends_at, explain, list, sentence, span};
@@ -320,8 +322,7 @@ impl Fact {
             Fact::Compacts { server, first } => Words::new(
                 format!("{server} drops old entries"),
                 format!(
-                    "Its snapshot is stored, and takes their place. A log may keep some that the \
-                     snapshot covers, for slow followers. This one now begins at {first}."
+                    "Its snapshot is stored, and takes their place. Its log now begins at {first}."
                 ),
             ),
             Fact::HasCaughtUp { server, applied } => Words::new(
@@ -559,6 +560,7 @@ impl Fact {
                 "The steps look no further than {}",
                 clock_time(*time)
             )),
+            Fact::Answers(answer) => tour::answer(answer),
         }
     }
 }

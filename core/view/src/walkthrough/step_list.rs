@@ -3,7 +3,7 @@
 //! moment is one step of the simulator.
 
 use super::fact::{Claim, CommitCause, Content, Fact};
-use super::narration::{Words, paragraph};
+use super::narration::{Words, paragraph, tour};
 use super::step_draft::{Rank, StepDraft};
 use super::subject::{Announced, Arrivals};
 use super::{Moment, events, reaction_time};
@@ -11,7 +11,9 @@ use crate::decision::evidence::evidence_at;
 use crate::events::views;
 use crate::explain::list;
 use crate::frame::messages;
-use crate::model::{EventView, Evidence, MessageState, StepSubject, StoryStepView};
+use crate::model::{
+    EventView, Evidence, MessageState, StepSnapshot, StepSubject, StoryStepView, TourSubject,
+};
 use core::cmp::Reverse;
 use flotilla_sim::{Address, InFlight, StoryStep};
 use flotilla_types::{Duration, Index, Instant, NodeId};
@@ -35,13 +37,16 @@ pub(crate) struct StepId {
 pub(super) struct ChosenStep {
     pub id: StepId,
     pub draft: StepDraft,
+    /// The tour's question that it serves, if any. It then has the tour's words.
+    pub question: Option<TourSubject>,
     /// The headlines of the earlier, similar drafts that share this step.
     similar: Vec<Claim>,
     /// The first later occurrences of the headline.
     repetitions: Vec<Claim>,
     event: Option<EventView>,
     evidence: Option<Evidence>,
-    /// The step's messages and removed entries, which come from the run and not from its facts.
+    /// The step's messages, removed entries and snapshot, which come from the run and not from its
+    /// facts.
     data: StepSubject,
     /// The messages of its headlines that have not left yet.
     awaited: Vec<Announced>,
@@ -132,6 +137,7 @@ impl StepList {
             step.evidence = evidence_at(moment.earlier.clone(), event);
         }
         step.data.add_removed(moment.earlier, moment.step);
+        step.data.snapshot = StepSnapshot::of_fact(moment.world, &step.draft.headline);
         self.add_round_trip(moment, &mut step);
 
         let raft = &moment.world.current_scenario().server.raft;
@@ -365,6 +371,7 @@ impl ChosenStep {
         ChosenStep {
             id,
             draft,
+            question: None,
             similar: Vec::new(),
             repetitions: Vec::new(),
             event: None,
@@ -372,6 +379,15 @@ impl ChosenStep {
             data: StepSubject::default(),
             awaited: Vec::new(),
         }
+    }
+
+    pub fn snapshot(&self) -> Option<StepSnapshot> {
+        self.data.snapshot.clone()
+    }
+
+    pub fn with_snapshot(mut self, snapshot: Option<StepSnapshot>) -> ChosenStep {
+        self.data.snapshot = snapshot;
+        self
     }
 
     /// Adds the awaited messages that leave at this moment.
@@ -483,8 +499,13 @@ impl ChosenStep {
         sentences.push(repeats.into());
         sentences.extend(ending.iter().map(Fact::sentences));
 
+        let of_tour = self
+            .question
+            .and_then(|question| tour::step_text(question, &self.draft.headline));
+        let text = of_tour.unwrap_or_else(|| paragraph(sentences));
+
         let at = self.id.time.since(Instant::ZERO);
-        let mut step = StoryStep::at_moment(at, &title, &paragraph(sentences));
+        let mut step = StoryStep::at_moment(at, &title, &text);
         let mut subject = StepSubject::of(
             self.headlines()
                 .chain(mentions)

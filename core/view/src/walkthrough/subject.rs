@@ -1,9 +1,11 @@
 //! Says what a step is about, so that the drawing can show it. This file reads a generated step's
 //! facts, `story.rs` reads a story's words, and `data.rs` adds what moves in either.
-//! `round_trip.rs` adds the messages that have led to a request's step.
+//! `round_trip.rs` adds the messages that have led to a request's step, and `snapshots.rs` the
+//! snapshot.
 
 mod data;
 mod round_trip;
+mod snapshots;
 mod story;
 
 pub(super) use data::Announced;
@@ -14,7 +16,7 @@ use super::fact::{
     Asked, CommitCause, Content, ElectionCause, Entries, Fact, Message, Progress, StepDownCause,
 };
 use crate::explain::actions::place_and_marker;
-use crate::model::{KeyName, NeededEntry, RecoveryStage, StepSubject};
+use crate::model::{KeyName, NeededEntry, RecoveryStage, StepSubject, TourSubject};
 use flotilla_raft::internal::Event as RaftEvent;
 use flotilla_replica::ClientId;
 use flotilla_replica::internal::Event;
@@ -47,7 +49,7 @@ impl StepSubject {
         subject
     }
 
-    /// Adds another subject's messages and removed entries, with its servers and clients.
+    /// Adds another subject's messages, removed entries and snapshot, with its servers and clients.
     pub(super) fn add_data(&mut self, other: &StepSubject) {
         for server in &other.servers {
             include(&mut self.servers, *server);
@@ -57,6 +59,7 @@ impl StepSubject {
         }
         self.messages.extend_from_slice(&other.messages);
         self.removed.extend_from_slice(&other.removed);
+        self.snapshot = self.snapshot.take().or_else(|| other.snapshot.clone());
     }
 
     /// Names the servers, clients and entries as a story marks them: `n1`, `c1`, `entry 4`.
@@ -214,12 +217,15 @@ impl StepSubject {
             Fact::Retries {
                 request, message, ..
             } => self.message(message).keys_of(request),
-            Fact::IsOpen { request, progress } => match progress {
-                Progress::Logged { entry, .. } | Progress::Committed(entry) => {
-                    self.client(request.client).entry(entry.index)
+            Fact::IsOpen { request, progress } => {
+                self.client(request.client).command_of(request);
+                match progress {
+                    Progress::Logged { entry, .. } | Progress::Committed(entry) => {
+                        self.entry(entry.index)
+                    }
+                    Progress::Unanswered | Progress::Blocked => self,
                 }
-                Progress::Unanswered | Progress::Blocked => self.client(request.client),
-            },
+            }
 
             Fact::Commits {
                 leader,
@@ -273,6 +279,18 @@ impl StepSubject {
             Fact::WrongData {
                 server, other, key, ..
             } => self.server(*server).server(*other).key(key),
+            Fact::Answers(answer) => {
+                let write = &answer.write;
+                self.servers(&write.holders).key(&write.key);
+                self.servers(&Vec::from_iter(
+                    write.skipped_by.iter().map(|wrong| wrong.server),
+                ));
+                match answer.question {
+                    // A snapshot has replaced the write's entry.
+                    TourSubject::CatchUpBySnapshot | TourSubject::ForeignSnapshot => self,
+                    _ => self.entry(write.index),
+                }
+            }
         }
     }
 
@@ -351,7 +369,12 @@ impl StepSubject {
     }
 
     fn keys_of(&mut self, request: &Asked) -> &mut StepSubject {
-        self.keys(&request.keys)
+        self.command_of(request).keys(&request.keys)
+    }
+
+    fn command_of(&mut self, request: &Asked) -> &mut StepSubject {
+        include(&mut self.commands, request.command.clone());
+        self
     }
 }
 

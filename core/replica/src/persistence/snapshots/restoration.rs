@@ -133,6 +133,13 @@ pub(crate) fn restore_file(
     Ok(restored)
 }
 
+/// Decodes the cache in a snapshot of any cluster, to show its keys.
+#[must_use]
+pub fn cache_in_snapshot(config: &Config, data: &Rope) -> Option<Cache> {
+    let (_, start) = codec::snapshot_head(data)?;
+    CacheDecoder::new(config, start).finish(data).ok()
+}
+
 /// Reads a whole snapshot.
 pub(crate) fn restore(
     config: &Config,

@@ -76,7 +76,7 @@ fn foreign_cache(world: &World, node: &Node, replica: &Replica) -> Option<LogRow
         kind: LogRowKind::Cache,
         bars: vec![BarView::foreign(covers.index, "snapshot", owner)],
         applied: Some(covers.index.0),
-        note: failed_read(world, node).unwrap_or_else(|| "no key of this cluster".into()),
+        note: failed_read(world, node).unwrap_or_else(|| "another cluster's data".into()),
         tone: Tone::Bad,
         ..LogRow::default()
     })

@@ -203,7 +203,7 @@ fn on_a_branch_that_trusts_the_snapshot_every_entry_is_skipped() {
     session.run_until_stop(END, CAUGHT_UP, u64::MAX);
     expect![[r#"
         Own: (Skipped 1-12 t1) |12 Bad "12 stored, none applied"
-        Cache: [Foreign 1-1012 snapshot of cluster 1fa2] ^1012 Bad "no key of this cluster"
+        Cache: [Foreign 1-1012 snapshot of cluster 1fa2] ^1012 Bad "another cluster's data"
     "#]]
     .assert_eq(&rows(&mut session, 3));
     let phases = recovery(&mut session).expect("it still runs").phases;
@@ -212,7 +212,7 @@ fn on_a_branch_that_trusts_the_snapshot_every_entry_is_skipped() {
         .map(|phase| phase.caption + "\n")
         .collect();
     expect![[r#"
-        n3 finds one log file and a snapshot to entry 1012.
+        n3 finds a log and a snapshot to entry 1012.
         n3 doesn't notice that a snapshot belongs to another cluster.
         n3 trusts the snapshot. This is the injected bug.
         n3 stores the new entries and applies none of them.

@@ -50,7 +50,7 @@ fn done(replica: &Replica, was_on_hold: bool, trusted: bool) -> (String, String)
             format!("{node} stores the new entries and applies none of them."),
             format!(
                 "Entry {commit} is committed, but {node} believes that it has applied {applied}. A read \
-                 from {node} finds no key of this cluster."
+                 from {node} finds none of this cluster's writes."
             ),
         ),
         (true, _) => (

@@ -57,6 +57,7 @@ fn in_a_line(evidence: &Evidence) -> String {
             EvidenceLook::Compared => format!(" [{}/{}]", cell.index, cell.term),
             EvidenceLook::Earlier => format!(" {}/{}", cell.index, cell.term),
             EvidenceLook::Removed => format!(" ~{}/{}~", cell.index, cell.term),
+            EvidenceLook::InSnapshot => format!(" ({})", cell.index),
             EvidenceLook::Awaited | EvidenceLook::Absent => " -".into(),
         });
         format!("{}{} {}", row.name, String::from_iter(cells), row.note)
@@ -86,6 +87,10 @@ fn named(subject: &StepSubject) -> String {
             .iter()
             .map(|entry| format!("(needs {})", entry.index)),
     );
+    names.extend(subject.snapshot.iter().map(|snapshot| {
+        let (server, last) = (snapshot.server, snapshot.last);
+        format!("n{server}'s snapshot to {last} {:?}", snapshot.role)
+    }));
     let removed = subject.removed.iter().flat_map(|removed| &removed.entries);
     names.extend(removed.map(|group| format!("(removes {} to {})", group.first, group.last)));
     names.join(" ")

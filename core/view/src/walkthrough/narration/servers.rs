@@ -16,7 +16,7 @@ pub(super) fn state(server: NodeId, state: ServerState) -> Words {
         ServerState::Paused => format!("{server} is paused"),
         ServerState::Leads => format!("{server} leads"),
         ServerState::BelievesItLeads => {
-            format!("{server} believes that it leads, but a later term has begun")
+            format!("{server} still believes that it leads, but a later term has begun")
         }
         ServerState::Follows(leader) => format!("{server} believes that {leader} leads"),
         ServerState::KnowsNoLeader => format!("{server} knows no leader"),
@@ -44,8 +44,8 @@ pub(super) fn awaited_commit(server: NodeId, entries: Entries) -> Words {
         ("they are", "them")
     };
     Words::new(
-        format!("{server} has {entries}, but must learn whether {they_are} committed"),
-        format!("Until then, its cache doesn't reflect {them}."),
+        format!("{server} has {entries}, but its disk doesn't say that {they_are} committed"),
+        format!("It applies {them} only when a leader says so."),
     )
 }
 
@@ -60,7 +60,7 @@ pub(super) fn recovery(server: NodeId, stage: usize, phase: &RecoveryPhase) -> W
 /// Completes "So n2 …" for a server that has timed out.
 fn campaign(is_pre_vote: bool) -> &'static str {
     if is_pre_vote {
-        "asks the others whether they would vote for it. This pre-vote binds no server."
+        "asks the others whether they would vote for it. This trial is called a pre-vote."
     } else {
         "moves to the next term, votes for itself, and asks for votes."
     }

@@ -2,7 +2,7 @@
 
 use crate::cluster::key::Key;
 use crate::frame::messages::heartbeat_news;
-use crate::model::{NeededEntry, StepSubject};
+use crate::model::{NeededEntry, StepSnapshot, StepSubject};
 use crate::walkthrough::moment::{compacted_next, running};
 use flotilla_raft::{AppendOutcome, Message};
 use flotilla_replica::{ClientId, Replica};
@@ -52,6 +52,9 @@ impl StepSubject {
         subject.add_removals(scene);
         if subject.removed.is_empty() {
             subject.add_traffic(scene);
+        }
+        if words.contains(&"snapshot") {
+            subject.add_snapshot(scene);
         }
         if subject.servers.is_empty() || words.iter().any(|word| GROUPS.contains(word)) {
             for node in scene.world.nodes() {
@@ -117,6 +120,29 @@ impl StepSubject {
         {
             self.add_removed(scene.earlier, &step);
         }
+    }
+
+    /// Adds the snapshot of a named server, unless a message carries it: the one of the latest
+    /// event since the step before, or else the first that there is.
+    fn add_snapshot(&mut self, scene: &Scene) {
+        if self.messages.iter().any(|sent| sent.snapshot.is_some()) {
+            return;
+        }
+
+        let mut latest = None;
+        let mut world = scene.earlier.clone();
+        while world.steps() < scene.world.steps()
+            && let Some(step) = world.take_step()
+        {
+            let events = step.events.iter();
+            let mut found = events.filter_map(|event| StepSnapshot::of_event(&world, event));
+            let of_named = found.find(|snapshot| self.servers.contains(&snapshot.server));
+            latest = of_named.or(latest);
+        }
+
+        let mut named = self.servers.iter().map(|id| NodeId(*id));
+        self.snapshot =
+            latest.or_else(|| named.find_map(|id| StepSnapshot::of_server(scene.world, id)));
     }
 
     /// Adds the messages in flight that the step is about: those that its event has sent, or else

@@ -282,6 +282,18 @@ fn moving_data(subject: &StepSubject) -> Vec<String> {
             view.from, view.to, view.label
         ));
     }
+    if let Some(snapshot) = &subject.snapshot {
+        let values = snapshot.values.iter();
+        let values = Vec::from_iter(values.map(|(key, value)| format!("{} = {value}", key.name)));
+        let foreign = if snapshot.is_foreign { "foreign " } else { "" };
+        lines.push(format!(
+            "  [n{}'s {foreign}snapshot to {}: {}] {:?}",
+            snapshot.server,
+            snapshot.last,
+            values.join(", "),
+            snapshot.role
+        ));
+    }
     for needed in &subject.needed {
         lines.push(format!("  [n{} needs {}]", needed.server, needed.index));
     }

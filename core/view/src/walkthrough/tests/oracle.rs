@@ -3,6 +3,7 @@
 //! The oracle reads only the simulator's state, messages and events, and shares no code with the
 //! narrator. [`is_true`] has an arm for every kind of fact.
 
+mod answers;
 mod faults;
 pub(super) mod picture;
 mod scene;
@@ -768,6 +769,7 @@ fn is_true(fact: &Fact, scene: &Scene) -> Option<bool> {
                 !scene.is_paused(*leader) && scene.is_majority(*leader, &supporters)?;
             scene.leads(*leader) && can_commit == *has_majority
         }
+        Fact::Answers(answer) => answers::is_true(answer, scene)?,
         Fact::HasNoLeader => !scene.running().any(|replica| scene.leads(replica.id())),
         Fact::AllAreDown => scene.running().next().is_none(),
         Fact::HaveFault { servers, fault } => servers

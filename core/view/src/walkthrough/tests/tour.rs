@@ -1,7 +1,7 @@
 //! Tests of the tour's offers, and of the first screen on which it starts.
 
 use super::cases::{idle, transcript};
-use super::visitor::Visitor;
+use super::visitor::{QUESTIONS, Visitor};
 use crate::model::{NextExperiment, TourSubject};
 use expect_test::expect_file;
 use flotilla_types::Instant;
@@ -58,32 +58,30 @@ fn carry_out(visitor: &mut Visitor, experiment: NextExperiment, pet: &str) {
     };
 }
 
-/// Takes the tour, and returns its text. Each experiment must show its own subject and no other.
+/// Takes the tour, and returns its text. Each experiment must answer its own question, and show no
+/// other subject.
 fn take_tour(scenario: &str) -> String {
     let mut visitor = first_screen(scenario);
-    carry_out(&mut visitor, NextExperiment::Write, "cat");
-    let mut view = visitor.steps();
-    let mut text = transcript(&view);
-    assert_eq!(view.tour.shown, [TourSubject::Replication]);
+    let mut experiment = NextExperiment::Write;
+    let mut texts = Vec::new();
 
-    for (subject, pet) in [
-        (TourSubject::LeaderCrash, ""),
-        (TourSubject::CatchUpByEntries, "dog"),
-        (TourSubject::CatchUpBySnapshot, "fish"),
-        (TourSubject::ForeignSnapshot, ""),
-        (TourSubject::SkippedWrite, "owl"),
-    ] {
-        let offer = view
-            .tour
-            .offers
-            .iter()
-            .find(|offer| offer.subject == subject);
-        carry_out(visitor.finish(), offer.expect("an offer").experiment, pet);
-        view = visitor.steps();
-        text = format!("{text}\n{}", transcript(&view));
-        assert_eq!(view.tour.shown, [subject], "{text}");
+    let pets = ["cat", "", "dog", "fish", "", "owl"];
+    for (at, (question, pet)) in QUESTIONS.into_iter().zip(pets).enumerate() {
+        carry_out(&mut visitor, experiment, pet);
+        visitor.finish();
+        let view = visitor.session.sequel_for(Some(question)).expect("steps");
+        let text = transcript(&view);
+        assert_eq!(view.tour.shown, [question], "{text}");
+        assert!(view.tour.answered_for.is_some(), "{text}");
+        texts.push(text);
+
+        if let Some(next) = QUESTIONS.get(at + 1) {
+            let mut offers = view.tour.offers.iter();
+            let offer = offers.find(|offer| offer.subject == *next);
+            experiment = offer.expect("an offer").experiment;
+        }
     }
-    text
+    texts.join("\n")
 }
 
 #[test]
@@ -94,7 +92,30 @@ fn the_tour_has_true_steps_in_these_words() {
 #[test]
 fn the_tour_outruns_the_trailing_entries_of_a_log() {
     let text = take_tour(&FIRST_SCREEN.replace("trailing_entries = 0", "trailing_entries = 16"));
-    assert!(text.contains("c2 sets 17 keys"), "{text}");
+    assert!(text.contains("So pet is dog in all three caches"), "{text}");
+}
+
+#[test]
+fn five_servers_answer_the_same_questions() {
+    let text = take_tour(&FIRST_SCREEN.replace("nodes = 3", "nodes = 5"));
+    assert!(text.contains("So pet is fish in all five caches"), "{text}");
+}
+
+#[test]
+fn a_detour_that_makes_the_answer_untrue_gets_the_usual_ending() {
+    let crash = "'crash', node = 1";
+    for detour in [
+        "'delete', client = 2, key = 'pet'",
+        "'put', client = 2, key = 'pet', value = 'dog'",
+        "'crash', node = 2",
+    ] {
+        let mut visitor = first_screen(FIRST_SCREEN);
+        carry_out(&mut visitor, NextExperiment::Write, "cat");
+        let usual = visitor.finish().act(crash).also(detour).steps();
+
+        let told = visitor.session.sequel_for(Some(TourSubject::LeaderCrash));
+        assert_eq!(told, Some(usual), "{detour}");
+    }
 }
 
 #[test]

@@ -2,7 +2,7 @@
 //! the visitor opens.
 
 use super::oracle;
-use crate::model::{RepairView, SequelView};
+use crate::model::{RepairView, SequelView, TourSubject};
 use crate::session::Session;
 use crate::walkthrough::fact::Claim;
 use flotilla_sim::internal::{Action, Scenario};
@@ -10,6 +10,15 @@ use flotilla_sim::{InFlight, World};
 use flotilla_types::internal::HEADER;
 use flotilla_types::{Duration, Instant};
 use std::sync::Arc;
+
+pub(super) const QUESTIONS: [TourSubject; 6] = [
+    TourSubject::Replication,
+    TourSubject::LeaderCrash,
+    TourSubject::CatchUpByEntries,
+    TourSubject::CatchUpBySnapshot,
+    TourSubject::ForeignSnapshot,
+    TourSubject::SkippedWrite,
+];
 
 pub(super) struct Visitor {
     pub session: Session,
@@ -102,7 +111,7 @@ impl Visitor {
     pub fn look_ahead(&mut self) -> SequelView {
         while !self.session.look_ahead(1_000) {}
         let walkthrough = self.session.walkthrough().expect("steps");
-        let outline = walkthrough.outline().expect("it is done");
+        let outline = walkthrough.outline(None).expect("it is done");
         let steps = &outline.steps;
         assert!(steps.is_sorted_by(|one, next| one.id < next.id));
 
@@ -111,7 +120,13 @@ impl Visitor {
             time: span[1],
             fact,
         });
-        let claims = Vec::from_iter(steps.iter().flat_map(|step| step.claims()).chain(ending));
+        let mut claims = Vec::from_iter(steps.iter().flat_map(|step| step.claims()).chain(ending));
+
+        // Whatever the visitor did, an answer to one of the tour's questions must be true too.
+        for question in QUESTIONS {
+            let told = walkthrough.outline(Some(question)).expect("it is done");
+            claims.extend(told.steps.last().expect("a step").claims());
+        }
 
         let scenario = Arc::clone(self.world().current_scenario());
         let view = self.session.sequel().expect("steps");

@@ -411,6 +411,14 @@ impl Past {
         })
     }
 
+    /// Returns when a server last had an event of this kind.
+    pub fn latest(&self, server: NodeId, is_wanted: fn(&SimEventKind) -> bool) -> Option<Instant> {
+        let mut events = self.events.iter().rev();
+        let found =
+            events.find(|(_, event)| event.place == Place::Node(server) && is_wanted(&event.kind));
+        found.map(|(time, _)| *time)
+    }
+
     /// Returns when the client has last been given this command, or has begun it.
     pub fn sent_at(&self, request: &Asked) -> Option<Instant> {
         let given = self.actions.iter().filter(|(_, action)| match action {
