@@ -36,7 +36,7 @@ export default defineConfig({
           groups: [
             {
               name: 'early',
-              test: /src[\\/](engine[\\/](download|start)|ui[\\/](keyboard|translation))\.ts|preload-helper/,
+              test: /src[\\/](engine[\\/](download|start)|ui[\\/](keyboard|translation)|features[\\/]learn[\\/]first-card)\.ts|preload-helper/,
             },
             { name: 'stores', test: /src[\\/]app[\\/]page\.svelte\.ts|FittedStage/ },
           ],

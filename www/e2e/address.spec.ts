@@ -3,12 +3,12 @@
  * the page.
  */
 import type { Page } from '@playwright/test';
-import { FIRST_STORIES } from '../src/state/stories/catalogue';
 import {
   atStep,
   command,
   drop,
   expect,
+  FIRST_STORIES,
   FIRST_VISIT,
   home,
   isolatedTest,

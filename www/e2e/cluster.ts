@@ -405,3 +405,11 @@ export async function requestForm(page: Page): Promise<void> {
   await page.keyboard.press('Shift+1');
   await panel(page).getByRole('button', { name: 'Request', exact: true }).click();
 }
+
+/** The stories that the first card links to. */
+export const FIRST_STORIES = [
+  { id: 'story-write', name: 'A write is replicated' },
+  { id: 'story-crash', name: 'The leader crashes' },
+  { id: 'story-catch-up', name: 'A follower catches up' },
+  { id: 'story-reconcile', name: 'A snapshot is reconciled' },
+];

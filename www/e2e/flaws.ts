@@ -13,10 +13,10 @@ export function findFlaws(): string[] {
   const CIRCLES = '[data-node] > :is(.leader, .body, .gone, .non-voter)';
   const BOXES = `[data-node] :is(.crown, .badge), [data-fault-badge] > rect, [data-chip] .reach,
     [data-cache] > .frame, [data-client] > .box, [data-recovery-disk] > .card, [data-part] > rect,
-    [data-note] > .frame, main [data-figure]:not([data-panel] *), .switch, .offer, .caption button`;
+    [data-snapshot-card] > .frame, [data-note] > .frame, main [data-figure]:not([data-panel] *), .switch, .offer, .caption button`;
   /** The things whose own parts may overlap. */
   const OWNERS = `[data-node], [data-chip], [data-cache], [data-client], [data-recovery-disk],
-    [data-part], [data-note], [data-figure], .switch, .offer, .caption button`;
+    [data-snapshot-card], [data-part], [data-note], [data-figure], .switch, .offer, .caption button`;
   /** Notices and tips float above the page, and a progress bar repeats its label in another color. */
   const IGNORED = '.visually-hidden, .notice, .toast, svg.arrived, [role="tooltip"]';
 
@@ -149,7 +149,7 @@ export function findFlaws(): string[] {
 }
 
 /** Describes what a step is about, but the page mutes, covers or leaves out. It runs in the page. */
-export function findHidden({ servers, entries, keys, needed }: StepSubject): string[] {
+export function findHidden({ servers, entries, keys, needed, snapshot }: StepSubject): string[] {
   const isUncovered = (element: Element): boolean => {
     const { x, y, width, height } = element.getBoundingClientRect();
     return element.contains(document.elementFromPoint(x + width / 2, y + height / 2));
@@ -160,7 +160,13 @@ export function findHidden({ servers, entries, keys, needed }: StepSubject): str
     ...entries.map((index) => `[data-entry="${index}"]:not(.folded), [data-snapshot="${index}"]`),
     ...needed.map(({ index }) => `[data-needed="${index}"]`),
   ];
-  return wanted
-    .filter((selector) => ![...document.querySelectorAll(selector)].some(isUncovered))
-    .map((selector) => `${selector} is hidden`);
+  const hidden = wanted.filter(
+    (selector) => ![...document.querySelectorAll(selector)].some(isUncovered),
+  );
+
+  // The card lets clicks through, and `findFlaws` reports what covers it.
+  const card = document.querySelector(`[data-snapshot-card="${snapshot?.role}"]`);
+  const newestValue = snapshot?.values[0]?.[1] ?? '';
+  if (snapshot && !card?.textContent?.includes(newestValue)) hidden.push('the snapshot');
+  return hidden.map((selector) => `${selector} is hidden`);
 }

@@ -4,8 +4,10 @@
  */
 import { readdirSync, readFileSync } from 'node:fs';
 import type { Page } from '@playwright/test';
-import type { StepSubject, StoryStepView } from '../src/engine/core';
+import type { StepSubject, StoryStepView, TourSubject } from '../src/engine/core';
+import { SUBJECTS } from '../src/state/tour/subjects';
 import {
+  atStep,
   choose,
   drop,
   expect,
@@ -20,7 +22,9 @@ import {
 } from './cluster';
 import { findFlaws, findHidden } from './flaws';
 
-declare const flotilla: { ask: (method: 'sequel') => Promise<{ steps: StoryStepView[] }> };
+declare const flotilla: {
+  ask: (method: 'sequelFor', question: TourSubject) => Promise<{ steps: StoryStepView[] }>;
+};
 
 const CHECKS_ALL = process.env.FLOTILLA_GEOMETRY === 'all';
 const LAPTOP = { width: 1280, height: 680 };
@@ -132,11 +136,12 @@ test.describe('on a first visit', () => {
     await firstScreen.check('the first screen');
 
     const tour = new Survey(page);
-    let experiment = page.getByRole('button', { name: 'Send a write' });
-    while (await page.locator('[data-tour-end]').isHidden()) {
+    let experiment = page.getByRole('button', { name: 'Start the tour' });
+    for (const question of SUBJECTS) {
       await experiment.click();
       await settled(page);
-      await tour.walk((await page.evaluate(() => flotilla.ask('sequel'))).steps);
+      const { steps } = await page.evaluate((asked) => flotilla.ask('sequelFor', asked), question);
+      await tour.walk(steps);
       experiment = page.locator('[data-tour-next]');
     }
 
@@ -144,6 +149,23 @@ test.describe('on a first visit', () => {
     expect(tour.chips.join()).toMatch(/vote for n\d.*snapshot to \d+/s);
     await page.setViewportSize(LAPTOP);
     await expect(page.locator('[data-cached]')).toHaveCount(3 * 3);
+  });
+
+  test('neither the rule nor the offers of a closed tour cover the stage', async ({ page }) => {
+    await open(page);
+    await page.getByRole('button', { name: 'Start the tour' }).click();
+    for (const _ of [2, 3, 4]) await page.locator('[data-next-step]').click();
+    await atStep(page, 4);
+    await page.getByRole('button', { name: 'Show the rule' }).click();
+    await expect(panel(page)).toContainText('fn leader_commit');
+    expect(await page.evaluate(findFlaws)).toEqual([]);
+
+    await page.keyboard.press('Escape');
+    await panel(page).getByRole('button', { name: 'Close' }).click();
+    await expect(page.getByRole('button', { name: 'Continue the tour' })).toBeVisible();
+    const survey = new Survey(page);
+    await survey.check('the offers');
+    expect(survey.flaws).toEqual([]);
   });
 });
 

@@ -43,11 +43,11 @@ async function reload(page: Page): Promise<void> {
   await settled(page);
 }
 
-/** Sends the first screen's write, and goes to its last step. */
+/** Starts the tour, and goes to the last step of its write. */
 async function write(page: Page): Promise<void> {
   await open(page);
   await expect(button(page, 'Undo')).toBeHidden();
-  await button(page, 'Send a write').click();
+  await button(page, 'Start the tour').click();
   await atStep(page, 1);
   await burst(page, () => pressKeys(page, ...Array<string>(12).fill('Enter')));
   await expect(button(page, 'Crash the leader')).toBeVisible();
@@ -76,7 +76,7 @@ test.describe('on a first visit', () => {
     await expect(heading(page)).toHaveText(/get pet/i);
     await field.clear();
     await page.keyboard.press('ControlOrMeta+z');
-    await expect(heading(page)).toHaveText('You sent SET pet cat');
+    await expect(heading(page)).toHaveText('How does a write reach the caches?');
   });
 
   test('an experiment is one undo, which returns to the earlier step after a reload', async ({
@@ -89,7 +89,7 @@ test.describe('on a first visit', () => {
       await current(page).textContent(),
     ];
     const before = await state();
-    await page.getByRole('button', { name: /another cluster's snapshot$/ }).click();
+    await button(page, 'Crash the leader').click();
     await reload(page);
     await button(page, 'Undo').click();
     expect(await state()).toEqual(before);

@@ -56,7 +56,7 @@ test.describe('a first visit', () => {
     await expect(page.getByRole('button', { name: 'Why?' })).toBeVisible();
     const { beside, on } = await controls(page);
     expect(beside).toBeLessThanOrEqual(12);
-    // Send a write, Crash the leader, four stories, the way to Home, and Why?
+    // Start the tour, Crash the leader, four stories, the way to Home, and Why?
     expect(on).toBeLessThanOrEqual(8);
   });
 });

@@ -80,7 +80,7 @@ test.describe('on the first visit', () => {
       Number(await entries.last().getAttribute('data-entry'));
     const before = await newest();
     await expect.poll(newest).toBeGreaterThan(before);
-    await expect(page.locator('.solid:visible')).toHaveText(['Send a write', 'Crash the leader']);
+    await expect(page.locator('.solid:visible')).toHaveText(['Start the tour']);
     await accessible(page);
   });
 

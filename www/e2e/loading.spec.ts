@@ -5,8 +5,9 @@
 import { readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Locator, Page } from '@playwright/test';
-import { expect, isolatedTest, server, testWithConsoleErrors } from './cluster';
+import { expect, holdBack, isolatedTest, server, testWithConsoleErrors } from './cluster';
 import { Host } from './host';
+import { boxOf } from './position';
 
 const withHost = {
   // biome-ignore lint/correctness/noEmptyPattern: Playwright reads a fixture's needs from this pattern.
@@ -86,6 +87,38 @@ test('a first visitor can read and click while the core loads', async ({ page, h
   await page.getByRole('button', { name: 'Crash the leader' }).click();
   (await held).finish();
   await expect(page.getByRole('region', { name: 'Steps after the action' })).toBeVisible();
+});
+
+for (const [width, height] of [
+  [1280, 680],
+  [390, 664],
+] as const) {
+  test(`the first card is there before the page's script, and stays put at ${width}`, async ({
+    page,
+    host,
+  }) => {
+    await page.setViewportSize({ width, height });
+    const release = await holdBack(page, /\/page-[^/]*\.js$/);
+    await page.goto(host.address, { waitUntil: 'commit' });
+    const card = page.getByRole('region', { name: 'First steps' });
+    await expect(card.getByText(/^Raft keeps/)).toBeVisible();
+    await page.evaluate(() => document.fonts.ready);
+    const early = await boxOf(card);
+
+    await release();
+    await expect(server(page, 1)).toBeVisible();
+    expect(await boxOf(card)).toEqual(early);
+  });
+}
+
+test('links, embeds and returning visitors get no first card', async ({ page, host }) => {
+  await page.route(/\/page-[^/]*\.js$/, () => undefined);
+  for (const query of ['?embed', '?scenario=story-write', '']) {
+    await page.goto(host.address + query, { waitUntil: 'commit' });
+    await expect(page.getByText('Loading Flotilla')).toBeVisible();
+    await expect(page.locator('#first-card')).toBeHidden();
+    await page.evaluate(() => localStorage.setItem('flotilla.lessons', '{"greeted":true}'));
+  }
 });
 
 test('a story that is chosen while the core loads opens when it is there', async ({

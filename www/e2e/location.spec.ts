@@ -61,7 +61,7 @@ test.describe('in a new profile', () => {
 
   test('a workload wakes the client that rests', async ({ page }) => {
     await open(page);
-    await button(page, 'Send a write').click();
+    await button(page, 'Start the tour').click();
     await atStep(page, 1);
     await command(page, 'Write 10 MB');
     await expect(page.locator('[data-cached^="big"]').first()).toBeVisible({ timeout: 60_000 });

@@ -19,7 +19,7 @@ async function goToStep(page: Page, text: string): Promise<void> {
 
 test('a step leaves out the heartbeats that it is not about', async ({ page }) => {
   await open(page);
-  await page.getByRole('button', { name: 'Send a write' }).click();
+  await command(page, 'Send a write');
 
   await goToStep(page, 'caches have applied');
 

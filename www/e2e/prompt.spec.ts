@@ -83,6 +83,12 @@ test('pasted commands lose their prompts, and a session its replies', () => {
   ])
     expect(commandsIn(`${prefix}SET a 1`), prefix).toEqual(['SET a 1']);
   expect(commandsIn('> SET a 1\r\nOK\r\n> GET a\r\n"1"\r\n>')).toEqual(['SET a 1', 'GET a']);
+  for (const shell of [
+    'ada@Mac ~ % redis-cli',
+    'PS C:\\Users\\ada> redis-cli',
+    'Last login: today',
+  ])
+    expect(commandsIn(`${shell}\n127.0.0.1:6379> SET a 1\nOK`), shell).toEqual(['SET a 1']);
   for (const line of ['XREADGROUP GROUP g c STREAMS s >', 'SET a> $ ', 'ECHO "> a"'])
     expect(commandsIn(line)).toEqual([line.trim()]);
 });
@@ -142,6 +148,23 @@ test('at level 1 the prompt asks before it raises the level', async ({ page }) =
   await expect(replies(page).last()).toContainText('CONFIG SET level 3');
   await type(page, 'CONFIG SET level 3', 'OK');
   await type(page, 'SWAPDB 0 1', 'OK');
+});
+
+test('the prompt refuses a huge paste, helps by example, and outlasts a reload', async ({
+  page,
+}) => {
+  await openSmall(page, SMALL);
+  await client(page, 1).click();
+  await page.evaluate(() => navigator.clipboard.writeText('INCR n\n'.repeat(20_000)));
+  await field(page).press('ControlOrMeta+v');
+  await expect(panel(page)).toContainText('Paste at most 100.');
+  expect(await page.evaluate(() => flotilla.toml())).not.toContain('INCR');
+
+  await enter(page, 'help');
+  await expect(panel(page)).toContainText('HELP ALL');
+  await type(page, 'SET a 1', 'OK');
+  await page.reload();
+  await expect(page.locator('[data-label]')).toHaveText('c1>');
 });
 
 test('a client waits and listens, and its connection ends with its server', async ({ page }) => {

@@ -138,11 +138,11 @@ for (const [name, arrive] of Object.entries(GUIDE)) {
 test('docs, why', async ({ browser }) => {
   const page = await browser.newPage({ ...FIRST_VISIT, reducedMotion: 'reduce' });
   await open(page);
-  await page.getByRole('button', { name: 'Send a write' }).click();
-  await page.getByRole('button', { name: 'All three caches' }).click();
+  await page.getByRole('button', { name: 'Start the tour' }).click();
+  await page.getByRole('button', { name: 'Through the log' }).click();
   await settled(page);
 
-  await command(page, 'Crash the leader');
+  await page.locator('[data-tour-next]').click();
   await page.getByRole('button', { name: 'wins, and leads' }).click();
   await settled(page);
   await page.keyboard.press('w');
@@ -185,11 +185,11 @@ test('docs, README', async ({ browser }) => {
   const page = await browser.newPage({ ...FIRST_VISIT, viewport });
   await page.clock.install();
   await open(page);
-  await page.getByRole('button', { name: 'Send a write' }).waitFor();
+  await page.getByRole('button', { name: 'Start the tour' }).waitFor();
   await pauseClock(page);
 
   const steps = [];
-  for (const name of ['Send a write', 'Crash the leader']) {
+  for (const name of ['Start the tour', 'Crash the leader']) {
     await page.getByRole('button', { name, exact: true }).last().dispatchEvent('click');
     await atStep(page, 1);
     steps.push(await recordMotion(page, STEP_TIME));

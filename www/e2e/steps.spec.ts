@@ -61,7 +61,7 @@ test.describe('a first visit', () => {
 
   test('a write, a crash, its undoing, and a story', async ({ page }) => {
     await open(page);
-    await press(page, 'Send a write');
+    await command(page, 'Send a write');
     await expect(heading(page)).toHaveText('You sent SET pet cat');
     await atStep(page, 1);
 
@@ -80,7 +80,7 @@ test.describe('a first visit', () => {
     await expect(panel(page).getByRole('button', { name: 'Send a write' })).toBeVisible();
 
     await press(page, 'Crash the leader');
-    await expect(heading(page)).toHaveText(/^You crashed/);
+    await expect(heading(page)).toHaveText('Will your write survive a crash?');
     await toLastStep(page);
     await expect(server(page, 3)).toHaveAttribute('data-state', 'leader');
     await expect(cached(page, 3, 'pet')).toHaveText('cat');

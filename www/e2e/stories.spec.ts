@@ -4,7 +4,6 @@
  */
 import type { Locator, Page } from '@playwright/test';
 import { arrangeStage } from '../src/drawing/arrangement';
-import { FIRST_STORIES } from '../src/state/stories/catalogue';
 import {
   accessibleInBothThemes,
   atStep,
@@ -12,6 +11,7 @@ import {
   card,
   command,
   expect,
+  FIRST_STORIES,
   goTo,
   home,
   isolatedTest,

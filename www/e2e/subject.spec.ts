@@ -30,20 +30,20 @@ async function press(page: Page, name: string | RegExp): Promise<void> {
 
 test("a write's round trip is drawn as chips, and the rest is muted", async ({ page }) => {
   await open(page);
-  await press(page, 'Send a write');
+  await press(page, 'Start the tour');
   await expect(chips(page)).toHaveText(['SET pet cat']);
   await expect(page.locator('[data-node].muted .name')).toHaveText(['n2', 'n3']);
   await expect(page.locator('[data-present]')).toHaveCount(0);
 
   const append = /\d+ SET pet cat/;
-  const stored = /stored \d+/;
-  for (const texts of [[append, append], [stored], [/✓ stored \d+/], ['OK']]) {
+  const storing = /storing \d+/;
+  for (const texts of [[append, append], [storing], [/✓ stored \d+/], ['OK']]) {
     await press(page, 'Next');
     await expect(chips(page)).toContainText(texts);
   }
 
   await press(page, 'Next');
-  await expect(page.locator('.written[data-cached="pet"]')).toHaveCount(3);
+  await expect(page.locator('.answer[data-cached="pet"]')).toHaveCount(3);
   await expect(page.locator('[data-more]').first()).toHaveText('1 more key');
 });
 
@@ -54,7 +54,7 @@ isolatedTest(
     await page.setViewportSize({ width: 1100, height: 680 });
     await page.clock.install();
     await open(page);
-    const send = page.getByRole('button', { name: 'Send a write' });
+    const send = page.getByRole('button', { name: 'Start the tour' });
     await send.waitFor();
     await pauseClock(page);
 
@@ -70,7 +70,7 @@ isolatedTest(
 
 test('a chip goes on from the middle of its link, and can be dropped there', async ({ page }) => {
   await open(page);
-  await press(page, 'Send a write');
+  await press(page, 'Start the tour');
   await press(page, 'Next');
   await chips(page).first().click();
   await press(page, 'Drop');
@@ -104,7 +104,7 @@ test('a click on a vote that waits for the disk goes to the moment it leaves', a
 
 test('Next never waits, an entry flies into the caches, and the focus stays', async ({ page }) => {
   await open(page);
-  await press(page, 'Send a write');
+  await press(page, 'Start the tour');
   await page.emulateMedia({ reducedMotion: 'no-preference' });
   const targets = await page.evaluateHandle(() => {
     const seen = new Set<string | undefined>();

@@ -1,6 +1,19 @@
 /** The tour's order, progress and ending. Native tests hold the words of its steps. */
 import type { Page } from '@playwright/test';
-import { cached, command, expect, FIRST_VISIT, open, settled, test } from './cluster';
+import {
+  atStep,
+  cached,
+  command,
+  drop,
+  expect,
+  FIRST_VISIT,
+  open,
+  openHome,
+  panel,
+  SMALL,
+  settled,
+  test,
+} from './cluster';
 
 declare const flotilla: { toml: () => string };
 
@@ -10,6 +23,8 @@ test.use({ ...FIRST_VISIT, reducedMotion: 'reduce', viewport: { width: 1440, hei
 const offers = (page: Page) => page.getByRole('group', { name: 'Try next' });
 const highlighted = (page: Page) => page.locator('[data-tour-next]');
 const completed = (page: Page) => page.getByRole('list', { name: 'Tour' }).locator('.done');
+const heading = (page: Page) => panel(page).getByRole('heading', { level: 2 });
+const stepTitle = (page: Page) => page.locator('[aria-current="step"] h3');
 const hasBug = (page: Page): Promise<boolean> =>
   page.evaluate(() => flotilla.toml().includes('recovery-ignores-identity'));
 
@@ -37,25 +52,32 @@ async function follow(page: Page, name: string | RegExp): Promise<number> {
 
 test('the highlighted experiments lead from a write to a skipped write @main', async ({ page }) => {
   await open(page);
-  await press(page, 'Send a write');
-  await expect(page.locator('[data-client="1"]')).toContainText('idle');
+  await press(page, 'Start the tour');
+  await expect(page.locator('[data-client]')).toHaveCount(1);
+  await expect(page.getByRole('button', { name: 'Resume run' })).toBeHidden();
   let clicks = 1 + (await finish(page));
   await expect(offers(page)).toContainText('Will your write survive a crash?');
-  for (const name of [
-    'Crash the leader',
-    'Write, then restart n1',
-    'Crash n2, write and take a snapshot',
-    "Give n2 another cluster's snapshot",
-    'Inject that bug, then write',
-  ])
+  await expect(offers(page).getByRole('button')).toHaveCount(1);
+  for (const [name, question, answer] of [
+    ['Crash the leader', 'Will your write survive a crash?', 'Yes: pet is still cat'],
+    ['Write, then restart n1', 'How does n1 get a write that it missed?', "From the leader's log"],
+    [/and take a snapshot$/, /^What if the leader drops/, 'It sends its snapshot'],
+    [/another cluster's snapshot$/, /notice a wrong snapshot/, /each file names its cluster/],
+    ['Inject that bug, then write', /trusted the snapshot/, /silently misses your write/],
+  ] as const) {
     clicks += await follow(page, name);
+    await expect(heading(page)).toHaveText(question);
+    await expect(stepTitle(page)).toHaveText(answer);
+  }
 
-  expect(clicks).toBeLessThanOrEqual(45);
+  expect(clicks).toBeLessThanOrEqual(35);
   await expect(cached(page, 1, 'pet')).toHaveText('owl');
-  await expect(cached(page, 2, 'pet')).toHaveText('no key');
+  await expect(cached(page, 2, 'pet')).toHaveText('goat');
+  await expect(page.locator('[data-snapshot-card="trusted"]')).toContainText('goat');
 
   await page.reload();
   await expect(completed(page)).toHaveCount(4);
+  await expect(stepTitle(page)).toHaveText('n2 silently misses your write');
   await expect(offers(page).getByRole('link', { name: 'Read the chapters' })).toBeVisible();
   await press(page, 'Undo');
   await expect(completed(page)).toHaveCount(3);
@@ -74,7 +96,7 @@ test('the tour counts what the visitor does by hand, and resumes after detours',
   page,
 }) => {
   await open(page);
-  await press(page, 'Send a write');
+  await press(page, 'Start the tour');
   await finish(page);
   await command(page, 'Isolate n3');
   await finish(page);
@@ -97,4 +119,48 @@ test('the tour counts what the visitor does by hand, and resumes after detours',
   await expect(completed(page)).toHaveText(['Replication', 'Crash']);
   await press(page, 'Undo');
   await expect(completed(page)).toHaveText(['Replication']);
+});
+
+test('a closed tour continues from the stage, from Home and from Find anything', async ({
+  page,
+}) => {
+  await open(page);
+  await press(page, 'Start the tour');
+  await press(page, 'Next');
+  await press(page, 'Close');
+  await page.reload();
+  await expect(page.getByRole('button', { name: 'Type a command' })).toBeVisible();
+  await press(page, 'Continue the tour');
+  await atStep(page, 2);
+  await finish(page);
+  await follow(page, 'Crash the leader');
+
+  await drop(page, 'small.toml', SMALL);
+  await openHome(page);
+  await panel(page).getByRole('button', { name: 'Continue the tour' }).click();
+  await expect(stepTitle(page)).toHaveText('Yes: pet is still cat');
+
+  await command(page, 'Start the tour');
+  await expect(heading(page)).toHaveText('How does a write reach the caches?');
+  await finish(page);
+  await expect(completed(page)).toHaveText(['Replication']);
+});
+
+test('an experiment shows only the step that its click leads to', async ({ page }) => {
+  await open(page);
+  await press(page, 'Start the tour');
+  await finish(page);
+  await follow(page, 'Crash the leader');
+  const titles = await page.evaluateHandle(() => {
+    const seen = new Set<string | undefined>();
+    new MutationObserver(() => {
+      seen.add(document.querySelector('[aria-current="step"] h3')?.textContent?.trim());
+    }).observe(document.body, { childList: true, subtree: true, characterData: true });
+    return seen;
+  });
+
+  await press(page, 'Write, then restart n1');
+
+  const seen = await titles.evaluate((all) => [...all].filter((title) => title !== undefined));
+  expect(seen.filter((title) => !title.startsWith('Yes'))).toHaveLength(1);
 });

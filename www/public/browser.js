@@ -1,6 +1,6 @@
 /*
- * Tells the visitor what is missing if the page can't run. It must work in old browsers: no
- * modules, no new syntax.
+ * Tells the visitor what is missing if the page can't run, and otherwise reveals the first card on a
+ * first visit. It must work in old browsers: no modules, no new syntax.
  */
 (function () {
   function refuse(text) {
@@ -45,7 +45,19 @@
   need(Array.prototype.toSorted, 'ECMAScript 2023');
   need(window.CSS && CSS.supports && CSS.supports('color', 'light-dark(red, red)'), 'light-dark colors in CSS');
   need(window.CSS && CSS.supports && CSS.supports('selector(:has(a))'), ':has() in CSS');
-  if (missing.length === 0) return;
+  // The page decides this again, and also shows the card at addresses that this leaves out.
+  function isFirstVisit() {
+    if (location.search !== '' || location.hash !== '') return false;
+    try {
+      return localStorage.getItem('flotilla.lessons') === null;
+    } catch (error) {
+      return true;
+    }
+  }
+  if (missing.length === 0) {
+    if (isFirstVisit()) document.documentElement.setAttribute('data-first-visit', '');
+    return;
+  }
   refuse(
     "Flotilla can't run in this browser: it has no " + missing.join(', no ') +
       '. Use Chrome or Edge 123, Firefox 121 or Safari 17.5, or a later version.'

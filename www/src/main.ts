@@ -34,6 +34,7 @@ import './engine/download';
 import './engine/start';
 import './ui/style/tokens.css';
 import './ui/style/base.css';
+import './features/learn/first-card';
 import { leaveKeysToInputMethods } from './ui/keyboard';
 import { followTranslation } from './ui/translation';
 

@@ -6,6 +6,7 @@
  */
 import { type Component, untrack } from 'svelte';
 import { MediaQuery } from 'svelte/reactivity';
+import { compiledCore } from '../engine/download';
 import { errorText } from '../engine/error-text';
 import FirstCard from '../features/learn/FirstCard.svelte';
 import Highlights from '../features/learn/Highlights.svelte';
@@ -35,7 +36,7 @@ import { onKey } from './commands/shortcuts';
 import DropAndPaste from './DropAndPaste.svelte';
 import Header from './Header.svelte';
 import NotSaved from './NotSaved.svelte';
-import Panel from './Panel.svelte';
+import Panel, { loadPanels } from './Panel.svelte';
 import PresentBar from './PresentBar.svelte';
 import { Page } from './page.svelte';
 import Summary from './Summary.svelte';
@@ -136,6 +137,7 @@ const isAboutMoment = $derived(
 const hasCaption = $derived(
   isAboutMoment || needsAttention || feedback.notice !== '' || playback.underway,
 );
+const hasOffers = $derived(!isLoading && !inLesson && !tool.fault && !presenting.isOn);
 const isSmall = $derived(phone.current || flat.current);
 const isAboutLogs = $derived(
   (panel.shown === 'story' && views.shown === 'cluster') ||
@@ -248,9 +250,13 @@ async function start(): Promise<void> {
 async function loadTheRest(): Promise<void> {
   await new Promise((shown) => requestAnimationFrame(() => setTimeout(shown)));
   Floating = (await import('./Floating.svelte')).default;
-  await import('./panels');
+  await loadPanels();
   void page.offline.begin();
 }
+
+// The network is free once the core is there, and the first click needs a panel. Each failure is
+// reported where its result is used.
+compiledCore.then(loadPanels).catch(() => undefined);
 
 const address = new Address(page, start);
 if (hasOwnDraft()) void address.arrived.then(() => panel.open('edit'));
@@ -326,7 +332,7 @@ function releaseFocus(event: MouseEvent): void {
     {:else if feedback.notice !== ''}
       <div class="toast floats"><Notice /></div>
     {/if}
-    {#if covered.bottom === 0 && !inLesson && !tool.fault && !presenting.isOn}
+    {#if hasOffers && covered.bottom === 0 && !phone.current}
       <Offers />
     {/if}
     {#if !offersLesson &&
@@ -368,6 +374,9 @@ function releaseFocus(event: MouseEvent): void {
 </main>
 <footer class:loading={isLoading} class:empty={hidesTime} class:low={hidesTimeline}>
   {#if !atHome}
+    {#if hasOffers && phone.current && !isPanelOpen && !offersLesson}
+      <Offers />
+    {/if}
     {#if showsLogs && !logsOnStage}
       <div style:margin-right="{columnWidth}px"><LogStrip explains={explained === 'entry'} /></div>
     {/if}

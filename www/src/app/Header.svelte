@@ -38,7 +38,7 @@ const status = $derived.by(() => {
   if (page.rules.anyInRun) return { says: 'Your rule is on', look: 'warn' };
   // Alerts are left out during a recovery or a story, whose steps explain the same trouble in
   // order.
-  if (alerts > 0 && page.recovery.view === undefined && !page.story.isTold)
+  if (alerts > 0 && page.recovery.view === undefined && !page.story.explainsRun)
     return { says: formatCount(alerts, 'alert'), look: 'warn' };
   if (search.busy)
     return { says: `Searching (${formatCount(search.tally.runs, 'run')})`, look: 'soft' };

@@ -1,6 +1,12 @@
 <script module lang="ts">
 /** The panels, once loaded. A panel then opens at once, before the next waiting click's turn. */
-let loaded: typeof import('./panels') | undefined;
+let loaded: Panels | undefined;
+type Panels = typeof import('./panels');
+
+export async function loadPanels(): Promise<Panels> {
+  loaded = await import('./panels');
+  return loaded;
+}
 </script>
 
 <script lang="ts">
@@ -22,12 +28,7 @@ let { height = $bindable() }: { height: number } = $props();
 const page = getPage();
 const { session, panel, commandLine, prompt } = page;
 const shown = $derived(panel.shown);
-const loading =
-  loaded ??
-  import('./panels').then((panels) => {
-    loaded = panels;
-    return panels;
-  });
+const loading = loaded ?? loadPanels();
 const reducesMotion = matchMedia('(prefers-reduced-motion: reduce)').matches;
 let frame: HTMLElement | undefined = $state();
 /** Whether the visitor has enlarged the sheet. */

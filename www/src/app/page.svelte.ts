@@ -2,7 +2,7 @@
  * `Page` holds the stores that all components share, and the effects that connect them. Components
  * call `getPage`.
  */
-import { untrack } from 'svelte';
+import { tick, untrack } from 'svelte';
 import type { FormValues } from '../drawing/operations';
 import type { NodeView } from '../engine/core';
 import { FaultTool } from '../state/commands/fault-tool.svelte';
@@ -95,7 +95,13 @@ export class Page {
     this.recovery,
     this.ownWrites,
   );
-  readonly tour = new Tour(this.session, this.story, this.walkthroughs, this.#plans);
+  readonly tour = new Tour(
+    this.session,
+    this.scenarios,
+    this.story,
+    this.walkthroughs,
+    this.#plans,
+  );
   readonly rules = new OwnRules(this.session, this.panel);
   readonly exercises = new Exercises(this.session, this.panel, this.views, this.rules);
   readonly draft = new Draft();
@@ -271,6 +277,36 @@ export class Page {
     if (!(await this.scenarios.openBuiltIn(id))) return;
     if (!this.session.shown.hasStory) this.panel.open('about');
     else if (!keepsView) this.views.show('cluster');
+  }
+
+  /** Opens the first screen's run anew, and begins the tour in it. */
+  async startTour(): Promise<void> {
+    await this.session.queue.whileBusy(async () => {
+      const openFirstScreen = this.lessons.prepareFirst();
+      if (!(await openFirstScreen())) return;
+      await this.#showCluster();
+      await this.tour.begin();
+    });
+  }
+
+  /** Returns to the tour in the open run, or else in a saved one. Without either, it starts one. */
+  async continueTour(): Promise<void> {
+    await this.session.queue.whileBusy(async () => {
+      if (!this.tour.canResume) {
+        const saved = await this.tour.findSaved();
+        if (!saved || !(await this.scenarios.openSaved(saved))) return this.startTour();
+      }
+      await this.#showCluster();
+      await this.tour.resume();
+    });
+  }
+
+  /** Closes the panels, and waits for what follows from that and from a newly opened run. */
+  async #showCluster(): Promise<void> {
+    this.scenarios.dismiss();
+    this.panel.clear();
+    this.views.show('cluster');
+    await tick();
   }
 
   setLetterKeys(on: boolean): void {

@@ -1,5 +1,5 @@
 /**
- * The component of each panel. They load together after the first frame. A new panel also needs a
+ * The component of each panel. They load together, after the core. A new panel also needs a
  * `PanelId`.
  */
 import type { Component } from 'svelte';

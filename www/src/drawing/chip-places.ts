@@ -88,7 +88,7 @@ function lineWidth({ lead = '', text, value }: ChipLine): number {
 }
 
 /** Returns a chip's box while it is at a point of its route. */
-const boxAt = ({ x, y }: Point, { width, height, offset }: ChipPlace): Box =>
+export const boxAt = ({ x, y }: Point, { width, height, offset }: ChipPlace): Box =>
   around({ x: x + offset.x, y: y + offset.y }, width / 2, height / 2, height / 2);
 
 /** Returns where the route leaves a chip that is at `progress`. The chip's arrow is drawn there. */

@@ -22,7 +22,7 @@ export const CHIP = { line: 22, padding: 8, fontSize: 13, maxText: 150, maxValue
 const MAX_ENTRY_LINES = 3;
 const MAX_LETTERS = 28;
 
-const fitted = (text: string, room: number = CHIP.maxText): string =>
+export const fitted = (text: string, room: number = CHIP.maxText): string =>
   cutTo(withoutPadding(text), room, CHIP.fontSize);
 
 /** Returns the ways to write a message's content, the fullest first. The last is a mere hint. */
@@ -32,7 +32,9 @@ export function chipForms(message: StepMessage, stage: StageView | undefined): C
 
   const { label, kind, to } = message.view;
   const isVote = kind === 'voteResponse';
-  const texts = labelTexts(label || KIND_NAMES[kind].toLowerCase(), MAX_LETTERS);
+  // An acknowledgment waits at its sender until it is true.
+  const words = message.state === 'unsent' ? label.replace(/^stored/, 'storing') : label;
+  const texts = labelTexts(words || KIND_NAMES[kind].toLowerCase(), MAX_LETTERS);
   const short = texts.at(-1) ?? '';
   return [[{ text: isVote ? `${short} for ${to}` : texts[0] }], [{ text: short }]];
 }

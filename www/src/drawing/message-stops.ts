@@ -7,7 +7,7 @@ import { flightProgress } from './drag';
 
 /** Where a step shows a message, from 0 at its sender to 1 at its receiver. */
 export const RESTS_AT: Record<MessageState, number> = {
-  unsent: 0.3,
+  unsent: 0.2,
   inFlight: 0.5,
   blocked: 0.5,
   lost: 0.5,

@@ -7,19 +7,24 @@ interface Props {
   at: number;
   count: number;
   showsAll: boolean;
+  /** The question that the steps answer. A small screen has no other room for it. */
+  question?: string | undefined;
 }
-let { at, count, showsAll = $bindable() }: Props = $props();
+let { at, count, question, showsAll = $bindable() }: Props = $props();
 </script>
 
-<div class="progress soft small" class:unneeded={count < 2}>
+<div class="progress soft small" class:unneeded={count < 2} class:asks={question}>
   <div class="bar" style:gap="{count > 20 ? 1 : 4}px" aria-hidden="true">
     {#each { length: count } as _, place (place)}
       <span class:reached={place <= at}></span>
     {/each}
   </div>
   <span class="num" data-step-count>Step {at + 1} of {count}</span>
-  <button aria-expanded={showsAll} onclick={() => (showsAll = !showsAll)}>
-    All steps <ChevronDown />
+  {#if question}
+    <b aria-hidden="true">{question}</b>
+  {/if}
+  <button aria-label="All steps" aria-expanded={showsAll} onclick={() => (showsAll = !showsAll)}>
+    <span>All steps</span> <ChevronDown />
   </button>
 </div>
 
@@ -59,6 +64,9 @@ button :global(svg) {
 [aria-expanded="true"] :global(svg) {
   rotate: 180deg;
 }
+b {
+  display: none;
+}
 /* On a small screen, it shares one line with the button Close. */
 @media (max-width: 699px), (max-height: 499px) {
   .progress {
@@ -68,8 +76,19 @@ button :global(svg) {
     display: flex;
     visibility: hidden;
   }
-  .bar {
+  .bar,
+  .asks span {
     display: none;
+  }
+  b {
+    display: block;
+    flex: 1;
+    font-weight: 600;
+    line-height: 1.1;
+  }
+  .asks button {
+    justify-content: center;
+    min-width: var(--small);
   }
 }
 </style>

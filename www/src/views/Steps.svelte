@@ -9,11 +9,14 @@ import { on } from 'svelte/events';
 import { MediaQuery } from 'svelte/reactivity';
 import type { StepList } from '../state/walkthrough/steps';
 import PanelBody from '../ui/PanelBody.svelte';
+import Quoting from '../ui/Quoting.svelte';
 import PanelHeader from './PanelHeader.svelte';
 import StepProgress from './StepProgress.svelte';
 
 interface Props {
   title: string;
+  /** Whether the steps answer their title, which even a small screen must then show. */
+  isQuestion?: boolean;
   /** Closes the steps if they are not in the stack of panels, as a lesson's are not. */
   onclose?: () => void;
   label: string;
@@ -26,7 +29,17 @@ interface Props {
   /** The buttons after Back. */
   forward: Snippet;
 }
-let { title, onclose, label, list, step, below, offer, forward }: Props = $props();
+let {
+  title,
+  isQuestion = false,
+  onclose,
+  label,
+  list,
+  step,
+  below,
+  offer,
+  forward,
+}: Props = $props();
 const { titles, at } = $derived(list);
 
 /** A window with room for the list of all steps around the current one. */
@@ -79,7 +92,12 @@ function keepFocus(frame: HTMLElement): () => void {
 
 <div class="steps" class:all={showsAll} {@attach keepFocus}>
   <PanelHeader {title} {onclose} />
-  <StepProgress {at} count={titles.length} bind:showsAll />
+  <StepProgress
+    {at}
+    count={titles.length}
+    question={isQuestion ? title : undefined}
+    bind:showsAll
+  />
   <PanelBody {label}>
     <ol aria-live="polite">
       {#each titles as name, place (place)}
@@ -104,13 +122,15 @@ function keepFocus(frame: HTMLElement): () => void {
             {#if place !== at && !list.isLocked?.(place)}
               <button onclick={() => choose(place)}>{name}</button>
             {:else}
-              {name}
+              <Quoting text={name} quotations={list.quotations} />
             {/if}
           </h3>
           {@render step(place)}
         </li>
       {:else}
-        <li class="now"><p class="soft" role="status">Finding the steps…</p></li>
+        <li class="now" aria-current="false" tabindex="-1">
+          <p class="soft waiting" role="status">Finding the steps…</p>
+        </li>
       {/each}
     </ol>
   </PanelBody>
@@ -194,6 +214,15 @@ h3 button::after {
 }
 .all .now h3 {
   font-size: 16px;
+}
+/* The delay hides these words when the steps come quickly. */
+.waiting {
+  animation: appear 160ms 400ms backwards;
+}
+@keyframes appear {
+  from {
+    opacity: 0;
+  }
 }
 .later {
   color: var(--soft);

@@ -182,6 +182,20 @@ const COMMANDS: readonly Command[] = [
     keywords: 'home learn tutorial stories lessons other scenarios start',
   }),
   {
+    id: 'start-tour',
+    name: 'Start the tour',
+    icon: GraduationCap,
+    keywords: 'restart again introduction',
+    run: (page) => page.startTour(),
+  },
+  {
+    id: 'continue-tour',
+    name: 'Continue the tour',
+    icon: GraduationCap,
+    keywords: 'resume',
+    run: (page) => page.continueTour(),
+  },
+  {
     id: 'start-over',
     name: 'Start over',
     icon: Undo,
@@ -600,7 +614,7 @@ const TRACE_COMMANDS: readonly string[] = [
   ...['next-on-server', 'previous-on-server', 'skip-idle', 'slower', 'faster', 'fastest'],
   ...['zoom-in', 'zoom-out', 'show-all', 'why', 'events', 'checks', 'messages', 'logs'],
   ...['view-cluster', 'view-sequence', 'next-view', 'present', 'theme', 'help'],
-  ...['manual', 'source-code', 'start-from-logs'],
+  ...['manual', 'source-code', 'start-from-logs', 'start-tour', 'continue-tour'],
 ];
 
 function isOffered(session: Session, id: string): boolean {

@@ -19,6 +19,11 @@ const { scenarios, panel, session } = page;
 
 const fromLogs = page.commands.get('start-from-logs');
 let showsExercises = $state(false);
+let hasSavedTour = $state(false);
+void page.tour.findSaved().then((saved) => {
+  hasSavedTour = saved !== undefined;
+});
+const hasTour = $derived(page.tour.canResume || hasSavedTour);
 
 // These three keep their values from when Home opened. Another run or a new problem closes it.
 const { opened } = session.shown;
@@ -58,6 +63,14 @@ function leaveFor(open: (page: Page) => unknown): void {
   </header>
   <div class="buttons">
     <button class="solid" data-tip={page.title} onclick={panel.clear}>Continue your run</button>
+    {#if hasTour}
+      <button class="quiet" onclick={() => leaveFor(() => page.continueTour())}>
+        Continue the tour
+      </button>
+    {/if}
+    <button class="quiet" onclick={() => leaveFor(() => page.startTour())}>
+      {hasTour ? 'Restart the tour' : 'Start the tour'}
+    </button>
     <button
       class="quiet"
       aria-haspopup="menu"

@@ -6,6 +6,7 @@
 import { getPage } from '../../state/context';
 import Choices from '../../ui/Choices.svelte';
 import Prose from '../../ui/Prose.svelte';
+import Quoting from '../../ui/Quoting.svelte';
 import TraceStep from './TraceStep.svelte';
 
 /** `isBrief` removes a question once it is answered or skipped, to leave room for the text. */
@@ -43,7 +44,7 @@ const isChanged = $derived(story.view?.run === 'changed');
   {/if}
   {#if story.showsText && story.generated}
     <!-- A generated text quotes commands, which must not be read as markup. -->
-    <p style:overflow-wrap="anywhere">{text}</p>
+    <p style:overflow-wrap="anywhere"><Quoting {text} quotations={story.quotations} /></p>
   {:else if story.showsText}
     <Prose {text} />
   {/if}

@@ -35,7 +35,7 @@ const builtInId = $derived(
   story.generated ? undefined : STORY_ORDER.find((id) => id === scenarios.sourceScenario),
 );
 const isActionWalkthrough = $derived(story.generated?.of === 'actions');
-const isWalkthroughOver = $derived(isActionWalkthrough && story.isOver);
+const isWalkthroughOver = $derived(isActionWalkthrough && story.isOver && !story.isPreparing);
 const next = $derived(scenarios.builtIn.find(({ id }) => id === storyAfter(builtInId)));
 /** The short lesson "Your turn" that is offered at the story's end. */
 const turn = $derived(
@@ -45,7 +45,7 @@ const turn = $derived(
 const isSmall = $derived(phone.current || flat.current);
 const isCrowded = $derived(isSmall && (run === 'changed' || turn));
 /** A recovery from a snapshot can be shown with or without the bug of trusting it unchecked. */
-const offersSnapshotWhatIf = $derived(recovery.view?.trusted != null);
+const offersSnapshotWhatIf = $derived(recovery.view?.trusted != null && !walkthroughs.isOnTour);
 
 $effect(() => {
   if (builtInId && isOriginalRunOver) untrack(() => lessons.complete(builtInId));
@@ -76,6 +76,7 @@ function done(): void {
     ''}
   label={isActionWalkthrough ? 'Steps after the action' : 'Steps of the story'}
   list={story}
+  isQuestion={walkthroughs.isOnTour}
 >
   {#snippet step(place: number)}
     {#if place === story.at}
@@ -145,7 +146,7 @@ function done(): void {
   {/snippet}
   {#snippet forward()}
     {#if isActionWalkthrough}
-      {#if !(isSmall && offersSnapshotWhatIf)}
+      {#if !walkthroughs.isOnTour && !story.isPreparing && !(isSmall && offersSnapshotWhatIf)}
         <button class="quiet" onclick={() => walkthroughs.playOn()}>Resume run</button>
       {/if}
       <!-- Nothing takes the place of Next, so that one click too many changes nothing. -->

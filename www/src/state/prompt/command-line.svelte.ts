@@ -20,7 +20,17 @@ export class CommandLine {
     const { clients, isReplay } = this.session.shown;
     if (isReplay) return undefined;
     const opened = clients.find(({ id }) => id === this.openedFor);
-    return phone.current || flat.current ? opened : (opened ?? clients.at(-1));
+    return phone.current || flat.current ? opened : (opened ?? this.#lastTypedAt ?? clients.at(-1));
+  });
+  /** The client at which the visitor has typed last. Unlike `openedFor`, it outlasts a reload. */
+  readonly #lastTypedAt: ClientView | undefined = $derived.by(() => {
+    const { clients, connections, scenario, actionFacts } = this.session.shown;
+    const typedAt = (connections?.prompts ?? []).map(({ client }) => `c${client}`);
+    const places = (scenario?.actions ?? []).flatMap(({ id, byHand }) =>
+      byHand ? (actionFacts.get(id)?.place ?? []) : [],
+    );
+    const place = places.findLast((name) => typedAt.includes(name));
+    return clients.find(({ id }) => `c${id}` === place);
   });
 
   constructor(

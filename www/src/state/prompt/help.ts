@@ -29,14 +29,22 @@ export const usage = ({ name, syntax }: RedisCommandInfo): string =>
 export const needsServer = ({ name, runs }: RedisCommandInfo): string =>
   `${runs === 'script' ? 'Scripts need' : `${name.toUpperCase()} needs`} the real server. Start one with "flotilla dev".`;
 
+const OVERVIEW = `SET pet cat        stores a value
+GET pet            reads it
+INCR visits        counts up
+RPUSH jobs a b     adds to a list
+HELP SET           shows a command's arguments
+HELP ALL           lists all commands`;
+
 /** Returns what HELP prints; `topic` may be empty. */
 export function helpText(table: Table, topic: string): string {
-  if (topic === '') {
+  if (topic === '') return OVERVIEW;
+  if (topic.toLowerCase() === 'all') {
     const names = table.filter((row) => row.runsHere).map(({ name }) => name.toUpperCase());
     return `${names.sort().join(' ')}\nType HELP and a name to see its arguments.`;
   }
   const row = commandOf(table, topic);
-  if (row === undefined) return `There is no command ${topic}. Type HELP for a list.`;
+  if (row === undefined) return `There is no command ${topic}. Type HELP ALL for a list.`;
   const limits = row.runsHere ? [] : [needsServer(row)];
   return [usage(row), `${row.summary}.`, ...limits].join('\n');
 }

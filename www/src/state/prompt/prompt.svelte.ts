@@ -4,6 +4,7 @@
  */
 import { untrack } from 'svelte';
 import { SvelteMap } from 'svelte/reactivity';
+import { formatCount } from '../../drawing/format';
 import type { Session } from '../session/session.svelte';
 import type { Story } from '../stories/story.svelte';
 import type { WalkthroughController } from '../walkthrough/controller.svelte';
@@ -12,6 +13,8 @@ import { commandsIn } from './lines';
 import { RAISE_LEVEL, Terminal } from './terminal.svelte';
 
 const MAX_HISTORY = 100;
+/** The most commands in one paste. Each becomes an action of the run, which takes a while. */
+const MAX_COMMANDS = 100;
 /** Skipping to a reply ends after this time, in microseconds. */
 const MAX_WAIT = 120_000_000;
 /**
@@ -88,6 +91,13 @@ export class Prompt {
   /** Runs each line of the text. */
   async send(client: number, text: string): Promise<void> {
     const lines = commandsIn(text);
+    if (lines.length > MAX_COMMANDS) {
+      this.open(client).refuse(
+        `${formatCount(lines.length, 'command')} at once are too many. Paste at most ${MAX_COMMANDS}.`,
+      );
+      return;
+    }
+
     for (const line of lines)
       if (line !== this.history.at(-1)) this.history = [...this.history, line].slice(-MAX_HISTORY);
     await this.session.queue.whileBusy(async () => {

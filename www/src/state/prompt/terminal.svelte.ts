@@ -89,6 +89,17 @@ export class Terminal {
     this.#lastInputAt = this.session.shown.step;
   }
 
+  /** Says why an input is not sent. */
+  refuse(reason: string): void {
+    this.#print({ note: `Not sent: ${reason}` });
+  }
+
+  #print(content: Partial<Line>): void {
+    const { step } = this.session.shown;
+    const line: Line = { step, label: this.label, waits: false, isError: false, ...content };
+    this.#localLines = [...this.#localLines, line].slice(-MAX_LOCAL_LINES);
+  }
+
   /**
    * Drops the unsent lines when the reader goes back in time or to another branch, for which they
    * were not meant.
@@ -111,10 +122,7 @@ export class Terminal {
 
     this.#localLines = this.#localLines.filter((line) => line.step <= step);
     this.#clearedAt = Math.min(this.#clearedAt, step);
-    const print = (content: Partial<Line>): void => {
-      const line: Line = { step, label, input, waits: false, isError: false, ...content };
-      this.#localLines = [...this.#localLines, line].slice(-MAX_LOCAL_LINES);
-    };
+    const print = (content: Partial<Line>): void => this.#print({ step, label, input, ...content });
 
     const help = HELP.exec(input);
     if (help) print({ output: helpText(this.table(), help[1] ?? '') });

@@ -23,6 +23,15 @@ import { REPLACED } from './replaced';
 import { ALL_SERVERS, type Selected, ShownRun } from './shown-run.svelte';
 import type { UndoGroup } from './undo-history.svelte';
 
+/** A completed subject of the tour. */
+export interface TourProgress {
+  subject: string;
+  /** The time of the action that has completed it. */
+  time: number;
+  /** The time of the first action, if the tour's own experiment has completed it. */
+  since?: number | undefined;
+}
+
 /** Where and how a run opens. */
 interface Opening extends Omit<SavedProvenance, 'origin'> {
   time?: number | undefined;
@@ -34,8 +43,7 @@ interface Opening extends Omit<SavedProvenance, 'origin'> {
   byHand?: readonly number[] | undefined;
   /** How those actions are grouped for undo. */
   groups?: readonly UndoGroup[] | undefined;
-  /** The completed subjects of the tour, each with the time of the action that completed it. */
-  tour?: readonly { subject: string; time: number }[] | undefined;
+  tour?: readonly TourProgress[] | undefined;
   /** Whether the moment is so near that nothing needs to be drawn before it. */
   isNear?: boolean;
 }
@@ -54,6 +62,8 @@ const MAX_START_STEPS = 10_000;
 
 /** The notice after another run has replaced one that was changed by hand. */
 export const RUN_CLOSED = 'Your last run is closed.';
+
+const UNDO_DAMAGED = 'The saved undo history is damaged, so Undo reverts one action at a time.';
 
 export class Session {
   readonly shown = new ShownRun();
@@ -201,6 +211,7 @@ export class Session {
     // If it fails, the command below handles that: until then, the error must not count as
     // unhandled.
     loading.catch(() => undefined);
+    let isUndoIntact = true;
     const opened = await this.queue.runInTurn(title, async () => {
       const content = await this.queue.whileSlow(() => loading);
       // `servers: 0` leaves out the servers' details, which `#showNewRun` fetches once they have
@@ -217,7 +228,7 @@ export class Session {
         await this.queue.engine.ask('restoreByHand', Uint32Array.from(at.byHand));
 
       await this.#showNewRun(first, selected, at?.isNear ? at.time : undefined);
-      this.actions.history.restore(at?.groups ?? []);
+      isUndoIntact = this.actions.history.restore(at?.groups ?? []);
       this.playback.playing = false;
       this.feedback.problem = undefined;
       this.onOpened?.(at?.time);
@@ -231,8 +242,11 @@ export class Session {
     else if (this.shown.exercise && this.shown.exercise.start > this.shown.time)
       await this.playback.seek(this.shown.exercise.start);
     // The notice is set last, because `seek` clears it.
-    if (opened === this.shown.opened)
-      this.feedback.notice = this.shown.scenario?.notice || (former ? RUN_CLOSED : '');
+    if (opened !== this.shown.opened) return true;
+    // The playground has written the file of a run with the visitor's actions, so its warnings
+    // would name lines that the visitor has never seen.
+    const aboutFile = at?.byHand?.length ? '' : this.shown.scenario?.notice;
+    this.feedback.notice = isUndoIntact ? aboutFile || (former ? RUN_CLOSED : '') : UNDO_DAMAGED;
     return true;
   }
 

@@ -2,7 +2,16 @@
  * Remembers which changes the visitor made with one gesture, so that one undo reverts them all.
  * Saved runs keep these groups. Scenarios and links don't.
  */
+import type { TourSubject } from '../../engine/core';
 import type { ShownRun } from './shown-run.svelte';
+
+/** The actions whose steps were open. See `ActionWalkthrough`. */
+interface Followed {
+  ids: readonly number[];
+  areOwn: boolean;
+  from?: number | undefined;
+  question?: TourSubject | undefined;
+}
 
 /** A step of a walkthrough, to which undo returns. */
 export interface StepBookmark {
@@ -12,7 +21,7 @@ export interface StepBookmark {
   /** The index of the step whose question was shown, if any. */
   stoppedAt?: number | undefined;
   /** What the steps followed. Without it, they were those of the scenario's story. */
-  followed?: { ids: readonly number[]; areOwn: boolean; from?: number | undefined } | undefined;
+  followed?: Followed | undefined;
 }
 
 /** The changes of one gesture. In a saved run, actions go by their numbers instead of their ids. */
@@ -81,11 +90,24 @@ export class UndoHistory {
     return this.#inEffect.map((group) => renumbered(group, (id) => numbers.get(id)));
   }
 
-  /** Replaces all groups with the saved ones of the run that was just opened. */
-  restore(saved: readonly UndoGroup[]): void {
+  /**
+   * Replaces all groups with the saved ones of the run that was just opened. Returns false if those
+   * are damaged, and then keeps none.
+   */
+  restore(saved: unknown): boolean {
+    const isIntact = Array.isArray(saved) && saved.every(isGroup);
     const actions = this.shown.scenario?.actions ?? [];
-    this.#groups = saved.map((group) => renumbered(group, (number) => actions[number - 1]?.id));
+    const groups = isIntact ? saved : [];
+    this.#groups = groups.map((group) => renumbered(group, (number) => actions[number - 1]?.id));
+    return isIntact;
   }
+}
+
+/** Tells whether a value from the browser's storage has the parts of a group that undo reads. */
+function isGroup(stored: Partial<UndoGroup> | null | undefined): stored is UndoGroup {
+  const { ids, formerBugs, formerStep } = stored ?? {};
+  const lists = [ids, formerBugs ?? [], formerStep?.followed ? formerStep.followed.ids : []];
+  return lists.every(Array.isArray) && (!formerStep || Number.isFinite(formerStep.time));
 }
 
 /** Converts all references to actions in a group, and drops those without a counterpart. */

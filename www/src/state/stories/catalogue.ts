@@ -1,17 +1,11 @@
-/**
- * The stories that come with the playground. The first screen names them before the core, which has
- * their files, is there.
- */
-export const FIRST_STORIES = [
-  { id: 'story-write', name: 'A write is replicated' },
-  { id: 'story-crash', name: 'The leader crashes' },
-  { id: 'story-catch-up', name: 'A follower catches up' },
-  { id: 'story-reconcile', name: 'A snapshot is reconciled' },
-] as const;
+/** The stories that come with the playground. */
 
 /** The order of the stories. Each ends with a button for the next one. */
 export const STORY_ORDER: readonly string[] = [
-  ...FIRST_STORIES.map(({ id }) => id),
+  'story-write',
+  'story-crash',
+  'story-catch-up',
+  'story-reconcile',
   'story-conflict',
   'story-figure-7',
   'story-figure-8',

@@ -51,6 +51,8 @@ export class Story implements StepList {
   #reading: { scenario: unknown; done: Promise<void> } | undefined;
   /** Whether the steps stay hidden until the one that the address names is reached. */
   #awaitsNamed = $state(false);
+  /** Whether the steps stay hidden while an experiment passes through other moments. */
+  isPreparing = $state(false);
   /** Resolves when a story that has opened is at its first step. */
   #ready: Promise<void> | undefined;
   /** The step whose motion is being skipped. It stays current until its moment is shown. */
@@ -59,26 +61,30 @@ export class Story implements StepList {
   readonly steps: readonly StoryStepView[] = $derived(this.view?.steps ?? []);
   /** The titles of the whole story, whose last step is its "What if". */
   readonly titles: readonly string[] = $derived.by(() => {
-    if (this.#awaitsNamed) return [];
+    if (this.#awaitsNamed || this.isPreparing) return [];
     const { earlier = [], run, whatIf } = this.view ?? {};
     const later = whatIf && run === 'told' ? [whatIf] : [];
     return [...earlier, ...this.steps.map(({ step }) => step.title), ...later];
   });
+  /** The commands that the steps quote. */
+  readonly quotations: readonly string[] = $derived(
+    this.steps.flatMap(({ subject }) => subject?.commands ?? []),
+  );
   readonly isShown: boolean = $derived.by(() => this.panel.shown === 'story');
   /** Whether a walkthrough is open, even below another panel. The stage then keeps its layout. */
   readonly isOpen: boolean = $derived.by(() => this.panel.has('story'));
   readonly openSteps: readonly StoryStepView[] = $derived(this.isOpen ? this.steps : []);
-  /**
-   * Whether the steps on the screen tell a story or follow an action. The playground then hides
-   * what they don't explain.
-   */
-  readonly isTold: boolean = $derived.by(
+  /** Whether the open steps, shown or not, tell a story or follow an action. */
+  readonly explainsRun: boolean = $derived.by(
     () =>
       this.isOpen &&
-      ['story', 'why', 'source'].includes(this.panel.shown ?? '') &&
       this.generated?.of !== 'incident' &&
       !this.session.shown.trace &&
       this.view?.run !== 'changed',
+  );
+  /** Whether such steps are on the screen. The playground then hides what they don't explain. */
+  readonly isTold: boolean = $derived.by(
+    () => this.explainsRun && ['story', 'why', 'source'].includes(this.panel.shown ?? ''),
   );
   /** The last step that has happened; -1 before the first. */
   readonly reached: number = $derived.by(() => this.#lastStepUntil(this.session.shown.time));
@@ -111,6 +117,7 @@ export class Story implements StepList {
   readonly isOver: boolean = $derived(this.reached === this.steps.length - 1);
   /** The step whose very moment is shown. */
   readonly present: StoryStepView | undefined = $derived.by(() => {
+    if (this.isPreparing) return undefined;
     const steps = [this.openSteps[this.reached], this.single];
     return steps.find((step) => step?.time === this.session.shown.time);
   });
@@ -213,6 +220,16 @@ export class Story implements StepList {
   tell(generated: Generated | undefined): void {
     this.generated = generated;
     this.#stopped = undefined;
+  }
+
+  /** Hides the steps during `work`, so that only the one at which it ends is seen. */
+  async whilePreparing<T>(work: () => Promise<T>): Promise<T> {
+    this.isPreparing = true;
+    try {
+      return await work();
+    } finally {
+      this.isPreparing = false;
+    }
   }
 
   /** Makes the step at this position current, among those of the moment shown. */

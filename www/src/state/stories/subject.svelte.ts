@@ -109,7 +109,8 @@ export class Subject {
 
   /** The messages of the current step, and on the way to it those of earlier steps too. */
   readonly chips: readonly Chip[] = $derived.by(() => {
-    const { isOpen, drawn, present, current } = this.story;
+    const { isOpen, isPreparing, drawn, present, current } = this.story;
+    if (isPreparing) return [];
     const ids = messagesOf(present ?? (isOpen ? current : undefined)).map(({ view }) => view.id);
     return this.#visible
       .filter(({ view }) => drawn !== present || ids.includes(view.id))

@@ -1,5 +1,5 @@
 /** The words of the tour: the parts of its progress line, and a question for each subject. */
-import type { NextExperiment, TourSubject } from '../../engine/core';
+import type { TourOffer, TourSubject } from '../../engine/core';
 
 export const PARTS: readonly { name: string; subjects: readonly TourSubject[] }[] = [
   { name: 'Replication', subjects: ['replication'] },
@@ -8,9 +8,19 @@ export const PARTS: readonly { name: string; subjects: readonly TourSubject[] }[
   { name: 'Reconciliation', subjects: ['foreignSnapshot', 'skippedWrite'] },
 ];
 
-/** Returns the question that an experiment answers. It must fit on one line of the panel. */
-export function questionOf(subject: TourSubject, experiment: NextExperiment): string {
-  const server = 'server' in experiment ? `n${experiment.server}` : 'a server';
+/** All subjects in the tour's order. Links name them by their position here. */
+export const SUBJECTS: readonly TourSubject[] = PARTS.flatMap(({ subjects }) => subjects);
+
+/** Returns the question that an offered experiment will answer. */
+export function questionBefore({ subject, experiment }: TourOffer): string {
+  if (subject === 'skippedWrite' && experiment.is === 'write')
+    return 'Will the next write reach every cache?';
+  return questionOf(subject, 'server' in experiment ? experiment.server : undefined);
+}
+
+/** Returns a subject's question about a server. It must fit on one line of the panel. */
+export function questionOf(subject: TourSubject, id: number | undefined): string {
+  const server = id === undefined ? 'a server' : `n${id}`;
   switch (subject) {
     case 'replication':
       return 'How does a write reach the caches?';
@@ -23,8 +33,6 @@ export function questionOf(subject: TourSubject, experiment: NextExperiment): st
     case 'foreignSnapshot':
       return `Will ${server} notice a wrong snapshot?`;
     case 'skippedWrite':
-      return experiment.is === 'write'
-        ? 'Will the next write reach every cache?'
-        : `What if ${server} trusted the wrong snapshot?`;
+      return `What if ${server} trusted the snapshot?`;
   }
 }

@@ -1,15 +1,18 @@
 /**
  * The tour: the highlighted experiments that lead from a write to the stale-snapshot bug. The core
  * says which subjects the cluster's state allows. This store tracks which ones are complete, and
- * highlights the first that isn't.
+ * highlights the first that isn't. It also leads back to the tour after the visitor has left it.
  */
 import { untrack } from 'svelte';
-import type { NextExperiment, TourOffer, TourSubject } from '../../engine/core';
-import type { Session } from '../session/session.svelte';
+import type { ActionView, NextExperiment, TourOffer, TourSubject } from '../../engine/core';
+import type { Session, TourProgress } from '../session/session.svelte';
+import type { SavedRun } from '../share/saved-run';
+import type { Scenarios } from '../share/scenarios.svelte';
+import { FIRST_SCREEN } from '../share/source-scenario';
 import type { Story } from '../stories/story.svelte';
 import type { WalkthroughController } from '../walkthrough/controller.svelte';
 import type { Plan, Plans } from './plans';
-import { PARTS, questionOf } from './subjects';
+import { questionBefore, SUBJECTS } from './subjects';
 
 const TRUSTS_SNAPSHOTS = 'recovery-ignores-identity';
 const REPAIRS: readonly NextExperiment['is'][] = [
@@ -21,14 +24,25 @@ const REPAIRS: readonly NextExperiment['is'][] = [
 ];
 const MAX_BUTTONS = 3;
 
+/**
+ * Tells whether a run is one of the tour. In other runs, subjects also get completed in passing.
+ */
+const isOfTour = (progress: readonly TourProgress[] = [], source?: string): boolean =>
+  progress.some(({ since }) => since !== undefined || source === FIRST_SCREEN);
+
 export class Tour {
   /** The experiment for the first incomplete subject that the cluster's state allows. */
   readonly offer: TourOffer | undefined = $derived.by(() =>
     this.walkthroughs.view?.tour.offers.find(({ subject }) => !this.has(subject)),
   );
-  readonly isComplete: boolean = $derived(
-    PARTS.every(({ subjects }) => subjects.every((subject) => this.has(subject))),
-  );
+  readonly isComplete: boolean = $derived(SUBJECTS.every((subject) => this.has(subject)));
+  /** Whether the open run is on the tour, and `resume` has something to show. */
+  readonly canResume: boolean = $derived.by(() => {
+    const isAtBug = this.#hasBug && this.#laterAction === undefined;
+    return (
+      isOfTour(this.session.tour, this.scenarios.sourceScenario) && (!this.isComplete || isAtBug)
+    );
+  });
   /** Whether the open walkthrough is the one that has completed the tour. */
   readonly isAtEnd: boolean = $derived.by(
     () => this.isComplete && this.#actionTimes.includes(this.session.tour?.at(-1)?.time ?? -1),
@@ -39,18 +53,18 @@ export class Tour {
     if (this.offer) return this.#planOf(this.offer);
     const repair = this.walkthroughs.experiments.find(({ is }) => REPAIRS.includes(is));
     if (repair) return this.plans.of(repair);
-    const hasBug = this.session.shown.scenario?.mutants.includes(TRUSTS_SNAPSHOTS);
-    return hasBug ? this.plans.turnBugOff : undefined;
+    return this.#hasBug ? this.plans.turnBugOff : undefined;
   });
+  /** The further experiments. The tour has one path, so its steps offer none. */
   readonly others: readonly Plan[] = $derived.by(() =>
-    this.walkthroughs.experiments
+    (this.walkthroughs.isOnTour && this.highlighted ? [] : this.walkthroughs.experiments)
       .map((experiment) => this.plans.of(experiment))
       .filter(({ name }) => name !== this.highlighted?.name)
       .slice(0, this.highlighted ? MAX_BUTTONS - 1 : MAX_BUTTONS),
   );
   /** The line that introduces the buttons. It is undefined where the tour has nothing to offer. */
   readonly introduction: string | undefined = $derived.by(() => {
-    if (this.offer) return questionOf(this.offer.subject, this.offer.experiment);
+    if (this.offer) return questionBefore(this.offer);
     if (this.isAtEnd) return 'You have finished the tour.';
     if (this.isComplete || !this.highlighted || !this.session.tour?.length) return undefined;
     return 'Repair the cluster to continue the tour.';
@@ -63,9 +77,20 @@ export class Tour {
     return actions.filter(({ id }) => ids.includes(id)).map(({ time }) => time);
   });
 
+  readonly #hasBug: boolean = $derived.by(
+    () => this.session.shown.scenario?.mutants.includes(TRUSTS_SNAPSHOTS) === true,
+  );
+  /** The visitor's last action, if it came after the last completed subject. */
+  readonly #laterAction: ActionView | undefined = $derived.by(() => {
+    const completedAt = this.session.tour?.at(-1)?.time ?? 0;
+    const actions = this.session.shown.scenario?.actions ?? [];
+    return actions.findLast(({ byHand, time }) => byHand && time > completedAt);
+  });
+
   constructor(
     private readonly session: Session,
-    story: Story,
+    private readonly scenarios: Scenarios,
+    private readonly story: Story,
     private readonly walkthroughs: WalkthroughController,
     private readonly plans: Plans,
   ) {
@@ -87,13 +112,53 @@ export class Tour {
     return this.session.tour?.some((completed) => completed.subject === subject) ?? false;
   }
 
+  /** Carries out the tour's first experiment in the open run. */
+  begin(): Promise<void> {
+    return this.start(this.#planOf({ subject: 'replication', experiment: { is: 'write' } }));
+  }
+
   /** Carries out an experiment, so that one undo reverts all of it. */
-  async start(plan: Plan): Promise<void> {
-    const { queue, actions } = this.session;
-    await queue.whileBusy(async () => {
-      await plan.prepare?.();
-      await actions.group(plan.run);
+  async start({ prepare, run }: Plan): Promise<void> {
+    const { session, story } = this;
+    await session.queue.whileBusy(async () => {
+      if (prepare) await story.whilePreparing(prepare);
+      await session.actions.group(() => story.whilePreparing(run));
     });
+  }
+
+  /**
+   * Opens the steps at which the visitor has left the tour. After a detour, it goes to the last step
+   * of that, which offers the next experiment.
+   */
+  async resume(): Promise<void> {
+    const { session, story, walkthroughs } = this;
+    const last = session.tour?.at(-1);
+    if (last === undefined) return;
+
+    const detour = this.#laterAction;
+    const { since = last.time, time } = last;
+    const actions = session.shown.scenario?.actions ?? [];
+    const ofSubject = actions.filter((action) => since <= action.time && action.time <= time);
+    const ids = (detour ? [detour] : ofSubject).map(({ id }) => id);
+    const question = detour ? undefined : SUBJECTS.find((subject) => subject === last.subject);
+
+    const open = async (): Promise<void> => {
+      session.playback.halt();
+      const firstTime = detour?.time ?? since;
+      // The core finds steps only in a run that has come as far as their first action.
+      if (session.shown.time < firstTime) await session.playback.seek(firstTime);
+      if (await walkthroughs.open({ of: 'actions', ids, areOwn: true, question }))
+        await story.show(detour ? story.steps.length - 1 : story.at);
+    };
+    await session.queue.whileBusy(() => story.whilePreparing(open));
+  }
+
+  /** Finds the newest unfinished tour among the saved runs, other than the open one. */
+  async findSaved(): Promise<SavedRun | undefined> {
+    const runs = await this.scenarios.autosave.recent();
+    return runs.find(
+      ({ tour = [], basis }) => isOfTour(tour, basis) && tour.length < SUBJECTS.length,
+    );
   }
 
   /** Makes a plan that completes its subject whatever comes of it, so that the tour can't loop. */
@@ -102,17 +167,19 @@ export class Tour {
     const onlyPrepares = subject === 'skippedWrite' && experiment.is === 'foreignSnapshot';
     const run = async (): Promise<boolean> => {
       const hasRun = await plan.run();
-      if (hasRun && !onlyPrepares) this.#complete([subject]);
-      return hasRun;
+      if (!hasRun || onlyPrepares) return hasRun;
+      this.#complete([subject], this.#actionTimes[0]);
+      await this.walkthroughs.answer(subject);
+      return true;
     };
     return { ...plan, run };
   }
 
-  #complete(subjects: readonly TourSubject[]): void {
+  #complete(subjects: readonly TourSubject[], since?: number): void {
     const { session } = this;
     const time = this.#actionTimes.at(-1);
     if (time === undefined) return;
     for (const subject of subjects)
-      if (!this.has(subject)) session.tour = [...(session.tour ?? []), { subject, time }];
+      if (!this.has(subject)) session.tour = [...(session.tour ?? []), { subject, time, since }];
   }
 }

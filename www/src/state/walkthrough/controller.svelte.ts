@@ -4,7 +4,13 @@
  * for exactly as long as the walkthrough.
  */
 import { untrack } from 'svelte';
-import type { Action, ActionView, NextExperiment, SequelView } from '../../engine/core';
+import type {
+  Action,
+  ActionView,
+  NextExperiment,
+  SequelView,
+  TourSubject,
+} from '../../engine/core';
 import { focusedField } from '../../ui/keyboard';
 import { phone } from '../../ui/phone';
 import type { Lessons } from '../lessons/lessons.svelte';
@@ -15,6 +21,7 @@ import type { Session } from '../session/session.svelte';
 import type { StepBookmark } from '../session/undo-history.svelte';
 import { readSetting, writeSetting } from '../stored-setting';
 import type { Story } from '../stories/story.svelte';
+import { questionOf } from '../tour/subjects';
 import type { Views } from '../views.svelte';
 import {
   type Acted,
@@ -51,6 +58,10 @@ export class WalkthroughController implements ActionListener {
   readonly current: Walkthrough | undefined = $derived(this.#state.walkthrough);
   readonly actionWalkthrough: ActionWalkthrough | undefined = $derived(
     this.current?.of === 'actions' ? this.current : undefined,
+  );
+  /** Whether the open steps are those of the tour, which lead to the answer to its question. */
+  readonly isOnTour: boolean = $derived(
+    this.actionWalkthrough?.question !== undefined && this.view?.tour.answeredFor != null,
   );
   /** Whether an action in a paused run opens its steps. */
   readonly opensItself: boolean = $derived(this.#setting !== 'off');
@@ -135,6 +146,7 @@ export class WalkthroughController implements ActionListener {
   async #lookAhead(begin: () => Promise<unknown>): Promise<boolean> {
     const { queue } = this.session;
     const generation = this.#generation;
+    const question = this.actionWalkthrough?.question;
     const endsWithin = async (calls: number): Promise<boolean> => {
       for (let call = 0; call < calls; call += 1) {
         if (generation !== this.#generation) return true;
@@ -147,7 +159,7 @@ export class WalkthroughController implements ActionListener {
       await begin();
       if (!(await endsWithin(USUAL_CALLS)))
         await queue.whileSlow(() => endsWithin(Number.POSITIVE_INFINITY));
-      return queue.ask('sequel');
+      return queue.ask('sequelFor', question);
     });
     if (generation !== this.#generation) return false;
     if (view === REPLACED || view === undefined) {
@@ -156,8 +168,18 @@ export class WalkthroughController implements ActionListener {
     }
 
     this.view = view;
-    this.story.tell({ of: 'actions', ...view });
+    const server = view.tour.answeredFor;
+    const title = question && server != null ? questionOf(question, server) : view.title;
+    this.story.tell({ of: 'actions', ...view, title });
     return true;
+  }
+
+  /** Tells the open steps as the answer to a question of the tour, if they are one. */
+  async answer(question: TourSubject): Promise<void> {
+    if (this.actionWalkthrough === undefined) return;
+    this.#state = { ...this.#state, walkthrough: { ...this.actionWalkthrough, question } };
+    await this.#lookAhead(() => Promise.resolve());
+    if (this.isOnTour) await this.story.show(0);
   }
 
   /** Puts the panel of the steps on top. */
@@ -233,8 +255,8 @@ export class WalkthroughController implements ActionListener {
     const time = story.drawn?.time ?? this.session.shown.time;
     const step = { time, position: story.drawn?.position ?? 0, stoppedAt: story.stoppedAt };
     if (walkthrough.of === 'story') return step;
-    const { ids, areOwn, from } = walkthrough;
-    return { ...step, followed: { ids, areOwn, from } };
+    const { ids, areOwn, from, question } = walkthrough;
+    return { ...step, followed: { ids, areOwn, from, question } };
   }
 
   finishMotion(): Promise<void> | undefined {

@@ -4,7 +4,8 @@
  *
  * - `own.4.5` and `actions.4.5` follow the scenario's actions with these numbers.
  * - `from.1500000.4` begins with the recovery at that time, and follows the fourth action too.
- * - `_2` after either is the step's position among those of its moment.
+ * - `tour.2.5` follows the fifth action, as the answer to the tour's second question.
+ * - `_2` after any of these is the step's position among those of its moment.
  * - `before.2` says that the story has stopped before its second step, as for its question.
  * - `none` says that the scenario's story is closed.
  * - `incident` stands for steps that can't be restored.
@@ -12,10 +13,11 @@
  */
 import type { Session } from '../session/session.svelte';
 import type { Story } from '../stories/story.svelte';
+import { SUBJECTS } from '../tour/subjects';
 import type { WalkthroughController } from './controller.svelte';
 import type { Recovery } from './recovery.svelte';
 
-const WITH_NUMBERS = /^(own|actions|from|recovery|before)((?:\.\d+)+)(?:_(\d+))?$/;
+const WITH_NUMBERS = /^(own|actions|tour|from|recovery|before)((?:\.\d+)+)(?:_(\d+))?$/;
 
 export class WalkthroughPlace {
   constructor(
@@ -36,10 +38,12 @@ export class WalkthroughPlace {
       return stoppedAt === undefined ? undefined : `before.${stoppedAt + 1}`;
     }
 
-    const { ids, areOwn, from } = walkthrough;
-    const kind = areOwn ? 'own' : 'actions';
+    const { ids, areOwn, from, question } = walkthrough;
+    let kind = areOwn ? 'own' : 'actions';
+    if (from !== undefined) kind = `from.${from}`;
+    else if (question) kind = `tour.${SUBJECTS.indexOf(question) + 1}`;
     const numbers = shown.actionNumbers(ids).sort((a, b) => a - b);
-    const name = [from === undefined ? kind : `from.${from}`, ...numbers].join('.');
+    const name = [kind, ...numbers].join('.');
     const position = this.story.drawn?.position;
     return position ? `${name}_${position}` : name;
   }
@@ -66,8 +70,10 @@ export class WalkthroughPlace {
     if (kind === 'recovery') return this.recovery.openAt(numbers[0] ?? 0, numbers[1] ?? 0);
 
     const from = kind === 'from' ? numbers.shift() : undefined;
+    const question = kind === 'tour' ? SUBJECTS[(numbers.shift() ?? 0) - 1] : undefined;
+    const areOwn = kind === 'own' || kind === 'tour';
     const ids = numbers.flatMap((number) => session.shown.scenario?.actions[number - 1]?.id ?? []);
-    const isOpen = await walkthroughs.open({ of: 'actions', ids, areOwn: kind === 'own', from });
+    const isOpen = await walkthroughs.open({ of: 'actions', ids, areOwn, from, question });
     this.story.choose(Number(position));
     return isOpen;
   }

@@ -14,6 +14,8 @@ import type { WalkthroughController } from './controller.svelte';
  */
 export interface StepList {
   readonly titles: readonly string[];
+  /** The users' commands that the titles may contain. */
+  readonly quotations?: readonly string[];
   /** The index of the current step, from 0. */
   readonly at: number;
   readonly canGoBack: boolean;

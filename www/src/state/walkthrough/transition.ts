@@ -2,7 +2,7 @@
  * Decides which walkthrough is open after each thing that the visitor does. It knows nothing of the
  * playground.
  */
-import type { StoryStepView } from '../../engine/core';
+import type { StoryStepView, TourSubject } from '../../engine/core';
 
 export type Task = 'free' | 'lesson' | 'exercise';
 
@@ -14,6 +14,8 @@ export interface ActionWalkthrough {
   areOwn: boolean;
   /** The time of the recovery at which the steps begin, if they don't begin with an action. */
   from?: number | undefined;
+  /** The tour's question, if these actions are the experiment that answers it. */
+  question?: TourSubject | undefined;
   /** What was open before. Taking back all these actions returns to it. */
   before?: Walkthrough | undefined;
 }
@@ -126,7 +128,7 @@ function afterAction({ task, walkthrough }: WalkthroughState, acted: Acted): Out
 
   const next: ActionWalkthrough =
     earlier && acted.isUnfinished
-      ? { ...earlier, ids: [...earlier.ids, ...ids] }
+      ? { ...earlier, ids: [...earlier.ids, ...ids], question: undefined }
       : { of: 'actions', ids, areOwn: true, before: walkthrough };
   return { task, walkthrough: next, offered: [], pauses: true };
 }

@@ -37,7 +37,10 @@ const REACTION_TIME = 600;
 const FAST = 1 / 10;
 
 /** Whether the panel explains the moment shown, so that the event's sentence would repeat it. */
-const isToldByPanel = $derived(story.isShown && story.drawn !== undefined);
+const isToldByPanel = $derived(
+  (story.isShown || (story.isOpen && panel.shown === 'source')) &&
+    (story.drawn !== undefined || story.isPreparing),
+);
 const fault = $derived(tool.fault);
 const instruction = $derived.by(() => {
   if (fault?.id === 'partition') return 'Partition: choose the servers of one side.';

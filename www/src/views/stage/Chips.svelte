@@ -1,7 +1,10 @@
 <script lang="ts">
-/** The messages that a step is about, each as a chip on its highlighted link. */
+/**
+ * The data that a step is about: each message as a chip on its highlighted link, and a snapshot as
+ * a card beside its server.
+ */
 import { CACHE, clientBox, serverBoxes } from '../../drawing/arrangement';
-import { placeChips } from '../../drawing/chip-places';
+import { placeChips, type Surroundings } from '../../drawing/chip-places';
 import { type ChipForm, chipForms } from '../../drawing/chips';
 import {
   type Box,
@@ -11,9 +14,11 @@ import {
   termClass,
 } from '../../drawing/geometry';
 import type { Line } from '../../drawing/partition';
-import type { MessageView } from '../../engine/core';
+import { placeCard } from '../../drawing/snapshot-card';
+import type { MessageView, StepSnapshot } from '../../engine/core';
 import { getPage } from '../../state/context';
 import Chip from './Chip.svelte';
+import SnapshotCard from './SnapshotCard.svelte';
 
 interface Props {
   stage: StageLayout;
@@ -24,9 +29,10 @@ interface Props {
   divider: Line | undefined;
   /** Whether each chip has only one line. */
   narrow: boolean;
+  snapshot: StepSnapshot | undefined;
 }
-let { stage, routeOf, taken, divider, narrow }: Props = $props();
-const { subject, session } = getPage();
+let { stage, routeOf, taken, divider, narrow, snapshot }: Props = $props();
+const { subject, session, recovery } = getPage();
 
 /** How far a server's ring reaches beyond its radius, in pixels. */
 const RING_OVERHANG = 4;
@@ -44,19 +50,35 @@ const routed = $derived(
     return { chip, route, restsAt: chip.restsAt, forms, confirms };
   }),
 );
-const boxes: Box[] = $derived([
-  ...taken,
-  ...stage.caches.map((box) => ({ ...box, bottom: box.bottom + CACHE.overhang })),
-  ...stage.nodes.flatMap((at) => serverBoxes(at, stage.radius)),
-  ...stage.clients.map((at) => clientBox(at, stage)),
-]);
+/** Whether the snapshot's server shows a cache. If not, the snapshot takes that place. */
+const hasCache = $derived.by(() => {
+  const node = session.shown.nodes[(snapshot?.server ?? 0) - 1];
+  return node?.status === 'up' && !recovery.checks(node);
+});
+const cacheBoxes: Box[] = $derived(
+  stage.caches
+    .filter((_, at) => hasCache || at + 1 !== snapshot?.server)
+    .map((box) => ({ ...box, bottom: box.bottom + CACHE.overhang })),
+);
+const surroundings: Surroundings = $derived({
+  servers: stage.nodes,
+  radius: stage.radius + RING_OVERHANG,
+  boxes: [
+    ...taken,
+    ...cacheBoxes,
+    ...stage.nodes.flatMap((at) => serverBoxes(at, stage.radius)),
+    ...stage.clients.map((at) => clientBox(at, stage)),
+  ],
+  lines: divider ? [divider] : [],
+  room: stage,
+});
+const card = $derived(
+  snapshot && placeCard(snapshot, session.shown.stage?.keys ?? [], stage, hasCache, surroundings),
+);
 const places = $derived(
   placeChips(routed, {
-    servers: stage.nodes,
-    radius: stage.radius + RING_OVERHANG,
-    boxes,
-    lines: divider ? [divider] : [],
-    room: stage,
+    ...surroundings,
+    boxes: [...surroundings.boxes, ...(card ? [card.box] : [])],
   }),
 );
 </script>
@@ -64,6 +86,9 @@ const places = $derived(
 {#each routed as { chip, route } (chip.view.id)}
   <path class="{chip.state} {termClass(chip.view.term ?? 0)}" d={routePath(route)} />
 {/each}
+{#if snapshot && card}
+  <SnapshotCard {snapshot} {card} />
+{/if}
 {#each routed as { chip, route, confirms }, at (chip.view.id)}
   {@const place = places[at]}
   {#if place}

@@ -130,6 +130,10 @@ li b {
   background: none;
   color: var(--soft);
 }
+.inSnapshot {
+  background: var(--snapshot);
+  color: var(--on-snapshot);
+}
 .absent {
   visibility: hidden;
 }

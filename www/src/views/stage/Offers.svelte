@@ -1,12 +1,13 @@
 <script lang="ts">
 /**
  * The buttons on the stage that suggest what to do next, such as Step by step. They stay in place
- * while events pass.
+ * while events pass. A phone's stage has no free corner, so they stand below it.
  */
 import X from '@lucide/svelte/icons/x';
 import { getPage } from '../../state/context';
 
-const { session, story, walkthroughs, ownWrites } = getPage();
+const page = getPage();
+const { session, story, walkthroughs, ownWrites, tour, commandLine, panel } = page;
 /** The moment of the cut whose offer was closed. */
 let closed: number | undefined = $state();
 
@@ -27,6 +28,8 @@ const client = $derived(
     : undefined,
 );
 
+const offersTour = $derived(tour.canResume && !story.isOpen);
+
 async function write(id: number): Promise<void> {
   await session.actions.act({ do: 'put', client: id, key: 'color', value: 'blue' });
   if (!session.playback.playing && !walkthroughs.actionWalkthrough) session.playback.togglePlay();
@@ -34,6 +37,18 @@ async function write(id: number): Promise<void> {
 </script>
 
 <div class="offers">
+  {#if offersTour}
+    <div class="offer">
+      <button class="solid" onclick={() => page.continueTour()}>Continue the tour</button>
+    </div>
+  {/if}
+  {#if (offersTour || ownWrites.resting) && panel.shown === undefined}
+    <div class="offer">
+      <button class="quiet" onclick={() => commandLine.open(ownWrites.client)}>
+        Type a command
+      </button>
+    </div>
+  {/if}
   {#if walkthroughs.offered}
     {@const action = walkthroughs.offered}
     <div class="offer">
@@ -82,12 +97,17 @@ async function write(id: number): Promise<void> {
   display: flex;
   align-items: center;
 }
-/* On phones, the buttons keep to the left, because a client may stand in the middle. */
 @media (max-width: 699px) {
   .offers {
-    left: calc(var(--left) + 6px);
+    position: static;
+    display: flex;
+    flex-wrap: wrap;
+    justify-content: center;
   }
-  .quiet {
+  .offers:not(:has(.offer)) {
+    display: none;
+  }
+  button {
     padding-inline: 8px;
   }
 }

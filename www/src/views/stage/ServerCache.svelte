@@ -23,7 +23,7 @@ interface Props {
   onfollow: (key: KeyName) => void;
 }
 let { cache, keys, room, maxRows, hasRoomBelow, server, onfollow }: Props = $props();
-const { subject, story } = getPage();
+const { subject, story, walkthroughs } = getPage();
 
 const width = $derived(Math.round(room.right - room.left));
 const hasTitle = $derived(room.bottom - room.top > cacheHeight(maxRows, false) + 1);
@@ -46,6 +46,8 @@ const rows = $derived(
     return [{ ...value, place: index, key, name, short, shown, ttl, ttlAt }];
   }),
 );
+/** Whether the step is the tour's answer, which marks its key. */
+const isAnswer = $derived(walkthroughs.isOnTour && story.isOver && story.present !== undefined);
 /** Whether the server has applied a value that is not committed. */
 const isEarly = $derived(rows.some(({ state }) => state === 'uncommitted'));
 const hidden = $derived(cache.keys - rows.filter(({ exists }) => exists).length);
@@ -74,6 +76,7 @@ const cell = $derived({
     <g
       class="key {row.state} {writer ? termClass(writer.term) : ''}"
       class:written={writer}
+      class:answer={isAnswer && row.state !== 'wrong' && !subject.mutesKey(cache.server, row.key)}
       class:muted={!writer && subject.mutesKey(cache.server, row.key)}
       data-cache-row={row.place}
       transform="translate(0 {firstRowY + at * CACHE.row})"
@@ -130,7 +133,8 @@ text {
   fill: transparent;
   transition: fill 500ms;
 }
-.new .ground {
+.new .ground,
+.answer .ground {
   fill: var(--new);
 }
 .behind .ground {

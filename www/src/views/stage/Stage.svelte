@@ -78,7 +78,9 @@ interface Props {
   explains?: boolean;
 }
 let { page, inset, narrow, explains = false }: Props = $props();
-const { session, tool, lessons, recovery, story, keys, figure, subject } = untrack(() => page);
+const { session, tool, lessons, recovery, story, keys, figure, subject, walkthroughs } = untrack(
+  () => page,
+);
 const { shown } = session;
 const bends = (from: number, to: number): readonly Point[] | undefined =>
   betweenSites.bends(from, to);
@@ -127,6 +129,12 @@ const clients = $derived.by(() => {
     Boolean(shown.connections?.prompts.some(({ open }) => open));
   hadRequest = hides && (hadRequest || hasRequest);
   return hides && !hadRequest ? [] : shown.clients.slice(0, MAX_CLIENTS);
+});
+let wasOnTour = false;
+/** The idle client, which the tour leaves out, also on the way to its next experiment. */
+const hiddenClient = $derived.by(() => {
+  if (!story.isPreparing) wasOnTour = walkthroughs.isOnTour;
+  return wasOnTour ? page.ownWrites.resting : undefined;
 });
 const clientCount = $derived(clients.length);
 const serverCount = $derived(shown.nodes.length);
@@ -242,7 +250,11 @@ $effect.pre(() => {
   if (jumps) layoutTween = tweenFrom(layout);
   else void untrack(() => layoutTween).set(layout);
 });
-const stage = $derived(layoutTween.current);
+const stage = $derived.by(() => {
+  const { current } = layoutTween;
+  // The visitor's client takes the hidden one's place, which leaves more room for a snapshot.
+  return hiddenClient === 1 ? { ...current, clients: current.clients.toReversed() } : current;
+});
 $effect(() => {
   keys.drawnRows = Math.max(1, layout.cacheRows);
 });
@@ -316,6 +328,7 @@ function isPipeCut(one: number, other: number): boolean {
   return pipes.some(({ link, isCut }) => isCut && isSameLink(link.ends, { from, to }));
 }
 const messages = $derived(subject.otherMessages);
+const snapshot = $derived(subject.reached?.snapshot ?? undefined);
 const manyMessages = $derived(messages.length > MAX_MESSAGES);
 const placedMessages = $derived(manyMessages ? placeMessages(messages, routeOf, shown.time) : []);
 /** The other texts on the stage, which the labels and chips of messages avoid. */
@@ -381,7 +394,7 @@ function onEscape(event: KeyboardEvent): void {
 // The selectors of what the arrow keys move between. The whole stage is one stop for the Tab key.
 const focusTargets = $derived([
   ...session.shown.nodes.map(({ id }) => `[data-node="${id}"]`),
-  ...clients.map(({ id }) => `[data-client="${id}"]`),
+  ...clients.flatMap(({ id }) => (id === hiddenClient ? [] : `[data-client="${id}"]`)),
   ...pipes.map((_, at) => `[data-pipe="${at}"]`),
   ...(service ? ['[data-model]'] : []),
 ]);
@@ -518,7 +531,7 @@ function onkeydown(event: KeyboardEvent): void {
       {/if}
       {#each clients as client, at (client.id)}
         {@const here = stage.clients[at]}
-        {#if here}
+        {#if here && client.id !== hiddenClient}
           <Client
             {client}
             prompt={promptOf(client.id)}
@@ -599,12 +612,12 @@ function onkeydown(event: KeyboardEvent): void {
       {#each narrow ? [] : shown.nodes.filter((node) => recovery.checks(node)) as node (node.id)}
         {@const here = stage.nodes[node.id - 1]}
         {@const room = stage.caches[node.id - 1]}
-        {#if here && room}
+        {#if here && room && snapshot?.server !== node.id}
           <RecoveryDisk at={here} {room} rows={recovery.rowsOf(node) ?? []} />
         {/if}
       {/each}
-      {#if subject.chips.length > 0}
-        <Chips {stage} {routeOf} taken={textBoxes} {divider} {narrow} />
+      {#if subject.chips.length > 0 || snapshot}
+        <Chips {stage} {routeOf} taken={textBoxes} {divider} {narrow} {snapshot} />
       {/if}
       {#if explanation}
         <path class="pointer" d={explanation.pointer} />

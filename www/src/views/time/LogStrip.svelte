@@ -7,7 +7,6 @@ import { prefersReducedMotion } from 'svelte/motion';
 import { fly } from 'svelte/transition';
 import { cutName, widthOf } from '../../drawing/fit-text';
 import { formatCount, roleText, withoutPadding } from '../../drawing/format';
-import { USUAL_SERVERS } from '../../drawing/geometry';
 import {
   commandAxis,
   type Extent,
@@ -16,9 +15,10 @@ import {
   lastOf,
   logAxis,
   textWidth,
-  WALKTHROUGH_SPARE_HEIGHT,
   wholeAxis,
 } from '../../drawing/log-axis';
+import { layoutLogs } from '../../drawing/log-layout';
+import { termLabel, termLabels, withCluster, withoutOverlaps } from '../../drawing/log-ruler';
 import type { BarView, LogRowKind, NodeView, LogRow as Row, StageEntry } from '../../engine/core';
 import { getPage } from '../../state/context';
 import Hatch from '../../ui/Hatch.svelte';
@@ -42,12 +42,6 @@ const ROW_NAMES: Record<LogRowKind, string> = {
   setAside: 'set aside',
   cache: 'its cache',
 };
-/** The heights in pixels of the ruler above the rows, and of a line of text below a row. */
-const RULER = 18;
-const TEXT_LINE = 15;
-/** The least distance from row to row, and the one below which rows use small type. */
-const MIN_PITCH = 16;
-const COMPACT_PITCH = 21;
 const NAME_SIZE = 14;
 /** The widths of the column of notes. It takes the first that fits, so that it rarely changes. */
 const NOTE_WIDTHS: readonly number[] = [240, 300, 394];
@@ -71,12 +65,6 @@ const nameWidth = $derived(
 const left = $derived(narrow ? nameWidth + 10 : 140);
 let hovered: number | undefined = $state();
 
-const count = $derived(session.shown.nodes.length);
-const usualPitch = $derived.by(() => {
-  if (count > 5) return MIN_PITCH;
-  if (count > 4) return narrow ? 19 : 22;
-  return 24;
-});
 /** In a run from custom logs, the cells show their terms, as the paper's figures do. */
 const table = $derived(recovery.view ? undefined : (session.shown.stage?.table ?? undefined));
 /** Whether the notes at the right have room for a column. The cells of custom logs need less. */
@@ -163,59 +151,29 @@ function rowsOf(node: NodeView): LabeledRow[] {
   return [...rows, { row, name: 'removed', below: '', isRemoved: true }];
 }
 
-const textHeight = ({ row, below }: LabeledRow): number =>
-  below !== '' || row.applied != null ? TEXT_LINE : 0;
-const leastHeight = (rows: readonly LabeledRow[]): number =>
-  rows.reduce((sum, row) => sum + MIN_PITCH + textHeight(row), RULER);
-
-/** The height of a walkthrough's rows. Even the closest rows leave room for two more. */
-const rowsHeight = $derived(
-  Math.max(count * usualPitch + WALKTHROUGH_SPARE_HEIGHT, (count + 2) * MIN_PITCH),
+const layout = $derived(
+  layoutLogs(session.shown.nodes.map(rowsOf), {
+    narrow,
+    isFixed: story.isOpen,
+    covered,
+    needsRuler: table !== undefined,
+  }),
 );
-/** The strip's height throughout a walkthrough. More rows move closer together, and then scroll. */
-const fixedHeight = $derived(story.isOpen ? RULER + rowsHeight : undefined);
-const room = $derived(fixedHeight === undefined ? Infinity : fixedHeight - covered);
-/** The rows of each server. The lines below them are left out if they don't fit. */
-const labeled = $derived.by(() => {
-  const all = session.shown.nodes.map((node) => ({ node, rows: rowsOf(node) }));
-  const rows = all.flatMap((server) => server.rows);
-  if (leastHeight(rows) > room) for (const row of rows) row.below = '';
-  return all;
-});
-/** The ruler is left out too, if a sheet still leaves too little room. */
-const rulerHeight = $derived.by(() => {
-  const rows = labeled.flatMap((server) => server.rows);
-  return covered > 0 && !table && leastHeight(rows) > room ? 0 : RULER;
-});
-const pitch = $derived.by(() => {
-  const rows = labeled.flatMap((server) => server.rows);
-  const free = rows.reduce((left, row) => left - textHeight(row), room - rulerHeight);
-  return Math.max(MIN_PITCH, Math.min(usualPitch, Math.floor(free / Math.max(1, rows.length))));
-});
-const compact = $derived(pitch < COMPACT_PITCH);
-const cellHeight = $derived(pitch - (compact ? 2 : 4));
-
-const servers = $derived.by(() => {
-  let y = rulerHeight;
-  return labeled.map(({ node, rows }) => {
-    const top = y;
-    const placed = rows.map((row) => {
-      const rowY = y;
-      y += pitch + textHeight(row);
-      return { ...row, y: rowY };
-    });
-    return { node, state: stateOf(node), rows: placed, top, height: y - top };
-  });
-});
+const { pitch, cellHeight, compact, hasRuler, fixedHeight } = $derived(layout);
+const servers = $derived(
+  layout.servers.flatMap((placed, at) => {
+    const node = session.shown.nodes[at];
+    return node ? { ...placed, node, state: stateOf(node) } : [];
+  }),
+);
 /**
  * While time runs, rows come and go. The strip doesn't shrink then, so that the cluster stands
  * still.
  */
 let tallest = 0;
 const height = $derived.by(() => {
-  if (count === 0) return RULER + USUAL_SERVERS * pitch;
-  const needed = servers.reduce((sum, server) => sum + server.height, rulerHeight);
-  tallest = session.playback.playing && !story.isOpen ? Math.max(tallest, needed) : needed;
+  const mayShrink = !session.playback.playing || story.isOpen;
+  tallest = mayShrink ? layout.height : Math.max(tallest, layout.height);
   return tallest;
 });
 
@@ -359,32 +317,20 @@ const leaders = $derived(
 const ruler = $derived.by(() => {
   const leader = servers.find(({ node }) => node.id === session.shown.leader?.id)?.rows[0]?.row;
   const log = leader ?? currentRows.toSorted((a, b) => lastOf(b) - lastOf(a))[0];
-  const shown = (log?.entries ?? []).filter(
-    ({ first, last, term }) => term > 0 && last > axis.lastFolded && first <= axis.lastCell,
-  );
-  const terms = shown
-    .filter(({ term }, at) => term !== shown[at - 1]?.term)
-    .map(({ first, term }) => ({
-      x: axis.end(Math.max(first - 1, axis.lastFolded)),
-      text: `term ${term}${leaders.has(term) ? `, ${session.shown.nameOf(leaders.get(term) ?? 0)} ${term === session.shown.leader?.term ? 'leads' : 'led'}` : ''}`,
-    }));
-
-  const cluster = `this cluster: ${session.shown.logs?.cluster}`;
-  const [first, ...later] = terms;
-  const named =
-    first && first.x < left + textWidth(cluster) + 8
-      ? [{ x: left, text: `${cluster}, ${first.text}` }, ...later]
-      : [{ x: left, text: cluster }, ...terms];
-  const labels = allRows.some(isForeign) || page.isAboutRecovery ? named : terms;
-  return labels.filter(({ x, text }, at) => x + textWidth(text) < (labels[at + 1]?.x ?? width));
+  const terms = termLabels(log, allRows.filter(isInUse), axis, (term) => {
+    const name = leaders.has(term) ? session.shown.nameOf(leaders.get(term) ?? 0) : undefined;
+    return termLabel(term, name, term === session.shown.leader?.term);
+  });
+  const namesCluster = allRows.some(isForeign) || page.isAboutRecovery;
+  const cluster = session.shown.logs?.cluster ?? '';
+  return withoutOverlaps(namesCluster ? withCluster(terms, cluster, left) : terms, width);
 });
 
 const LEGEND = 'Narrow entries are housekeeping.';
 /** The x of the legend at the end of the ruler, if it is needed and has room. */
 const legendAt = $derived.by(() => {
   const at = width - Math.max(notesWidth - 24, textWidth(LEGEND));
-  const isNeeded =
-    rulerHeight > 0 && wideAxis && housekeeping.some((index) => index > axis.lastFolded);
+  const isNeeded = hasRuler && wideAxis && housekeeping.some((index) => index > axis.lastFolded);
   return isNeeded && ruler.every(({ x, text }) => x + textWidth(text) < at) ? at : undefined;
 });
 
@@ -449,7 +395,9 @@ const slide = (isTakenOut: boolean): { y: number; opacity: number; duration: num
 <div
   class="logs"
   class:overflows={height > (fixedHeight ?? height)}
-  style:visibility={covered > 0 && height > room ? 'hidden' : undefined}
+  style:visibility={covered > 0 && height + covered > (fixedHeight ?? Infinity)
+    ? 'hidden'
+    : undefined}
   style:height="{fixedHeight ?? height}px"
   bind:clientWidth={width}
 >
@@ -469,7 +417,7 @@ const slide = (isTakenOut: boolean): { y: number; opacity: number; duration: num
     {#if table}
       <IndexRuler {axis} {hasSafe} />
     {/if}
-    {#each table || rulerHeight === 0 ? [] : ruler as { x, text } (x)}
+    {#each table || !hasRuler ? [] : ruler as { x, text } (x)}
       <text class="soft small" {x} y="11">{text}</text>
     {/each}
     {#if explains && hasNotes}
