@@ -167,6 +167,8 @@ pub enum FormerBehavior {
     EitherEndBlamed,
     /// Servers flush their reads into the log, however little disk space is left.
     FlushesIgnoreDiskSpace,
+    /// The quick reply to a cheap call of a slow script lets a server send more of the slow calls.
+    CheapRepliesAdmitCostly,
 }
 
 impl Release {
@@ -234,7 +236,8 @@ impl Release {
             | FormerBehavior::ForeignKeysUnrelated
             | FormerBehavior::OnlyListsAreQueues
             | FormerBehavior::EitherEndBlamed
-            | FormerBehavior::FlushesIgnoreDiskSpace => Release::V0_8,
+            | FormerBehavior::FlushesIgnoreDiskSpace
+            | FormerBehavior::CheapRepliesAdmitCostly => Release::V0_8,
         };
         self <= last
     }

@@ -297,6 +297,19 @@ impl WriteWindow {
         let delay = now.since(write.sent_at);
         self.answered_at = Some(now);
         self.awaits_first_answer = false;
+
+        let answers = match answer {
+            Answer::Series(all) => &all[..],
+            only => std::slice::from_ref(only),
+        };
+        let former_lane = self.present_lane(&write);
+        if write.load.operations > 0 {
+            self.costs.learn(now, &write.flows, answers);
+        }
+        if self.was_misjudged(&write, delay) {
+            return;
+        }
+
         self.estimators[write.lane as usize].note_delay(now, write.send_state, delay);
         self.advance(now);
 
@@ -308,22 +321,28 @@ impl WriteWindow {
         let min_bytes = if is_too_slow { MIN_BYTES } else { FIRST_BYTES };
         self.bytes = self.fitting_bytes(&write, delay).max(min_bytes);
 
-        if write.load.operations > 0 {
-            let answers = match answer {
-                Answer::Series(all) => &all[..],
-                only => std::slice::from_ref(only),
-            };
-
-            // Operations that have moved to another lane say nothing about those that remain.
-            let flows = write.flows.iter().flatten();
-            let present_lane = flows.map(|flow| self.costs.lane(*flow)).max();
-            if write.lane == Lane::Large || present_lane.is_none_or(|lane| lane == write.lane) {
-                let allowed = self.allowed_operation_delay();
-                let estimator = &mut self.estimators[write.lane as usize];
-                estimator.adapt_limit(write.send_state, write.load.operations, answers, allowed);
-            }
-            self.costs.learn(now, &write.flows, answers);
+        // Operations that have moved to another lane say nothing about those that remain.
+        let has_stayed = former_lane.is_none_or(|lane| lane == write.lane);
+        if write.load.operations > 0 && (write.lane == Lane::Large || has_stayed) {
+            let allowed = self.allowed_operation_delay();
+            let estimator = &mut self.estimators[write.lane as usize];
+            estimator.adapt_limit(write.send_state, write.load.operations, answers, allowed);
         }
+    }
+
+    /// Returns the lane that a write's scripts and pops would get now, if it has any.
+    fn present_lane(&self, write: &Write) -> Option<Lane> {
+        let flows = write.flows.iter().flatten();
+        flows.map(|flow| self.costs.lane(*flow)).max()
+    }
+
+    /// Tells whether a write has waited among slow ones, but has turned out to be cheap and quick.
+    /// Measuring it would admit many of the slow ones at once.
+    fn was_misjudged(&self, write: &Write, delay: Duration) -> bool {
+        write.lane == Lane::Costly
+            && self.present_lane(write) == Some(Lane::Cheap)
+            && self.estimators[write.lane as usize].latest_delay() > delay.times(2)
+            && !self.release.has(FormerBehavior::CheapRepliesAdmitCostly)
     }
 
     fn note_shortest_delay(&mut self, write: &Write, delay: Duration) {
@@ -380,6 +399,9 @@ impl WriteWindow {
 #[cfg(test)]
 mod tests {
     use super::{Answer, CallId, Duration, Instant, Lane, Load, Release, WriteWindow};
+    use crate::ConnectionId;
+    use crate::testing::command;
+    use flotilla_cache::Operation;
 
     fn send_plain(window: &mut WriteWindow, call: CallId, lane: Lane, bytes: u64) {
         let load = Load {
@@ -441,6 +463,32 @@ mod tests {
 
         window.advance(now + Duration::secs(1));
         assert_eq!(window.operation_room(Lane::Costly).free, 1);
+    }
+
+    #[test]
+    fn a_quick_call_of_a_slow_script_admits_no_more_slow_ones() {
+        let limits = |slow_ms| {
+            let mut window = after(&[]);
+            let script = Operation::Redis(command("EVAL script 0"));
+            let mut now = Instant::ZERO;
+            // A slow call ends its series, so the PING after it gets no answer.
+            [(slow_ms, 1), (slow_ms, 1), (2, 2), (2, 2)].map(|(ms, answered)| {
+                let connection = Some(ConnectionId(now.0 as i64));
+                let flow = window.costs.flow(&script, connection);
+                let operations = window.operation_room(Lane::Costly).free;
+                let load = Load {
+                    bytes: 1,
+                    operations,
+                };
+                window.on_sent(now, CallId(1), Lane::Costly, load, vec![flow, None]);
+                now = now + Duration::millis(ms);
+                let answers = Answer::Series(vec![Answer::Advanced; answered]);
+                window.on_applied(now, CallId(1), &answers);
+                window.operation_room(Lane::Costly).limit
+            })
+        };
+        assert_eq!(limits(150), [1, 2, 2, 2]);
+        assert_eq!(limits(3), [1, 4, 8, 8]);
     }
 
     #[test]

@@ -85,6 +85,11 @@ impl LaneEstimator {
         self.standing_delay
     }
 
+    /// The delay of the latest reply, or zero if that was long ago.
+    pub(super) fn latest_delay(&self) -> Duration {
+        self.latest_delay.unwrap_or_default()
+    }
+
     /// Tells whether replies keep taking more than a third of the timeout.
     pub(super) fn is_too_slow(&self) -> bool {
         self.standing_delay.times(3) > self.request_timeout
@@ -108,8 +113,10 @@ impl LaneEstimator {
 
         // The standing delay lags behind a growing queue, so the latest reply counts too. That may
         // have met a single stall, so its effect is capped.
-        let latest = self.latest_delay.unwrap_or_default();
-        let after_latest = latest.times(3).min(Duration(self.request_timeout.0 / 2));
+        let after_latest = self
+            .latest_delay()
+            .times(3)
+            .min(Duration(self.request_timeout.0 / 2));
         self.standing_delay.times(factor).max(after_latest)
     }
 
@@ -168,7 +175,7 @@ impl LaneEstimator {
         self.executed += sent.min(answers.len() as u64);
         let carried = self.executed - send_state.executed;
 
-        let delay = self.latest_delay.unwrap_or_default();
+        let delay = self.latest_delay();
         let mut fitting = carried.saturating_mul(allowed.0) / delay.0.max(1);
         if self.lane == Lane::Cheap {
             // While their replies fill no link, cheap operations are not what causes the delay.
