@@ -1,5 +1,5 @@
 <script lang="ts">
-/** A plain text in which the commands that a user has typed stand out from the words around them. */
+/** A plain text in which the commands that a user has typed stand out. */
 let { text, quotations = [] }: { text: string; quotations?: readonly string[] | undefined } =
   $props();
 

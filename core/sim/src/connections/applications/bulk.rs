@@ -57,7 +57,7 @@ const QUEUES: [Queue; 4] = [
 /// The most large elements in one job.
 const JOB_ELEMENTS: u64 = 3;
 
-/// Draws a pipeline that takes a job of a random size from a queue, whose type the run's seed picks.
+/// Draws a pipeline that takes a job of a random size from a queue, whose type the seed picks.
 /// The queue is a fresh copy of a small or a large template, so that only the reply can be large.
 /// The second connection stores the templates, and the later ones wait for that.
 pub(super) fn take_job(draw: &mut Draw, memory: &Memory, replies: &[Value]) -> Turn {
