@@ -240,7 +240,8 @@ pub fn client_event(event: &ClientEvent) {
 fn shortened(event: &impl Debug) -> String {
     let mut text = format!("{event:?}");
     if text.len() > MAX_TRACE_BYTES {
-        text.truncate(text.floor_char_boundary(MAX_TRACE_BYTES));
+        let end = (0..=MAX_TRACE_BYTES).rfind(|at| text.is_char_boundary(*at));
+        text.truncate(end.unwrap_or_default());
         text.push('…');
     }
     text
