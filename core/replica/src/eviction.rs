@@ -189,8 +189,8 @@ impl Eviction {
         self.read_digest.take(keys)
     }
 
-    pub(crate) fn suspend_flushes(&mut self, now: Instant) {
-        self.flush_budget.suspend(now);
+    pub(crate) fn suspend_flushes(&mut self, shared: &Shared, now: Instant) {
+        self.flush_budget.suspend(shared, now);
     }
 
     pub(crate) fn flush_budget(&self) -> FlushBudget {

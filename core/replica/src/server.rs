@@ -138,7 +138,7 @@ impl Replica {
             Input::Calendar(time) => self.on_calendar(now, time),
             Input::PeerProgress { from, progress } => self.on_peer_progress(from, progress),
             Input::PeerBusy { from } => shared.raft.handle_busy_peer(now, from, &mut shared.output),
-            Input::LowDiskSpace => self.eviction.suspend_flushes(now),
+            Input::LowDiskSpace => self.eviction.suspend_flushes(shared, now),
         }
     }
 

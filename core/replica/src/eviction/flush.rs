@@ -47,6 +47,11 @@ pub(super) fn is_enabled(shared: &Shared) -> bool {
         && shared.cache.bytes_to_free(FREE_PPM) > 0
 }
 
+/// Returns how long an empty [`FlushBudget`] takes to fill.
+fn time_to_fill(shared: &Shared) -> Duration {
+    REFILL_TIME.times(BURST_PER_KEY * shared.cache.len() as u64)
+}
+
 /// A token bucket for the keys that one server flushes. The last flush may overdraw it.
 // Checkpoints store its fields by position.
 #[derive(Clone, Copy, Debug, Default, Serialize, Deserialize)]
@@ -59,22 +64,21 @@ pub(crate) struct FlushBudget {
 
 impl FlushBudget {
     pub(super) fn has_tokens(&self, shared: &Shared, now: Instant) -> bool {
-        let burst = BURST_PER_KEY * shared.cache.len() as u64;
-        self.full_at <= now + REFILL_TIME.times(burst)
+        self.full_at <= now + time_to_fill(shared)
     }
 
     pub(super) fn is_pausing(&self, now: Instant) -> bool {
         now < self.not_before
     }
 
-    /// Pauses the flushes until the next reports of disk space are overdue.
-    pub(super) fn suspend(&mut self, now: Instant) {
-        self.not_before = now + PeerReport::LIFE;
+    /// Keeps the bucket empty until the next reports of disk space are overdue.
+    pub(super) fn suspend(&mut self, shared: &Shared, now: Instant) {
+        self.full_at = now + PeerReport::LIFE + time_to_fill(shared);
     }
 
     pub(super) fn spend(&mut self, now: Instant, keys: usize) {
         self.full_at = self.full_at.max(now) + REFILL_TIME.times(keys as u64);
-        self.not_before = self.not_before.max(now + PAUSE_PER_KEY.times(keys as u64));
+        self.not_before = now + PAUSE_PER_KEY.times(keys as u64);
     }
 }
 
