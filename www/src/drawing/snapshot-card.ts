@@ -25,7 +25,7 @@ const ROLE_TEXTS: Record<SnapshotRole, (server: string) => string> = {
 };
 /** The length of the arrow, in pixels. */
 const ARROW = 16;
-/** How far the card's route reaches up and down, so that the fullest form can clear a cache. */
+/** How far the card's route reaches both ways, so that the fullest form can clear a cache. */
 const REACH = 200;
 
 /** Returns the ways to write a snapshot, the fullest first. `shown` are the keys of the caches. */
@@ -88,22 +88,32 @@ export function placeCard(
   const movesData = ['taken', 'installed', 'trusted'].includes(snapshot.role);
   const hasArrow = movesData && hasCache && cache !== undefined;
 
-  // The card is placed like a chip whose route runs through its home from top to bottom.
+  // The card is placed like a chip whose route runs through its home.
   const { x, y } = centerOf(home);
-  const route = { from: { x, y: y - REACH }, to: { x, y: y + REACH }, direction: { x: 0, y: 1 } };
+  const forms = formsOf(snapshot, shown);
   const links = nodes.flatMap((from, at) => nodes.slice(at + 1).map((to): Line => [from, to]));
   const arrowRoom = { ...home, top: home.top - ARROW, bottom: home.bottom + ARROW };
-  const [place] = placeChips([{ route, restsAt: 0.5, forms: formsOf(snapshot, shown) }], {
+  const crowded = {
     ...surroundings,
     boxes: [...surroundings.boxes, ...(hasArrow ? [arrowRoom] : [])],
     lines: [...surroundings.lines, ...links],
-  });
-  if (place === undefined) return undefined;
+  };
+  const placeAlong = (direction: Point): Omit<PlacedCard, 'arrow'> | undefined => {
+    const at = (way: number): Point => ({ x: x + way * direction.x, y: y + way * direction.y });
+    const route = { from: at(-REACH), to: at(REACH), direction };
+    const [place] = placeChips([{ route, restsAt: 0.5, forms }], crowded);
+    return place && { lines: place.lines, box: boxAt(pointOnRoute(route, place.along), place) };
+  };
 
-  const box = boxAt(pointOnRoute(route, place.along), place);
+  // It goes to one side only if it would otherwise lose all its keys.
+  const upright = placeAlong({ x: 0, y: 1 });
+  const placed = upright?.lines.length === 1 ? placeAlong({ x: 1, y: 0 }) : upright;
+  if (placed === undefined) return undefined;
+
+  const { lines, box } = placed;
   const atCache = nearestIn(grow(home, 2), centerOf(box));
   const atCard = nearestIn(grow(box, 2), atCache);
   const arrow: Line = snapshot.role === 'taken' ? [atCache, atCard] : [atCard, atCache];
   const isLongEnough = Math.hypot(atCache.x - atCard.x, atCache.y - atCard.y) > ARROW / 2;
-  return { lines: place.lines, box, arrow: hasArrow && isLongEnough ? arrow : undefined };
+  return { lines, box, arrow: hasArrow && isLongEnough ? arrow : undefined };
 }
