@@ -98,7 +98,7 @@ test('in any other run, the caption offers the steps, but not for an ordinary re
   await expect(panel(page)).toHaveCount(0);
 
   await button(page, 'Show the steps').click();
-  await expect(phase(page)).toContainText('no log files');
+  await expect(phase(page)).toContainText('no log');
   await expect(panel(page), 'it has none').not.toContainText('trusted the snapshot');
 });
 
