@@ -169,8 +169,8 @@ pub struct RedisCommand {
     pub resp3: bool,
     /// Its client has asked for CLIENT NO-TOUCH. Level 3.
     pub no_touch: bool,
-    /// Whether a server sends this read by itself, for a blocked client. It then counts no hits or
-    /// misses. Level 8.
+    /// Whether a server sends this read by itself, for a blocked client or as a second attempt. It
+    /// then counts no hits or misses. Level 8.
     #[doc(hidden)]
     pub is_probe: bool,
     /// The name and the arguments.

@@ -17,6 +17,7 @@ mod modes;
 mod pause_recovery;
 mod pending_command;
 mod pipeline;
+mod read_attempts;
 mod sentinel;
 #[cfg(test)]
 mod tests;
@@ -41,7 +42,7 @@ use flotilla_raft::Standing;
 use flotilla_redis::{Error, Value};
 use flotilla_replica::internal::{ClientWrites, Health};
 use flotilla_replica::{ClientId, Consistency, Outcome, Replica, Request, Response};
-use flotilla_types::internal::Release;
+use flotilla_types::internal::{FormerBehavior, Release};
 use flotilla_types::{CalendarTime, Duration, Index, Instant, Level, NodeId, Rng};
 use pause_recovery::Unread;
 use sentinel::Sentinel;
@@ -151,6 +152,9 @@ struct Shared {
     limits: ClusterSettings,
     /// The cached scripts. They only tell which commands to try as reads, so they may be outdated.
     scripts: Scripts,
+    /// Whether a transaction that only reads is tried outside the log. With stale reads it is not,
+    /// because a transaction is always linearizable.
+    reads_transactions: bool,
     voters: usize,
     /// The replica has shut down, so the connections are about to close.
     has_stopped: bool,
@@ -211,6 +215,8 @@ impl<H: ConnectionHost> Connections<H> {
                 level: Level::NEWEST,
                 limits: config.limits.clone().into(),
                 scripts: Scripts::default(),
+                reads_transactions: config.reads != Consistency::Stale
+                    && !(config.release).has(FormerBehavior::ReadingTransactionsLogged),
                 voters: config.servers as usize,
                 applied_level: Level::ONE,
                 has_stopped: false,

@@ -169,6 +169,10 @@ pub enum FormerBehavior {
     FlushesIgnoreDiskSpace,
     /// The quick reply to a cheap call of a slow script lets a server send more of the slow calls.
     CheapRepliesAdmitCostly,
+    /// A transaction that only reads goes through the log.
+    ReadingTransactionsLogged,
+    /// A server refuses CLIENT TRACKING.
+    NoTracking,
 }
 
 impl Release {
@@ -237,7 +241,9 @@ impl Release {
             | FormerBehavior::OnlyListsAreQueues
             | FormerBehavior::EitherEndBlamed
             | FormerBehavior::FlushesIgnoreDiskSpace
-            | FormerBehavior::CheapRepliesAdmitCostly => Release::V0_8,
+            | FormerBehavior::CheapRepliesAdmitCostly
+            | FormerBehavior::ReadingTransactionsLogged
+            | FormerBehavior::NoTracking => Release::V0_8,
         };
         self <= last
     }

@@ -91,6 +91,9 @@ pub struct Replied {
     /// The hits and misses as Redis counts them.
     #[doc(hidden)]
     pub lookups: Lookups,
+    /// Whether the commands together have taken more work than a transaction may.
+    #[doc(hidden)]
+    pub exceeds_work: bool,
 }
 
 impl<'a> Keyspace<'a> {
@@ -519,7 +522,9 @@ impl State {
         applying.compiled = keyspace.compiled;
         let when_full = keyspace.when_full;
         applying.work = applying.work_limit - keyspace.work_left.get();
-        applying.lookups += keyspace.lookups.get();
+        if !command.is_probe {
+            applying.lookups += keyspace.lookups.get();
+        }
 
         if !command.touches() {
             keyspace.used.get_mut().clear();
@@ -608,6 +613,7 @@ impl Cache {
         }
 
         Replied {
+            exceeds_work: work + LOOKUP_WORK * replies.len() as u64 > max_work,
             replies,
             used: keyspace.used.into_inner(),
             misses: keyspace.misses.get(),

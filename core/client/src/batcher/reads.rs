@@ -155,11 +155,14 @@ impl<W> Calls<W> {
                     _ => Answer::Found(Found::Replies(vec![pieces])),
                 });
                 for Question { parts, waiter, .. } in questions {
-                    self.answer(
-                        waiter,
-                        Ok(results.by_ref().take(parts.len()).collect()),
-                        index,
-                    );
+                    let answers = parts.iter().map_while(|query| match query {
+                        Query::Redis(commands) if commands.len() > 1 => {
+                            let answers = Vec::from_iter(results.by_ref().take(commands.len()));
+                            (!answers.is_empty()).then_some(Answer::Batch(answers))
+                        }
+                        _ => results.next(),
+                    });
+                    self.answer(waiter, Ok(answers.collect()), index);
                 }
             }
             Found::Values(results) if parts > 1 => {

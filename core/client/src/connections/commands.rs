@@ -14,7 +14,6 @@ use bytes::Bytes;
 use flotilla_cache::{Answer, Operation, Query, RedisCommand};
 use flotilla_redis::{
     Command, Error, Flag, Run, ServerCommand, Value, Version, blocking, database, integer,
-    is_reading_script,
 };
 use flotilla_types::{Duration, Index, Instant, Level};
 use std::sync::Arc;
@@ -87,7 +86,7 @@ impl<H: ConnectionHost> Connection<H> {
 
         if self.transaction.queued().is_some() && !bypasses_multi(row) {
             let added = check_queued(row, &command.words, shared.level)
-                .and_then(|()| self.transaction.add(row, command, shared.level));
+                .and_then(|()| self.transaction.add(row, command, shared));
             return added
                 .map(Begun::Reply)
                 .inspect_err(|_| self.transaction.refused());
@@ -107,12 +106,7 @@ impl<H: ConnectionHost> Connection<H> {
                 self.run_locally(number, server_command, &command.words[1..], shared)?
             }
             Run::Sentinel => Begun::Reply(self.ask_sentinel(&command.words[1..], shared)?),
-            Run::Read(_) => Begun::Ask(read(number, Operation::Redis(command), Purpose::Reply)),
-            Run::Script(_)
-                if shared.level >= Level::THREE
-                    && shared.scripts.count() > 0
-                    && is_reading_script(row, &command.words, &shared.scripts) =>
-            {
+            _ if shared.only_reads(row, &command.words) => {
                 Begun::Ask(read(number, Operation::Redis(command), Purpose::Reply))
             }
             _ => Begun::Ask(write(number, Operation::Redis(command), Purpose::Reply)),
@@ -148,7 +142,7 @@ impl<H: ConnectionHost> Connection<H> {
                 self.transaction = Transaction::default();
             }
             ServerCommand::Exec if !is_in_multi => return Err(Error::new("EXEC without MULTI")),
-            ServerCommand::Exec => return self.transaction.execute(number).map(Begun::Ask),
+            ServerCommand::Exec => return self.transaction.execute(number, shared).map(Begun::Ask),
             ServerCommand::Multi if is_in_multi => {
                 return Err(Error::new("MULTI calls can not be nested"));
             }

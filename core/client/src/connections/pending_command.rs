@@ -99,11 +99,22 @@ impl PendingCommand {
         }
     }
 
+    /// Returns the operations of a transaction, or else the only one.
+    pub fn operations(&self) -> &[Operation] {
+        match &self.operation {
+            Operation::Batch(operations) => operations,
+            one => std::slice::from_ref(one),
+        }
+    }
+
     /// Returns the command as a read outside the log. `None` if it writes.
     pub fn query(&self) -> Option<Query> {
         match self.asked() {
             _ if self.writes => None,
             Operation::Redis(command) => Some(Query::Redis(vec![command.clone()])),
+            Operation::Batch(operations) if self.is_transaction() => {
+                Some(Query::Redis(commands_in(operations).cloned().collect()))
+            }
             Operation::Read(query) => Some(query.clone()),
             _ => None,
         }
@@ -116,6 +127,14 @@ impl PendingCommand {
             Some(Translated::Answer(_)) | None => given,
         }
     }
+}
+
+/// Returns the Redis commands among these operations.
+pub(super) fn commands_in(operations: &[Operation]) -> impl Iterator<Item = &RedisCommand> {
+    operations.iter().filter_map(|operation| match operation {
+        Operation::Redis(command) => Some(command),
+        _ => None,
+    })
 }
 
 /// The reply if the cluster gave no answer. CLUSTERDOWN says that the command had no effect, and

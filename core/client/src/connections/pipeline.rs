@@ -51,9 +51,17 @@ impl<H: ConnectionHost> Connection<H> {
                 } else {
                     MAX_BATCH_COMMANDS
                 };
-                let same_kind = queries.take_while(|query| ReadKind::of(query) == kind);
                 let mut batch = Vec::with_capacity(max_len.min(self.pending.len()));
-                batch.extend(same_kind.take(max_len));
+                let mut commands = 0;
+                while commands < max_len
+                    && let Some(query) = queries.next_if(|query| ReadKind::of(query) == kind)
+                {
+                    commands += match &query {
+                        Query::Redis(transaction) => transaction.len(),
+                        _ => 1,
+                    };
+                    batch.push(query);
+                }
                 self.in_flight = batch.len();
                 Asked::Read(batch)
             }
@@ -114,18 +122,23 @@ impl<H: ConnectionHost> Connection<H> {
             self.last_write = self.last_write.max(index);
         }
 
-        for answer in answers.into_iter().take(sent_count) {
-            let Some(mut command) = self.pending.pop_front() else {
+        let mut answers = answers.into_iter().take(sent_count);
+        while let Some(mut answer) = answers.next() {
+            let Some(command) = self.pending.pop_front() else {
                 return;
             };
-            // A script was tried as a read, but the cluster has not cached it. Caching is a write,
-            // so repeat the command through the log. The later reads stay queued, to keep their
-            // order.
-            let is_script_missing =
-                matches!(&answer, Answer::Reply(reply) if reply.starts_with(b"-NOSCRIPT "));
-            if !were_writes && is_script_missing {
-                command.writes = true;
-                return self.pending.push_front(command);
+            if !were_writes {
+                if command.needs_log(&answer, shared) {
+                    // The later reads are repeated too, to keep their order.
+                    self.pending.push_front(command);
+                    let later = answers.filter(|_| shared.reads_transactions);
+                    let discarded = [answer].into_iter().chain(later);
+                    for (command, answer) in self.pending.iter_mut().zip(discarded) {
+                        command.discard_read(&answer, shared);
+                    }
+                    return;
+                }
+                answer = command.accept_read(answer);
             }
             let must_retry = self.prepare_retry(&command, &answer, shared);
             if must_retry {

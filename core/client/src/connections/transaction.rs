@@ -1,5 +1,7 @@
-//! MULTI, EXEC and WATCH of one connection. A transaction is one batch in the log.
+//! MULTI, EXEC and WATCH of one connection. A transaction is one batch in the log, or one read if
+//! it writes nothing (`read_attempts.rs`).
 
+use super::Shared;
 use super::pending_command::{PendingCommand, Purpose, Words, transaction_undone};
 use bytes::Bytes;
 use flotilla_cache::{Operation, RedisCommand, Refusal, Seen};
@@ -32,6 +34,8 @@ struct Queued {
     operations: Vec<Operation>,
     /// The database that a queued SELECT has chosen.
     database: Option<u8>,
+    /// Whether one of `operations` needs the log.
+    writes: bool,
     bytes: usize,
     words: usize,
 }
@@ -91,8 +95,9 @@ impl Transaction {
         &mut self,
         row: &'static Command,
         mut command: RedisCommand,
-        level: Level,
+        shared: &Shared,
     ) -> Result<Value, Error> {
+        let level = shared.level;
         let queued = self.open.get_or_insert_default();
         let given = (queued.bytes + command.size()) as u64;
         let limit = MAX_BYTES;
@@ -120,6 +125,7 @@ impl Transaction {
             queued.commands.push(Some((row, command.words)));
         } else {
             command.database = queued.database.unwrap_or(command.database);
+            queued.writes |= !shared.only_reads(row, &command.words);
             queued.commands.push(None);
             queued.operations.push(Operation::Redis(command));
         }
@@ -128,7 +134,7 @@ impl Transaction {
     }
 
     /// Ends the transaction, for the EXEC with this number. The batch may be empty.
-    pub fn execute(&mut self, number: u64) -> Result<PendingCommand, Error> {
+    pub fn execute(&mut self, number: u64, shared: &Shared) -> Result<PendingCommand, Error> {
         let Transaction {
             open,
             watched,
@@ -140,6 +146,11 @@ impl Transaction {
         }
 
         let queued = open.unwrap_or_default();
+        let is_read = shared.reads_transactions
+            && shared.applied_level >= Level::TWO
+            && !queued.writes
+            && !queued.operations.is_empty()
+            && watched.is_empty();
         let unchanged = watched
             .into_iter()
             .map(|((database, key), seen)| Operation::Unchanged {
@@ -148,11 +159,12 @@ impl Transaction {
                 seen,
             });
         let batch = Operation::Batch(unchanged.chain(queued.operations).collect());
-        Ok(PendingCommand::write(
-            number,
-            batch,
-            Purpose::Exec(queued.commands),
-        ))
+        let purpose = Purpose::Exec(queued.commands);
+        Ok(if is_read {
+            PendingCommand::read(number, batch, purpose)
+        } else {
+            PendingCommand::write(number, batch, purpose)
+        })
     }
 }
 

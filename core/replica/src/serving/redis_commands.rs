@@ -6,7 +6,7 @@ use bytes::Bytes;
 use flotilla_cache::internal::{Applied, Applier, Lookups, StampedCommand};
 use flotilla_cache::{Found, Keyspace, Operation, RedisCommand};
 use flotilla_redis::keys_of;
-use flotilla_types::internal::StableHash;
+use flotilla_types::internal::{FormerBehavior, StableHash};
 use flotilla_types::{Index, Instant, Level, LogTime};
 
 /// The keys that an operation names.
@@ -71,13 +71,23 @@ impl Replica {
             now.0
         };
 
-        let replied = self.shared.cache.read_with_scripts(
+        let mut replied = self.shared.cache.read_with_scripts(
             commands,
             self.log_time(now),
             expired_by,
             seed,
             |keyspace, command| flotilla_redis::read_with_scripts(keyspace, command, engine),
         );
+
+        // The commands may be a transaction, which has one limit on work for all. Without its last
+        // reply it is repeated in the log, and gets the error there.
+        if replied.exceeds_work
+            && let [_, .., last] = &replied.replies[..]
+            && !last.first().is_some_and(|piece| piece.starts_with(b"-"))
+            && !(self.shared.release).has(FormerBehavior::ReadingTransactionsLogged)
+        {
+            replied.replies.pop();
+        }
 
         self.monitoring
             .count_reads(replied.lookups.hits, replied.lookups.misses);

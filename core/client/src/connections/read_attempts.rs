@@ -1,0 +1,102 @@
+//! Commands that are tried as reads, and repeated in the log if that does not settle their reply:
+//! transactions and scripts that only read.
+//!
+//! One read sees one entry, so it is as atomic as a transaction. But it may end early, it goes on
+//! after an error, and it applies the limits to each command alone. In these cases only the log
+//! gives the right reply.
+
+use super::Shared;
+use super::pending_command::{PendingCommand, Purpose};
+use bytes::Bytes;
+use flotilla_cache::{Answer, Found, Operation};
+use flotilla_redis::{Command, Run, is_reading_script};
+use flotilla_types::Level;
+
+impl Shared {
+    /// Tells whether a command about data is tried outside the log.
+    pub(super) fn only_reads(&self, row: &Command, words: &[Bytes]) -> bool {
+        match row.run {
+            Run::Read(_) | Run::Alone(_) => true,
+            Run::Script(_) => {
+                self.level >= Level::THREE
+                    && self.scripts.count() > 0
+                    && is_reading_script(row, words, &self.scripts)
+            }
+            _ => false,
+        }
+    }
+}
+
+/// Returns the answers to the single commands of a read.
+fn replies(answer: &Answer) -> &[Answer] {
+    match answer {
+        Answer::Batch(replies) => replies,
+        Answer::Refused(_) => &[],
+        one => std::slice::from_ref(one),
+    }
+}
+
+fn is_error(answer: &Answer) -> bool {
+    matches!(answer, Answer::Reply(reply) if reply.starts_with(b"-"))
+}
+
+impl PendingCommand {
+    /// Tells whether the command must be repeated in the log, given its answer as a read.
+    pub(super) fn needs_log(&self, answer: &Answer, shared: &Shared) -> bool {
+        if !self.is_transaction() {
+            // The cluster has not cached the script, and caching is a write.
+            return matches!(answer, Answer::Reply(reply) if reply.starts_with(b"-NOSCRIPT "));
+        }
+
+        let replies = replies(answer);
+        let limits = &shared.limits.config;
+        replies.len() < self.operations().len()
+            || replies.iter().any(is_error)
+            || answer.found_bytes() > limits.found_bytes
+            || limits.rejection(&self.operation).is_some()
+    }
+
+    /// Tells whether this is a transaction of Redis commands, and not its translation for level 1.
+    pub(super) fn is_transaction(&self) -> bool {
+        matches!(self.purpose, Purpose::Exec(_)) && self.translation.is_none()
+    }
+
+    /// Drops the answer of a read, so that the command is asked again. The commands that have run
+    /// have counted their hits and misses, and from level 8 on they are marked to count no more.
+    pub(super) fn discard_read(&mut self, answer: &Answer, shared: &Shared) {
+        self.writes = self.needs_log(answer, shared);
+        if shared.applied_level < Level::EIGHT {
+            return;
+        }
+
+        let operations = match &mut self.operation {
+            Operation::Batch(operations) => operations,
+            one => std::slice::from_mut(one),
+        };
+        for (operation, reply) in operations.iter_mut().zip(replies(answer)) {
+            let has_run =
+                !matches!(reply, Answer::Reply(reply) if reply.starts_with(b"-NOSCRIPT "));
+            if let Operation::Redis(command) = operation {
+                command.is_probe |= has_run;
+            }
+        }
+    }
+
+    /// Converts the answer of a read to the one that the log would have given.
+    pub(super) fn accept_read(&self, answer: Answer) -> Answer {
+        if !self.is_transaction() {
+            return answer;
+        }
+
+        let in_one_piece = |answer| match answer {
+            Answer::Found(Found::Replies(replies)) => {
+                Answer::Reply(replies.concat().concat().into())
+            }
+            whole => whole,
+        };
+        Answer::Batch(match answer {
+            Answer::Batch(replies) => replies.into_iter().map(in_one_piece).collect(),
+            one => vec![in_one_piece(one)],
+        })
+    }
+}
