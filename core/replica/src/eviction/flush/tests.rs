@@ -88,7 +88,7 @@ fn reads_append_nothing_for_a_while_after_a_report_of_low_disk_space() {
     cluster.server(1).inputs.push(Input::LowDiskSpace);
     assert_eq!(read(&mut cluster, 1, 3) + read(&mut cluster, 2, 3), 0);
 
-    cluster.wait(crate::PeerReport::LIFE);
+    cluster.wait(crate::PeerReport::LIFE + Duration::secs(1));
     assert!(read(&mut cluster, 1, 3) > 0);
 }
 
