@@ -335,6 +335,7 @@ impl Cache {
                             compiled: Compiled::default(),
                             lookups: Lookups::default(),
                         };
+                        self.state.store.note_operation(0);
                         let answer = self.state.answer(&mut applying, operation, out);
                         applier.work = applying.work;
                         applier.lookups = applying.lookups;

@@ -1,8 +1,10 @@
 //! All keys with their values, their exact size in bytes and their expiry.
 
+mod changes;
 mod undo;
 mod value;
 
+pub use changes::{ChangedKey, ChangedKeys};
 pub(super) use value::{Apart, LONG_BYTES, Patch};
 
 use super::collection::{Collection, Kind, Leaves};
@@ -257,10 +259,12 @@ pub(super) struct Store {
     pub(super) evicted_queues: u64,
     /// The parts of removed large collections that are not freed yet.
     pub(super) garbage: Leaves,
+    /// Set while an entry is applied whose changes the server wants.
+    changes: Option<Box<ChangedKeys>>,
 }
 
-/// Compares without `hashes`, `secret`, `written`, `patched`, `evicted_queues` and `garbage`, which
-/// depend on the server and on how the keys came there.
+/// Compares without `hashes`, `secret`, `written`, `patched`, `evicted_queues`, `garbage` and
+/// `changes`, which depend on the server and on how the keys came there.
 impl PartialEq for Store {
     fn eq(&self, other: &Store) -> bool {
         (&*self.entries, &self.expiries, self.bytes)
@@ -344,6 +348,9 @@ impl Store {
     }
 
     fn insert_hashed(&mut self, hash: u64, id: EntryId, entry: Entry) -> bool {
+        if let Some(changes) = &mut self.changes {
+            changes.add(entry.key());
+        }
         self.hashes.insert(hash, id);
         self.bytes += entry.size();
         let count = &mut self.counts[usize::from(entry.database)];
@@ -367,6 +374,12 @@ impl Store {
         change(entry);
         let expires = entry.expires;
         self.bytes = self.bytes - size + entry.size();
+        // A command that has changed nothing leaves both the version and the expiry.
+        if let Some(changes) = &mut self.changes
+            && (entry.version == changes.index.0 || former != expires)
+        {
+            changes.add(entry.key());
+        }
 
         if former != expires {
             let count = &mut self.counts[usize::from(entry.database)];
@@ -390,6 +403,9 @@ impl Store {
 
     pub(super) fn remove(&mut self, id: EntryId) -> Option<Entry> {
         let entry = self.entries.remove(id.0)?;
+        if let Some(changes) = &mut self.changes {
+            changes.add(entry.key());
+        }
         if !self.patched.is_empty() {
             self.patched.remove(&id);
         }

@@ -3,6 +3,7 @@
 
 use super::command::{EntryId, SessionId};
 use super::notification::Notification;
+use super::store::ChangedKeys;
 use super::subscriptions::{Scope, SubscriptionChange};
 use bytes::Bytes;
 
@@ -38,4 +39,7 @@ pub enum Notice {
     Keyspace(Notification),
     /// An entry had too many keyspace notifications, so some are missing at this point.
     NotificationsDropped,
+    /// Keys have changed. Unlike the other notices, a server gets this one only if it asks for it.
+    #[doc(hidden)]
+    Changed(Box<ChangedKeys>),
 }

@@ -207,6 +207,9 @@ known_bugs! {
     RepeatsUnderLoad: Replication, "repeats-under-load",
         "A server sends all writes of its Redis clients at once, and repeats each after a second, so an overloaded cluster replicates mostly copies.",
         "Flotilla 0.4.0; Bronson and others, Metastable Failures in Distributed Systems, 2021";
+    OnlyLeaderInvalidates: Cache, "only-leader-invalidates",
+        "A follower sends no invalidations for the entries that it applies, so its clients keep stale values in their local caches.",
+        "docs/use/caching.md: each server invalidates from the entries that it applies";
 }
 
 // Each bug needs one bit of `Mutants::switched_on`.

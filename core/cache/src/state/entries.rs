@@ -365,6 +365,7 @@ impl State {
         out: &mut Output,
     ) {
         if let Some(removed) = self.remove(entry) {
+            self.store.note_unasked_removal(removed.key());
             let size = removed.size();
             let key = Bytes::copy_from_slice(removed.key());
             out.removed.push(Removed { key, size, why });

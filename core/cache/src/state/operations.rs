@@ -335,6 +335,7 @@ impl State {
         let mut answers = Vec::with_capacity(operations.len());
         let mut found = 0;
         for operation in operations {
+            self.store.note_operation(answers.len());
             let answer = self.answer(applying, operation, out);
             found += answer.found_bytes();
             answers.push(answer);

@@ -230,10 +230,11 @@ impl Store {
         self.replace(self.without_keys());
     }
 
-    /// Replaces the store, but keeps the open savepoints. Each has a copy by now, and needs no
-    /// notes.
+    /// Replaces the store, but keeps the changed keys and the open savepoints. Each of those has a
+    /// copy by now, and needs no notes.
     fn replace(&mut self, mut other: Store) {
         other.entries.undo = core::mem::take(&mut self.entries.undo);
+        other.changes = self.changes.take();
         *self = other;
     }
 

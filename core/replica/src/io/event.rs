@@ -349,6 +349,10 @@ open! {
         CopyAppended {
             index: Index,
         },
+        /// This entry has changed keys, and the clients that track them are not told.
+        InvalidationSkipped {
+            index: Index,
+        },
     }
 }
 

@@ -82,6 +82,17 @@ pub(crate) fn of_cache(mutant: KnownBug, index: Index) -> Event {
     Event::KnownBug { mutant, effect }
 }
 
+/// Tells whether a follower keeps the keys that this entry has changed from its clients.
+pub(crate) fn hides_changes(shared: &Shared, index: Index, out: &mut Effects) -> bool {
+    let mutant = KnownBug::OnlyLeaderInvalidates;
+    let hides = shared.has_mutant(mutant) && shared.leads_in().is_none();
+    if hides {
+        let effect = BugEffect::InvalidationSkipped { index };
+        out.events.push(Event::KnownBug { mutant, effect });
+    }
+    hides
+}
+
 /// The cache as the snapshot will contain it.
 pub(crate) fn cache_for_snapshot(shared: &Shared) -> Cow<'_, Cache> {
     if !shared.has_mutant(KnownBug::SnapshotWithoutSessions) {

@@ -4,7 +4,7 @@ use crate::io::Effects;
 use crate::server::{Replica, mutants};
 use bytes::Bytes;
 use flotilla_cache::internal::{Applied, Applier, Lookups, StampedCommand};
-use flotilla_cache::{Found, Keyspace, Operation, RedisCommand};
+use flotilla_cache::{Found, Keyspace, Notice, Operation, RedisCommand};
 use flotilla_redis::keys_of;
 use flotilla_types::internal::{FormerBehavior, StableHash};
 use flotilla_types::{Index, Instant, Level, LogTime};
@@ -38,6 +38,9 @@ impl Replica {
             ..Applier::new(Some(&interpreter), &mut self.notices.all)
         };
 
+        if self.notices.are_changes_wanted {
+            self.shared.cache.collect_changes(index, &stamped.command);
+        }
         let applied = self
             .shared
             .cache
@@ -45,10 +48,15 @@ impl Replica {
 
         out.events
             .extend(applier.bug.map(|bug| mutants::of_cache(bug, index)));
-        let work = applier.work;
+        let Applier { work, lookups, .. } = applier;
+        if let Some(changes) = self.shared.cache.take_changes()
+            && !mutants::hides_changes(&self.shared, index, out)
+        {
+            self.notices.all.push(Notice::Changed(changes));
+        }
         self.shared.step_work += work;
         self.monitoring.count_removals(&applied.removed);
-        (applied, work, applier.lookups)
+        (applied, work, lookups)
     }
 
     /// Runs read-only Redis commands, for which keys that expire by `expired_by` are absent. It
@@ -125,5 +133,22 @@ mod tests {
         cluster.start(1);
         assert_eq!(counts(&mut cluster), [(0, 0), (1, 1), (0, 0)]);
         assert_eq!(cluster.replica(1).cache().len(), 1);
+    }
+
+    #[test]
+    fn reporting_changed_keys_changes_neither_the_state_nor_when_followers_apply() {
+        let [without, with] = [false, true].map(|is_reported| {
+            let mut cluster = TestCluster::new(3);
+            let leader = cluster.server(1).replica.as_mut().expect("it runs");
+            leader.take_notices();
+            leader.report_changed_keys(is_reported);
+            cluster.write(&["MSET", "a", "1", "b", "2"]);
+            cluster.wait(Duration::millis(1));
+
+            let leader = cluster.server(1).replica.as_mut().expect("it runs");
+            assert_eq!(leader.take_notices().len(), usize::from(is_reported));
+            [1, 2].map(|id| cluster.replica(id).cache().digest())
+        });
+        assert_eq!(without, with);
     }
 }

@@ -11,6 +11,8 @@ pub(crate) struct Notices {
     /// The notices so far. They outlast a step only if the host wants them.
     pub(crate) all: Vec<Notice>,
     are_wanted: bool,
+    /// Whether the host also wants [`Notice::Changed`].
+    pub(crate) are_changes_wanted: bool,
 }
 
 impl Notices {
@@ -19,6 +21,8 @@ impl Notices {
     fn finish(&mut self, first: usize) -> bool {
         let is_awaited = |notice: &Notice| match notice {
             Notice::Written { may_end_waits, .. } => *may_end_waits,
+            // This one is local to the server, so it must cause no message.
+            Notice::Changed(_) => false,
             _ => true,
         };
         let are_awaited = self.all[first..].iter().any(is_awaited);
@@ -35,6 +39,18 @@ impl Replica {
     pub fn take_notices(&mut self) -> Vec<Notice> {
         self.notices.are_wanted = true;
         std::mem::take(&mut self.notices.all)
+    }
+
+    /// Sets whether the notices include the keys that each entry changes.
+    #[doc(hidden)]
+    pub fn report_changed_keys(&mut self, are_wanted: bool) {
+        self.notices.are_changes_wanted = are_wanted;
+    }
+
+    #[doc(hidden)]
+    #[must_use]
+    pub fn reports_changed_keys(&self) -> bool {
+        self.notices.are_changes_wanted
     }
 
     /// Notes that a snapshot has replaced entries, whose notices the host will never get.

@@ -188,6 +188,9 @@ pub(super) fn replica(
         BugEffect::CopyAppended { index } => {
             format!("{node} adds entry {index} for a repeated request that is already in its log.")
         }
+        BugEffect::InvalidationSkipped { index } => {
+            format!("{node} applies entry {index}, but tells no client that its copy is outdated.")
+        }
         BugEffect::SnapshotNotSynced => {
             format!("{node} does not wait until its disk has stored the snapshot.")
         }
