@@ -343,6 +343,7 @@ impl Host {
             self.detect_stall(now);
             self.connections
                 .advance(now, calendar(), self.core.replica());
+            self.follow_tracking();
             let requests = self.connections.take_requests();
             let had_requests = !requests.is_empty();
             for (to, request) in requests {

@@ -70,6 +70,8 @@ pub struct Answered<W> {
     pub index: Index,
     /// The writes were not applied, because the cluster is overloaded.
     pub(crate) is_overloaded: bool,
+    /// The position of the first write in the series of its entry.
+    pub(crate) position: usize,
 }
 
 /// The queued questions and the requests in flight. `W` identifies who waits for an answer.
@@ -529,6 +531,7 @@ impl<W> Calls<W> {
             answers,
             index,
             is_overloaded: false,
+            position: 0,
         });
     }
 

@@ -21,6 +21,7 @@ mod read_attempts;
 mod sentinel;
 #[cfg(test)]
 mod tests;
+mod tracking;
 mod transaction;
 mod waiting;
 
@@ -31,6 +32,7 @@ pub use host::{
 pub use pending_command::transaction_undone;
 pub use pipeline::OVERLOADED;
 pub use sentinel::Announcement;
+pub use tracking::TrackingStats;
 
 use crate::{
     Answered, Asked, Calls, Client, Config, Event, SubscriberTicket, Subscribers, WaitTicket, Waits,
@@ -47,6 +49,7 @@ use flotilla_types::{CalendarTime, Duration, Index, Instant, Level, NodeId, Rng}
 use pause_recovery::Unread;
 use sentinel::Sentinel;
 use std::collections::{BTreeMap, BTreeSet};
+use tracking::Tracking;
 
 /// How many requests may be in flight. Questions that come meanwhile form the next ones.
 const WINDOW: u64 = 16;
@@ -76,6 +79,10 @@ pub struct ConnectionsConfig {
     /// it calls [`Connections::on_disconnected`] if it may have lost a request or an answer. Only
     /// then can an overloaded leader be told from a lost request.
     pub has_reliable_links: bool,
+    /// Whether the host supports CLIENT TRACKING. It must then make the replica report its changed
+    /// keys whenever [`Connections::advance`] leaves a client that tracks.
+    #[doc(hidden)]
+    pub has_tracking: bool,
 }
 
 impl ConnectionsConfig {
@@ -91,6 +98,7 @@ impl ConnectionsConfig {
             master_name: ConnectionsConfig::MASTER_NAME.into(),
             release: Release::NEWEST,
             has_reliable_links: false,
+            has_tracking: false,
         }
     }
 
@@ -134,6 +142,7 @@ struct Shared {
     waits: Waits<ConnectionId>,
     subscribers: Subscribers<ConnectionId>,
     sentinel: Sentinel,
+    tracking: Tracking,
     /// When WAIT asks again.
     timers: BTreeSet<(Instant, ConnectionId)>,
     /// The connections whose blocking command may still take something, although their input has
@@ -146,6 +155,8 @@ struct Shared {
     calendar: CalendarTime,
     /// The cluster's level. While this server has no entries, it assumes the newest.
     level: Level,
+    /// The last entry that this server has applied.
+    applied: Index,
     /// The level of the applied state, whose commands all servers can read.
     applied_level: Level,
     /// The cluster's settings, as this server has applied them.
@@ -166,6 +177,8 @@ enum Waiter {
     Connection(ConnectionId),
     Wait(Box<WaitTicket>),
     Subscriber(Box<SubscriberTicket>),
+    /// The probe of `tracking/freshness.rs`.
+    Freshness,
 }
 
 impl Shared {
@@ -173,7 +186,7 @@ impl Shared {
     fn ask(&mut self, after: Index, asked: Asked, waiter: Waiter) {
         let connection = match waiter {
             Waiter::Connection(id) => Some(id),
-            Waiter::Wait(_) | Waiter::Subscriber(_) => None,
+            Waiter::Wait(_) | Waiter::Subscriber(_) | Waiter::Freshness => None,
         };
         self.calls
             .ask_for(connection, after, (self.now, self.calendar), asked, waiter);
@@ -206,6 +219,7 @@ impl<H: ConnectionHost> Connections<H> {
                 waits: Waits::default(),
                 subscribers: Subscribers::new(config.server),
                 sentinel: Sentinel::new(config),
+                tracking: Tracking::new(config.has_tracking),
                 timers: BTreeSet::new(),
                 last_tries: BTreeSet::new(),
                 unread: Unread::default(),
@@ -218,6 +232,7 @@ impl<H: ConnectionHost> Connections<H> {
                 reads_transactions: config.reads != Consistency::Stale
                     && !(config.release).has(FormerBehavior::ReadingTransactionsLogged),
                 voters: config.servers as usize,
+                applied: Index::ZERO,
                 applied_level: Level::ONE,
                 has_stopped: false,
             },
@@ -235,6 +250,7 @@ impl<H: ConnectionHost> Connections<H> {
     /// Adds a connection, whose `id` must not have been used before.
     pub fn open(&mut self, id: ConnectionId, host: H) {
         self.by_id.insert(id, Connection::new(id, host).into());
+        self.shared.tracking.open.insert(id);
         self.hold_if_from_backlog(id);
     }
 
@@ -262,6 +278,7 @@ impl<H: ConnectionHost> Connections<H> {
     /// Removes a connection that the host has closed. Commands that have not begun never will.
     pub fn remove(&mut self, id: ConnectionId) {
         if let Some(mut connection) = self.by_id.remove(&id) {
+            self.shared.tracking.open.remove(&id);
             connection.leave(&mut self.shared);
         }
     }
@@ -316,6 +333,11 @@ impl<H: ConnectionHost> Connections<H> {
             self.end_last_tries();
         }
 
+        // This comes first, while the writes that the notices concern are still in flight.
+        for notice in notices {
+            self.invalidate_for(notice);
+        }
+
         let shared = &mut self.shared;
         let cache = replica.cache();
         let session = shared.calls.client().session();
@@ -337,6 +359,7 @@ impl<H: ConnectionHost> Connections<H> {
         if shared.scripts.bytes() != cache.scripts().bytes() {
             shared.scripts = cache.scripts().clone();
         }
+        shared.applied = replica.applied().index;
         shared.applied_level = cache.level();
         shared.has_stopped = replica.has_shut_down();
     }
@@ -418,7 +441,9 @@ impl<H: ConnectionHost> Connections<H> {
 
         loop {
             self.dispatch_answers();
+            self.check_freshness();
             self.advance_touched();
+            self.advance_tracking();
             self.advance_waiting(replica);
             if self.touched.is_empty() {
                 // Send only when no connection can advance, so that all questions share requests.
@@ -450,6 +475,7 @@ impl<H: ConnectionHost> Connections<H> {
             shared.calls.deadline(),
             wait_deadline,
             shared.sentinel.deadline(),
+            shared.tracking.deadline(),
             shared.timers.first().map(|(at, _)| *at),
             anyone_waits.then_some(self.next_review),
         ];
@@ -562,11 +588,14 @@ impl<H: ConnectionHost> Connections<H> {
                 answers,
                 index,
                 is_overloaded,
+                position,
             } = answered;
             match waiter {
                 Waiter::Connection(id) if is_overloaded => self.change(id, Connection::on_overload),
                 Waiter::Connection(id) => {
                     self.change(id, |connection, shared| {
+                        let count = answers.as_ref().map_or(0, Vec::len);
+                        connection.track_answers(index, position..position + count, shared);
                         connection.on_answers(answers, index, shared)
                     });
                 }
@@ -577,6 +606,7 @@ impl<H: ConnectionHost> Connections<H> {
                 }
                 Waiter::Wait(ticket) => self.shared.waits.on_answer(*ticket, answers, index),
                 Waiter::Subscriber(ticket) => self.shared.subscribers.on_answer(*ticket, &answers),
+                Waiter::Freshness => self.shared.tracking.freshness.on_answer(index),
             }
         }
     }

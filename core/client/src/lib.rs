@@ -52,6 +52,6 @@ pub use subscribers::{Delivery, Subscribed, SubscriberTicket, Subscribers, Subsc
 /// For the other crates of this workspace. It is outside the promise of compatibility.
 #[doc(hidden)]
 pub mod internal {
-    pub use crate::connections::OVERLOADED;
+    pub use crate::connections::{OVERLOADED, TrackingStats};
     pub use crate::large_answers::fit_response;
 }

@@ -460,7 +460,7 @@ pub static COMMANDS: &[Command] = table! {
         "auth"        -2 NONE        [Fast]        1 => Server(Auth),
             "[username] password", "Gives the connection the rights of a password";
         "client"      -2 NONE        []            1 => Server(Client),
-            "<ID|INFO|GETNAME|SETNAME name|SETINFO attribute value|LIST [TYPE type|ID id ...]|KILL filter ...|UNBLOCK id [TIMEOUT|ERROR]|REPLY <ON|OFF|SKIP>|NO-EVICT <ON|OFF>|NO-TOUCH <ON|OFF>>", "Names, lists and closes the connections of this server";
+            "<ID|INFO|GETNAME|SETNAME name|SETINFO attribute value|LIST [TYPE type|ID id ...]|KILL filter ...|UNBLOCK id [TIMEOUT|ERROR]|REPLY <ON|OFF|SKIP>|NO-EVICT <ON|OFF>|NO-TOUCH <ON|OFF>|TRACKING <ON|OFF> [REDIRECT id] [PREFIX prefix] ... [BCAST] [OPTIN] [OPTOUT] [NOLOOP]|CACHING <YES|NO>|GETREDIR|TRACKINGINFO>", "Manages the connections of this server, and client-side caching";
         "echo"         2 NONE        [Fast]        1 => Alone(server::echo),
             "value", "Returns its argument";
         "hello"       -1 NONE        [Fast]        1 => Server(Hello),
@@ -479,7 +479,7 @@ pub static COMMANDS: &[Command] = table! {
             "database", "Chooses one of the databases 0 to 15";
     }
     Server {
-        "command"     -1 NONE        []            1 => Alone(|args| command_info::command(Level::SIX, args)),
+        "command"     -1 NONE        []            1 => Alone(|args| command_info::command(Level::NINE, args)),
             "[COUNT|LIST|INFO [name] ...|DOCS [name] ...|GETKEYS name [argument] ...]", "Describes commands";
         "config"      -2 NONE        []            1 => Server(Config),
             "<GET pattern ...|SET <name value> ...|RESETSTAT>", "Reads and changes settings";
@@ -512,8 +512,11 @@ pub static COMMANDS: &[Command] = table! {
 
 /// Rows as they are below the level that replaced them, by rising level. A level that changes any
 /// row also replaces `command`, which lists that level's rows.
-pub(crate) static REPLACED: &[(Level, &[Command])] =
-    &[(Level::THREE, BELOW_THREE), (Level::SIX, BELOW_SIX)];
+pub(crate) static REPLACED: &[(Level, &[Command])] = &[
+    (Level::THREE, BELOW_THREE),
+    (Level::SIX, BELOW_SIX),
+    (Level::NINE, BELOW_NINE),
+];
 
 const BELOW_THREE: &[Command] = table! {
     Hash {
@@ -541,6 +544,17 @@ const BELOW_THREE: &[Command] = table! {
 const BELOW_SIX: &[Command] = table! {
     Server {
         "command"     -1 NONE        []            1 => Alone(|args| command_info::command(Level::THREE, args)),
+            "[COUNT|LIST|INFO [name] ...|DOCS [name] ...|GETKEYS name [argument] ...]", "Describes commands";
+    }
+};
+
+const BELOW_NINE: &[Command] = table! {
+    Connection {
+        "client"      -2 NONE        []            1 => Server(Client),
+            "<ID|INFO|GETNAME|SETNAME name|SETINFO attribute value|LIST [TYPE type|ID id ...]|KILL filter ...|UNBLOCK id [TIMEOUT|ERROR]|REPLY <ON|OFF|SKIP>|NO-EVICT <ON|OFF>|NO-TOUCH <ON|OFF>>", "Names, lists and closes the connections of this server";
+    }
+    Server {
+        "command"     -1 NONE        []            1 => Alone(|args| command_info::command(Level::SIX, args)),
             "[COUNT|LIST|INFO [name] ...|DOCS [name] ...|GETKEYS name [argument] ...]", "Describes commands";
     }
 };

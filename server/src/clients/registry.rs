@@ -308,6 +308,7 @@ impl Registry {
                     queued,
                     is_blocked,
                     no_touch,
+                    is_tracking,
                     subscriptions: [channels, patterns, shards],
                     ..
                 },
@@ -322,6 +323,7 @@ impl Registry {
             (is_subscribed, 'P'),
             (queued.is_some(), 'x'),
             (*is_blocked, 'b'),
+            (*is_tracking, 't'),
             (self.budget.spares(client.id.0), 'e'),
             (*no_touch, 'T'),
         ];

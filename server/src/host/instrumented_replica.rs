@@ -130,6 +130,10 @@ impl InstrumentedReplica {
         self.replica.take_notices()
     }
 
+    pub fn report_changed_keys(&mut self, are_wanted: bool) {
+        self.replica.report_changed_keys(are_wanted);
+    }
+
     /// Marks the present end of the flight recorder's queue, if there is such a recorder.
     pub fn mark_recording(&self) -> Option<Mark> {
         self.flight_recorder.as_ref().map(FlightRecorder::mark)

@@ -414,5 +414,6 @@ fn connections(settings: &ServerSettings) -> Connections<Session> {
     config.request_timeout = settings.request_timeout;
     config.master_name.clone_from(&settings.master_name);
     config.has_reliable_links = true;
+    config.has_tracking = true;
     Connections::new(&config, Rng::new(crate::random()))
 }

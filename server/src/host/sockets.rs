@@ -50,6 +50,28 @@ impl Host {
         }
     }
 
+    /// Lets the replica report changed keys while any client tracks, and logs when the clients'
+    /// caches are emptied as a precaution.
+    pub(super) fn follow_tracking(&mut self) {
+        let tracking = self.connections.tracking_stats();
+        let before = std::mem::replace(&mut self.core.stats.tracking, tracking);
+        self.core.report_changed_keys(tracking.clients > 0);
+
+        let reason = if tracking.overflows > before.overflows {
+            "too many keys are tracked"
+        } else if tracking.lag_resets > before.lag_resets {
+            "this server is cut off or lagging"
+        } else {
+            return;
+        };
+        warn!(
+            clients = tracking.clients,
+            reason,
+            event = "client-caches-reset",
+            "invalidated all keys that clients have cached"
+        );
+    }
+
     pub(super) fn forward_output(&mut self) {
         let mut cut_off = BTreeMap::new();
         let mut late_writes = 0;

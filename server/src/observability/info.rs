@@ -139,6 +139,7 @@ fn clients(info: &mut Info<'_>) {
     info.add("blocked_clients", blocked.count());
     let subscribed = all.iter().filter(|client| client.is_subscribed());
     info.add("pubsub_clients", subscribed.count());
+    info.add("tracking_clients", info.stats.tracking.clients);
 }
 
 fn memory(info: &mut Info<'_>) {
@@ -158,6 +159,7 @@ fn memory(info: &mut Info<'_>) {
     info.add("memory_bound_setting", bound.setting);
     info.add("memory_bound_used", bound.used);
     info.add("mem_clients_normal", info.clients.budget.used());
+    info.add("mem_tracking", info.stats.tracking.bytes);
 }
 
 /// Writes the section on persistence. The log stands for Redis's append-only file. Its status is
@@ -191,6 +193,7 @@ fn stats(info: &mut Info<'_>) {
     info.add("evicted_keys", keys.evicted - before.evicted);
     info.add("keyspace_hits", keys.hits - before.hits);
     info.add("keyspace_misses", keys.misses - before.misses);
+    info.add("tracking_total_items", info.stats.tracking.items);
     info.add("total_error_replies", counts.errors.get());
 }
 

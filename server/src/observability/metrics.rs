@@ -268,6 +268,16 @@ pub fn text(
             counts.rejected_connections.get(),
         ),
         (
+            "tracking_bytes",
+            "Memory for the keys that clients have cached",
+            stats.tracking.bytes as u64,
+        ),
+        (
+            "tracking_resets_total",
+            "Times that all keys in clients' caches were invalidated, because too many were tracked or the server lagged",
+            stats.tracking.overflows + stats.tracking.lag_resets,
+        ),
+        (
             "checksum_mismatches_total",
             "Peer connections closed because of a checksum mismatch",
             stats.checksum_mismatches,

@@ -1,6 +1,7 @@
 //! What a server measures about its own work.
 
 use crate::counters::Histogram;
+use flotilla_client::internal::TrackingStats;
 use flotilla_replica::KeyStats;
 use flotilla_replica::internal::Event;
 use flotilla_types::{Duration, Instant};
@@ -26,6 +27,7 @@ pub struct Stats {
     pub command_rate: Rate,
     /// The key statistics at the latest CONFIG RESETSTAT.
     pub keys_at_reset: KeyStats,
+    pub tracking: TrackingStats,
 }
 
 /// How fast a count has grown in the latest whole second.
@@ -56,6 +58,7 @@ impl Stats {
             log_syncs: std::mem::take(&mut self.log_syncs),
             slow_write_logged: self.slow_write_logged,
             keys_at_reset: keys,
+            tracking: self.tracking,
             ..Stats::default()
         };
     }

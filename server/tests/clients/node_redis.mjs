@@ -1,4 +1,4 @@
-// What the README of node-redis shows, but for DUMP and client-side caching: node node_redis.mjs PORT PORT PORT
+// What the README of node-redis shows, but for DUMP and `node_redis_cache.mjs`: node node_redis.mjs PORT PORT PORT
 
 import assert from 'node:assert/strict';
 import { createRequire } from 'node:module';

@@ -83,6 +83,19 @@ fn node_redis() -> Result<()> {
 }
 
 #[test]
+fn node_redis_caches_at_a_follower_while_the_leader_is_killed() -> Result<()> {
+    let (mut cluster, _place) = three(&[])?;
+    let leader = cluster.wait_for_leader()?;
+    let mut node = Command::new("node");
+    node.env("NODE_MODULES", tools().join("node/node_modules"));
+    node.arg(script("node_redis_cache.mjs"));
+    for follower in cluster.nodes().filter(|node| *node != leader) {
+        node.arg(cluster.port(follower).to_string());
+    }
+    run(node.arg(cluster.process(leader)?.id().to_string())).map(drop)
+}
+
+#[test]
 fn socket_io() -> Result<()> {
     with_all_servers("socket_io.mjs")
 }

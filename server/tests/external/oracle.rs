@@ -8,6 +8,7 @@ mod order;
 mod pair;
 mod random;
 mod replies;
+mod tracking;
 mod versions;
 mod waiting;
 

@@ -12,7 +12,7 @@ use super::{
 };
 use crate::{Call, CallError, CallResult, Event, Reply};
 use flotilla_cache::internal::{later_policy, with_policy_of};
-use flotilla_cache::{Answer, Found, Operation, Query, RedisCommand, Refusal};
+use flotilla_cache::{Answer, Found, Operation, Query, RedisCommand, Refusal, Sequence, SessionId};
 use flotilla_replica::Consistency;
 use flotilla_types::{Duration, Index, Instant, Level};
 use std::collections::VecDeque;
@@ -186,6 +186,7 @@ impl<W> Calls<W> {
             answers: Err(NOT_SENT),
             index: Index::ZERO,
             is_overloaded,
+            position: 0,
         });
     }
 
@@ -325,14 +326,35 @@ impl<W> Calls<W> {
         }
 
         let mut answers = answers.map(Vec::into_iter);
+        let mut position = 0;
         for (count, waiter) in waiters {
             // A series may end early. Then the rest was not executed.
             let share = match &mut answers {
                 Ok(answers) => Ok(answers.by_ref().take(count).collect()),
                 Err(error) => Err(error.clone()),
             };
-            self.answer(waiter, share, index);
+            self.reply_budget.add(&share);
+            self.answers.push(Answered {
+                waiter,
+                answers: share,
+                index,
+                is_overloaded: false,
+                position,
+            });
+            position += count;
         }
+    }
+
+    /// Returns who waits for the operation at this position of a request, if that is in flight.
+    pub(crate) fn writer_of(&self, request: (SessionId, Sequence), position: usize) -> Option<&W> {
+        let InFlight::Writes(writers) = self.in_flight.get(&self.client.call_of(request)?)? else {
+            return None;
+        };
+        let mut end = 0;
+        writers.waiters.iter().find_map(|(count, waiter)| {
+            end += count;
+            (position < end).then_some(waiter)
+        })
     }
 
     /// Replaces the writes of these waiters by PING, in all that is sent from now on. A copy that

@@ -6,9 +6,9 @@
 //! other one is ignored.
 
 use super::Client;
-use crate::call::Output;
+use crate::call::{CallId, Output};
 use crate::in_flight::{InFlight, Purpose};
-use flotilla_cache::Cache;
+use flotilla_cache::{Cache, Sequence, SessionId};
 use flotilla_replica::{Outcome, Response};
 use flotilla_types::{Index, Instant};
 
@@ -35,6 +35,19 @@ impl Client {
             })
         });
         applied.collect()
+    }
+
+    /// Returns the call that waits for the write with this session and sequence number.
+    pub(crate) fn call_of(&self, request: (SessionId, Sequence)) -> Option<CallId> {
+        self.requests.values().find_map(|sent| match sent.purpose {
+            Purpose::Write {
+                call,
+                session,
+                sequence,
+                ..
+            } if (session, sequence) == request => Some(call),
+            _ => None,
+        })
     }
 
     /// Notes which of [`Client::answers_in`] have come into `cache` with a snapshot.

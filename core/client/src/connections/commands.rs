@@ -8,6 +8,7 @@ use super::host::{Caller, Closing, CommandNumber, ConnectionHost, Handled};
 use super::modes::{Replies, is_mode};
 use super::pause_recovery::is_cluster_change;
 use super::pending_command::{Copies, PendingCommand, Purpose};
+use super::tracking::is_tracking;
 use super::transaction::Transaction;
 use super::waiting::{is_unblock, reply_to_subscriber, unblock};
 use bytes::Bytes;
@@ -41,6 +42,13 @@ impl<H: ConnectionHost> Connection<H> {
             }
             other => other,
         };
+
+        if let (Some(tracker), Ok(Begun::Ask(command))) = (&mut self.tracker, &begun) {
+            tracker.on_ask(command, &mut shared.tracking);
+        }
+        if !matches!(row.run, Run::Server(ServerCommand::Client)) {
+            self.end_caching_exception();
+        }
 
         // HELLO and RESET reply in the version that they choose.
         self.slot(number).version = self.version;
@@ -85,7 +93,7 @@ impl<H: ConnectionHost> Connection<H> {
         }
 
         if self.transaction.queued().is_some() && !bypasses_multi(row) {
-            let added = check_queued(row, &command.words, shared.level)
+            let added = check_queued(row, &command.words, shared)
                 .and_then(|()| self.transaction.add(row, command, shared));
             return added
                 .map(Begun::Reply)
@@ -126,6 +134,9 @@ impl<H: ConnectionHost> Connection<H> {
         match command {
             Client if is_unblock(args) => return unblock(&args[1..], shared).map(Begun::Reply),
             Client if is_mode(args) => return self.set_mode(number, args).map(Begun::Reply),
+            Client if is_tracking(args, shared) => {
+                return self.run_tracking(number, args, shared).map(Begun::Reply);
+            }
             Auth | Client | Config | Flotilla | Hello | Info | Monitor | Slowlog => {
                 if command == Flotilla && is_cluster_change(args) {
                     self.check_in_time(shared)?;
@@ -155,6 +166,7 @@ impl<H: ConnectionHost> Connection<H> {
                 self.no_touch = false;
                 self.set_replies(number, Replies::On);
                 self.unsubscribe_all(shared);
+                self.stop_tracking(shared);
                 self.host.reset();
                 return Ok(Begun::Reply(Value::status("RESET")));
             }

@@ -8,6 +8,7 @@ use super::host::{
 use super::modes::Replies;
 use super::pause_recovery::{Lateness, too_late};
 use super::pending_command::{PendingCommand, Words};
+use super::tracking::Tracker;
 use super::transaction::Transaction;
 use crate::Subscribed;
 use bytes::Bytes;
@@ -24,6 +25,8 @@ pub(super) struct Connection<H> {
     pub replies: Replies,
     pub no_touch: bool,
     pub transaction: Transaction,
+    /// Set while CLIENT TRACKING is on.
+    pub tracker: Option<Box<Tracker>>,
     /// An EXEC that waits for the host's reply to one of its commands.
     pub executing: Option<Box<Executing>>,
     /// Its subscriber id in the cluster, from its first SUBSCRIBE on.
@@ -118,6 +121,7 @@ impl<H: ConnectionHost> Connection<H> {
             replies: Replies::On,
             no_touch: false,
             transaction: Transaction::default(),
+            tracker: None,
             executing: None,
             subscriber: None,
             subscribed: Subscribed::default(),
@@ -163,6 +167,7 @@ impl<H: ConnectionHost> Connection<H> {
         }
 
         self.release_replies();
+        self.release_invalidations(&mut shared.tracking);
         let closing = self
             .closing
             .filter(|closing| *closing != Closing::Finished || self.slots.is_empty());
@@ -193,6 +198,7 @@ impl<H: ConnectionHost> Connection<H> {
             database: self.database,
             version: self.version,
             no_touch: self.no_touch,
+            is_tracking: self.tracker.is_some(),
             queued: self.transaction.queued(),
             is_blocked: matches!(self.pause, Pause::Blocked(_)),
             subscriptions: self.subscribed.counts,
@@ -202,6 +208,7 @@ impl<H: ConnectionHost> Connection<H> {
                     .as_ref()
                     .map_or(0, |executing| executing.memory())
                 + self.subscribed.bytes
+                + self.tracker.as_ref().map_or(0, |tracker| tracker.bytes)
                 + self.reply_bytes,
         }
     }
@@ -257,6 +264,7 @@ impl<H: ConnectionHost> Connection<H> {
             error.0 = format!("EXECABORT Transaction discarded because of: {}", error.0);
         }
         self.transaction.refused();
+        self.end_caching_exception();
         let number = self.open(None, now);
         self.slot(number).is_silent = self.replies.take_skip();
         self.finish_with(number, &error.into(), now);
@@ -275,6 +283,11 @@ impl<H: ConnectionHost> Connection<H> {
             bytes: 0,
         });
         self.first + self.slots.len() as u64 - 1
+    }
+
+    /// Returns the number of the first command whose reply is not in `sent`.
+    pub fn first_open(&self) -> u64 {
+        self.first
     }
 
     pub fn slot(&mut self, number: u64) -> &mut Slot {

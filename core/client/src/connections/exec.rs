@@ -8,6 +8,7 @@ use super::connection::{Connection, Pause};
 use super::host::ConnectionHost;
 use super::modes::is_reply_mode;
 use super::pending_command::{Purpose, Words, plain, transaction_undone};
+use super::tracking::changes_tracking;
 use super::waiting::is_unblock;
 use bytes::Bytes;
 use flotilla_cache::Answer;
@@ -152,7 +153,7 @@ fn not_in_transaction() -> Error {
 }
 
 /// Refuses a command that can't be part of a transaction.
-pub(super) fn check_queued(row: &Command, words: &[Bytes], level: Level) -> Result<(), Error> {
+pub(super) fn check_queued(row: &Command, words: &[Bytes], shared: &Shared) -> Result<(), Error> {
     use ServerCommand::{
         Client, Config, Flotilla, Hello, Info, Monitor, Subscribe, Unsubscribe, Wait, WaitAof,
     };
@@ -160,8 +161,10 @@ pub(super) fn check_queued(row: &Command, words: &[Bytes], level: Level) -> Resu
         Run::Sentinel => Err(not_in_transaction()),
         Run::Server(Client) if is_reply_mode(&words[1..]) => Err(not_in_transaction()),
         Run::Server(Client) if is_unblock(&words[1..]) => Err(not_in_transaction()),
+        // These would run after the transaction's reads, too late to have them tracked.
+        Run::Server(Client) if changes_tracking(&words[1..], shared) => Err(not_in_transaction()),
         Run::Server(Config) if words[1].eq_ignore_ascii_case(b"GET") => Ok(()),
-        Run::Server(Info | Wait | WaitAof) if level >= Level::THREE => Ok(()),
+        Run::Server(Info | Wait | WaitAof) if shared.level >= Level::THREE => Ok(()),
         Run::Server(
             Config | Flotilla | Hello | Info | Monitor | Subscribe(_) | Unsubscribe(_) | Wait
             | WaitAof,

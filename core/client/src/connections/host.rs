@@ -33,6 +33,13 @@ pub trait ConnectionHost {
         false
     }
 
+    /// Tells whether the client can tell messages from replies even in RESP2, as a simulated one
+    /// can.
+    #[doc(hidden)]
+    fn separates_messages(&self) -> bool {
+        false
+    }
+
     /// Decides whether the client may run a command. It is called before each known command.
     ///
     /// # Errors
@@ -187,9 +194,11 @@ pub struct ConnectionState {
     pub queued: Option<usize>,
     pub is_blocked: bool,
     pub no_touch: bool,
+    /// Whether CLIENT TRACKING is on.
+    pub is_tracking: bool,
     /// The number of its subscriptions, indexed by `Scope`.
     pub subscriptions: [usize; 3],
-    /// Bytes for its transaction, its subscriptions, and replies that wait for earlier ones.
+    /// Bytes for its transaction, its subscriptions and prefixes, and output that waits for a reply.
     pub memory: usize,
 }
 

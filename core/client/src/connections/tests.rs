@@ -1,6 +1,8 @@
 //! One connection without a cluster: commands go in, questions and replies come out. Random runs
 //! test the rest.
 
+mod tracking;
+
 use super::{
     Caller, ConnectionHost, ConnectionId, Connections, ConnectionsConfig, Handled, Translated,
 };

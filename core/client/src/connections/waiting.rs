@@ -51,6 +51,9 @@ impl<H: ConnectionHost> Connection<H> {
         if blocking.pops {
             self.check_in_time(shared)?;
         }
+        if let Some(tracker) = &mut self.tracker {
+            tracker.on_block(number, &command);
+        }
         self.pause = Pause::Blocked(number);
         self.needs_cluster = true;
         shared.waits.begin(
@@ -85,8 +88,9 @@ impl<H: ConnectionHost> Connection<H> {
         }
     }
 
-    /// Ends the connection's blocking command and its subscriptions.
+    /// Ends the connection's blocking command, its subscriptions and its tracking.
     pub(super) fn leave(&mut self, shared: &mut Shared) {
+        self.stop_tracking(shared);
         self.end_wait(shared);
         self.unsubscribe_all(shared);
     }

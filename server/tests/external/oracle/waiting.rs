@@ -11,6 +11,11 @@ use flotilla_soak::cluster::Cluster;
 /// replies. A line names a client from `a` to `c`, how many replies it reads, and what it sends
 /// before. `a blocked` waits for that. Each client has another server of the cluster.
 fn compare(cluster: &Cluster, dialogue: &str) -> Result<()> {
+    compare_in(&[2, 3], cluster.ports(), dialogue)
+}
+
+/// Like [`compare`], in these versions and at these ports. `{a}` stands for the id of client `a`.
+pub fn compare_in(versions: &[u8], ports: &[u16], dialogue: &str) -> Result<()> {
     let redis = Redis::start()?;
     let run = |ports: &[u16], version: u8| -> Result<Vec<String>> {
         let mut clients = ports
@@ -22,6 +27,8 @@ fn compare(cluster: &Cluster, dialogue: &str) -> Result<()> {
             client.ask("FLUSHALL")?;
         }
 
+        let id = clients[0].ask("CLIENT ID")?;
+        let dialogue = dialogue.replace("{a}", &id);
         let mut transcript = Vec::new();
         for line in dialogue
             .lines()
@@ -40,6 +47,7 @@ fn compare(cluster: &Cluster, dialogue: &str) -> Result<()> {
                     .next()
                     .context(line.to_owned())?
                     .context("closed")?;
+                let line = line.replace(&format!("REDIRECT {id}"), "REDIRECT a");
                 transcript.push(match value {
                     Value::Error(text) => format!("{line}: {:?}", text.split(' ').next()),
                     _ => format!("{line}: {bytes:?}"),
@@ -49,9 +57,9 @@ fn compare(cluster: &Cluster, dialogue: &str) -> Result<()> {
         Ok(transcript)
     };
 
-    for version in [2, 3] {
+    for &version in versions {
         let theirs = run(&[redis.1; 3], version)?;
-        let ours = run(cluster.ports(), version)?;
+        let ours = run(ports, version)?;
         for (ours, theirs) in ours.iter().zip(&theirs) {
             ensure!(
                 ours == theirs,
