@@ -13,6 +13,7 @@ mod discovery;
 mod history;
 mod jobs;
 mod lists;
+mod local_caches;
 mod locks;
 mod notifications;
 mod progress;
@@ -57,6 +58,7 @@ pub(super) struct Applications {
     pubsub: pubsub::PubSub,
     notifications: notifications::Notifications,
     scans: scans::Scans,
+    local_caches: local_caches::LocalCaches,
     next_look: Instant,
     /// The latest look at which a client was not [served](is_served).
     faulty_at: BTreeMap<ClientId, Instant>,
@@ -117,10 +119,10 @@ impl Applications {
         self.next_look = now + Duration(CALM_DEADLINE.0 / 4);
 
         if self.is_calm {
-            named(
-                "Sleeping",
-                wakeups::look(&self.history, |_, since| since + CALM_DEADLINE < now),
-            )?;
+            let history = &self.history;
+            let is_late = |_, since: Instant| since + CALM_DEADLINE < now;
+            named("Sleeping", wakeups::look(history, is_late))?;
+            named("Local caches", self.local_caches.look(history, is_late))?;
             named("Overtaken", progress::look(&self.history, now))?;
             named("Sleeping", self.jobs.look(&self.history, now))?;
             named("Sleeping", self.consumer_groups.look(&self.history, now))?;
@@ -139,6 +141,7 @@ impl Applications {
                     < now
             };
             named("Sleeping", wakeups::look(history, is_late))?;
+            named("Local caches", self.local_caches.look(history, is_late))?;
         }
         Ok(())
     }
@@ -163,6 +166,11 @@ impl Applications {
                 let is_judging = blocked.any(|op| op.topic == Topic::Wakeups && has_recovered(op));
                 time.count(span, "Sleeping", is_judging);
             }
+            if !self.local_caches.are_empty() {
+                let last_fault = self.faulty_at.values().max().copied().unwrap_or_default();
+                let is_judging = last_fault + RECOVERY_DEADLINE < world.now();
+                time.count(span, "Local caches", is_judging);
+            }
             return;
         }
 
@@ -179,6 +187,7 @@ impl Applications {
             ("Sleeping", sleepers),
             ("Numbered messages", subscribers),
             ("Notifications", listeners),
+            ("Local caches", usize::from(!self.local_caches.are_empty())),
         ] {
             if subjects > 0 {
                 time.count(span, name, true);
@@ -189,6 +198,7 @@ impl Applications {
     fn judge(&mut self, history_event: &HistoryEvent) -> Result<(), (&'static str, String)> {
         let history = &self.history;
         let is_calm = self.is_calm;
+        self.local_caches.follow(history, history_event);
         named("Replies", progress::judge(history, history_event, is_calm))?;
         if let HistoryEvent::Ended(op) = *history_event {
             match history[op].topic {
@@ -240,6 +250,7 @@ impl Applications {
                     | Topic::Flags
                     | Topic::Messages
                     | Topic::Notifications
+                    | Topic::Tracked
                     | Topic::Other => {}
                 }
             }

@@ -310,7 +310,20 @@ impl World {
             let notices = notices.unwrap_or_default();
             connections.advance(now, &self.nodes, &notices, has_neighbors, events);
             connections.send_requests(now, &mut self.clients[client.0 as usize - 1], &mut out);
+            if let Some(server) = self.server_of(client) {
+                self.follow_tracking(server);
+            }
             self.carry_out_client(client, out);
+        }
+    }
+
+    /// Lets a replica report changed keys while any client of its server tracks.
+    fn follow_tracking(&mut self, server: NodeId) {
+        let is_tracked = self.connections.values().any(|all| all.tracks_at(server));
+        if let Status::Up(replica) = &mut self.nodes[server.0 as usize - 1].status
+            && replica.reports_changed_keys() != is_tracked
+        {
+            Arc::make_mut(replica).report_changed_keys(is_tracked);
         }
     }
 }

@@ -6,8 +6,10 @@ mod cuts;
 mod overload;
 mod pause_recovery;
 mod pipelines;
+mod reading_transactions;
 mod reply_sources;
 mod sentinel;
+mod tracking;
 
 use flotilla_core::cache::PolicyKind;
 use flotilla_core::replica::Config;
@@ -29,6 +31,8 @@ struct Run {
     leader: Option<NodeId>,
     /// How many operations of client 1 have succeeded.
     successes: u64,
+    /// The hits and misses of all servers.
+    lookups: u64,
 }
 
 /// Returns an action that sends `lines`. Each client connects to the server with its own number.
@@ -96,7 +100,10 @@ fn run_changed(actions: &[String], change: impl Fn(&mut Scenario)) -> Run {
     }
 
     let answers = world.clients()[0].answers();
+    let replicas = world.nodes().iter().filter_map(|node| node.replica());
+    let stats = replicas.map(|replica| replica.key_stats());
     Run {
+        lookups: stats.map(|stats| stats.hits + stats.misses).sum(),
         leader: world.leader(),
         successes: answers.all - answers.refused,
         traffic,

@@ -50,13 +50,14 @@ pub(super) enum Topic {
     Notifications,
     Locks,
     Scans,
+    Tracked,
     Other,
 }
 
 /// The databases in which clients send random commands.
 const RANDOM_DATABASES: [&str; 2] = ["1", "2"];
 
-pub(super) const PREFIXES: [(&str, Topic); 11] = [
+pub(super) const PREFIXES: [(&str, Topic); 12] = [
     ("list:", Topic::Lists),
     ("account:", Topic::Accounts),
     ("flag:", Topic::Flags),
@@ -68,6 +69,7 @@ pub(super) const PREFIXES: [(&str, Topic); 11] = [
     ("noted:", Topic::Notifications),
     ("lock:", Topic::Locks),
     ("scan:", Topic::Scans),
+    ("tracked:", Topic::Tracked),
 ];
 
 #[derive(Clone, Debug)]
@@ -133,6 +135,11 @@ pub(super) enum HistoryEvent {
         key: String,
         event: String,
     },
+    /// An invalidation has arrived. Without keys, it concerns all.
+    Invalidated {
+        connection: usize,
+        keys: Vec<String>,
+    },
     /// A connection has closed. `unanswered` is its oldest operation without a reply.
     Closed {
         connection: usize,
@@ -157,6 +164,11 @@ pub(super) struct History {
 impl HistoryEvent {
     fn of_message(connection: usize, at: Instant, message: &Reply) -> HistoryEvent {
         let mut words = message.texts();
+        if let ["invalidate", keys @ ..] = &words[..] {
+            let keys = keys.iter().copied().map(String::from).collect();
+            return HistoryEvent::Invalidated { connection, keys };
+        }
+
         let text = words.pop().unwrap_or_default().into();
         let (key, event) = match words.pop().and_then(|channel| channel.split_once(':')) {
             Some(("__keyspace@0__", key)) => (key.into(), text),

@@ -93,6 +93,7 @@ impl Notifications {
             }
             HistoryEvent::Notified { .. }
             | HistoryEvent::Message { .. }
+            | HistoryEvent::Invalidated { .. }
             | HistoryEvent::Unasked(_) => Ok(()),
         }
     }

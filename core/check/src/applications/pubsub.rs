@@ -112,7 +112,9 @@ impl PubSub {
                 return self.on_message(history, *connection, text);
             }
             HistoryEvent::Closed { connection, at, .. } => self.end(*connection, *at),
-            HistoryEvent::Notified { .. } | HistoryEvent::Unasked(_) => {}
+            HistoryEvent::Notified { .. }
+            | HistoryEvent::Invalidated { .. }
+            | HistoryEvent::Unasked(_) => {}
         }
         Ok(())
     }

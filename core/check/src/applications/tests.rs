@@ -77,6 +77,8 @@ fn each_check_tells_a_wrong_history_from_a_right_one() {
     let [set_a, set_b, expired_a, expired_b] = ["a +set", "b +set", "a +expired", "b +expired"]
         .map(|event| format!("1 ! *2 +__keyspace@0__:noted:{event}"));
     let both_set = noted.replace("{}", &format!("{set_a}, {set_b}, {{}}"));
+    let tracks = "1 CLIENT TRACKING ON > +OK";
+    let cached = format!("{tracks}, 1 GET tracked:a > +x");
 
     #[rustfmt::skip]
     let cases = [
@@ -106,6 +108,9 @@ fn each_check_tells_a_wrong_history_from_a_right_one() {
         ("Notifications", &both_set, &expired_a, &expired_b),
         ("Notifications", &both_set, &expired_a, &format!("{expired_a}, {expired_a}")),
         ("Notifications", &format!("{both_set}, {expired_a}, wait"), "1 ! *2 +__keyevent@0__:evicted +noted:b", "2 PING > +PONG"),
+        ("Local caches", &format!("{cached}, 2 SET tracked:a y > +OK, 1 ! *2 +invalidate {{}}, wait"), "*1 +tracked:a", "*1 +tracked:b"),
+        ("Local caches", &format!("{cached}, 2 GET tracked:a > {{}}, wait"), "+x", "$-1"),
+        ("Local caches", &format!("{tracks}, 1 GET tracked:a, {{}}, 2 GET tracked:a > +y, wait"), "1 > +x, 1 ! *2 +invalidate $-1", "1 ! *2 +invalidate $-1, 1 > +x"),
         ("Locks", "1 SET lock:200 a NX > +OK, 2 SET lock:200 b NX > {}", "$-1", "+OK"),
         ("Locks", "1 SET lock:200 a NX > +OK, wait, 2 GET lock:200 > {}", "$-1", "+a"),
         ("Locks", "1 SET lock:200 a NX > +OK, 2 GET lock:200 > {}", "+a", "$-1"),

@@ -12,6 +12,7 @@ mod discovery;
 mod jobs;
 mod lists;
 mod load;
+mod local_cache;
 mod locks;
 mod long_strings;
 mod notifications;
@@ -29,6 +30,7 @@ use flotilla_redis::Value;
 use flotilla_replica::ClientId;
 use flotilla_types::internal::{FormerBehavior, Release};
 use flotilla_types::{Duration, Instant, Rng};
+use local_cache::LocalCache;
 
 /// How often a program tries its last reads.
 const FINAL_READ_ATTEMPTS: u32 = 3;
@@ -57,6 +59,7 @@ pub(super) struct Program {
     final_read_attempts: u32,
     uses_sentinel_port: bool,
     has_long_strings: bool,
+    cache: LocalCache,
 }
 
 /// What a program needs to make up commands.
@@ -211,6 +214,7 @@ impl Program {
             wakes_at: Some(now + Duration(rng.below(pause.0))),
             rest: None,
             final_read_attempts: 0,
+            cache: LocalCache::default(),
             // Every other run has long strings, on one connection. More would fill a small cache.
             has_long_strings: seed % 2 == 1
                 && index == 0
@@ -240,13 +244,18 @@ impl Program {
     }
 
     pub(super) fn on_reply(&mut self, now: Instant, reply: &[u8]) {
-        self.replies
-            .push(Value::decode(&mut &reply[..]).unwrap_or(Value::Nil));
+        let reply = Value::decode(&mut &reply[..]).unwrap_or(Value::Nil);
         self.pending_replies = self.pending_replies.saturating_sub(1);
         if self.pending_replies == 0 {
             let usual = Duration(self.draw.rng.below(self.pause.0));
             self.wakes_at = Some(now + self.rest.unwrap_or(usual));
+            self.cache.on_last_reply(&reply);
         }
+        self.replies.push(reply);
+    }
+
+    pub(super) fn on_message(&mut self, message: &[u8]) {
+        self.cache.on_message(message);
     }
 
     /// Schedules a reconnect after the connection has closed, or could not be opened.
@@ -254,6 +263,7 @@ impl Program {
         self.memory = Memory::Nothing;
         self.pending_replies = 0;
         self.replies.clear();
+        self.cache = LocalCache::default();
         self.wakes_at = Some(now + RECONNECT_DELAY + Duration(self.draw.rng.below(self.pause.0)));
     }
 
@@ -265,6 +275,13 @@ impl Program {
 
         if self.pending_replies > 0 {
             return Move::Close;
+        }
+
+        let keeps_cache = self.application == Application::LocalCache && self.draw.index > 0;
+        let quiet = self.until..self.until + local_cache::QUIET;
+        if keeps_cache && quiet.contains(&now) {
+            self.wakes_at = Some(quiet.end);
+            return Move::Rest;
         }
 
         let turn = if now >= self.until {
@@ -336,6 +353,7 @@ impl Program {
             Application::Messages => pubsub::turn(draw, &memory),
             Application::Notifications => notifications::turn(draw, &memory, replies),
             Application::Discovery => discovery::turn(draw, &memory, self.uses_sentinel_port),
+            Application::LocalCache => self.cache.turn(draw),
             Application::Locks => locks::turn(draw, memory, replies),
             Application::Scans => scans::turn(draw, &memory, replies),
             Application::Load => load::turn(draw),
@@ -364,6 +382,7 @@ impl Program {
                 bulk::audit()
             }
             Application::Jobs => jobs::audit(),
+            Application::LocalCache => local_cache::audit(),
             Application::Groups => consumer_groups::audit(),
             _ => Vec::new(),
         }

@@ -156,6 +156,13 @@ impl ClientConnections {
         self.serving.as_ref().map(|serving| serving.server)
     }
 
+    /// Tells whether a connection to `server` has CLIENT TRACKING on.
+    pub(super) fn tracks_at(&self, server: NodeId) -> bool {
+        self.serving.as_ref().is_some_and(|serving| {
+            serving.server == server && serving.connections.tracking_stats().clients > 0
+        })
+    }
+
     pub(super) fn is_snapshot_reply_index(&self, index: Index) -> bool {
         let serving = self.serving.as_ref();
         serving.is_some_and(|serving| serving.connections.is_snapshot_reply_index(index))
@@ -456,6 +463,7 @@ impl ClientConnections {
         config.request_timeout = self.request_timeout;
         config.release = self.release;
         config.has_reliable_links = self.has_reliable_links;
+        config.has_tracking = !self.release.has(FormerBehavior::NoTracking);
         self.last_server = Some(node.id());
         let mut connections = Connections::new(&config, Rng::new(self.rng.below(u64::MAX)));
         for server in nodes.iter().map(Node::id) {
@@ -680,11 +688,11 @@ impl ClientConnections {
             };
             socket.pieces.extend(sent.into_bytes());
             let traffic = to_traffic(std::mem::take(&mut socket.pieces).into());
-            if let Traffic::Reply(reply) = &traffic {
-                socket.unanswered -= 1;
-                if let Some(program) = self.programs.get_mut(&number) {
-                    program.on_reply(now, reply);
-                }
+            socket.unanswered -= usize::from(matches!(traffic, Traffic::Reply(_)));
+            match (&traffic, self.programs.get_mut(&number)) {
+                (Traffic::Reply(reply), Some(program)) => program.on_reply(now, reply),
+                (Traffic::Message(message), Some(program)) => program.on_message(message),
+                _ => {}
             }
             events.push(ConnectionEvent::new(self.client, number, traffic));
         }

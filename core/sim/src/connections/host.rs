@@ -75,6 +75,10 @@ impl ConnectionHost for Host {
         self.only_sentinel
     }
 
+    fn separates_messages(&self) -> bool {
+        true
+    }
+
     fn settings(&self, patterns: &[Bytes], level: Level, settings: &NamedSettings) -> Value {
         let of_cache = settings
             .iter()

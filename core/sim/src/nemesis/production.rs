@@ -130,11 +130,13 @@ pub(super) fn applications(
     }
     let learns = scenario.server.cache.policy == PolicyKind::Learned;
     let notifies = scenario.server.level >= Level::SEVEN && scenario.seed % 4 >= 2;
+    let tracks = scenario.seed % 4 == 1;
     let drawn = suitable
         .into_iter()
         .filter(|application| drawn.contains(application))
         .chain(learns.then_some(Application::CacheAside))
-        .chain(notifies.then_some(Application::Notifications));
+        .chain(notifies.then_some(Application::Notifications))
+        .chain(tracks.then_some(Application::LocalCache));
 
     let burst = rng
         .chance(500_000)
@@ -213,8 +215,8 @@ fn suits_run(
         Application::Messages | Application::Load | Application::Commands => true,
         // This one is not drawn, but added below to each run with the learned policy.
         Application::CacheAside => false,
-        // This one is added below too, because it suits every policy and fault.
-        Application::Notifications => false,
+        // These are added below too, because they suit every policy and fault.
+        Application::Notifications | Application::LocalCache => false,
         // These run in the mode `overload`.
         Application::Bulk | Application::LargeReplies | Application::CostlyScripts => false,
         // Only a run without faults promises each worker its share.

@@ -54,6 +54,8 @@ pub enum Application {
     /// Writes keys that expire, and subscribes to their keyspace notifications.
     /// Requires feature level 7.
     Notifications,
+    /// Keeps the values that it has read until its server invalidates them, and writes some.
+    LocalCache,
 }
 
 impl Application {

@@ -430,6 +430,7 @@ fn work(application: Application) -> &'static str {
         Application::Discovery => "asks Sentinel for the leader",
         Application::Messages => "publishes and subscribes",
         Application::Notifications => "writes keys, and listens for their changes",
+        Application::LocalCache => "keeps what it reads until its server says that it has changed",
         Application::Locks => "takes locks",
         Application::Scans => "adds and scans keys",
         Application::Load => "writes without a pause",

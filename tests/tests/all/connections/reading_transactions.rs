@@ -1,0 +1,89 @@
+//! Transactions that only read. Release 0.8.0, which puts all into the log, has the right replies.
+
+use super::{Run, run, run_changed, send};
+use flotilla_core::types::internal::Release;
+
+fn transaction<'a>(lines: &[&'a str]) -> Vec<&'a str> {
+    [&["MULTI"], lines, &["EXEC"]].concat()
+}
+
+/// Sends the lines to a follower, in a cluster with low limits. Returns the run, after comparing it
+/// with one in which every transaction is logged.
+fn compared(lines: &[&str]) -> Run {
+    let setup = [
+        "SET a 1",
+        "SETRANGE long 39999 x",
+        "SETRANGE s 329 x",
+        "SETRANGE t 199 x",
+    ];
+    let actions = [send(1_000, (1, 1), &setup), send(2_000, (2, 1), lines)];
+    let [logged, tried] = [Release::V0_8, Release::NEWEST].map(|release| {
+        let limit = "CONFIG SET cache.work_units 1000000";
+        let actions = [&actions[..], &[send(1_500, (1, 1), &[limit])]].concat();
+        run_changed(&actions, |scenario| {
+            scenario.release = release;
+            scenario.server.level = Release::V0_8.highest_level();
+            scenario.server.cache.found_bytes = 65_536;
+            scenario.server.cache.batch_operations = 300;
+            scenario.server.cache.batch_bytes = 100_000;
+            scenario.server.cache.value_bytes = 50_000;
+        })
+    });
+    assert_eq!(tried.replies(2), logged.replies(2));
+    tried
+}
+
+#[test]
+fn they_stay_out_of_the_log_and_see_the_writes_of_their_connection() {
+    let before = compared(&["SET a 2"]).operations;
+    let many = ["GET a"; 250];
+    let lines = [
+        vec!["SET a 2"],
+        transaction(&["GET a"]),
+        transaction(&["GET long", "PING", "SELECT 1", "GET a", "SELECT 0"]),
+        transaction(&many),
+        transaction(&["GET a", "HGET h f"]).repeat(80),
+    ];
+    let run = compared(&lines.concat());
+    assert_eq!(run.replies(2)[3], "*1 $1 2");
+    assert_eq!(run.operations, before);
+}
+
+#[test]
+fn after_an_error_or_at_a_limit_the_log_decides() {
+    let long_key = format!("GET {}", "k".repeat(60_000));
+    for (lines, error) in [
+        (vec!["GET a", "HGET a f", "GET a"], "WRONGTYPE"),
+        (vec!["GET long", "GET long"], "found_bytes"),
+        (vec!["LCS t t LEN", "LCS s s LEN"], "work_units"),
+        (vec!["GET a"; 301], "batch_operations"),
+        (vec![&long_key[..]; 2], "batch_bytes"),
+    ] {
+        let replies = compared(&transaction(&lines)).replies(2);
+        assert!(replies[replies.len() - 1].contains(error), "{error}");
+    }
+
+    // A read ends after the first command, although the transaction is within its limit.
+    compared(&transaction(&["LCS s s LEN", "GET a"]));
+}
+
+#[test]
+fn a_second_attempt_counts_no_hits_or_misses() {
+    let failing = transaction(&["GET absent", "HGET a f"]);
+    let lines = [&["GET a"][..], &failing, &failing, &["GET a"]].concat();
+    let actions = [
+        send(1_000, (1, 1), &["SET a 1"]),
+        send(2_000, (2, 1), &lines),
+    ];
+    assert_eq!(run(&actions).lookups, 6);
+}
+
+#[test]
+fn with_watch_they_go_through_the_log() {
+    let run = run(&[
+        send(1_000, (2, 1), &["WATCH a"]),
+        send(1_500, (1, 1), &["SET a 1"]),
+        send(2_000, (2, 1), &transaction(&["GET a"])),
+    ]);
+    assert_eq!(run.replies(2)[3], "*-1");
+}
