@@ -37,13 +37,16 @@ use core::ops::Range;
 use encoding::rank_in_intset;
 use flotilla_types::internal::StableHash;
 use item::score_order;
-use packed::{Leaf, Packed, Slot, partition_point};
+use packed::{Leaf, Limits, Packed, Slot, partition_point};
 use serde::{Deserialize, Serialize};
 use trees::{NO_TREES, Trees, search_sorted};
 
+/// The most items of a packed collection, from level 9 on.
+pub const MAX_PACKED_ITEMS: usize = Limits::WIDE.items as usize;
+
 /// A collection that shrinks to this many items is packed again. It is far below the limit, so that
 /// a queue seldom changes its form.
-const REPACKED_ITEMS: usize = packed::MAX_ITEMS / 4;
+const REPACKED_ITEMS: usize = Limits::NARROW.items as usize / 4;
 
 /// The most items of a collection that is freed at once, and not in steps.
 const FREED_AT_ONCE: usize = 256;
@@ -87,7 +90,7 @@ impl Kind {
     }
 }
 
-/// A hash, list, set, sorted set or stream. Cloning copies at most a few kilobytes.
+/// A hash, list, set, sorted set or stream. Cloning copies at most 40 KiB.
 ///
 /// Items may be packed. A method that returns `&Item` keeps an unpacked copy of them, so prefer
 /// those that return [`ItemRef`].
@@ -97,6 +100,8 @@ pub struct Collection {
     encoding: Encoding,
     /// Whether it counts the smaller [size].
     is_dense: bool,
+    /// The limits of packing. They are narrow except during [`Collection::change_at`].
+    limits: Limits,
     form: Form,
     /// Counts the changes that the running command has made. Between commands it is 0.
     pub(crate) changes: u64,
@@ -119,6 +124,7 @@ impl Collection {
             kind,
             encoding: Encoding::General,
             is_dense: false,
+            limits: Limits::NARROW,
             form: Form::Packed(Packed::new(kind)),
             changes: 0,
         }
@@ -177,6 +183,7 @@ impl Collection {
         if let Form::Packed(packed) = &self.form {
             self.form = Form::Trees(Trees::of(self.kind, packed.read_all()).into());
             self.is_dense = false;
+            self.limits = Limits::NARROW;
         }
     }
 
@@ -189,14 +196,14 @@ impl Collection {
         }
     }
 
-    /// Packs the collection if it is small, and returns whether it is.
-    fn pack(&mut self) -> bool {
-        if self.kind == Kind::Stream || self.len() > packed::MAX_ITEMS {
+    /// Packs the collection if it is within the limits, and returns whether it is.
+    fn pack(&mut self, limits: Limits) -> bool {
+        if self.kind == Kind::Stream || self.len() > limits.items.into() {
             return false;
         }
         if matches!(self.form, Form::Trees(_)) {
             let items = Vec::from_iter(self.read_all());
-            let Some(packed) = Packed::of(items.iter().copied(), self.kind) else {
+            let Some(packed) = Packed::of(items.iter().copied(), self.kind, limits) else {
                 return false;
             };
             self.form = Form::Packed(packed);
@@ -297,16 +304,30 @@ impl Collection {
     pub fn read_from(&self, cursor: u64) -> impl Iterator<Item = ItemRef<'_>> {
         let items = &self.trees().items;
         let mut reordered = Vec::new();
+        let mut packed_ranks = 0..0;
         let mut first = items.len();
-        if self.has_compact_order() || matches!(self.form, Form::Packed(_)) {
-            reordered = self.in_general_order();
-            reordered.retain(|item| item.cursor() >= cursor);
-        } else {
-            // The closure says which items with exactly this cursor to skip: none.
-            (first, _) = items.search(cursor, &|_| false);
+        match (&self.form, self.kind) {
+            (Form::Trees(_), _) if !self.has_compact_order() => {
+                // The closure says which items with exactly this cursor to skip: none.
+                (first, _) = items.search(cursor, &|_| false);
+            }
+            (Form::Packed(packed), Kind::Hash | Kind::Set) if !self.has_compact_order() => {
+                let is_below = |rank| self.kind.order(packed.read(rank).name) < cursor;
+                packed_ranks = partition_point(packed.len(), is_below)..packed.len();
+            }
+            _ => {
+                reordered = self.in_general_order();
+                reordered.retain(|item| item.cursor() >= cursor);
+            }
         }
-        let in_order = items.slots(first..items.len()).map(Slot::read);
-        reordered.into_iter().chain(in_order)
+
+        // At most one of the three sources has items.
+        let packed = self.read(packed_ranks).map(|item| ItemRef {
+            order: self.kind.order(item.name),
+            ..item
+        });
+        let in_tree = items.slots(first..items.len()).map(Slot::read);
+        reordered.into_iter().chain(packed).chain(in_tree)
     }
 
     /// Sets a field of a hash, or with an empty value adds to a set. Returns whether the name is
@@ -335,7 +356,7 @@ impl Collection {
         if former.is_some() && self.kind == Kind::Set {
             return Some(false);
         }
-        if !packed.has_room(item, former) {
+        if !packed.has_room(item, former, self.limits) {
             return None;
         }
 
@@ -408,7 +429,9 @@ impl Collection {
         };
         let kind = self.kind;
         match &mut self.form {
-            Form::Packed(packed) if kind == Kind::List && packed.has_room(item, None) => {
+            Form::Packed(packed)
+                if kind == Kind::List && packed.has_room(item, None, self.limits) =>
+            {
                 packed.insert(rank, item);
             }
             _ => self.trees_mut().insert(kind, rank, item.to_item()),
@@ -444,7 +467,7 @@ impl Collection {
             Form::Trees(trees) => {
                 trees.remove(self.kind, at);
                 if trees.items.len() == REPACKED_ITEMS {
-                    self.pack();
+                    self.pack(Limits::NARROW);
                 }
             }
         }
@@ -458,9 +481,11 @@ impl Collection {
 
     /// Hands a large collection to `garbage`, which frees it in steps.
     pub(crate) fn discard(&self, garbage: &mut Leaves) {
-        if self.rows() > FREED_AT_ONCE {
-            garbage.add(&self.trees().items);
-            garbage.add(&self.trees().second);
+        if let Form::Trees(trees) = &self.form
+            && self.rows() > FREED_AT_ONCE
+        {
+            garbage.add(&trees.items);
+            garbage.add(&trees.second);
         }
     }
 

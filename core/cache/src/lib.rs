@@ -115,7 +115,7 @@ pub use wakeups::Notice;
 #[doc(hidden)]
 pub mod internal {
     pub use crate::cluster_settings::{known_at, later_policy, level_of_list, with_policy_of};
-    pub use crate::collection::{Encoding, MAX_LISTPACK_MEMBERS};
+    pub use crate::collection::{Encoding, MAX_LISTPACK_MEMBERS, MAX_PACKED_ITEMS};
     pub use crate::config::{HIGHEST_TTL_MAX, level_needed, level_of_table, setting_aliases};
     pub use crate::log_command::{LogCommand, Raise, StampedCommand};
     pub use crate::notification::KeyEvent;

@@ -622,12 +622,13 @@ impl SnapshotReader {
             }
             Row::Dense => {
                 let open = self.open.as_mut();
-                state.level >= Level::EIGHT
-                    && open.is_some_and(|open| open.collection.restore_dense())
+                open.is_some_and(|open| open.collection.restore_dense(state.level))
             }
             Row::Item { name, value } => {
                 let open = self.open.as_mut();
-                open.is_some_and(|open| open.collection.restore(name, value)) && self.close_key()
+                let restore = |collection: &mut Collection| collection.restore(name, value);
+                open.is_some_and(|open| open.collection.change_at(state.level, restore))
+                    && self.close_key()
             }
             Row::Record {
                 section,

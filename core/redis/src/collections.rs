@@ -6,6 +6,7 @@ use crate::keys::{CURSOR_BASE, ScanOptions, is_match};
 use crate::resp::Value;
 use bytes::Bytes;
 use core::ops::Range;
+use flotilla_cache::internal::MAX_PACKED_ITEMS;
 use flotilla_cache::{Collection, ItemRef, Keyspace, Kind, Refusal};
 use flotilla_types::{Level, NumberMap};
 
@@ -245,6 +246,11 @@ pub(crate) fn scan(keyspace: &Keyspace<'_>, args: &[Bytes], kind: Kind) -> Outco
         &mut collection.read_from(from)
     };
     let obeys_count = !is_one_page && collection.len() > SINGLE_PAGE_ITEMS;
+    // A packed sorted set is ordered by score, so each page hashes and sorts all its members.
+    let may_be_packed = keyspace.level() >= Level::NINE && collection.len() <= MAX_PACKED_ITEMS;
+    if obeys_count && kind == Kind::SortedSet && may_be_packed {
+        keyspace.charge(FIND_WORK * collection.len() as u64)?;
+    }
 
     let mut found = Vec::new();
     let mut bytes = 0;

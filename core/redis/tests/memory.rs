@@ -25,6 +25,14 @@ const WATCH_BYTES: usize = 48 << 10;
 /// The allowance for the indexes of an almost empty cache.
 const FIXED_BYTES: usize = 32 << 10;
 
+/// Commands that add one of 300 members, and the most bytes that such a key may allocate: twice
+/// what Valkey 9.1 takes, and four times for a set of integers.
+const MEDIUM: [(&str, usize); 3] = [
+    ("HSET {k} fld{n} v-{m}", 2 * 7_256),
+    ("RPUSH {k} {m}", 2 * 4_280),
+    ("SADD {k} {n}", 4 * 674),
+];
+
 /// The commands that add the member `{m}` with the number `{n}` to the key `{k}`, and those that
 /// remove it. Reads stand between them, because a read may keep an unpacked copy.
 const TYPES: [(&str, &str, &str); 8] = [
@@ -124,7 +132,13 @@ fn every_type_takes_about_what_it_counts_when_it_has_grown_and_when_it_has_shrun
     let mut worst = Vec::new();
     for (name, add, remove) in TYPES {
         // Keys, the most members of one, and how many of a hundred stay.
-        for (keys, longest, kept) in [(600, 32, 0), (300, 64, 20), (150, 128, 45), (6, 3_000, 4)] {
+        for (keys, longest, kept) in [
+            (600, 32, 0),
+            (300, 64, 20),
+            (150, 128, 45),
+            (40, 512, 45),
+            (6, 3_000, 4),
+        ] {
             // Up to 15 bytes, a member needs no allocation.
             let mut measured = Measured::new();
             let width = rng.between(8, 21) as usize;
@@ -148,6 +162,19 @@ fn every_type_takes_about_what_it_counts_when_it_has_grown_and_when_it_has_shrun
                     "{name}, {longest} of {width} bytes: {grown:.2}, then {shrunk:.2}"
                 ));
             }
+        }
+    }
+
+    for (add, most) in MEDIUM {
+        let keys = 100;
+        let mut measured = Measured::new();
+        let before = ALLOCATOR.allocated();
+        for key in 0..keys {
+            (0..300).for_each(|number| measured.run(add, key, number, 10));
+        }
+        let bytes = (ALLOCATOR.allocated() - before) / keys as usize;
+        if bytes > most {
+            worst.push(format!("{add}, 300 times: {bytes} bytes"));
         }
     }
 

@@ -147,7 +147,7 @@ impl Collection {
         if self.has_compact_order() {
             let sorted = self.in_general_order();
             let sorted = sorted.iter().copied();
-            self.form = match Packed::of(sorted.clone(), self.kind) {
+            self.form = match Packed::of(sorted.clone(), self.kind, self.limits) {
                 Some(packed) => Form::Packed(packed),
                 None => Form::Trees(Trees::of(self.kind, sorted).into()),
             };

@@ -1,8 +1,9 @@
 //! Compares the packed form with the general one, across the limits of packing.
 
+use super::packed::Limits;
 use super::{Collection, Encoding, Form, Item, ItemRef, Kind};
 use crate::{Cache, Config, FrozenContents, Keyspace};
-use flotilla_types::{Fingerprint, Rng};
+use flotilla_types::{Fingerprint, Level, Rng};
 
 const SCORES: [f64; 6] = [f64::NEG_INFINITY, -2.5, -0.0, 0.0, 7.0, f64::MAX];
 
@@ -17,11 +18,11 @@ enum Limit {
 /// Makes a random change, and returns the name that it drew. The collection tends to grow if
 /// `adds_ppm` is high.
 fn change(collection: &mut Collection, limit: Limit, adds_ppm: u32, mut rng: Rng) -> Vec<u8> {
-    let number = rng.below(400) as usize;
+    let number = rng.below(1_600) as usize;
     let name = match limit {
         Limit::Items => number.to_string(),
         Limit::DataBytes => format!("{number:0width$}", width = number % 240),
-        Limit::ItemBytes if number < 20 => "x".repeat(245 + number),
+        Limit::ItemBytes if number < 80 => "x".repeat(245 + number % 20),
         Limit::ItemBytes => "1".repeat(number % 20),
     };
     let name = name.into_bytes();
@@ -39,8 +40,8 @@ fn change(collection: &mut Collection, limit: Limit, adds_ppm: u32, mut rng: Rng
 }
 
 fn is_small(collection: &Collection) -> bool {
-    collection.len() <= 128
-        && collection.bytes() <= 8_192
+    collection.len() <= 512
+        && collection.bytes() <= 32_768
         && collection.read_all().all(|item| item.len() <= 255)
 }
 
@@ -106,8 +107,10 @@ fn a_packed_collection_behaves_like_the_general_form() {
     for (mut one, limit) in cases() {
         let mut general = one.clone();
         let mut forms = vec![true];
-        for step in 0..600 {
-            let adds_ppm = if step < 300 { 900_000 } else { 100_000 };
+        // Without the mark, both count the same size.
+        one.limits = Limits::WIDE;
+        for step in 0..2_200 {
+            let adds_ppm = if step < 1_000 { 900_000 } else { 100_000 };
             let draws = Rng::new(rng.below(u64::MAX));
             general.unpack();
             change(&mut general, limit, adds_ppm, draws.clone());
@@ -116,7 +119,7 @@ fn a_packed_collection_behaves_like_the_general_form() {
 
             assert_eq!((one.size(), one.changes), (general.size(), general.changes));
             assert_eq!(one.read_named(&name), general.read_named(&name));
-            if step % 20 == 0 {
+            if step % 70 == 0 {
                 assert_same_reads(&one, &general, &name);
                 let [one, general] = [&one, &general].map(cache_with);
                 assert_eq!(one.snapshot(), general.snapshot());
@@ -141,13 +144,13 @@ fn the_dense_mark_follows_the_items_through_rollbacks_and_snapshots() {
         let kind = general.kind;
         change(&mut general, Limit::Items, 1_000_000, rng.clone());
         let mut marked = general.clone();
-        marked.mark_dense_if_small();
+        marked.mark_dense_if_small(Level::NEWEST);
         let mut cache = cache_with(&marked);
         let mut was_always_small = true;
 
         for index in 2..60 {
             let adds_ppm = if was_always_small { 950_000 } else { 100_000 };
-            let draws = [(); 10].map(|()| Rng::new(rng.below(u64::MAX)));
+            let draws = [(); 30].map(|()| Rng::new(rng.below(u64::MAX)));
             let fails = rng.chance(300_000);
             Keyspace::write_to(&mut cache, index, |keyspace| {
                 let _ = keyspace.all_or_nothing(|keyspace| {
@@ -158,7 +161,7 @@ fn the_dense_mark_follows_the_items_through_rollbacks_and_snapshots() {
                         marks_rolled_back += u32::from(fails && was_always_small && !one.is_dense);
                     };
                     keyspace
-                        .change(b"k", kind, kind.size(10, 3_000), &mut change_all)
+                        .change(b"k", kind, kind.size(30, 9_000), &mut change_all)
                         .unwrap();
                     if fails { Err(()) } else { Ok(()) }
                 });
@@ -195,9 +198,9 @@ fn the_dense_mark_follows_the_items_through_rollbacks_and_snapshots() {
 #[test]
 fn digests_include_the_dense_mark_and_take_no_more_work_than_the_counted_memory() {
     let mut list = Collection::new(Kind::List);
-    (0..128).for_each(|rank| list.insert(rank, b"x"));
+    (0..512).for_each(|rank| list.insert(rank, b"x"));
     let unmarked = cache_with(&list);
-    list.mark_dense_if_small();
+    list.mark_dense_if_small(Level::NEWEST);
     let marked = cache_with(&list);
 
     let mut contents = FrozenContents::of(&marked);

@@ -18,11 +18,32 @@ use core::ops::Range;
 use ecow::EcoVec;
 use std::sync::OnceLock;
 
-/// The most items of a small collection. This and the next two limits bound the time of a search
-/// and a copy. They also decide what is [dense](super::size), so they change only with the level.
-pub(super) const MAX_ITEMS: usize = 128;
-/// The most bytes of all its names and values.
-const MAX_DATA_BYTES: usize = 8_192;
+/// The limits of packing, which bound the time of a search and a copy. Together with
+/// [`MAX_ITEM_BYTES`], they also decide what is [dense](super::size), so they change only with the
+/// level.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Limits {
+    pub(super) items: u16,
+    /// The bytes of all names and values.
+    data_bytes: u16,
+}
+
+impl Limits {
+    pub(super) const NARROW: Limits = Limits {
+        items: 128,
+        data_bytes: 8_192,
+    };
+    /// The limits of a dense collection from level 9 on.
+    pub(super) const WIDE: Limits = Limits {
+        items: 512,
+        data_bytes: 32_768,
+    };
+
+    fn allow(self, items: usize, data_bytes: usize) -> bool {
+        items <= self.items.into() && data_bytes <= self.data_bytes.into()
+    }
+}
+
 /// The most bytes of one item's name and value. Packing would save little on a longer item.
 const MAX_ITEM_BYTES: usize = u8::MAX as usize;
 
@@ -33,7 +54,7 @@ pub(super) struct Packed {
     data_end: u16,
     /// Where the tags begin in `bytes`.
     lengths_end: u16,
-    len: u8,
+    len: u16,
     kind: Kind,
     /// An unpacked copy, made only for the [released](super::released) methods.
     unpacked: OnceLock<Box<Trees>>,
@@ -66,11 +87,12 @@ impl Packed {
     pub(super) fn of<'a>(
         items: impl ExactSizeIterator<Item = ItemRef<'a>> + Clone,
         kind: Kind,
+        limits: Limits,
     ) -> Option<Packed> {
         let len = items.len();
         let data_end: usize = items.clone().map(ItemRef::len).sum();
         let all_suit = items.clone().all(|item| suits(kind, item));
-        if len > MAX_ITEMS || data_end > MAX_DATA_BYTES || !all_suit {
+        if !limits.allow(len, data_end) || !all_suit {
             return None;
         }
 
@@ -79,7 +101,7 @@ impl Packed {
             bytes: vec![0; lengths_end + len * tags_per_item(kind)],
             data_end: data_end as u16,
             lengths_end: lengths_end as u16,
-            len: len as u8,
+            len: len as u16,
             ..Packed::new(kind)
         };
         let mut start = 0;
@@ -185,11 +207,15 @@ impl Packed {
 
     /// Tells whether the limits allow `item`, either as a new one or in place of the one with the
     /// rank `replaced`.
-    pub(super) fn has_room(&self, item: ItemRef<'_>, replaced: Option<usize>) -> bool {
+    pub(super) fn has_room(
+        &self,
+        item: ItemRef<'_>,
+        replaced: Option<usize>,
+        limits: Limits,
+    ) -> bool {
         let freed = replaced.map_or(0, |rank| self.item_bytes(rank));
-        suits(self.kind, item)
-            && (replaced.is_some() || self.len() < MAX_ITEMS)
-            && self.data_bytes() - freed + item.len() <= MAX_DATA_BYTES
+        let len = self.len() + usize::from(replaced.is_none());
+        suits(self.kind, item) && limits.allow(len, self.data_bytes() - freed + item.len())
     }
 
     /// Inserts an item, for which there must be [room](Packed::has_room).
@@ -261,7 +287,7 @@ impl Packed {
 
     /// Records the number of items and their bytes after a change, which outdates an unpacked copy.
     fn set_counts(&mut self, len: usize, data_bytes: usize) {
-        self.len = len as u8;
+        self.len = len as u16;
         self.data_end = data_bytes as u16;
         self.lengths_end = (data_bytes + len * lengths_per_item(self.kind)) as u16;
         self.unpacked.take();

@@ -5,10 +5,15 @@
 //! marked as *dense*, and counts less. It loses the mark for good when it exceeds a limit. The mark
 //! is replicated state, and part of snapshots and digests.
 //!
+//! Level 9 widens the limits, also for collections that have the mark already. They follow from the
+//! level of each change and are never stored, so raising the level touches no collection.
+//!
 //! A dense collection is always packed, but the converse doesn't hold: one that has shrunk may be
 //! packed on a server that restored it, and not on the others. So only the mark decides the size.
 
+use super::packed::Limits;
 use super::{Collection, Kind};
+use flotilla_types::Level;
 
 /// The bytes that an empty collection counts, and the overhead of each item in a tree.
 const EMPTY_BYTES: u64 = 192;
@@ -19,6 +24,14 @@ const DENSE_EMPTY_BYTES: u64 = 80;
 /// The overhead of each item of a dense collection. It also covers the item's row in a snapshot,
 /// because writes are paced by a snapshot size that is estimated from the counted bytes.
 pub(crate) const DENSE_ITEM_BYTES: u64 = 8;
+
+fn dense_limits(level: Level) -> Limits {
+    if level >= Level::NINE {
+        Limits::WIDE
+    } else {
+        Limits::NARROW
+    }
+}
 
 impl Kind {
     /// Returns the bytes that `items` items count towards the capacity, if their names and values
@@ -55,13 +68,27 @@ impl Collection {
     }
 
     /// Marks a new collection as dense if its items are within the limits, however it was built.
-    pub(crate) fn mark_dense_if_small(&mut self) {
-        self.is_dense = self.pack();
+    pub(crate) fn mark_dense_if_small(&mut self, level: Level) {
+        self.is_dense = level >= Level::EIGHT && self.pack(dense_limits(level));
+    }
+
+    /// Makes a change during which a dense collection has the limits of this level.
+    pub(crate) fn change_at<T>(
+        &mut self,
+        level: Level,
+        change: impl FnOnce(&mut Collection) -> T,
+    ) -> T {
+        if self.is_dense {
+            self.limits = dense_limits(level);
+        }
+        let result = change(self);
+        self.limits = Limits::NARROW;
+        result
     }
 
     /// Sets the mark that a snapshot has before the items. Returns false if it is impossible.
-    pub(crate) fn restore_dense(&mut self) -> bool {
-        self.mark_dense_if_small();
+    pub(crate) fn restore_dense(&mut self, level: Level) -> bool {
+        self.mark_dense_if_small(level);
         self.is_dense && self.is_empty()
     }
 }

@@ -1,7 +1,7 @@
 //! A counted B+tree, which finds an item by its rank (its position) or by its sort key. Clones
 //! share their nodes, and a change copies one path.
 
-use super::packed::{Leaf, Packed, Slot, slots};
+use super::packed::{Leaf, Limits, Packed, Slot, slots};
 use super::{Item, ItemRef, Kind};
 use core::ops::Range;
 use ecow::EcoVec;
@@ -245,7 +245,7 @@ impl Node {
     fn pack(&mut self, kind: Kind) {
         if let Node::Leaf(items) = self
             && items.len() == NODE_CAPACITY - 1
-            && let Some(packed) = Packed::of(items.iter().map(Item::read), kind)
+            && let Some(packed) = Packed::of(items.iter().map(Item::read), kind, Limits::NARROW)
         {
             *self = Node::Packed(packed.into());
         }

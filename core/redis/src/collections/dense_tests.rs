@@ -1,7 +1,7 @@
 //! Which collections count the smaller size of level 8, and what happens when they outgrow it.
 
 use crate::testing::Tester;
-use flotilla_cache::{Config, PolicyKind};
+use flotilla_cache::{Cache, Config, PolicyKind};
 use flotilla_types::Level;
 
 #[test]
@@ -31,6 +31,104 @@ fn only_collections_created_at_level_8_count_less() {
     ));
 }
 
+/// Tells whether a list counts the smaller size.
+fn is_dense(tester: &Tester, key: &str) -> bool {
+    let entry = tester.cache.get_in(0, key.as_bytes()).expect("it exists");
+    let list = entry.collection().expect("it is a list");
+    let bytes: usize = list.read_all().map(|item| item.name().len()).sum();
+    list.size() == (80 + bytes + 8 * list.len()) as u64
+}
+
+#[test]
+fn the_limits_of_the_mark_follow_the_level() {
+    let long = "x".repeat(128);
+    for (level, element, most) in [
+        (Level::EIGHT, "x", 128),
+        (Level::EIGHT, &long, 64),
+        (Level::NINE, "x", 512),
+        (Level::NINE, &long, 256),
+    ] {
+        let mut tester = Tester::at(level, Config::default());
+        let others = format!("{element} ").repeat(most - 1);
+        tester.work(&format!("RPUSH a {element}"));
+        for (line, key, expected) in [
+            (format!("RPUSH a {others}"), "a", true),
+            (format!("RPUSH b {others} {element}"), "b", true),
+            (format!("RPUSH c {others} {element} x"), "c", false),
+            ("SORT a ALPHA STORE d".into(), "d", true),
+            ("SORT c ALPHA STORE d".into(), "d", false),
+            ("COPY a e".into(), "e", true),
+            ("RENAME e f".into(), "f", true),
+            ("LMOVE f f LEFT RIGHT".into(), "f", true),
+            ("RPUSH f x".into(), "f", false),
+        ] {
+            tester.work(&line);
+            assert_eq!(is_dense(&tester, key), expected, "{level}, {most}, {key}");
+        }
+    }
+}
+
+#[test]
+fn level_9_widens_the_marks_that_exist_and_recounts_nothing() {
+    let elements = "x ".repeat(128);
+    let restore = |cache: &Cache| Cache::restore(Config::default(), &cache.snapshot()).unwrap();
+    let mut applied = Tester::at(Level::EIGHT, Config::default());
+    applied.work(&format!("RPUSH kept {elements}"));
+    applied.work(&format!("RPUSH lost {elements}"));
+    applied.work("RPUSH lost x");
+    applied.work("LTRIM lost 0 99");
+    let mut restored = applied.clone();
+    restored.cache = restore(&applied.cache);
+
+    for tester in [&mut applied, &mut restored] {
+        let memory = tester.cache.memory();
+        tester.raise(Level::NINE);
+        assert_eq!(tester.cache.memory(), memory);
+        for (key, expected) in [("kept", true), ("lost", false)] {
+            tester.work(&format!("RPUSH {key} {elements}"));
+            assert_eq!(is_dense(tester, key), expected, "{key}");
+        }
+    }
+    assert_eq!(restored.cache.snapshot(), applied.cache.snapshot());
+    assert_eq!(restore(&applied.cache), applied.cache);
+}
+
+#[test]
+fn losing_the_mark_counts_as_work_from_level_9_even_if_the_write_is_refused() {
+    let long = "x".repeat(256);
+    for (level, capacity_bytes, reply, counts_all) in [
+        (Level::EIGHT, 9_000, "101", false),
+        (Level::NINE, 9_000, "101", true),
+        (Level::NINE, 3_000, "ERR key and value have…", true),
+    ] {
+        let config = Config {
+            capacity_bytes,
+            ..Config::default()
+        };
+        let mut tester = Tester::at(level, config);
+        tester.work(&format!("RPUSH k {}", "x ".repeat(100)));
+        tester.check(&format!("RPUSH k {long} => {reply}"));
+        assert_eq!(tester.work >= 30 * 100, counts_all, "{level}, {reply}");
+    }
+}
+
+#[test]
+fn a_page_of_a_sorted_set_that_may_be_packed_counts_all_members_as_work() {
+    for (level, len, counts_all) in [
+        (Level::EIGHT, 512, false),
+        (Level::NINE, 128, false),
+        (Level::NINE, 129, true),
+        (Level::NINE, 512, true),
+        (Level::NINE, 513, false),
+    ] {
+        let mut tester = Tester::at(level, Config::default());
+        let members = String::from_iter((0..len).map(|number| format!(" 0 {number}")));
+        tester.work(&format!("ZADD k{members}"));
+        let work = tester.work("ZSCAN k 0");
+        assert_eq!(work >= 20 * len, counts_all, "{level}, {len}: {work}");
+    }
+}
+
 #[test]
 fn a_write_needs_room_for_the_jump_only_if_it_outgrows_the_mark() {
     let elements = "x ".repeat(127);
@@ -52,7 +150,7 @@ fn a_write_needs_room_for_the_jump_only_if_it_outgrows_the_mark() {
             capacity_bytes,
             ..Config::default()
         };
-        Tester::new(config).check(&format!(
+        Tester::at(Level::EIGHT, config).check(&format!(
             "
             SETRANGE other 999 x => 1000
             EXPIRE other 9 => 1

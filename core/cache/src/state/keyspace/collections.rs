@@ -79,9 +79,23 @@ impl Keyspace<'_> {
         };
 
         entry.as_collection(kind)?;
+        let level = self.level();
+        let mut unpacked_items = 0;
+        let mut change = |collection: &mut Collection| {
+            let was_dense = collection.is_dense();
+            let len = collection.len() as u64;
+            let events = collection.change_at(level, &mut *change);
+            if was_dense && !collection.is_dense() && level >= Level::NINE {
+                unpacked_items = len;
+            }
+            events
+        };
+
         let when_full = self.when_full;
         let (state, out, index) = self.writable();
-        let changes = state.change(id, index.0, growth, when_full, change, out);
+        let changes = state.change(id, index.0, growth, when_full, &mut change, out);
+        // Losing the mark moves every item into trees, even if the write is then refused.
+        self.count(CHANGE_WORK * unpacked_items);
         let changes = changes.map_err(|refusal| self.refuse(refusal))?;
         self.count(WRITE_WORK);
         self.count_changes(changes);
@@ -104,9 +118,7 @@ impl Keyspace<'_> {
         key: &[u8],
         mut collection: Collection,
     ) -> Result<(), Refusal> {
-        if self.level() >= Level::EIGHT {
-            collection.mark_dense_if_small();
-        }
+        collection.mark_dense_if_small(self.level());
         self.set_collection(key, collection, None)
     }
 
