@@ -1,4 +1,4 @@
-//! Measures the memory per key of strings and small collections, on one server beside Valkey.
+//! Measures the memory per key of strings and collections, on one server beside Valkey.
 //!
 //! Each figure is the slope between two fills, which leaves out fixed buffers. Every key is read
 //! after it is written, because a read might leave a copy behind.
@@ -26,11 +26,17 @@ struct Shape {
     name: &'static str,
     write: String,
     read: &'static str,
+    /// The number by which `--keys` is divided, so that large values fit into the cache.
+    weight: u64,
 }
 
-fn shapes() -> [Shape; 5] {
+fn shapes() -> [Shape; 8] {
     let repeated = |words: &str, count: u32| -> String {
         let numbered = (0..count).map(|number| words.replace('#', &number.to_string()));
+        numbered.collect()
+    };
+    let padded = |words: &str| -> String {
+        let numbered = (0..300).map(|number| words.replace('#', &format!("{number:03}")));
         numbered.collect()
     };
     [
@@ -38,26 +44,49 @@ fn shapes() -> [Shape; 5] {
             name: "string of 100 bytes",
             write: format!("SET KEY {}", "x".repeat(100)),
             read: "GET KEY",
+            weight: 1,
         },
         Shape {
             name: "hash of eight 6-byte fields with 12-byte values",
             write: format!("HSET KEY{}", repeated(" field# some-value-#", 8)),
             read: "HSCAN KEY 0",
+            weight: 1,
         },
         Shape {
             name: "set of ten 10-byte members",
             write: format!("SADD KEY{}", repeated(" member-00#", 10)),
             read: "SSCAN KEY 0",
+            weight: 1,
         },
         Shape {
             name: "sorted set of ten 10-byte members",
             write: format!("ZADD KEY{}", repeated(" # member-00#", 10)),
             read: "ZSCAN KEY 0",
+            weight: 1,
         },
         Shape {
             name: "list of ten 10-byte elements",
             write: format!("RPUSH KEY{}", repeated(" member-00#", 10)),
             read: "LRANGE KEY 0 -1",
+            weight: 1,
+        },
+        Shape {
+            name: "hash of 300 6-byte fields with 12-byte values",
+            write: format!("HSET KEY{}", padded(" fld# my-value-#")),
+            read: "HSCAN KEY 0",
+            weight: 20,
+        },
+        Shape {
+            name: "set of the integers 0 to 299",
+            write: format!("SADD KEY{}", repeated(" #", 300)),
+            read: "SSCAN KEY 0",
+            weight: 20,
+        },
+        Shape {
+            name: "list of 300 10-byte elements",
+            write: format!("RPUSH KEY{}", padded(" member-#")),
+            read: "LRANGE KEY 0 -1",
+            weight: 20,
         },
     ]
 }
@@ -84,10 +113,11 @@ pub fn run() -> Result<()> {
     }
 
     println!("{}\n", version(VALKEY)?);
-    println!("Bytes per key, with {keys} keys whose names have 16 bytes:\n");
+    println!("Bytes per key, with up to {keys} keys whose names have 16 bytes:\n");
     println!("| value | resident, Flotilla | Valkey | ratio | `used_memory`, Flotilla | Valkey |");
     println!("|---|--:|--:|--:|--:|--:|");
     for shape in shapes() {
+        let keys = keys.div_ceil(shape.weight);
         println!("{}", compare(&program, &shape, keys)?);
     }
     Ok(())
