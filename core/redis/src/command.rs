@@ -23,6 +23,7 @@ pub struct Command {
     /// The arguments: `NAME` stands for itself, `[a|b]` is optional, `<a|b>` is not, and `...`
     /// repeats.
     pub syntax: &'static str,
+    /// What it does, in the current wording. `COMMAND DOCS` keeps that of a released level.
     pub summary: &'static str,
     pub run: Run,
 }

@@ -2,6 +2,7 @@
 
 use crate::arguments::{Error, Outcome};
 use crate::command::{Command, Flag, Keys, Run, commands_at, find_at, named};
+use crate::released;
 use crate::resp::Value;
 use crate::syntax::{Argument, Kind};
 use bytes::Bytes;
@@ -16,7 +17,7 @@ pub(crate) fn command(level: Level, args: &[Bytes]) -> Outcome {
         return Ok(rows.map(info).collect());
     };
 
-    let documented = |row: &Command| (Value::text(row.name), docs(row));
+    let documented = |row: &Command| (Value::text(row.name), docs(level, row));
     Ok(match (&subcommand.to_ascii_uppercase()[..], rest) {
         (b"COUNT", []) => rows.count().into(),
         (b"LIST", []) => rows.map(|row| Value::text(row.name)).collect(),
@@ -108,11 +109,11 @@ fn info(row: &Command) -> Value {
     ])
 }
 
-fn docs(row: &Command) -> Value {
+fn docs(level: Level, row: &Command) -> Value {
     let arguments = Some(row.arguments()).filter(|all| !all.is_empty());
     let arguments = arguments.map(|all| ("arguments", all.iter().map(argument).collect()));
     let fields = [
-        ("summary", Value::text(row.summary)),
+        ("summary", Value::text(released::summary(level, row))),
         ("group", Value::text(row.family.name())),
     ];
     Value::fields(fields.into_iter().chain(arguments))

@@ -52,6 +52,7 @@ mod pattern;
 mod policy_tests;
 mod pubsub;
 mod ranges;
+mod released;
 mod resp;
 mod script_engine;
 mod scripts;

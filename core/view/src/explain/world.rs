@@ -776,7 +776,10 @@ mod tests {
             Place::Node(NodeId(1)),
             &ClientEvent::Invoked(operation.into()),
         );
-        assert_eq!(told.reason.as_deref(), Some("INCR: Adds 1 to a number."));
+        assert_eq!(
+            told.reason.as_deref(),
+            Some("INCR: Increments an integer by 1.")
+        );
     }
 
     #[test]
