@@ -148,7 +148,7 @@ test('Home opens each exercise, and a hidden bug is not named', async ({ page })
   await page.getByLabel('votes more than once').check();
   await expect(task(page)).toContainText('That bug is off');
 
-  await page.getByLabel('whose log lacks entries').check();
+  await page.getByLabel('whose log is less up to date').check();
   await expect(task(page)).toContainText('That is the bug');
   await button(page, 'Check failed').click();
   await expect(panel(page)).not.toContainText('Injected bug');

@@ -82,27 +82,27 @@ checks! {
         "Dissertation, section 4.1",
         "changes of members, logs and runs";
     CommittedIsDurable: "Committed is durable", "Durable",
-        "A majority has stored every committed entry, unless disks were damaged.",
-        "Raft paper, figure 2 and section 5.3: a server stores entries before it answers",
+        "A majority has persisted every committed entry, unless disks were corrupted.",
+        "Raft paper, figure 2 and section 5.3: a server persists entries before it replies",
         "commits of leaders";
     CommitMonotonic: "Commit index only grows", "Commit grows",
-        "While a server runs, its commit index never goes back.",
+        "A server's commit index never decreases between restarts.",
         "Raft paper, figure 2: commitIndex increases monotonically",
         "changes of a commit index";
     AcknowledgedIsCommitted: "Acknowledged is committed", "Acknowledged",
         "Every acknowledged write is committed.",
-        "Raft paper, section 5.3: an entry is applied, and answered, once it is committed",
+        "Raft paper, section 5.3: a client gets its reply once the entry is committed and applied",
         "writes acknowledged";
     FreshReads: "Reads are fresh", "Fresh reads",
         "A linearizable read sees every write that was acknowledged before it began.",
         "Dissertation, section 6.4",
         "reads that began after a write was acknowledged";
     LeaseExcludes: "A lease excludes others", "Leases",
-        "While a lease lasts, no other leader is elected.",
-        "Dissertation, section 6.4.1; as long as no clock is set or drifts beyond the bound",
+        "No other leader is elected while a lease is valid.",
+        "Dissertation, section 6.4.1; assumes that clocks don't jump, and drift only within the bound",
         "comparisons of a lease with the latest election";
     ExactlyOnce: "Applied exactly once", "Exactly once",
-        "A request of a session is applied at only one index.",
+        "Each request in a session is applied at only one log index.",
         "Dissertation, section 6.3",
         "requests that several servers applied";
     AppliedIsCommitted: "Applied is committed", "Applied",
@@ -110,20 +110,20 @@ checks! {
         "Raft paper, figure 2: lastApplied never exceeds commitIndex",
         "starts from a snapshot";
     AcknowledgedSurvives: "Acknowledged survives", "Survives",
-        "A server that restarts has every entry that it acknowledged, unless its disk was damaged.",
-        "Raft paper, figure 2: a server stores entries before it answers",
+        "After a restart, a server has every entry that it acknowledged, unless its disk was corrupted.",
+        "Raft paper, figure 2: a server persists entries before it replies",
         "restarts after an acknowledgement";
     KnowsItsFiles: "Knows its files", "Files",
-        "A server asks its disk only for files that exist, unless a fault removed them.",
-        "Raft paper, section 7: a snapshot is complete before the log it covers goes",
+        "A server never accesses a missing file, unless a fault removed it.",
+        "Raft paper, section 7: a snapshot is complete before the log is compacted",
         "disk writes";
     Linearizable: "Linearizable", "Linearizable",
-        "One order of all requests explains every answer.",
-        "Herlihy and Wing, Linearizability, TOPLAS 1990; reads that may be stale are left out",
+        "All replies are consistent with one order of the requests that respects real time.",
+        "Herlihy and Wing, Linearizability, TOPLAS 1990; excludes stale reads",
         "answers to clients";
     AnswersUsed: "Answers are used", "Answers used",
-        "A client uses the first answer to each request, and gives up only at its deadline.",
-        "Dissertation, section 6.3: a client repeats a request until it gets an answer",
+        "A client accepts the first reply to each request, and gives up only at its deadline.",
+        "Dissertation, section 6.3: a client retries a request until it gets a reply",
         "answers that arrived";
     ReplicasAgree: "Replicas agree", "Replicas agree",
         "An entry has the same effect on every server.",
@@ -134,7 +134,7 @@ checks! {
         "docs/reference/recovery.md and docs/how/cache.md",
         "measurements of a server";
     [later] RepliesAreRight: "Replies are right", "Replies",
-        "A Redis command gets the reply of a single cache, in an order that agrees with real time.",
-        "Herlihy and Wing, Linearizability, TOPLAS 1990; stale reads, and reads of times or random members, are left out",
+        "Redis commands get the replies that a single cache would give, in an order that respects real time.",
+        "Herlihy and Wing, Linearizability, TOPLAS 1990; excludes stale reads, and reads of times or random members",
         "replies to Redis commands";
 }

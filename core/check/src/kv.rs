@@ -33,7 +33,7 @@ pub enum Operation {
         to: String,
     },
     Delete,
-    /// Adds to a number; an absent key counts as 0.
+    /// Increments an integer. A missing key counts as 0.
     Add(i64),
 }
 

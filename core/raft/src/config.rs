@@ -3,8 +3,8 @@
 use flotilla_types::{ConfigError, Duration, Settings, settings};
 
 settings! {
-    /// Timeouts and limits of one server. All servers of a cluster should use the same values, and
-    /// leases need that, unless a `Replica` at feature level 9 drives them.
+    /// Timeouts and limits of one server. All servers of a cluster should use the same values.
+    /// Lease reads require equal values below feature level 9, and if Raft is embedded on its own.
     pub struct Config {
         /// The minimum election timeout: how long a follower waits for a leader's message before it
         /// starts an election. Must be at least twice the heartbeat interval. Each timeout is

@@ -66,76 +66,76 @@ known_bugs! {
         "A server trusts the newest snapshot on its disk, even one from another cluster, and skips all entries up to its index.",
         "openraft issue 1892; hashicorp/raft issue 395; docs/reference/recovery.md";
     VoteNotDurable: Elections, "vote-not-durable",
-        "A server votes without storing its vote, and can vote again in the same term after a restart.",
+        "A server doesn't persist its vote, and can vote again in the same term after a restart.",
         "Raft paper, figure 2: votedFor is persistent state";
     VotesTwice: Elections, "votes-twice",
         "A server votes more than once per term.",
         "Raft paper, section 5.2: at most one candidate in a term, first come, first served";
     VotesWithoutLogCheck: Elections, "votes-without-log-check",
-        "A server votes for a candidate whose log lacks entries that its own has.",
+        "A server votes for a candidate whose log is less up to date than its own.",
         "Raft paper, section 5.4.1: the election restriction";
     VotesDespitePromise: Elections, "votes-despite-promise",
-        "A server that has just heard from a leader votes for another candidate, although the leader's lease still lasts.",
+        "A server that has just heard from a leader votes for another candidate, although the leader's lease is still valid.",
         "Dissertation, sections 4.2.3 and 6.4.1";
     NoWaitAfterRestart: Elections, "no-wait-after-restart",
         "A server votes right after its restart, although it may have heard from a leader just before.",
-        "Dissertation, section 6.4.1: leases rest on every voter's wait, restarts included";
+        "Dissertation, section 6.4.1: leases rely on every voter waiting, even after a restart";
     CommitsOlderTerms: Replication, "commits-older-terms",
         "A leader commits an entry of an older term as soon as a majority has stored it.",
         "Raft paper, section 5.4.2 and figure 8";
     AcknowledgesBeforeFsync: Replication, "acknowledges-before-fsync",
-        "A follower acknowledges entries before its disk has stored them.",
-        "Raft paper, figure 2: persistent state is updated before the answer";
+        "A follower acknowledges entries before it has fsynced them.",
+        "Raft paper, figure 2: persistent state is updated before the reply";
     LeaderCountsUnsynced: Replication, "leader-counts-unsynced",
-        "A leader counts its own copy of an entry before its disk has stored it.",
+        "A leader counts its own copy of an entry before it has fsynced it.",
         "Dissertation, section 10.2.1: a leader may write in parallel, and counts itself once the write is done";
     TruncatesOnEveryAppend: Replication, "truncates-on-every-append",
-        "A follower removes all entries after those of an append, so a late append removes newer, acknowledged ones.",
+        "A follower truncates its log after every append, so a delayed append removes newer, acknowledged entries.",
         "hashicorp/raft pull request 113; Redpanda pull request 17895";
     AcceptsLowerTerm: Replication, "accepts-lower-term",
         "A follower accepts entries from a leader of an older term.",
         "Raft paper, figure 2: reply false if term < currentTerm";
     AppendsWithoutPreviousCheck: Replication, "appends-without-previous-check",
-        "A follower accepts entries without checking that the entry before them is the leader's.",
+        "A follower accepts entries without checking that the preceding entry matches the leader's.",
         "Raft paper, section 5.3: the consistency check";
     CommitsBeyondMatch: Replication, "commits-beyond-match",
         "A follower commits up to the leader's commit index, even entries that it has not compared with the leader's log.",
         "Raft paper, figure 2: the index of the last new entry is a bound";
     AnswersBeforeCommit: Replication, "answers-before-commit",
-        "A leader applies and answers requests before their entries are committed.",
+        "A leader applies requests and replies before their entries are committed.",
         "Raft paper, section 5.3: an entry is applied once it is committed";
     StaleDiskAcknowledgement: Replication, "stale-disk-acknowledgement",
-        "A follower tells a new leader that entries are durable, although they were an earlier leader's.",
+        "A follower acknowledges a new leader's entries as durable, although the completed write was for an earlier leader's.",
         "etcd-io/raft pull request 8 (asynchronous storage writes): the ABA problem";
     AcknowledgesUncompared: Replication, "acknowledges-uncompared",
         "A follower acknowledges its whole log, even entries that it has not compared with the leader's.",
         "Raft paper, figure 2: matchIndex is the last entry known to be replicated";
     ReadsWithoutConfirming: Reads, "reads-without-confirming",
-        "A leader answers reads without checking that it still leads.",
+        "A leader serves reads without confirming that it is still the leader.",
         "Dissertation, section 6.4: a leader may have been superseded without knowing it";
     ReadsBeforeOwnTerm: Reads, "reads-before-own-term",
-        "A new leader answers reads before it has committed an entry of its own term, so it may miss committed writes.",
+        "A new leader serves reads before it has committed an entry of its own term, so it may miss committed writes.",
         "Dissertation, section 6.4: a leader first commits an entry of its own term";
     ReadJoinsEarlierRound: Reads, "read-joins-earlier-round",
-        "A leader answers a read after a majority has confirmed it, but the question was sent before the read arrived.",
+        "A leader confirms a read with a round of heartbeats that was sent before the read arrived.",
         "Dissertation, section 6.4: the round of heartbeats begins after the read has arrived";
     ReadsBeforeApplied: Reads, "reads-before-applied",
-        "A server answers a majority read when it still has to apply one entry.",
+        "A server serves a quorum read while its state is still one entry behind the read index.",
         "Dissertation, section 6.4: the state machine must reach the read index first";
     FollowerReadsAlone: Reads, "follower-reads-alone",
-        "A follower answers majority reads from its own state, without asking the leader.",
+        "A follower serves quorum reads from its own state, without asking the leader.",
         "Dissertation, section 6.4: reads by followers";
     LeaseFromReceipt: Reads, "lease-from-receipt",
-        "A leader counts its lease from when the answers arrive instead of when it sent the requests.",
+        "A leader starts its lease when the replies arrive, rather than when it sent the heartbeats.",
         "Dissertation, section 6.4.1: from the start of the round of heartbeats";
     DriftIgnored: Reads, "drift-ignored",
-        "A leader keeps its lease as long as its followers wait, as if all clocks ran equally fast.",
+        "A leader's lease lasts for the whole minimum election timeout, with no margin for clock drift.",
         "Dissertation, section 6.4.1: clock drift bound";
     TransferKeepsLease: Reads, "transfer-keeps-lease",
-        "A leader still answers reads by its lease after it has asked another server to take over.",
+        "A leader keeps serving lease reads after it has asked another server to take over.",
         "TiKV issue 1593; raft-rs issue 234";
     SingleStepChange: Membership, "single-step-change",
-        "A leader changes several voters in one step, so an old and a new majority need not share a server.",
+        "A leader changes several voters in one step, so the old and new majorities may not overlap.",
         "Raft paper, section 6 and figure 10";
     RemovedServersVote: Membership, "removed-servers-vote",
         "A candidate also counts the votes of removed servers.",
@@ -150,10 +150,10 @@ known_bugs! {
         "A follower that installs a snapshot keeps its later entries, although they contradict the leader's.",
         "Raft paper, figure 13: discard the log unless it holds the snapshot's last entry";
     InstallKeepsState: Storage, "install-keeps-state",
-        "A follower that installs a snapshot takes its index, but keeps its own old keys and values.",
+        "A follower that installs a snapshot adopts its index, but keeps its old keys and values.",
         "Raft paper, figure 13: reset the state machine";
     SnapshotWithoutSessions: Storage, "snapshot-without-sessions",
-        "A snapshot leaves out the client sessions, so a server that starts from it applies repeated requests again.",
+        "A snapshot omits the client sessions, so a server that starts from it applies retried requests again.",
         "Dissertation, sections 5.1 and 6.3: the session table is part of the snapshot";
     SnapshotNamedBeforeData: Storage, "snapshot-named-before-data",
         "A server drops the log that a snapshot covers before the snapshot's file is durable.",
@@ -165,38 +165,38 @@ known_bugs! {
         "A server applies a request twice if it is in the log twice.",
         "Dissertation, section 6.3: linearizable semantics";
     RefusalForgotten: Cache, "refusal-forgotten",
-        "A server forgets its answer to a request that changed nothing, so a copy of the request may change something later.",
-        "Dissertation, section 6.3: the session has the answers to all requests";
+        "A server doesn't record its reply to a request that had no effect, so a retry may take effect later.",
+        "Dissertation, section 6.3: the session records the replies to all requests";
     ExpiryOnLocalClock: Cache, "expiry-on-local-clock",
         "Each server expires keys and sessions by its own clock.",
         "Dissertation, section 6.3: servers must agree on when to expire, so time comes from the log";
     EvictionOnLocalState: Cache, "eviction-on-local-state",
-        "Each server evicts keys by the reads that it answered itself.",
+        "Each server chooses keys to evict based on the reads that it served itself.",
         "Schneider, Implementing Fault-Tolerant Services Using the State Machine Approach, ACM Computing Surveys 1990";
     ServesExpiredKeys: Reads, "serves-expired-keys",
-        "A leader returns a key that has expired, because no entry of the log has removed it yet.",
+        "A leader returns a key that has expired, because no log entry has removed it yet.",
         "Redis issue 1768: a replica finds expired keys until its master has removed them";
     VoteRestoredEarly: Membership, "vote-restored-early",
-        "A leader counts the vote of a server that lost its data again before that server has caught up.",
+        "A leader restores the vote of a server that lost its data before that server has caught up.",
         "Viewstamped Replication Revisited, section 4.3: a server takes part again only when it has recovered";
     OverwrittenCountsAsStored: Storage, "overwritten-counts-as-stored",
-        "When the disk reports entries that were overwritten meanwhile, a server takes the new entries at their indexes for stored.",
+        "When a disk write completes for entries that have since been overwritten, a server treats their replacements as durable.",
         "etcd/raft, documentation of asynchronous storage writes: the ABA problem";
     AnswerToEarlierRun: Reads, "answer-to-earlier-run",
-        "A follower that has restarted takes the leader's answer to a read of its earlier run for that of a new read.",
+        "A follower mistakes the leader's reply to a read from before its restart for the reply to a new read.",
         "etcd/raft, documentation of ReadIndex: the context of each read must be unique";
     [later]
     CommandRunsTwice: Cache, "command-runs-twice",
-        "A server runs the Redis commands of a repeated request again, instead of sending the first answer.",
+        "A server executes the Redis commands of a retried request again, instead of resending the original reply.",
         "Dissertation, section 6.3: linearizable semantics";
     TransactionNotUndone: Cache, "transaction-not-undone",
-        "When a Redis command of a transaction fails, a server keeps what the earlier commands wrote, but reports that nothing changed.",
+        "When a command in a transaction fails, a server reports a rollback but keeps the earlier commands' writes.",
         "docs/use/differences.md: a failed command undoes its transaction";
     WatchIsBlind: Cache, "watch-is-blind",
-        "A server executes a transaction although a key that its client watches has changed.",
+        "A server executes a transaction although a watched key has changed.",
         "Redis documentation, Transactions: optimistic locking using check-and-set";
     SnapshotRestarts: Storage, "snapshot-restarts",
-        "A leader sends the pieces of a snapshot again whenever none was acknowledged for a heartbeat interval, and so fills a slow link with copies.",
+        "A leader resends snapshot chunks whenever none is acknowledged within a heartbeat interval, which floods a slow link with duplicates.",
         "Flotilla 0.3.0; Jacobson, Congestion Avoidance and Control, 1988";
     LateTimerRestarts: Elections, "late-timer-restarts",
         "A server restarts its election timer whenever it wakes up late, so throttled servers never elect a leader.",
@@ -205,7 +205,7 @@ known_bugs! {
         "A leader whose disk hangs keeps its leadership, so writes stop although the other servers are healthy.",
         "Flotilla 0.3.0; docs/how/partition.md: a leader without progress";
     RepeatsUnderLoad: Replication, "repeats-under-load",
-        "A server sends all writes of its Redis clients at once, and repeats each after a second, so an overloaded cluster replicates mostly copies.",
+        "A server forwards all client writes at once and retries each after a second, so an overloaded cluster replicates mostly duplicates.",
         "Flotilla 0.4.0; Bronson and others, Metastable Failures in Distributed Systems, 2021";
     OnlyLeaderInvalidates: Cache, "only-leader-invalidates",
         "A follower sends no invalidations for the entries that it applies, so its clients keep stale values in their local caches.",

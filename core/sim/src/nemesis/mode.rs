@@ -226,17 +226,17 @@ pub enum RunMode {
     Shipped,
     /// Like `Shipped` without faults, so every command must get its reply soon.
     ShippedCalm,
-    /// A minority is slow, hangs, pauses or is cut off for good, and the majority must serve.
+    /// A minority stays slow, hung, paused or partitioned, and the majority must keep serving.
     Minority,
-    /// Wiped servers catch up over slow links, and clients write more than links carry.
+    /// Wiped servers catch up over slow links, and writes exceed the links' bandwidth.
     SlowLinks,
-    /// Servers stand still regularly, while leaders crash and clocks jump.
+    /// Servers pause periodically, while leaders crash and clocks jump.
     Throttled,
-    /// An operator adds, removes and replaces members, and some orders stay unfinished.
+    /// An operator adds, removes and replaces members, and some changes are left unfinished.
     Orders,
-    /// Many keys expire at once, clients give up at a paused server, and one cache is altered.
+    /// Many keys expire at once, clients time out on a paused server, and one cache is corrupted.
     Safeguards,
-    /// Ten times as many Redis clients write as links, disks or processors can serve.
+    /// Ten times as many Redis clients write as the links, disks or CPUs can serve.
     Overload,
     /// Any lasting fault hits any server, also with distance and overload. A healthy majority must
     /// serve Redis clients.
@@ -303,41 +303,41 @@ impl RunMode {
             RunMode::Calm => "Clients send requests, and nothing fails",
             RunMode::FlakyNetwork => "Messages are lost, delayed and duplicated, and links are cut",
             RunMode::StorageTrouble => {
-                "Servers crash, and disks are slow, full, failing or damaged"
+                "Servers crash, and disks are slow, full, failing or corrupted"
             }
             RunMode::ClockTrouble => "Clocks drift within the bound or jump, and servers pause",
-            RunMode::Storm => "Network, disks and clocks fail, and operators make changes",
+            RunMode::Storm => "Network, disk and clock faults combine with operators' changes",
             RunMode::DisksBeyond => {
-                "Any number of disks lose everything, which is more than Raft can survive"
+                "Any number of disks are wiped, which is more than Raft tolerates"
             }
             RunMode::ClocksBeyond => "Clocks drift beyond the bound that leases rely on",
-            RunMode::Upgrade => "Everything fails while the cluster rises to the newest level",
+            RunMode::Upgrade => {
+                "Faults of all kinds occur while the cluster is raised to the newest feature level"
+            }
             RunMode::Shipped => {
-                "Servers with real settings serve Redis applications, and everything fails"
+                "Servers with production settings serve Redis applications, under faults of all kinds"
             }
             RunMode::ShippedCalm => {
-                "Servers with real settings serve Redis applications, and nothing fails"
+                "Servers with production settings serve Redis applications, without faults"
             }
             RunMode::Minority => {
-                "A minority is slow, hangs, pauses or is cut off for good, and the majority must serve"
+                "A minority stays slow, hung, paused or partitioned, and the majority must keep serving"
             }
             RunMode::SlowLinks => {
-                "Wiped servers catch up over slow links, and clients write more than links carry"
+                "Wiped servers catch up over slow links, and writes exceed the links' bandwidth"
             }
-            RunMode::Throttled => {
-                "Servers stand still regularly, while leaders crash and clocks jump"
-            }
+            RunMode::Throttled => "Servers pause periodically, while leaders crash and clocks jump",
             RunMode::Orders => {
-                "An operator adds, removes and replaces members, and some orders stay unfinished"
+                "An operator adds, removes and replaces members, and some changes are left unfinished"
             }
             RunMode::Safeguards => {
-                "Many keys expire at once, clients give up at a paused server, and one cache is altered"
+                "Many keys expire at once, clients time out on a paused server, and one cache is corrupted"
             }
             RunMode::Overload => {
-                "Ten times as many Redis clients write as links, disks or processors can serve"
+                "Ten times as many Redis clients write as the links, disks or CPUs can serve"
             }
             RunMode::HalfBroken => {
-                "A server half works for good, also with distance and overload, and the majority must serve"
+                "A partial fault persists on one server, sometimes with high latency or overload, and the majority must keep serving"
             }
             RunMode::MixedSettings => {
                 "Each server has its own timeouts and limits, and changes them at restarts"

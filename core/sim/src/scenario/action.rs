@@ -53,13 +53,13 @@ described! {
         Pause { node: NodeId },
         /// Resumes a paused server. It handles the waiting messages in order, then its timers.
         Resume { node: NodeId },
-        /// Slows down a server: it needs more time for each message.
+        /// Slows down a server's message processing.
         SlowServer {
             node: NodeId,
             /// Milliseconds per message. 1 means normal speed, with no delay.
             factor: u32,
         },
-        /// Sets all running election timers to the same moment, so that votes split.
+        /// Makes all running election timers expire at the same moment, to cause a split vote.
         AlignTimers {},
         /// Spreads the running election timers evenly, so that one server starts an election first.
         SpreadTimers {},
@@ -227,7 +227,7 @@ described! {
         MistypeCluster { node: NodeId },
         /// Corrects the cluster's id in one server's configuration file.
         CorrectCluster { node: NodeId },
-        /// Empties a server's disk, and tells the server that it never ran. It must be down.
+        /// Wipes a server's disk, and marks the server as new. It must be down.
         Init { node: NodeId },
         /// Switches from replaying a real cluster's recording to simulating it, as any action does.
         /// It has no other effect.
@@ -323,7 +323,7 @@ described! {
             /// How long each pause lasts; at least 1 ms.
             stands: TimeSpan,
         },
-        /// Lets a throttled server run without pauses again.
+        /// Stops throttling a server.
         StopThrottling { node: NodeId },
         /// Starts a new server with the next number and an empty disk. The leader makes it a voter
         /// once it has caught up.
@@ -354,16 +354,16 @@ described! {
         /// One part of a server's disk hangs until `resume_disk`: the fsyncs of its log or of its
         /// snapshots, or its reads for followers.
         HangDiskPart { node: NodeId, part: DiskPart },
-        /// A client sets aside the requests that it has not sent yet, and its workload waits.
+        /// Suspends a client's workload, and holds back its unsent requests.
         RestClient { client: ClientId },
-        /// A resting client goes on with the requests that it set aside, and with its workload.
+        /// Resumes a client's workload and unsent requests after `rest_client`.
         WakeClient { client: ClientId },
         /// A follower's or candidate's election timer expires now. With `raft.check_quorum`, it
         /// expires only when the server's promise to its leader ends, so that leases stay safe.
         TimeOut { node: NodeId },
         /// Holds all election timers, so that they expire only through `time_out`.
         HoldTimers {},
-        /// Lets held election timers run again.
+        /// Resumes the election timers after `hold_timers`.
         ReleaseTimers {},
     }
 }

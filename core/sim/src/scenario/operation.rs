@@ -54,13 +54,13 @@ described! {
             /// When it expires; never if omitted.
             ttl: Option<TimeSpan> = None,
         },
-        /// Adds to a number; an absent key counts as 0.
+        /// Increments an integer. A missing key counts as 0.
         Increment {
             key: String,
             /// The increment, which may be negative; 1 if omitted.
             add: i64 = 1,
         },
-        /// Adds to the end of a value; an absent key counts as empty.
+        /// Appends to a value. A missing key counts as empty.
         Append { key: String, value: String },
         /// Reads several keys at the same moment.
         GetMany {
@@ -131,7 +131,7 @@ described! {
             name: String,
             value: String,
         },
-        /// Raises the cluster to level 2, if all members answer.
+        /// Raises the cluster to feature level 2, if all members respond.
         RaiseLevel {},
         /// Sends a Redis command. Requires feature level 2.
         Redis {
