@@ -4,7 +4,7 @@
 //! So a server that was cut off can't disturb a working leader, and leases have something to rest
 //! on. The rule itself is [`stick_to_leader`](crate::rules::stick_to_leader).
 
-use crate::{Raft, Role, VoteRefusal};
+use crate::{Raft, Role};
 use flotilla_types::{Duration, Instant, NodeId};
 use serde::{Deserialize, Serialize};
 
@@ -47,15 +47,20 @@ impl Raft {
     #[doc(hidden)]
     #[must_use]
     pub fn sticks_until(&self) -> Option<Instant> {
-        let LeaderStickiness { until, why } = self.stickiness();
-        let left = until.since(self.latest);
-        let answer = self.deviate_stick_to_leader(Err(VoteRefusal::SticksToLeader { why, left }));
-
-        let is_on = self.config.pre_vote || self.promised_until().is_some();
-        if !is_on || answer.is_ok() || matches!(self.role, Role::Leader(_)) {
+        if !self.stickiness_applies() {
             return None;
         }
-        Some(until)
+        Some(self.stickiness().until)
+    }
+
+    fn stickiness_applies(&self) -> bool {
+        let is_on = self.config.pre_vote || self.promised_until().is_some();
+        let leads = matches!(self.role, Role::Leader(_));
+        is_on
+            && !leads
+            && self
+                .bug_ignoring_stickiness(self.stickiness().why)
+                .is_none()
     }
 
     /// Returns when this server last heard from a leader, or led a majority, whichever is later.

@@ -128,19 +128,27 @@ impl Raft {
 
     /// The injected bug that makes this server vote despite `why`.
     pub(super) fn bug_ignoring(&self, why: &VoteRefusal) -> Option<KnownBug> {
-        let restarted = StickinessReason::Restarted;
         let bugs: &[KnownBug] = match why {
             VoteRefusal::AlreadyVoted { .. } => &[KnownBug::VotesTwice],
             VoteRefusal::LogBehind { .. } => &[KnownBug::VotesWithoutLogCheck],
-            VoteRefusal::SticksToLeader { why, .. } if *why == restarted => {
-                &[KnownBug::NoWaitAfterRestart, KnownBug::VotesDespitePromise]
-            }
-            VoteRefusal::SticksToLeader { .. } | VoteRefusal::Leads { .. } => {
-                &[KnownBug::VotesDespitePromise]
-            }
+            VoteRefusal::SticksToLeader { why, .. } => return self.bug_ignoring_stickiness(*why),
+            VoteRefusal::Leads { .. } => &[KnownBug::VotesDespitePromise],
             VoteRefusal::StaleTerm { .. }
             | VoteRefusal::VoteOnHold { .. }
             | VoteRefusal::WinsTie => &[],
+        };
+        bugs.iter().copied().find(|bug| self.has_mutant(*bug))
+    }
+
+    /// The injected bug that makes this server vote although it should stick to its leader.
+    pub(crate) fn bug_ignoring_stickiness(&self, why: StickinessReason) -> Option<KnownBug> {
+        let bugs: &[KnownBug] = match why {
+            StickinessReason::Restarted => {
+                &[KnownBug::NoWaitAfterRestart, KnownBug::VotesDespitePromise]
+            }
+            StickinessReason::HeardFrom { .. } | StickinessReason::ClockJumped => {
+                &[KnownBug::VotesDespitePromise]
+            }
         };
         bugs.iter().copied().find(|bug| self.has_mutant(*bug))
     }
