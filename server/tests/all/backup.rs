@@ -63,16 +63,14 @@ fn a_backup_founds_a_new_cluster_that_the_former_servers_cannot_join() -> Result
     }
     let mut former = former.stderr(std::process::Stdio::null()).spawn()?;
     let refusal = cluster.wait_for_log(1, "compare `cluster`");
-    former
-        .kill()
-        .and(former.wait())
-        .map_err(anyhow::Error::from)
-        .and(refusal)?;
+    // The process must end even if the refusal never came.
+    former.kill()?;
+    former.wait()?;
+    refusal?;
     // An empty directory gets the data as any that was lost.
-    cluster
-        .start(3)
-        .and(cluster.wait_until_whole())
-        .and(wait_for_keys(&cluster, 8))?;
+    cluster.start(3)?;
+    cluster.wait_until_whole()?;
+    wait_for_keys(&cluster, 8)?;
     assert_same(&contents(cluster.port(3))?, &expected);
     for (line, reply) in [
         ("PEXPIRETIME lock", "4102444800123"),
@@ -91,7 +89,8 @@ fn rescue_saves_the_one_folder_that_is_left() -> Result<()> {
     for level in [Level::ONE, Level::TWO, Level::THREE, Level::NEWEST] {
         let level = format!("level={level}");
         let (mut cluster, place) = three(&["snapshot.entries=15", &level])?;
-        write(&cluster, 1, "k", 20).and(wait_for_keys(&cluster, 20))?;
+        write(&cluster, 1, "k", 20)?;
+        wait_for_keys(&cluster, 20)?;
         let left = cluster.folder(2);
         let file = place.path().join("rescued");
         cluster.nodes().try_for_each(|node| cluster.kill(node))?;
@@ -113,8 +112,10 @@ fn rescue_saves_the_one_folder_that_is_left() -> Result<()> {
         [2, 3]
             .into_iter()
             .try_for_each(|node| output(cluster.command("restore", node).arg(&file)).map(drop))?;
-        cluster.start_all().and(cluster.wait_until_whole())?;
-        write(&cluster, 2, "new", 20).and(wait_for_keys(&cluster, 40))?;
+        cluster.start_all()?;
+        cluster.wait_until_whole()?;
+        write(&cluster, 2, "new", 20)?;
+        wait_for_keys(&cluster, 40)?;
 
         let inspected = |path| -> Result<serde_json::Value> {
             let mut inspect = program();

@@ -96,8 +96,10 @@ fn a_leader_that_once_lost_its_data_counts_its_own_vote() -> Result<()> {
     let (mut cluster, _place) = three(&[])?;
     set(&cluster, "large", 1_000_000)?;
     cluster.wait_until_whole()?;
-    cluster.wipe(3).and(cluster.start(3))?;
-    cluster.wait_until_whole().and(transfer(&cluster, 3))?;
+    cluster.wipe(3)?;
+    cluster.start(3)?;
+    cluster.wait_until_whole()?;
+    transfer(&cluster, 3)?;
 
     cluster.wipe(1)?;
     let _relay = Relay::start(&mut cluster, 1, CRAWLING)?;

@@ -106,7 +106,8 @@ fn check_and_the_start_warn_of_a_limit_on_address_space() -> Result<()> {
     ] {
         let check = "(shift; \"$0\" check \"$@\" >&2)";
         cluster.start_after(1, &format!("ulimit -v {kib}; {check}"))?;
-        cluster.wait_until_whole().and(cluster.stop(1))?;
+        cluster.wait_until_whole()?;
+        cluster.stop(1)?;
         assert_eq!(cluster.log(1)?.matches(warning).count(), 2);
     }
     Ok(())

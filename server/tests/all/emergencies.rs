@@ -29,13 +29,16 @@ fn advises(cluster: &Cluster, node: usize, parts: &[&str]) -> Result<()> {
 #[test]
 fn the_server_with_the_last_copy_says_to_keep_it() -> Result<()> {
     let (mut cluster, place) = three(&[])?;
-    write(&cluster, 1, "k", 3).and(wait_for_keys(&cluster, 3))?;
+    write(&cluster, 1, "k", 3)?;
+    wait_for_keys(&cluster, 3)?;
     wait_for("a leader", || operate(&cluster, 1, "status --check").ok())?;
 
     stop_all(&mut cluster)?;
-    fs::remove_dir_all(cluster.folder(2)).and(fs::remove_dir_all(cluster.folder(3)))?;
+    fs::remove_dir_all(cluster.folder(2))?;
+    fs::remove_dir_all(cluster.folder(3))?;
     cluster.start_with(1, &["--set", "request_timeout=200ms"])?;
-    cluster.start(2).and(cluster.start(3))?;
+    cluster.start(2)?;
+    cluster.start(3)?;
 
     advises(
         &cluster,
@@ -90,7 +93,8 @@ fn the_only_server_that_was_restored_says_to_restore_the_others() -> Result<()> 
         output(cluster.command("restore", node).arg(&file))?;
     }
     cluster.start_all()?;
-    cluster.wait_until_whole().and(wait_for_keys(&cluster, 3))
+    cluster.wait_until_whole()?;
+    wait_for_keys(&cluster, 3)
 }
 
 /// Grows a cluster from one server with `bootstrap` to three. Also returns the former list, as a
@@ -99,7 +103,8 @@ fn grown() -> Result<(Cluster, tempfile::TempDir, String)> {
     let (mut cluster, place) = servers(1, &["bootstrap=true"])?;
     write(&cluster, 1, "k", 7)?;
     (0..2).for_each(|_| cluster.grow());
-    cluster.start(2).and(cluster.start(3))?;
+    cluster.start(2)?;
+    cluster.start(3)?;
     wait_for("both to connect", || {
         operate(&cluster, 1, "status")
             .ok()
@@ -145,19 +150,21 @@ fn an_alert_stands_while_a_member_could_found_a_second_cluster() -> Result<()> {
         cluster.stop(1)?;
     }
 
-    cluster.stop(2).and(cluster.stop(3))?;
+    cluster.stop(2)?;
+    cluster.stop(3)?;
     fs::remove_dir_all(cluster.folder(1))?;
-    cluster
-        .start(1)
-        .and(cluster.wait_for_log(1, "peers=\"n2 at"))?;
-    cluster.start(2).and(cluster.start(3))?;
+    cluster.start(1)?;
+    cluster.wait_for_log(1, "peers=\"n2 at")?;
+    cluster.start(2)?;
+    cluster.start(3)?;
     wait_for_keys(&cluster, 7)
 }
 
 #[test]
 fn a_second_founding_is_described_beside_the_first() -> Result<()> {
     let (mut cluster, _place, list_of_one) = grown()?;
-    wait_for_keys(&cluster, 7).and(stop_all(&mut cluster))?;
+    wait_for_keys(&cluster, 7)?;
+    stop_all(&mut cluster)?;
     fs::remove_dir_all(cluster.folder(1))?;
     let long_ago = std::time::SystemTime::now() - std::time::Duration::from_secs(40 * 86_400);
     for node in [2, 3] {
@@ -229,7 +236,8 @@ fn a_server_of_another_backup_names_that_cause() -> Result<()> {
 #[test]
 fn a_server_that_was_removed_while_it_was_down_learns_that() -> Result<()> {
     let (mut cluster, _place) = three(&[])?;
-    cluster.stop(3).and(write(&cluster, 1, "k", 1))?;
+    cluster.stop(3)?;
+    write(&cluster, 1, "k", 1)?;
     operate(&cluster, 1, "member remove 3")?;
     // The leader that removed it would go on sending for a while.
     operate(&cluster, 1, "transfer")?;
@@ -246,7 +254,8 @@ fn a_server_that_was_removed_while_it_was_down_learns_that() -> Result<()> {
 fn a_leader_replaces_snapshot_files_that_are_deleted_or_cut_short() -> Result<()> {
     for damage in [fs::remove_file, |file| fs::write(file, "")] {
         let (mut cluster, _place) = three(&["snapshot.entries=40", "raft.trailing_entries=2"])?;
-        write(&cluster, 1, "k", 45).and(wait_for_keys(&cluster, 45))?;
+        write(&cluster, 1, "k", 45)?;
+        wait_for_keys(&cluster, 45)?;
         cluster.stop(3)?;
         fs::remove_dir_all(cluster.folder(3))?;
         for node in [1, 2] {
@@ -259,7 +268,8 @@ fn a_leader_replaces_snapshot_files_that_are_deleted_or_cut_short() -> Result<()
             })?;
             damage(snapshot)?;
         }
-        cluster.start(3).and(cluster.wait_until_whole())?;
+        cluster.start(3)?;
+        cluster.wait_until_whole()?;
         wait_for("the warning", || {
             let mut logs = [1, 2].into_iter().flat_map(|node| cluster.log(node));
             logs.find(|log| log.contains("can't send a snapshot"))

@@ -54,7 +54,8 @@ fn a_server_without_a_leader_closes_its_clients_and_names_another_member() -> Re
         (status.matches(r#""has_clients":true"#).count() == 3).then_some(())
     })?;
 
-    cluster.kill(2).and(cluster.kill(3))?;
+    cluster.kill(2)?;
+    cluster.kill(3)?;
     ensure!(client.ask("GET k").is_err());
     cluster.wait_for_log(1, "must find another one")?;
 

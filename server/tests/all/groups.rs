@@ -52,7 +52,8 @@ fn workers_drain_a_full_cache_that_was_killed_and_restored_from_a_backup() -> Re
     let expected = client.ask(WHOLE_STREAM)?;
 
     cluster.nodes().try_for_each(|node| cluster.kill(node))?;
-    cluster.start_all().and(cluster.wait_until_whole())?;
+    cluster.start_all()?;
+    cluster.wait_until_whole()?;
     let file = place.path().join("jobs.backup");
     operate(&cluster, 2, &format!("backup {}", file.display()))?;
     stop_all(&mut cluster)?;
@@ -60,7 +61,8 @@ fn workers_drain_a_full_cache_that_was_killed_and_restored_from_a_backup() -> Re
     for node in cluster.nodes() {
         output(cluster.command("restore", node).arg(&file))?;
     }
-    cluster.start_all().and(cluster.wait_until_whole())?;
+    cluster.start_all()?;
+    cluster.wait_until_whole()?;
     let mut client = Connection::to(cluster.port(3))?;
     ensure!(
         client.ask(WHOLE_STREAM)? == expected,

@@ -113,7 +113,8 @@ fn a_client_that_is_closed_before_its_reply_is_not_told_that_nothing_happened() 
     // Without a majority, the write gets no reply.
     let mut writer = cluster.client(1)?;
     let mut other = cluster.client(1)?;
-    cluster.kill(2).and(cluster.kill(3))?;
+    cluster.kill(2)?;
+    cluster.kill(3)?;
 
     let element = "x".repeat(10 << 20);
     writer.send(&["RPUSH", "list", &element, &element])?;

@@ -14,17 +14,20 @@ fn bootstrap_founds_a_cluster_once_all_are_there_and_never_a_second() -> Result<
     cluster.rename("00000000000000b0", &place.path().join("new"))?;
     fs::create_dir(cluster.folder(1))?;
     fs::write(cluster.folder(1).join("README"), "a foreign file")?;
-    cluster.start(1).and(cluster.start(2))?;
+    cluster.start(1)?;
+    cluster.start(2)?;
     cluster.wait_for_log(1, "peers=\"n3 at")?;
     ensure!(!cluster.folder(1).join("wal-00000001.log").exists());
-    cluster.start(3).and(cluster.wait_until_whole())?;
-    write(&cluster, 1, "k", 3).and(wait_for_keys(&cluster, 3))?;
+    cluster.start(3)?;
+    cluster.wait_until_whole()?;
+    write(&cluster, 1, "k", 3)?;
+    wait_for_keys(&cluster, 3)?;
 
     // Two disks are lost while the third server is down. A second founding would hide its data.
     cluster.nodes().try_for_each(|node| cluster.stop(node))?;
     for node in [1, 2] {
-        fs::remove_dir_all(cluster.folder(node))
-            .and(fs::remove_file(cluster.folder(node).with_extension("log")))?;
+        fs::remove_dir_all(cluster.folder(node))?;
+        fs::remove_file(cluster.folder(node).with_extension("log"))?;
         cluster.start(node)?;
     }
     cluster.wait_for_log(2, "peers=\"n3 at")?;
@@ -85,7 +88,8 @@ fn members_change_from_one_to_five_and_back_under_load() -> Result<()> {
         operate(&cluster, 4, "member remove 4"),
         "without n3 they have no majority",
     );
-    operate(&cluster, 4, "member remove 3").and(operate(&cluster, 4, "member remove 5"))?;
+    operate(&cluster, 4, "member remove 3")?;
+    operate(&cluster, 4, "member remove 5")?;
     judge(&load.finish()).ensure_linearizable()?;
 
     // Its settings list four servers, and its first entries know one.

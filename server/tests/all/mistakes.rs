@@ -40,7 +40,8 @@ fn a_server_refuses_a_cluster_that_began_anew_and_keeps_its_data() -> Result<()>
     ensure!(!cluster.process(1)?.wait()?.success());
 
     // What its message says.
-    cluster.stop(2).and(cluster.stop(3))?;
+    cluster.stop(2)?;
+    cluster.stop(3)?;
     let kept = cluster.folder(1);
     let file = place.path().join("rescued");
     cluster.wait_for_log(1, &format!("`flotilla rescue {}`", kept.display()))?;
@@ -175,7 +176,8 @@ fn a_server_stops_if_its_folder_is_deleted_or_replaced() -> Result<()> {
     let (mut cluster, place) = three(&[])?;
     let [deleted, replaced] = [1, 2].map(|node| cluster.folder(node));
     fs::rename(&replaced, place.path().join("moved"))?;
-    fs::create_dir(&replaced).and(fs::write(replaced.join("LOCK"), ""))?;
+    fs::create_dir(&replaced)?;
+    fs::write(replaced.join("LOCK"), "")?;
     wait_for("the deletion", || fs::remove_dir_all(&deleted).ok())?;
     for node in [1, 2] {
         cluster.wait_for_log(node, "was deleted, moved or replaced")?;
@@ -183,7 +185,8 @@ fn a_server_stops_if_its_folder_is_deleted_or_replaced() -> Result<()> {
     }
     fs::remove_dir_all(&replaced)?;
     fs::rename(place.path().join("moved"), &replaced)?;
-    cluster.start(1).and(cluster.start(2))?;
+    cluster.start(1)?;
+    cluster.start(2)?;
     cluster.wait_until_whole()
 }
 

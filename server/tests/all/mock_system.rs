@@ -100,14 +100,14 @@ fn a_new_member_whose_name_the_certificate_lacks_is_refused_with_the_cause() -> 
     let tls = format!("tls.dir={}", dir.path().display());
     let (mut cluster, place) = unstarted(1, &[&tls, "tls.clients=false"])?;
     let mock = mock(place.path())?;
-    start_named(&mut cluster, 1, &hosts[..1], &mock).and(cluster.wait_until_whole())?;
+    start_named(&mut cluster, 1, &hosts[..1], &mock)?;
+    cluster.wait_until_whole()?;
 
     cluster.grow();
     start_named(&mut cluster, 2, &hosts, &mock)?;
     let why = "the certificate lacks the name db2.test";
-    cluster
-        .wait_for_log(2, why)
-        .and(wait_for_status(&cluster, 1, why))?;
+    cluster.wait_for_log(2, why)?;
+    wait_for_status(&cluster, 1, why)?;
     refused(operate(&cluster, 1, "member add 2"), why);
 
     certs(&hosts)?;

@@ -60,10 +60,11 @@ fn a_server_without_a_majority_is_alive_and_not_ready_and_says_so_everywhere() -
         );
     }
 
-    cluster.kill(2).and(cluster.kill(3))?;
-    says("/readyz", "503 Service Unavailable")
-        .and(says("/readyz", "it has no leader"))
-        .and(says("/livez", "200 OK"))?;
+    cluster.kill(2)?;
+    cluster.kill(3)?;
+    says("/readyz", "503 Service Unavailable")?;
+    says("/readyz", "it has no leader")?;
+    says("/livez", "200 OK")?;
     says(
         "/metrics",
         "flotilla_alert{alert=\"no-leader\",severity=\"critical\"} 1",
@@ -71,8 +72,8 @@ fn a_server_without_a_majority_is_alive_and_not_ready_and_says_so_everywhere() -
     let status = operate(&cluster, 1, "status")?;
     ensure!(status.contains("n1, critical: no leader for"), "{status}");
     cluster.start(2)?;
-    says("/readyz", "200 OK")
-        .and(cluster.wait_for_log(1, r#"resolved","node":"n1","alert":"no-leader"#))?;
+    says("/readyz", "200 OK")?;
+    cluster.wait_for_log(1, r#"resolved","node":"n1","alert":"no-leader"#)?;
     let log = cluster.log(1)?;
     let lines = log
         .lines()
@@ -127,9 +128,8 @@ fn all_servers_stay_ready_during_a_long_script_and_beside_idle_connections() -> 
 fn the_bound_in_force_is_shown_and_a_full_cache_is_reported() -> Result<()> {
     let (cluster, _place) = servers(1, &["cache.capacity_bytes=64mb"])?;
     let says = |words| {
-        cluster
-            .wait_for_log(1, words)
-            .and(wait_for_status(&cluster, 1, words))
+        cluster.wait_for_log(1, words)?;
+        wait_for_status(&cluster, 1, words)
     };
     let set = |setting| {
         ask(&cluster, 1, &format!("CONFIG SET {setting}")).map(|reply| assert_eq!(reply, "OK"))

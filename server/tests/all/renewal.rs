@@ -94,7 +94,8 @@ fn the_end_of_a_certificate_is_announced_and_a_failed_renewal_is_tried_again() -
     says("/readyz", "its certificate has ended")?;
     says("/metrics", "\"certificate-ended\",severity=\"critical\"} 1")?;
     certs(dir, "localhost")?;
-    says("/readyz", "200 OK").and(status()).map(drop)
+    says("/readyz", "200 OK")?;
+    status().map(drop)
 }
 
 #[test]

@@ -151,7 +151,8 @@ fn with_no_touch_only_touch_keeps_a_key_from_eviction() -> Result<()> {
     ensure!(client.text("CLIENT INFO")?.contains("flags=eT"));
     client.ask("RESET")?;
     ensure!(client.text("CLIENT INFO")?.contains("flags=N"));
-    cluster.kill(1).and(cluster.start(1))?;
+    cluster.kill(1)?;
+    cluster.start(1)?;
     assert_eq!(
         ask(&cluster, 1, "MGET read logged touched")?,
         "(nil) (nil) 1"
@@ -162,9 +163,8 @@ fn with_no_touch_only_touch_keeps_a_key_from_eviction() -> Result<()> {
 #[test]
 fn a_hello_that_fails_changes_nothing() -> Result<()> {
     let (mut cluster, _place) = servers(1, &[])?;
-    cluster
-        .stop(1)
-        .and(cluster.start_with(1, &["--set=password=right"]))?;
+    cluster.stop(1)?;
+    cluster.start_with(1, &["--set=password=right"])?;
     let mut client = wait_for("the server", || Connection::to(cluster.port(1)).ok())?;
 
     for options in [

@@ -19,7 +19,8 @@ fn tls_admits_only_the_clusters_authority_and_is_renewed_without_a_restart() -> 
                 .arg(dir),
         )
     };
-    certs(&own).and(certs(&other))?;
+    certs(&own)?;
+    certs(&other)?;
     // It trusts both CAs, so only the others can refuse it.
     fs::create_dir(&forged)?;
     fs::write(
@@ -48,9 +49,8 @@ fn tls_admits_only_the_clusters_authority_and_is_renewed_without_a_restart() -> 
             .ok()
             .filter(|text| text.contains("leads") && text.contains("unreachable"))
     })?;
-    cluster
-        .wait_for_log(1, "incoming peer connection closed")
-        .and(cluster.wait_for_log(3, "refused the connection"))?;
+    cluster.wait_for_log(1, "incoming peer connection closed")?;
+    cluster.wait_for_log(3, "refused the connection")?;
     refused(status(1, &other), "certificate");
     refused(operate(&cluster, 1, "status"), "needs TLS");
     let cli = |node, words: &[&str]| {

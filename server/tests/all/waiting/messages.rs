@@ -133,12 +133,16 @@ fn subscriptions_end_with_their_client_and_with_their_server() -> Result<()> {
     wait_for_count(&cluster, 1, 1)?;
 
     let _stopped = subscriber(&cluster, 2)?;
-    cluster.stop(2).and(wait_for_count(&cluster, 1, 1))?;
-    cluster.start(2).and(cluster.wait_until_whole())?;
+    cluster.stop(2)?;
+    wait_for_count(&cluster, 1, 1)?;
+    cluster.start(2)?;
+    cluster.wait_until_whole()?;
 
     let _killed = subscriber(&cluster, 2)?;
-    cluster.kill(2).and(wait_for_count(&cluster, 1, 2))?;
-    cluster.start(2).and(wait_for_count(&cluster, 1, 1))?;
+    cluster.kill(2)?;
+    wait_for_count(&cluster, 1, 2)?;
+    cluster.start(2)?;
+    wait_for_count(&cluster, 1, 1)?;
 
     let mut removed = subscriber(&cluster, 3)?;
     cluster.wait_until_whole()?;
@@ -164,7 +168,8 @@ fn a_server_that_is_silent_for_a_session_timeout_loses_its_subscribers() -> Resu
     ask(&cluster, follower, "SET k 1")?;
     let mut cut_off = subscriber(&cluster, follower)?;
     assert_eq!(alone.ask("BLPOP jobs 0.01; BLPOP jobs 0")?, "nil");
-    cluster.kill(leader).and(cluster.kill(follower % 3 + 1))?;
+    cluster.kill(leader)?;
+    cluster.kill(follower % 3 + 1)?;
     assert_eq!(cut_off.receive()?, "closed");
     assert!(alone.receive()?.contains("CLUSTERDOWN"));
     Ok(())
