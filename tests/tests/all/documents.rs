@@ -6,6 +6,7 @@ mod generated;
 use flotilla_core::cache::AddedConfig;
 use flotilla_core::check::internal::Check;
 use flotilla_core::redis::{COMMANDS, Command, Family, Run, commands_at, lacking_commands};
+use flotilla_core::replica::Config;
 use flotilla_core::replica::internal::AlertKind;
 use flotilla_core::sim::internal::{Action, Scenario, editing};
 use flotilla_core::sim::{FieldKind, RunMode};
@@ -72,9 +73,14 @@ fn every_action_is_documented() {
     check("reference/actions.md", "the actions", &text);
 }
 
-/// Describes the values of a field. Strings get no example, because none suits every field.
+/// Describes the values of a field. The common kinds get no example: the page gives it once.
 fn value(kind: FieldKind) -> String {
     match kind {
+        FieldKind::Server => "a server".into(),
+        FieldKind::Servers => "a list of servers".into(),
+        FieldKind::Client => "a client".into(),
+        FieldKind::Message => "a message number".into(),
+        FieldKind::Duration => "a duration".into(),
         FieldKind::Text => "a string".into(),
         FieldKind::Texts => "a list of strings".into(),
         FieldKind::Count => "a non-negative integer".into(),
@@ -90,27 +96,52 @@ fn item(name: &str, value: &str, about: &str) -> String {
 #[test]
 fn every_setting_of_a_scenario_is_documented() {
     let scenario = Scenario::new("Defaults", 1, 3);
-    let tables = scenario.tables().map(|(name, table)| {
-        let mut settings = table.settings();
+    let of_servers = Config::default().tables().map(|(name, _)| name);
+    let server_defaults = Config::for_servers().named();
+    let mut text = String::new();
+    for (name, declared) in scenario.tables() {
+        let mut settings = declared.settings();
         if name == "cache" {
             settings.extend(AddedConfig::default().settings());
         }
-        let rows: String = settings.iter().map(setting_row).collect();
-        format!(
-            "## `[{name}]`\n\n| setting | default | range | meaning |\n|---|---|---|---|\n{rows}"
-        )
-    });
 
-    let text = tables.join("\n");
+        text += &format!("## `[{name}]`\n\n");
+        text += &if of_servers.contains(&name) {
+            // `Config` lacks a new cluster's cache limits, so those are all listed.
+            settings.retain(|setting| {
+                let default = (format!("{name}.{}", setting.name), setting.given.clone());
+                name == "cache" || !server_defaults.contains(&default)
+            });
+            let same = format!("The same as [on a server](settings.md#{name})");
+            if settings.is_empty() {
+                format!("{same}.\n\n")
+            } else {
+                let defaults = table("setting | default", settings.iter().map(name_and_default));
+                format!("{same}, but with these defaults:\n\n{defaults}")
+            }
+        } else {
+            let head = "setting | default | range | meaning";
+            table(head, settings.iter().map(setting_row))
+        };
+    }
     check("reference/scenario-settings.md", "the settings", &text);
 }
 
-fn setting_row(setting: &Setting) -> String {
-    let typed = |plain: &str| match setting.kind {
+/// Formats a value of a setting as a user would type it.
+fn typed(setting: &Setting, plain: &str) -> String {
+    match setting.kind {
         SettingKind::Bytes => units::typed(setting.kind, plain),
         _ if plain.is_empty() => r#""""#.into(),
         _ => plain.into(),
-    };
+    }
+}
+
+fn name_and_default(setting: &Setting) -> String {
+    format!("`{}` | `{}`", setting.name, typed(setting, &setting.given))
+}
+
+fn setting_row(setting: &Setting) -> String {
+    let typed = |plain: &str| typed(setting, plain);
     let accepted = match ValueKind::of(setting) {
         ValueKind::Switch => "`true`, `false`".into(),
         ValueKind::String => setting.unit.into(),
@@ -119,9 +150,8 @@ fn setting_row(setting: &Setting) -> String {
         _ => format!("{} to {} {}", setting.low, setting.high, setting.unit),
     };
     format!(
-        "| `{}` | `{}` | {} | {} |\n",
-        setting.name,
-        typed(&setting.given),
+        "{} | {} | {}",
+        name_and_default(setting),
         accepted.trim_end(),
         setting.about
     )
@@ -144,8 +174,7 @@ fn every_command_is_documented() {
             text += &format!(
                 "| `{}` | {} | {} |\n",
                 usage.trim_end(),
-                row.summary
-                    .trim_end_matches(". It also works at lower levels"),
+                row.summary,
                 levels(row)
             );
         }
