@@ -145,6 +145,8 @@ isolatedTest(
       'split vote': /how\/election/,
       'log compaction': /how\/(catch-up|yourself)/,
       'stale snapshot': /recovery.html#stale-snapshots/,
+      'file descriptors': /limits.html#connections/,
+      fsync: /^(?!.*reference).*design\//,
       fallback: /cache.html#eviction-fallback/,
     })) {
       await manual.getByRole('searchbox').fill(words);
@@ -158,8 +160,8 @@ isolatedTest(
   async ({ page }) => {
     await page.setViewportSize({ width: 390, height: 844 });
     await page.goto('docs/reference/scenario-settings.html');
-    await page.getByLabel('On this page').getByRole('link', { name: '[storage]' }).click();
-    await expect(page.getByRole('row', { name: /^segment_bytes default:/ })).toBeInViewport({
+    await page.getByLabel('On this page').getByRole('link', { name: '[disk]' }).click();
+    await expect(page.getByRole('row', { name: /^sync_latency default:/ })).toBeInViewport({
       ratio: 1,
     });
   },

@@ -16,6 +16,12 @@ export interface Section {
 const MAX_RESULTS = 20;
 const root = document.documentElement.dataset.root;
 
+/** Ranks the pages that explain a term above the lists that only mention it. */
+function weightOf(id: string): number {
+  if (/^(how|design)\//.test(id)) return 2;
+  return /^reference\/(actions|metrics|scenario-settings)\./.test(id) ? 0.25 : 1;
+}
+
 async function load(): Promise<MiniSearch<Section>> {
   const fields = ['heading', 'parent', 'text'];
   const index = new MiniSearch<Section>({
@@ -24,8 +30,7 @@ async function load(): Promise<MiniSearch<Section>> {
     tokenize: (text) => text.split(/[^\p{L}\p{N}]+/u),
     searchOptions: {
       boost: { heading: 3 },
-      // The chapters explain what other pages only mention.
-      boostDocument: (id: string) => (id.startsWith('how/') ? 2 : 1),
+      boostDocument: weightOf,
       prefix: true,
     },
   });
