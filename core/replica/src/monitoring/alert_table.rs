@@ -169,7 +169,7 @@ alerts! {
         "other-founding", Critical, "another history",
         "A server has the same cluster id, but was bootstrapped separately and has different \
          data.",
-        "Copy all data directories, and then [choose one history](../operate/troubleshooting.md#two-histories).";
+        "Copy all data directories, and then [choose one history](../operate/troubleshooting.md#conflicting-histories).";
     BootstrapUnsafe { server: NodeId, unlisted: Vec<NodeId> }:
         "bootstrap-unsafe", Warning, "could found a second cluster",
         "A member runs with `--bootstrap`, but its `servers` does not list all members. If it \
@@ -207,12 +207,12 @@ alerts! {
         "disk-stalled", Warning, "disk stalled",
         "The server's disk has not finished a write for {STALL_SECONDS} seconds.",
         "Check the disk and its file system. If [only this disk \
-         hangs](../operate/monitoring.md#a-leader-without-progress), the others continue without \
+         hangs](../operate/monitoring.md#stalled-leaders), the others continue without \
          the server: repair or [replace](../operate/members.md) it.";
     NoProgress { work: Work, lasting: Duration, cause: Option<StallCause> }:
         "no-progress", Critical, "no progress",
         "Pending work on this server has made no \
-         [progress](../operate/monitoring.md#a-leader-without-progress) for {NO_PROGRESS_SECONDS} \
+         [progress](../operate/monitoring.md#stalled-leaders) for {NO_PROGRESS_SECONDS} \
          seconds, so the server is not ready.",
         "The alert names the cause if it is known. Otherwise check the network, including \
          whether it drops large packets (MTU).";
@@ -242,8 +242,8 @@ alerts! {
     [since V0_8]
     WritesShed { lasting: Duration }:
         "writes-shed", Warning, "writes refused",
-        "This server has been [shedding writes](../use/README.md#overload) for {FALLBACK_SECONDS} \
-         seconds, because they arrive faster than the cluster completes them.",
+        "This server has been [shedding writes](../use/README.md#overload-and-backpressure) for \
+         {FALLBACK_SECONDS} seconds, because they arrive faster than the cluster completes them.",
         "Reduce the write rate or the size of values, or add network, disk or CPU capacity. If \
          the load comes in bursts, raise `request_timeout`. Refused writes had no effect, and can \
          be retried.";
