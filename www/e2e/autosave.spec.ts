@@ -93,7 +93,7 @@ test('an action right before a reload is kept', async ({ page }) => {
   await expect(server(page, 3)).toHaveAttribute('data-state', 'down');
 });
 
-test('damaged undo groups get a plain sentence, and undo still works', async ({ page }) => {
+isolatedTest('damaged undo groups get a plain sentence, and undo still works', async ({ page }) => {
   await open(page);
   await work(page);
   await page.addInitScript(() => {

@@ -8,6 +8,7 @@ import {
   placeBars,
   placeCells,
 } from '../src/drawing/log-axis';
+import { termLabels } from '../src/drawing/log-ruler';
 import type { LogRow } from '../src/engine/core';
 
 function place(row: Pick<LogRow, 'bars' | 'entries'>, extent: Partial<Extent>, width = 714) {
@@ -28,7 +29,7 @@ function place(row: Pick<LogRow, 'bars' | 'entries'>, extent: Partial<Extent>, w
   };
   const axis = logAxis(0, width, all);
   const cells = placeCells(whole, axis);
-  return { axis, cells, bars: placeBars(whole, cells, axis) };
+  return { whole, axis, cells, bars: placeBars(whole, cells, axis) };
 }
 const entries = (first: number, last: number): LogRow['entries'] => [
   { first, last, term: 1, look: 'stored', differs: false },
@@ -52,6 +53,12 @@ test('a bar ends where its snapshot ends, below the entries that the log still h
   const cell = cells.find(({ last }) => last === 42);
   expect((bar?.x ?? 0) + (bar?.width ?? 0)).toBe((cell?.x ?? -1) + (cell?.width ?? 0));
   expect([bar?.text, bar?.free, cells[0]?.text]).toEqual(['snapshot to 42', cells[0]?.x, '39']);
+});
+
+test('the label of a term stands over its first entry in any log', () => {
+  const { whole: leader, axis } = place({ bars: snapshot(44), entries: entries(45, 48) }, {});
+  const follower = { ...leader, bars: [], entries: entries(42, 48) };
+  expect(termLabels(leader, [follower], axis, String)).toEqual([{ x: axis.end(41), text: '1' }]);
 });
 
 test('a few entries in a folded part have their label', () => {

@@ -81,7 +81,7 @@ test('a story from Home asks before it tells, and plays from step to step', asyn
 
   await button(page, 'Show the rule').click();
   await expect(page.locator('[data-source="leader_commit"] [data-numbers]')).toBeVisible();
-  await expect(page.locator('[data-subject]')).toHaveText('SET color blue');
+  await expect(page.locator('[data-present]')).toBeHidden();
 });
 
 test('Page Down leads through the lost lock and into its "What if"', async ({ page }) => {

@@ -138,6 +138,8 @@ test('a closed tour continues from the stage, from Home and from Find anything',
   await drop(page, 'small.toml', SMALL);
   await openHome(page);
   await panel(page).getByRole('button', { name: 'Continue the tour' }).click();
+  await expect(heading(page)).toHaveText('Will your write survive a crash?');
+  await finish(page);
   await expect(stepTitle(page)).toHaveText('Yes: pet is still cat');
 
   await command(page, 'Start the tour');
