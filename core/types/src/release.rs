@@ -162,6 +162,8 @@ pub enum FormerBehavior {
     /// Only a list stays costly for all connections after a large reply, and each of its commands
     /// is judged by itself.
     OnlyListsAreQueues,
+    /// A simulated server's CONFIG lacks the names `maxmemory` and `maxmemory-policy`.
+    NoMaxmemoryAliases,
     /// The alert `quorum-at-risk` names one end of a cut link, even if the other is as likely to be
     /// at fault.
     EitherEndBlamed,
@@ -238,6 +240,7 @@ impl Release {
             FormerBehavior::SnapshotAheadUnnoticed
             | FormerBehavior::FoundingUnknownAtStart
             | FormerBehavior::ForeignKeysUnrelated
+            | FormerBehavior::NoMaxmemoryAliases
             | FormerBehavior::OnlyListsAreQueues
             | FormerBehavior::EitherEndBlamed
             | FormerBehavior::FlushesIgnoreDiskSpace

@@ -8,7 +8,7 @@ use flotilla_client::{Caller, ConnectionHost, Handled};
 use flotilla_redis::internal::setting_value;
 use flotilla_redis::{Error, ServerCommand, Value, matches, quoted};
 use flotilla_types::Level;
-use flotilla_types::internal::Release;
+use flotilla_types::internal::{FormerBehavior, Release};
 
 /// The host of a simulated connection. It supports CONFIG GET and CONFIG SET for the level and the
 /// cache's settings.
@@ -22,10 +22,10 @@ const LEVEL: &str = "level";
 const TABLE: &str = "cache.";
 
 /// Lists the aliases of the settings that were added up to `level`, each with its setting's name.
-/// Simulated servers don't know the aliases of the settings of levels 1 and 2.
-fn aliases(level: Level) -> impl Iterator<Item = (&'static str, &'static str)> {
+fn aliases(level: Level, release: Release) -> impl Iterator<Item = (&'static str, &'static str)> {
+    let has_oldest = !release.has(FormerBehavior::NoMaxmemoryAliases);
     let all = setting_aliases().into_iter();
-    all.filter(move |(_, name)| level_needed(name).is_some_and(|needed| needed <= level))
+    all.filter(move |(_, name)| level_needed(name).map_or(has_oldest, |needed| needed <= level))
 }
 
 fn needs_server() -> Error {
@@ -35,7 +35,8 @@ fn needs_server() -> Error {
 /// Translates a CONFIG SET into the operation that replicates it.
 fn change(name: &str, value: &str, release: Release) -> Result<Operation, Error> {
     let highest_level = release.highest_level();
-    let aliased = aliases(highest_level).find_map(|(alias, own)| (alias == name).then_some(own));
+    let aliased =
+        aliases(highest_level, release).find_map(|(alias, own)| (alias == name).then_some(own));
     if let Some(name) = aliased.or(name.strip_prefix(TABLE)) {
         let changes = vec![(name.into(), sent_value(release, name, value))];
         flotilla_cache::Config::default().with(&changes)?;
@@ -87,7 +88,7 @@ impl ConnectionHost for Host {
             let mut patterns = patterns.iter();
             patterns.any(|pattern| matches(&pattern.to_ascii_lowercase(), name.as_bytes()))
         };
-        let of_redis = aliases(Level::NEWEST).filter_map(|(alias, own)| {
+        let of_redis = aliases(Level::NEWEST, self.release).filter_map(|(alias, own)| {
             let (_, value) = settings.iter().find(|(name, _)| name == own)?;
             Some((alias.into(), value.clone()))
         });
