@@ -21,6 +21,7 @@ mod editor;
 mod exercise;
 pub mod failure_search;
 mod incidents;
+mod library;
 mod lists;
 mod memory;
 mod playground;

@@ -68,10 +68,12 @@ pub mod internal {
     pub use crate::decision::quote_rule;
     pub use crate::explain::explain;
     pub use crate::model::failure_search::HarmView;
+    pub use crate::model::library::CachedKeyView;
     pub use crate::model::log_analysis::{
         LargerTable, LogAnswerRow, LogAnswers, LogClaim, LogLoss,
     };
     pub use crate::scenario::editor::{check_text, complete_text, text_with_step};
+    pub use crate::session::library::server_limits;
     pub use crate::session::{StepQuery, sends_command};
     pub use crate::trace::TraceSession;
     pub use crate::walkthrough::Fact;

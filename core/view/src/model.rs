@@ -21,6 +21,7 @@ mod event;
 mod exercise;
 pub(crate) mod failure_search;
 mod incidents;
+pub(crate) mod library;
 pub(crate) mod log_analysis;
 mod logs;
 mod message;

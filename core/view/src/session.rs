@@ -13,6 +13,7 @@
 //! - `story.rs` has the steps of a scenario's story, and `walkthrough.rs` those of any run.
 //! - `incidents.rs` has the run's incidents, and `exercise.rs` a student's task.
 //! - `checks.rs` has invariants, clients' requests and injected bugs.
+//! - `library.rs` has what only the npm package needs.
 
 use crate::analysis::causes;
 use crate::analysis::diagram::{Diagram, WindowQuery};
@@ -50,6 +51,7 @@ mod frame_diff;
 mod idle;
 mod incidents;
 mod key_history;
+pub(super) mod library;
 pub(super) mod prompt;
 mod recording;
 mod recovery;
@@ -363,8 +365,12 @@ impl Session {
     }
 
     fn cache_of(&self, server: u32) -> Option<&flotilla_cache::Cache> {
+        Some(self.replica_of(server)?.cache())
+    }
+
+    fn replica_of(&self, server: u32) -> Option<&flotilla_replica::Replica> {
         let mut nodes = self.timeline.world().nodes().iter();
-        Some(nodes.find(|node| node.id().0 == server)?.replica()?.cache())
+        nodes.find(|node| node.id().0 == server)?.replica()
     }
 
     /// Returns the details of a message, or `None` if it is not in flight.

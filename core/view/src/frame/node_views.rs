@@ -321,7 +321,8 @@ pub(crate) fn node_detail(world: &World, node: &Node, now: Instant) -> NodeDetai
     }
 }
 
-fn log(world: &World, replica: &Replica) -> (Vec<EntryView>, u64) {
+/// Returns the newest entries of a log, and the number of older ones.
+pub(crate) fn log(world: &World, replica: &Replica) -> (Vec<EntryView>, u64) {
     let raft = replica.raft();
     let last = raft.log().last().index;
     let after = Index(last.0.saturating_sub(MAX_ENTRIES as u64)).max(raft.log().base().index);

@@ -1,0 +1,20 @@
+//! The data that only the npm package reads.
+
+use super::border;
+use serde::Serialize;
+
+border! {
+    /// A key with its whole value. Both are in RESP2, with one character for each byte.
+    #[non_exhaustive]
+    pub struct CachedKeyView {
+        pub database: u8,
+        pub key: String,
+        /// The type, as `TYPE` names it.
+        #[cfg_attr(feature = "typescript", tsify(type = "'string' | CollectionView['kind']"))]
+        pub kind: &'static str,
+        pub value: String,
+        /// The time to live, in microseconds of log time; 0 if it has expired and is not removed
+        /// yet.
+        pub expires_in: Option<u64>,
+    }
+}

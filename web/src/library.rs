@@ -1,0 +1,38 @@
+//! Bindings that only the npm package uses.
+
+use crate::playground::instant;
+use crate::{Playground, to_js};
+use flotilla_core::view;
+use wasm_bindgen::prelude::{JsError, JsValue, wasm_bindgen};
+
+/// The settings that give a simulated cluster the limits of a real one.
+#[wasm_bindgen(js_name = serverLimits, unchecked_return_type = "SettingChange[]")]
+pub fn server_limits() -> Result<JsValue, JsError> {
+    to_js(&view::internal::server_limits())
+}
+
+#[wasm_bindgen]
+impl Playground {
+    /// Like `runUntil`, but is also done as soon as the transcript of one of `clients` changes.
+    #[doc(hidden)]
+    #[wasm_bindgen(js_name = runUntilReply)]
+    pub fn run_until_reply(&mut self, time: f64, clients: &[u32], max_steps: u32) -> bool {
+        self.make_room();
+        self.0
+            .run_until_reply(instant(time), clients, u64::from(max_steps))
+    }
+
+    /// Returns the newest entries of a server's log, or none while the server is down.
+    #[doc(hidden)]
+    #[wasm_bindgen(js_name = logEntries, unchecked_return_type = "EntryView[]")]
+    pub fn log_entries(&self, server: u32) -> Result<JsValue, JsError> {
+        to_js(&self.0.log_entries(server))
+    }
+
+    /// Returns all keys of a server's cache with their values, or none while the server is down.
+    #[doc(hidden)]
+    #[wasm_bindgen(js_name = cachedKeys, unchecked_return_type = "CachedKeyView[]")]
+    pub fn cached_keys(&self, server: u32) -> Result<JsValue, JsError> {
+        to_js(&self.0.cached_keys(server))
+    }
+}
