@@ -2,6 +2,7 @@
 import { readFile, writeFile } from 'node:fs/promises';
 import { pathToFileURL } from 'node:url';
 import { format } from 'node:util';
+import { runInNewContext } from 'node:vm';
 import { test } from '@playwright/test';
 import { Cluster } from '../library/cluster';
 import { ADDRESS } from './browser';
@@ -48,9 +49,11 @@ test('arguments round-trip, replies are decoded, and error replies throw', async
   expect(cluster.command('LRANGE', 'list', 0, -1)).toEqual(values);
   expect(cluster.command('INCRBY', 'big', 2n ** 53n + 1n)).toBe(2n ** 53n + 1n);
   expect(cluster.command('GET', 'absent')).toBeNull();
+  // Under jsdom, the bytes come from another realm.
+  expect(cluster.command('ECHO', runInNewContext('Uint8Array.of(104, 105)'))).toBe('hi');
 
   expect(() => cluster.command('GET', 'list')).toThrow(/^WRONGTYPE/);
-  expect(() => cluster.command('GET')).toThrow('wrong number of arguments');
+  expect(() => cluster.command('GET')).toThrow(/^ERR wrong number of arguments/);
   expect(() => cluster.command('EVAL', 'return 1', 0)).toThrow('Lua needs the real server');
 });
 
@@ -65,6 +68,147 @@ test('transactions and blocking commands use a connection, whose loss is reporte
   cluster.crash(1);
   expect(() => cluster.command('DEL', 'jobs')).toThrow('the connection was lost');
   expect(cluster.command('BLPOP', 'jobs', 0)).toEqual(['jobs', 'a']);
+});
+
+test('clients race through a failover, and the same program has the same history', async () => {
+  async function race(microtasks: number): Promise<string> {
+    const cluster = await Cluster.create({ clients: 8, seed: 7 });
+    const attempts = Array.from({ length: 8 }, async () => {
+      const client = cluster.client();
+      const reply = await client.command('SET', 'lock', client.name, 'NX');
+      for (let count = 0; count < microtasks; count++) await null;
+      await client.command('INCR', 'attempts');
+      return reply;
+    });
+    cluster.crash(cluster.leader);
+    expect((await Promise.all(attempts)).filter((reply) => reply !== null)).toEqual(['OK']);
+    expect(cluster.command('GET', 'attempts')).toBe('8');
+    return cluster.fingerprint;
+  }
+  expect(await race(1000)).toBe(await race(0));
+});
+
+test('each client has its own transaction, and sends its commands in order', async () => {
+  const cluster = await Cluster.create({ clients: 2 });
+  const clients = [cluster.client(), cluster.client()];
+  await Promise.all(clients.map((client) => client.command('WATCH', 'owner')));
+  const results = clients.map((client) => {
+    client.command('MULTI');
+    client.command('SET', 'owner', client.name);
+    return client.command('EXEC');
+  });
+  expect(cluster.command('GET', 'owner')).toBeNull();
+  expect((await Promise.all(results)).filter((reply) => reply !== null)).toEqual([['OK']]);
+});
+
+test('a blocked client wakes at a push, or else times out', async () => {
+  const cluster = await Cluster.create({ clients: 1, timeout: 1000 });
+  const client = cluster.client();
+  const job = client.command('BLPOP', 'jobs', 0);
+  await client.sleep(200);
+  cluster.command('RPUSH', 'jobs', 'a');
+  expect(await job).toEqual(['jobs', 'a']);
+  await expect(client.command('BLPOP', 'jobs', 0)).rejects.toThrow('no reply within 1000 ms');
+});
+
+test('the rest of a transaction is not sent after its server crashes', async () => {
+  const cluster = await Cluster.create({ clients: 1 });
+  const client = cluster.client();
+  const begun = client.command('MULTI');
+  const rest = Promise.allSettled([1, 2].map(() => client.command('INCR', 'visits')));
+  // The server has already replied to MULTI, but the client has not seen that yet.
+  cluster.crash(2);
+  expect(await begun).toBe('OK');
+  expect((await rest).map(({ status }) => status)).toEqual(['rejected', 'rejected']);
+  expect(await client.command('GET', 'visits')).toBeNull();
+});
+
+test('sleeps end by deadline and then by age, always take time, and reject at `free`', async () => {
+  const cluster = await Cluster.create({ clients: 1 });
+  const client = cluster.client();
+  const start = cluster.time;
+  const woken: string[] = [];
+  const sleeps = Object.entries({ a: 20, b: 10, c: 20, d: 0 }).map(async ([name, duration]) => {
+    await client.sleep(duration);
+    woken.push(`${name} ${(cluster.time - start).toFixed(3)}`);
+  });
+  await Promise.all(sleeps);
+  expect(woken).toEqual(['d 0.001', 'b 10.000', 'a 20.000', 'c 20.000']);
+
+  const sleep = client.sleep(10);
+  cluster.free();
+  await expect(sleep).rejects.toThrow('has been freed');
+});
+
+test('logs, caches and messages show a write on its way, without changing the run', async () => {
+  const [cluster, unread] = [await Cluster.create(), await Cluster.create()];
+  const value = 'long '.repeat(20);
+  const follower = cluster.leader === 1 ? 2 : 1;
+  for (const each of [cluster, unread]) {
+    each.command('SET', 'first', 'opens the session', 'PX', 1);
+    each.advance(500);
+    each.act({ do: 'redis', client: 1, command: `SET color "${value}"` });
+  }
+
+  const stages = new Set<string>();
+  for (let count = 0; count < 200; count++) {
+    const entry = cluster.log(follower).find(({ description }) => description.includes('color'));
+    if (cluster.messages.some(({ to, kind }) => to === `n${follower}` && kind === 'append'))
+      stages.add('sent');
+    if (entry && !entry.isDurable) stages.add('received');
+    if (entry?.isDurable && !entry.isCommitted) stages.add('durable');
+    if (cluster.cache(follower).some((key) => key.value === value)) stages.add('applied');
+    cluster.advance(0.5);
+  }
+  expect([...stages]).toEqual(['sent', 'received', 'durable', 'applied']);
+  expect(cluster.messages.filter(({ arrivesAt }) => arrivesAt < cluster.time)).toEqual([]);
+  unread.advance(100);
+  expect(cluster.fingerprint).toBe(unread.fingerprint);
+
+  cluster.crash(follower);
+  expect([cluster.log(follower), cluster.cache(follower)]).toEqual([[], []]);
+});
+
+test('a cache lists each type of value as its command does', async () => {
+  const cluster = await Cluster.create({ servers: 1 });
+  const binary = Uint8Array.of(255);
+  cluster.command('HSET', 'hash', 'a', 1);
+  cluster.command('RPUSH', 'list', 'b', 'a');
+  cluster.command('XADD', 'stream', '1-1', 'a', 1);
+  cluster.command('ZADD', 'zset', 1.5, 'a');
+  cluster.command('SET', binary, binary, 'PX', 5000);
+  expect(cluster.cache(1)).toMatchObject([
+    { key: 'hash', type: 'hash', value: cluster.command('HGETALL', 'hash'), ttl: undefined },
+    { key: 'list', type: 'list', value: cluster.command('LRANGE', 'list', 0, -1) },
+    { key: 'stream', type: 'stream', value: cluster.command('XRANGE', 'stream', '-', '+') },
+    { key: 'zset', type: 'zset', value: cluster.command('ZRANGE', 'zset', 0, -1, 'WITHSCORES') },
+    { database: 0, key: binary, type: 'string', value: binary, ttl: 5000 },
+  ]);
+});
+
+test("`limits: 'server'` allows what the defaults refuse, and `settings` override it", async () => {
+  const small = await Cluster.create();
+  const large = await Cluster.create({ limits: 'server' });
+  const commands: [string, ...(string | number)[]][] = [
+    ['SET', 'k'.repeat(300), 1],
+    ['MGET', ...Array.from({ length: 200 }, (_, index) => index)],
+    ['SET', 'key', 1, 'EX', 2 * 365 * 86_400],
+    ['CONFIG', 'SET', 'maxmemory-policy', 'noeviction'],
+  ];
+  for (const command of commands) {
+    expect(() => small.command(...command)).toThrow();
+    expect(() => large.command(...command)).not.toThrow();
+  }
+
+  const own = await Cluster.create({ limits: 'server', settings: { 'cache.key_bytes': 10 } });
+  expect(own.command('CONFIG', 'GET', 'cache.key_bytes')).toEqual(['cache.key_bytes', '10']);
+});
+
+test('without the newer options, a cluster has the fingerprint that it had in 0.8.0', async () => {
+  const cluster = await Cluster.create({ seed: 7 });
+  cluster.advance(500 - cluster.time);
+  // See `elected` in `tests/released/0.8.0/programs/cluster.txt`.
+  expect(cluster.fingerprint).toBe('9dd1cf8ad8264a91');
 });
 
 test('a scenario with an injected bug reports its violations', async () => {
@@ -92,9 +236,14 @@ test('events are explained, and are the same however often they are read', async
 test('a bad argument throws a clear error, and leaves the cluster usable', async () => {
   await expect(Cluster.create({ servers: 10 })).rejects.toThrow('servers is 10, but must be');
   await expect(Cluster.create({ nodes: 5 } as never)).rejects.toThrow('one of: servers, seed');
+  await expect(Cluster.create({ limits: 'real' as never })).rejects.toThrow('limits is "real"');
+  await expect(Cluster.create({ bugs: ['votes-thrice'] })).rejects.toThrow('votes-twice');
+  await expect(Cluster.create({ settings: { 'raft.prevote': true } })).rejects.toThrow('pre_vote');
+  await expect(Cluster.create({ wasm: 1 as never })).rejects.toThrow('wasm is 1, but must be');
   await expect(Cluster.open('leader-crush')).rejects.toThrow('Choose one of leader-crash');
 
   const cluster = await Cluster.create();
+  expect(() => cluster.client()).toThrow('Pass `clients: 1`');
   expect(() => cluster.crash(undefined)).toThrow('Does the cluster have a leader?');
   expect(() => cluster.crash(4)).toThrow('server is 4, but must be an integer from 1 to 3');
   expect(() => cluster.restart(2)).toThrow('n2 is already running');
@@ -134,12 +283,14 @@ test('the program of 0.8.0 prints the same results and fingerprints', async () =
 });
 
 browserTest("a cluster's link opens the same history", async ({ page }) => {
-  const cluster = await Cluster.create({ seed: 7 });
+  const cluster = await Cluster.create({ seed: 7, clients: 2, limits: 'server' });
   cluster.command('SET', 'color', '"grün"\n');
   // Continue past the end of the scenario that `create` writes.
   cluster.advance(10_000);
   cluster.crash(cluster.leader);
   cluster.command('BLPOP', 'jobs', 1);
+  const [a, b] = [cluster.client(), cluster.client()];
+  await Promise.all([a.command('INCR', 'visits'), b.command('INCR', 'visits'), a.sleep(5)]);
 
   await open(page, cluster.link(ADDRESS).replace(ADDRESS, ''));
   await page.getByRole('button', { name: 'Share' }).click();

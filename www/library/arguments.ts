@@ -11,6 +11,13 @@ export function invalid(name: string, value: unknown, expected: string): TypeErr
   );
 }
 
+/** Like `instanceof`, but also recognizes a value from another realm, as under jsdom. */
+export function hasType(value: unknown, type: string): boolean {
+  return Object.prototype.toString.call(value) === `[object ${type}]`;
+}
+
+export const isBytes = (value: unknown): value is Uint8Array => hasType(value, 'Uint8Array');
+
 export function checkOptions(options: object, known: string[]): void {
   if (typeof options !== 'object' || options === null)
     throw invalid('options', options, 'an object');

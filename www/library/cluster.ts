@@ -1,24 +1,31 @@
 /** The entry point of the npm package. */
 import { leaderOf } from '../src/drawing/membership.js';
 import { toFragment } from '../src/state/share/link.js';
-import { HEADER } from '../src/state/share/newest-level.js';
-import { scenarioText } from '../src/wasm/flotilla_web.js';
+import { type ConnectionsView, scenarioText } from '../src/wasm/flotilla_web.js';
 import {
   checkOptions,
-  integer,
   invalid,
   MAX_TIME,
   microseconds,
   plainAction,
   serverId,
 } from './arguments.js';
-import { Client } from './client.js';
-import { load, Run } from './run.js';
+import { AsyncClient } from './client.js';
+import { createRun, NEWER_OPTIONS } from './create.js';
+import { decodeReply, encodeCommand } from './encoding.js';
+import { load } from './load.js';
+import { Run } from './run.js';
+import { Scheduler } from './scheduler.js';
+import { Sender } from './sender.js';
 import type {
   Action,
   Argument,
+  CachedKey,
+  Client,
   ClusterEvent,
   CreateOptions,
+  LogEntry,
+  Message,
   OpenOptions,
   Reply,
   Server,
@@ -32,36 +39,39 @@ export type * from './types.js';
 declare const HOMEPAGE: string;
 
 const DEFAULT_TIMEOUT = 10_000;
-/** The size of the largest cluster. It equals `bounds::NODES` in the core. */
-const MAX_SERVERS = 9;
+const OPEN_OPTIONS = ['timeout', 'wasm'];
 
 /**
- * A simulated Raft cluster that serves Redis commands. Nothing happens between calls, and the same
- * seed and calls always produce the same history. Times are in simulated milliseconds.
+ * A simulated Raft cluster that serves Redis commands. Time passes only within a call, or while a
+ * client's promise is pending. The same seed and calls always produce the same history. Times are
+ * in simulated milliseconds.
  */
 export class Cluster {
   readonly #run: Run;
-  readonly #client: Client;
+  readonly #timeout: number;
+  readonly #scheduler: Scheduler;
+  /** Sends the synchronous commands, as the client c1. */
+  readonly #sender: Sender;
+  /** The highest ID of the clients that are in use. */
+  #lastClient = 1;
 
   private constructor(run: Run, timeout: number) {
     if (!(run instanceof Run)) throw new TypeError('use `await Cluster.create()` instead of `new`');
     this.#run = run;
-    this.#client = new Client(run, timeout);
+    this.#timeout = timeout;
+    this.#scheduler = new Scheduler(run);
+    this.#sender = new Sender(run, this.#lastClient, timeout);
   }
 
   /** Starts a cluster, and simulates until it has elected a leader. */
   static async create(options: CreateOptions = {}): Promise<Cluster> {
-    checkOptions(options, ['servers', 'seed', 'timeout']);
-    const { servers = 3, seed = 0, timeout } = options;
-    const scenario = `${HEADER}
-      name = "From JavaScript"
-      seed = ${integer('seed', seed, 0, Number.MAX_SAFE_INTEGER)}
-      nodes = ${integer('servers', servers, 1, MAX_SERVERS)}
-      end = "10s"`;
+    checkOptions(options, ['servers', 'seed', ...NEWER_OPTIONS, ...OPEN_OPTIONS]);
+    const timeout = microseconds('timeout', options.timeout ?? DEFAULT_TIMEOUT);
 
-    const cluster = await Cluster.open(scenario, { timeout });
-    cluster.#run.runUntilIdle();
-    return cluster;
+    await load(options.wasm);
+    const run = createRun(options);
+    run.runUntilIdle();
+    return new Cluster(run, timeout);
   }
 
   /**
@@ -71,10 +81,10 @@ export class Cluster {
   static async open(scenario: string, options: OpenOptions = {}): Promise<Cluster> {
     if (typeof scenario !== 'string')
       throw invalid("the scenario's type", typeof scenario, '"string"');
-    checkOptions(options, ['timeout']);
+    checkOptions(options, OPEN_OPTIONS);
     const timeout = microseconds('timeout', options.timeout ?? DEFAULT_TIMEOUT);
 
-    await load();
+    await load(options.wasm);
     const text = scenario.includes('=') ? scenario : scenarioText(scenario);
     return new Cluster(new Run(text), timeout);
   }
@@ -102,6 +112,42 @@ export class Cluster {
     }));
   }
 
+  /** The messages in flight, oldest first. */
+  get messages(): Message[] {
+    const { forwarded }: ConnectionsView = JSON.parse(this.#run.playground.connections());
+    return Array.from(this.#run.messages.values(), (message) => {
+      // The simulator addresses what a server forwards for a client as that client's message.
+      const { from, to } = forwarded.find(({ id }) => id === message.id) ?? message;
+      const { id, kind, label, sentAt, arrivesAt } = message;
+      return { id, from, to, kind, label, sentAt: sentAt / 1000, arrivesAt: arrivesAt / 1000 };
+    });
+  }
+
+  /** Returns the newest 200 entries of a server's log, oldest first, or none while it is down. */
+  log(server: ServerId): LogEntry[] {
+    const entries = this.#run.playground.logEntries(serverId(server, this.servers.length));
+    return entries.map(({ index, term, text, durable, committed, applied }) => ({
+      index,
+      term,
+      description: text,
+      isDurable: durable,
+      isCommitted: committed,
+      isApplied: applied,
+    }));
+  }
+
+  /** Returns the keys and values that a server has applied, or none while it is down. */
+  cache(server: ServerId): CachedKey[] {
+    const keys = this.#run.playground.cachedKeys(serverId(server, this.servers.length));
+    return keys.map(({ database, key, kind, value, expiresIn }) => ({
+      database,
+      key: decodeReply(key) as CachedKey['key'],
+      type: kind,
+      value: decodeReply(value),
+      ttl: expiresIn == null ? undefined : expiresIn / 1000,
+    }));
+  }
+
   /** A hash of the history so far. The playground shows the same one under Share. */
   get fingerprint(): string {
     return this.#run.playground.fingerprint();
@@ -112,10 +158,27 @@ export class Cluster {
    * error reply, or if none arrives within the cluster's `timeout`.
    */
   command(name: string, ...args: Argument[]): Reply {
-    if (typeof name !== 'string' || !/^\S+$/.test(name)) {
-      throw invalid('the command name', name, "one word, as in command('GET', 'color')");
+    const request = this.#sender.send(encodeCommand(name, args));
+    while (!this.#sender.hasEnded(request) && this.#run.frame.time < request.deadline) {
+      this.#run.runUntil(request.deadline, [this.#sender.id]);
     }
-    return this.#client.command(name, args);
+    return this.#sender.finish(request);
+  }
+
+  /**
+   * Returns a new asynchronous client, which is independent of the others and of `command`. Throws
+   * if it is called more often than the option `clients` allows.
+   */
+  client(): Client {
+    const id = this.#lastClient + 1;
+    if (id > this.#run.clientCount) {
+      throw new Error(
+        `the cluster has no client left. Pass \`clients: ${id - 1}\` to Cluster.create, ` +
+          `or set \`[clients] count = ${id}\` in the scenario`,
+      );
+    }
+    this.#lastClient = id;
+    return new AsyncClient(this.#run, this.#scheduler, new Sender(this.#run, id, this.#timeout));
   }
 
   /** Crashes a server, which loses its memory and any unsynced data. */
@@ -185,7 +248,10 @@ export class Cluster {
     return new URL(toFragment({ toml: this.#run.playground.toml(), time, step }), site).href;
   }
 
-  /** Releases the cluster's WebAssembly memory without waiting for garbage collection. */
+  /**
+   * Releases the cluster's WebAssembly memory without waiting for garbage collection. The pending
+   * promises of its clients reject.
+   */
   free(): void {
     this.#run.free();
   }

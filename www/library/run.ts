@@ -1,17 +1,17 @@
-/** Loads the bindings, and tracks the state of one run. Times are in microseconds. */
-import { errorText } from '../src/engine/error-text.js';
-import init, {
+/** Tracks the state of one run. Times are in microseconds. */
+import {
   type Action,
   type EventKind,
   type EventView,
   type Frame,
+  type MessageView,
   type NodeView,
   type PageUpdate,
   Playground,
+  type SettingChange,
 } from '../src/wasm/flotilla_web.js';
 import type { ClusterEvent } from './types.js';
 
-const WASM_PATH = '../src/wasm/flotilla_web_bg.wasm';
 /** The most steps to simulate in one call. The core can free memory only between calls. */
 const MAX_STEPS = 10_000;
 
@@ -19,34 +19,27 @@ type ExplainedEvent = Pick<EventView, 'place' | 'kind' | 'weight' | 'caption' | 
 /** A line of `Playground.traceJsonLines`. */
 type TraceLine = ExplainedEvent & { timeUs: number };
 
-let isLoaded = false;
-
-/** Instantiates the WebAssembly module, which all runs share. */
-export async function load(): Promise<void> {
-  if (isLoaded) return;
-  // Node.js can't fetch a file. Unlike an import, `getBuiltinModule` is invisible to bundlers.
-  const fs = globalThis.process?.getBuiltinModule?.('node:fs');
-  try {
-    await init(fs && { module_or_path: fs.readFileSync(new URL(WASM_PATH, import.meta.url)) });
-  } catch (cause) {
-    const advice = 'see "Bundlers" in the README of flotilla-sim';
-    throw new Error(`can't load flotilla_web_bg.wasm (${advice}): ${errorText(cause)}`, { cause });
-  }
-  isLoaded = true;
-}
-
 export class Run {
   frame: Frame;
   /** The state of all servers. A frame has only those that changed. */
   readonly nodes: NodeView[] = [];
+  /** The messages in flight, by their IDs. */
+  readonly messages = new Map<number, MessageView>();
+  readonly clientCount: number;
   #playground: Playground | undefined;
   readonly #events: ClusterEvent[] = [];
   /** The last step whose events are in `#events`. */
   #collectedStep = 0;
 
-  constructor(scenario: string) {
+  /** Starts a scenario, with `changes` to its settings, and with `bugs` injected. */
+  constructor(scenario: string, changes: SettingChange[] = [], bugs: string[] = []) {
     this.#playground = new Playground(scenario);
+    if (bugs.length > 0) this.#playground.setMutants(bugs);
+    const refusal = changes.length > 0 && this.#playground.configure(changes);
+    if (refusal) throw new Error(refusal.sentence);
+
     this.frame = this.#nextFrame();
+    this.clientCount = this.frame.clients.length;
   }
 
   get playground(): Playground {
@@ -66,10 +59,9 @@ export class Run {
     if (refusal) throw new Error(refusal.caption);
   }
 
-  /** Simulates until `time`, or until the transcript of `client` changes. */
-  runUntil(time: number, client?: number): void {
-    const stops = { message: false, recovery: false, reply: client };
-    while (!this.playground.runUntilStop(time, stops, MAX_STEPS));
+  /** Simulates until `time`, or until the transcript of one of `clients` changes. */
+  runUntil(time: number, clients: number[] = []): void {
+    while (!this.playground.runUntilReply(time, Uint32Array.from(clients), MAX_STEPS));
     this.#update();
   }
 
@@ -121,6 +113,8 @@ export class Run {
   #nextFrame(): Frame {
     const { frame }: PageUpdate = JSON.parse(this.playground.update(0));
     for (const node of frame.nodes) this.nodes[node.id - 1] = node;
+    for (const id of frame.messagesGone) this.messages.delete(id);
+    for (const message of frame.messages) this.messages.set(message.id, message);
     return frame;
   }
 }

@@ -1,11 +1,16 @@
 /** The public types of the npm package. All times are in simulated milliseconds. */
-import type { EventKind, RoleKind } from '../src/wasm/flotilla_web.js';
+import type { CachedKeyView, EventKind, MessageKind, RoleKind } from '../src/wasm/flotilla_web.js';
 
 export type { Action } from '../src/wasm/flotilla_web.js';
+
+/** The URL of the WebAssembly module, or its bytes. In Node.js, it can also be a file's path. */
+export type WasmSource = string | URL | Uint8Array | ArrayBuffer;
 
 export interface OpenOptions {
   /** How long `command` waits for a reply, in simulated milliseconds. Defaults to 10,000. */
   timeout?: number;
+  /** The module, if a bundler has moved it. All clusters share the first one that loads. */
+  wasm?: WasmSource;
 }
 
 export interface CreateOptions extends OpenOptions {
@@ -13,6 +18,14 @@ export interface CreateOptions extends OpenOptions {
   servers?: number;
   /** The seed of all random choices. Defaults to 0. */
   seed?: number;
+  /** How many clients `Cluster.client` can return, up to 63. Defaults to 0. */
+  clients?: number;
+  /** Scenario settings by their paths, such as `{ 'network.latency': '20ms' }`. */
+  settings?: Record<string, string | number | boolean>;
+  /** The names of bugs to inject, such as `votes-twice`. */
+  bugs?: string[];
+  /** Replaces the playground's limits on keys, values, batches and TTLs with a real server's. */
+  limits?: 'server';
 }
 
 /** A server's ID, from 1. `undefined` is allowed so that `leader` can be passed, but throws. */
@@ -26,6 +39,19 @@ export type Argument = string | number | bigint | Uint8Array;
  */
 export type Reply = string | number | bigint | Uint8Array | null | Reply[];
 
+/** An asynchronous client, with its own session and transaction state. */
+export interface Client {
+  /** Its name in events, messages and the playground, such as `c2`. */
+  readonly name: string;
+  /**
+   * Sends a Redis command once this client's earlier ones have ended, and resolves to the decoded
+   * reply. Rejects on an error reply, or if none arrives within the cluster's `timeout`.
+   */
+  command(name: string, ...args: Argument[]): Promise<Reply>;
+  /** Resolves after the given number of simulated milliseconds. */
+  sleep(milliseconds: number): Promise<void>;
+}
+
 export interface Server {
   id: number;
   /** Its Raft role, or `down` if it is not running. */
@@ -37,6 +63,42 @@ export interface Server {
   appliedIndex: number;
   /** The number of keys in its cache. */
   keys: number;
+}
+
+export interface LogEntry {
+  index: number;
+  term: number;
+  /** What it carries, as the playground words it. Long values are shortened. */
+  description: string;
+  /** Whether this server has persisted it. */
+  isDurable: boolean;
+  /** Whether this server knows that it is committed. */
+  isCommitted: boolean;
+  isApplied: boolean;
+}
+
+export interface CachedKey {
+  database: number;
+  key: string | Uint8Array;
+  /** Its type, as `TYPE` names it. */
+  type: CachedKeyView['kind'];
+  /** The whole value, as GET, HGETALL, LRANGE, SMEMBERS, ZRANGE WITHSCORES or XRANGE lists it. */
+  value: Reply;
+  /** Its time to live, as of the last entry that the server has applied. */
+  ttl: number | undefined;
+}
+
+export interface Message {
+  id: number;
+  /** A server such as `n1`, a client such as `c1`, or `model`. */
+  from: string;
+  to: string;
+  kind: MessageKind;
+  /** The playground's short text for it, such as `append 13`. */
+  label: string;
+  sentAt: number;
+  /** When it is due. A fault may still drop it. */
+  arrivesAt: number;
 }
 
 export interface ClusterEvent {

@@ -23,7 +23,7 @@ function manifest(): string {
     repository: REPOSITORY ? { type: 'git', url: `git+${REPOSITORY}.git` } : undefined,
     engines,
     type: 'module',
-    exports: './library/cluster.js',
+    exports: { '.': './library/cluster.js', './flotilla.wasm': `./${BINDINGS}_bg.wasm` },
     types: './library/cluster.d.ts',
   };
   return JSON.stringify(fields, null, 2);
