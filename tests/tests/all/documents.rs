@@ -377,6 +377,7 @@ fn the_manual_and_the_help_name_the_newest_level() {
 fn the_javascript_examples_are_quoted() {
     for (page, file, language) in [
         ("libraries/javascript.md", "failover.mjs", "js"),
+        ("libraries/testing.md", "lock.test.mjs", "js"),
         ("libraries/drawing.md", "index.html", "html"),
         ("libraries/drawing.md", "draw.mjs", "js"),
     ] {

@@ -1,33 +1,54 @@
 import { Cluster } from 'flotilla-sim';
 
 const cluster = await Cluster.create({ servers: 3, seed: 7 });
-const caption = document.createElement('p');
-const buttons = cluster.servers.map(({ id }, index) => {
-  const button = document.createElement('button');
-  button.style.cssText = `width: 7rem; height: 7rem; margin: 0.25rem; border-radius: 50%;
-    background: none; color: inherit; white-space: pre; cursor: pointer`;
+const add = (tag = 'p', parent = document.body) => parent.appendChild(document.createElement(tag));
+
+const write = add('button');
+write.textContent = 'Write';
+// Unlike `command`, `act` returns at once, so the write is replicated while we watch.
+write.onclick = () => cluster.act({ do: 'redis', client: 1, command: 'INCR visits' });
+
+const row = add('main');
+const columns = cluster.servers.map(({ id }, index) => {
+  const column = add('section', row);
+  const button = add('button', column);
   button.onclick = () => {
     if (cluster.servers[index]?.role === 'down') cluster.restart(id);
     else cluster.crash(id);
   };
-  return button;
+  return { button, log: add('ol', column), cache: add('p', column), inbox: add('div', column) };
 });
-document.body.append(...buttons, caption);
 
 function draw() {
-  for (const { id, role, term, commitIndex } of cluster.servers) {
-    const button = buttons[id - 1];
-    if (!button) continue;
-    button.textContent = `n${id}\n${role}\nterm ${term}\ncommit ${commitIndex}`;
-    button.style.border = role === 'leader' ? '6px solid seagreen' : '2px solid gray';
-    if (role === 'down') button.style.border = '2px dashed crimson';
+  const { servers, messages, time } = cluster;
+  for (const { id, role, term } of servers) {
+    const column = columns[id - 1];
+    if (!column) continue;
+    column.button.textContent = `n${id}\n${role}\nterm ${term}`;
+    column.button.className = role;
+
+    column.log.replaceChildren();
+    for (const { index, isCommitted } of cluster.log(id).slice(-5)) {
+      const entry = add('li', column.log);
+      entry.textContent = index.toString();
+      entry.className = isCommitted ? 'committed' : '';
+    }
+
+    const values = cluster.cache(id).map(({ key, value }) => `${key} = ${value}`);
+    column.cache.textContent = values.join(', ') || 'no keys';
+
+    column.inbox.replaceChildren();
+    for (const { from, to, label, sentAt, arrivesAt } of messages) {
+      if (to !== `n${id}`) continue;
+      const message = add('label', column.inbox);
+      message.textContent = `${from}: ${label}`;
+      add('progress', message).setAttribute('value', `${(time - sentAt) / (arrivesAt - sentAt)}`);
+    }
   }
-  const majorEvents = cluster.events().filter((event) => event.isMajor);
-  caption.textContent = majorEvents.at(-1)?.caption ?? '';
 }
 
-// Run at a tenth of real time, so that elections are slow enough to watch.
+// Run at a fiftieth of real time, so that messages are slow enough to watch. Elections run faster.
 setInterval(() => {
-  cluster.advance(10);
+  cluster.advance(cluster.leader ? 1 : 5);
   draw();
-}, 100);
+}, 50);

@@ -19,6 +19,7 @@ pub(super) fn run(sh: &Shell) -> Result<()> {
     let project = outside.path();
     install_with_examples(sh, &tarball, project)?;
     try_in_node(sh, project)?;
+    try_lock_test(sh, project)?;
     check_types(sh, project)?;
     let test = browser::script(sh, "test:library")?.env("FLOTILLA_PROJECT", project);
     job::run("Opening the example page, with and without Vite", test)?;
@@ -65,6 +66,23 @@ fn try_in_node(sh: &Shell, project: &Path) -> Result<()> {
     ensure!(
         output.starts_with(expected),
         "failover.mjs printed:\n{output}"
+    );
+    Ok(())
+}
+
+/// Runs the manual's test of a lock, which must pass, and then fail with the manual's injected bug.
+fn try_lock_test(sh: &Shell, project: &Path) -> Result<()> {
+    let _in_project = sh.push_dir(project);
+    let test = || cmd!(sh, "node --test lock.test.mjs");
+    job::run("Running the manual's test", test().env_remove("BUG"))?;
+
+    let with_bug = test().env("BUG", "answers-before-commit");
+    let output = with_bug.ignore_status().output()?;
+    let printed = String::from_utf8_lossy(&output.stdout);
+    let link = concat!(env!("CARGO_PKG_HOMEPAGE"), "#s1=");
+    ensure!(
+        !output.status.success() && printed.contains(link),
+        "lock.test.mjs did not report the injected bug with a link:\n{printed}"
     );
     Ok(())
 }
