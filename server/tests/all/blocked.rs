@@ -65,10 +65,13 @@ fn write_megabytes(cluster: &Cluster, node: usize, count: usize) -> Result<()> {
 
 #[test]
 fn a_server_whose_output_blocks_serves_counts_the_dropped_lines_and_can_end() -> Result<()> {
-    // It prints each command that it applies.
+    // It prints the first 2 KiB of each command that it applies, and queues 1 MiB.
     let (mut cluster, place) = started(1, "-vv")?;
     block(&place, "n1.log")?;
-    write_megabytes(&cluster, 1, 2)?;
+    let command = format!("SET large {}", "v".repeat(2_000));
+    for _ in 0..600 {
+        assert_eq!(ask(&cluster, 1, &command)?, "OK");
+    }
     unblock(&place)?;
     cluster.wait_for_log(1, "log lines dropped")?;
     block(&place, "n1.log")?;
