@@ -8,8 +8,8 @@ use crate::command::find_at;
 use flotilla_cache::{Operation, Query, RedisCommand};
 use flotilla_types::Level;
 
-/// The lowest feature level that has every command.
-pub const ALL_COMMANDS: Level = Level::SIX;
+/// The lowest feature level that has every command in its newest form.
+pub const ALL_COMMANDS: Level = Level::NINE;
 
 /// Returns the lowest feature level whose command table accepts this name and number of arguments.
 /// A command that no level accepts fails anyway, so it needs only a level that can decode it.

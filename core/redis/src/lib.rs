@@ -52,7 +52,6 @@ mod pattern;
 mod policy_tests;
 mod pubsub;
 mod ranges;
-mod released;
 mod resp;
 mod script_engine;
 mod scripts;
