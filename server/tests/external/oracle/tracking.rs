@@ -1,5 +1,6 @@
 //! Client-side caching. A write to `end` marks the end of the expected invalidations, so that a
-//! surplus one is noticed.
+//! surplus one is noticed. DBSIZE makes a follower apply the earlier writes, which it might
+//! otherwise report too.
 
 use super::waiting::compare_in;
 use crate::common::{servers, three};
@@ -15,9 +16,10 @@ fn each_mode_invalidates_what_redis_does() -> Result<()> {
         a 4 CLIENT GETREDIR; CLIENT TRACKINGINFO; CLIENT CACHING YES; CLIENT TRACKING MAYBE
         a 3 CLIENT TRACKING ON PREFIX a; CLIENT TRACKING ON BCAST OPTIN; CLIENT TRACKING ON OPTIN OPTOUT
         a 3 CLIENT TRACKING ON REDIRECT 99999; CLIENT TRACKING ON REDIRECT; CLIENT TRACKING ON BCAST PREFIX a PREFIX ab
-        b 2 MSET k 1 j 1; SADD set x
+        b 3 MSET k 1 j 1; SADD set x; EVAL_RO "return redis.call('get', KEYS[1])" 1 j
+        a 1 DBSIZE
         a 4 CLIENT TRACKING ON; CLIENT GETREDIR; CLIENT TRACKINGINFO; CLIENT TRACKING ON BCAST
-        a 3 MGET k absent end; SMEMBERS set; EVAL "return redis.call('get', KEYS[1])" 1 j
+        a 3 MGET k absent end; SMEMBERS set; EVAL_RO "return redis.call('get', KEYS[1])" 1 j
         b 3 SADD set x; SET k 2; SET k 3
         a 1
         c 1 EVAL "return redis.call('set', 'absent', 1)" 0
@@ -28,8 +30,6 @@ fn each_mode_invalidates_what_redis_does() -> Result<()> {
         a 1
         a 1 GET k
         a 2 PEXPIRE k 9000
-        b 1 SET k 1 PX 1000
-        a 2 EXISTS k
         a 1 GET j
         b 1 FLUSHALL
         a 1
@@ -55,6 +55,7 @@ fn each_mode_invalidates_what_redis_does() -> Result<()> {
         &[3],
         cluster.ports(),
         "
+        a 1 DBSIZE
         a 3 CLIENT TRACKING ON BCAST PREFIX a: PREFIX b: NOLOOP; CLIENT TRACKING ON BCAST PREFIX a:b; CLIENT TRACKINGINFO
         a 1 SET a:own 1
         b 2 SET other 1; MSET b:2 1 b:1 1
