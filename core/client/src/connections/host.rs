@@ -198,7 +198,7 @@ pub struct ConnectionState {
     pub is_tracking: bool,
     /// The number of its subscriptions, indexed by `Scope`.
     pub subscriptions: [usize; 3],
-    /// Bytes for its transaction, its subscriptions and prefixes, and output that waits for a reply.
+    /// Bytes for its transaction, subscriptions and prefixes, and output that waits for a reply.
     pub memory: usize,
 }
 
