@@ -5,7 +5,9 @@ import type { BrowserContext, Page } from '@playwright/test';
 import { command, expect, stepUntil, isolatedTest as test, title } from './cluster';
 import { Host } from './host';
 
-test.use({ serviceWorkers: 'allow' });
+// Let the host compress, as public hosts do. A test's browser has its HTTP cache in memory, which
+// keeps no response above 6.25 MiB, and the uncompressed core is larger.
+test.use({ serviceWorkers: 'allow', extraHTTPHeaders: {} });
 
 /** Opens the page and waits until its service worker has stored it. */
 async function visit(page: Page, address: string): Promise<void> {
