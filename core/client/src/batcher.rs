@@ -525,13 +525,18 @@ impl<W> Calls<W> {
     }
 
     fn answer(&mut self, waiter: W, answers: Answers, index: Index) {
+        self.answer_at(0, waiter, answers, index);
+    }
+
+    /// Answers a waiter whose first operation has this `position` in its request.
+    fn answer_at(&mut self, position: usize, waiter: W, answers: Answers, index: Index) {
         self.reply_budget.add(&answers);
         self.answers.push(Answered {
             waiter,
             answers,
             index,
             is_overloaded: false,
-            position: 0,
+            position,
         });
     }
 

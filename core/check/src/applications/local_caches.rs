@@ -14,7 +14,7 @@ pub(super) struct LocalCaches(BTreeMap<usize, LocalCache>);
 /// The cache of one connection.
 #[derive(Clone, Debug, Default)]
 struct LocalCache {
-    /// With NOLOOP, the client itself drops the keys that it writes.
+    /// Whether the client has asked for NOLOOP. It then drops the keys that it writes by itself.
     no_loop: bool,
     values: BTreeMap<String, Cached>,
 }

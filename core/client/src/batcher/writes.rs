@@ -333,14 +333,7 @@ impl<W> Calls<W> {
                 Ok(answers) => Ok(answers.by_ref().take(count).collect()),
                 Err(error) => Err(error.clone()),
             };
-            self.reply_budget.add(&share);
-            self.answers.push(Answered {
-                waiter,
-                answers: share,
-                index,
-                is_overloaded: false,
-                position,
-            });
+            self.answer_at(position, waiter, share, index);
             position += count;
         }
     }

@@ -40,12 +40,17 @@ fn is_error(answer: &Answer) -> bool {
     matches!(answer, Answer::Reply(reply) if reply.starts_with(b"-"))
 }
 
+/// Tells whether a script did not run because the cluster has not cached it.
+fn is_script_missing(answer: &Answer) -> bool {
+    matches!(answer, Answer::Reply(reply) if reply.starts_with(b"-NOSCRIPT "))
+}
+
 impl PendingCommand {
     /// Tells whether the command must be repeated in the log, given its answer as a read.
     pub(super) fn needs_log(&self, answer: &Answer, shared: &Shared) -> bool {
         if !self.is_transaction() {
-            // The cluster has not cached the script, and caching is a write.
-            return matches!(answer, Answer::Reply(reply) if reply.starts_with(b"-NOSCRIPT "));
+            // Caching a script is a write.
+            return is_script_missing(answer);
         }
 
         let replies = replies(answer);
@@ -61,8 +66,8 @@ impl PendingCommand {
         matches!(self.purpose, Purpose::Exec(_)) && self.translation.is_none()
     }
 
-    /// Drops the answer of a read, so that the command is asked again. The commands that have run
-    /// have counted their hits and misses, and from level 8 on they are marked to count no more.
+    /// Drops the answer of a read, so that the command is sent again. From level 8 on, the commands
+    /// that have already run are marked, so that their hits and misses are not counted twice.
     pub(super) fn discard_read(&mut self, answer: &Answer, shared: &Shared) {
         self.writes = self.needs_log(answer, shared);
         if shared.applied_level < Level::EIGHT {
@@ -74,10 +79,8 @@ impl PendingCommand {
             one => std::slice::from_mut(one),
         };
         for (operation, reply) in operations.iter_mut().zip(replies(answer)) {
-            let has_run =
-                !matches!(reply, Answer::Reply(reply) if reply.starts_with(b"-NOSCRIPT "));
             if let Operation::Redis(command) = operation {
-                command.is_probe |= has_run;
+                command.is_probe |= !is_script_missing(reply);
             }
         }
     }

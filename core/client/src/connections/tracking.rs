@@ -40,7 +40,8 @@ const READ_BYTES: usize = 128;
 pub(super) struct Tracking {
     /// See [`ConnectionsConfig::has_tracking`](super::ConnectionsConfig::has_tracking).
     is_supported: bool,
-    /// All connections, because any may be the target of a redirect.
+    /// All connections, because any may be the target of a redirect. A running command can't see
+    /// `Connections::by_id`, which lends it its own connection.
     pub open: BTreeSet<ConnectionId>,
     clients: BTreeSet<ConnectionId>,
     /// Those of `clients` that have asked for BCAST.

@@ -29,8 +29,8 @@ pub(in crate::connections) struct Tracker {
     pub(super) has_exception: bool,
     /// The number of the latest command that has asked the cluster, and does not block.
     pub(super) last_asked: u64,
-    /// For NOLOOP, the answered writes that this server has not applied: their entries, and their
-    /// positions in the series.
+    /// The connection's answered writes that this server has not applied yet, which NOLOOP must
+    /// recognize. Each has its entry's index and its positions in that entry.
     own_writes: VecDeque<(Index, Range<usize>)>,
     /// The invalidations that are not sent yet, by the command whose reply must precede them.
     queued: BTreeMap<u64, Vec<Invalidation>>,
