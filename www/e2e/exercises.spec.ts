@@ -162,9 +162,15 @@ test('a student tests the given rule, sees it fail, and hands in another', async
 
   await button(page, 'Test my rule').click();
   await expect(title(page)).toHaveText('Your rule fails', { timeout: 60_000 });
-  await panel(page).getByRole('textbox').fill('candidate_term > 0');
-  await button(page, 'Task').click();
+  // What the student types while the exercise reopens is kept.
+  const field = await panel(page).getByRole('textbox').elementHandle();
+  await button(page, 'Task').evaluate((task: HTMLElement, typedInto) => {
+    task.click();
+    Object.assign(typedInto ?? {}, { value: 'candidate_term > 0' });
+    typedInto?.dispatchEvent(new Event('input'));
+  }, field);
   await expect(title(page)).toHaveText('Repair the vote rule');
+  await settled(page);
   await expect(task(page)).toContainText('candidate_term > 0');
 
   await button(page, 'Write the rule').click();

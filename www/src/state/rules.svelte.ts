@@ -3,7 +3,7 @@
  * in random runs.
  */
 
-import { untrack } from 'svelte';
+import { tick, untrack } from 'svelte';
 import type { RuleDifference, RuleReport } from '../engine/core';
 import type { Report } from '../engine/search/protocol';
 import { Workers } from '../engine/search/workers';
@@ -51,6 +51,9 @@ export class OwnRules {
   /** The run that was open before a failure, and the number under which the failure was opened. */
   #runBeforeFailure: { run: KeptRun & { name: string }; opened: number } | undefined = $state.raw();
 
+  /** The number of calls of `use` that are under way. */
+  #usesUnderWay = 0;
+
   readonly #session: Session;
   readonly #panel: Panel;
   readonly #workers = new Workers((report) => this.#onReport(report));
@@ -61,11 +64,13 @@ export class OwnRules {
     $effect(() => {
       void session.shown.scenario;
       untrack(() => {
+        // The reader's own rule never replaces a field, which may have been edited meanwhile.
+        const fillsFields = this.#usesUnderWay === 0;
         // Most runs have no rules, and need not wait for an answer of the core.
         if (!session.toml().includes('[rules]')) this.inRun = NONE;
         else
           void session.queue.ask('rules').then((texts) => {
-            if (texts !== REPLACED) this.#adopt(texts);
+            if (texts !== REPLACED) this.#adopt(texts, fillsFields);
           });
       });
     });
@@ -78,13 +83,14 @@ export class OwnRules {
       : undefined;
   }
 
-  /** Takes over the rules of the open run, and fills the fields with those that are new. */
-  #adopt(texts: readonly string[]): void {
+  /** Takes over the rules of the open run, and may fill the fields with those that are new. */
+  #adopt(texts: readonly string[], fillsFields: boolean): void {
     const inRun = { ...NONE };
     RULES.forEach(({ name }, index) => {
       const text = texts[index] ?? '';
       inRun[name] = text;
-      if (text === '' || text === this.inRun[name] || isSameRule(text, this.drafts[name])) return;
+      const isNew = text !== '' && text !== this.inRun[name];
+      if (!fillsFields || !isNew || isSameRule(text, this.drafts[name])) return;
       // Keep the field if a failure has opened with the tested rule, because the reader may have
       // edited it since.
       if (this.test?.name === name && isSameRule(text, this.test.text)) return;
@@ -128,12 +134,9 @@ export class OwnRules {
    * that has survived.
    */
   async #leaveFailure({ name, text }: Test): Promise<void> {
-    const draft = this.drafts[name];
     const wasShown = this.#panel.shown === 'rule';
     await this.use(name, text);
-    // Restore the field and the panel, because reopening an exercise shows its task and its earlier
-    // rule.
-    this.drafts[name] = draft;
+    // Restore the panel, because reopening an exercise shows its task.
     if (wasShown) this.#panel.open('rule');
   }
 
@@ -153,7 +156,14 @@ export class OwnRules {
    */
   async use(name: RuleName = this.shown, text: string = this.drafts[name]): Promise<void> {
     const { replaced } = this;
-    if (replaced && !(await this.#session.restore(replaced))) return;
-    await this.#session.setRule(name, text);
+    this.#usesUnderWay += 1;
+    try {
+      if (replaced && !(await this.#session.restore(replaced))) return;
+      await this.#session.setRule(name, text);
+      // Let the constructor's effect see the new run.
+      await tick();
+    } finally {
+      this.#usesUnderWay -= 1;
+    }
   }
 }

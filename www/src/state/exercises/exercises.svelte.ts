@@ -65,12 +65,7 @@ export class Exercises {
     const { session, panel, rules } = this;
     if (session.shown.exercise !== undefined) return panel.toggle('task');
     rules.shown = this.rule ?? rules.shown;
-    const name = rules.shown;
-    const text = rules.drafts[rules.shown];
     await rules.use();
-    // Restore the student's text: reopening the exercise has filled the field with its rule from
-    // before the test.
-    rules.drafts[name] = text;
   }
 
   writeRule(): void {
@@ -87,7 +82,7 @@ export class Exercises {
     const { rule } = this;
     if (rule === undefined || isSameRule(rules.drafts[rule], rules.inRun[rule])) return true;
     session.feedback.problem = undefined;
-    await session.setRule(rule, rules.drafts[rule]);
+    await rules.use(rule);
     return session.feedback.problem === undefined;
   }
 
