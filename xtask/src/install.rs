@@ -152,6 +152,8 @@ fn compile(sh: &Shell, name: &str, version: &str) -> Result<PathBuf> {
     )
     // A program's own manifest may ask for optimized dependencies.
     .arg("--config=profile.dev.package.'*'.opt-level=0")
+    // Build in a temporary directory, or the workspace's builds would wait for this one's lock.
+    .env_remove("CARGO_TARGET_DIR")
     .env("CARGO_PROFILE_DEV_DEBUG", "false")
     .env("CARGO_INCREMENTAL", "0");
     job::run(&format!("Installing {name}"), install)?;

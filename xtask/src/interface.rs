@@ -50,7 +50,7 @@ pub(crate) fn run(sh: &Shell, only: Option<&str>) -> Result<()> {
     let unpacked = unpacked.collect::<Result<Vec<_>>>()?;
 
     let checker = install::semver_checks(sh)?;
-    let new = rustdoc::current(sh)?;
+    let new = rustdoc::current(sh, &PACKAGES)?;
     for (name, release) in unpacked {
         let old = rustdoc::released(&release, name, &PACKAGES)?;
         let mut broken = Vec::new();

@@ -26,23 +26,21 @@ pub(crate) fn lint(sh: &Shell) -> Result<()> {
     lint::check("the documentation", doc)
 }
 
-/// Documents today's code, unless it is unchanged, and returns the directory of the JSON files.
-pub(crate) fn current(sh: &Shell) -> Result<PathBuf> {
+/// Documents today's libraries, unless they are unchanged, and returns the directory of the JSON
+/// files.
+pub(crate) fn current(sh: &Shell, packages: &[&str]) -> Result<PathBuf> {
     let source = Digests::read(sh)?.of(|file| Inputs::Rust.contain(file));
-    document(sh, CURRENT, &source, &["--workspace"])
+    document(sh, CURRENT, &source, packages)
 }
 
 /// Documents libraries of an unpacked release, unless that is done, and returns the directory of
 /// the JSON files.
 pub(crate) fn released(release: &Shell, name: &str, packages: &[&str]) -> Result<PathBuf> {
-    let mut selection = vec!["--lib"];
-    selection.extend(packages.iter().flat_map(|name| ["--package", name]));
-    let source = packages.join(" ");
-    document(release, name, &source, &selection)
+    document(release, name, &packages.join(" "), packages)
 }
 
 /// Writes the directory `name`, unless this compiler has already made it from this `source`.
-fn document(workspace: &Shell, name: &str, source: &str, selection: &[&str]) -> Result<PathBuf> {
+fn document(workspace: &Shell, name: &str, source: &str, packages: &[&str]) -> Result<PathBuf> {
     let target = target()?;
     let directory = target.with_file_name(name);
     let digest = cmd!(workspace, "rustc --version").read()? + source;
@@ -54,9 +52,11 @@ fn document(workspace: &Shell, name: &str, source: &str, selection: &[&str]) -> 
     // library.
     let options = [
         "--locked",
+        "--lib",
         "--no-deps",
         "--features=flotilla-core/directory",
     ];
+    let selection = packages.iter().flat_map(|name| ["--package", name]);
     let json = "-Z unstable-options --output-format=json \
                 --document-private-items --document-hidden-items";
     let doc = cmd!(workspace, "cargo doc {options...} {selection...}")
