@@ -135,7 +135,7 @@ fn decode(bytes: Vec<u8>) -> Result<String> {
     // data that a log quotes.
     ensure!(
         !text.chars().take(2).any(|letter| letter == '\0'),
-        "it has zero bytes, so it is not a text in UTF-8: save it in this encoding"
+        "it has zero bytes, so it is not UTF-8 text: save it as UTF-8"
     );
     Ok(text)
 }

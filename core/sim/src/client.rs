@@ -29,7 +29,7 @@ pub use result::OperationResult;
 settings! {
     /// How clients behave.
     pub struct ClientConfig {
-        /// How many clients there are.
+        /// The number of clients.
         count: u32 = 1, in 1..=64, "clients";
         /// How long a client waits for a reply before it tries the next server.
         timeout: Duration = Duration::millis(500), in Duration::millis(1)..=Duration::secs(600);

@@ -42,12 +42,12 @@ settings! {
         /// The one-way latency between a server and a client or the model service.
         client_latency: Latency = Latency::Uniform(Duration::millis(1), Duration::millis(4)),
             in Duration::ZERO..=Latency::MAX;
-        /// How many messages in a million are lost.
+        /// The probability that a message is lost.
         loss_ppm: u32 = 0, in 0..=1_000_000, "ppm";
-        /// How many messages in a million arrive twice. The second copy has its own latency, and
+        /// The probability that a message is duplicated. The second copy has its own latency, and
         /// may be lost or arrive out of order.
         duplication_ppm: u32 = 0, in 0..=1_000_000, "ppm";
-        /// How many messages in a million may be reordered. Such a message can overtake earlier
+        /// The probability that a message may be reordered. Such a message can overtake earlier
         /// messages, and does not delay later ones.
         reordering_ppm: u32 = 0, in 0..=1_000_000, "ppm";
         /// How long a server batches inputs before it handles them in one step, as a real server

@@ -100,39 +100,39 @@ impl core::fmt::Display for Case {
 cases! {
     // The disk and its owner.
     NeverRan, "never-ran", Used,
-        "The disk is empty, and the host says that this server never ran.",
+        "The disk is empty, and this is the server's first start.",
         "A new server has acknowledged nothing, so it may vote at once.",
         "Raft paper, figure 2";
     DataMissing, "data-missing", VoteOnHold,
-        "The disk is empty, but the host says that this server ran before.",
+        "The disk is empty, although this server has run before.",
         "The server has lost its term, its vote and its entries. It may not vote until the \
          leader has sent it everything again.",
         "Viewstamped Replication Revisited, 4.3";
     Superseded, "superseded", VoteOnHold,
-        "A note on the disk says that the cluster continues without this incarnation.",
-        "The disk is an old copy, or it has lost acknowledged data without a trace. The server \
-         keeps what is left, and the leader sends the rest.",
+        "A marker file records that the cluster has continued without this incarnation.",
+        "The disk is an old copy, or it has silently lost acknowledged data. The server keeps \
+         what is left, and the leader sends the rest.",
         "docs/reference/recovery.md";
     NoteObsolete, "note-obsolete", SetAside,
-        "A note on the disk says that an earlier incarnation is superseded.",
-        "The server already continues as a later incarnation.",
+        "A marker file records that an earlier incarnation was superseded.",
+        "The server is already running as a later incarnation.",
         "docs/reference/recovery.md";
     DiskUnreadable, "disk-unreadable", Refused,
-        "The disk fails a read.",
+        "Reading from the disk fails.",
         "The server cannot know what the file contains. Check the file's permissions and the \
          disk. If you replace the disk, keep it until the server has caught up.",
         "docs/reference/recovery.md";
     OtherFormat, "other-format", Refused,
-        "A segment or a named snapshot has a format that this version cannot read.",
+        "A segment, or a snapshot that the log references, has a format that this version cannot \
+         read.",
         "The data is intact. Start the version that wrote it.",
         "docs/reference/recovery.md";
     OtherServer, "other-server", Refused,
-        "A segment belongs to another server of this cluster; or there is no log, and a \
-         snapshot does.",
+        "The log belongs to another server of this cluster. If there is no log, a snapshot does.",
         "Two servers that share data could vote twice in one term. Give each server its own disk.",
         "docs/reference/recovery.md";
     OtherCluster, "other-cluster", VoteOnHold,
-        "A segment belongs to another cluster; or there is no log, and a snapshot does.",
+        "The log belongs to another cluster. If there is no log, a snapshot does.",
         "The server quarantines this data and deletes nothing. If it had data of its own cluster, \
          the leader sends that again.",
         "docs/reference/recovery.md";
@@ -151,21 +151,20 @@ cases! {
     // The log.
     SegmentRead, "segment-read", Used,
         "The server has read a segment of the log.",
-        "All of its intact records count. Later records override earlier ones.",
+        "All of its intact records are used. Later records override earlier ones.",
         "docs/reference/recovery.md";
     TornTail, "torn-tail", Repaired,
-        "The last write is incomplete, and nothing proves that another write began after it.",
+        "The last write is incomplete, and there is no sign of a later write.",
         "The usual cause is a crash during the write, which the server therefore never \
          acknowledged. If the disk damaged it later, the leader notices that acknowledged entries \
          are missing, and the server begins a new incarnation.",
         "Protocol-Aware Recovery, FAST 2018";
     SegmentUnfinished, "segment-unfinished", Repaired,
-        "A segment is empty or its header is incomplete, and nothing proves that another write \
-         began after it.",
+        "A segment is empty or its header is incomplete, and there is no sign of a later write.",
         "The server crashed while creating the segment. Nothing in it was durable.",
         "All File Systems Are Not Created Equal, OSDI 2014";
     Damage, "damage", VoteOnHold,
-        "Bytes that were durable are damaged, and no snapshot covers them.",
+        "Durable data is damaged, and no snapshot covers it.",
         "The server keeps everything before the damage, and the leader sends the rest. The damaged \
          bytes may have contained a vote, so the server may not vote until then.",
         "Protocol-Aware Recovery, FAST 2018";
@@ -217,8 +216,8 @@ cases! {
         "Raft paper, figure 2";
     NewIncarnation, "new-incarnation", Repaired,
         "Acknowledged data may be missing, so the server begins a new incarnation.",
-        "An incarnation is a server's identity, renewed after it lost data. No majority counts \
-         the server until it has caught up.",
+        "An incarnation is a server's identity, renewed after it lost data. The server doesn't \
+         count toward a majority until it has caught up.",
         "Viewstamped Replication Revisited, 4.3";
     IntactPartKept, "intact-part-kept", Repaired,
         "A new incarnation begins, and a snapshot or the beginning of the log is intact.",
@@ -231,16 +230,16 @@ cases! {
 
     // Snapshots.
     SnapshotUsed, "snapshot-used", Used,
-        "The newest snapshot that the log names is intact.",
+        "The newest snapshot that the log references is intact.",
         "The cache starts from this snapshot.",
         "Raft paper, section 7";
     SnapshotOfEarlierIncarnation, "snapshot-of-earlier-incarnation", Used,
-        "An earlier incarnation of this server wrote the newest snapshot that counts.",
+        "An earlier incarnation of this server wrote the newest valid snapshot.",
         "A snapshot covers only committed entries, so every incarnation can use it.",
         "docs/reference/recovery.md";
     LogReplaced, "log-replaced", Used,
         "A record says that a leader's snapshot replaced the log.",
-        "The log lacked the snapshot's last entry, so no earlier record counts.",
+        "The log lacked the snapshot's last entry, so all earlier records are ignored.",
         "Raft paper, section 7";
     SnapshotAhead, "snapshot-ahead", Repaired,
         "The snapshot covers more than the log contains, and ends in the same or a later term.",
@@ -259,24 +258,24 @@ cases! {
          covers only committed entries.",
         "docs/reference/recovery.md";
     SnapshotUnnamed, "snapshot-unnamed", SetAside,
-        "The log does not name a snapshot file.",
-        "A snapshot counts once the log names it. The server crashed before that, or a newer \
-         snapshot replaced this one.",
+        "There is a snapshot file that the log does not reference.",
+        "A snapshot is valid once the log references it. The server crashed before that, or a \
+         newer snapshot replaced this one.",
         "docs/reference/recovery.md";
     SnapshotUnfinished, "snapshot-unfinished", SetAside,
         "A snapshot file still has its temporary name.",
         "The server crashed while writing it.",
         "docs/reference/recovery.md";
     SnapshotForeign, "snapshot-foreign", SetAside,
-        "Beside this server's log, there is a snapshot of another server or another cluster.",
+        "The log is this server's, but a snapshot belongs to another server or another cluster.",
         "It does not belong to the history of this server.",
         "docs/reference/recovery.md";
     SnapshotDamaged, "snapshot-damaged", SetAside,
-        "A snapshot that the log names is damaged.",
+        "A snapshot that the log references is damaged.",
         "The server uses the previous snapshot if the log reaches back to it.",
         "docs/reference/recovery.md";
     SnapshotMissing, "snapshot-missing", Repaired,
-        "A snapshot that the log names is missing.",
+        "A snapshot that the log references is missing.",
         "The server uses the previous snapshot if the log reaches back to it.",
         "docs/reference/recovery.md";
     Gap, "gap", VoteOnHold,
@@ -286,7 +285,7 @@ cases! {
 
     // The result.
     Ready, "ready", Used,
-        "The snapshot, the commit index and the log fit together.",
+        "The snapshot, the commit index and the log are consistent.",
         "The server starts.",
         "docs/reference/recovery.md";
 
@@ -298,7 +297,7 @@ cases! {
          quarantines the other cluster's files.",
         "docs/reference/recovery.md";
     Diverged, "diverged", VoteOnHold,
-        "A note on the disk says that this server's results differ from those of a majority.",
+        "A marker file records that this server's results differ from those of a majority.",
         "The server quarantines all its data, and the leader sends a snapshot.",
         "Chandra and others, Paxos Made Live, 6.2";
 }

@@ -102,7 +102,7 @@ known_bugs! {
         "A follower commits up to the leader's commit index, even entries that it has not compared with the leader's log.",
         "Raft paper, figure 2: the index of the last new entry is a bound";
     AnswersBeforeCommit: Replication, "answers-before-commit",
-        "A leader applies requests and replies before their entries are committed.",
+        "A leader applies a request and replies to the client before the entry is committed.",
         "Raft paper, section 5.3: an entry is applied once it is committed";
     StaleDiskAcknowledgement: Replication, "stale-disk-acknowledgement",
         "A follower acknowledges a new leader's entries as durable, although the completed write was for an earlier leader's.",

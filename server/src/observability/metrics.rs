@@ -269,7 +269,7 @@ pub fn text(
         ),
         (
             "tracking_bytes",
-            "Memory for the keys that clients have cached",
+            "Memory used to track keys for client-side caching",
             stats.tracking.bytes as u64,
         ),
         (

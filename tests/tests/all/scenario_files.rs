@@ -73,7 +73,7 @@ fn a_value_that_does_nothing_is_an_error_unless_a_release_accepted_it() {
         line 6: `at` counts from the start of the run, so its `+` does nothing
         line 5: `do` does nothing here: an action belongs in `actions`
         line 9: `do` does nothing here: an action belongs in `actions`
-        line 5: `latency` has parts that are not read: write it as a text, such as "2ms to 8ms"
+        line 5: `latency` has parts that are not read: write it as a string, such as "2ms to 8ms"
         line 5: `skew` does nothing unless `distribution` is zipf or shifting
         line 5: `shift_every` does nothing unless `distribution` is shifting
         line 5: `long_tail` does nothing unless `value_most` is above `value_least`

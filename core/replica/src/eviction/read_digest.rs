@@ -18,11 +18,13 @@ settings! {
         one_in: u32 = 1, in 1..=1_000_000, "reads";
         /// The maximum number of recently read keys that are attached to a log entry. 0 disables
         /// the read digest. At feature level 3 or later, the limit applies to each command in the
-        /// entry once the cache is half full. A flush of a nearly full cache may exceed it.
+        /// entry once the cache is half full. When the cache is nearly full, the leader may exceed
+        /// the limit to replicate its buffered keys sooner.
         keys_per_entry: u32 = 32, in 0..=4_096, "keys";
         /// The number of recently read keys that a server buffers for the next log entry. When the
-        /// buffer is full, reads of other keys are not recorded. A nearly full cache flushes the
-        /// buffer at half this size, and lets it grow while a flush is pending.
+        /// buffer is full, reads of other keys are not recorded. When the cache is nearly full, a
+        /// server sends the buffered keys as soon as the buffer is half full, and the buffer may
+        /// exceed this size until they are sent.
         keys_waiting: u32 = 512, in 0..=1_000_000, "keys";
     }
 }

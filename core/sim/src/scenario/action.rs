@@ -242,7 +242,7 @@ described! {
             latency: Option<Delays> = None,
             /// Such as "8 Mbit/s".
             bandwidth: Option<Bandwidth> = None,
-            /// How many messages in a million are lost.
+            /// The message loss rate, in parts per million.
             loss_ppm: Option<u32> = None,
             /// Whether to leave the reverse direction unchanged.
             one_way: bool = false,
@@ -257,7 +257,7 @@ described! {
             latency: Option<Delays> = None,
             /// Such as "8 Mbit/s".
             bandwidth: Option<Bandwidth> = None,
-            /// How many messages in a million are lost.
+            /// The message loss rate, in parts per million.
             loss_ppm: Option<u32> = None,
             /// Whether to leave the reverse direction unchanged.
             one_way: bool = false,

@@ -212,7 +212,7 @@ impl Findings {
             {
                 self.mistake(
                     &setting,
-                    "has parts that are not read: write it as a text, such as \"2ms to 8ms\"",
+                    "has parts that are not read: write it as a string, such as \"2ms to 8ms\"",
                 );
             }
         }

@@ -81,8 +81,8 @@ impl FieldKind {
             FieldKind::Client => "a client, such as 1",
             FieldKind::Message => "the number of a message, such as 17",
             FieldKind::Duration => "a duration, such as \"50ms\"",
-            FieldKind::Text => "a text, such as \"blue\"",
-            FieldKind::Texts => "a list of texts, such as [\"a\", \"b\"]",
+            FieldKind::Text => "a string, such as \"blue\"",
+            FieldKind::Texts => "a list of strings, such as [\"a\", \"b\"]",
             FieldKind::Values => "a string for each key, such as { a = \"1\", b = \"2\" }",
             FieldKind::Count => "a whole number from 0",
             FieldKind::Number => "a whole number",
@@ -283,7 +283,7 @@ impl<'a> Row<'a> {
         match fields.get("do") {
             Some(Value::String(verb)) => Ok(Row { verb, fields }),
             Some(_) => {
-                let message = "`do` must be a text, such as \"crash\"";
+                let message = "`do` must be a string, such as \"crash\"";
                 Err(FieldError::new("do", message.into()))
             }
             None => Err(FieldError {

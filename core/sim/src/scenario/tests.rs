@@ -257,7 +257,7 @@ fn missing_fields_are_named() {
         ],
         &expect![[r#"
             name
-                can't read the scenario: line 1, column 1: `name` is missing: a text, such as "blue"
+                can't read the scenario: line 1, column 1: `name` is missing: a string, such as "blue"
                   | flotilla = 9
                   | ^
             end
@@ -587,7 +587,7 @@ fn impossible_actions_are_refused_at_their_place() {
                   | actions = [ { at = "2s", do = "put", client = 1, key = "", value = "1" } ]
                   |                                                  ^
             { at = "2s", do = "put", client = 1, key = "a" }
-                action 1: line 6, column 32: `put` needs `value`: a text, such as "blue"
+                action 1: line 6, column 32: `put` needs `value`: a string, such as "blue"
                   | actions = [ { at = "2s", do = "put", client = 1, key = "a" }
                   |                                ^
             { at = "2s", do = "write", client = 1, keys = 100001, prefix = "a" }

@@ -147,7 +147,7 @@ impl<'de> Visitor<'de> for AnyValue {
     type Value = Value;
 
     fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str("a text, a number, true, false, a list or a table")
+        f.write_str("a string, a number, true, false, a list or a table")
     }
 
     fn visit_str<E>(self, text: &str) -> Result<Value, E> {

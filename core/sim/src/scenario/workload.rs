@@ -24,7 +24,7 @@ described! {
         pub rate: u64,
         /// The distribution of the intervals between requests.
         pub gaps: Gaps = Gaps::default(),
-        /// How many keys there are.
+        /// The number of distinct keys.
         pub keys: u64,
         /// The key prefix, to which a number is appended.
         pub prefix: String = "k".into(),

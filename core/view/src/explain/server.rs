@@ -241,8 +241,8 @@ pub(super) fn explain(node: NodeId, event: &Event) -> Explanation {
             "superseded",
             format!("{node} restarts: the cluster no longer accepts the data on its disk."),
             Some(format!(
-                "The disk is an older copy, or has lost stored entries. {node} leaves a note on it and \
-                 continues as incarnation {by} or later."
+                "The disk is an older copy, or has lost stored entries. {node} writes a marker file \
+                 and continues as incarnation {by} or later."
             )),
         )
         .by(rejoin::RULE, rejoin::SOURCE),

@@ -155,7 +155,7 @@ fn impossible_requests_are_refused_at_their_place() {
                   | , do = "put", client = 1, key = "a", value = "1", ttl = 5 } ]
                   |                                                   ^
             { at = "2s", do = "touch", client = 1 }
-                action 1: line 6, column 32: `touch` needs `key`: a text, such as "blue"
+                action 1: line 6, column 32: `touch` needs `key`: a string, such as "blue"
                   | actions = [ { at = "2s", do = "touch", client = 1 } ]
                   |                                ^
             { at = "2s", do = "touch", client = 1, key = "a", ttl = "800000min" }
@@ -163,7 +163,7 @@ fn impossible_requests_are_refused_at_their_place() {
                   | { at = "2s", do = "touch", client = 1, key = "a", ttl = "800000min" } ]
                   |                                                   ^
             { at = "2s", do = "compare_and_swap", client = 1, key = "a" }
-                action 1: line 6, column 32: `compare_and_swap` needs `value`: a text, such as "blue"
+                action 1: line 6, column 32: `compare_and_swap` needs `value`: a string, such as "blue"
                   | actions = [ { at = "2s", do = "compare_and_swap", client = 1,
                   |                                ^
             { at = "2s", do = "compare_and_swap", client = 1, key = "a", value = "1", expected = 0 }
@@ -179,7 +179,7 @@ fn impossible_requests_are_refused_at_their_place() {
                   |  = "2s", do = "increment", client = 1, key = "a", add = 0.5 } ]
                   |                                                   ^
             { at = "2s", do = "get_many", client = 1 }
-                action 1: line 6, column 32: `get_many` needs `of`: a list of texts, such as ["a", "b"]
+                action 1: line 6, column 32: `get_many` needs `of`: a list of strings, such as ["a", "b"]
                   | actions = [ { at = "2s", do = "get_many", client = 1 } ]
                   |                                ^
             { at = "2s", do = "get_many", client = 1, of = [] }
@@ -207,7 +207,7 @@ fn impossible_requests_are_refused_at_their_place() {
                   | actions = [ { at = "2s", do = "batch", cli
                   |             ^
             { at = "2s", do = "batch", client = 1, operations = [{ do = "put", key = "a" }] }
-                action 1: line 6, column 52: `put` needs `value`: a text, such as "blue"
+                action 1: line 6, column 52: `put` needs `value`: a string, such as "blue"
                   | ctions = [ { at = "2s", do = "batch", client = 1, operations = [{ do = "put", ke
                   |                                                   ^
             { at = "2s", do = "batch", client = 1, operations = [{ do = "fly" }] }

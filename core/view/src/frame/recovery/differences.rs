@@ -153,7 +153,7 @@ impl Comparison<'_> {
                     self.incarnation_of(None),
                     format!("{by} or later"),
                 ),
-                file(format!("note: incarnation {by} or later")),
+                file(format!("marker: incarnation {by} or later")),
             ),
             Finding::OtherCluster { cluster } => {
                 let has_snapshot = !self.files.snapshots.is_empty();
@@ -197,9 +197,9 @@ impl Comparison<'_> {
                 file(format!("{files} files set aside")),
             ),
             Finding::Diverged => (
-                "a note says that its results differ from a majority's".into(),
-                ("notes", "diverged".into(), "none".into()),
-                file("note: diverged".into()),
+                "a marker file says that its results differ from a majority's".into(),
+                ("markers", "diverged".into(), "none".into()),
+                file("marker: diverged".into()),
             ),
             Finding::SetAside { file, why, .. } => return self.of_file(file, why),
             _ => return None,
@@ -223,9 +223,9 @@ impl Comparison<'_> {
 
         Some(match why {
             AsideReason::ObsoleteNote => (
-                "a note is about an earlier incarnation".into(),
-                ("notes", name.into(), "none".into()),
-                file(format!("note: {name}")),
+                "a marker file is about an earlier incarnation".into(),
+                ("markers", name.into(), "none".into()),
+                file(format!("marker: {name}")),
             ),
             // `Finding::TakenBack` already reports this.
             AsideReason::BesideTakenBack => return None,

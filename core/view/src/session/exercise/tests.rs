@@ -214,7 +214,7 @@ fn mistakes_in_an_exercise_are_named() {
         exercise.bugs is "votes-twice", but must be a list with the one bug that `mutants` switches on
         exercise.rule is "votes", but must be vote, append or commit
         can't read the scenario: line 17, column 2: each question must be a table that begins with `[[questions]]`
-        can't read the scenario: line 17, column 3: question 1: `right` is 1, but must be a text, such as "blue"
+        can't read the scenario: line 17, column 3: question 1: `right` is 1, but must be a string, such as "blue"
         `right` of question 1 is "n3", but must be one of its `choices`, or left out
         `choices` of question 1 is a list of 1, but must be a list of 2 to 20, or left out
     "#]].assert_eq(&errors.concat());
