@@ -288,7 +288,8 @@ impl Directory {
         Ok(())
     }
 
-    /// Syncs a file and keeps it open for more writes. Closes other files that need no sync.
+    /// Syncs a file and keeps it open for more writes. Closes other files that need no sync,
+    /// except that only a segment closes a segment: reopening it would end its zeros ahead.
     fn flush(&mut self, file: &str) -> io::Result<()> {
         let opened = self.opened(file)?;
         opened.handle.sync_data()?;
@@ -299,8 +300,9 @@ impl Directory {
             free_cached(&mut opened.handle);
         }
 
+        let stays_open = |name: &str| name == file || is_segment(name) && !is_segment(file);
         self.open
-            .retain(|name, opened| opened.unsynced || name == file);
+            .retain(|name, opened| opened.unsynced || stays_open(name));
         Ok(())
     }
 }

@@ -430,6 +430,14 @@ fn zeros_ahead_seldom_change_the_length_of_a_segment_and_never_its_records() {
         disk.append(&file, &bytes).expect("room");
         written.extend(bytes);
         lengths.insert(std::fs::metadata(&path).expect("it is there").len());
+
+        // A server stores markers between the writes to its log.
+        if number == 1 {
+            disk.sync(&file).expect("it exists");
+            disk.append("marker", b"").expect("room");
+            disk.sync("marker").expect("it exists");
+            disk.remove("marker").expect("it exists");
+        }
     }
 
     assert!(lengths.len() as u64 <= super::zero_fill::FIRST_WRITES + 5);
