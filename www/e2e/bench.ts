@@ -141,7 +141,7 @@ test('time to the first live cluster', async ({ browser }) => {
 
 test('cold start at 10 Mbit/s', async ({ browser }) => {
   const host = await Host.open('/');
-  const visits: { drawn: number; arrived: number; moved: number }[] = [];
+  const visits: { card: number; drawn: number; arrived: number; moved: number }[] = [];
   for (let visit = 0; visit <= 5; visit += 1) {
     // A first visitor: nothing is cached or stored, and the cluster plays by itself.
     const storageState = { cookies: [], origins: [] };
@@ -157,16 +157,18 @@ test('cold start at 10 Mbit/s', async ({ browser }) => {
     });
 
     await page.addInitScript(() => {
+      let card: number | undefined;
       let drawn: number | undefined;
       let before: string | null | undefined;
       const look = (): void => {
+        if (document.querySelector('#first-card')?.checkVisibility()) card ??= performance.now();
         if (document.querySelector('[data-coming-node], [data-node]')) drawn ??= performance.now();
         const place = document.querySelector('.message')?.getAttribute('transform');
         if (before && place && place !== before) {
           const files = performance.getEntriesByType('resource');
           const core = files.find(({ name }) => name.endsWith('.wasm'));
           const arrived = core && core.startTime + core.duration;
-          Object.assign(window, { start: { drawn, arrived, moved: performance.now() } });
+          Object.assign(window, { start: { card, drawn, arrived, moved: performance.now() } });
         } else requestAnimationFrame(look);
         before = place;
       };
@@ -181,6 +183,7 @@ test('cold start at 10 Mbit/s', async ({ browser }) => {
   }
   host.close();
   for (const [measure, times, aim] of [
+    ['first card', visits.map(({ card }) => card), 350],
     ['drawing', visits.map(({ drawn }) => drawn), 1_000],
     ['end of the download', visits.map(({ arrived }) => arrived), 2_000],
     ['first moving message', visits.map(({ moved }) => moved), 2_500],
