@@ -28,7 +28,6 @@ pub fn compare_in(versions: &[u8], ports: &[u16], dialogue: &str) -> Result<()> 
         }
 
         let id = clients[0].ask("CLIENT ID")?;
-        let dialogue = dialogue.replace("{a}", &id);
         let mut transcript = Vec::new();
         for line in dialogue
             .lines()
@@ -41,13 +40,14 @@ pub fn compare_in(versions: &[u8], ports: &[u16], dialogue: &str) -> Result<()> 
                 wait_for_blocked(ports[at], 1).context(line.to_owned())?;
                 continue;
             };
-            words.try_for_each(|commands| clients[at].send(commands).map(drop))?;
+            if let Some(commands) = words.next() {
+                clients[at].send(&commands.replace("{a}", &id))?;
+            }
             for _ in 0..replies {
                 let (value, bytes) = clients[at]
                     .next()
                     .context(line.to_owned())?
                     .context("closed")?;
-                let line = line.replace(&format!("REDIRECT {id}"), "REDIRECT a");
                 transcript.push(match value {
                     Value::Error(text) => format!("{line}: {:?}", text.split(' ').next()),
                     _ => format!("{line}: {bytes:?}"),
