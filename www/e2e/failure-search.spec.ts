@@ -42,7 +42,7 @@ test('an injected bug makes a check fail in this scenario, until it is turned of
   page,
 }) => {
   await openBugs(page);
-  await page.keyboard.type('before their entries are committed');
+  await page.keyboard.type('replies to the client before the entry');
   await expect(page.locator('[data-mutant]')).toHaveCount(1);
   await bug(page, 'answers-before-commit').getByRole('checkbox').click();
   await expect(status(page)).toHaveText('Injected bug is on');
