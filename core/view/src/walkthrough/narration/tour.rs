@@ -70,8 +70,8 @@ fn crash(headline: &Fact) -> Option<String> {
              none for too long. So it becomes a candidate: it starts term {term}, and asks for \
              votes to lead it."
         ),
-        Fact::Votes { .. } => "A server has one vote in each term. It first compares the logs, \
-            and refuses a candidate whose log is behind its own."
+        Fact::Votes { .. } => "A server has one vote in each term. It compares the term and \
+            number of each log's last entry, and refuses a candidate that is behind."
             .into(),
         Fact::Wins {
             votes,
@@ -90,8 +90,8 @@ fn catch_up(headline: &Fact) -> Option<String> {
     Some(match headline {
         Fact::Restarts { last, .. } => format!(
             "Its log ends at entry {last}, so it lacks your latest write. It refills its cache \
-             from that log. But a crash can make it forget that its last entries are committed, \
-             and then they wait until the leader says so."
+             from that log. But a crash can make it forget that its last entries are committed. \
+             It applies those once the leader confirms them."
         ),
         Fact::SendsMissing { message } => format!(
             "{} has found the last entry on which their logs agree. It sends what comes after \
