@@ -435,6 +435,7 @@ test('a right click on a server offers every fault', async ({ page }) => {
   const first = Number(await leader(page).getAttribute('data-node'));
   await server(page, 6 - id - first).click({ button: 'right' });
   await choose(page, 'Make leader');
+  await closeSteps(page);
   await expect(page.getByRole('status', { name: 'Changes in progress' })).toContainText(
     `n${first} hands over leadership`,
   );
