@@ -40,6 +40,7 @@ export class Autosave {
   ) {
     $effect(() => {
       void session.shown.scenario;
+      void session.tour;
       untrack(() => this.#save());
     });
   }
