@@ -1,6 +1,6 @@
 /** Tests the npm package's class from its source, with the playground's build of the core. */
 import { readFile, writeFile } from 'node:fs/promises';
-import { pathToFileURL } from 'node:url';
+import { fileURLToPath, pathToFileURL } from 'node:url';
 import { format } from 'node:util';
 import { runInNewContext } from 'node:vm';
 import { test } from '@playwright/test';
@@ -260,27 +260,41 @@ test('a bad argument throws a clear error, and leaves the cluster usable', async
   expect(() => cluster.advance(1)).toThrow('has been freed');
 });
 
-test('the program of 0.8.0 prints the same results and fingerprints', async () => {
-  const folder = new URL('../../tests/released/0.8.0/programs/', import.meta.url);
-  const read = (name: string): Promise<string> => readFile(new URL(name, folder), 'utf8');
+/** The package is not installed here, so a copy of a released program uses these files. */
+const PACKAGE_FILES = {
+  'flotilla-sim': new URL('../library/cluster.ts', import.meta.url).href,
+  'flotilla-sim/flotilla.wasm': fileURLToPath(
+    new URL('../src/wasm/flotilla_web_bg.wasm', import.meta.url),
+  ),
+};
 
-  // The package is not installed here, so a copy of the program imports its source.
-  const library = JSON.stringify(new URL('../library/cluster.ts', import.meta.url));
-  const copy = test.info().outputPath('cluster.mjs');
-  await writeFile(copy, (await read('cluster.mjs')).replace("'flotilla-sim'", library));
+for (const [release, program] of [
+  ['0.8.0', 'cluster'],
+  ['0.9.0', 'clients'],
+]) {
+  test(`the program of ${release} prints the same results and fingerprints`, async () => {
+    const folder = new URL(`../../tests/released/${release}/programs/`, import.meta.url);
+    const read = (name: string): Promise<string> => readFile(new URL(name, folder), 'utf8');
 
-  let printed = '';
-  const { log } = console;
-  console.log = (...values) => {
-    printed += `${format(...values)}\n`;
-  };
-  try {
-    await import(pathToFileURL(copy).href);
-  } finally {
-    console.log = log;
-  }
-  expect(printed).toBe(await read('cluster.txt'));
-});
+    let source = await read(`${program}.mjs`);
+    for (const [specifier, file] of Object.entries(PACKAGE_FILES))
+      source = source.replace(`'${specifier}'`, JSON.stringify(file));
+    const copy = test.info().outputPath(`${program}.mjs`);
+    await writeFile(copy, source);
+
+    let printed = '';
+    const { log } = console;
+    console.log = (...values) => {
+      printed += `${format(...values)}\n`;
+    };
+    try {
+      await import(pathToFileURL(copy).href);
+    } finally {
+      console.log = log;
+    }
+    expect(printed).toBe(await read(`${program}.txt`));
+  });
+}
 
 browserTest("a cluster's link opens the same history", async ({ page }) => {
   const cluster = await Cluster.create({ seed: 7, clients: 2, limits: 'server' });

@@ -19,14 +19,22 @@ async function readReleased(release: string, name: string) {
   return JSON.parse(await readFile(file, 'utf8'));
 }
 
-for (const release of ['0.5.0', '0.6.0', '0.7.0', '0.8.0']) {
+/** The origin's storage, in Playwright's form. */
+interface OriginStorage {
+  localStorage: { name: string; value: string }[];
+}
+
+const stateWith = (storage: OriginStorage) => ({
+  cookies: [],
+  origins: [{ origin: new URL(ADDRESS).origin, ...storage }],
+});
+
+for (const release of ['0.5.0', '0.6.0', '0.7.0', '0.8.0', '0.9.0']) {
   const stored = await readReleased(release, 'browser.json');
   const { moment, recent = [], sessionStorage: ofTab, ...ofOrigin } = stored;
 
   isolatedTest.describe(`the storage of ${release}`, () => {
-    isolatedTest.use({
-      storageState: { cookies: [], origins: [{ origin: new URL(ADDRESS).origin, ...ofOrigin }] },
-    });
+    isolatedTest.use({ storageState: stateWith(ofOrigin) });
 
     isolatedTest('a new tab has the run, the settings and the draft', async ({ page }) => {
       await open(page);
@@ -93,7 +101,7 @@ interface SavedLocation extends SavedTab {
   actionsAfterUndo?: number;
 }
 
-for (const release of ['0.7.0', '0.8.0']) {
+for (const release of ['0.7.0', '0.8.0', '0.9.0']) {
   const locations: SavedLocation[] = await readReleased(release, 'locations.json');
   for (const saved of locations) {
     isolatedTest(`a reload restores a location of ${release} ${saved.what}`, async ({ page }) => {
@@ -134,8 +142,7 @@ interface SavedProgress {
   afterEachUndo: Changes[];
   /** The tab's saved state. Without it, the run continues in a new tab, from IndexedDB. */
   tab?: SavedTab;
-  /** The origin's storage, in Playwright's form. */
-  storage: { localStorage: { name: string; value: string }[] };
+  storage: OriginStorage;
 }
 
 async function hasChanges(page: Page, expected: Changes): Promise<void> {
@@ -155,33 +162,80 @@ const completedSubjects = (page: Page): Promise<string[]> =>
     return tour.map(({ subject }: { subject: string }) => subject);
   });
 
-const PROGRESS: SavedProgress[] = await readReleased('0.8.0', 'progress.json');
+/** Goes to the last step, and starts the experiment that it offers, which must be of `subject`. */
+async function startNextExperiment(page: Page, subject: string): Promise<void> {
+  const offer = page.locator('[data-tour-next]');
+  if (!(await offer.isVisible())) await page.keyboard.press('End');
+  await offer.click();
+  await expect.poll(async () => (await completedSubjects(page)).at(-1)).toBe(subject);
+  await settled(page);
+}
 
-for (const { what, moment, changes, nextSubject, afterEachUndo, tab, storage } of PROGRESS) {
-  isolatedTest.describe('the progress of 0.8.0', () => {
-    isolatedTest.use({
-      storageState: { cookies: [], origins: [{ origin: new URL(ADDRESS).origin, ...storage }] },
-    });
+for (const release of ['0.8.0', '0.9.0']) {
+  const progress: SavedProgress[] = await readReleased(release, 'progress.json');
+  for (const { what, moment, changes, nextSubject, afterEachUndo, tab, storage } of progress) {
+    isolatedTest.describe(`the progress of ${release}`, () => {
+      isolatedTest.use({ storageState: stateWith(storage) });
 
-    isolatedTest(what, async ({ page }) => {
-      await load(page, tab);
-      await isAt(page, moment);
-      await hasChanges(page, changes);
-
-      if (nextSubject) {
-        // The last step offers the next experiment.
-        await page.keyboard.press('End');
-        await page.locator('[data-tour-next]').click();
-        await expect.poll(async () => (await completedSubjects(page)).at(-1)).toBe(nextSubject);
-        await settled(page);
-        await page.evaluate(() => flotilla.undo());
+      isolatedTest(what, async ({ page }) => {
+        await load(page, tab);
+        await isAt(page, moment);
         await hasChanges(page, changes);
-      }
 
-      for (const remaining of afterEachUndo) {
-        await page.evaluate(() => flotilla.undo());
-        await hasChanges(page, remaining);
-      }
+        if (nextSubject) {
+          await startNextExperiment(page, nextSubject);
+          await page.evaluate(() => flotilla.undo());
+          await hasChanges(page, changes);
+        }
+
+        for (const remaining of afterEachUndo) {
+          await page.evaluate(() => flotilla.undo());
+          await hasChanges(page, remaining);
+        }
+      });
+    });
+  }
+}
+
+/** A tour that the visitor has left at one of its experiments. */
+interface SavedTour extends Omit<SavedProgress, 'afterEachUndo'> {
+  /** The experiment's number, from 1, as links have it. */
+  experiment: number;
+  /** The subjects up to that experiment's. */
+  completed: string[];
+  /** Whether its steps were left open. Otherwise the visitor asks to continue the tour. */
+  hasOpenSteps: boolean;
+}
+
+/** Returns the number of the open experiment. It reads a link, which is stable, unlike headings. */
+async function openExperiment(page: Page): Promise<number> {
+  await settled(page);
+  await page.getByRole('button', { name: 'Share' }).click();
+  await page.getByRole('button', { name: 'Copy link' }).click();
+  await expect(page.getByText('Link copied')).toBeVisible();
+  const link = await page.evaluate(() => navigator.clipboard.readText());
+  await page.keyboard.press('Escape');
+  return Number(/&p=tour\.(\d+)/.exec(link)?.[1]);
+}
+
+const TOURS: SavedTour[] = await readReleased('0.9.0', 'tours.json');
+
+for (const tour of TOURS) {
+  isolatedTest.describe('a saved tour of 0.9.0', () => {
+    isolatedTest.use({ storageState: stateWith(tour.storage) });
+
+    isolatedTest(tour.what, async ({ page }) => {
+      await load(page, tour.tab);
+      await isAt(page, tour.moment);
+      if (!tour.hasOpenSteps) await command(page, 'Continue the tour');
+      await hasChanges(page, tour.changes);
+      expect(await openExperiment(page)).toBe(tour.experiment);
+
+      const { completed, nextSubject } = tour;
+      if (nextSubject) await startNextExperiment(page, nextSubject);
+      await expect
+        .poll(() => completedSubjects(page))
+        .toEqual(nextSubject ? [...completed, nextSubject] : completed);
     });
   });
 }

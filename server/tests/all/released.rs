@@ -4,6 +4,7 @@
 mod files;
 mod metrics;
 mod programs;
+mod promises;
 mod transcript;
 
 use anyhow::{Context, Result, ensure};
@@ -65,6 +66,7 @@ fn no_file_was_edited() -> Result<()> {
         ("0.6.0", 0x2875_160a),
         ("0.7.0", 0x8f2c_4fb3),
         ("0.8.0", 0x00fe_82cf),
+        ("0.9.0", 0x63e2_9fe2),
     ] {
         let sum = checksum(&release(version), 0)?;
         ensure!(
@@ -78,7 +80,7 @@ fn no_file_was_edited() -> Result<()> {
 #[test]
 fn every_setting_gets_its_value() -> Result<()> {
     for version in [
-        "0.1.0", "0.2.0", "0.3.0", "0.4.0", "0.5.0", "0.6.0", "0.7.0", "0.8.0",
+        "0.1.0", "0.2.0", "0.3.0", "0.4.0", "0.5.0", "0.6.0", "0.7.0", "0.8.0", "0.9.0",
     ] {
         settings_of(&release(version).join("server.toml")).context(version)?;
     }

@@ -29,17 +29,13 @@ fn recovered(folder: &Path) -> Result<Recovered> {
     Ok(recover(&disk, owner, &Default::default())?)
 }
 
-/// The digests of entries and of effects after each committed entry, as a replica that starts from
-/// the directory computes them.
-pub fn digests(folder: &Path) -> Result<BTreeMap<Index, String>> {
-    let mut config = Config::default();
-    // One entry in each step.
-    config.raft.apply_bytes = 1;
+/// Starts n1 from the directory at time 0. It never writes to the directory.
+pub fn start_replica(folder: &Path, config: Config) -> Result<Replica> {
     let member = Member {
         cluster: ClusterId(0xf2),
         node: NodeId(1),
         incarnation: Incarnation(2),
-        voters: Vec::new(),
+        voters: vec![NodeId(1), NodeId(2)],
         mutants: Mutants::default(),
         snapshots_in_files: false,
     };
@@ -48,9 +44,19 @@ pub fn digests(folder: &Path) -> Result<BTreeMap<Index, String>> {
     let mut effects = Effects::default();
     let lua = Arc::new(Lua);
     let start = (Instant(0), &mut effects);
-    let mut replica =
-        Replica::start_with_scripts(Some(lua), config.into(), member, 1, &disk, start)?;
+    let replica = Replica::start_with_scripts(Some(lua), config.into(), member, 1, &disk, start)?;
+    Ok(replica)
+}
 
+/// The digests of entries and of effects after each committed entry, as a replica that starts from
+/// the directory computes them.
+pub fn digests(folder: &Path) -> Result<BTreeMap<Index, String>> {
+    let mut config = Config::default();
+    // One entry in each step.
+    config.raft.apply_bytes = 1;
+    let mut replica = start_replica(folder, config)?;
+
+    let mut effects = Effects::default();
     let mut digests = BTreeMap::new();
     loop {
         let digest = replica.applied_digest();
