@@ -11,7 +11,7 @@ pub(crate) struct Release {
 }
 
 /// All releases, oldest first.
-pub(crate) const RELEASES: [Release; 8] = [
+pub(crate) const RELEASES: [Release; 9] = [
     Release {
         name: "0.1.0",
         commit: "ef3943701106cf6f17bba79b3d8a5855ace9a0e2",
@@ -51,6 +51,11 @@ pub(crate) const RELEASES: [Release; 8] = [
         name: "0.8.0",
         commit: "8f0edb5b113e31a952736ecd379724da1efa934c",
         level: 8,
+    },
+    Release {
+        name: "0.9.0",
+        commit: "16ae1de03d74b7b9a21970a29889aa0879d42f6f",
+        level: 9,
     },
 ];
 

@@ -267,6 +267,7 @@ mod tests {
             (Level::SEVEN, 11),
             (Level::EIGHT, 12),
             (Level::NINE, 13),
+            (Level::TEN, 14),
         ] {
             cache.apply_entry(Index(level.number().into()), &founding(level));
             let snapshot = cache.snapshot();
@@ -275,8 +276,8 @@ mod tests {
             assert_eq!(restored.map(|cache| cache.level()), Ok(level));
         }
 
-        let newer = [&[14, 0], &cache.snapshot()[2..]].concat();
+        let newer = [&[15, 0], &cache.snapshot()[2..]].concat();
         let restored = Cache::restore(Config::default(), &newer);
-        assert_eq!(restored, Err(RestoreError::Format { given: 14 }));
+        assert_eq!(restored, Err(RestoreError::Format { given: 15 }));
     }
 }

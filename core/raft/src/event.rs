@@ -296,6 +296,7 @@ open! {
             matched: Index,
             last: Index,
         },
+        [since V0_10]
     }
 }
 

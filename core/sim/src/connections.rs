@@ -87,7 +87,7 @@ open! {
         SubstituteNamed {
             member: NodeId,
         },
-        [since V0_9]
+        [since V0_10]
     }
 }
 

@@ -25,10 +25,12 @@ impl Level {
     pub const SEVEN: Level = Level(7);
     /// Small collections count less memory. Servers of release 0.7.0 can't be members.
     pub const EIGHT: Level = Level(8);
-    /// What release 0.9.0 adds. Servers of release 0.8.0 can't be members.
+    /// Promises for leases, and confirmed followers. Servers of release 0.8.0 can't be members.
     pub const NINE: Level = Level(9);
+    /// What release 0.10.0 adds. Servers of release 0.9.0 can't be members.
+    pub const TEN: Level = Level(10);
     /// The highest level that this version supports.
-    pub const NEWEST: Level = Level::NINE;
+    pub const NEWEST: Level = Level::TEN;
 
     /// Returns the level with this number, or `None` if this version does not know it.
     #[must_use]

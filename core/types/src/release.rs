@@ -16,7 +16,7 @@ pub const HEADER: &str = crate::with_header!();
 #[macro_export]
 macro_rules! with_header {
     ($($text:literal)?) => {
-        concat!("flotilla = 9" $(, "\n", $text)?)
+        concat!("flotilla = 10" $(, "\n", $text)?)
     };
 }
 
@@ -30,8 +30,9 @@ pub enum Release {
     V0_6,
     V0_7,
     V0_8,
-    #[default]
     V0_9,
+    #[default]
+    V0_10,
 }
 
 /// A behavior that a later release has changed. Each variant describes the old behavior, and is one
@@ -178,7 +179,7 @@ pub enum FormerBehavior {
 }
 
 impl Release {
-    pub const ALL: [Release; 7] = [
+    pub const ALL: [Release; 8] = [
         Release::V0_3,
         Release::V0_4,
         Release::V0_5,
@@ -186,8 +187,9 @@ impl Release {
         Release::V0_7,
         Release::V0_8,
         Release::V0_9,
+        Release::V0_10,
     ];
-    pub const NEWEST: Release = Release::V0_9;
+    pub const NEWEST: Release = Release::V0_10;
 
     /// Tells whether this release still has the old behavior.
     #[must_use]
@@ -262,6 +264,7 @@ impl Release {
             Release::V0_7 => "0.7.0",
             Release::V0_8 => "0.8.0",
             Release::V0_9 => "0.9.0",
+            Release::V0_10 => "0.10.0",
         }
     }
 
@@ -276,6 +279,7 @@ impl Release {
             Release::V0_7 => Level::SEVEN,
             Release::V0_8 => Level::EIGHT,
             Release::V0_9 => Level::NINE,
+            Release::V0_10 => Level::TEN,
         }
     }
 
@@ -297,6 +301,7 @@ impl Release {
             (Some(0), Some(6)) => Release::V0_6,
             (Some(0), Some(7)) => Release::V0_7,
             (Some(0), Some(8)) => Release::V0_8,
+            (Some(0), Some(9)) => Release::V0_9,
             _ => Release::NEWEST,
         }
     }

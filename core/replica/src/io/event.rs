@@ -280,6 +280,7 @@ open! {
             follower: NodeId,
             index: Index,
         },
+        [since V0_10]
     }
 }
 

@@ -262,7 +262,7 @@ alerts! {
          raises this alert.",
         "Check the service at `model.url`, or raise `model.deadline` if the model is slow. To do \
          without it, set `cache.model_scores` to false.";
-    [since V0_9]
+    [since V0_10]
 }
 
 open! {

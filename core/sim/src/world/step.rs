@@ -465,7 +465,7 @@ open! {
             waits: Option<Duration>,
             leader: Option<NodeId>,
         },
-        [since V0_9]
+        [since V0_10]
     }
 }
 
