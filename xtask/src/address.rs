@@ -25,7 +25,7 @@ pub(crate) fn run(sh: &Shell, repository: &str, site: Option<&str>) -> Result<()
         site: env!("CARGO_PKG_HOMEPAGE").into(),
     };
 
-    for file in files::below(&sh.current_dir())? {
+    for file in files::sources(&sh.current_dir())? {
         let is_history = file == "CHANGELOG.md" || file.starts_with("tests/released/");
         if file == "Cargo.toml" || (file.ends_with(".md") && !is_history) {
             let text = sh.read_file(&file)?;

@@ -87,7 +87,7 @@ fn resolve(file: &str, relative: &str) -> String {
 fn no_name_or_import_of_the_project_depends_on_case() -> std::io::Result<()> {
     let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("..");
     let mut all = Vec::new();
-    for name in files::below(&root)? {
+    for name in files::sources(&root)? {
         let text = if SCRIPTS.iter().any(|ending| name.ends_with(ending)) {
             String::from_utf8_lossy(&fs::read(root.join(&name))?).into_owned()
         } else {

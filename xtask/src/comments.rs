@@ -18,7 +18,7 @@ fn has_wide_comment(line: &str) -> bool {
 
 /// Fails with the location of each comment below `root` that is too wide.
 pub(crate) fn check_width(root: &Path) -> Result<()> {
-    let mut names = files::below(root)?;
+    let mut names = files::sources(root)?;
     names.retain(|name| name.ends_with(".rs") && !name.starts_with("tests/released/"));
     ensure!(!names.is_empty(), "{} has no Rust files", root.display());
 

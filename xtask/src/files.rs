@@ -1,63 +1,103 @@
 //! The project's files, found without git, and the files that builds share.
 
-use std::fs::{self, File};
+use std::collections::BTreeMap;
+use std::fs::File;
 use std::hash::{DefaultHasher, Hash, Hasher};
 use std::path::{Path, PathBuf};
 use std::{env, io};
 
 use anyhow::{Context, Result};
+use ignore::WalkBuilder;
 use xshell::Shell;
 
-use crate::{progress, site};
+use crate::progress;
 
-/// What builds, tests and tools leave in a clone.
-const NOT_SOURCE: [&str; 7] = [
-    ".git",
-    "__pycache__",
-    "dist",
-    "failures",
-    "node_modules",
-    "target",
-    "test-results",
-];
-
-/// All files below `root`, sorted, with `/` on every system.
+/// Lists all files below `root`, sorted, with `/` on every system.
 pub(crate) fn below(root: &Path) -> io::Result<Vec<String>> {
+    list(root, WalkBuilder::new(root).standard_filters(false))
+}
+
+/// Like [`below`], for a clone: it leaves out what the project's `.gitignore` files name. The
+/// user's own rules don't count, because they may hide a file of the project.
+pub(crate) fn sources(root: &Path) -> io::Result<Vec<String>> {
+    let mut walk = WalkBuilder::new(root);
+    walk.standard_filters(false)
+        .git_ignore(true)
+        .require_git(false)
+        .filter_entry(|entry| entry.file_name() != ".git");
+    list(root, &mut walk)
+}
+
+fn list(root: &Path, walk: &mut WalkBuilder) -> io::Result<Vec<String>> {
     let mut files = Vec::new();
-    for entry in fs::read_dir(root)? {
-        let entry = entry?;
-        let name = entry.file_name().to_string_lossy().into_owned();
-        if !entry.file_type()?.is_dir() {
-            files.push(name);
-        } else if !NOT_SOURCE.contains(&&*name) {
-            let inner = below(&entry.path())?;
-            files.extend(inner.iter().map(|file| format!("{name}/{file}")));
-        }
+    for entry in walk.follow_links(true).build() {
+        let path = match entry {
+            Ok(entry) if entry.path().is_dir() => continue,
+            Ok(entry) => entry.into_path(),
+            // A link that leads nowhere, such as an editor's lock, or back to a directory above it.
+            Err(error) if is_broken_link(&error) => continue,
+            Err(error) => return Err(io::Error::other(error)),
+        };
+        let parts = path.strip_prefix(root).unwrap_or(&path).iter();
+        files.push(Vec::from_iter(parts.map(|part| part.to_string_lossy())).join("/"));
     }
     files.sort();
     Ok(files)
 }
 
-/// The name and a digest of each of the project's source files, at one moment.
-pub(crate) struct Digests(Vec<(String, u64)>);
+fn is_broken_link(error: &ignore::Error) -> bool {
+    match error {
+        ignore::Error::Loop { .. } => true,
+        ignore::Error::WithDepth { err, .. } => is_broken_link(err),
+        ignore::Error::WithPath { path, err } => {
+            (path.is_symlink() && !path.exists()) || is_broken_link(err)
+        }
+        _ => false,
+    }
+}
+
+/// Returns the files that `include_str!` and `include_bytes!` name in other directories of the
+/// project, relative to its root.
+fn included_by(source: &str) -> impl Iterator<Item = &str> {
+    let calls = source.split("include_").skip(1);
+    let arguments = calls.filter_map(|call| call.split(')').next());
+    let strings = arguments.flat_map(|arguments| arguments.split('"').skip(1).step_by(2));
+    strings.filter_map(|path| Some(path.rsplit_once("../")?.1))
+}
+
+/// The project's source files, at one moment.
+pub(crate) struct Digests {
+    /// The name and a digest of each file.
+    files: Vec<(String, u64)>,
+    /// The files that Rust code includes, and whether each is there as UTF-8. That decides whether
+    /// a test program compiles, even for the tests that don't look at the file.
+    pub(crate) included: BTreeMap<String, bool>,
+}
 
 impl Digests {
     pub(crate) fn read(sh: &Shell) -> Result<Digests> {
-        let mut names = below(&sh.current_dir())?;
-        names.retain(|name| !Path::new(name).starts_with(site::BINDINGS));
-        let digests = names.into_iter().map(|name| {
+        let mut files = Vec::new();
+        let mut included = BTreeMap::new();
+        for name in sources(&sh.current_dir())? {
+            let content = sh.read_binary_file(&name).ok();
+            if let Some(source) = content.as_ref().filter(|_| name.ends_with(".rs")) {
+                for path in included_by(&String::from_utf8_lossy(source)) {
+                    included.insert(path.into(), sh.read_file(path).is_ok());
+                }
+            }
+
             let mut hash = DefaultHasher::new();
-            sh.read_binary_file(&name).ok().hash(&mut hash);
-            (name, hash.finish())
-        });
-        Ok(Digests(digests.collect()))
+            content.hash(&mut hash);
+            files.push((name, hash.finish()));
+        }
+        Ok(Digests { files, included })
     }
 
     /// Returns one digest of the names and contents of the chosen files. A copy of the clone has
     /// the same.
     pub(crate) fn of(&self, is_chosen: impl Fn(&str) -> bool) -> String {
         let mut hash = DefaultHasher::new();
-        for file in self.0.iter().filter(|(name, _)| is_chosen(name)) {
+        for file in self.files.iter().filter(|(name, _)| is_chosen(name)) {
             file.hash(&mut hash);
         }
         hash.finish().to_string()

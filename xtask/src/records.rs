@@ -1,8 +1,9 @@
 //! Remembers which stages have passed, and with which inputs: the project's files, the versions of
-//! the tools, and the options and variables that change what a test does.
+//! the tools, Cargo's configuration, and the options and variables that change what a test does.
 
-use std::env;
 use std::hash::{DefaultHasher, Hash, Hasher};
+use std::path::PathBuf;
+use std::{env, fs};
 
 use anyhow::Result;
 use xshell::{Shell, cmd};
@@ -17,13 +18,13 @@ const DIRECTORY: &str = "target/passed";
 
 /// The beginnings of the names of the environment variables that count as inputs.
 const VARIABLES: [&str; 8] = [
-    "CARGO_BUILD_",
-    "CARGO_PROFILE_",
+    "CARGO_",
+    "CC",
+    "CFLAGS",
     "FLOTILLA_",
     "NEXTEST_",
     "PROPTEST_",
-    "RUSTDOCFLAGS",
-    "RUSTFLAGS",
+    "RUST",
     "UPDATE_",
 ];
 
@@ -62,6 +63,8 @@ impl Record {
     pub(crate) fn of(sh: &Shell, plan: &Plan, stage: &Stage, files: &Digests) -> Record {
         let mut hash = DefaultHasher::new();
         files.of(|file| stage.inputs.contain(file)).hash(&mut hash);
+        files.included.hash(&mut hash);
+        cargo_configuration(sh).hash(&mut hash);
         tool_versions(sh, stage).hash(&mut hash);
         plan.variant_of(stage.name).hash(&mut hash);
 
@@ -94,6 +97,21 @@ impl Record {
     }
 }
 
+/// Reads every file from which Cargo takes its configuration: in its home, in the clone, and in the
+/// directories above that.
+fn cargo_configuration(sh: &Shell) -> Vec<Vec<u8>> {
+    let home = sh.var_os("CARGO_HOME").map(PathBuf::from);
+    let home = home.or_else(|| Some(env::home_dir()?.join(".cargo")));
+    let clone = sh.current_dir();
+    let directories = clone
+        .ancestors()
+        .map(|above| above.join(".cargo"))
+        .chain(home);
+    let files =
+        directories.flat_map(|cargo| ["config", "config.toml"].map(|name| cargo.join(name)));
+    files.filter_map(|file| fs::read(file).ok()).collect()
+}
+
 /// Identifies the user's own tools that a stage runs. The project's files pin all others.
 fn tool_versions(sh: &Shell, stage: &Stage) -> Vec<Option<String>> {
     let mut versions = vec![cmd!(sh, "rustc --version --verbose").read().ok()];
@@ -118,8 +136,13 @@ mod tests {
     #[test]
     fn a_stage_has_passed_until_one_of_its_inputs_changes() -> Result<()> {
         let sh = Shell::new()?;
-        let clone = sh.create_temp_dir()?;
-        sh.change_dir(clone.path());
+        let home = sh.create_temp_dir()?;
+        sh.change_dir(sh.create_dir(home.path().join("clone"))?);
+        sh.set_var("CARGO_HOME", home.path().join("cargo"));
+        sh.write_file(".gitignore", include_str!("../../.gitignore"))?;
+        sh.write_file("docs/included.md", "old")?;
+        let include = ["include", r#"str!("../docs/included.md")"#].join("_");
+        sh.write_file("server/test.rs", include)?;
         let names = ["native", "external", "documents"];
         let stages = names.map(|name| STAGES.iter().find(|stage| stage.name == name));
         let records = |plan: &Plan| -> Result<[Record; 3]> {
@@ -134,11 +157,16 @@ mod tests {
             ("core/raft/src/lib.rs", [false; 3]),
             ("a new directory/file", [false; 3]),
             ("www/src/state/lessons/scenarios/a.toml", [false; 3]),
+            ("core/target/dist/failures/a.rs", [false; 3]),
+            ("../.cargo/config.toml", [false; 3]),
+            ("../cargo/config.toml", [false; 3]),
+            ("docs/included.md", [true, false, false]),
             ("docs/use/differences.md", [true, false, false]),
             ("README.md", [true, false, false]),
             ("www/src/main.ts", [true, true, false]),
             ("www/src/wasm/flotilla_web.js", [true; 3]),
             ("www/node_modules/vite/index.js", [true; 3]),
+            ("test.log", [true; 3]),
         ] {
             records(plan)?.iter().try_for_each(|it| it.store(&sh))?;
             sh.write_file(file, "new")?;
@@ -147,6 +175,29 @@ mod tests {
 
         // Only with `--all` is it certain that every comparison with Redis has run.
         assert_eq!(stored(&Plan::all())?, [true, false, true]);
+
+        sh.remove_path("docs/included.md")?;
+        assert_eq!(stored(plan)?, [false; 3]);
+        Ok(())
+    }
+
+    #[cfg(unix)]
+    #[test]
+    fn files_behind_a_link_count_and_a_broken_link_does_not() -> Result<()> {
+        let sh = Shell::new()?;
+        let home = sh.create_temp_dir()?;
+        sh.change_dir(home.path());
+        sh.write_file("elsewhere/lib.rs", "")?;
+        let clone = sh.create_dir("clone")?;
+        for (name, to) in [
+            ("linked", "../elsewhere"),
+            ("broken", "none"),
+            ("loop", "."),
+        ] {
+            std::os::unix::fs::symlink(to, clone.join(name))?;
+        }
+
+        assert_eq!(files::sources(&clone)?, ["linked/lib.rs"]);
         Ok(())
     }
 
@@ -160,7 +211,7 @@ mod tests {
             paths.any(|path| path == "docs" || !Inputs::Rust.contain(path))
         };
 
-        let mut readers = files::below(&sh.current_dir())?;
+        let mut readers = files::sources(&sh.current_dir())?;
         readers.retain(|name| name.ends_with(".rs") && !name.starts_with("xtask/"));
         // The stage `external` counts the manual, and only modules `documents` use `generated.rs`.
         readers.retain(|name| !name.contains("/external/") && !name.ends_with("/generated.rs"));

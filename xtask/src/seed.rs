@@ -12,17 +12,19 @@ use crate::files;
 const EXTENSIONS: [&str; 3] = [".rs", ".toml", ".txt"];
 
 pub(crate) fn of_core(sh: &Shell) -> io::Result<u64> {
-    of(&sh.current_dir().join("core"))
+    of(&sh.current_dir())
 }
 
-/// A hash of the files below `directory`. It has 40 bits, since a scenario's seed has at most 53.
-fn of(directory: &Path) -> io::Result<u64> {
+/// Hashes the files below `core` in a clone. The hash has 40 bits, since a scenario's seed has at
+/// most 53.
+fn of(clone: &Path) -> io::Result<u64> {
     // FNV-1a: the hasher of the standard library may change with Rust's version.
     let mut hash: u64 = 0xcbf2_9ce4_8422_2325;
-    for name in files::below(directory)? {
+    for name in files::sources(clone)? {
         let is_hidden = name.split('/').any(|part| part.starts_with('.'));
-        if !is_hidden && EXTENSIONS.iter().any(|ending| name.ends_with(ending)) {
-            let bytes = name.bytes().chain(fs::read(directory.join(&name))?);
+        let is_source = EXTENSIONS.iter().any(|ending| name.ends_with(ending));
+        if name.starts_with("core/") && is_source && !is_hidden {
+            let bytes = name.bytes().chain(fs::read(clone.join(&name))?);
             // On Windows, an editor may add a carriage return to each line.
             for byte in bytes.filter(|byte| *byte != b'\r') {
                 hash = (hash ^ u64::from(byte)).wrapping_mul(0x0100_0000_01b3);
@@ -48,15 +50,17 @@ mod tests {
 
     #[test]
     fn only_the_source_decides_the_seed() {
-        let first = seed(&[("raft/lib.rs", "a\nb\n")]);
+        let first = seed(&[("core/raft/lib.rs", "a\nb\n")]);
         let on_a_laptop = [
-            ("raft/lib.rs", "a\r\nb\r\n"),
-            ("raft/lib.rs~", "a"),
-            ("raft/._lib.rs", "a"),
-            ("target/built.rs", "a"),
+            ("core/raft/lib.rs", "a\r\nb\r\n"),
+            ("core/raft/lib.rs~", "a"),
+            ("core/raft/._lib.rs", "a"),
+            (".gitignore", "built"),
+            ("core/built/lib.rs", "a"),
+            ("server/lib.rs", "a"),
         ];
         assert_eq!(seed(&on_a_laptop), first);
-        assert_ne!(seed(&[("raft/lib.rs", "a\nc\n")]), first);
-        assert_ne!(seed(&[("sim/lib.rs", "a\nb\n")]), first);
+        assert_ne!(seed(&[("core/raft/lib.rs", "a\nc\n")]), first);
+        assert_ne!(seed(&[("core/sim/lib.rs", "a\nb\n")]), first);
     }
 }

@@ -16,7 +16,7 @@ use crate::{job, progress};
 /// extension only if that is `.exe`.
 pub(crate) const NPM: &str = if cfg!(windows) { "npm.cmd" } else { "npm" };
 
-pub(crate) const BINDINGS: &str = "www/src/wasm";
+const BINDINGS: &str = "www/src/wasm";
 
 /// The name of the compiled core, and of its bindings.
 const CORE: &str = "flotilla_web";
