@@ -13,6 +13,7 @@ mod elections;
 mod flow_control;
 mod leases;
 mod membership;
+mod promises;
 mod raft;
 mod reads;
 mod rejoin;

@@ -176,6 +176,17 @@ pub enum FormerBehavior {
     ReadingTransactionsLogged,
     /// A server refuses CLIENT TRACKING.
     NoTracking,
+    /// The end of a promised lease only ever rises, so it outlasts a change of voters, and a voter
+    /// that has lost its disk.
+    LeaseOutlivesVoters,
+    /// With an injected bug, promises are stored and sent, but neither counted nor kept.
+    BugsDisablePromises,
+    /// A server repeats each failed removal of a closed connection's subscriptions at once, however
+    /// many there are. It drops those that fail while it is cut off, so they may stay for good.
+    SimpleSubscriptionCleanup,
+    /// A server that has entries but has applied none treats its connections' commands as at level
+    /// 2 or 1.
+    LowLevelBeforeFirstEntry,
 }
 
 impl Release {
@@ -249,6 +260,10 @@ impl Release {
             | FormerBehavior::CheapRepliesAdmitCostly
             | FormerBehavior::ReadingTransactionsLogged
             | FormerBehavior::NoTracking => Release::V0_8,
+            FormerBehavior::LeaseOutlivesVoters
+            | FormerBehavior::BugsDisablePromises
+            | FormerBehavior::SimpleSubscriptionCleanup
+            | FormerBehavior::LowLevelBeforeFirstEntry => Release::V0_9,
         };
         self <= last
     }

@@ -63,6 +63,9 @@ pub struct Report {
     pub limits: Option<Limits>,
     /// When its certificate expires, in seconds since 1970.
     pub certificate_end: Option<u64>,
+    /// The longer election timeout that it promised before its restart, while that still binds it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub earlier_promise_ms: Option<u64>,
     /// Releases before 0.5.0 report neither `health` nor `times`.
     pub health: Option<HealthReport>,
     #[serde(skip_serializing_if = "Option::is_none")]

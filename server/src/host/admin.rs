@@ -410,6 +410,7 @@ impl Host {
             data_bytes: Some(replica.cache().bytes()),
             limits: (metrics.applied > Index::ZERO).then(|| Limits::of(replica.cache())),
             certificate_end: facts.certificate_end.map(|end| end.0 / 1_000_000),
+            earlier_promise_ms: raft.earlier_promise().map(|wait| wait.0 / 1_000),
             health: Some(admin.monitor.health.report().clone()),
             ..Report::of_this_release()
         }

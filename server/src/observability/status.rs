@@ -3,7 +3,7 @@
 use crate::cluster::report::Report;
 use crate::format::date;
 use flotilla_types::words::{count_in_digits, list, sentence};
-use flotilla_types::{CalendarTime, NodeId};
+use flotilla_types::{CalendarTime, Duration, NodeId};
 use serde::{Deserialize, Serialize};
 use std::fmt;
 use std::net::SocketAddr;
@@ -66,6 +66,17 @@ impl Status {
                 ));
             }
         }
+
+        let promises = self.grouped(|server| {
+            let wait = server.earlier_promise_ms.map(Duration::millis);
+            Vec::from_iter(wait.map(|wait| wait.to_string()))
+        });
+        lines.extend(promises.map(|(wait, nodes)| {
+            format!(
+                "A promise from before a restart still binds {nodes}, so a failover may take \
+                 {wait}. It ends that long after the next change of leader: run `flotilla transfer`."
+            )
+        }));
 
         if let Some(limits) = self
             .leader()

@@ -1,6 +1,8 @@
 //! What decides a result is in the log, and a server that differs is noticed.
 
-use crate::common::{ask, restart, stop_all, three, wait_for_keys, write};
+use crate::common::{
+    ask, operate, restart, stop_all, three, wait_for_keys, wait_for_status, write,
+};
 use anyhow::{Result, ensure};
 use flotilla_soak::cluster::{Cluster, wait_for};
 
@@ -231,5 +233,32 @@ fn config_set_warns_of_a_size_below_one_byte() -> Result<()> {
 
     cluster.wait_for_log(1, "less than a byte")?;
     assert_eq!(cluster.log(1)?.matches("less than a byte").count(), 1);
+    Ok(())
+}
+
+#[test]
+fn status_shows_a_promise_from_before_a_restart_until_a_transfer_ends_it() -> Result<()> {
+    let long = [
+        "raft.election_timeout_min=1s",
+        "raft.election_timeout_max=2s",
+    ];
+    let short = [
+        "raft.election_timeout_min=500ms",
+        "raft.election_timeout_max=1s",
+    ];
+    let (mut cluster, _directory) = three(&long)?;
+    let follower = cluster.wait_for_leader()? % 3 + 1;
+    let marker = cluster.folder(follower).join("promise-990099");
+    wait_for("a stored promise", || marker.exists().then_some(()))?;
+
+    restart(&mut cluster, follower, &short)?;
+    let words = format!("still binds n{follower}, so a failover may take 1s");
+    wait_for_status(&cluster, follower, &words)?;
+
+    operate(&cluster, follower, "transfer")?;
+    let status = || operate(&cluster, follower, "status").ok();
+    wait_for("the promise's end", || {
+        status().filter(|text| !text.contains("still binds"))
+    })?;
     Ok(())
 }

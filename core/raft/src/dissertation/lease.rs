@@ -65,7 +65,7 @@ impl Lease {
     /// Ends the lease and forgets all times, which mean nothing after a jump of the clock.
     pub(crate) fn reset(&mut self) {
         self.confirmed = None;
-        self.promises.until = None;
+        self.promises.highest_end = None;
         self.began.clear();
     }
 
@@ -116,12 +116,11 @@ impl Raft {
         let Role::Leader(Leader { lease, .. }) = &self.role else {
             return None;
         };
-        let lasts = self.bug_ignoring_drift(self.config.lease());
-        let until = if self.counts_promises {
-            lease.promises.until
-        } else {
-            lease.confirmed.map(|sent| sent + lasts)
-        };
+        let lasts = self.bug_ignoring_drift(self.config.lease(), self.config.election_timeout_min);
+        let mut until = lease.confirmed.map(|sent| sent + lasts);
+        if self.counts_promises {
+            until = self.promised_end(lease, until);
+        }
         Some(rules::Lease {
             is_on: self.config.check_quorum,
             is_given_up: lease.forfeited,

@@ -2,15 +2,18 @@
 //!
 //! The dissertation's lease assumes that all voters wait as long as the leader would. Here, each
 //! voter states its **promise**: for how long after a leader's message it will neither vote nor
-//! campaign. The lease lasts only as long as the promises of a majority.
+//! campaign. The lease lasts only as long as the promises of a majority of the present voters. It
+//! is computed anew for each use, so it shrinks at once when a voter is replaced or loses its disk.
 //!
 //! A promise holds for a whole term, because the leader can't tell from an acknowledgement whether
 //! the voter has restarted. So a server that restarts with a shorter timeout keeps its earlier
 //! promise for the rest of the term. The host stores the promises and carries them to the leader.
 //! If it doesn't call [`Raft::count_promises`], the lease is that of the dissertation.
 
+use crate::dissertation::lease::Lease;
 use crate::paper::durability::After;
-use crate::{Config, Raft, Role};
+use crate::{Config, Leader, Raft, Role};
+use flotilla_types::internal::FormerBehavior;
 use flotilla_types::{Duration, Index, Instant, NodeId, Term};
 use serde::{Deserialize, Serialize};
 
@@ -21,8 +24,9 @@ const MILLION: u64 = 1_000_000;
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub(crate) struct Promises {
     by_voter: Vec<(NodeId, Duration)>,
-    /// The end of the lease that they allow.
-    pub(crate) until: Option<Instant>,
+    /// The latest end that they have ever allowed a lease. Only
+    /// [`FormerBehavior::LeaseOutlivesVoters`] uses it.
+    pub(crate) highest_end: Option<Instant>,
 }
 
 /// A promise of an earlier run that is longer than the present settings would make.
@@ -45,6 +49,12 @@ impl Config {
             return Duration::ZERO;
         }
         Duration(self.election_timeout_min.0 * MILLION / (MILLION + self.clock_drift_ppm))
+    }
+
+    /// Returns how long a server with these settings must wait by its own clock to keep a promise.
+    fn wait_for(&self, promise: Duration) -> Duration {
+        let on_fast_clock = promise.0 * (MILLION + self.clock_drift_ppm);
+        Duration(on_fast_clock.div_ceil(MILLION))
     }
 
     /// Returns the lease that a voter's promise allows a leader with these settings, whose clock
@@ -86,28 +96,43 @@ impl Raft {
             let longest = promises.of(voter).max(promise);
             promises.forget(voter);
             promises.by_voter.push((voter, longest));
-            self.extend_promised_lease();
+            self.raise_highest_end();
         }
     }
 
-    /// Extends the lease to the moment until which a majority keeps its promise.
-    pub(crate) fn extend_promised_lease(&mut self) {
-        let Role::Leader(leader) = &self.role else {
-            return;
-        };
-        let lease = &leader.lease;
-        let longest = lease.confirmed().map(|sent| sent + self.config.lease());
-        if !self.counts_promises || lease.promises.until >= longest {
-            return;
+    /// Returns the end of the lease that the promises allow. `longest` is the end by this leader's
+    /// own settings.
+    pub(crate) fn promised_end(&self, lease: &Lease, longest: Option<Instant>) -> Option<Instant> {
+        if self.release.has(FormerBehavior::LeaseOutlivesVoters) {
+            return lease.promises.highest_end;
         }
+        longest.min(self.majority_bound_until(lease))
+    }
 
-        let end = self.promised_by_majority(|voter, lasts| {
-            let sent = lease.began(self.progress(voter)?.round)?;
+    /// Returns the moment until which a majority keeps its promise. Each voter's promise counts
+    /// from the newest round that it has answered.
+    fn majority_bound_until(&self, lease: &Lease) -> Option<Instant> {
+        let end = self.promised_by_majority(|voter, promise| {
+            let progress = self.progress(voter)?;
+            let sent = self.bug_counting_from_receipt(lease.began(progress.round)?, progress);
+            let lasts = self.config.lease_by(promise);
+            let lasts = self.bug_ignoring_drift(lasts, self.config.wait_for(promise));
             Some((sent + lasts).0)
         });
-        if let (Some(end), Role::Leader(leader)) = (end, &mut self.role) {
-            let until = &mut leader.lease.promises.until;
-            *until = longest.min(Some(Instant(end))).max(*until);
+        end.map(Instant)
+    }
+
+    /// Keeps [`Promises::highest_end`] up to date, in the releases that use it.
+    pub(crate) fn raise_highest_end(&mut self) {
+        if self.counts_promises
+            && self.release.has(FormerBehavior::LeaseOutlivesVoters)
+            && let Role::Leader(Leader { lease, .. }) = &self.role
+        {
+            let longest = lease.confirmed().map(|sent| sent + self.config.lease());
+            let end = longest.min(self.majority_bound_until(lease));
+            if let Role::Leader(Leader { lease, .. }) = &mut self.role {
+                lease.promises.highest_end = lease.promises.highest_end.max(end);
+            }
         }
     }
 
@@ -116,13 +141,18 @@ impl Raft {
     #[doc(hidden)]
     #[must_use]
     pub fn shortened_lease(&self) -> Option<Duration> {
-        let promised = self.promised_by_majority(|_, lasts| Some(lasts.0));
+        let promised =
+            self.promised_by_majority(|_, promise| Some(self.config.lease_by(promise).0));
         let lease = Duration(promised.unwrap_or(0));
         (self.counts_promises && lease < self.config.lease()).then_some(lease)
     }
 
-    /// Returns the highest value that a majority reaches. `value` gets a voter, and the length of
-    /// the lease that its promise allows. The leader itself votes for no other server.
+    /// Returns the highest value that a majority reaches. `value` gets a voter and its promise. The
+    /// leader itself votes for no other server.
+    ///
+    /// The voters are those of the latest membership in the log, committed or not, and a joint one
+    /// needs both majorities. Any server that can still win an election needs a quorum that
+    /// overlaps with one of these.
     fn promised_by_majority(&self, value: impl Fn(NodeId, Duration) -> Option<u64>) -> Option<u64> {
         let Role::Leader(leader) = &self.role else {
             return None;
@@ -135,7 +165,7 @@ impl Raft {
             } else if promise == Duration::ZERO || on_hold.contains(&voter) {
                 None
             } else {
-                value(voter, self.config.lease_by(promise))
+                value(voter, promise)
             }
         };
 
@@ -161,8 +191,7 @@ impl Raft {
     #[doc(hidden)]
     pub fn keep_promise(&mut self, promise: Duration) {
         if promise > self.config.promise() {
-            let on_fast_clock = promise.0 * (MILLION + self.config.clock_drift_ppm);
-            let wait = Duration(on_fast_clock.div_ceil(MILLION));
+            let wait = self.config.wait_for(promise);
             self.earlier_promise = Some(EarlierPromise {
                 term: self.term,
                 wait,
@@ -171,14 +200,14 @@ impl Raft {
         }
     }
 
-    /// Tells whether a promise of an earlier run still binds this server. It does until a later
-    /// term has begun, and the promise has run out.
+    /// Returns how long a promise of an earlier run makes this server wait, if that still binds it.
+    /// It does until a later term has begun, and the promise has run out.
     #[doc(hidden)]
     #[must_use]
-    pub fn keeps_earlier_promise(&self) -> bool {
-        let binds =
-            |promise: EarlierPromise| promise.term == self.term || self.latest < promise.until;
-        self.earlier_promise.is_some_and(binds)
+    pub fn earlier_promise(&self) -> Option<Duration> {
+        let promise = self.earlier_promise?;
+        let binds = promise.term == self.term || self.latest < promise.until;
+        binds.then_some(promise.wait)
     }
 
     /// Counts the earlier promise from a leader's message, if it holds for that leader's term.

@@ -11,8 +11,8 @@ use crate::paper::voting;
 use crate::quorum::majority;
 use crate::rules::{self, Ask, Commit, Leading, Voter};
 use crate::{
-    AppendOutcome, AppendRefusal, AppendResponse, ClockJump, Entry, Membership, Message, Raft,
-    Role, StickinessReason, VoteRefusal,
+    AppendOutcome, AppendRefusal, AppendResponse, ClockJump, Entry, Membership, Message, Progress,
+    Raft, Role, StickinessReason, VoteRefusal,
 };
 use flotilla_types::{Duration, Index, Instant, KnownBug, Mutants, NodeId, Position, Term};
 
@@ -415,10 +415,21 @@ impl Raft {
         }
     }
 
-    /// Returns how long a lease lasts. The bug leaves no margin for clocks that drift.
-    pub(crate) fn bug_ignoring_drift(&self, lasts: Duration) -> Duration {
+    /// Returns from when one voter's promise counts: from when its round was `sent`, or with the
+    /// bug from its answer.
+    pub(crate) fn bug_counting_from_receipt(&self, sent: Instant, voter: &Progress) -> Instant {
+        if self.has_mutant(KnownBug::LeaseFromReceipt) {
+            voter.heard_at
+        } else {
+            sent
+        }
+    }
+
+    /// Returns how long a lease `lasts`. The bug leaves no margin for clocks that drift, and takes
+    /// the voters' whole `wait`.
+    pub(crate) fn bug_ignoring_drift(&self, lasts: Duration, wait: Duration) -> Duration {
         if self.has_mutant(KnownBug::DriftIgnored) {
-            self.config.election_timeout_min
+            wait
         } else {
             lasts
         }

@@ -11,7 +11,7 @@ use bytes::Bytes;
 use flotilla_types::{Index, KnownBug, NodeId, Term};
 use std::sync::Arc;
 
-fn wanted(voters: &[NodeId], learners: &[NodeId]) -> MembershipChange {
+pub(super) fn wanted(voters: &[NodeId], learners: &[NodeId]) -> MembershipChange {
     MembershipChange {
         voters: voters.to_vec(),
         learners: learners.to_vec(),
@@ -19,7 +19,7 @@ fn wanted(voters: &[NodeId], learners: &[NodeId]) -> MembershipChange {
 }
 
 /// Three voters, of which the first leads, and an empty fourth server.
-fn with_new_server() -> Cluster {
+pub(super) fn with_new_server() -> Cluster {
     let mut cluster = Cluster::configured(&[&[], &[], &[]], default_config());
     let config = Arc::new(default_config());
     let now = cluster.now;
@@ -33,7 +33,7 @@ fn with_new_server() -> Cluster {
     cluster
 }
 
-fn change(cluster: &mut Cluster, change: MembershipChange) -> Result<(), ChangeRefusal> {
+pub(super) fn change(cluster: &mut Cluster, change: MembershipChange) -> Result<(), ChangeRefusal> {
     let mut outcome = Ok(());
     cluster.with(N1, |server, now, out| {
         outcome = server.begin_change(now, change, out)

@@ -17,7 +17,7 @@ fn address(node: NodeId, incarnation: Incarnation) -> Address {
 }
 
 /// Three voters with one committed command. The first leads.
-fn leading() -> Cluster {
+pub(super) fn leading() -> Cluster {
     let mut cluster = Cluster::configured(&[&[], &[], &[]], default_config());
     cluster.elect(N1);
     cluster.propose(N1, "x");
@@ -38,7 +38,7 @@ fn deliver(cluster: &mut Cluster) {
     }
 }
 
-fn heartbeat(cluster: &mut Cluster, times: u64) {
+pub(super) fn heartbeat(cluster: &mut Cluster, times: u64) {
     for _ in 0..times {
         cluster.wake(N1);
         deliver(cluster);
@@ -46,7 +46,7 @@ fn heartbeat(cluster: &mut Cluster, times: u64) {
 }
 
 /// Restarts the server with an empty disk.
-fn start_empty(cluster: &mut Cluster, node: NodeId, incarnation: Incarnation) {
+pub(super) fn start_empty(cluster: &mut Cluster, node: NodeId, incarnation: Incarnation) {
     let restored = Restored {
         bootstrap: Membership::of_voters(&[N1, N2, N3]),
         incarnation,

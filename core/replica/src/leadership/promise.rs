@@ -9,7 +9,8 @@ use flotilla_cache::internal::{LogCommand, Raise, StampedCommand};
 use flotilla_raft::{Config, Entry, Payload};
 use flotilla_storage::internal::promise_marker;
 use flotilla_storage::{Disk, DiskOp};
-use flotilla_types::{Duration, Index, Level, Term};
+use flotilla_types::internal::FormerBehavior;
+use flotilla_types::{Duration, Index, Level, NodeId, Term};
 use serde::{Deserialize, Serialize};
 
 /// What a disk at level 9 names if it has no marker: the promise of 150 ms with 1% of drift. So a
@@ -76,12 +77,18 @@ impl Replica {
         let may_replace = has_promises
             && shared.level() >= Level::NINE
             && stored.storing.is_none()
-            && !shared.raft.keeps_earlier_promise();
+            && shared.raft.earlier_promise().is_none();
         if may_replace && promise != stored.durable() {
             let ops = promise_marker::replace(stored.marker, promise);
             shared.log_queue.add_ops(ops);
             stored.storing = Some((shared.log_queue.next_write(), promise));
         }
+    }
+
+    /// Records what a voter has promised this leader, as its status does.
+    #[doc(hidden)]
+    pub fn record_promise(&mut self, voter: NodeId, promise: Duration) {
+        self.shared.raft.record_promise(voter, promise);
     }
 
     /// Returns what this server promises the leader of `term`, if it can promise anything yet.
@@ -100,10 +107,8 @@ impl Shared {
         self.level() >= Level::NINE || pending.any(begins_level_nine)
     }
 
-    /// Tells whether promises count. With an injected bug they are only stored and sent, because
-    /// they would hide the bugs of leases.
     fn heeds_promises(&self) -> bool {
-        !self.member.mutants.has_bugs()
+        !(self.member.mutants.has_bugs() && self.release.has(FormerBehavior::BugsDisablePromises))
     }
 }
 

@@ -70,7 +70,7 @@ impl Replica {
     ) {
         self.consistency.hear_contents(from, addition.contents);
         if let Some(promise) = assurances.promise {
-            self.shared.raft.record_promise(from, promise);
+            self.record_promise(from, promise);
         }
 
         if addition.asked.is_some() && self.time.is_known() {

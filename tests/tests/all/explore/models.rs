@@ -306,8 +306,6 @@ fn leases() {
             ..paper("leases")
         },
         |config| {
-            // From level 9 on, a lease needs promises. They travel in statuses, which models lose.
-            config.level = Level::EIGHT;
             config.raft.check_quorum = true;
             config.raft.clock_drift_ppm = 0;
             config.raft.clock_jump_bound = Duration::ZERO;

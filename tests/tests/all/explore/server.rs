@@ -155,6 +155,12 @@ impl Server {
         self.replica.take_step(self.clock, [input], &mut effects);
         self.take(effects, output);
         self.finish_writes(disks, output);
+
+        // Promises travel in statuses, which models lose. So a leader knows them from the start.
+        let promise = self.replica.config().raft.promise();
+        for voter in self.replica.raft().membership().all_voters() {
+            self.replica.record_promise(voter, promise);
+        }
     }
 
     /// The oldest write of a lane becomes durable.
