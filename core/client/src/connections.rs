@@ -132,6 +132,7 @@ pub struct Connections<H> {
     /// While this is set, no blocking pop is sent: its reply might never reach the client.
     is_shutting_down: bool,
     has_neighbors: bool,
+    release: Release,
     applies_nothing: bool,
 }
 
@@ -211,13 +212,15 @@ impl<H: ConnectionHost> Connections<H> {
         .with_first_request(rng.between(1 << 32, 1 << 52));
         let calls = Calls::new(client, config.limits.clone(), config.reads)
             .as_in_server(config.release, config.has_reliable_links);
+        let mut subscribers = Subscribers::new(config.server);
+        subscribers.release = config.release;
 
         Connections {
             by_id: BTreeMap::new(),
             shared: Shared {
                 calls,
                 waits: Waits::default(),
-                subscribers: Subscribers::new(config.server),
+                subscribers,
                 sentinel: Sentinel::new(config),
                 tracking: Tracking::new(config.has_tracking),
                 timers: BTreeSet::new(),
@@ -243,6 +246,7 @@ impl<H: ConnectionHost> Connections<H> {
             next_review: Instant::ZERO,
             is_shutting_down: false,
             has_neighbors: false,
+            release: config.release,
             applies_nothing: false,
         }
     }
@@ -349,7 +353,15 @@ impl<H: ConnectionHost> Connections<H> {
         }
 
         shared.calls.follow(now, replica);
-        if replica.raft().log().last().index > Index::ZERO {
+
+        // Until it has applied an entry, a server doesn't know the level, and assumes the newest.
+        // The cluster refuses what is too new for it.
+        let known = if self.release.has(FormerBehavior::LowLevelBeforeFirstEntry) {
+            replica.raft().log().last()
+        } else {
+            replica.applied()
+        };
+        if known.index > Index::ZERO {
             shared.level = replica.level();
         }
         shared.subscribers.level = shared.level;

@@ -5,6 +5,7 @@
 //! which are those whose PUBLISH counted it as a receiver. Whenever that can't be kept up, the
 //! connection is closed.
 
+mod cleanup;
 mod local;
 mod notifications;
 #[cfg(test)]
@@ -12,9 +13,11 @@ mod tests;
 
 use crate::{Answers, Asked};
 use bytes::Bytes;
+use cleanup::Cleanups;
 use flotilla_cache::{Answer, Notice, Operation, Scope, SessionId};
 use flotilla_cache::{SubscriptionChange as Change, Subscriptions};
 use flotilla_redis::{Error, Value, Version};
+use flotilla_types::internal::Release;
 use flotilla_types::{Level, NodeId};
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
@@ -27,16 +30,14 @@ pub struct Subscribers<W> {
     server: NodeId,
     /// The cluster's level, for the texts of errors.
     pub(crate) level: Level,
+    pub(crate) release: Release,
     /// The subscribers with a subscription or a pending change.
     all: BTreeMap<u64, Subscriber<W>>,
     /// The subscribers' ids, by scope and name.
     by_name: [BTreeMap<Bytes, BTreeSet<u64>>; 3],
     /// The number of the latest question to the cluster.
     changes: u64,
-    /// Former sessions whose subscriptions it has asked to end, until the answer.
-    ending: BTreeSet<SessionId>,
-    /// Whether this server is cut off. Its session then ends, and with it all subscriptions.
-    is_cut_off: bool,
+    cleanups: Cleanups,
     questions: Vec<SubscriberTicket>,
     deliveries: Vec<(W, Delivery)>,
     /// The work for keyspace notifications since the deliveries were last taken.
@@ -182,11 +183,11 @@ impl<W: Clone> Subscribers<W> {
         Subscribers {
             server,
             level: Level::TWO,
+            release: Release::NEWEST,
             all: BTreeMap::new(),
             by_name: Default::default(),
             changes: 0,
-            ending: BTreeSet::new(),
-            is_cut_off: false,
+            cleanups: Cleanups::default(),
             questions: Vec::new(),
             deliveries: Vec::new(),
             notification_work: 0,
@@ -237,7 +238,7 @@ impl<W: Clone> Subscribers<W> {
 
     /// Closes all subscribers, which would miss messages because this server follows no log.
     pub fn cut_off(&mut self) {
-        self.is_cut_off = true;
+        self.cleanups.is_cut_off = true;
         self.close_where(&|_| true, "this server is cut off from the cluster");
     }
 
@@ -283,18 +284,17 @@ impl<W: Clone> Subscribers<W> {
                 self.close_where(&|_| true, why);
                 // The snapshot may also hold subscriptions of connections that left earlier. Remove
                 // those too.
-                let kept = session
-                    .into_iter()
-                    .flat_map(|session| subscriptions.subscribers(session));
-                for subscriber in BTreeSet::from_iter(kept).difference(&connected) {
-                    self.remove_from_cluster(*subscriber);
-                }
+                self.remove_all_but(&connected, session, subscriptions);
             }
             _ => {}
         }
     }
 
     pub fn on_answer(&mut self, ticket: SubscriberTicket, answers: &Answers) {
+        if ticket.number.is_none() {
+            return self.on_cleanup_answer(ticket, answers);
+        }
+
         let state = ticket.changes[0].subscriber().and_then(|id| {
             let state = self.all.get_mut(&id)?;
             (state.pending?.number == ticket.number?).then_some((id, state))
@@ -303,9 +303,6 @@ impl<W: Clone> Subscribers<W> {
         match (answers.as_deref(), state) {
             // No answers mean that the cluster has not executed the change, so ask again.
             (Ok([]), Some(_)) => self.questions.push(ticket),
-            (Ok([]) | Err(_), None) if ticket.number.is_none() && !self.is_cut_off => {
-                self.questions.push(ticket)
-            }
             (Ok([Answer::Refused(_) | Answer::BatchNotDone { .. }]), Some((id, state)))
                 if ticket.changes.len() > 1 =>
             {
@@ -325,29 +322,7 @@ impl<W: Clone> Subscribers<W> {
                     "the cluster has not confirmed a change of its subscriptions",
                 );
             }
-            _ => {
-                if let Change::End(session) = ticket.changes[0] {
-                    self.ending.remove(&session);
-                }
-            }
-        }
-    }
-
-    /// Asks to end the subscriptions of this server's former runs, and of servers that
-    /// `was_removed`. Otherwise they would count until their sessions expire. Call it only while
-    /// this server follows the log.
-    pub fn end_former(
-        &mut self,
-        session: Option<SessionId>,
-        subscriptions: &Subscriptions,
-        was_removed: impl Fn(NodeId) -> bool,
-    ) {
-        self.is_cut_off = false;
-        for (owner, server) in subscriptions.sessions() {
-            let is_former = server == self.server && Some(owner) != session;
-            if (is_former || was_removed(server)) && self.ending.insert(owner) {
-                self.queue_cleanup(Change::End(owner));
-            }
+            _ => {}
         }
     }
 
@@ -509,22 +484,6 @@ impl<W: Clone> Subscribers<W> {
         for subscriber in Vec::from_iter(closed.map(|(id, _)| *id)) {
             self.close(subscriber, why);
         }
-    }
-
-    fn remove_from_cluster(&mut self, subscriber: u64) {
-        self.queue_cleanup(Change::Remove {
-            subscriber,
-            scope: None,
-            names: Vec::new(),
-        });
-    }
-
-    /// Queues a change that no connection waits for. It is repeated until the cluster answers, or
-    /// this server is cut off.
-    fn queue_cleanup(&mut self, change: Change) {
-        let changes = vec![change];
-        let number = None;
-        self.questions.push(SubscriberTicket { changes, number });
     }
 }
 

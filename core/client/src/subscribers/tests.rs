@@ -209,6 +209,53 @@ fn subscriptions_of_a_former_run_and_of_a_removed_server_are_ended() {
 }
 
 #[test]
+fn a_server_that_was_cut_off_removes_the_subscriptions_that_it_closed_meanwhile() {
+    let mut server = Server::new();
+    server.ask(1, "SUBSCRIBE a").settle().subscribers.cut_off();
+    let removal = server.subscribers.take_questions().remove(0);
+    let error = CallError::DeadlineExceeded {
+        may_have_been_applied: false,
+    };
+    server.subscribers.on_answer(removal, &Err(error));
+    server.ask(2, "SUBSCRIBE a").settle();
+    assert_eq!(server.count("a"), 2);
+
+    let session = Some(server.cluster.session);
+    let all = server.cluster.cache.subscriptions();
+    server.subscribers.end_former(session, all, |_| false);
+
+    assert_eq!(server.settle().count("a"), 1);
+}
+
+#[test]
+fn failed_removals_are_repeated_one_at_a_time_and_faster_once_they_succeed() {
+    let mut server = Server::new();
+    for subscriber in 0..7 {
+        server.ask(subscriber, "SUBSCRIBE a").settle();
+    }
+    (0..7).for_each(|subscriber| server.subscribers.leave(subscriber));
+    let timeout = Err(CallError::DeadlineExceeded {
+        may_have_been_applied: true,
+    });
+
+    let rounds = [true, true, false, false, false, false].map(|fails| {
+        let questions = server.subscribers.take_questions();
+        for ticket in questions.clone() {
+            let answers = if fails {
+                timeout.clone()
+            } else {
+                server.cluster.answer(ticket.asked())
+            };
+            server.subscribers.on_answer(ticket, &answers);
+        }
+        questions.len()
+    });
+
+    assert_eq!(rounds, [7, 1, 1, 2, 4, 0]);
+    assert_eq!(server.count("a"), 0);
+}
+
+#[test]
 fn a_subscription_that_is_applied_after_its_client_has_left_is_removed() {
     let mut server = Server::new();
     let late = server
