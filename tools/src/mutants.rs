@@ -111,7 +111,7 @@ fn jobs(seeds: u64) -> Vec<Job> {
         .filter(|mode| mode.is_survivable());
     let modes = modes.filter(|mode| *mode != RunMode::Calm);
     (0..)
-        .filter(|seed| RunMode::level_of(*seed) == Level::NEWEST)
+        .filter(|seed| RunMode::Storm.level_of(*seed) == Level::NEWEST)
         .take(seeds as usize)
         .flat_map(|seed| modes.clone().map(move |mode| Job::new(mode, seed, None)))
         .collect()

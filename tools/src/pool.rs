@@ -30,7 +30,7 @@ pub struct Job {
 impl Job {
     /// Makes a job. Without `level`, the seed decides the level.
     pub fn new(mode: RunMode, seed: u64, level: Option<Level>) -> Job {
-        let level = level.unwrap_or(RunMode::level_of(seed));
+        let level = level.unwrap_or(mode.level_of(seed));
         Job { mode, seed, level }
     }
 
@@ -43,7 +43,7 @@ impl Job {
 impl fmt::Display for Job {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{} {}", self.mode.name(), self.seed)?;
-        if self.level == RunMode::level_of(self.seed) {
+        if self.level == self.mode.level_of(self.seed) {
             Ok(())
         } else {
             write!(f, " {}", self.level)

@@ -15,6 +15,8 @@ use crate::{browser, comments, files, job, lint, native, progress, runner, rustd
 /// The number of the sweep's fixed seeds, which begin at 0. Each seed runs in every mode.
 const FIXED_SEEDS: u64 = 50;
 const NEW_SEEDS: u64 = 10;
+/// The number of fixed seeds in the mode `swarm`, which has the most combinations.
+const SWARM_SEEDS: u64 = 250;
 
 /// The common beginning of the three tests of which the stage `wasm-long` draws one.
 const LONG_WASM_TESTS: &str = "random_runs_pass_in_third_";
@@ -177,6 +179,10 @@ fn sweep(sh: &Shell) -> Result<()> {
     );
     let report = job::run(&format!("Running the fixed seeds: {fixed}"), run)?;
     progress::say_unless_verbose(&report);
+
+    let further = format!("{FIXED_SEEDS}..{SWARM_SEEDS}");
+    let run = cmd!(sh, "{program} sweep --mode swarm --seeds {further}");
+    job::run(&format!("Running further seeds of swarm: {further}"), run)?;
 
     let first = seed::of_core(sh)?;
     let new = format!("{first}..{}", first + NEW_SEEDS);

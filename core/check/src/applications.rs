@@ -30,8 +30,9 @@ pub(crate) use any_scenario::ScenarioApplications;
 use super::liveness_coverage::JudgedTime;
 use discovery::{Discovery, is_sentinel_message};
 use flotilla_replica::ClientId;
-use flotilla_sim::{ConnectionEvent, RunMode, World, all_faults_undone};
-use flotilla_types::{Duration, Instant};
+use flotilla_sim::internal::{SimEventKind, Step};
+use flotilla_sim::{Client, ConnectionEvent, Place, RunMode, World, all_faults_undone};
+use flotilla_types::{Duration, Instant, NodeId};
 use history::{Call, History, HistoryEvent, Op, Topic};
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -41,6 +42,11 @@ const CALM_DEADLINE: Duration = Duration::millis(600);
 /// The time within which a wake-up is due after the last fault has ended: servers must start, catch
 /// up, and repeat lost requests.
 const RECOVERY_DEADLINE: Duration = Duration::secs(8);
+/// With long election timeouts, it is this many of them.
+const RECOVERY_TIMEOUTS: u64 = 5;
+
+/// A clock that is faster than this ends the timeout of a blocking command noticeably early.
+const MAX_DRIFT_PPM: u64 = 20_000;
 
 /// The result of a check. The error describes the violation.
 type CheckResult = Result<(), String>;
@@ -60,12 +66,28 @@ pub(super) struct Applications {
     scans: scans::Scans,
     local_caches: local_caches::LocalCaches,
     next_look: Instant,
+    /// The longest election timeout that a server has had.
+    longest_timeout: Duration,
     /// The latest look at which a client was not [served](is_served).
     faulty_at: BTreeMap<ClientId, Instant>,
 }
 
 fn named(name: &'static str, judged: CheckResult) -> Result<(), (&'static str, String)> {
     judged.map_err(|seen| (name, seen))
+}
+
+/// Returns until when a server's timers may be wrong, if this step has set its clock, or if that
+/// drifts by more than `ppm`. After a jump back, they stand still for as long.
+fn timers_wrong_until(world: &World, step: &Step, server: NodeId, ppm: u64) -> Option<Instant> {
+    let set_back = step.events.iter().find_map(|event| match event.kind {
+        SimEventKind::ClockSet { from, to } if event.place == Place::Node(server) => {
+            Some(from.since(to))
+        }
+        _ => None,
+    });
+    let drifts = world.node(server).clock().drift_ppm().unsigned_abs() > ppm;
+    let lasts = set_back.or(drifts.then_some(Duration::ZERO))?;
+    Some(step.time + lasts)
 }
 
 /// Whether all faults are undone, and the client's server is a member. The leader's membership
@@ -84,12 +106,33 @@ impl Applications {
     /// Returns the checks for a mode, or `None` if it has no applications.
     pub(super) fn of(mode: Option<RunMode>) -> Option<Applications> {
         mode.filter(|mode| {
-            mode.is_shipped() || matches!(mode, RunMode::Overload | RunMode::HalfBroken)
+            mode.is_shipped()
+                || matches!(
+                    mode,
+                    RunMode::Overload | RunMode::HalfBroken | RunMode::Swarm
+                )
         })
         .map(|mode| Applications {
             is_calm: mode == RunMode::ShippedCalm,
             ..Applications::default()
         })
+    }
+
+    /// Notes the servers' clocks and timeouts, on which the times of replies depend.
+    pub(super) fn observe_servers(&mut self, world: &World, step: &Step) {
+        self.longest_timeout = self.longest_timeout.max(world.longest_election_timeout());
+
+        for client in world.clients().iter().map(Client::id) {
+            if let Some(server) = world.server_of(client)
+                && timers_wrong_until(world, step, server, MAX_DRIFT_PPM).is_some()
+            {
+                self.history.clock_wrong_at.insert(client, step.time);
+            }
+        }
+    }
+
+    fn recovery_deadline(&self) -> Duration {
+        RECOVERY_DEADLINE.max(self.longest_timeout.times(RECOVERY_TIMEOUTS))
     }
 
     /// Checks the traffic of one step. The error has the name of the check that fails, and what it
@@ -129,6 +172,7 @@ impl Applications {
             named("Numbered messages", self.pubsub.look(&self.history, now))?;
             named("Notifications", self.notifications.look(&self.history, now))?;
         } else {
+            let deadline = self.recovery_deadline();
             let history = &self.history;
             let faulty_at = &mut self.faulty_at;
             for client in BTreeSet::from_iter(history.open.keys().map(|(client, _)| *client)) {
@@ -137,8 +181,7 @@ impl Applications {
                 }
             }
             let is_late = |client, since: Instant| {
-                since.max(faulty_at.get(&client).copied().unwrap_or_default()) + RECOVERY_DEADLINE
-                    < now
+                since.max(faulty_at.get(&client).copied().unwrap_or_default()) + deadline < now
             };
             named("Sleeping", wakeups::look(history, is_late))?;
             named("Local caches", self.local_caches.look(history, is_late))?;
@@ -160,7 +203,7 @@ impl Applications {
         if !self.is_calm {
             let has_recovered = |op: &Op| {
                 let faulty_at = self.faulty_at.get(&op.client).copied().unwrap_or_default();
-                faulty_at + RECOVERY_DEADLINE < world.now()
+                faulty_at + self.recovery_deadline() < world.now()
             };
             if history.of(Topic::Wakeups).next().is_some() {
                 let is_judging = blocked.any(|op| op.topic == Topic::Wakeups && has_recovered(op));
@@ -168,7 +211,7 @@ impl Applications {
             }
             if !self.local_caches.are_empty() {
                 let last_fault = self.faulty_at.values().max().copied().unwrap_or_default();
-                let is_judging = last_fault + RECOVERY_DEADLINE < world.now();
+                let is_judging = last_fault + self.recovery_deadline() < world.now();
                 time.count(span, "Local caches", is_judging);
             }
             return;

@@ -12,8 +12,8 @@
 //! Start with `mode.rs` (the faults of each mode) and `cluster.rs` (what is drawn before the run),
 //! then read this file. `requests.rs` and `commands.rs` draw extra requests, `operators.rs` what
 //! operators do, `own_settings.rs` the settings of single servers, `production.rs` the runs of real
-//! servers and their clients, `episodes.rs` those whose faults last, and `endurance.rs` is a run of
-//! days.
+//! servers and their clients, and `swarm.rs` runs that combine all of these. `episodes.rs` draws the
+//! runs whose faults last, and `endurance.rs` is a run of days.
 
 mod cluster;
 mod commands;
@@ -26,6 +26,7 @@ mod own_settings;
 mod production;
 mod requests;
 mod rule_run;
+mod swarm;
 mod targeted_faults;
 
 pub(crate) use commands::random_line;
@@ -35,13 +36,14 @@ pub use mode::{FaultKind, RunMode};
 pub use rule_run::RuleRun;
 
 use super::network::{InFlight, Payload};
-use super::scenario::{Action, ReadPath, TimedAction};
+use super::scenario::{Action, ReadPath, Scenario, TimedAction};
 use super::world::World;
 use super::world::step::Step;
 use episodes::Episodes;
 use flotilla_raft::{AppendOutcome, Message};
-use flotilla_types::internal::StableHash;
+use flotilla_types::internal::{Release, StableHash};
 use flotilla_types::{Duration, Instant, Level, Mutants, NodeId, Rng, SmallMap, SmallSet};
+use own_settings::Mixture;
 use std::sync::Arc;
 
 /// When the first fault comes. By then most clusters have a leader.
@@ -68,6 +70,13 @@ pub struct Nemesis {
     gap: u64,
     request_gap: u64,
     sends_commands: bool,
+    /// Which settings a server may change at a restart.
+    mixture: Mixture,
+    /// How many times as long as the scenario's election timeout that of a server may be. Faults
+    /// and probes last up to this many times as long.
+    stretch: u64,
+    /// Whether every other fault follows the one before it within an election timeout.
+    has_bursts: bool,
     /// The highest level that the cluster reaches.
     level: Level,
     next_fault: Instant,
@@ -119,7 +128,7 @@ impl FaultyRun {
     /// cluster of the newest level.
     #[must_use]
     pub fn in_mode(mode: RunMode, seed: u64, mutants: Mutants) -> FaultyRun {
-        FaultyRun::at_level(mode, seed, RunMode::level_of(seed), mutants)
+        FaultyRun::at_level(mode, seed, mode.level_of(seed), mutants)
     }
 
     /// Like `in_mode`, with a given level. `level` is the highest that the cluster reaches, and at
@@ -129,59 +138,34 @@ impl FaultyRun {
     pub fn at_level(mode: RunMode, seed: u64, level: Level, mutants: Mutants) -> FaultyRun {
         let stream = StableHash::default().text("nemesis").text(mode.name());
         let mut rng = Rng::new(stream.number(seed).finish());
-        if let Some((episodes, mut scenario)) = Episodes::draw(mode, seed, level, &mut rng) {
-            scenario.mutants = mutants;
+        let (mut scenario, nemesis) = if mode == RunMode::Swarm {
+            swarm::draw(seed, level, rng)
+        } else if let Some((episodes, scenario)) = Episodes::draw(mode, seed, level, &mut rng) {
             let nemesis = Nemesis {
                 episodes: Some(episodes),
                 ..Nemesis::idle_until(episodes::FAULTS_END, rng)
             };
-            return FaultyRun {
-                world: World::of(Arc::new(scenario)),
-                nemesis,
-                discards_at: None,
-            };
-        }
-
-        let mut drawn = cluster::draw(mode, seed, level, &mut rng);
-        drawn.scenario.mutants = mutants;
-        if mode == RunMode::MixedSettings {
-            own_settings::at_start(&mut drawn.scenario, &mut rng);
-        }
-        let sends_commands = commands::are_sent(mode, seed);
-        let ends = FAULTS_BEGIN + FAULTS_LAST;
-        let nemesis = Nemesis {
-            victims: drawn.victims,
-            // The gap varies widely, so that some runs have many faults at once. Runs with
-            // applications get longer gaps, to get something done.
-            gap: if mode.is_shipped() {
-                60_000 << rng.below(5)
-            } else {
-                15_000 << rng.below(7)
-            },
-            request_gap: if sends_commands {
-                commands::GAP
-            } else {
-                rng.between(60_000, 600_000)
-            },
-            sends_commands,
-            level,
-            next_fault: FAULTS_BEGIN,
-            next_request: if mode.is_shipped() {
-                ends
-            } else {
-                FAULTS_BEGIN
-            },
-            lease_reads: drawn.lease_reads,
-            sends_probes: !mode.is_shipped(),
-            kinds: drawn.kinds,
-            ends_with_one_down: drawn.ends_with_one_down,
-            ..Nemesis::idle_until(ends, rng)
+            (scenario, nemesis)
+        } else {
+            Nemesis::draw(mode, seed, level, rng)
         };
+
+        scenario.mutants = mutants;
         FaultyRun {
-            world: World::of(Arc::new(drawn.scenario)),
+            world: World::of(Arc::new(scenario)),
             nemesis,
             discards_at: None,
         }
+    }
+
+    /// Makes the servers behave as in an earlier release. The run must not have begun.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn as_in(mut self, release: Release) -> FaultyRun {
+        let mut scenario = Scenario::clone(self.world.current_scenario());
+        scenario.release = release;
+        self.world = World::of(Arc::new(scenario));
+        self
     }
 
     /// Creates an endurance run, which discards its past and so leaves no scenario. The same
@@ -293,6 +277,46 @@ impl FaultyRun {
 }
 
 impl Nemesis {
+    /// Draws a scenario and its nemesis, for a mode that lists its faults.
+    fn draw(mode: RunMode, seed: u64, level: Level, mut rng: Rng) -> (Scenario, Nemesis) {
+        let mut drawn = cluster::draw(mode, seed, level, &mut rng);
+        if mode == RunMode::MixedSettings {
+            Mixture::Few.at_start(&mut drawn.scenario, &mut rng);
+        }
+
+        let sends_commands = commands::are_sent(mode, seed);
+        let ends = FAULTS_BEGIN + FAULTS_LAST;
+        let nemesis = Nemesis {
+            victims: drawn.victims,
+            // The gap varies widely, so that some runs have many faults at once. Runs with
+            // applications get longer gaps, to get something done.
+            gap: if mode.is_shipped() {
+                60_000 << rng.below(5)
+            } else {
+                15_000 << rng.below(7)
+            },
+            request_gap: if sends_commands {
+                commands::GAP
+            } else {
+                rng.between(60_000, 600_000)
+            },
+            sends_commands,
+            level,
+            next_fault: FAULTS_BEGIN,
+            next_request: if mode.is_shipped() {
+                ends
+            } else {
+                FAULTS_BEGIN
+            },
+            lease_reads: drawn.lease_reads,
+            sends_probes: !mode.is_shipped(),
+            kinds: drawn.kinds,
+            ends_with_one_down: drawn.ends_with_one_down,
+            ..Nemesis::idle_until(ends, rng)
+        };
+        (drawn.scenario, nemesis)
+    }
+
     /// Creates a nemesis that draws no faults or requests, and only cleans up at `ends`.
     fn idle_until(ends: Instant, rng: Rng) -> Nemesis {
         Nemesis {
@@ -302,6 +326,9 @@ impl Nemesis {
             gap: 0,
             request_gap: 0,
             sends_commands: false,
+            mixture: Mixture::Few,
+            stretch: 1,
+            has_bursts: false,
             level: Level::NEWEST,
             next_fault: ends,
             next_request: ends,
@@ -346,10 +373,7 @@ impl Nemesis {
                 _ => {
                     let restarts =
                         restarts(world).filter(|action| !self.restarts_left_down(action));
-                    // Applications have last reads of their own.
-                    let writes =
-                        requests::last_writes(world).filter(|write| !is_connected(world, write));
-                    restarts.chain(writes).collect()
+                    restarts.chain(requests::last_writes(world)).collect()
                 }
             };
         }
@@ -377,8 +401,7 @@ impl Nemesis {
         }
 
         if self.next_fault <= now {
-            let gap = self.rng.between(1, 2 * self.gap);
-            self.next_fault = now + Duration::micros(gap);
+            self.next_fault = now + self.gap_after_fault(world);
             let drawn = self.rng.below(self.kinds.len() as u64);
             let kind = self.kinds.get(drawn as usize).copied();
             if let Some(kind) = kind {
@@ -386,6 +409,25 @@ impl Nemesis {
             }
         }
         actions
+    }
+
+    fn gap_after_fault(&mut self, world: &World) -> Duration {
+        let longest = if self.has_bursts && self.rng.chance(500_000) {
+            world.longest_election_timeout().as_micros() / 4
+        } else {
+            2 * self.gap
+        };
+        Duration::micros(self.rng.between(1, longest))
+    }
+
+    /// Multiplies a time by a random factor up to `stretch`, so that it matters to servers with
+    /// short timeouts in some runs, and to those with long ones in others.
+    fn stretched(&mut self, micros: u64) -> Duration {
+        let factor = match self.stretch {
+            1 => 1,
+            stretch => self.rng.between(1, stretch),
+        };
+        Duration::micros(micros * factor)
     }
 
     /// Undoes all faults. One server may go down at the same time, so that another one that has
@@ -423,7 +465,8 @@ impl Nemesis {
 
     /// Starts a series of reads from this server.
     fn probe(&mut self, now: Instant, node: NodeId) {
-        let gap = Duration::micros(self.rng.between(2_000, 12_000));
+        let gap = self.rng.between(2_000, 12_000);
+        let gap = self.stretched(gap);
         let path = if self.lease_reads && self.rng.chance(600_000) {
             ReadPath::Lease
         } else {
@@ -457,9 +500,10 @@ impl Nemesis {
     fn inject(&mut self, kind: FaultKind, now: Instant, world: &World) -> Vec<Action> {
         let fault = match kind {
             FaultKind::RaiseLevel => operators::raise(world, self.level, &mut self.rng),
+            FaultKind::Reconfigure => self.mixture.reconfigure(world, &mut self.rng),
             kind => faults::draw(kind, world, &self.victims, &mut self.rng),
         };
-        let Some(faults::Fault { actions, undo }) = fault else {
+        let Some(faults::Fault { mut actions, undo }) = fault else {
             if kind.waits_for_moment() {
                 self.waiting.insert(kind);
             }
@@ -483,6 +527,11 @@ impl Nemesis {
             self.probe(now, node);
         }
 
+        for action in &mut actions {
+            if let Action::Delay { by, .. } = action {
+                *by = self.stretched(by.as_micros());
+            }
+        }
         for undo in undo {
             // A fault is sometimes undone at once, mostly soon, and sometimes much later.
             let octave = self.rng.below(7);
@@ -491,7 +540,7 @@ impl Nemesis {
             } else {
                 self.rng.between(20_000, 60_000 << octave)
             };
-            let later = Duration::micros(later.max(kind.lasts_for()));
+            let later = self.stretched(later.max(kind.lasts_for()));
             self.undo_sequence += 1;
             self.undo.insert((now + later, self.undo_sequence), undo);
         }
@@ -529,10 +578,6 @@ pub fn all_faults_undone(world: &World) -> bool {
 
     let healthy = world.nodes().len() - impaired.len();
     left.is_empty() && 2 * healthy > world.nodes().len()
-}
-
-fn is_connected(world: &World, action: &Action) -> bool {
-    matches!(action, Action::Ask { client, .. } if world.has_connected(*client))
 }
 
 fn restarted(actions: &[Action]) -> Option<NodeId> {

@@ -31,7 +31,7 @@ use cardinality::DistinctCounter;
 use flotilla_cache::Execution;
 use flotilla_replica::{ClientId, DiskQueue, Replica};
 use flotilla_types::internal::{Convertible, FormerBehavior, StableHash};
-use flotilla_types::{ClusterId, Fingerprint, Instant, NodeId, Rng, SmallMap};
+use flotilla_types::{ClusterId, Duration, Fingerprint, Instant, NodeId, Rng, SmallMap};
 use hit_history::{HitCount, HitHistory};
 use std::hash::Hasher;
 use std::sync::Arc;
@@ -551,6 +551,20 @@ impl World {
     #[must_use]
     pub fn clients(&self) -> &[Client] {
         &self.clients
+    }
+
+    /// Returns the largest value of a setting, among the scenario and the running servers.
+    #[doc(hidden)]
+    pub fn largest<T: Ord>(&self, setting: impl Fn(&flotilla_replica::Config) -> T) -> T {
+        let running = self.nodes.iter().filter_map(Node::replica);
+        let own = running.map(|replica| setting(replica.config()));
+        own.fold(setting(&self.config), T::max)
+    }
+
+    #[doc(hidden)]
+    #[must_use]
+    pub fn longest_election_timeout(&self) -> Duration {
+        self.largest(|config| config.raft.election_timeout_max)
     }
 
     /// Returns how many terms had a leader.

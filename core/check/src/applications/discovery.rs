@@ -2,6 +2,7 @@
 //! the master. Without a leader, it names another member, the substitute. It closes such clients if
 //! it has long had no leader, and only then. A Sentinel-only port carries no data.
 
+use super::timers_wrong_until;
 use bytes::Bytes;
 use flotilla_raft::Standing;
 use flotilla_replica::ClientId;
@@ -12,7 +13,7 @@ use flotilla_types::{Duration, Instant, NodeId};
 use std::collections::{BTreeMap, VecDeque};
 
 /// How soon a server must name a new leader. This and the following times are those of
-/// `docs/use/failover.md`, with a margin.
+/// `docs/use/failover.md`, with a margin. They hold for `USUAL_TIMEOUT`.
 const NAMES_LEADER_WITHIN: Duration = Duration::millis(300);
 /// How soon a server without a leader must name a substitute.
 const NAMES_SUBSTITUTE_WITHIN: Duration = Duration::millis(1_300);
@@ -21,6 +22,11 @@ const SHORTEST_TURN: Duration = Duration::millis(700);
 /// A server without a leader closes its Sentinel clients between this time and the next.
 const CLOSES_EARLIEST: Duration = Duration::millis(1_500);
 const CLOSES_LATEST: Duration = Duration::millis(2_500);
+
+/// The longest election timeout of a real server by default.
+const USUAL_TIMEOUT: Duration = Duration::millis(200);
+/// The drift that the margins of the times above allow for.
+const USUAL_DRIFT_PPM: u64 = 10_000;
 
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Discovery {
@@ -38,6 +44,17 @@ struct Server {
     /// Since when it has run as a voter, without a pause and with this `leader`.
     since: Instant,
     had_leader_at: Instant,
+    /// Its longest election timeout.
+    timeout: Duration,
+    /// The end of the latest time in which its clock was of no use for counting timeouts.
+    timers_wrong_until: Option<Instant>,
+}
+
+impl Server {
+    /// Scales one of the times above to this server's timeout.
+    fn limit(&self, usual: Duration) -> Duration {
+        Duration(usual.0 * self.timeout.0 / USUAL_TIMEOUT.0)
+    }
 }
 
 #[derive(Clone, Debug, Default)]
@@ -77,8 +94,11 @@ impl Discovery {
             .any(|server| {
                 let lasted = world.now().since(server.since);
                 match server.leader {
-                    Some(_) => lasted > NAMES_LEADER_WITHIN,
-                    None => lasted > NAMES_SUBSTITUTE_WITHIN && server.substitutes_for.is_some(),
+                    Some(_) => lasted > server.limit(NAMES_LEADER_WITHIN),
+                    None => {
+                        lasted > server.limit(NAMES_SUBSTITUTE_WITHIN)
+                            && server.substitutes_for.is_some()
+                    }
                 }
             })
     }
@@ -89,6 +109,9 @@ impl Discovery {
         let names_substitutes = !release.has(FormerBehavior::NamesNoMaster);
         for node in world.nodes() {
             let server = self.servers.entry(node.id()).or_default();
+            if let Some(replica) = node.replica() {
+                server.timeout = replica.config().raft.election_timeout_max;
+            }
             let raft = node.replica().map(|replica| replica.raft());
             let raft = raft.filter(|raft| {
                 raft.standing() == Standing::Voter && !node.input_queue().is_paused()
@@ -100,8 +123,13 @@ impl Discovery {
             if server.leader != leader || raft.is_none() {
                 server.since = now;
             }
+            let wrong_until = timers_wrong_until(world, step, node.id(), USUAL_DRIFT_PPM);
+            server.timers_wrong_until = server.timers_wrong_until.max(wrong_until);
+            if Some(now) <= server.timers_wrong_until {
+                server.since = now;
+            }
             server.leader = leader;
-            if leader.is_some() && now.since(server.since) > NAMES_LEADER_WITHIN {
+            if leader.is_some() && now.since(server.since) > server.limit(NAMES_LEADER_WITHIN) {
                 server.had_leader_at = now;
             }
         }
@@ -146,9 +174,9 @@ impl Discovery {
                 *before = *member;
 
                 // A server that has had a leader or has started meanwhile begins anew.
-                let began = since
-                    .replace(now)
-                    .filter(|began| *began > server.since + NAMES_SUBSTITUTE_WITHIN)?;
+                let began = since.replace(now).filter(|began| {
+                    *began > server.since + server.limit(NAMES_SUBSTITUTE_WITHIN)
+                })?;
                 let lasted = now.since(began);
                 (lasted < SHORTEST_TURN).then(|| format!("gets another master after {lasted}"))
             }
@@ -156,7 +184,8 @@ impl Discovery {
                 self.connections.remove(&key);
                 let lasted = now.since(server.had_leader_at);
                 let is_cut_off = matches!(by, ClosedBy::CutOff(why) if why.contains("Sentinel"));
-                if !is_cut_off || lasted >= CLOSES_EARLIEST {
+                let was_clock_wrong = server.timers_wrong_until > Some(server.had_leader_at);
+                if !is_cut_off || was_clock_wrong || lasted >= server.limit(CLOSES_EARLIEST) {
                     return None;
                 }
                 Some(format!(
@@ -216,11 +245,11 @@ impl Connection {
             .works_since
             .is_some_and(|since| since < server.had_leader_at);
         let expected_master = match server.leader {
-            Some(leader) if lasted > NAMES_LEADER_WITHIN => leader.to_string(),
-            None if lasted > CLOSES_LATEST && worked_before => {
+            Some(leader) if lasted > server.limit(NAMES_LEADER_WITHIN) => leader.to_string(),
+            None if lasted > server.limit(CLOSES_LATEST) && worked_before => {
                 return Some(format!("stays at a server without a leader for {lasted}"));
             }
-            None if lasted > NAMES_SUBSTITUTE_WITHIN && has_asked => {
+            None if lasted > server.limit(NAMES_SUBSTITUTE_WITHIN) && has_asked => {
                 let own_id = server.substitutes_for?.to_string();
                 let found = line(reply, 2);
                 if !found.is_empty() && found != own_id {

@@ -153,6 +153,9 @@ pub(super) enum HistoryEvent {
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct History {
+    /// The latest time at which the clock of a client's server jumped, or drifted too far to
+    /// measure a timeout.
+    pub clock_wrong_at: BTreeMap<ClientId, Instant>,
     /// All operations, by id. Clones share them.
     ops: Vec<Arc<Op>>,
     by_topic: BTreeMap<Topic, Vec<usize>>,

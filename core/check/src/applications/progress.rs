@@ -40,7 +40,7 @@ fn is_expected(op: &Op, is_calm: bool) -> bool {
     }
 }
 
-fn judge_reply(op: &Op, is_calm: bool) -> CheckResult {
+fn judge_reply(history: &History, op: &Op, is_calm: bool) -> CheckResult {
     if !op.error.is_empty() && !is_expected(op, is_calm) {
         return Err(format!("{op} gets {}", op.error));
     }
@@ -67,7 +67,8 @@ fn judge_reply(op: &Op, is_calm: bool) -> CheckResult {
         // A server's clock may be fast, so demand only 98% of the timeout, in microseconds. A
         // timeout of 0 never ends.
         let earliest = op.sent.time + Duration((seconds * 980_000.0) as u64);
-        if seconds == 0.0 || op.ended_at() < Some(earliest) {
+        let is_clock_right = history.clock_wrong_at.get(&op.client) < Some(&op.sent.time);
+        if seconds == 0.0 || (is_clock_right && op.ended_at() < Some(earliest)) {
             return Err(format!("{op} gets nil before its timeout"));
         }
     }
@@ -79,7 +80,7 @@ pub(super) fn judge(history: &History, history_event: &HistoryEvent, is_calm: bo
         HistoryEvent::Unasked(ref reply) => {
             Err(format!("a client gets {reply:?}, and has asked nothing"))
         }
-        HistoryEvent::Ended(op) => judge_reply(&history[op], is_calm),
+        HistoryEvent::Ended(op) => judge_reply(history, &history[op], is_calm),
         HistoryEvent::Closed {
             by: ClosedBy::Server,
             unanswered: Some(op),

@@ -1,5 +1,5 @@
-//! Old disks under a majority, and servers whose settings differ: what release 0.8.0 got wrong, and
-//! what servers do now.
+//! Old disks under a majority, and servers whose settings differ: what earlier releases got wrong,
+//! and what servers do now.
 
 use super::run::{CheckedRun, Verdict};
 use flotilla_replica::StopError;
@@ -211,6 +211,47 @@ fn a_lease_is_safe_with_settings_that_differ_from_level_9_on() {
         assert!(former.contains("n1 has a lease"), "{edits}: {former}");
         assert_eq!(failure(mixed, RunMode::MixedSettings), "", "{edits}");
     }
+}
+
+#[test]
+fn a_lease_ends_with_the_voter_that_promised_it_at_every_level_with_promises() {
+    let long_timeouts =
+        edit("0s", 1, "election_timeout", "2s") + &edit("0s", 2, "election_timeout", "2s");
+    let replaced = String::from("{ at = '6s', do = 'add_server', replaces = 2 },");
+    let wiped = edit("6s", 2, "election_timeout", "150ms")
+        + "{ at = '6s', do = 'crash', node = 2 },
+        { at = '6s', do = 'wipe_disk', node = 2 },
+        { at = '6s', do = 'restart', node = 2 },";
+
+    for change in [replaced, wiped] {
+        let actions = format!(
+            "{long_timeouts}{change}{{ at = '1s', do = 'transfer_leadership', to = 1 }},
+            {{ at = '6600ms', do = 'isolate', node = 1 }}, {{ at = '9s', do = 'heal' }}"
+        );
+        let failure_in = |release, level| {
+            let mut scenario = scenario(3, "", &actions);
+            scenario.release = release;
+            scenario.server.level = level;
+            failure(scenario, RunMode::Swarm)
+        };
+
+        let former = failure_in(Release::V0_9, Level::NINE);
+        assert!(former.contains("n1 has a lease"), "{change}: {former}");
+        for level in [Level::NINE, Level::NEWEST] {
+            assert_eq!(failure_in(Release::NEWEST, level), "", "{change}");
+        }
+    }
+}
+
+#[test]
+fn promises_count_under_an_injected_bug() {
+    let actions = edit("0s", 1, "election_timeout", "1s") + N1_IS_CUT_OFF;
+    let mut mixed = scenario(3, "mutants = ['watch-is-blind']", &actions);
+    mixed.server.level = Level::NINE;
+    assert_eq!(failure(mixed.clone(), RunMode::Swarm), "");
+
+    mixed.release = Release::V0_9;
+    assert!(failure(mixed, RunMode::Swarm).contains("n1 has a lease"));
 }
 
 #[test]

@@ -88,7 +88,7 @@ impl CheckedRun {
     /// The run of a mode and a seed, with injected bugs.
     #[must_use]
     pub fn in_mode(mode: RunMode, seed: u64, mutants: Mutants) -> CheckedRun {
-        CheckedRun::at_level(mode, seed, RunMode::level_of(seed), mutants)
+        CheckedRun::at_level(mode, seed, mode.level_of(seed), mutants)
     }
 
     /// See [`FaultyRun::at_level`].
@@ -117,7 +117,10 @@ impl CheckedRun {
         CheckedRun::of(run, mode, last.unwrap_or(Instant::ZERO))
     }
 
-    fn faulty(run: FaultyRun, mode: RunMode) -> CheckedRun {
+    /// Checks a run that was drawn in `mode`, and has not begun.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn faulty(run: FaultyRun, mode: RunMode) -> CheckedRun {
         let ends = run.ends();
         CheckedRun::of(Run::FaultyRun(Box::new(run)), Some(mode), ends)
     }
@@ -300,17 +303,15 @@ impl CheckedRun {
     fn slow_checks(&mut self, step: &Step) -> Option<(&'static str, String)> {
         let world = self.run.world();
         let checker = &self.checker;
-        if let Some(applications) = &mut self.applications
-            && let Err(wrong) = applications.observe(step.time, step.traffic(), |client| {
-                applications::is_served(world, client)
-            })
-        {
-            return Some(wrong);
-        }
-        if let Some(applications) = &mut self.applications
-            && let Some(wrong) = applications.discovery.observe(world, step)
-        {
-            return Some(("Discovery", wrong));
+        if let Some(applications) = &mut self.applications {
+            applications.observe_servers(world, step);
+            let is_served = |client| applications::is_served(world, client);
+            if let Err(wrong) = applications.observe(step.time, step.traffic(), is_served) {
+                return Some(wrong);
+            }
+            if let Some(wrong) = applications.discovery.observe(world, step) {
+                return Some(("Discovery", wrong));
+            }
         }
 
         let is_survivable = self.mode.is_none_or(RunMode::is_survivable);

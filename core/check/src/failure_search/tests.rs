@@ -66,6 +66,10 @@ fn every_mode_begins_at_the_newest_level_or_rises_to_it_for_most_seeds() {
             .iter()
             .filter(|level| **level == Level::NEWEST)
             .count();
+        if mode == RunMode::Swarm {
+            assert_eq!(newest, seeds);
+            continue;
+        }
         assert!(
             newest == seeds / 3 * 2 || mode == RunMode::Upgrade,
             "{mode:?}: {newest}"

@@ -1,7 +1,7 @@
 //! Checks that a server stays within its limits in memory and on disk.
 
 use flotilla_cache::Cache;
-use flotilla_raft::Role;
+use flotilla_raft::{ProgressState, Role};
 use flotilla_replica::Replica;
 use flotilla_replica::internal::Event;
 use flotilla_sim::{SimDisk, World};
@@ -61,13 +61,18 @@ impl Bounds {
     }
 }
 
-/// Returns the match index of a leader's slowest follower.
+/// Returns the match index of a leader's slowest follower. One that is getting a snapshot counts as
+/// having nothing, even if a late acknowledgement says otherwise, because the transfer goes on
+/// until it answers.
 fn lowest_match(replica: &Replica) -> Option<Index> {
     match replica.raft().role() {
         Role::Leader(leader) => leader
             .progress
             .iter()
-            .map(|progress| progress.matched)
+            .map(|progress| match progress.state {
+                ProgressState::Snapshot(_) => Index::ZERO,
+                ProgressState::Probe { .. } | ProgressState::Replicate { .. } => progress.matched,
+            })
             .min(),
         _ => None,
     }

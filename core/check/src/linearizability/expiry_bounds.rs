@@ -104,7 +104,8 @@ impl ExpiryBounds {
             }
             SimEventKind::Client(ClientEvent::Invoked(operation)) => {
                 self.count(operation);
-                self.environment.resolution = world.current_scenario().server.log_time.resolution;
+                let resolution = world.largest(|config| config.log_time.resolution);
+                self.environment.resolution = self.environment.resolution.max(resolution);
 
                 let replicas = world.nodes().iter().filter_map(|node| node.replica());
                 let capacity = replicas.map(|replica| replica.cache().capacity()).min();

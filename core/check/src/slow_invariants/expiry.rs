@@ -154,8 +154,7 @@ impl Expiry {
     /// Returns how far log time may be from true time. With a wrong clock of its own, a leader
     /// knows the time only within a round trip.
     fn tolerance(&self, world: &World) -> Duration {
-        let config = &world.current_scenario().server;
-        let exact = config.log_time.resolution + PRECISION;
+        let exact = world.largest(|config| config.log_time.resolution) + PRECISION;
         if self.ahead.is_empty() && self.behind.is_empty() {
             return exact;
         }
@@ -166,19 +165,12 @@ impl Expiry {
 /// How late the time is that a server knows from another one: a round trip, and the drift since
 /// then.
 fn reading_error(world: &World) -> Duration {
-    largest(world, |config| config.election_timeout_max) + drift(world)
+    world.longest_election_timeout() + drift(world)
 }
 
 /// How far an estimate falls behind while its reading lasts, if the two clocks drift in opposite
 /// directions.
 fn drift(world: &World) -> Duration {
-    let ppm = largest(world, |config| config.clock_drift_ppm);
+    let ppm = world.largest(|config| config.raft.clock_drift_ppm);
     Duration(READING_LIFETIME.0 * 2 * ppm / 1_000_000)
-}
-
-/// Returns the largest value of a setting, among the scenario and the running servers.
-fn largest<T: Ord>(world: &World, setting: impl Fn(&flotilla_raft::Config) -> T) -> T {
-    let running = world.nodes().iter().filter_map(|node| node.replica());
-    let own = running.map(|replica| setting(&replica.config().raft));
-    own.fold(setting(&world.current_scenario().server.raft), T::max)
 }

@@ -109,13 +109,14 @@ impl RejoinChecker {
     /// leader's log. A server may lack a few entries, or those that are still on their way.
     fn lacks_entries(&self, world: &World, address: Address, last: Index) -> Option<String> {
         let node = address.node;
-        let config = &world.current_scenario().server.raft;
+        let promotion_lag = world.largest(|config| config.raft.promotion_lag);
+        let heartbeat = world.largest(|config| config.raft.heartbeat_interval);
         let raft = world.member(node)?.raft();
         let stored = raft.log().last().index;
         let (_, appended) = self.appended.range(stored.next()..).next()?;
         let slowest = self.slowest.get(&node).copied().unwrap_or_default();
-        let round_trip = slowest + slowest + config.heartbeat_interval;
-        let is_behind = last.since(stored) > config.promotion_lag
+        let round_trip = slowest + slowest + heartbeat;
+        let is_behind = last.since(stored) > promotion_lag
             && world.now().since(*appended).0 > ROUND_TRIPS * round_trip.0;
         if raft.incarnation() == address.incarnation && is_behind {
             return Some(format!(

@@ -21,30 +21,10 @@ pub(super) struct Drawn {
 
 pub(super) fn draw(mode: RunMode, seed: u64, level: Level, rng: &mut Rng) -> Drawn {
     let mut kinds = kinds(mode, rng);
-    let has = |kind| kinds.contains(&kind);
     let changes_members = kinds.iter().any(|kind| kind.changes_members());
-    let nodes = pick(rng, &[1, 3, 3, 3, 3, 5, 5, 5, 4, 7]).unwrap_or(3);
-    let nodes: u32 = match mode {
-        RunMode::Calm => 3,
-        RunMode::Shipped | RunMode::ShippedCalm if nodes != 1 && nodes != 4 => 3,
-        _ => nodes,
-    };
-    let non_voters = if changes_members {
-        rng.below(3) as u32
-    } else {
-        0
-    };
-    let voters = nodes.saturating_sub(non_voters).max(1);
-
-    let mut scenario = Scenario::new(format!("{} {seed}", mode.name()), seed, nodes);
-    scenario.about = format!("{}. Drawn from the seed.", mode.description());
-    scenario.voters = (voters < nodes).then_some(voters);
-    scenario.bootstrap = seed.is_multiple_of(2);
-    scenario.end = super::FAULTS_BEGIN + super::FAULTS_LAST + super::IDLE_WITHIN;
-    if seed % 5 < 2 {
-        // These runs read too few keys to fill the usual buffer, and would never flush it.
-        scenario.server.digest.keys_waiting = 2;
-    }
+    let mut scenario = servers(mode, seed, &kinds, rng);
+    let nodes = scenario.nodes;
+    let voters = scenario.voters.unwrap_or(nodes);
 
     if mode.is_shipped() {
         scenario.expect.leader = true;
@@ -62,7 +42,8 @@ pub(super) fn draw(mode: RunMode, seed: u64, level: Level, rng: &mut Rng) -> Dra
 
     // No server stays down in runs with failed syncs, which may cost another one its vote for a
     // while, or with changing members. The rest might be no majority.
-    let tolerates_one_down = voters > 2 && !changes_members && !has(FaultKind::FailSyncs);
+    let tolerates_one_down =
+        voters > 2 && !changes_members && !kinds.contains(&FaultKind::FailSyncs);
     let ends_with_one_down =
         tolerates_one_down && mode.is_survivable() && !kinds.is_empty() && rng.chance(700_000);
     scenario.expect = Expect {
@@ -83,17 +64,13 @@ pub(super) fn draw(mode: RunMode, seed: u64, level: Level, rng: &mut Rng) -> Dra
         scenario.server.alerts.disk_percent = 5;
     }
 
-    // Leases are not safe if a clock jumps unnoticed. A server that is paused may miss any jump.
-    let misses_jumps = has(FaultKind::Pause) || has(FaultKind::SlowServer);
-    let jumps = has(FaultKind::Jump) || has(FaultKind::JumpDuringRead);
-    let has_unnoticed_jumps = has(FaultKind::SmallJump) || (jumps && misses_jumps);
-    let lease_reads = !has_unnoticed_jumps;
+    let lease_reads = !has_unnoticed_jumps(&kinds);
     if mode != RunMode::Calm && rng.chance(500_000) {
         scenario.actions = set_clocks(nodes, rng).collect();
     }
 
     hosts(mode, level, &mut scenario, rng);
-    let workloads = workloads(&scenario, lease_reads, rng);
+    let workloads = workloads(&scenario, lease_reads, super::FAULTS_LAST, rng);
     scenario.actions.extend(workloads);
     let victims = victims(mode, &kinds, voters, rng);
 
@@ -113,9 +90,45 @@ pub(super) fn draw(mode: RunMode, seed: u64, level: Level, rng: &mut Rng) -> Dra
     }
 }
 
+/// Draws the number of servers and of voters, and returns a scenario without actions.
+pub(super) fn servers(mode: RunMode, seed: u64, kinds: &[FaultKind], rng: &mut Rng) -> Scenario {
+    let nodes = pick(rng, &[1, 3, 3, 3, 3, 5, 5, 5, 4, 7]).unwrap_or(3);
+    let nodes: u32 = match mode {
+        RunMode::Calm => 3,
+        RunMode::Shipped | RunMode::ShippedCalm if nodes != 1 && nodes != 4 => 3,
+        _ => nodes,
+    };
+    let non_voters = if kinds.iter().any(|kind| kind.changes_members()) {
+        rng.below(3) as u32
+    } else {
+        0
+    };
+    let voters = nodes.saturating_sub(non_voters).max(1);
+
+    let mut scenario = Scenario::new(format!("{} {seed}", mode.name()), seed, nodes);
+    scenario.about = format!("{}. Drawn from the seed.", mode.description());
+    scenario.voters = (voters < nodes).then_some(voters);
+    scenario.bootstrap = seed.is_multiple_of(2);
+    scenario.end = super::FAULTS_BEGIN + super::FAULTS_LAST + super::IDLE_WITHIN;
+    if seed % 5 < 2 {
+        // These runs read too few keys to fill the usual buffer, and would never flush it.
+        scenario.server.digest.keys_waiting = 2;
+    }
+    scenario
+}
+
+/// Tells whether a clock may jump unnoticed, which leases don't survive. A server that is paused
+/// may miss any jump.
+pub(super) fn has_unnoticed_jumps(kinds: &[FaultKind]) -> bool {
+    let has = |kind| kinds.contains(&kind);
+    let misses_jumps = has(FaultKind::Pause) || has(FaultKind::SlowServer);
+    let jumps = has(FaultKind::Jump) || has(FaultKind::JumpDuringRead);
+    has(FaultKind::SmallJump) || (jumps && misses_jumps)
+}
+
 /// Draws the level, and the ways in which real servers differ from those that the playground starts
 /// with.
-fn hosts(mode: RunMode, level: Level, scenario: &mut Scenario, rng: &mut Rng) {
+pub(super) fn hosts(mode: RunMode, level: Level, scenario: &mut Scenario, rng: &mut Rng) {
     if mode == RunMode::Upgrade {
         let levels = if level > Level::TWO {
             Vec::from_iter((1..=level.number()).filter_map(Level::new))
@@ -221,16 +234,23 @@ fn victims(mode: RunMode, kinds: &[FaultKind], voters: u32, rng: &mut Rng) -> Ve
     if !damaged {
         return Vec::new();
     }
-    let max = match mode {
+    let count = match mode {
         RunMode::DisksBeyond => voters,
         _ => (voters - 1) / 2,
     };
-    let first = rng.below(u64::from(voters)) as u32;
-    (0..max).map(|n| NodeId(1 + (first + n) % voters)).collect()
+    some_servers(count, voters, rng)
+}
+
+/// Draws `count` of the first `servers`.
+pub(super) fn some_servers(count: u32, servers: u32, rng: &mut Rng) -> Vec<NodeId> {
+    let first = rng.below(u64::from(servers)) as u32;
+    (0..count)
+        .map(|n| NodeId(1 + (first + n) % servers))
+        .collect()
 }
 
 /// Draws the settings, with limits so small that a short run reaches them.
-fn settings(mode: RunMode, kinds: &[FaultKind], scenario: &mut Scenario, rng: &mut Rng) {
+pub(super) fn settings(mode: RunMode, kinds: &[FaultKind], scenario: &mut Scenario, rng: &mut Rng) {
     let has = |kind| kinds.contains(&kind);
     scenario.clients.count = rng.between(1, 4) as u32;
     scenario.clients.window = pick(rng, &[1, 1, 2, 4]).unwrap_or(1);
@@ -319,7 +339,7 @@ fn settings(mode: RunMode, kinds: &[FaultKind], scenario: &mut Scenario, rng: &m
     }
     if matches!(
         mode,
-        RunMode::FlakyNetwork | RunMode::Storm | RunMode::Upgrade
+        RunMode::FlakyNetwork | RunMode::Storm | RunMode::Upgrade | RunMode::Swarm
     ) {
         network.loss_ppm = pick(rng, &[0, 0, 5_000, 60_000]).unwrap_or(0);
         network.duplication_ppm = pick(rng, &[0, 0, 5_000, 60_000]).unwrap_or(0);
@@ -398,7 +418,7 @@ fn sessions(kinds: &[FaultKind], scenario: &mut Scenario, rng: &mut Rng) {
 }
 
 /// Sets each clock forward by a random time, because real clocks don't start together.
-fn set_clocks(nodes: u32, rng: &mut Rng) -> impl Iterator<Item = TimedAction> {
+pub(super) fn set_clocks(nodes: u32, rng: &mut Rng) -> impl Iterator<Item = TimedAction> {
     (1..=nodes).map(|node| TimedAction {
         at: Instant::ZERO,
         action: Action::JumpClock {
@@ -411,8 +431,13 @@ fn set_clocks(nodes: u32, rng: &mut Rng) -> impl Iterator<Item = TimedAction> {
 
 /// Draws each client's workload. Together they use about half of the cluster's capacity, so the
 /// queues are empty soon after the last fault.
-fn workloads(scenario: &Scenario, lease_reads: bool, rng: &mut Rng) -> Vec<TimedAction> {
-    let duration = super::FAULTS_LAST + Duration::millis(500);
+pub(super) fn workloads(
+    scenario: &Scenario,
+    lease_reads: bool,
+    faults_last: Duration,
+    rng: &mut Rng,
+) -> Vec<TimedAction> {
+    let duration = faults_last + Duration::millis(500);
     let distributions = [Distribution::Uniform, Distribution::Zipf];
     let paths = [
         ReadPath::Quorum,

@@ -1,8 +1,8 @@
 //! The actions of each kind of fault, and the actions that undo it.
 
 use super::mode::FaultKind;
+use super::operators;
 use super::{in_flight, pick, random_subset, requests, restarts, sometimes, targeted_faults};
-use super::{operators, own_settings};
 use crate::client::Client;
 use crate::model_service::ServiceMode;
 use crate::node::Node;
@@ -258,7 +258,7 @@ pub(super) fn draw(
         FaultKind::Transfer => without_undo(Action::TransferLeadership {
             to: sometimes(pick(rng, &servers), 700_000, rng),
         }),
-        FaultKind::Membership => without_undo(change_members(servers, rng)),
+        FaultKind::Membership => without_undo(change_members(servers, victims, rng)),
         FaultKind::IsolateDuringChange => {
             let node = targeted_faults::changing_leader(world)?;
             with_undo(Action::Isolate { node }, Action::Heal {})
@@ -307,7 +307,9 @@ pub(super) fn draw(
             let slow = |factor| Action::SlowServer { node, factor };
             with_undo(slow(factor), slow(1))
         }
-        FaultKind::RaiseLevel => unreachable!("the nemesis draws it, because it knows the level"),
+        FaultKind::RaiseLevel | FaultKind::Reconfigure => {
+            unreachable!("the nemesis draws it, because it knows the level and the settings")
+        }
         FaultKind::WrongCalendar
         | FaultKind::AllCalendarsAhead
         | FaultKind::SetSetting
@@ -316,7 +318,6 @@ pub(super) fn draw(
         | FaultKind::InitAgain
         | FaultKind::OldCopy
         | FaultKind::OldVolumes => operators::draw(kind, world, rng),
-        FaultKind::Reconfigure => own_settings::reconfigure(world, rng),
         FaultKind::LateSnapshot => {
             // The original arrives late, and its copy on time.
             let (_, message) = targeted_faults::last_piece(world)?;
@@ -387,12 +388,7 @@ pub(super) fn without_undo(action: Action) -> Option<Fault> {
 
 /// Draws a clock jump that is longer than any timer, so that the server notices it.
 fn noticed_jump(world: &World, node: NodeId, rng: &mut Rng) -> Action {
-    let least = 2 * world
-        .current_scenario()
-        .server
-        .raft
-        .election_timeout_max
-        .as_micros();
+    let least = 2 * world.longest_election_timeout().as_micros();
     let by = Duration::micros(least + rng.below(2_000_000));
     jump(world, node, by, rng)
 }
@@ -412,11 +408,22 @@ fn jump(world: &World, node: NodeId, by: Duration, rng: &mut Rng) -> Action {
     }
 }
 
-fn change_members(servers: Vec<NodeId>, rng: &mut Rng) -> Action {
+/// Draws new members. The `victims` stay a minority of the voters, because they may lose their data
+/// at any time.
+fn change_members(servers: Vec<NodeId>, victims: &[NodeId], rng: &mut Rng) -> Action {
     let mut voters = random_subset(servers.iter().copied(), 650_000, rng);
-    if voters.is_empty() {
-        voters.extend(pick(rng, &servers));
+    for victim in victims {
+        let lost = voters.iter().filter(|node| victims.contains(node)).count();
+        if 2 * lost >= voters.len() {
+            voters.retain(|node| node != victim);
+        }
     }
+    if voters.is_empty() {
+        let mut reliable = servers.clone();
+        reliable.retain(|node| !victims.contains(node));
+        voters.extend(pick(rng, &reliable));
+    }
+
     let rest: Vec<NodeId> = servers
         .into_iter()
         .filter(|id| !voters.contains(id))

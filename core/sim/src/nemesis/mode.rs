@@ -1,10 +1,11 @@
 //! The modes of the nemesis (the injector of random faults), and the faults of each.
 
 use flotilla_types::{Level, open};
+use strum::VariantArray;
 
 open! {
     /// A fault that the nemesis can inject.
-    #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+    #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, VariantArray)]
     pub enum FaultKind {
         Crash,
         CrashLeader,
@@ -243,6 +244,8 @@ pub enum RunMode {
     HalfBroken,
     /// Each server has its own timeouts and limits, and changes them at restarts.
     MixedSettings,
+    /// Faults, settings and workloads are drawn independently, from all that are declared.
+    Swarm,
 }
 
 impl RunMode {
@@ -265,6 +268,7 @@ impl RunMode {
         RunMode::Overload,
         RunMode::HalfBroken,
         RunMode::MixedSettings,
+        RunMode::Swarm,
     ];
 
     #[must_use]
@@ -288,6 +292,7 @@ impl RunMode {
             RunMode::Overload => "overload",
             RunMode::HalfBroken => "half-broken",
             RunMode::MixedSettings => "mixed-settings",
+            RunMode::Swarm => "swarm",
         }
     }
 
@@ -342,6 +347,9 @@ impl RunMode {
             RunMode::MixedSettings => {
                 "Each server has its own timeouts and limits, and changes them at restarts"
             }
+            RunMode::Swarm => {
+                "Any faults that Raft tolerates combine with any mixture of settings, typed clients and Redis applications"
+            }
         }
     }
 
@@ -375,13 +383,13 @@ impl RunMode {
     }
 
     /// Returns the highest level of the runs with this seed. Two of three seeds have the newest,
-    /// and the others have the levels from 2 on in turn.
+    /// and the others have the levels from 2 on in turn. `Swarm` always has the newest.
     #[doc(hidden)]
     #[must_use]
-    pub fn level_of(seed: u64) -> Level {
+    pub fn level_of(self, seed: u64) -> Level {
         let older = Vec::from_iter((2..Level::NEWEST.number()).filter_map(Level::new));
         match seed % 3 {
-            2 => older[(seed / 3 % older.len() as u64) as usize],
+            2 if self != RunMode::Swarm => older[(seed / 3 % older.len() as u64) as usize],
             _ => Level::NEWEST,
         }
     }
@@ -398,6 +406,8 @@ impl RunMode {
             | RunMode::Safeguards
             | RunMode::Overload
             | RunMode::HalfBroken => &[],
+            // `swarm.rs` has the few that it leaves out.
+            RunMode::Swarm => FaultKind::VARIANTS,
             RunMode::Shipped => &[
                 F::Crash,
                 F::CrashLeader,

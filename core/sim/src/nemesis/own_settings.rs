@@ -1,39 +1,59 @@
 //! Draws the settings that each server has for itself, so that a cluster runs with a mixture.
 
 use super::faults::Fault;
-use super::{pick, random_subset};
+use super::{pick, random_subset, swarm};
 use crate::scenario::{Action, Scenario, TimedAction};
 use crate::{Node, World};
 use flotilla_types::{Instant, Level, NodeId, Rng};
 
-/// Gives each server its own settings for its first start.
-pub(super) fn at_start(scenario: &mut Scenario, rng: &mut Rng) {
-    let servers = (1..=scenario.nodes).map(NodeId);
-    let edits = Vec::from_iter(servers.flat_map(|node| edits(scenario, node, rng)));
-    let timed = |action| TimedAction {
-        at: Instant::ZERO,
-        action,
-    };
-    scenario.actions.splice(0..0, edits.into_iter().map(timed));
+/// Which of a server's own settings a run varies.
+#[derive(Clone, Copy, Debug)]
+pub(super) enum Mixture {
+    /// A chosen few, with timeouts up to four times apart.
+    Few,
+    /// All that are declared.
+    All(swarm::Spread),
 }
 
-/// Restarts a running server with other settings. Half of the time it is back at once, while its
-/// leader still counts on its earlier run.
-pub(super) fn reconfigure(world: &World, rng: &mut Rng) -> Option<Fault> {
-    let running = world.nodes().iter().filter(|node| node.replica().is_some());
-    let node = pick(rng, &Vec::from_iter(running.map(Node::id)))?;
-
-    let mut actions = edits(world.current_scenario(), node, rng);
-    actions.push(Action::crash(node));
-    let mut undo = vec![Action::Restart { node }];
-    if rng.chance(500_000) {
-        actions.append(&mut undo);
+impl Mixture {
+    /// Gives each server its own settings for its first start.
+    pub(super) fn at_start(self, scenario: &mut Scenario, rng: &mut Rng) {
+        let servers = (1..=scenario.nodes).map(NodeId);
+        let edits = Vec::from_iter(servers.flat_map(|node| self.edits(scenario, node, rng)));
+        let timed = |action| TimedAction {
+            at: Instant::ZERO,
+            action,
+        };
+        scenario.actions.splice(0..0, edits.into_iter().map(timed));
     }
-    Some(Fault { actions, undo })
+
+    /// Restarts a running server with other settings. Half of the time it is back at once, while
+    /// its leader still counts on its earlier run.
+    pub(super) fn reconfigure(self, world: &World, rng: &mut Rng) -> Option<Fault> {
+        let running = world.nodes().iter().filter(|node| node.replica().is_some());
+        let node = pick(rng, &Vec::from_iter(running.map(Node::id)))?;
+
+        let mut actions = self.edits(world.current_scenario(), node, rng);
+        actions.push(Action::crash(node));
+        let mut undo = vec![Action::Restart { node }];
+        if rng.chance(500_000) {
+            actions.append(&mut undo);
+        }
+        Some(Fault { actions, undo })
+    }
+
+    fn edits(self, scenario: &Scenario, node: NodeId, rng: &mut Rng) -> Vec<Action> {
+        let values = match self {
+            Mixture::Few => few_values(scenario, rng),
+            Mixture::All(spread) => spread.values(&scenario.server, rng),
+        };
+        let edit = |(name, value)| Action::EditSetting { node, name, value };
+        values.into_iter().map(edit).collect()
+    }
 }
 
 /// Draws new values for about half of a server's settings.
-fn edits(scenario: &Scenario, node: NodeId, rng: &mut Rng) -> Vec<Action> {
+fn few_values(scenario: &Scenario, rng: &mut Rng) -> Vec<(String, String)> {
     let mut values = vec![
         ("raft.append_entries", number(4 << rng.below(7))),
         ("raft.apply_bytes", number(64 << rng.below(12))),
@@ -47,7 +67,7 @@ fn edits(scenario: &Scenario, node: NodeId, rng: &mut Rng) -> Vec<Action> {
 
     // Without promises, leases need these to be equal. No value is below the scenario's, to which
     // the nemesis fits the network and the clocks.
-    if scenario.server.level >= Level::NINE && !scenario.mutants.has_bugs() {
+    if scenario.server.level >= Level::NINE {
         let raft = &scenario.server.raft;
         let timeout = raft.election_timeout_min.times(1 << rng.below(3));
         let drift = raft.clock_drift_ppm + rng.below(3) * 50_000;
@@ -61,12 +81,8 @@ fn edits(scenario: &Scenario, node: NodeId, rng: &mut Rng) -> Vec<Action> {
         ]);
     }
 
-    let edit = |(name, value): (&str, String)| Action::EditSetting {
-        node,
-        name: name.into(),
-        value,
-    };
-    random_subset(values.into_iter().map(edit), 600_000, rng)
+    let values = values.into_iter().map(|(name, value)| (name.into(), value));
+    random_subset(values, 600_000, rng)
 }
 
 fn number(value: u64) -> String {

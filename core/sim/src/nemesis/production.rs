@@ -1,5 +1,5 @@
 //! Draws a random run whose servers have the real server's settings, and whose clients run Redis
-//! applications. Client n connects to server n.
+//! applications. Each server has one such client.
 
 use super::mode::{FaultKind, RunMode};
 use super::pick;
@@ -12,11 +12,22 @@ use flotilla_client::ConnectionsConfig;
 use flotilla_replica::{CacheOverrides, ClientId, Config};
 use flotilla_types::{Duration, Instant, Level, NodeId, Rng};
 
-/// How long applications run. The last reads come after all faults are undone.
-const APPLICATIONS_LAST: Duration = Duration(super::FAULTS_LAST.0 + 1_200_000);
-/// How long `wakeups` runs: long enough for a check to tell a missed wakeup from a late one.
-const WAKEUPS_LAST: Duration = Duration::secs(25);
+/// How much longer applications run than faults last, so that their last reads come after all
+/// faults are undone.
+const AFTER_FAULTS: Duration = Duration::millis(1_200);
+/// The same for `wakeups`: long enough for a check to tell a missed wakeup from a late one.
+const WAKEUPS_AFTER_FAULTS: Duration = Duration::secs(15);
 const APPLICATIONS_BEGIN: Instant = Instant(300_000);
+
+/// How the applications of a run use the cluster.
+pub(super) struct Usage {
+    pub(super) path: ReadPath,
+    /// The number of clients that run no applications. They come first.
+    pub(super) other_clients: u32,
+    pub(super) faults_last: Duration,
+    /// A factor for the pauses between pipelines.
+    pub(super) slowness: u64,
+}
 
 pub(super) fn as_real_servers(level: Level, scenario: &mut Scenario) {
     scenario.server = Config::for_servers();
@@ -138,31 +149,54 @@ pub(super) fn applications(
         .chain(notifies.then_some(Application::Notifications))
         .chain(tracks.then_some(Application::LocalCache));
 
+    let usage = Usage {
+        path,
+        other_clients: 0,
+        faults_last: super::FAULTS_LAST,
+        slowness: 1,
+    };
+    let mut actions = start(mode, &Vec::from_iter(drawn), &usage, scenario, rng);
+    if mode == RunMode::Shipped && rng.chance(800_000) {
+        actions.extend(absence(scenario, rng));
+    }
+    actions.sort_by_key(|timed| timed.at);
+    actions
+}
+
+/// Returns the actions that start these applications on every server.
+pub(super) fn start(
+    mode: RunMode,
+    applications: &[Application],
+    usage: &Usage,
+    scenario: &Scenario,
+    rng: &mut Rng,
+) -> Vec<TimedAction> {
     let burst = rng
         .chance(500_000)
         .then(|| Duration::millis(rng.between(300, 1_600)));
     // Few faults last as long as the usual timeout, so half of the faulty runs get a short one.
-    let timeout = if mode == RunMode::Shipped && rng.chance(500_000) {
+    let timeout = if mode != RunMode::ShippedCalm && rng.chance(500_000) {
         Duration::millis(rng.between(100, 1_500))
     } else {
         ConnectionsConfig::REQUEST_TIMEOUT
     };
 
     let mut actions = Vec::new();
-    for application in Vec::from_iter(drawn) {
+    for &application in applications {
         let pause = Duration::millis(u64::from(scenario.nodes) * rng.between(20, 80));
+        let pause = pause.times(usage.slowness);
         let loaded = NodeId(rng.between(1, scenario.nodes.into()) as u32);
         for node in (1..=scenario.nodes).map(NodeId) {
             let mut at = APPLICATIONS_BEGIN;
-            let mut duration = APPLICATIONS_LAST;
+            let mut duration = usage.faults_last + AFTER_FAULTS;
             let mut run = |connections, at, duration| {
                 let action = Action::RunApplication {
-                    client: ClientId(node.0),
+                    client: ClientId(usage.other_clients + node.0),
                     application,
                     duration,
                     connections,
                     node: Some(node),
-                    path,
+                    path: usage.path,
                     timeout,
                     pause,
                     burst,
@@ -181,7 +215,9 @@ pub(super) fn applications(
                 }
                 Application::CacheAside => run(1, at, duration),
                 Application::Workers => run(1 + u32::from(node == loaded), at, duration),
-                Application::Wakeups => run(1 + WAITERS, at, WAKEUPS_LAST),
+                Application::Wakeups => {
+                    run(1 + WAITERS, at, usage.faults_last + WAKEUPS_AFTER_FAULTS)
+                }
                 Application::Jobs | Application::Lists | Application::Messages => {
                     run(rng.between(2, 5) as u32, at, duration)
                 }
@@ -189,11 +225,6 @@ pub(super) fn applications(
             }
         }
     }
-
-    if mode == RunMode::Shipped && rng.chance(800_000) {
-        actions.extend(absence(scenario, rng));
-    }
-    actions.sort_by_key(|timed| timed.at);
     actions
 }
 

@@ -19,15 +19,21 @@ const EXPIRING: u64 = 10;
 pub(super) const SMALL_RESULT: u64 = 64 << 10;
 
 pub(super) fn draw(world: &World, lease_reads: bool, rng: &mut Rng) -> Action {
-    let clients: Vec<ClientId> = world.clients().iter().map(Client::id).collect();
+    let clients = Vec::from_iter(typed_clients(world).map(Client::id));
     let client = pick(rng, &clients).unwrap_or(ClientId(1));
     operation(world, lease_reads, rng).asked_by(client)
 }
 
-/// Returns a final write for each client. It must succeed, because all faults are over.
-pub(super) fn last_writes(world: &World) -> impl Iterator<Item = Action> + '_ {
+/// Returns the clients that run no Redis applications.
+pub(super) fn typed_clients(world: &World) -> impl Iterator<Item = &Client> {
     let clients = world.clients().iter();
-    clients.map(|client| {
+    clients.filter(|client| !world.has_connected(client.id()))
+}
+
+/// Returns a final write for each typed client. It must succeed, because all faults are over.
+/// Applications have last reads of their own.
+pub(super) fn last_writes(world: &World) -> impl Iterator<Item = Action> + '_ {
+    typed_clients(world).map(|client| {
         let write = Operation::Put {
             key: "last".into(),
             value: client.id().to_string(),
@@ -38,7 +44,7 @@ pub(super) fn last_writes(world: &World) -> impl Iterator<Item = Action> + '_ {
 }
 
 pub(super) fn client_without_queue(world: &World, rng: &mut Rng) -> Option<ClientId> {
-    let idle = world.clients().iter().filter(|client| client.queued() == 0);
+    let idle = typed_clients(world).filter(|client| client.queued() == 0);
     pick(rng, &idle.map(Client::id).collect::<Vec<_>>())
 }
 
@@ -133,7 +139,7 @@ fn operation(world: &World, lease_reads: bool, rng: &mut Rng) -> Operation {
             path,
         },
         11 => Operation::List {
-            prefix: pick(rng, &["n", "k", ""]).unwrap_or_default().into(),
+            prefix: listed_prefix(world, rng).into(),
             after: rng.chance(300_000).then(|| text_key(rng)),
             limit: pick(rng, &[1, 3, 10]).unwrap_or(10),
             node,
@@ -145,6 +151,13 @@ fn operation(world: &World, lease_reads: bool, rng: &mut Rng) -> Operation {
             path,
         },
     }
+}
+
+/// Draws the prefix of the keys to list. It never covers the keys of applications.
+fn listed_prefix(world: &World, rng: &mut Rng) -> &'static str {
+    let prefix = pick(rng, &["n", "k", ""]).unwrap_or_default();
+    let has_applications = typed_clients(world).count() < world.clients().len();
+    if has_applications { "k" } else { prefix }
 }
 
 /// Draws a batch that expects a key's current version, as a transaction after WATCH does.
@@ -188,6 +201,7 @@ pub(super) fn write_to_expired(world: &World, rng: &mut Rng) -> Option<Action> {
 
     let entries = cache.iter();
     let expired = entries.filter(|(_, cached)| cached.is_expired(cache.time()));
+    let expired = expired.filter(|(_, cached)| is_typed_key(cached.key()));
     let (_, cached) = expired.max_by_key(|(entry, cached)| (cached.expires, *entry))?;
     let key = String::from_utf8(cached.key().to_vec()).ok()?;
 
@@ -206,6 +220,11 @@ pub(super) fn write_to_expired(world: &World, rng: &mut Rng) -> Option<Action> {
         },
     };
     Some(operation.asked_by(client_without_queue(world, rng)?))
+}
+
+/// Tells whether a key is one of the typed clients, such as `k7`, and not an application's.
+fn is_typed_key(key: &[u8]) -> bool {
+    matches!(key, [b'e' | b'k' | b'n', number @ ..] if number.iter().all(u8::is_ascii_digit))
 }
 
 fn is_result_small(world: &World) -> bool {

@@ -22,6 +22,7 @@ export const FAULT_NAMES: Record<string, string> = {
   safeguards: 'Expired keys and an altered cache',
   overload: 'Too many writers',
   'mixed-settings': 'Servers with different settings',
+  swarm: 'Any faults, settings and clients',
 };
 </script>
 

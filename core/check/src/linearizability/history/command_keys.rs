@@ -4,18 +4,24 @@
 //! other requests on these keys.
 
 use crate::linearizability::call::Footprint;
-use flotilla_redis::{Run, find, split_line};
+use flotilla_redis::{Family, Run, find, split_line};
 use flotilla_sim::Operation;
+use flotilla_types::Map;
+use sha1_smol::Sha1;
 use std::sync::Arc;
 
-/// The most keys that are tracked. With more, every key counts as changed.
+/// The most keys that are tracked. Of a further key such as `job:7`, only the prefix `job:` is. If
+/// it has none, or there are too many of those as well, every key counts as changed.
 const MAX_KEYS: usize = 256;
 
 /// The set of those keys, or all keys if `is_all`. Cloning is cheap.
 #[derive(Clone, Debug, Default)]
 pub(super) struct CommandKeys {
     keys: Arc<Vec<String>>,
+    prefixes: Arc<Vec<String>>,
     is_all: bool,
+    /// The scripts that were loaded, by their SHA-1.
+    scripts: Map<String, String>,
 }
 
 impl CommandKeys {
@@ -35,8 +41,18 @@ impl CommandKeys {
         let Some(row) = words.first().and_then(|_| find(&words).ok()) else {
             return;
         };
-        if matches!(row.name, "eval" | "evalsha") {
-            return self.add_script(&String::from_utf8_lossy(&words[1]), database);
+        let word = |index: usize| String::from_utf8_lossy(&words[index]).into_owned();
+        match row.name {
+            "eval" => return self.add_script(&word(1), database),
+            "evalsha" => {
+                let source = self.scripts.get(&word(1)).cloned();
+                return self.add_script(&source.unwrap_or_default(), database);
+            }
+            "script" if words.len() == 3 && self.scripts.len() < MAX_KEYS => {
+                let digest = Sha1::from(&words[2]).digest().to_string();
+                self.scripts.insert(digest, word(2));
+            }
+            _ => {}
         }
 
         // Find out whether the command can change database 0.
@@ -46,20 +62,37 @@ impl CommandKeys {
             "copy" | "move" => database == 0 || words[2..].iter().any(|word| word == "0"),
             _ => database == 0,
         };
-        if !affects_database_0 || !matches!(row.run, Run::Write(_)) {
+        if !affects_database_0 || !matches!(row.run, Run::Write(_)) || row.family == Family::PubSub
+        {
             return;
         }
         let written_keys = row.keys(&words);
         // A write without keys, such as FLUSHDB, may change any key.
-        self.is_all |= written_keys.len() == 0 || self.keys.len() + written_keys.len() > MAX_KEYS;
-        if self.is_all {
+        self.is_all |= written_keys.len() == 0;
+        for key in written_keys {
+            self.add_key(&String::from_utf8_lossy(key));
+        }
+    }
+
+    fn add_key(&mut self, key: &str) {
+        let has_prefix = |prefix: &String| key.starts_with(prefix);
+        if self.is_all
+            || self.prefixes.iter().any(has_prefix)
+            || self.keys.iter().any(|known| known == key)
+        {
             return;
         }
-        for key in written_keys {
-            let key = String::from_utf8_lossy(key).into_owned();
-            if !self.keys.contains(&key) {
-                Arc::make_mut(&mut self.keys).push(key);
-            }
+
+        if self.keys.len() < MAX_KEYS {
+            Arc::make_mut(&mut self.keys).push(key.into());
+        } else if let Some(colon) = key.find(':')
+            && self.prefixes.len() < MAX_KEYS
+        {
+            let prefix = &key[..=colon];
+            Arc::make_mut(&mut self.keys).retain(|known| !known.starts_with(prefix));
+            Arc::make_mut(&mut self.prefixes).push(prefix.into());
+        } else {
+            self.is_all = true;
         }
     }
 
@@ -78,17 +111,50 @@ impl CommandKeys {
 
     /// Tells whether `operation` uses one of these keys.
     pub(super) fn meet(&self, operation: &Operation) -> bool {
-        if self.keys.is_empty() {
+        if self.is_all || (self.keys.is_empty() && self.prefixes.is_empty()) {
             return self.is_all;
         }
+
         let footprint = Footprint::of(operation);
-        self.is_all || self.keys.iter().any(|key| footprint.names(key))
+        let prefixes = Footprint {
+            prefixes: self.prefixes.iter().map(String::as_str).collect(),
+            ..Footprint::default()
+        };
+        footprint.meets(&prefixes) || self.keys.iter().any(|key| footprint.names(key))
     }
 }
 
 #[cfg(test)]
 mod tests {
-    use super::CommandKeys;
+    use super::{CommandKeys, MAX_KEYS, Operation};
+
+    #[test]
+    fn many_keys_with_one_prefix_leave_the_others_checked() {
+        let mut all = CommandKeys::default();
+        let meets = |all: &CommandKeys, key: &str| all.meet(&Operation::Delete { key: key.into() });
+        for number in 0..2 * MAX_KEYS {
+            all.add_command(&format!("SET job:{number} x"), 0);
+        }
+        assert_eq!([meets(&all, "job:7"), meets(&all, "k1")], [true, false]);
+
+        for number in 0..2 * MAX_KEYS {
+            all.add_command(&format!("SET job{number} x"), 0);
+        }
+        assert!(meets(&all, "k1"));
+    }
+
+    #[test]
+    fn neither_a_message_nor_a_loaded_script_changes_every_key() {
+        let mut all = CommandKeys::default();
+        let evalsha = "EVALSHA 9adf6a5e0f6915dbe37dc69cf2d0bc3446e3b7d0 0";
+        for line in ["PUBLISH news x", "SCRIPT LOAD 'calls: PING'", evalsha] {
+            all.add_command(line, 0);
+        }
+        assert!(!all.is_all);
+
+        all.add_command(&evalsha.replace('9', "8"), 0);
+        assert!(all.is_all);
+    }
 
     #[test]
     fn a_script_changes_every_key_unless_its_calls_tell_otherwise() {
