@@ -205,6 +205,7 @@ mod tests {
         let sh = Shell::new()?;
         let clone = sh.create_temp_dir()?;
         sh.change_dir(clone.path());
+        sh.write_file(".gitignore", include_str!("../../.gitignore"))?;
         sh.write_file("www/src/page.ts", "old")?;
         assert!(!is_current(&sh)?);
 

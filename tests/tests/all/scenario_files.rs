@@ -35,9 +35,10 @@ fn warnings(cases: &[&str], becomes_error: bool) -> String {
         let new = check_text(&text(NEWEST, case));
         assert_eq!(new.error.is_some(), becomes_error, "{case}");
         let marked = new.error.as_ref().or(new.warnings.first()).expect(case);
+        let longer_header = text(NEWEST, "").len() - text(4, "").len();
         assert_eq!(
             (&marked.text, marked.from),
-            (&warning.message, warning.span.start)
+            (&warning.message, warning.span.start + longer_header)
         );
         format!("{warning}\n")
     };

@@ -19,11 +19,11 @@ mod tests;
 
 use crate::linearizability::{Contradiction, Record};
 use contradiction::Wrong;
-use flotilla_cache::Answer;
+use flotilla_cache::{Answer, Refusal};
 use flotilla_replica::ClientId;
 use flotilla_sim::internal::{SimEventKind, Step};
 use flotilla_sim::{Answered, ClientEvent, Operation, OperationResult, Place, ReadPath, World};
-use flotilla_types::{Index, Instant, SmallMap};
+use flotilla_types::{Fingerprint, Index, Instant, SmallMap};
 use single_cache::SingleCache;
 use std::sync::Arc;
 
@@ -35,6 +35,10 @@ pub(crate) struct Replies {
     /// The commands without a reply, by client and time of sending: what had happened before the
     /// first of them, and how many there are.
     open: SmallMap<(ClientId, Instant), (SendState, u32)>,
+    /// The commands that a full session has turned away, by client and digest. Their server sends
+    /// them again with the same sequence number, so an earlier copy may still be the one that is
+    /// applied.
+    turned_away: SmallMap<(ClientId, u64), SendState>,
     newest: Option<IndexedReply>,
 }
 
@@ -81,6 +85,13 @@ fn reply(answered: &Answered) -> Option<(Index, &Answer)> {
     }
 }
 
+fn is_turned_away(answered: &Answered) -> bool {
+    matches!(
+        answered.result,
+        OperationResult::Refused(Refusal::AnswersTooLarge { .. } | Refusal::WindowExceeded { .. })
+    )
+}
+
 impl Replies {
     /// Checks the replies of one step. `record` has the answers of this step already.
     pub(crate) fn observe(&mut self, world: &World, step: &Step, record: &Record) -> Compared {
@@ -91,7 +102,9 @@ impl Replies {
         }
         if let Some(single) = &mut self.single {
             single.follow(world, || {
-                self.open.values().map(|(at_send, _)| at_send.applied).min()
+                let open = self.open.values().map(|(at_send, _)| at_send);
+                let all = open.chain(self.turned_away.values());
+                all.map(|at_send| at_send.applied).min()
             });
         }
 
@@ -100,12 +113,17 @@ impl Replies {
                 (Place::Client(client), SimEventKind::Client(ClientEvent::Invoked(operation)))
                     if is_command(operation) =>
                 {
-                    self.begin(world, (client, step.time));
+                    self.begin(world, (client, step.time), operation);
                 }
                 (Place::Client(client), SimEventKind::Client(ClientEvent::Answered(answered)))
                     if is_command(&answered.operation) =>
                 {
                     let at_send = self.end((client, answered.invoked_at));
+                    if let Some(at_send) = at_send.as_ref().filter(|_| is_turned_away(answered)) {
+                        let command = (client, Fingerprint::of(&answered.operation));
+                        self.turned_away.insert(command, at_send.clone());
+                    }
+
                     let is_bound = |index| world.is_snapshot_reply_index(client, index);
                     let Some(verdict) =
                         at_send.and_then(|at_send| self.judge(answered, at_send, is_bound))
@@ -126,14 +144,24 @@ impl Replies {
         compared
     }
 
-    fn begin(&mut self, world: &World, command: (ClientId, Instant)) {
+    fn begin(&mut self, world: &World, command: (ClientId, Instant), operation: &Operation) {
         let single = self.single.get_or_insert_with(|| SingleCache::of(world));
         let at_send = SendState {
             applied: single.applied(),
             newest: self.newest.clone(),
         };
-        let (_, open_count) = self.open.get_or_insert_with(command, || (at_send, 0));
+        let (at_send, open_count) = self.open.get_or_insert_with(command, || (at_send, 0));
         *open_count += 1;
+
+        // A repeated command counts from its first attempt.
+        if !self.turned_away.is_empty()
+            && let Some(first) = self
+                .turned_away
+                .remove(&(command.0, Fingerprint::of(operation)))
+            && first.applied < at_send.applied
+        {
+            *at_send = first;
+        }
     }
 
     fn end(&mut self, command: (ClientId, Instant)) -> Option<SendState> {
