@@ -12,8 +12,8 @@
 //! Start with `mode.rs` (the faults of each mode) and `cluster.rs` (what is drawn before the run),
 //! then read this file. `requests.rs` and `commands.rs` draw extra requests, `operators.rs` what
 //! operators do, `own_settings.rs` the settings of single servers, `production.rs` the runs of real
-//! servers and their clients, and `swarm.rs` runs that combine all of these. `episodes.rs` draws the
-//! runs whose faults last, and `endurance.rs` is a run of days.
+//! servers and their clients, and `swarm.rs` runs that combine all of these. `episodes.rs` draws
+//! the runs whose faults last, and `endurance.rs` is a run of days.
 
 mod cluster;
 mod commands;
