@@ -16,5 +16,6 @@ mod record;
 mod redis_client;
 mod restore;
 mod signals;
+mod stopped_server;
 mod usage;
 mod web_server;

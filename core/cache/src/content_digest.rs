@@ -73,6 +73,28 @@ impl Rows {
     }
 }
 
+impl Entry {
+    /// Hashes the key's value, but not when or by which entry it was written. So it can be compared
+    /// between caches that have applied different logs.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn value_digest(&self) -> u64 {
+        let mut rows = Rows::default();
+        rows.add(b'k', &[], &[self.value()]);
+        if let Some(collection) = self.collection() {
+            let kind = collection.kind().name();
+            rows.add(b'c', &[], &[kind.as_bytes(), &collection.last_id().name()]);
+            for item in collection.read(0..collection.len()) {
+                rows.add(b'i', &[], &[item.name(), item.value()]);
+            }
+            for record in collection.records(0) {
+                rows.add(b'r', &[], &[record.name(), record.value()]);
+            }
+        }
+        rows.digest.finish()
+    }
+}
+
 impl FrozenContents {
     /// Captures the cache's contents, without reading them yet.
     #[must_use]

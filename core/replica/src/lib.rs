@@ -28,6 +28,7 @@ mod bootstrap;
 mod config;
 mod consistency_check;
 mod eviction;
+mod histories;
 mod io;
 mod leadership;
 mod monitoring;
@@ -83,6 +84,7 @@ pub use time::LogTimeConfig;
 pub mod internal {
     pub use crate::bootstrap::seed_log::write_given_log;
     pub use crate::config::Setup;
+    pub use crate::histories::{Comparison, DiskHistory, Doubt, Side};
     pub use crate::io::event::{BugEffect, ComparisonReason, Event, ReadObstacle};
     pub use crate::io::input_queue::Inputs;
     pub use crate::io::{Effects, Input};

@@ -177,10 +177,11 @@ enum Command {
     /// Export a running cluster or a backup to an RDB file for Redis or Valkey.
     #[command(after_help = example("export dump.rdb --backup monday.backup"))]
     Export(export::Export),
-    /// Verify a data directory or a backup without modifying it.
+    /// Verify a data directory or a backup, or compare several directories, without modifying them.
     ///
-    /// Exits with 0 if it is intact, 1 if it is corrupt, and 2 if the directory is unreadable or is
-    /// not a data directory.
+    /// With several directories, it says whether they share one history, and how to keep each one.
+    /// Exits with 0 if the data is intact, 1 if it is corrupt or the histories conflict, and 2 if a
+    /// directory is unreadable or is not a data directory.
     #[command(after_help = example("inspect /var/lib/flotilla --verify"))]
     Inspect(inspect::Inspect),
     /// Collect flight recordings from servers that run with `record_size`.

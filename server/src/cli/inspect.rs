@@ -1,4 +1,8 @@
-//! `inspect`: checks a server's directory or a backup, and changes nothing.
+//! `inspect`: checks a server's directory or a backup, or compares several directories. It changes
+//! nothing.
+
+mod comparison;
+mod differences;
 
 use super::args::print;
 use super::progress::Progress;
@@ -6,16 +10,17 @@ use crate::backup;
 use crate::system::clock::calendar;
 use anyhow::{Result, ensure};
 use clap::Args;
+use flotilla_storage::Finding;
 use flotilla_storage::inspection::{DirectoryInspection, is_damage};
-use flotilla_storage::{Disk, Finding, Identity, survey};
 use flotilla_types::words::count_in_digits;
 use serde_json::json;
 use std::path::{Path, PathBuf};
 
 #[derive(Debug, Args)]
 pub struct Inspect {
-    /// A data directory or a backup file.
-    path: PathBuf,
+    /// A data directory or a backup file, or several data directories to compare.
+    #[arg(required = true, value_name = "PATH")]
+    paths: Vec<PathBuf>,
     /// Print JSON.
     #[arg(long)]
     json: bool,
@@ -25,10 +30,18 @@ pub struct Inspect {
 }
 
 pub fn inspect(args: &Inspect) -> Result<()> {
-    if args.path.is_file() {
-        return file(args);
+    let [path] = &args.paths[..] else {
+        ensure!(
+            !args.verify,
+            "--verify takes one directory: inspect each by itself"
+        );
+        return comparison::compare(&args.paths, args.json);
+    };
+    if path.is_file() {
+        return file(path, args);
     }
-    let found = DirectoryInspection::of(&args.path, args.verify)?;
+
+    let found = DirectoryInspection::of(path, args.verify)?;
     print(&if args.json {
         format!("{:#}\n", serde_json::to_value(&found)?)
     } else {
@@ -38,8 +51,7 @@ pub fn inspect(args: &Inspect) -> Result<()> {
     Ok(())
 }
 
-fn file(args: &Inspect) -> Result<()> {
-    let path: &Path = &args.path;
+fn file(path: &Path, args: &Inspect) -> Result<()> {
     let mut progress = Progress::new();
     let total = path.metadata()?.len();
     let saved = backup::read(path, flotilla_cache::Config::default(), |read| {
@@ -77,10 +89,6 @@ fn file(args: &Inspect) -> Result<()> {
         count_in_digits(cache.scripts().count() as u64, "script")
     ));
     Ok(())
-}
-
-pub fn owner(disk: &dyn Disk) -> Option<Identity> {
-    survey(disk).ok()?.owner()
 }
 
 /// Describes a finding of recovery if it means that data is corrupted or may be missing.

@@ -1,11 +1,11 @@
 //! `restore` and `rescue`: a new cluster with the data of a former one.
 
 use super::args::print;
-use super::inspect::{damage, owner};
+use super::inspect::damage;
 use super::progress::Progress;
+use super::stopped_server::StoppedServer;
 use crate::backup::{self, Backup};
 use crate::host::{data_dir, serve};
-use crate::record::Start;
 use crate::settings::ServerSettings;
 use crate::system::clock::Clock;
 use crate::system::files::{Unfinished, check_output, has_data};
@@ -87,26 +87,15 @@ fn bootstrap(cache: &Cache, entry: Index, settings: &ServerSettings) -> Result<(
 /// Saves the state in `dir` as the backup `file`, and restores a new server from it. Without
 /// `file`, it only says what may be lost.
 pub fn rescue(dir: &Path, file: Option<&PathBuf>, settings: &ServerSettings) -> Result<()> {
-    let disk = DirectoryReader::open(dir)?;
-    if let Some(holder) = disk.holder() {
-        bail!(
-            "{} is in use by {holder}: stop that server first",
-            dir.display()
-        );
-    }
-    let former =
-        owner(&disk).with_context(|| format!("{} contains no log or snapshot", dir.display()))?;
+    let server = StoppedServer::of(dir, DirectoryReader::open(dir)?)?;
+    let server =
+        server.with_context(|| format!("{} contains no log or snapshot", dir.display()))?;
+    let former = server.identity;
     check_new(former.cluster, settings)?;
 
-    let founders = data_dir::read_founders(&disk).unwrap_or(former.node.0);
-    let start = Start {
-        cluster: former.cluster,
-        node: former.node,
-        ..serve::start(settings, founders, Clock::start())
-    };
     let _ = writeln!(std::io::stderr(), "reading {}", dir.display());
     let mut effects = Effects::default();
-    let replica = start.replica_with(start.setup(&Default::default()), &disk, &mut effects)?;
+    let replica = server.replica(&settings.core, &mut effects)?;
     let commit = replica.raft().commit();
     let is_on_hold = replica.raft().is_vote_on_hold();
     let term = replica.raft().log().last().term;
@@ -147,10 +136,9 @@ pub fn rescue(dir: &Path, file: Option<&PathBuf>, settings: &ServerSettings) -> 
 
     let Some(file) = file else {
         bail!(
-            "dry run: nothing was written. If a majority of the servers can still be started \
-             with their data, do that instead: it loses nothing. Otherwise stop them all. If no \
-             other data directory ends in a later term, or at a higher index in the same term, \
-             run this again with --yes"
+            "dry run: nothing was written. Stop all servers, and pass all their data directories \
+             to `flotilla inspect`. It says whether the cluster can restart without a rescue, and \
+             which directory is the most complete. To rescue this one, run this again with --yes"
         );
     };
     check_output(file, FileKind::Backup)?;

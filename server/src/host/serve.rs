@@ -33,7 +33,7 @@ use flotilla_raft::EventLevel;
 use flotilla_replica::internal::{Alert, Monitor};
 use flotilla_replica::{Config, Founders, Replica, StartError};
 use flotilla_storage::{Directory, DirectoryError, DiskError, DiskOp, Identity, RecoveryError};
-use flotilla_types::{Incarnation, Level, Rng};
+use flotilla_types::{ClusterId, Incarnation, Level, NodeId, Rng};
 use std::collections::BTreeMap;
 use std::io;
 use std::net::SocketAddr;
@@ -381,6 +381,23 @@ fn warn_of_ignored(settings: &ServerSettings, replica: &Replica) {
 
 /// Collects the parameters with which the replica starts.
 pub(crate) fn start(settings: &ServerSettings, founders: u32, clock: Clock) -> Start {
+    start_as(
+        settings.cluster,
+        settings.node,
+        &settings.core,
+        founders,
+        clock,
+    )
+}
+
+/// Like [`start`], for a server whose configuration file is not at hand.
+pub(crate) fn start_as(
+    cluster: ClusterId,
+    node: NodeId,
+    config: &Config,
+    founders: u32,
+    clock: Clock,
+) -> Start {
     // This incarnation is used only if the disk is empty or lacks data. Then it must be higher than
     // all earlier ones. If the clock was set back, the cluster says so.
     let since_1970 = SystemTime::UNIX_EPOCH.elapsed().unwrap_or_default();
@@ -389,10 +406,10 @@ pub(crate) fn start(settings: &ServerSettings, founders: u32, clock: Clock) -> S
     Start {
         config: Config {
             hash_secret: HashSecret([crate::random(), crate::random()]),
-            ..settings.core.clone()
+            ..config.clone()
         },
-        cluster: settings.cluster,
-        node: settings.node,
+        cluster,
+        node,
         incarnation: incarnation.max(Incarnation(Incarnation::FIRST.0 + 1)),
         voters: Founders::new(founders).voters(),
         seed: crate::random(),

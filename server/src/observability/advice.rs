@@ -3,7 +3,7 @@
 //! last copy.
 
 use crate::cluster::report::Report;
-use crate::format::{size, span};
+use crate::format::{shell_word, size, span};
 use crate::system::clock::calendar;
 use flotilla_raft::Log;
 use flotilla_replica::StopError;
@@ -82,12 +82,13 @@ pub fn stopped<'r>(
     reported: impl Fn(NodeId) -> Option<&'r Report>,
 ) -> String {
     let dir = dir.display();
+    // Which side can go on depends on the other disks: the servers that exit may be the majority.
     let choice = format!(
-        "Then compare the copies with `flotilla inspect`.\n\
-         To keep this server's data, run `flotilla rescue {dir}`, which bootstraps a new cluster \
-         from it.\n\
-         To keep the other servers' data, start this server with a new `dir`, with all members in \
-         `servers`, and without `init`"
+        "Stop the other servers first, and keep their supervisor from restarting any.\n\
+         Then run `flotilla inspect {} <OTHER_DIRECTORIES>`, with a copy of each other server's \
+         data directory.\n\
+         It compares the histories, and prints the steps to keep each one",
+        shell_word(&dir.to_string())
     );
 
     match error {

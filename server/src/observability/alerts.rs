@@ -82,7 +82,7 @@ pub fn text(alert: &Alert) -> String {
         Alert::OtherFounding { server } => format!(
             "{server} has the same cluster id but was bootstrapped separately, so there are two \
              clusters with different data. Copy the data directories of all servers before \
-             anything else"
+             anything else, and pass the copies to `flotilla inspect`"
         ),
         Alert::BootstrapUnsafe { server, unlisted } => format!(
             "{server} has --bootstrap, and its `servers` lacks {}. If it loses its disk, it \

@@ -188,9 +188,7 @@ fn a_second_founding_is_described_beside_the_first() -> Result<()> {
         "keys: 7,",
         "This server keeps its data",
         "Copy the data directories of all servers before anything else",
-        "| To keep this server's data",
-        "| To keep the other servers' data",
-        "start this server with a new `dir`",
+        "| Then run `flotilla inspect ",
     ];
     advises(&cluster, 1, &parts)?;
     ensure!(!cluster.process(1)?.wait()?.success());

@@ -31,6 +31,7 @@ mod flight_recorder;
 mod followers;
 mod formats;
 mod groups;
+mod histories;
 mod identity;
 mod import;
 mod incidents;

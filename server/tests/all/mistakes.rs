@@ -1,6 +1,6 @@
 //! Operators' mistakes lose nothing, or are refused.
 
-use crate::common::{ask, output, stop_all, three, wait_for_keys, write};
+use crate::common::{ask, output, program, stop_all, three, wait_for_keys, write};
 use anyhow::{Result, ensure};
 use flotilla_soak::client::Reply;
 use flotilla_soak::cluster::{Cluster, wait_for};
@@ -44,7 +44,17 @@ fn a_server_refuses_a_cluster_that_began_anew_and_keeps_its_data() -> Result<()>
     cluster.stop(3)?;
     let kept = cluster.folder(1);
     let file = place.path().join("rescued");
-    cluster.wait_for_log(1, &format!("`flotilla rescue {}`", kept.display()))?;
+    cluster.wait_for_log(1, &format!("`flotilla inspect {} ", kept.display()))?;
+    let compared = program()
+        .arg("inspect")
+        .arg(&kept)
+        .arg(cluster.folder(2))
+        .output()?;
+    let steps = String::from_utf8(compared.stdout)?;
+    ensure!(
+        steps.contains(&format!("flotilla rescue {} ", kept.display())),
+        "{steps}"
+    );
     cluster.rename("00000000000000a0", &place.path().join("new"))?;
     output(
         cluster
@@ -60,7 +70,7 @@ fn a_server_refuses_a_cluster_that_began_anew_and_keeps_its_data() -> Result<()>
     wait_for_keys(&cluster, 12)
 }
 
-fn copy(from: &Path, to: &Path) -> Result<()> {
+pub fn copy(from: &Path, to: &Path) -> Result<()> {
     fs::create_dir(to)?;
     for file in fs::read_dir(from)? {
         let file = file?;

@@ -14,6 +14,7 @@ mod documents;
 mod explore;
 mod frames;
 mod golden;
+mod histories;
 mod lessons;
 mod practice;
 mod quotations;

@@ -47,7 +47,7 @@ pub(crate) struct BootstrapState {
 // Checkpoints store its fields by position.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct FoundingEntry {
-    id: u64,
+    pub(crate) id: u64,
     pub(crate) index: Index,
 }
 

@@ -15,7 +15,7 @@ pub(crate) use backpressure::{Backpressure, log_allowance};
 pub(crate) use corrupt::Refusals;
 pub(crate) use queue::SnapshotQueue;
 pub use restoration::cache_in_snapshot;
-pub(crate) use restoration::{RestoredSnapshot, RestoredState, restore, restore_file};
+pub(crate) use restoration::{RestoredSnapshot, RestoredState, read_head, restore, restore_file};
 
 use super::codec::{SnapshotEncoder, SnapshotHead};
 use crate::io::event::{BugEffect, Event, SnapshotReason};

@@ -5,7 +5,8 @@ use crate::config::{Config, Member};
 use crate::consistency_check::applied_digest::AppliedDigest;
 use crate::io::error::StartError;
 use crate::io::event::Event;
-use crate::persistence::codec::{self, CacheDecoder};
+use crate::persistence::codec::{self, CacheDecoder, SnapshotHead};
+use bytes::Bytes;
 use flotilla_cache::Cache;
 use flotilla_raft::{Membership, Snapshot};
 use flotilla_storage::{Disk, RecoveryError, SnapshotFile};
@@ -29,7 +30,7 @@ pub(super) struct Restoration {
     pub(super) covers: Position,
     pub(super) membership: Arc<Membership>,
     digest: AppliedDigest,
-    bootstrap_state: Option<Arc<BootstrapState>>,
+    pub(super) bootstrap_state: Option<Arc<BootstrapState>>,
     pub(super) cache: CacheDecoder,
 }
 
@@ -49,8 +50,7 @@ impl Restoration {
         covers: Position,
         data: &Rope,
     ) -> Result<Restoration, StartError> {
-        let (head, start) = codec::snapshot_head(data)
-            .ok_or_else(|| unusable(covers, "it is cut short, or of another version"))?;
+        let (head, start) = decode_head(covers, data)?;
         if head.cluster != cluster {
             let found = head.cluster;
             let error = format!("it belongs to cluster {found}, and this is {cluster}");
@@ -103,6 +103,23 @@ fn unusable(covers: Position, error: impl ToString) -> StartError {
 /// How much of a snapshot a start reads at once.
 const PIECE: u64 = 1 << 20;
 
+fn read_piece(disk: &dyn Disk, file: &SnapshotFile, offset: u64) -> Result<Bytes, StartError> {
+    let piece = file.read(disk, offset, PIECE);
+    piece.map_err(|error| StartError::Recovery(RecoveryError::Disk(error)))
+}
+
+/// Reads only the head of a snapshot's file.
+pub(crate) fn read_head(disk: &dyn Disk, file: &SnapshotFile) -> Result<SnapshotHead, StartError> {
+    let data = Rope::from(read_piece(disk, file, 0)?);
+    Ok(decode_head(file.mark.position, &data)?.0)
+}
+
+/// Returns the head at the start of `data`, and the offset of the cache.
+fn decode_head(covers: Position, data: &Rope) -> Result<(SnapshotHead, u64), StartError> {
+    codec::snapshot_head(data)
+        .ok_or_else(|| unusable(covers, "it is cut short, or of another version"))
+}
+
 /// Reads a snapshot from its file, piece by piece.
 pub(crate) fn restore_file(
     config: &Config,
@@ -110,20 +127,15 @@ pub(crate) fn restore_file(
     disk: &dyn Disk,
     file: &SnapshotFile,
 ) -> Result<RestoredSnapshot, StartError> {
-    let piece = |offset| {
-        let piece = file.read(disk, offset, PIECE);
-        piece.map_err(|error| StartError::Recovery(RecoveryError::Disk(error)))
-    };
-
     let covers = file.mark.position;
-    let mut data = Rope::from(piece(0)?);
+    let mut data = Rope::from(read_piece(disk, file, 0)?);
     let mut restoration = Restoration::begin(config, member.cluster, covers, &data)?;
     while data.len() < file.mark.len {
         restoration.read(&data, PIECE)?;
         if member.snapshots_in_files {
             data.forget();
         }
-        data.push(piece(data.len())?);
+        data.push(read_piece(disk, file, data.len())?);
     }
 
     let mut restored = restoration.finish_with(data)?;

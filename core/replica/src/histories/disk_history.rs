@@ -1,0 +1,158 @@
+//! What one disk says about its server's history.
+
+use crate::bootstrap::bootstrap_id::FoundingEntry;
+use crate::consistency_check::applied_digest::AppliedDigest;
+use crate::consistency_check::term_history::TermHistory;
+use crate::io::error::StartError;
+use crate::persistence::codec;
+use crate::persistence::snapshots::read_head;
+use flotilla_cache::internal::{LogCommand, StampedCommand};
+use flotilla_raft::{Entry, Membership, Payload};
+use flotilla_storage::{Config, Disk, Identity, recover};
+use flotilla_types::{Address, Incarnation, Index, Level, LogTime, NodeId, Position, Term};
+
+/// The entries on a disk, reduced to what a comparison needs.
+#[derive(Clone, Debug)]
+pub struct DiskHistory {
+    /// The server, with the incarnation under which it would start.
+    pub identity: Identity,
+    /// The last entry that the disk records as committed.
+    pub commit: Index,
+    pub last: Position,
+    /// The log time of the last write of a client. `None` if the log has none after the snapshot.
+    pub last_write: Option<LogTime>,
+    pub(super) term: Term,
+    /// The members after the last entry.
+    pub(super) membership: Membership,
+    /// The last entry of the snapshot, or 0.
+    base: Index,
+    /// The digest of all entries up to each index, from `base` on.
+    digests: Vec<u64>,
+    /// `None` at level 1, which has no founding.
+    founding: Option<FoundingEntry>,
+    /// Reaches back before the snapshot.
+    terms: TermHistory,
+}
+
+impl DiskHistory {
+    /// Reads the disk of the server `owner`, as its next start would. `voters` are the cluster's
+    /// first voters.
+    ///
+    /// # Errors
+    /// A server would not start with this disk.
+    pub fn read(
+        disk: &dyn Disk,
+        owner: Identity,
+        voters: &[NodeId],
+    ) -> Result<DiskHistory, StartError> {
+        // Recovery takes this incarnation only if the disk has lost data.
+        let identity = Identity {
+            incarnation: Incarnation(owner.incarnation.0.saturating_add(1)),
+            ..owner
+        };
+        let recovered =
+            recover(disk, identity, &Config::default()).map_err(StartError::Recovery)?;
+        let mut history = DiskHistory {
+            identity: recovered.identity,
+            commit: recovered.commit,
+            last: Position::ZERO,
+            last_write: None,
+            term: recovered.hard_state.term,
+            membership: Membership::of_voters(voters),
+            base: Index::ZERO,
+            digests: Vec::new(),
+            founding: None,
+            terms: TermHistory::default(),
+        };
+
+        let mut digest = AppliedDigest::default();
+        if let Some(file) = recovered.snapshot_before_repairs() {
+            let head = read_head(disk, &file)?;
+            digest = head.digest;
+            history.last = file.mark.position;
+            history.base = file.mark.position.index;
+            history.membership = head.membership;
+            if let Some(state) = head.bootstrap_state {
+                history.founding = Some(state.entry);
+                history.terms = state.terms.clone();
+            }
+        }
+        history.digests.push(digest.entries);
+
+        for stored in recovered.entries {
+            let position = stored.position;
+            let entry = codec::entry(stored).ok_or(StartError::UnknownEntry { position })?;
+            history.add(&entry, &mut digest);
+        }
+        Ok(history)
+    }
+
+    /// Extends the history by an entry, with the digest and the marks that applying it would give.
+    fn add(&mut self, entry: &Entry, digest: &mut AppliedDigest) {
+        digest.add_entry(entry, self.founding.map_or(Level::ONE, |_| Level::TWO));
+        if self.founding.is_none()
+            && let Some(founding) = FoundingEntry::of(entry)
+        {
+            self.founding = Some(founding);
+            digest.entries = founding.id;
+        }
+        if self.founding.is_some() && self.terms.marks(entry) {
+            self.terms.add(entry, digest.entries);
+        }
+        self.digests.push(digest.entries);
+        self.last = entry.position;
+
+        match &entry.payload {
+            Payload::Membership(membership) => self.membership = Membership::clone(membership),
+            Payload::Command(bytes) => {
+                if let Ok(stamped) = StampedCommand::decode(bytes)
+                    && matches!(stamped.command, LogCommand::Apply(_))
+                {
+                    self.last_write = Some(stamped.time);
+                }
+            }
+            Payload::Noop => {}
+        }
+    }
+
+    pub(super) fn is_empty(&self) -> bool {
+        self.last == Position::ZERO
+    }
+
+    /// Tells whether this is the disk of `voter`, and its vote would count in `membership`.
+    pub(super) fn has_vote(&self, voter: NodeId, membership: &Membership) -> bool {
+        let Identity {
+            node, incarnation, ..
+        } = self.identity;
+        node == voter && membership.counts(Address { node, incarnation })
+    }
+
+    /// Tells whether both disks have the same entries up to `index`. `None` if one of them no
+    /// longer knows anything of that entry.
+    pub(super) fn has_same(&self, other: &DiskHistory, index: Index) -> Option<bool> {
+        if index == Index::ZERO {
+            return Some(true);
+        }
+        if index > self.last.index.min(other.last.index)
+            || self.identity.cluster != other.identity.cluster
+        {
+            return Some(false);
+        }
+        if let (Some(one), Some(two)) = (self.founding, other.founding)
+            && one != two
+            && index >= one.index.min(two.index)
+        {
+            return Some(false);
+        }
+
+        if let (Some(one), Some(two)) = (self.digest_at(index), other.digest_at(index)) {
+            return Some(one == two);
+        }
+        Some(self.terms.mark_at(index)? == other.terms.mark_at(index)?)
+    }
+
+    fn digest_at(&self, index: Index) -> Option<u64> {
+        let offset = usize::try_from(index.0.checked_sub(self.base.0)?).ok()?;
+        self.digests.get(offset).copied()
+    }
+}
