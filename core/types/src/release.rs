@@ -187,6 +187,8 @@ pub enum FormerBehavior {
     /// A server that has entries but has applied none treats its connections' commands as at level
     /// 2 or 1.
     LowLevelBeforeFirstEntry,
+    /// A server stores a leader's whole snapshot before it compares their histories.
+    SnapshotsStoredUnchecked,
 }
 
 impl Release {
@@ -263,7 +265,8 @@ impl Release {
             FormerBehavior::LeaseOutlivesVoters
             | FormerBehavior::BugsDisablePromises
             | FormerBehavior::SimpleSubscriptionCleanup
-            | FormerBehavior::LowLevelBeforeFirstEntry => Release::V0_9,
+            | FormerBehavior::LowLevelBeforeFirstEntry
+            | FormerBehavior::SnapshotsStoredUnchecked => Release::V0_9,
         };
         self <= last
     }

@@ -5,7 +5,7 @@
 //! `docs/reference/recovery.md`.
 
 use super::advice::EMPTY_DIRECTORY;
-use flotilla_storage::{AsideReason, Finding};
+use flotilla_storage::{AsideReason, Finding, SnapshotError};
 use flotilla_types::{ClusterId, NodeId};
 use tracing::{debug, info, warn};
 
@@ -189,6 +189,13 @@ fn log_quarantine(node: NodeId, case: &str, file: &str, moved_to: &str, reason: 
             %node, %case, %file, %moved_to, owner = found.to_string(), advice = CHECK_COPIES,
             event = "recovery",
             "snapshot belongs to another cluster or server; quarantined it"
+        ),
+        AsideReason::SnapshotDamaged {
+            error: error @ SnapshotError::NotTheNamed { .. },
+        } => warn!(
+            %node, %case, %file, %moved_to, error = error.to_string(), advice = CHECK_COPIES,
+            event = "recovery",
+            "this snapshot file was replaced; falling back to an older snapshot or the log"
         ),
         AsideReason::SnapshotDamaged { error } => warn!(
             %node, %case, %file, %moved_to, error = error.to_string(), advice = CHECK_DISK,

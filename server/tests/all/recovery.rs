@@ -71,6 +71,25 @@ fn corruption_is_a_warning_with_its_file_and_offset() -> Result<()> {
 }
 
 #[test]
+fn a_replaced_snapshot_is_not_called_corrupt() -> Result<()> {
+    let stopped_after_snapshot = |prefix| -> Result<_> {
+        let (mut cluster, place) = servers(1, &["snapshot.entries=20"])?;
+        write(&cluster, 1, prefix, 30)?;
+        let snapshot = wait_for("a snapshot", || files(&cluster, 1, "snap").pop())?;
+        // Once this is answered, the log names the snapshot.
+        write(&cluster, 1, prefix, 2)?;
+        cluster.stop(1)?;
+        Ok((cluster, snapshot, place))
+    };
+    let (_, earlier, _earlier_place) = stopped_after_snapshot("earlier")?;
+    let (mut cluster, snapshot, _place) = stopped_after_snapshot("k")?;
+
+    fs::copy(earlier, snapshot)?;
+    cluster.start(1)?;
+    cluster.wait_for_log(1, "this snapshot file was replaced")
+}
+
+#[test]
 fn a_cluster_that_has_lost_all_logs_names_the_way_out() -> Result<()> {
     let (mut cluster, place) = three(&["snapshot.entries=20"])?;
     write(&cluster, 1, "k", 30)?;

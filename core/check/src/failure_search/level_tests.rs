@@ -6,6 +6,7 @@ use crate::slow_invariants::disk_usage;
 use flotilla_replica::StopError;
 use flotilla_sim::internal::{Scenario, SimEventKind};
 use flotilla_sim::{Failure, Place, Status, World};
+use flotilla_storage::{Disk, is_snapshot_file};
 use flotilla_types::internal::{HEADER, Release};
 use flotilla_types::{Level, NodeId};
 use std::sync::Arc;
@@ -133,10 +134,16 @@ fn a_snapshot_does_not_replace_committed_entries() {
             .replica()
             .is_some_and(|replica| replica.cache().get(b"kept1").is_none())
     );
+
+    let world = end(NEWEST, actions);
     assert!(matches!(
-        stop_of(&end(NEWEST, actions), 1),
+        stop_of(&world, 1),
         Some(StopError::SnapshotConflict { .. })
     ));
+    // It has stored none of the snapshot.
+    let files = world.node(NodeId(1)).device().disk().list();
+    let mut names = files.iter().map(|file| &file.name);
+    assert!(!names.any(|name| is_snapshot_file(name)), "{files:?}");
 }
 
 const TOKEN: &str =

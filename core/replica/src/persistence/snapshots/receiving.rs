@@ -7,6 +7,7 @@ use crate::io::event::{BugEffect, Event};
 use crate::io::{Discarded, Effects};
 use crate::shared::Shared;
 use flotilla_raft::IncomingSnapshot;
+use flotilla_types::internal::FormerBehavior;
 use flotilla_types::{Index, KnownBug, Position};
 
 /// How many bytes must have arrived before a snapshot's head, which lists the members, is read. No
@@ -27,7 +28,7 @@ impl Snapshots {
     /// Stores a leader's snapshot if the cache can read it.
     fn store_received(
         &mut self,
-        shared: &Shared,
+        shared: &mut Shared,
         received: flotilla_raft::ReceivedSnapshot,
         out: &mut Effects,
     ) {
@@ -40,6 +41,7 @@ impl Snapshots {
         });
 
         match begun {
+            Ok(restoration) if !may_store(shared, &restoration, out) => {}
             Ok(restoration) => {
                 let job = SnapshotJob::received(identity(shared), data, restoration, None);
                 self.submit_received(shared, job, out);
@@ -82,6 +84,7 @@ impl Snapshots {
         }
 
         match Restoration::begin(&shared.config, shared.member.cluster, covers, &arrived) {
+            Ok(restoration) if !may_store(shared, &restoration, out) => {}
             Ok(restoration) => {
                 let arriving = (!is_complete).then_some(checksum);
                 let job = SnapshotJob::received(identity(shared), arrived, restoration, arriving);
@@ -130,4 +133,11 @@ impl Snapshots {
 
         self.taken_at = covers.index;
     }
+}
+
+/// Compares a snapshot's history with the server's own, and stops the server if they differ. If it
+/// stored the snapshot first, each restart would add a quarantined copy to its disk.
+fn may_store(shared: &mut Shared, restoration: &Restoration, out: &mut Effects) -> bool {
+    shared.release.has(FormerBehavior::SnapshotsStoredUnchecked)
+        || shared.admits_snapshot(restoration.bootstrap_state.as_deref(), out)
 }
