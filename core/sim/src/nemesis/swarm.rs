@@ -28,6 +28,8 @@ const TIMEOUTS_OF_FAULTS: u64 = 3;
 /// About how many times as large as that of typed clients the data of applications is.
 const LARGER_SNAPSHOTS: u64 = 32;
 
+const OCCASIONAL_REORDERING_PPM: u32 = 100_000;
+
 /// Draws a scenario and its nemesis. The level is at least 9, from which the servers' settings may
 /// differ.
 pub(super) fn draw(seed: u64, level: Level, mut rng: Rng) -> (Scenario, Nemesis) {
@@ -180,6 +182,13 @@ fn settings(level: Level, kinds: &[FaultKind], scenario: &mut Scenario, rng: &mu
             let timeout = &mut scenario.server.cache.session_timeout;
             *timeout = Duration::secs(4).min(*timeout);
         }
+    }
+
+    // The network's reordering outlasts the faults. If it hits every message, a follower accepts
+    // only a few appends per heartbeat, so appends of one entry can't keep up with the clients.
+    if scenario.server.raft.append_entries == 1 {
+        let reordering = &mut scenario.network.reordering_ppm;
+        *reordering = OCCASIONAL_REORDERING_PPM.min(*reordering);
     }
 
     // A client that asks a removed server, or one that stays down, waits until its deadline.
