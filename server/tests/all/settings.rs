@@ -247,7 +247,8 @@ fn status_shows_a_promise_from_before_a_restart_until_a_transfer_ends_it() -> Re
         "raft.election_timeout_max=1s",
     ];
     let (mut cluster, _directory) = three(&long)?;
-    let follower = cluster.wait_for_leader()? % 3 + 1;
+    let leader = cluster.wait_for_leader()?;
+    let follower = leader % 3 + 1;
     let marker = cluster.folder(follower).join("promise-990099");
     wait_for("a stored promise", || marker.exists().then_some(()))?;
 
@@ -255,7 +256,8 @@ fn status_shows_a_promise_from_before_a_restart_until_a_transfer_ends_it() -> Re
     let words = format!("still binds n{follower}, so a failover may take 1s");
     wait_for_status(&cluster, follower, &words)?;
 
-    operate(&cluster, follower, "transfer")?;
+    // The restarted server may not have heard from the leader yet.
+    operate(&cluster, leader, "transfer")?;
     let status = || operate(&cluster, follower, "status").ok();
     wait_for("the promise's end", || {
         status().filter(|text| !text.contains("still binds"))
