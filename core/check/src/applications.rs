@@ -42,7 +42,7 @@ const CALM_DEADLINE: Duration = Duration::millis(600);
 /// The time within which a wake-up is due after the last fault has ended: servers must start, catch
 /// up, and repeat lost requests.
 const RECOVERY_DEADLINE: Duration = Duration::secs(8);
-/// With long election timeouts, it is this many of them.
+/// The least number of election timeouts that a recovery may take, however long they are.
 const RECOVERY_TIMEOUTS: u64 = 5;
 
 /// A clock that is faster than this ends the timeout of a blocking command noticeably early.

@@ -15,7 +15,7 @@ pub(in crate::nemesis) struct Spread {
     changes_members: bool,
 }
 
-/// In which direction a server's setting may differ from the scenario's.
+/// The direction in which a server's setting may differ from the scenario's.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Freedom {
     Any,
