@@ -31,7 +31,7 @@ use super::liveness_coverage::JudgedTime;
 use discovery::{Discovery, is_sentinel_message};
 use flotilla_replica::ClientId;
 use flotilla_sim::internal::{SimEventKind, Step};
-use flotilla_sim::{Client, ConnectionEvent, Place, RunMode, World, all_faults_undone};
+use flotilla_sim::{Client, ConnectionEvent, Node, Place, RunMode, World, all_faults_undone};
 use flotilla_types::{Duration, Instant, NodeId};
 use history::{Call, History, HistoryEvent, Op, Topic};
 use std::collections::{BTreeMap, BTreeSet};
@@ -105,14 +105,8 @@ pub(super) fn is_served(world: &World, client: ClientId) -> bool {
 impl Applications {
     /// Returns the checks for a mode, or `None` if it has no applications.
     pub(super) fn of(mode: Option<RunMode>) -> Option<Applications> {
-        mode.filter(|mode| {
-            mode.is_shipped()
-                || matches!(
-                    mode,
-                    RunMode::Overload | RunMode::HalfBroken | RunMode::Swarm
-                )
-        })
-        .map(|mode| Applications {
+        let mode = mode.filter(|mode| mode.runs_applications())?;
+        Some(Applications {
             is_calm: mode == RunMode::ShippedCalm,
             ..Applications::default()
         })
@@ -122,10 +116,12 @@ impl Applications {
     pub(super) fn observe_servers(&mut self, world: &World, step: &Step) {
         self.longest_timeout = self.longest_timeout.max(world.longest_election_timeout());
 
-        for client in world.clients().iter().map(Client::id) {
-            if let Some(server) = world.server_of(client)
-                && timers_wrong_until(world, step, server, MAX_DRIFT_PPM).is_some()
-            {
+        for server in world.nodes().iter().map(Node::id) {
+            if timers_wrong_until(world, step, server, MAX_DRIFT_PPM).is_none() {
+                continue;
+            }
+            let clients = world.clients().iter().map(Client::id);
+            for client in clients.filter(|client| world.server_of(*client) == Some(server)) {
                 self.history.clock_wrong_at.insert(client, step.time);
             }
         }

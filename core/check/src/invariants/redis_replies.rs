@@ -23,9 +23,12 @@ use flotilla_cache::{Answer, Refusal};
 use flotilla_replica::ClientId;
 use flotilla_sim::internal::{SimEventKind, Step};
 use flotilla_sim::{Answered, ClientEvent, Operation, OperationResult, Place, ReadPath, World};
-use flotilla_types::{Fingerprint, Index, Instant, SmallMap};
+use flotilla_types::{Duration, Fingerprint, Index, Instant, SmallMap};
 use single_cache::SingleCache;
 use std::sync::Arc;
+
+/// How long after its refusal a command may be repeated. No request waits longer.
+const REPEATED_WITHIN: Duration = Duration::secs(30);
 
 /// The state of this check. Cloning is cheap.
 #[derive(Clone, Debug, Default)]
@@ -37,8 +40,8 @@ pub(crate) struct Replies {
     open: SmallMap<(ClientId, Instant), (SendState, u32)>,
     /// The commands that a full session has turned away, by client and digest. Their server sends
     /// them again with the same sequence number, so an earlier copy may still be the one that is
-    /// applied.
-    turned_away: SmallMap<(ClientId, u64), SendState>,
+    /// applied. Each has the time of its refusal.
+    turned_away: SmallMap<(ClientId, u64), (Instant, SendState)>,
     newest: Option<IndexedReply>,
 }
 
@@ -100,10 +103,12 @@ impl Replies {
         if world.is_replay() {
             return compared;
         }
+        self.turned_away
+            .retain(|_, (at, _)| step.time.since(*at) < REPEATED_WITHIN);
         if let Some(single) = &mut self.single {
             single.follow(world, || {
                 let open = self.open.values().map(|(at_send, _)| at_send);
-                let all = open.chain(self.turned_away.values());
+                let all = open.chain(self.turned_away.values().map(|(_, at_send)| at_send));
                 all.map(|at_send| at_send.applied).min()
             });
         }
@@ -121,7 +126,8 @@ impl Replies {
                     let at_send = self.end((client, answered.invoked_at));
                     if let Some(at_send) = at_send.as_ref().filter(|_| is_turned_away(answered)) {
                         let command = (client, Fingerprint::of(&answered.operation));
-                        self.turned_away.insert(command, at_send.clone());
+                        self.turned_away
+                            .insert(command, (step.time, at_send.clone()));
                     }
 
                     let is_bound = |index| world.is_snapshot_reply_index(client, index);
@@ -155,7 +161,7 @@ impl Replies {
 
         // A repeated command counts from its first attempt.
         if !self.turned_away.is_empty()
-            && let Some(first) = self
+            && let Some((_, first)) = self
                 .turned_away
                 .remove(&(command.0, Fingerprint::of(operation)))
             && first.applied < at_send.applied

@@ -38,9 +38,9 @@ impl DurabilityChecker {
     /// recovering one for each entry would take most of a run's time.
     pub(crate) fn of(mode: Option<RunMode>) -> DurabilityChecker {
         DurabilityChecker {
-            unchecked_entries: if mode.is_some_and(|mode| {
-                mode.is_shipped() || mode.has_lasting_faults() || mode == RunMode::Swarm
-            }) {
+            unchecked_entries: if mode
+                .is_some_and(|mode| mode.runs_applications() || mode.has_lasting_faults())
+            {
                 100
             } else {
                 0

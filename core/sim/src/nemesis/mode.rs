@@ -366,6 +366,17 @@ impl RunMode {
         matches!(self, RunMode::Shipped | RunMode::ShippedCalm)
     }
 
+    /// Tells whether some of its clients are Redis applications, which check themselves.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn runs_applications(self) -> bool {
+        self.is_shipped()
+            || matches!(
+                self,
+                RunMode::Overload | RunMode::HalfBroken | RunMode::Swarm
+            )
+    }
+
     /// Tells whether its faults last, and the cluster must make progress meanwhile.
     #[doc(hidden)]
     #[must_use]
