@@ -8,11 +8,18 @@
 //! This module doesn't know how digests and verdicts travel (`status/`), and neither proposes an
 //! entry nor takes a snapshot itself. Start with [`ConsistencyCheck::judge`]. `verdicts.rs` finds
 //! who differs. `contents.rs` adds digests of what the caches contain, which are judged in the same
-//! way. `confirmation.rs` is a quicker comparison, for a follower that returns.
+//! way.
+//!
+//! Those rounds take seconds. `history_proof.rs` compares the entries themselves, with each append,
+//! and `confirmation.rs` keeps a follower from answering until they have matched. `conflicts.rs`
+//! tells the others why a server stops.
 
 pub(crate) mod applied_digest;
 pub(crate) mod confirmation;
+mod conflicts;
 mod contents;
+pub(crate) mod history_proof;
+pub(crate) mod log_history;
 pub(crate) mod term_history;
 mod verdicts;
 

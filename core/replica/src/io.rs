@@ -190,8 +190,8 @@ impl Effects {
 /// A message between two servers, with its sender and its receiver.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Envelope {
-    /// The sender's cluster. A server rejects messages of another cluster. From level 2 on, this is
-    /// the identity of the cluster's founding.
+    /// The sender's cluster. A server rejects messages of another cluster. From level 2 on, this
+    /// identifies the sender's history within that cluster, and a host must pass it on unchanged.
     pub cluster: ClusterId,
     pub from: NodeId,
     pub from_incarnation: Incarnation,

@@ -40,7 +40,7 @@ use crate::shared::Shared;
 use flotilla_cache::internal::{RemovalReason, Removed};
 use flotilla_raft::internal::Event;
 use flotilla_raft::{ClockJump, LeaseRefusal, Raft};
-use flotilla_types::Instant;
+use flotilla_types::{Index, Instant, NodeId, SmallMap};
 use serde::{Deserialize, Serialize};
 
 #[derive(Clone, Debug, Default)]
@@ -50,6 +50,8 @@ pub(crate) struct Monitoring {
     read_counts: ReadCounts,
     /// Why a lease read last had to wait for a quorum.
     lease_refusal: Option<LeaseRefusal>,
+    /// The servers that a conflict of histories has stopped: when, and at which entry.
+    conflicts: SmallMap<NodeId, (Instant, Index)>,
 }
 
 /// [`Monitoring`] for a checkpoint, which has these fields in two places.
@@ -78,6 +80,10 @@ impl Monitoring {
             }
             _ => {}
         }
+    }
+
+    pub(crate) fn note_conflict(&mut self, now: Instant, server: NodeId, index: Index) {
+        self.conflicts.insert(server, (now, index));
     }
 
     pub(crate) fn count_read_request(&mut self, consistency: Consistency) {

@@ -28,7 +28,7 @@ use flotilla_cache::internal::LogCommand;
 use flotilla_raft::internal::Output;
 use flotilla_raft::{Message, ReadOutcome};
 use flotilla_redis::ScriptEngine;
-use flotilla_storage::{DiskError, Quarantine};
+use flotilla_storage::{DiskError, Quarantine, Record};
 use flotilla_types::internal::FormerBehavior;
 use flotilla_types::{Address, CalendarTime, Instant, KnownBug, Position, earlier};
 use std::sync::Arc;
@@ -117,6 +117,7 @@ impl Replica {
             }
 
             self.finish_step(now, out);
+            self.announce_conflict(out);
         }
     }
 
@@ -262,6 +263,7 @@ impl Replica {
 
         self.snapshots.note_refusal(&self.shared, &envelope);
         let Envelope {
+            cluster: name,
             from: node,
             from_incarnation: incarnation,
             to_incarnation,
@@ -285,10 +287,10 @@ impl Replica {
         self.stalls.on_message(node, &message);
         let from = Address { node, incarnation };
         let Shared { raft, output, .. } = &mut self.shared;
-        if message.is_status() {
-            self.on_status(now, from, message, out)
-        } else {
-            raft.handle_message(now, from, message, output)
+        match message {
+            Message::AppendRequest(request) => self.on_append(now, from, name, request, out),
+            message if message.is_status() => self.on_status(now, from, message, out),
+            message => raft.handle_message(now, from, message, output),
         }
     }
 
@@ -375,7 +377,7 @@ impl Replica {
 
         // Queue the records for the disk, and send the messages.
         self.shared.note_founding();
-        self.persist();
+        self.persist(now, out);
         self.send(out);
 
         // Store or install a leader's snapshot.
@@ -432,13 +434,20 @@ impl Replica {
     }
 
     /// Moves the records of consensus into the log's queue, each with its number.
-    fn persist(&mut self) {
+    fn persist(&mut self, now: Instant, out: &mut Effects) {
         let shared = &mut self.shared;
         let issued = shared.raft.records_issued();
         let count = shared.output.records.len() as u64;
         for (persist, number) in shared.output.records.drain(..).zip(issued - count + 1..) {
-            let record = codec::record(persist, |covers| self.snapshots.take_mark(covers));
-            shared.log_queue.push(record, number);
+            match codec::record(persist, |covers| self.snapshots.take_mark(covers)) {
+                Record::Reset(mark) if self.snapshots.may_lack_own_entries() => {
+                    let queue = &mut shared.log_queue;
+                    let commit = shared.applied.index.max(queue.wal().commit());
+                    let files = queue.begin_anew(mark, number, &mut self.quarantine, now);
+                    out.events.push(Event::HistoryQuarantined { commit, files });
+                }
+                record => shared.log_queue.push(record, number),
+            }
         }
     }
 

@@ -5,6 +5,7 @@ use crate::bootstrap::bootstrap_id::{BootstrapState, Foundings};
 use crate::config::cache_overrides::CacheOverrides;
 use crate::config::{Config, Member};
 use crate::consistency_check::applied_digest::AppliedDigest;
+use crate::consistency_check::log_history::LogHistory;
 use crate::io::error::StopError;
 use crate::io::event::{Event, ReadObstacle};
 use crate::io::{Busy, Effects, Outcome};
@@ -42,6 +43,8 @@ pub(super) struct Shared {
     /// the entry that begins level 2.
     pub(super) bootstrap_state: Option<Arc<BootstrapState>>,
     pub(super) foundings: Foundings,
+    /// Identifies the entries of the log, for comparisons with a leader's.
+    pub(super) history: LogHistory,
     /// The time of the last step.
     pub(super) called_at: Instant,
     pub(super) failed: Option<StopError>,

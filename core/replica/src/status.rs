@@ -13,6 +13,7 @@ mod level_upgrade;
 mod request_hold;
 mod rounds;
 
+pub(crate) use encoding::StopNotice;
 pub(crate) use request_hold::HeldRequests;
 
 use crate::config::replicated_settings::marked;
@@ -139,6 +140,12 @@ impl Replica {
     ) {
         self.note_leadership();
         let is_current = from.incarnation >= self.shared.raft.incarnation_of(from.node);
+        if let Message::StatusResponse(status) = &message
+            && let Some(StopNotice { index }) = StopNotice::decode(&status.content)
+        {
+            return self.on_stop_notice(now, from.node, index, out);
+        }
+
         match message {
             Message::StatusRequest(status) if is_current && status.term >= self.term() => {
                 if let (Some(question), None) =

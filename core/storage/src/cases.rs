@@ -224,8 +224,8 @@ cases! {
         "The new incarnation starts a new log with the intact part, if there is any.",
         "docs/reference/recovery.md";
     OldLog, "old-log", SetAside,
-        "A new incarnation begins, and there are segments of the old one.",
-        "Their intact entries are in the new log. The rest is kept for diagnosis.",
+        "A new incarnation begins, or a new log after a leader's snapshot, and there are segments of the old one.",
+        "A new incarnation copies their intact entries. The files are kept for diagnosis.",
         "docs/reference/recovery.md";
 
     // Snapshots.

@@ -43,13 +43,18 @@ impl Quarantined {
     }
 }
 
-/// Appends `.quarantine` to the name, and a number if that name is taken.
+/// Returns a name under which `file` can be quarantined on this disk.
 pub(super) fn name(disk: &dyn Disk, file: &str) -> String {
     let files = disk.list();
+    free_name(file, |name| files.iter().any(|info| info.name == name))
+}
+
+/// Appends `.quarantine` to the name, and a number if that name is taken.
+fn free_name(file: &str, is_taken: impl Fn(&str) -> bool) -> String {
     let numbered = (2u64..).map(|number| format!("{file}{SUFFIX}-{number}"));
     std::iter::once(format!("{file}{SUFFIX}"))
         .chain(numbered)
-        .find(|name| files.iter().all(|info| info.name != *name))
+        .find(|name| !is_taken(name))
         .expect("a disk holds fewer files than there are numbers")
 }
 
@@ -87,6 +92,18 @@ impl Quarantine {
     pub fn found(files: Vec<Quarantined>, now: Instant) -> Quarantine {
         let files = files.into_iter().map(|file| (now, file)).collect();
         Quarantine { files }
+    }
+
+    /// Adds a file of `len` bytes that a running server is about to rename. Returns the new name.
+    pub(super) fn add(&mut self, original: &str, len: u64, now: Instant) -> String {
+        let name = free_name(original, |name| self.files().any(|it| it.file == name));
+        let file = Quarantined {
+            file: name.clone(),
+            len,
+            original_name: original.into(),
+        };
+        self.files.push((now, file));
+        name
     }
 
     /// Returns the files, oldest first.

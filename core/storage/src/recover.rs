@@ -76,6 +76,25 @@ impl Recovered {
         }
         Some(snapshot)
     }
+
+    /// Changes the repairs so that they add no segment if the previous run has written nothing.
+    /// Otherwise a server that stops after each start would fill its disk.
+    #[doc(hidden)]
+    pub fn avoid_new_segment(&mut self, disk: &dyn Disk) {
+        let [
+            ..,
+            DiskOp::Append { .. },
+            DiskOp::Sync { .. },
+            DiskOp::SyncDir,
+        ] = self.repairs[..]
+        else {
+            return;
+        };
+        if let Some(ops) = self.wal.rewrite_unused_segment(disk) {
+            let new_segment = self.repairs.len() - 3..;
+            self.repairs.splice(new_segment, ops);
+        }
+    }
 }
 
 /// Recovers the data of `identity`'s server from `disk`. The incarnation on the disk counts. That

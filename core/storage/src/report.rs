@@ -275,7 +275,7 @@ pub enum AsideReason {
     Stray,
     /// A segment whose content a later incarnation has written again.
     EarlierIncarnation,
-    /// A segment of the incarnation that ends now.
+    /// A segment of the incarnation that ends now, or of a log that a snapshot has replaced.
     OldLog,
     DamageCovered,
     SnapshotUnnamed,

@@ -134,11 +134,17 @@ pub(super) fn sort(files: Vec<SegmentFile>, expected: Identity) -> Sorted {
         return sorted;
     };
 
-    // An older segment without a readable header is part of the log if the log lists it.
+    // The log begins with the incarnation, or later, with `Wal::begin_anew`.
     let is_newest = |file: &SegmentFile| file.identity() == Some(newest);
+    let begins_log = |file: &SegmentFile| {
+        is_newest(file) && (file.header.as_ref()).is_some_and(|header| header.previous.is_empty())
+    };
     let mut before = files;
-    let first = before.iter().position(is_newest).unwrap_or_default();
-    let from_first = before.split_off(first);
+    let first = before.iter().rposition(begins_log);
+    let first = first.or_else(|| before.iter().position(is_newest));
+    let from_first = before.split_off(first.unwrap_or_default());
+
+    // An older segment without a readable header is part of the log if the log lists it.
     let first_header = from_first[0].header.as_ref();
     let is_listed =
         |sequence| first_header.is_some_and(|header| listed_len(header, sequence).is_some());
@@ -146,7 +152,11 @@ pub(super) fn sort(files: Vec<SegmentFile>, expected: Identity) -> Sorted {
         if file.header.is_none() && is_listed(file.sequence) {
             sorted.own.push(file);
         } else {
-            let why = AsideReason::EarlierIncarnation;
+            let why = if is_newest(&file) {
+                AsideReason::OldLog
+            } else {
+                AsideReason::EarlierIncarnation
+            };
             sorted.to_quarantine.push((file.name(), why));
         }
     }

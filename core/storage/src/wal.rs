@@ -16,13 +16,14 @@
 //!   contradiction.
 
 use super::config::Config;
-use super::disk::DiskOp;
+use super::disk::{Disk, DiskOp};
 use super::entry_range::EntryRange;
+use super::quarantine::Quarantine;
 use super::record::{
     FORMAT, HardState, Identity, Record, SegmentHeader, SegmentLen, SnapshotMark, WriteMark,
 };
 use super::replay::SNAPSHOTS_KEPT;
-use flotilla_types::{Index, Position};
+use flotilla_types::{Index, Instant, Position};
 use serde::{Deserialize, Serialize};
 
 /// Turns records into operations on segment files.
@@ -125,6 +126,9 @@ pub fn segment_sequence(file: &str) -> Option<u64> {
     let is_canonical = (1..=MAX_SEQUENCE).contains(&sequence) && segment_file(sequence) == file;
     is_canonical.then_some(sequence)
 }
+
+/// The temporary name of a segment that is written again.
+const NEW_HEADER: &str = "wal-header.tmp";
 
 /// The bytes to reserve for a record, besides the payload of an entry.
 const SMALL_RECORD: usize = 64;
@@ -269,6 +273,74 @@ impl Wal {
         self.segments.push(Segment::new(sequence));
         self.next += 1;
         self.open = true;
+    }
+
+    /// Replaces the log by an empty one that follows a snapshot, with the same term and vote, and
+    /// quarantines all files of the old one. Returns the operations, and the new names.
+    ///
+    /// The new segment's header has the whole state, and lists no older segment. So after a crash,
+    /// recovery finds either the old log, or the new one and files that it quarantines itself.
+    #[doc(hidden)]
+    pub fn begin_anew(
+        &mut self,
+        snapshot: SnapshotMark,
+        quarantine: &mut Quarantine,
+        now: Instant,
+    ) -> (Vec<DiskOp>, Vec<String>) {
+        let segments = self.segments.drain(..).map(|it| (it.file(), it.len));
+        let snapshots = self.state.snapshots.drain(..).map(|it| (it.file, it.len));
+        let old_files = Vec::from_iter(segments.chain(snapshots));
+
+        self.state.apply(&Record::Reset(snapshot));
+        self.open = false;
+        let mut ops = self.append(&[]);
+
+        let mut names = Vec::new();
+        for (from, len) in old_files {
+            let to = quarantine.add(&from, len, now);
+            names.push(to.clone());
+            ops.push(DiskOp::Rename { from, to });
+        }
+        ops.push(DiskOp::SyncDir);
+        (ops, names)
+    }
+
+    /// Takes back the segment that recovery has just begun, if the one before has nothing but the
+    /// same state. Returns the operations that write that one again instead.
+    ///
+    /// Syncing it would not do: after a failed sync, the page cache may hold lost bytes as clean.
+    pub(super) fn rewrite_unused_segment(&mut self, disk: &dyn Disk) -> Option<Vec<DiskOp>> {
+        let mut wal = self.clone();
+        wal.segments.pop();
+        let unused = wal.segments.pop()?;
+        wal.next = unused.sequence;
+
+        let mut header = Vec::new();
+        wal.begin_segment(&mut header);
+        let is_same = header.len() as u64 == unused.len
+            && disk.read_part(&unused.file(), 0, unused.len).ok()? == header;
+        if !is_same {
+            return None;
+        }
+
+        // The host prepares a segment by its name, so later writes go to a new one.
+        self.segments.pop();
+        self.next -= 1;
+        self.open = false;
+        let file = || NEW_HEADER.to_owned();
+        Some(vec![
+            DiskOp::Remove { file: file() },
+            DiskOp::Append {
+                file: file(),
+                bytes: header.into(),
+            },
+            DiskOp::Sync { file: file() },
+            DiskOp::Rename {
+                from: file(),
+                to: unused.file(),
+            },
+            DiskOp::SyncDir,
+        ])
     }
 
     /// Removes all snapshots except the newest two, and the segments that the older of these

@@ -189,6 +189,11 @@ pub enum FormerBehavior {
     LowLevelBeforeFirstEntry,
     /// A server stores a leader's whole snapshot before it compares their histories.
     SnapshotsStoredUnchecked,
+    /// A follower compares only applied entries with its leader's, by a claim after a start, a
+    /// silence or a skipped term, and is unready until then. It installs a snapshot that is too far
+    /// ahead to compare without keeping its files, and trusts the commit index of any peer. No
+    /// alert names a conflict, and each restart of a server that it has stopped adds a segment.
+    HistoriesUnproven,
 }
 
 impl Release {
@@ -266,7 +271,8 @@ impl Release {
             | FormerBehavior::BugsDisablePromises
             | FormerBehavior::SimpleSubscriptionCleanup
             | FormerBehavior::LowLevelBeforeFirstEntry
-            | FormerBehavior::SnapshotsStoredUnchecked => Release::V0_9,
+            | FormerBehavior::SnapshotsStoredUnchecked
+            | FormerBehavior::HistoriesUnproven => Release::V0_9,
         };
         self <= last
     }

@@ -84,6 +84,11 @@ pub fn text(alert: &Alert) -> String {
              clusters with different data. Copy the data directories of all servers before \
              anything else, and pass the copies to `flotilla inspect`"
         ),
+        Alert::HistoryConflict { server, index } => format!(
+            "{server} has stopped because its leader lacks its committed entry {index}, so there \
+             are two histories. Don't replace {server} or empty its directory. Stop all servers, \
+             copy their data directories, and pass the copies to `flotilla inspect`"
+        ),
         Alert::BootstrapUnsafe { server, unlisted } => format!(
             "{server} has --bootstrap, and its `servers` lacks {}. If it loses its disk, it \
              could bootstrap a second, empty cluster. Restart {server} with all members in \

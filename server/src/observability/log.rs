@@ -148,6 +148,19 @@ fn replica_event(event: &Event, cluster: ClusterId, replica: &Replica) {
             %node, peer = %follower, index = index.0, event = "history-refuted",
             "a server has applied entries that this leader lacks: a majority has lost data"
         ),
+        Event::TermReused { leader, index } => warn!(
+            %node, %leader, index = index.0, event = "term-reused",
+            "the leader has other entries of the same term, so a majority has lost data; \
+             replacing entries that are not recorded as committed here"
+        ),
+        Event::HistoryQuarantined { commit, files } => warn!(
+            %node, commit = commit.0, files = files.join(" "),
+            advice = "If servers were restored from old copies, save these files: they may have \
+                      writes that the cluster has lost",
+            event = "history-quarantined",
+            "the leader's snapshot is too many terms ahead to compare with this server's history; \
+             quarantining the old files and following it"
+        ),
         Event::Diverged { index } => error!(
             %node, index = index.0, event = "diverged",
             "local state has diverged from the majority; quarantining it and fetching a snapshot"

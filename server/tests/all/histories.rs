@@ -1,16 +1,39 @@
-//! After a majority was restored from old copies, `inspect` prints steps that keep either history.
+//! After a majority was restored from old copies, one side exits. Its message leads to `inspect`,
+//! which prints steps that keep either history.
 
-use crate::common::{ask, output, program, stop_all, three, wait_for_keys, write};
+use crate::common::{
+    ask, number, operate, output, program, stop_all, three, wait_for_keys, wait_for_status, write,
+};
 use crate::mistakes::copy;
 use anyhow::{Context, Result, ensure};
-use flotilla_soak::cluster::Cluster;
+use flotilla_soak::cluster::{Cluster, wait_for};
 use serde_json::{Value, json};
 use std::fs;
 use std::path::PathBuf;
 use tempfile::TempDir;
 
+/// The side whose log ends in the later term, so that it wins an election between both.
+#[derive(Clone, Copy, PartialEq)]
+enum Later {
+    Lost,
+    Restored,
+}
+
+/// Changes the leader more often than the other side's starts and stops do.
+fn use_up_terms(cluster: &Cluster) -> Result<()> {
+    let has_enough = || {
+        let leader = cluster.leader()?;
+        let term = number(cluster, leader, "raft_term").ok()?;
+        if term < 12 {
+            operate(cluster, leader, "transfer").ok()?;
+        }
+        (term >= 12).then_some(())
+    };
+    wait_for("term 12", has_enough)
+}
+
 /// Leaves three stopped servers. Only n3 has five keys `lost…`, and the others two keys `new…`.
-fn forked() -> Result<(Cluster, TempDir)> {
+fn forked(later: Later) -> Result<(Cluster, TempDir)> {
     let (mut cluster, place) = three(&[])?;
     let old = |node: usize| place.path().join(format!("old-{node}"));
     write(&cluster, 1, "all", 3)?;
@@ -21,6 +44,9 @@ fn forked() -> Result<(Cluster, TempDir)> {
     }
 
     cluster.start_all()?;
+    if later == Later::Lost {
+        use_up_terms(&cluster)?;
+    }
     write(&cluster, 1, "lost", 5)?;
     wait_for_keys(&cluster, 8)?;
     // The next entry stores the commit index.
@@ -32,6 +58,9 @@ fn forked() -> Result<(Cluster, TempDir)> {
         fs::remove_dir_all(cluster.folder(node))?;
         copy(&old(node), &cluster.folder(node))?;
         cluster.start(node)?;
+    }
+    if later == Later::Restored {
+        use_up_terms(&cluster)?;
     }
     write(&cluster, 1, "new", 2)?;
     assert_eq!(ask(&cluster, 1, "DEL absent")?, "0");
@@ -56,9 +85,48 @@ fn side(cluster: &Cluster, servers: &[&str]) -> Result<Value> {
     side.cloned().with_context(|| format!("{report:#}"))
 }
 
+/// Runs the command in a server's exit message, with the others' directories for its placeholder.
+fn follow_exit_message(cluster: &Cluster, node: usize) -> Result<()> {
+    let log = cluster.log(node)?;
+    let (_, advice) = log.rsplit_once("`flotilla ").context("no command")?;
+    let (arguments, _) = (advice.split_once(" <OTHER_DIRECTORIES>`")).context("no placeholder")?;
+
+    let mut command = program();
+    command.args(
+        arguments
+            .split(' ')
+            .map(|word| word.trim_matches(['\'', '"'])),
+    );
+    let others = cluster.nodes().filter(|other| *other != node);
+    let printed = command
+        .args(others.map(|other| cluster.folder(other)))
+        .output()?;
+    let printed = String::from_utf8(printed.stdout)?;
+    ensure!(printed.contains("There are 2 histories"), "{printed}");
+    Ok(())
+}
+
+fn start_and_see_it_exit(cluster: &mut Cluster, node: usize) -> Result<()> {
+    cluster.start(node)?;
+    let process = cluster.process(node)?;
+    wait_for("its exit", || process.try_wait().ok().flatten()).map(drop)
+}
+
 #[test]
-fn the_printed_rescue_keeps_the_history_of_the_minority() -> Result<()> {
-    let (mut cluster, place) = forked()?;
+fn after_the_majority_exits_the_printed_rescue_keeps_the_history_of_the_minority() -> Result<()> {
+    let (mut cluster, place) = forked(Later::Lost)?;
+    cluster.start(3)?;
+    for node in [1, 2] {
+        start_and_see_it_exit(&mut cluster, node)?;
+        wait_for_status(
+            &cluster,
+            3,
+            &format!("n{node} has stopped because its leader lacks"),
+        )?;
+    }
+    cluster.kill(3)?;
+    follow_exit_message(&cluster, 1)?;
+
     let side = side(&cluster, &["n3"])?;
     assert_eq!(
         (&side["keys"], &side["differingKeys"]),
@@ -81,8 +149,17 @@ fn the_printed_rescue_keeps_the_history_of_the_minority() -> Result<()> {
 }
 
 #[test]
-fn the_printed_restart_keeps_the_history_of_the_majority() -> Result<()> {
-    let (mut cluster, place) = forked()?;
+fn after_the_minority_exits_the_printed_restart_keeps_the_history_of_the_majority() -> Result<()> {
+    let (mut cluster, place) = forked(Later::Restored)?;
+    [1, 2]
+        .into_iter()
+        .try_for_each(|node| cluster.start(node))?;
+    cluster.wait_for_leader()?;
+    start_and_see_it_exit(&mut cluster, 3)?;
+    wait_for_status(&cluster, 1, "n3 has stopped because its leader lacks")?;
+    [1, 2].into_iter().try_for_each(|node| cluster.kill(node))?;
+    follow_exit_message(&cluster, 3)?;
+
     let side = side(&cluster, &["n1", "n2"])?;
     assert_eq!(
         side["steps"][1],

@@ -184,6 +184,18 @@ fn rare() -> Vec<SimEvent> {
             follower: second,
             index: Index(13),
         }),
+        SimEventKind::Replica(Replica::TermReused {
+            leader: second,
+            index: Index(13),
+        }),
+        SimEventKind::Replica(Replica::HistoryQuarantined {
+            commit: Index(13),
+            files: vec!["wal-00000001.log.quarantine".into()],
+        }),
+        SimEventKind::Replica(Replica::ConflictReported {
+            server: second,
+            index: Index(13),
+        }),
         SimEventKind::Replica(Replica::ForeignMessageRefused {
             from: second,
             cluster: ClusterId(0xf107),

@@ -114,7 +114,7 @@ fn a_follower_answers_no_read_for_a_leader_that_has_reused_its_term() {
         at_n3.filter(|(.., kind)| is_read(kind)).count()
     };
 
-    assert!(reads_at_n3(at_level_8(reused.clone())) > 0);
+    assert!(reads_at_n3(as_in_release_0_8(reused.clone())) > 0);
 
     assert_eq!(reads_at_n3(reused.clone()), 0);
     let stop = stop_of_n3(reused);

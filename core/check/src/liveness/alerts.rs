@@ -416,6 +416,7 @@ impl Alerts {
             Alert::DiskNearlyFull { .. }
             | Alert::DuplicateServer { .. }
             | Alert::OtherFounding { .. }
+            | Alert::HistoryConflict { .. }
             | Alert::BootstrapUnsafe { .. }
             | Alert::CertificateEndsSoon { .. }
             | Alert::CertificateEnded { .. }

@@ -9,9 +9,10 @@
 use crate::config::Setup;
 use crate::config::cache_overrides::CacheOverrides;
 use crate::io::error::StopError;
-use flotilla_types::internal::StableHash;
+use flotilla_types::internal::{FormerBehavior, StableHash};
 
 use crate::config::replicated_settings::marked;
+use crate::consistency_check::history_proof::Proof;
 use crate::consistency_check::term_history::TermHistory;
 use crate::io::{Effects, Envelope};
 use crate::shared::Shared;
@@ -124,7 +125,7 @@ impl Foundings {
 }
 
 /// Returns the bits that all foundings of this cluster share.
-fn part_of(cluster: ClusterId) -> u64 {
+pub(crate) fn part_of(cluster: ClusterId) -> u64 {
     StableHash::of(cluster.0).finish() & OF_CLUSTER
 }
 
@@ -170,6 +171,18 @@ impl Shared {
     pub(crate) fn founding(&self) -> Option<ClusterId> {
         let entry = self.foundings.in_log?;
         (entry.index <= self.raft.commit()).then_some(ClusterId(entry.id))
+    }
+
+    /// Returns the founding in this server's log, committed or not.
+    pub(crate) fn founding_in_log(&self) -> Option<FoundingEntry> {
+        self.foundings.in_log
+    }
+
+    /// Tells whether this log has entries of another founding than the present leader's.
+    pub(crate) fn is_founding_foreign(&self) -> bool {
+        let of_leader = self.foundings.of_leader;
+        self.bootstrap_state.is_none()
+            && of_leader.is_some_and(|id| self.foreign_from(id).is_some())
     }
 
     /// Returns the index of the founding in this server's log, committed or not, or else 0.
@@ -269,7 +282,17 @@ impl Shared {
 
     /// Whether the message is for this server's cluster, whatever the founding.
     pub(crate) fn is_of_cluster(&self, name: ClusterId) -> bool {
-        name == self.member.cluster || name.0 & OF_CLUSTER == part_of(self.member.cluster)
+        let cluster = self.member.cluster;
+        name == cluster
+            || name.0 & OF_CLUSTER == part_of(cluster)
+            || Proof::decode(name, cluster).is_some()
+    }
+
+    /// Replaces a proof by the name of its founding, which binds every leader that sends one.
+    fn without_proof(&self, name: ClusterId) -> ClusterId {
+        let own = self.foundings.in_log.map(|entry| entry.id);
+        let proof = Proof::decode(name, self.member.cluster);
+        proof.map_or(name, |proof| ClusterId(proof.founding(own) | BINDS))
     }
 
     /// Whether consensus may see the message. Stops the server if a majority has another history.
@@ -279,7 +302,7 @@ impl Shared {
         }
 
         self.note_founding();
-        let name = envelope.cluster;
+        let name = self.without_proof(envelope.cluster);
         let message = &envelope.message;
         let id = (name != self.member.cluster).then_some(name.0 & !BINDS);
         let first_foreign = match id {
@@ -344,22 +367,28 @@ impl Shared {
         })
     }
 
-    /// Whether a leader's snapshot continues what this server has applied. If not, the server
-    /// stops.
+    /// Whether a leader's snapshot continues what is committed here. If not, the server stops.
     pub(crate) fn admits_snapshot(
         &mut self,
+        covers: Position,
         theirs: Option<&BootstrapState>,
         out: &mut Effects,
     ) -> bool {
-        if !self.has_guards() {
+        let Some(theirs) = theirs.filter(|_| self.has_guards()) else {
             return true;
-        }
+        };
 
-        let own = self.bootstrap_state.as_ref();
-        let difference = own.zip(theirs).and_then(|(own, theirs)| {
-            own.terms
-                .first_difference(self.applied.index, &theirs.terms)
-        });
+        let difference = if self.release.has(FormerBehavior::HistoriesUnproven) {
+            let own = self.bootstrap_state.as_ref();
+            own.and_then(|own| {
+                own.terms
+                    .first_difference(self.applied.index, &theirs.terms)
+            })
+        } else {
+            self.extend_history();
+            let shared = self.raft.commit().min(covers.index);
+            self.history.terms().first_difference(shared, &theirs.terms)
+        };
         if let Some(index) = difference {
             let commit = self.raft.commit();
             self.stop(StopError::SnapshotConflict { index, commit }, out);

@@ -1,11 +1,13 @@
-//! From level 9 on, a returning follower answers from its own state only once the leader has
-//! confirmed that state.
+//! From level 9 on, a follower answers from its own state only once its history has matched that
+//! of its present leader. Until then, it passes reads on, and takes no reply from its session table.
 //!
 //! While a server is away, the others may return from old copies of their disks, and use a term
-//! again. Equal terms then prove nothing, and the rounds of digests take seconds. So after its
-//! start, an election timeout without a leader, or a whole term without one, a follower sends a
-//! [`Claim`] in a status, and the leader compares it with its own history. Until then, the follower
-//! isn't ready, passes reads on, and takes no reply from its session table.
+//! again. Equal terms then prove nothing. So a follower needs a new match after its start, after an
+//! election timeout without a leader, and with each new leader.
+//!
+//! From level 10 on, an append that covers its whole log is such a match (`history_proof.rs`).
+//! Without one, the follower sends a [`Claim`] in a status, and the leader compares that with its
+//! own history. This also exposes a leader whose log is only a prefix of the follower's.
 //!
 //! With an injected bug, the same messages are sent, so that a run differs only where the bug
 //! shows. But nothing waits for them, and every claim is confirmed.
@@ -15,6 +17,7 @@ use crate::io::Effects;
 use crate::io::error::StopError;
 use crate::io::event::Event;
 use crate::shared::Shared;
+use flotilla_types::internal::FormerBehavior;
 use flotilla_types::{Duration, Index, Instant, Level, NodeId, Term};
 use serde::{Deserialize, Serialize};
 
@@ -24,10 +27,14 @@ const LONG_STEP_WORK: u64 = 1_000_000;
 /// How long a follower waits for a ruling before it sends its claim again.
 const RETRY_AFTER: Duration = Duration::millis(250);
 
+/// How much longer than an append a claim may take: it follows the leader's first commit, and a
+/// round of statuses.
+const CLAIM_DELAY: Duration = Duration::secs(1);
+
 /// A follower's statement of what it has applied.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Claim {
-    applied: Index,
+    pub(crate) applied: Index,
     /// The newest mark of its history of terms.
     mark: Mark,
 }
@@ -53,6 +60,18 @@ pub(crate) struct Confirmation {
     was_busy: bool,
     /// When it may send a claim without being asked.
     next_claim: Instant,
+    /// Checkpoints have this in another place.
+    #[serde(skip)]
+    pub(crate) times: MatchTimes,
+}
+
+// Checkpoints store its fields by position.
+#[derive(Clone, Copy, Debug, Default, Serialize, Deserialize)]
+pub(crate) struct MatchTimes {
+    /// When the server last heard from a leader that it had matched. `None` until the first match.
+    matched_at: Option<Instant>,
+    /// When it last began to need a new match.
+    returned_at: Instant,
 }
 
 impl Confirmation {
@@ -60,6 +79,10 @@ impl Confirmation {
         Confirmation {
             returned_with: Some(shared.raft.log().last().index),
             heard_at: shared.called_at,
+            times: MatchTimes {
+                matched_at: None,
+                returned_at: shared.called_at,
+            },
             ..Confirmation::default()
         }
     }
@@ -69,7 +92,36 @@ impl Confirmation {
     }
 
     fn is_waiting(&self, shared: &Shared) -> bool {
-        self.returned_with.is_some() && is_required(shared) && shared.leads_in().is_none()
+        let needs_match = self.returned_with.is_some() || self.has_new_leader(shared);
+        needs_match && is_required(shared) && shared.leads_in().is_none()
+    }
+
+    fn has_new_leader(&self, shared: &Shared) -> bool {
+        shared.raft.leader().is_some()
+            && shared.raft.term() != self.led_term
+            && !shared.release.has(FormerBehavior::HistoriesUnproven)
+    }
+
+    /// Tells whether the server has been without a match since its start, or for too long to be
+    /// ready. The time before `busy_until`, the end of its latest long step, doesn't count.
+    pub(crate) fn is_overdue(&self, shared: &Shared, now: Instant, busy_until: Instant) -> bool {
+        let mut limit = shared.config.raft.election_timeout_max;
+        if shared.level() < Level::TEN {
+            limit = limit + CLAIM_DELAY;
+        }
+        let is_recent = |at: Instant| now.since(at.max(busy_until)) <= limit;
+        let is_excused = self.times.matched_at.is_some_and(is_recent)
+            && !shared.release.has(FormerBehavior::HistoriesUnproven);
+        !self.is_confirmed(shared) && !is_excused
+    }
+
+    /// Notes that an append has shown the leader to have all of this server's log.
+    pub(crate) fn on_match(&mut self, shared: &Shared, leader: NodeId, out: &mut Effects) {
+        self.led_term = shared.raft.term();
+        if self.returned_with.take().is_some() {
+            let index = shared.raft.log().last().index;
+            out.events.push(Event::HistoryConfirmed { leader, index });
+        }
     }
 
     /// Asks for a new confirmation if the server was without a leader. Call it before a step.
@@ -82,9 +134,11 @@ impl Confirmation {
         // The clock may have jumped back.
         self.heard_at = self.heard_at.min(now);
         self.next_claim = self.next_claim.min(now + RETRY_AFTER);
+        self.times.returned_at = self.times.returned_at.min(now);
 
         if now.since(self.heard_at) > shared.config.raft.election_timeout_min {
             self.returned_with = Some(shared.raft.log().last().index);
+            self.times.returned_at = now;
             self.next_claim = now;
         }
     }
@@ -95,12 +149,14 @@ impl Confirmation {
         self.heard_at = shared.raft.heard_at().unwrap_or(self.heard_at);
 
         // A server that returns with the lost history can depose the restored leader, and win
-        // before any follower's timeout. It has a later term already, so its own skips one.
+        // before any follower's timeout. Release 0.9.0 noticed that only if it skipped a term.
         if shared.raft.leader().is_some() {
-            let before = std::mem::replace(&mut self.led_term, shared.raft.term());
-            if self.led_term > before.next() && is_required(shared) {
+            let is_new = self.has_new_leader(shared) || shared.raft.term() > self.led_term.next();
+            self.led_term = shared.raft.term();
+            if is_new && is_required(shared) {
                 let last = shared.raft.log().last().index;
                 self.returned_with.get_or_insert(last);
+                self.times.returned_at = shared.called_at;
             }
         }
 
@@ -109,6 +165,16 @@ impl Confirmation {
         if is_exempt || shared.leads_in().is_some() {
             self.returned_with = None;
         }
+        if self.returned_with.is_none() {
+            self.times.matched_at = Some(self.heard_at);
+        }
+    }
+
+    /// Tells whether a ruling of the leader of `term` answers a claim of the present return. The
+    /// claim was sent at `asked`.
+    pub(crate) fn is_ruling_current(&self, shared: &Shared, term: Term, asked: Instant) -> bool {
+        (term == self.led_term && asked >= self.times.returned_at)
+            || shared.release.has(FormerBehavior::HistoriesUnproven)
     }
 
     /// Tells whether a claim up to `applied` covers all that is left of the log at the return.
@@ -189,3 +255,6 @@ fn claim_at(shared: &Shared, applied: Index) -> Option<Claim> {
 fn is_required(shared: &Shared) -> bool {
     shared.level() >= Level::NINE
 }
+
+#[cfg(test)]
+mod tests;

@@ -6,32 +6,74 @@
 //! so the history also has a digest after the first command of each term, which has a time of its
 //! own.
 
+use super::applied_digest::AppliedDigest;
 use flotilla_raft::{Entry, Payload};
 use flotilla_types::{Index, Position, Term};
 use serde::{Deserialize, Serialize};
 
 /// The most marks that are kept, enough for 256 terms. The head of a snapshot has them all.
-const MAX_MARKS: usize = 512;
+pub(super) const MAX_MARKS: usize = 512;
 
 // Checkpoints store its fields by position.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct TermHistory(Vec<Mark>);
 
-/// The first entry or the first command of a term.
+/// An entry at the beginning of a term, with the digest of all entries up to it.
 // Checkpoints store its fields by position.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Mark {
-    position: Position,
-    is_command: bool,
-    /// The digest of all entries up to this one.
-    digest: u64,
+    pub(super) position: Position,
+    pub(super) is_command: bool,
+    pub(super) digest: u64,
+}
+
+impl Mark {
+    pub(super) fn of(entry: &Entry, digest: u64) -> Mark {
+        Mark {
+            position: entry.position,
+            is_command: matches!(entry.payload, Payload::Command(_)),
+            digest,
+        }
+    }
+
+    /// Tells whether this mark, the newest up to `index`, identifies all entries up to there.
+    pub(super) fn stands_for(&self, index: Index) -> bool {
+        self.is_command || self.position.index == index
+    }
+
+    /// Returns the digest to which the next entry is added.
+    pub(super) fn chain(&self) -> AppliedDigest {
+        AppliedDigest {
+            entries: self.digest,
+            effects: 0,
+        }
+    }
 }
 
 impl TermHistory {
+    /// Keeps the first entry and the first command of each term.
+    pub(super) fn of_marks(all: impl Iterator<Item = Mark>) -> TermHistory {
+        let mut history = TermHistory::default();
+        for mark in all {
+            if history.needs(mark) {
+                history.0.push(mark);
+            }
+        }
+        history
+    }
+
+    pub(super) fn all(&self) -> &[Mark] {
+        &self.0
+    }
+
     /// Whether the entry, which comes next, needs [`TermHistory::add`].
     pub(crate) fn marks(&self, entry: &Entry) -> bool {
+        self.needs(Mark::of(entry, 0))
+    }
+
+    fn needs(&self, mark: Mark) -> bool {
         self.0.last().is_none_or(|last| {
-            last.position.term != entry.position.term || (is_command(entry) && !last.is_command)
+            last.position.term != mark.position.term || (mark.is_command && !last.is_command)
         })
     }
 
@@ -39,11 +81,7 @@ impl TermHistory {
         if self.0.len() == MAX_MARKS {
             self.0.remove(0);
         }
-        self.0.push(Mark {
-            position: entry.position,
-            is_command: is_command(entry),
-            digest,
-        });
+        self.0.push(Mark::of(entry, digest));
     }
 
     /// The term of an applied entry. `None` if the history begins later.
@@ -69,8 +107,4 @@ impl TermHistory {
         };
         flotilla_types::earlier(only_in(self, other), only_in(other, self))
     }
-}
-
-fn is_command(entry: &Entry) -> bool {
-    matches!(entry.payload, Payload::Command(_))
 }

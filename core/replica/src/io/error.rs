@@ -45,7 +45,7 @@ pub enum StopError {
     )]
     SnapshotConflict { index: Index, commit: Index },
     #[error(
-        "up to index {index}, this server has applied different entries from the majority. Each \
+        "up to index {index}, this server has committed different entries from the majority. Each \
          side may have writes that the other lacks. Copy the disks of all servers before anything \
          else"
     )]

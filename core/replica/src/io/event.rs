@@ -281,6 +281,23 @@ open! {
             index: Index,
         },
         [since V0_10]
+        /// The leader has another entry at `index`, with the same term as this server's. That one
+        /// isn't committed here, so it will be replaced.
+        TermReused {
+            leader: NodeId,
+            index: Index,
+        },
+        /// A leader's snapshot is too many terms ahead to show whether it has the entries up to
+        /// `commit`, so their files are kept under these names.
+        HistoryQuarantined {
+            commit: Index,
+            files: Vec<String>,
+        },
+        /// Another server has stopped, because its leader lacks its committed entry at `index`.
+        ConflictReported {
+            server: NodeId,
+            index: Index,
+        },
     }
 }
 
@@ -293,7 +310,7 @@ pub enum ReadObstacle {
     TimeUnknown,
     /// A key of the read may have expired by the leader's time, and only the log can decide that.
     KeyMayHaveExpired,
-    /// It has returned, and the leader has not confirmed its history yet.
+    /// Its history has not matched that of its present leader yet.
     Unconfirmed,
 }
 

@@ -88,8 +88,8 @@ alerts! {
         "quorum-at-risk", Warning, "one failure from stopping",
         "One more failure would stop the cluster. A voter counts as down if the leader has not heard from it within \
             `alerts.follower_silence`, or if it can't write to its disk, makes no progress or can't reach the others.",
-        "Restart or [replace](../operate/members.md) the unavailable server. Don't stop any \
-         other server. If the log line names none, check the network between the servers.";
+        "Restart or [replace](../operate/members.md) the unavailable server, unless its log or \
+         another alert names a conflict of histories. Don't stop any other server. If the log line names none, check the network between the servers.";
     QuorumLost(QuorumCount):
         "quorum-lost", Critical, "no majority",
         "The leader has not heard from a quorum within `alerts.follower_silence`, and is about \
@@ -263,6 +263,12 @@ alerts! {
         "Check the service at `model.url`, or raise `model.deadline` if the model is slow. To do \
          without it, set `cache.model_scores` to false.";
     [since V0_10]
+    HistoryConflict { server: NodeId, index: Index }:
+        "history-conflict", Critical, "conflicting histories",
+        "A member has stopped, because its leader lacks an entry that it has committed. Servers \
+         were probably started from old copies of their disks. Either side may be the right one.",
+        "Don't replace that server or empty its directory, whatever other alerts advise. Stop all \
+         servers, and [choose one history](../operate/troubleshooting.md#conflicting-histories).";
 }
 
 open! {
@@ -289,6 +295,7 @@ impl Alert {
                 follower: server, ..
             }
             | Alert::OtherFounding { server }
+            | Alert::HistoryConflict { server, .. }
             | Alert::TooFar { server, .. }
             | Alert::DuplicateServer { server, .. }
             | Alert::BootstrapUnsafe { server, .. }

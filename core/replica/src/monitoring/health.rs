@@ -169,6 +169,27 @@ impl Health {
         self.peers.insert(from, peer);
     }
 
+    /// Tells whether another server has reported for [`PeerReport::LIFE`] without a gap, all of it
+    /// after `earliest`.
+    pub(super) fn has_run_since(&self, node: NodeId, earliest: Instant) -> bool {
+        let has_run = |peer: &Peer| peer.at.since(peer.since.max(earliest)) >= PeerReport::LIFE;
+        self.peers.get(&node).is_some_and(has_run)
+    }
+
+    /// Returns the commit index that this server should reach. Its leader knows that best: another
+    /// server may have a history that the cluster has lost.
+    fn commit_to_reach(&self, replica: &Replica) -> Option<Index> {
+        let peers = || self.peers_within(PeerReport::LIFE);
+        let trusts_all = replica
+            .shared
+            .release
+            .has(FormerBehavior::HistoriesUnproven);
+        match peers().find(|(node, _)| Some(*node) == replica.raft().leader()) {
+            Some((_, leader)) if !trusts_all => Some(leader.commit),
+            _ => peers().map(|(_, peer)| peer.commit).max(),
+        }
+    }
+
     fn peers_within(&self, age: Duration) -> impl Iterator<Item = (NodeId, &Peer)> {
         let peers = self.peers.iter().map(|(node, peer)| (*node, peer));
         peers.filter(move |(_, peer)| self.updated_at.since(peer.at) <= age)
@@ -224,10 +245,7 @@ impl Health {
         let is_leader_busy =
             replica.stalls.is_busy() || of_leader.is_some_and(|report| report.is_busy);
 
-        let commit = (self
-            .peers_within(PeerReport::LIFE)
-            .map(|(_, peer)| peer.commit))
-        .max();
+        let commit = self.commit_to_reach(replica);
         let is_member = raft.standing() != Standing::NonMember && !replica.shared.has_stopped();
         let is_behind = is_member && !leads && commit > Some(applied);
         self.catching_up
@@ -417,9 +435,7 @@ impl Health {
 
         // The others may not have connected yet to a server that has just started, so links to it
         // don't count as cut.
-        let has_run = |node: &&NodeId| {
-            (self.peers.get(node)).is_some_and(|peer| peer.at.since(peer.since) >= PeerReport::LIFE)
-        };
+        let has_run = |node: &&NodeId| self.has_run_since(**node, Instant::ZERO);
         let blames_either_end = replica.shared.release.has(FormerBehavior::EitherEndBlamed);
         let witnesses = all
             .clone()

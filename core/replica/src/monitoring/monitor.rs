@@ -57,6 +57,8 @@ pub struct Monitor {
     /// The latest report of each server. It stays when the server goes down, because that is when
     /// its settings matter.
     reports: BTreeMap<NodeId, (Instant, PeerReport)>,
+    /// For each server that a conflict had stopped, the time of the last stop that it has overcome.
+    resolved_conflicts: BTreeMap<NodeId, Instant>,
     /// How many queues the cache had evicted at the last update.
     evicted_queues: u64,
     /// When the count last grew, and by how much since the alert began.
@@ -147,6 +149,7 @@ impl Monitor {
             duplicates.map(|(server, addresses)| Alert::DuplicateServer { server, addresses }),
         );
         self.founding_alerts(replica, now, host, &mut alerts);
+        self.conflict_alerts(replica, &mut alerts);
 
         let alert = |(server, by, is_ahead)| Alert::WallClockDiffers {
             server,
@@ -339,6 +342,28 @@ impl Monitor {
             alerts.extend(
                 listed.and_then(|listed| Bootstrap::unsafe_list_alert(server, listed, &members)),
             );
+        }
+    }
+
+    /// Names the members that a conflict has stopped. A supervisor restarts such a server, which
+    /// stops again at once. So the alert ends only once that server has run for a while.
+    fn conflict_alerts(&mut self, replica: &Replica, alerts: &mut Vec<Alert>) {
+        if replica
+            .shared
+            .release
+            .has(FormerBehavior::HistoriesUnproven)
+        {
+            return;
+        }
+
+        let members = replica.raft().membership().members();
+        for (&server, &(at, index)) in replica.monitoring.conflicts.iter() {
+            if self.health.has_run_since(server, at) || !members.contains(&server) {
+                self.resolved_conflicts.insert(server, at);
+            }
+            if self.resolved_conflicts.get(&server) != Some(&at) {
+                alerts.push(Alert::HistoryConflict { server, index });
+            }
         }
     }
 

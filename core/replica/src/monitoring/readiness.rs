@@ -35,7 +35,7 @@ pub enum NotReady {
     LeaderUnreachable,
     /// Work has waited for 5 s, and none of it has moved.
     NoProgress,
-    /// It has returned, and the leader has not confirmed its history yet.
+    /// Its history has not matched a leader's since its start, or for an election timeout.
     Unconfirmed,
 }
 
@@ -187,7 +187,10 @@ impl Readiness {
         } else if metrics.standing != Standing::Voter || !has_caught_up {
             Some(NotReady::CatchesUp)
         } else {
-            (!replica.is_confirmed()).then_some(NotReady::Unconfirmed)
+            let busy_until = self.long_step.map_or(Instant::ZERO, |step| step.ended);
+            let confirmation = &replica.confirmation;
+            let is_overdue = confirmation.is_overdue(&replica.shared, now, busy_until);
+            is_overdue.then_some(NotReady::Unconfirmed)
         }
     }
 }

@@ -11,7 +11,7 @@ use crate::io::event::Event;
 use crate::io::{DiskQueue, Effects, Write, WriteId};
 use crate::server::Replica;
 use flotilla_raft::Standing;
-use flotilla_storage::{DiskOp, Record, Wal};
+use flotilla_storage::{DiskOp, Quarantine, Record, SnapshotMark, Wal};
 use flotilla_types::{Duration, Index, Instant, Level, Position};
 use serde::{Deserialize, Serialize};
 
@@ -118,6 +118,30 @@ impl LogQueue {
         }
         self.queue.push(record);
         self.sealed = false;
+    }
+
+    /// Begins a new log after a leader's snapshot, in place of consensus record `number`, and
+    /// quarantines the files of the old log. Returns their new names.
+    pub(crate) fn begin_anew(
+        &mut self,
+        mark: SnapshotMark,
+        number: u64,
+        quarantine: &mut Quarantine,
+        now: Instant,
+    ) -> Vec<String> {
+        // The waiting records belong to the old log. A term or a vote among them carries over.
+        if !self.queue.is_empty() {
+            let records = std::mem::take(&mut self.queue);
+            self.other_ops.extend(self.wal.append(&records));
+            self.queued_bytes = 0;
+        }
+
+        let covers = mark.position;
+        self.snapshot_record = Some(SnapshotRecord { number, covers });
+        self.sealed = false;
+        let (ops, files) = self.wal.begin_anew(mark, quarantine, now);
+        self.other_ops.extend(ops);
+        files
     }
 
     pub(crate) fn add_ops(&mut self, ops: Vec<DiskOp>) {

@@ -45,6 +45,8 @@ pub(crate) struct Snapshots {
     refusals: Refusals,
     /// The content of a leader's snapshot, until consensus installs it.
     received_state: Option<Box<RestoredState>>,
+    /// Whether that snapshot's history was too far from this server's to be compared.
+    is_received_uncompared: bool,
 }
 
 /// [`Snapshots`] for a checkpoint, which has these fields in several places.
@@ -216,14 +218,7 @@ impl Snapshots {
             None => shared
                 .raft
                 .handle_snapshot_taken(saved.snapshot, &mut shared.output),
-            Some(state) if !shared.admits_snapshot(state.bootstrap_state.as_deref(), out) => {}
-            Some(state) => {
-                shared.note_founding();
-                shared
-                    .raft
-                    .handle_snapshot_stored(now, saved.snapshot, &mut shared.output);
-                self.received_state = shared.output.installed.map(|_| state);
-            }
+            Some(state) => self.on_received_durable(shared, now, saved.snapshot, state, out),
         }
     }
 
@@ -286,6 +281,7 @@ impl Snapshots {
             backpressure: stored.backpressure,
             refusals: stored.refusals,
             received_state: None,
+            is_received_uncompared: false,
         }
     }
 }

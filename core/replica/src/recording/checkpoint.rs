@@ -40,6 +40,9 @@ const RELEASE_EIGHT: &[u8] = &[0, 8];
 /// The mark before [`format::ReleaseNine`].
 const RELEASE_NINE: &[u8] = &[0, 9];
 
+/// The mark before [`format::ReleaseTen`].
+const RELEASE_TEN: &[u8] = &[0, 10];
+
 /// The size of a piece, small enough to stay in the processor's cache until it is copied.
 const PIECE_BYTES: usize = 32 << 10;
 
@@ -73,6 +76,10 @@ impl Replica {
         if self.shared.release >= Release::V0_9 {
             head.extend_from_slice(RELEASE_NINE);
             encode(&self.release_nine(), &mut head);
+        }
+        if self.shared.release >= Release::V0_10 {
+            head.extend_from_slice(RELEASE_TEN);
+            encode(&self.release_ten(), &mut head);
         }
 
         let mut writer = SnapshotWriter::new(&self.shared.cache);
@@ -117,6 +124,11 @@ impl Replica {
             .raft
             .configure(Arc::new(config.raft.clone()), mutants);
         self.shared.config = config;
+
+        // With an injected bug, a server doesn't keep the history of its log.
+        if !self.shared.has_guards() {
+            self.shared.reset_history();
+        }
         self.shared.member.mutants = mutants;
     }
 
@@ -147,6 +159,13 @@ impl Replica {
             raft: self.shared.raft.release_nine(),
             promise: self.promise.clone(),
             confirmation: self.confirmation.clone(),
+        }
+    }
+
+    fn release_ten(&self) -> format::ReleaseTen {
+        format::ReleaseTen {
+            history: self.shared.history.clone(),
+            match_times: self.confirmation.times,
         }
     }
 
@@ -268,7 +287,14 @@ impl Replica {
             stored.raft.restore_release_nine(release_nine.raft);
         }
 
+        let mut release_ten = format::ReleaseTen::default();
+        if let Some(rest) = bytes.strip_prefix(RELEASE_TEN) {
+            bytes = rest;
+            release_ten = take(&mut bytes)?;
+        }
+
         // Hand the stored fields back to the parts that own them.
+        release_nine.confirmation.times = release_ten.match_times;
         stored.log_queue.commit_waits_since = level_three.commit_waits_since;
         let status = stored.status;
         let readings = status
@@ -311,6 +337,7 @@ impl Replica {
                 step_work: 0,
                 bootstrap_state: stored.bootstrap_state,
                 foundings: stored.foundings,
+                history: release_ten.history,
                 called_at: stored.called_at,
                 failed: None,
                 superseded: None,

@@ -2,7 +2,8 @@
 //! never changes.
 
 use crate::bootstrap::bootstrap_id::{BootstrapState, Foundings};
-use crate::consistency_check::confirmation::Confirmation;
+use crate::consistency_check::confirmation::{Confirmation, MatchTimes};
+use crate::consistency_check::log_history::LogHistory;
 use crate::consistency_check::{Contents, Digests, Results};
 use crate::eviction::{FlushBudget, ModelClient, ReadDigest};
 use crate::leadership::disk_stall::DiskStall;
@@ -91,6 +92,13 @@ pub(super) struct ReleaseNine {
     pub(super) raft: flotilla_raft::internal::ReleaseNine,
     pub(super) promise: StoredPromise,
     pub(super) confirmation: Confirmation,
+}
+
+/// What release 0.10.0 adds. It follows [`ReleaseNine`].
+#[derive(Default, Serialize, Deserialize)]
+pub(super) struct ReleaseTen {
+    pub(super) history: LogHistory,
+    pub(super) match_times: MatchTimes,
 }
 
 #[derive(Serialize, Deserialize)]

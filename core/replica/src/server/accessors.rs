@@ -254,8 +254,8 @@ impl Replica {
         self.shared.cache.flip_bit(key)
     }
 
-    /// Tells whether the server may answer from its own state. A follower that has returned may
-    /// not, until the leader has confirmed its history.
+    /// Tells whether the server may answer from its own state. A follower may not until its history
+    /// has matched that of its present leader.
     #[doc(hidden)]
     #[must_use]
     pub fn is_confirmed(&self) -> bool {

@@ -34,9 +34,16 @@ pub fn has_room_behind(unsent: u64) -> bool {
 
 const ON_DISK: &str = "the disk has all that memory lacks of the log";
 
-fn envelope(shared: &Shared, to: NodeId, message: Message) -> Envelope {
+pub(crate) fn envelope(shared: &Shared, to: NodeId, message: Message) -> Envelope {
+    let proof = match &message {
+        Message::AppendRequest(append) => shared.proof_for(append.previous.index),
+        _ => None,
+    };
     Envelope {
-        cluster: shared.cluster_name(),
+        cluster: match proof {
+            Some(proof) => proof.encode(shared.member.cluster),
+            None => shared.cluster_name(),
+        },
         from: shared.member.node,
         from_incarnation: shared.raft.incarnation(),
         to,
@@ -50,6 +57,7 @@ impl Replica {
     /// a read.
     pub(crate) fn send(&mut self, out: &mut Effects) {
         let shared = &mut self.shared;
+        shared.extend_history();
         let mut messages = std::mem::take(&mut shared.output.messages);
         for (to, message) in messages.drain(..) {
             let envelope = envelope(shared, to, message);

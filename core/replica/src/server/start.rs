@@ -6,6 +6,7 @@ use crate::config::{Config, Setup};
 use crate::consistency_check::ConsistencyCheck;
 use crate::consistency_check::applied_digest::AppliedDigest;
 use crate::consistency_check::confirmation::Confirmation;
+use crate::consistency_check::log_history::LogHistory;
 use crate::eviction::Eviction;
 use crate::io::Effects;
 use crate::io::error::StartError;
@@ -54,6 +55,9 @@ impl Replica {
 
         // Recover the disk, and restore the cache from the snapshot.
         let (mut recovered, unloaded) = replay_from_disk::recover(&config, &member, disk)?;
+        if !release.has(FormerBehavior::HistoriesUnproven) {
+            recovered.avoid_new_segment(disk);
+        }
         let restored = match &recovered.snapshot_before_repairs() {
             Some(file) => Some(restore_file(&config, &member, disk, file)?),
             None => None,
@@ -140,6 +144,7 @@ impl Replica {
             digest: state.digest,
             has_more_to_apply: false,
             step_work: 0,
+            history: LogHistory::of_state(state.bootstrap_state.as_deref(), applied, state.digest),
             bootstrap_state: state.bootstrap_state,
             foundings: Foundings::new(seed, founding),
             called_at: now,

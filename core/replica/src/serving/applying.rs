@@ -176,7 +176,11 @@ impl Replica {
                     .terms
                     .add(entry, self.shared.digest.entries);
             }
-            self.consistency.note_applied(&self.shared);
+            let shared = &mut self.shared;
+            if shared.compares_histories() {
+                (shared.history).note_applied(entry, shared.digest, shared.raft.log());
+            }
+            self.consistency.note_applied(shared);
         }
     }
 

@@ -23,7 +23,11 @@ impl Replica {
             return self.consistency.on_verdict(&mut self.shared, verdict, out);
         }
 
-        if let Some(ruling) = question.ruling {
+        if let Some((ruling, asked)) = question.ruling.zip(question.echo)
+            && self
+                .confirmation
+                .is_ruling_current(&self.shared, term, asked)
+        {
             self.confirmation
                 .on_ruling(&mut self.shared, leader, ruling, out);
         }

@@ -95,6 +95,26 @@ pub(super) struct Asked {
     pub(super) at: Instant,
 }
 
+/// What a server sends all members when a conflict of histories stops it, from level 10 on.
+pub(crate) struct StopNotice {
+    /// The committed entry that its leader lacks.
+    pub(crate) index: Index,
+}
+
+impl StopNotice {
+    /// Its first byte. A [`Report`] begins with 0 or 1.
+    const KIND: u8 = 2;
+
+    pub(crate) fn encode(&self, term: Term) -> Status {
+        encode(term, &(StopNotice::KIND, self.index))
+    }
+
+    pub(super) fn decode(content: &[u8]) -> Option<StopNotice> {
+        let index = take(&mut content.strip_prefix(&[StopNotice::KIND])?)?;
+        Some(StopNotice { index })
+    }
+}
+
 pub(super) fn encode(term: Term, content: &impl Serialize) -> Status {
     let content = postcard::to_allocvec(content).expect("every status can be encoded");
     Status::new(term, content.into())

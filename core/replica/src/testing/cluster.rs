@@ -94,8 +94,12 @@ pub(crate) struct TestCluster {
 impl TestCluster {
     /// Starts a cluster in which server 1 leads.
     pub(crate) fn new(servers: u32) -> TestCluster {
+        TestCluster::at_level(servers, Level::NEWEST)
+    }
+
+    pub(crate) fn at_level(servers: u32, level: Level) -> TestCluster {
         let mut config = Config {
-            level: Level::NEWEST,
+            level,
             ..Config::default()
         };
         config.cache.capacity_bytes = 1 << 30;

@@ -1,8 +1,10 @@
 //! The log while it is written: what it reports, and which files it removes.
 
+use super::disk::MemoryDisk;
 use super::server::{IDENTITY, RESTARTED, Server, at, entry, indexes, recovered, term};
-use crate::{Completeness, Config, HardState, Segment, segment_file, segment_sequence};
-use flotilla_types::{Index, NodeId, Term};
+use crate::{Completeness, Config, HardState, Quarantine, Segment, segment_file, segment_sequence};
+use flotilla_types::{Index, Instant, NodeId, Term};
+use std::collections::BTreeSet;
 
 #[test]
 fn only_generated_names_are_segment_names() {
@@ -82,4 +84,64 @@ fn trimming_keeps_the_open_segment() {
         (indexes(&state), state.completeness),
         (vec![31], Completeness::Complete)
     );
+}
+
+#[test]
+fn a_crash_while_a_log_begins_anew_leaves_the_old_log_in_use_or_in_quarantine() {
+    let mut server = Server::with_history(IDENTITY);
+    let before = recovered(&server.disk, IDENTITY);
+    let old_files = server.disk.names();
+    let covers = at(2, 40);
+    let mark = server.save(covers);
+    let (ops, names) = (server.wal).begin_anew(mark, &mut Quarantine::default(), Instant::ZERO);
+    assert_eq!(names.len(), old_files.len());
+
+    let mut outcomes = BTreeSet::new();
+    for done in 0..=ops.len() {
+        let mut disk = server.disk.clone();
+        disk.execute(&ops[..done]);
+        let mut disk = disk.crashed();
+        let state = recovered(&disk, RESTARTED);
+        assert_eq!(
+            (state.identity, state.hard_state),
+            (IDENTITY, before.hard_state)
+        );
+
+        disk.execute(&state.repairs);
+        let is_new = state.commit == covers.index;
+        let suffix = if is_new { ".quarantine" } else { "" };
+        for file in &old_files {
+            assert!(
+                disk.names().contains(&format!("{file}{suffix}")),
+                "{done}: {file}"
+            );
+        }
+        outcomes.insert(is_new);
+    }
+    assert_eq!(outcomes.len(), 2);
+}
+
+#[test]
+fn a_start_adds_a_segment_only_after_a_run_that_has_written() {
+    let start = |disk: &mut MemoryDisk| {
+        let mut state = recovered(disk, IDENTITY);
+        state.avoid_new_segment(disk);
+        for done in 0..state.repairs.len() {
+            let mut interrupted = disk.clone();
+            interrupted.execute(&state.repairs[..done]);
+            let again = recovered(&interrupted.crashed(), RESTARTED);
+            assert_eq!((again.identity, &again.entries), (IDENTITY, &state.entries));
+        }
+        disk.execute(&state.repairs);
+        state.wal
+    };
+    let mut disk = Server::with_history(IDENTITY).disk;
+    let before = disk.names().len();
+
+    let mut wal = [(); 3].map(|()| start(&mut disk))[2].clone();
+    assert_eq!(disk.names().len(), before + 1);
+
+    disk.execute(&wal.append(&[term(9)]));
+    assert_eq!(start(&mut disk).hard_state().term, Term(9));
+    assert_eq!(disk.names().len(), before + 3);
 }

@@ -13,7 +13,7 @@ use flotilla_types::internal::FormerBehavior;
 use flotilla_types::{Index, Instant, KnownBug, Mutants, NodeId, Position, Term};
 
 const PRE_VOTE: &str = "This is about a pre-vote: a trial election by the same rules, which changes no term and binds nobody.";
-const FOREIGN: &str = "The terms are equal, but the entries are from two foundings of the cluster. A step after this rule treats that as a conflict.";
+const FOREIGN: &str = "The terms are equal, but the entries are from two histories: servers that lost their data have used that term again. A step after this rule treats that as a conflict.";
 const LONG_LEASE: &str = "An injected bug gives this rule a later end of the lease than is safe.";
 const FORMER_WAIT: &str =
     "This run behaves as release 0.3.0 did, which began this wait again after every late timer.";

@@ -181,6 +181,10 @@ pub(crate) fn explain(node: NodeId, alert: &Alert) -> (String, String) {
             format!("{server} has the same cluster id as {node}, but another history."),
             "The cluster was founded twice, so there are two sets of data. A person must choose one.".into(),
         ),
+        Alert::HistoryConflict { server, index } => (
+            format!("{node} warns that {server} has stopped with another history."),
+            format!("{server} has committed an entry {index} that its leader lacks. A person must choose which history to keep."),
+        ),
         Alert::BootstrapUnsafe { server, unlisted } => (
             format!("{node} warns that {server} could found a second cluster."),
             format!(

@@ -678,6 +678,12 @@ fn rejected(node: NodeId, leader: NodeId, why: &AppendRefusal) -> Explanation {
                 ends_at(*last)
             ),
         ),
+        AppendRefusal::TermConflict { previous, held } if *held == previous.term => (
+            format!("its entry {} is from another history", previous.index),
+            format!(
+                "Both entries are from term {held}, but servers that lost their data have used that term again."
+            ),
+        ),
         AppendRefusal::TermConflict { previous, held } => (
             format!("its entry {} is from another term", previous.index),
             format!(

@@ -67,7 +67,7 @@ pub(super) fn differ(node: NodeId, server: NodeId, index: Index) -> Explanation 
 
 fn by_confirmation(explanation: Explanation) -> Explanation {
     explanation.by(
-        "A returning follower answers from its own cache only once the leader has confirmed it.",
+        "A follower answers from its own cache only once its history has matched the leader's.",
         "docs/reference/recovery.md",
     )
 }
@@ -77,7 +77,7 @@ pub(super) fn confirmed(node: NodeId, leader: NodeId, index: Index) -> Explanati
         "history-confirmed",
         format!("{node} may answer from its own cache again."),
         Some(format!(
-            "{leader} has confirmed that it has the same entries up to {index}."
+            "{leader} has shown that it has the same entries up to {index}."
         )),
     ))
 }
@@ -88,6 +88,45 @@ pub(super) fn refuted(node: NodeId, follower: NodeId, index: Index) -> Explanati
         format!("{node} tells {follower} that their histories differ."),
         Some(format!(
             "{follower} has applied entries up to {index}, and {node} lacks some of them."
+        )),
+    ))
+}
+
+fn by_one_history(explanation: Explanation) -> Explanation {
+    explanation.by(
+        "A server never mixes two histories, and keeps what it has committed.",
+        "docs/reference/recovery.md",
+    )
+}
+
+pub(super) fn term_reused(node: NodeId, leader: NodeId, index: Index) -> Explanation {
+    by_one_history(story(
+        "term-reused",
+        format!("{node} finds that {leader} has another entry {index}, from the same term."),
+        Some(format!(
+            "Servers that lost their data have used that term again. {node} doesn't know its own \
+             entry to be committed, so {leader} may replace it."
+        )),
+    ))
+}
+
+pub(super) fn quarantined(node: NodeId, commit: Index) -> Explanation {
+    by_one_history(story(
+        "history-quarantined",
+        format!("{node} keeps its old files under other names, and follows the snapshot."),
+        Some(format!(
+            "The snapshot is too many terms ahead to show whether it has {node}'s entries up to \
+             {commit}."
+        )),
+    ))
+}
+
+pub(super) fn conflict_reported(node: NodeId, server: NodeId, index: Index) -> Explanation {
+    by_one_history(detail(
+        "conflict-reported",
+        format!("{node} learns why {server} has stopped."),
+        Some(format!(
+            "{server} has committed an entry {index} that its leader lacks."
         )),
     ))
 }

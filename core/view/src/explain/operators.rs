@@ -124,7 +124,7 @@ pub(super) fn stopped(node: NodeId, error: &StopError) -> Explanation {
     let why = match error {
         StopError::OtherFounding { leader } => format!("{leader} leads a cluster that began anew"),
         StopError::SnapshotConflict { .. } => "the snapshot contradicts a committed entry".into(),
-        StopError::OtherEntries { .. } => "it has applied other entries than a majority".into(),
+        StopError::OtherEntries { .. } => "it has committed other entries than a majority".into(),
         _ => "the servers differ, and no majority agrees".into(),
     };
     story(

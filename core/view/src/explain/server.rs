@@ -277,6 +277,13 @@ pub(super) fn explain(node: NodeId, event: &Event) -> Explanation {
         Event::HistoryRefuted { follower, index } => {
             consistency_check::refuted(node, *follower, *index)
         }
+        Event::TermReused { leader, index } => {
+            consistency_check::term_reused(node, *leader, *index)
+        }
+        Event::HistoryQuarantined { commit, .. } => consistency_check::quarantined(node, *commit),
+        Event::ConflictReported { server, index } => {
+            consistency_check::conflict_reported(node, *server, *index)
+        }
         Event::RestoreFailed { covers, error } => story(
             "restore-failed",
             format!("{node} can't restore its cache from the snapshot."),

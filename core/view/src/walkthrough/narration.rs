@@ -258,6 +258,19 @@ impl Fact {
                 leader,
                 expected,
                 held,
+            } if *held == expected.term => Words::new(
+                format!("{follower}'s log differs from {leader}'s"),
+                format!(
+                    "Both have an entry {} from term {held}, but not the same one: servers that \
+                     lost their data have used that term again. So it rejects the message.",
+                    expected.index
+                ),
+            ),
+            Fact::LogDiffers {
+                follower,
+                leader,
+                expected,
+                held,
             } => Words::new(
                 format!("{follower}'s log differs from {leader}'s"),
                 format!(

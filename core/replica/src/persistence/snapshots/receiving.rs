@@ -1,14 +1,15 @@
 //! Stores a leader's snapshot, and installs it.
 
 use super::queue::SnapshotJob;
-use super::restoration::{Restoration, restore_failed};
+use super::restoration::{Restoration, RestoredState, restore_failed};
 use super::{Snapshots, identity};
+use crate::consistency_check::log_history::LogHistory;
 use crate::io::event::{BugEffect, Event};
 use crate::io::{Discarded, Effects};
 use crate::shared::Shared;
-use flotilla_raft::IncomingSnapshot;
+use flotilla_raft::{IncomingSnapshot, Snapshot};
 use flotilla_types::internal::FormerBehavior;
-use flotilla_types::{Index, KnownBug, Position};
+use flotilla_types::{Index, Instant, KnownBug, Position};
 
 /// How many bytes must have arrived before a snapshot's head, which lists the members, is read. No
 /// head is this long.
@@ -110,6 +111,35 @@ impl Snapshots {
         }
     }
 
+    /// Hands a leader's snapshot to consensus, once its file is durable.
+    pub(super) fn on_received_durable(
+        &mut self,
+        shared: &mut Shared,
+        now: Instant,
+        snapshot: Snapshot,
+        state: Box<RestoredState>,
+        out: &mut Effects,
+    ) {
+        let covers = snapshot.covers;
+        let theirs = state.bootstrap_state.as_deref();
+        if !shared.admits_snapshot(covers, theirs, out) {
+            return;
+        }
+
+        shared.note_founding();
+        let history = LogHistory::of_state(theirs, covers, state.digest);
+        self.is_received_uncompared = !shared.reaches_snapshot(covers, &history);
+        shared
+            .raft
+            .handle_snapshot_stored(now, snapshot, &mut shared.output);
+        self.received_state = shared.output.installed.map(|_| state);
+    }
+
+    /// Tells whether the snapshot that is being installed may lack entries that are committed here.
+    pub(crate) fn may_lack_own_entries(&self) -> bool {
+        self.is_received_uncompared
+    }
+
     /// Replaces the cache by the content of the snapshot that consensus has installed.
     pub(crate) fn install(&mut self, shared: &mut Shared, covers: Position, out: &mut Effects) {
         let state = self.received_state.take();
@@ -128,6 +158,7 @@ impl Snapshots {
         shared.note_founding();
 
         shared.applied = covers;
+        shared.reset_history();
         self.applied_bytes = 0;
         self.applied_work = 0;
 
@@ -139,5 +170,9 @@ impl Snapshots {
 /// stored the snapshot first, each restart would add a quarantined copy to its disk.
 fn may_store(shared: &mut Shared, restoration: &Restoration, out: &mut Effects) -> bool {
     shared.release.has(FormerBehavior::SnapshotsStoredUnchecked)
-        || shared.admits_snapshot(restoration.bootstrap_state.as_deref(), out)
+        || shared.admits_snapshot(
+            restoration.covers,
+            restoration.bootstrap_state.as_deref(),
+            out,
+        )
 }

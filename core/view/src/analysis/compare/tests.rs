@@ -83,19 +83,19 @@ fn a_longer_timeout_costs_at_a_crash_and_only_finished_runs_say_so() {
         });
     let text = format!("{}\n{}", report.headline, String::from_iter(rows));
     expect_test::expect![[r#"
-        With election timeout 500ms to 1s, the longest wait is 1 s instead of 520 ms
-        Longest wait of a client: 520 ms, 1 s. B is longer for 19 of 20 seeds
+        With election timeout 500ms to 1s, the longest wait is 1 s instead of 519 ms
+        Longest wait of a client: 519 ms, 1 s. B is longer for 19 of 20 seeds
         Usual time to answer: 17 ms, 17 ms. No clear difference
         Elections: 1, 1. The same
         Commands that failed: 0, 0. The same
         Time to catch up: 39 ms, 32 ms. No clear difference
         Usual time of a write: 17 ms, 17 ms. No clear difference
-        Answers per second: 21, 20. No clear difference
+        Answers per second: 20, 20. No clear difference
         Failed checks: 0, 0. The same
-        Messages per second: 140, 135. No clear difference
+        Messages per second: 139, 134. No clear difference
         Data in the cache: 510 bytes, 510 bytes. The same
         Time without a leader: 218 ms, 636 ms. B is longer for 20 of 20 seeds
-        99th percentile: 520 ms, 1 s. B is longer for 19 of 20 seeds
+        99th percentile: 519 ms, 1 s. B is longer for 19 of 20 seeds
     "#]]
     .assert_eq(&text);
 

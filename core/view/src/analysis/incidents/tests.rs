@@ -377,8 +377,8 @@ fn a_full_link_is_named_and_so_is_one_command_that_fills_it() {
         ----
         Clients waited once in these 4 seconds
         A large SET of 58.6 KiB delayed the cluster (1x)
-          c1 #1 sent SET report xxxxxxxxxxxxxxxxxx… (58.6 KiB) to n1. It filled the link from n1 to n2: it carried 58.6 KiB in 961 ms, about 500 kbit/s. The servers were done with it after 982 ms.
-          1 command waited for 993 ms.
+          c1 #1 sent SET report xxxxxxxxxxxxxxxxxx… (58.6 KiB) to n1. It filled the link from n1 to n2: it carried 58.7 KiB in 961 ms, about 500 kbit/s. The servers were done with it after 982 ms.
+          1 command waited for 994 ms.
         ----
         A string of 58.6 KiB, without an expiry"#]].assert_eq(&runs.join("----\n"));
 }

@@ -272,7 +272,11 @@ impl Comparison<'_> {
                     }
                     _ => ("checksums", "wrong".into(), "right".into()),
                 };
-                (format!("{subject} is damaged"), compared, bar)
+                let fault = match error {
+                    SnapshotError::NotTheNamed { .. } => "was replaced",
+                    _ => "is damaged",
+                };
+                (format!("{subject} {fault}"), compared, bar)
             }
             AsideReason::OtherCluster
             | AsideReason::Stray

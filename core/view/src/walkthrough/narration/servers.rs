@@ -218,7 +218,7 @@ pub(super) fn plural(fact: &Fact) -> Option<Plural> {
         } => Plural::new(
             follower,
             format!("have other entries than {leader}"),
-            "Each has another term at the index that the message names, and rejects it.",
+            "Each has another entry at the index that the message names, and rejects it.",
         ),
         Fact::GoesBack {
             leader, follower, ..

@@ -41,7 +41,7 @@ fn each_question_is_answered_from_a_run_without_reads_or_faults() {
     expect_test::expect![[r#"
         What does a crash of the leader cost? With a crash of the leader, the longest wait is 523 ms instead of 41 ms
         Are five servers slower than three? With 5 servers, a usual read takes 16 ms instead of 15 ms
-        Do five servers survive two crashes? With 5 servers, the longest wait is 530 ms instead of 2.8 s, but a usual read takes 18 ms instead of 16 ms
+        Do five servers survive two crashes? With 5 servers, the longest wait is 529 ms instead of 2.8 s, but a usual read takes 18 ms instead of 16 ms
         What does a long election timeout cost? With election timeout 1s to 2s, the longest wait is 1.9 s instead of 523 ms
         How much faster are lease reads? With lease reads, a usual read takes 5 ms instead of 15 ms
         What if the servers are far apart? With network latency (one way) 40ms, a usual write takes 87 ms instead of 16 ms

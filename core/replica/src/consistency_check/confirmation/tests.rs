@@ -1,0 +1,83 @@
+use crate::internal::Input;
+use crate::testing::cluster::TestCluster;
+use crate::{NotReady, PeerReport, Readiness};
+use flotilla_types::{Duration, Level};
+
+/// Lets n3 miss the leader's messages for longer than an election timeout.
+fn cut_off_n3(cluster: &mut TestCluster) {
+    cluster.server(3).is_deaf = true;
+    cluster.wait(Duration::secs(1));
+    cluster.server(3).is_deaf = false;
+}
+
+#[test]
+fn an_append_confirms_a_returning_follower_without_any_status() {
+    let mut cluster = TestCluster::new(3);
+    cut_off_n3(&mut cluster);
+    assert!(!cluster.replica(3).is_confirmed());
+
+    cluster.server(3).late_questions = Some(Vec::new());
+    cluster.wait(Duration::millis(100));
+    assert!(cluster.replica(3).is_confirmed());
+}
+
+#[test]
+fn a_ruling_from_an_earlier_return_confirms_nothing() {
+    let mut cluster = TestCluster::at_level(3, Level::NINE);
+    let rulings_of_return = |cluster: &mut TestCluster| {
+        cut_off_n3(cluster);
+        cluster.server(3).late_questions = Some(Vec::new());
+        cluster.wait(Duration::millis(100));
+        cluster.server(3).late_questions.replace(Vec::new())
+    };
+    let rulings = [(); 2].map(|()| rulings_of_return(&mut cluster));
+
+    let confirmed = rulings.map(|rulings| {
+        for ruling in rulings.expect("they were held back") {
+            cluster.server(3).inputs.push(Input::Message(ruling));
+        }
+        cluster.wait(Duration::ZERO);
+        cluster.replica(3).is_confirmed()
+    });
+    assert_eq!(confirmed, [false, true]);
+}
+
+#[test]
+fn a_follower_needs_a_match_with_the_leader_of_the_very_next_term() {
+    let mut cluster = TestCluster::at_level(3, Level::NINE);
+    let term = cluster.replica(3).term();
+    cluster.server(3).late_questions = Some(Vec::new());
+    cluster.let_lead(2);
+
+    assert_eq!(cluster.replica(3).term(), term.next());
+    assert!(!cluster.replica(3).is_confirmed());
+}
+
+#[test]
+fn a_follower_passes_reads_on_after_its_own_long_step_but_stays_ready() {
+    let mut cluster = TestCluster::new(3);
+    cluster.wait(Duration::secs(2));
+    let began = cluster.now;
+    cluster.server(3).is_paused = true;
+    cut_off_n3(&mut cluster);
+    cluster.server(3).is_paused = false;
+    let ended = cluster.now;
+
+    // The next step begins, and has not handled the leader's messages yet.
+    let mut replica = cluster.replica(3).clone();
+    replica.confirmation.note_silence(&replica.shared, ended);
+    assert!(!replica.is_confirmed());
+
+    let not_ready = |ended| {
+        let mut readiness = Readiness::default();
+        readiness.on_report(&PeerReport {
+            leads: true,
+            ..PeerReport::default()
+        });
+        readiness.on_long_step(began, ended);
+        readiness.not_ready(&replica, cluster.now)
+    };
+    assert_eq!(not_ready(ended), None);
+    let earlier = ended - Duration::millis(400);
+    assert_eq!(not_ready(earlier), Some(NotReady::Unconfirmed));
+}

@@ -1,0 +1,45 @@
+//! From level 10 on, a server that stops because its history conflicts with another one tells all
+//! members first. They raise an alert, so that nobody takes it for a failed server and replaces it.
+
+use crate::io::Effects;
+use crate::io::error::StopError;
+use crate::io::event::Event;
+use crate::server::Replica;
+use crate::server::sending::envelope;
+use crate::status::StopNotice;
+use flotilla_raft::Message;
+use flotilla_types::{Index, Instant, Level, NodeId};
+
+impl Replica {
+    /// Sends the notices, if a conflict has stopped this server.
+    pub(crate) fn announce_conflict(&self, out: &mut Effects) {
+        let shared = &self.shared;
+        let index = match &shared.failed {
+            Some(StopError::Conflict(conflict)) => conflict.sent.index,
+            Some(StopError::SnapshotConflict { index, .. } | StopError::OtherEntries { index }) => {
+                *index
+            }
+            _ => return,
+        };
+        if shared.level() < Level::TEN {
+            return;
+        }
+
+        let notice = Message::StatusResponse(StopNotice { index }.encode(self.term()));
+        let members = shared.raft.membership().members().into_iter();
+        for member in members.filter(|member| *member != self.id()) {
+            out.messages.push(envelope(shared, member, notice.clone()));
+        }
+    }
+
+    pub(crate) fn on_stop_notice(
+        &mut self,
+        now: Instant,
+        server: NodeId,
+        index: Index,
+        out: &mut Effects,
+    ) {
+        self.monitoring.note_conflict(now, server, index);
+        out.events.push(Event::ConflictReported { server, index });
+    }
+}

@@ -1,0 +1,210 @@
+//! Identifies the history up to any entry of the log, whether that is applied or not.
+//!
+//! A majority that was restored from old disks uses terms and indexes again, so equal positions
+//! don't prove equal entries. But a term's first command has a time of its own. So the digest up to
+//! that command serves as a random number for the rest of the term, and later entries cost nothing.
+//!
+//! [`TermHistory`] has such marks for the applied entries of the last 256 terms. This adds those of
+//! unapplied entries, of all terms in the log, and of the entries before a term's first command.
+
+use super::applied_digest::AppliedDigest;
+use super::term_history::{MAX_MARKS, Mark, TermHistory};
+use crate::bootstrap::bootstrap_id::{BootstrapState, FoundingEntry};
+use flotilla_raft::{Entry, Log};
+use flotilla_types::{Index, Level, Position};
+use serde::{Deserialize, Serialize};
+use std::sync::Arc;
+
+// Checkpoints store its fields by position.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+pub(crate) struct LogHistory {
+    /// A mark for each entry of a term up to its first command, from the founding on. Where they
+    /// came from a snapshot, those between the first entry and the first command are missing.
+    marks: Arc<Vec<Mark>>,
+}
+
+impl LogHistory {
+    /// Begins with the state after the entry `applied`, as a snapshot has it.
+    pub(crate) fn of_state(
+        state: Option<&BootstrapState>,
+        applied: Position,
+        digest: AppliedDigest,
+    ) -> LogHistory {
+        let Some(state) = state else {
+            return LogHistory::default();
+        };
+
+        let mut marks = state.terms.all().to_vec();
+        if (marks.last()).is_none_or(|mark| !mark.stands_for(applied.index)) {
+            marks.push(Mark {
+                position: applied,
+                is_command: false,
+                digest: digest.entries,
+            });
+        }
+        LogHistory {
+            marks: Arc::new(marks),
+        }
+    }
+
+    /// Returns the mark that identifies all entries up to `index`. Returns `None` before the
+    /// founding, and if a snapshot has replaced that mark.
+    pub(crate) fn mark_for(&self, index: Index) -> Option<Mark> {
+        let mark = self
+            .marks
+            .iter()
+            .rfind(|mark| mark.position.index <= index)?;
+        mark.stands_for(index).then_some(*mark)
+    }
+
+    /// Tells whether the entry at `position`, which the log has, lacks its mark.
+    fn lacks_mark(&self, position: Position) -> bool {
+        self.marks.last().is_none_or(|newest| {
+            let is_same_term = newest.position.term == position.term;
+            newest.position.index < position.index && !(is_same_term && newest.is_command)
+        })
+    }
+
+    /// Takes the digest up to an entry that was just applied, unless it has looked ahead that far.
+    pub(crate) fn note_applied(&mut self, entry: &Entry, digest: AppliedDigest, log: &Log) {
+        if self.lacks_mark(entry.position) {
+            self.add(Mark::of(entry, digest.entries), log);
+        }
+    }
+
+    /// Adds the marks of the entries after `applied`, up to which the log has `digest`. It reads
+    /// entries only at the beginning of a term.
+    pub(crate) fn look_ahead(
+        &mut self,
+        log: &Log,
+        founding: FoundingEntry,
+        applied: Index,
+        digest: AppliedDigest,
+    ) {
+        if !self.lacks_mark(log.last()) {
+            return;
+        }
+
+        // Continue from the latest known digest.
+        let (known, mut digest) = match self.marks.last() {
+            Some(newest) if newest.position.index > applied => {
+                (newest.position.index, newest.chain())
+            }
+            _ => (applied, digest),
+        };
+        for entry in log.range(known, log.last().index) {
+            digest.add_entry(entry, Level::TWO);
+            if entry.position.index == founding.index {
+                digest.entries = founding.id;
+            }
+            if entry.position.index >= founding.index && self.lacks_mark(entry.position) {
+                self.add(Mark::of(entry, digest.entries), log);
+            }
+        }
+    }
+
+    fn add(&mut self, mark: Mark, log: &Log) {
+        let marks = Arc::make_mut(&mut self.marks);
+        marks.push(mark);
+
+        // Keep the mark of the log's base, and at least as many as a snapshot has.
+        let up_to_base = marks.partition_point(|mark| mark.position.index <= log.base().index);
+        let unneeded = up_to_base.saturating_sub(1);
+        marks.drain(..unneeded.min(marks.len().saturating_sub(MAX_MARKS)));
+    }
+
+    /// Drops the marks of entries that a leader has replaced.
+    pub(crate) fn truncate_from(&mut self, first: Index) {
+        let is_kept = |mark: &Mark| mark.position.index < first;
+        if !self.marks.last().is_none_or(is_kept) {
+            Arc::make_mut(&mut self.marks).retain(is_kept);
+        }
+    }
+
+    /// Returns the first of a leader's `entries` that differs from the entry with the same position
+    /// in this log. The logs must be equal up to `previous`, and have all those positions.
+    pub(crate) fn first_other(&self, previous: Index, entries: &[Entry]) -> Option<Index> {
+        // Past a term's first command, equal positions have equal entries.
+        let mut before = self.mark_for(previous);
+        for entry in entries {
+            let index = entry.position.index;
+            let own = self.mark_for(index);
+            if let Some((before, own)) = before.zip(own)
+                && !before.is_command
+            {
+                let mut digest = before.chain();
+                digest.add_entry(entry, Level::TWO);
+                if digest.entries != own.digest {
+                    return Some(index);
+                }
+            }
+            before = own;
+        }
+        None
+    }
+
+    /// Returns the marks that a snapshot of the whole log would have.
+    pub(crate) fn terms(&self) -> TermHistory {
+        TermHistory::of_marks(self.marks.iter().copied())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{AppliedDigest, FoundingEntry, LogHistory};
+    use flotilla_raft::{Entry, Log, Membership, Payload};
+    use flotilla_types::{Index, NodeId, Position, Term};
+    use std::sync::Arc;
+
+    /// A founding, and then term 2: `-` is its empty entry, a digit changes the members to that
+    /// server, and a letter is a command.
+    fn entries(of_term_2: &str) -> Vec<Entry> {
+        let entries = format!("f{of_term_2}").into_bytes().into_iter().zip(1..);
+        Vec::from_iter(entries.map(|(letter, index)| Entry {
+            position: Position::new(Term(index.min(2)), Index(index)),
+            payload: match letter {
+                b'-' => Payload::Noop,
+                b'1'..=b'9' => {
+                    Payload::Membership(Arc::new(Membership::of_voters(&[NodeId(letter.into())])))
+                }
+                _ => Payload::Command(vec![letter].into()),
+            },
+        }))
+    }
+
+    fn history(of_term_2: &str) -> LogHistory {
+        let log = Log::new(Position::ZERO, entries(of_term_2));
+        let index = Index(1);
+        let founding = FoundingEntry { id: 7, index };
+        let mut history = LogHistory::default();
+        history.look_ahead(&log, founding, Index::ZERO, AppliedDigest::default());
+        history
+    }
+
+    #[test]
+    fn two_uses_of_a_term_differ_from_their_first_other_entry_on() {
+        for (own, theirs, fork) in [
+            ("-ab", "-ab", None),
+            ("-ab", "-xb", Some(3)),
+            ("-1a", "-2a", Some(3)),
+            ("-12", "-1a", Some(4)),
+            ("-1a", "-12", Some(4)),
+        ] {
+            let fork = fork.map(Index);
+            let [one, other] = [own, theirs].map(history);
+            let differs = |index: &Index| one.mark_for(*index) != other.mark_for(*index);
+            let by_proof = Vec::from_iter((1..=4).map(Index).filter(differs));
+            let expected = Vec::from_iter(
+                (1..=4)
+                    .map(Index)
+                    .filter(|index| fork.is_some_and(|fork| fork <= *index)),
+            );
+            assert_eq!(by_proof, expected, "{own} {theirs}");
+            assert_eq!(
+                one.first_other(Index(1), &entries(theirs)[1..]),
+                fork,
+                "{own} {theirs}"
+            );
+        }
+    }
+}
