@@ -42,7 +42,7 @@ async function openStory(page: Page, id: string, step?: number): Promise<void> {
 for (const { id, name } of FIRST_STORIES) {
   test(`the story "${name}" plays to its end @main`, async ({ page }) => {
     await openStory(page, id);
-    const nextStory = panel(page).getByRole('button', { name: /^Next story/ });
+    const nextStory = panel(page).locator('[data-next-subject]');
     for (let step = 2; !(await nextStory.isVisible()); step += 1) {
       await button(page, 'Next').click();
       await atStep(page, step);
@@ -60,7 +60,7 @@ for (const { id, name } of FIRST_STORIES) {
 test('a story from Home asks before it tells, and plays from step to step', async ({ page }) => {
   await open(page);
   await openHome(page);
-  await home(page).getByRole('button', { name: 'A write is replicated' }).click();
+  await home(page).getByRole('button', { name: 'Watch A write is replicated' }).click();
   await expect(current(page)).toContainText('Each server has its own cache');
 
   await button(page, 'Next').click();
@@ -87,7 +87,7 @@ test('a story from Home asks before it tells, and plays from step to step', asyn
 test('Page Down leads through the lost lock and into its "What if"', async ({ page }) => {
   await openStory(page, 'lost-lock');
   await page.keyboard.press('Shift+P');
-  for (let turn = 0; turn < 4; turn += 1) await page.keyboard.press('PageDown');
+  for (let turn = 0; turn < 5; turn += 1) await page.keyboard.press('PageDown');
   await expect(page.locator('[data-holders]')).toBeVisible();
   await expect(page.locator('[data-cache]')).toHaveCount(2);
   await expect(page.getByText('0 of 3')).toHaveCount(0);
