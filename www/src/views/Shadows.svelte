@@ -9,8 +9,9 @@ import { getPage } from '../state/context';
 let { best = Number.POSITIVE_INFINITY }: { best?: number } = $props();
 const { session } = getPage();
 
+const shadows = $derived(session.shown.stage?.shadows ?? []);
 const shown = $derived.by(() => {
-  const [baseline, ...others] = session.shown.stage?.shadows ?? [];
+  const [baseline, ...others] = shadows;
   others.sort((a, b) => Number(b.isUsed) - Number(a.isUsed) || a.missPercent - b.missPercent);
   return baseline === undefined ? [] : [baseline, ...others.slice(0, best)];
 });
@@ -20,7 +21,11 @@ const shown = $derived.by(() => {
   <table aria-label="Shadow caches">
     <thead>
       <tr>
-        <th scope="col">Shadow cache</th>
+        <th scope="col">
+          {shown.length < shadows.length
+            ? `${shown.length} of ${shadows.length} shadow caches`
+            : 'Shadow cache'}
+        </th>
         <th scope="col">Misses</th>
       </tr>
     </thead>

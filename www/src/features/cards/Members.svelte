@@ -44,6 +44,31 @@ const list = (ids: readonly number[] | null | undefined): string | undefined =>
   ids && ids.length > 0 ? serverNames(ids) : undefined;
 </script>
 
+<div class="row">
+  {#each CHANGES as { kind, name } (kind)}
+    <button
+      class="quiet"
+      data-make={kind}
+      disabled={blocker !== undefined || standing === kind || (alone && kind !== 'voter')}
+      onclick={() =>
+        session.actions.act({ do: 'change_membership', ...withMemberKind(latest, node.id, kind) })}
+    >
+      {name}
+    </button>
+  {/each}
+  <button class="quiet" onclick={() => page.commands.get('add-server').run(page)}>
+    Add a server
+  </button>
+</div>
+<p class="soft small">
+  {blocker ??
+    (alone
+      ? 'A cluster needs at least one voter.'
+      : 'The leader takes all steps of a change by itself.')}
+</p>
+{#if membership.voters.length === 0}
+  <p>n{node.id} doesn't know the cluster's members yet.</p>
+{/if}
 <Facts
   rows={[
     ['Voters', serverNames(membership.voters)],
@@ -65,24 +90,3 @@ const list = (ids: readonly number[] | null | undefined): string | undefined =>
 {#if changeText(membership)}
   <p data-change>{changeText(membership)}</p>
 {/if}
-<div class="row">
-  {#each CHANGES as { kind, name } (kind)}
-    <button
-      class="quiet"
-      disabled={blocker !== undefined || standing === kind || (alone && kind !== 'voter')}
-      onclick={() =>
-        session.actions.act({ do: 'change_membership', ...withMemberKind(latest, node.id, kind) })}
-    >
-      {name}
-    </button>
-  {/each}
-  <button class="quiet" onclick={() => page.commands.get('add-server').run(page)}>
-    Add a server
-  </button>
-</div>
-<p class="soft small">
-  {blocker ??
-    (alone
-      ? 'A cluster needs at least one voter.'
-      : 'The leader takes all steps of a change by itself.')}
-</p>
