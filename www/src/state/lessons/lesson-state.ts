@@ -142,7 +142,8 @@ export class LessonState {
   contextOf(run: RunState): GoalContext {
     const before = this.#before ?? this.#setGoal(run);
     this.#dropFutureEvents(run.step);
-    this.#addNewEvents(run);
+    // One update can meet several goals, and each of them has to see its new events.
+    if (run !== this.#latest) this.#addNewEvents(run);
     if (this.#latest !== undefined && run.step < this.#latest.step) this.#wentBack = true;
     this.#latest = run;
     return { ...run, since: this.#eventsSinceGoal, before, wentBack: this.#wentBack };
