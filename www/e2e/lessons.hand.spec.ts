@@ -1,22 +1,34 @@
 /** Whole lessons, each step done by the learner: with keys only, or with the mouse. */
-import type { Page } from '@playwright/test';
+import type { Locator, Page } from '@playwright/test';
 import { expect, leader, open, settled, test } from './cluster';
 
 const lesson = (page: Page) => page.getByRole('region', { name: 'Lesson' });
 const playButton = (page: Page) => page.getByRole('button', { name: 'Play', exact: true });
+/**
+ * Waits for an element. The run pauses at each goal, so this presses Space if the next one only
+ * asks to play.
+ */
+async function playUntil(page: Page, wanted: Locator): Promise<void> {
+  const asksToPlay = lesson(page).locator('[data-goal="now"]', { hasText: /^\s*Play/ });
+  await expect(async () => {
+    if ((await playButton(page).isVisible()) && (await asksToPlay.isVisible())) {
+      await playButton(page).press('Space');
+      await page.locator(':focus').evaluateAll((all) => all.map((element) => element.blur()));
+    }
+    await expect(wanted).toBeVisible({ timeout: 1_000 });
+  }).toPass({ timeout: 90_000, intervals: [0] });
+}
 /** Goes on to a step once the one before is done. */
 async function at(page: Page, number: number): Promise<void> {
   const next = lesson(page).getByRole('button', { name: 'Next', exact: true });
   if (number > 1) {
-    await expect(next).toBeVisible({ timeout: 60_000 });
+    await playUntil(page, next);
     await page.keyboard.press('Enter');
   }
   await expect(page.locator(`[data-lesson][data-step="${number}"]`)).toBeVisible();
 }
 const complete = (page: Page) =>
-  expect(lesson(page).getByRole('heading', { name: 'Well done' })).toBeVisible({
-    timeout: 90_000,
-  });
+  playUntil(page, lesson(page).getByRole('heading', { name: 'Well done' }));
 /** Waits until the goal at this place of the current step is met. */
 const met = (page: Page, place: number) =>
   expect(lesson(page).locator('[data-goal]').nth(place)).toHaveAttribute('data-goal', 'met', {
@@ -193,14 +205,16 @@ test('a leader on the smaller side, with the mouse', async ({ page }) => {
   await ask(3, 'SET', 'Value', 'blue');
   await at(page, 4);
   await ask(1, 'GET', 'Server to ask', `n${old}`);
+  await playUntil(page, lesson(page).getByRole('button', { name: 'Next', exact: true }));
+  await expect(page.locator(`[data-node="${old}"]`)).toHaveAttribute('data-state', 'leader');
   await at(page, 5);
   await breakSomething('Heal network');
   await play();
   await at(page, 6);
   // Two, two and one: no side has a majority.
-  const now = await leads(page);
-  await partition(now, old);
-  await partition(beside);
+  await settled(page);
+  await partition(old, beside);
+  await partition(...majority.slice(0, 1));
   await met(page, 0);
 
   for (const node of majority) {

@@ -26,6 +26,8 @@ test('a step ends on the caption of its subject, although other events follow', 
 }) => {
   await openLesson(page, 'partitions');
   await button(page, 'Show me').click();
+  await expect(page.locator('[data-goal="met"]').first()).toBeAttached();
+  await button(page, 'Show me').click();
   await button(page, 'Next').click();
   await expect(present(page)).toContainText(/^n\d applies/);
   await page.keyboard.press('w');
@@ -108,6 +110,7 @@ test('the lesson on eviction says once how full the caches are', async ({ page }
   await openLesson(page, 'advisor');
   await expect(note(page, 1)).toContainText('% full');
   await expect(page.locator('[data-note]')).toHaveCount(1);
+  await expect(page.getByRole('columnheader', { name: '4 of 10 shadow caches' })).toBeVisible();
 });
 
 test('a slow disk, a full disk and a wrong clock are marked on their servers', async ({ page }) => {

@@ -6,6 +6,7 @@ import { readFile } from 'node:fs/promises';
 import type { Page } from '@playwright/test';
 import type { Action } from '../src/engine/core';
 import { lesson as advisor } from '../src/state/lessons/eviction';
+import { lesson as leases } from '../src/state/lessons/leases';
 import { isQuestion, type Lesson } from '../src/state/lessons/lesson';
 import { lesson as catchUp } from '../src/state/lessons/story-catch-up';
 import { toFragment } from '../src/state/share/link';
@@ -19,6 +20,8 @@ import {
   open,
   openLesson,
   panel,
+  play,
+  present,
   SMALL,
   server,
   settled,
@@ -186,4 +189,86 @@ test('Show me names the answer to a question, and does not call it right', async
   await button(page, 'Show me').click();
   await expect(lesson(page).locator('.question')).toContainText(`The answer is: ${answer}`);
   await expect(lesson(page).locator('.question')).not.toContainText(/Right|No:/);
+});
+
+const goalNow = (page: Page) => page.locator('[data-goal="now"]');
+const isPaused = (page: Page) => expect(play(page, 'Play')).toBeVisible();
+
+/** Sends the request that the lesson has put into the form of a client, and plays. */
+async function sendAndPlay(page: Page, client: number): Promise<void> {
+  await page.locator(`[data-client="${client}"]`).click();
+  await page.locator('[data-send]').click();
+  await page.locator('[data-paused]').click();
+}
+
+test('the run pauses at the answer to drop, and both entries get the same number', async ({
+  page,
+}) => {
+  await openLesson(page, 'exactly-once');
+  await showSteps(page, 1);
+  await sendAndPlay(page, 1);
+  await expect(metGoals(page)).toHaveCount(1);
+  await isPaused(page);
+  await expect(page.locator('[data-client="1"]')).not.toContainText('2');
+
+  await showSteps(page, 2);
+  await expect(page.locator('[data-facts] dd')).toHaveText([
+    'number 1',
+    'number 2',
+    'number 2, skipped',
+  ]);
+});
+
+test('with three servers out, the learner sees an election fail', async ({ page }) => {
+  await openLesson(page, 'commit');
+  await showSteps(page, 2);
+  await settled(page);
+  await expect(metGoals(page)).toHaveCount(0);
+  await play(page, 'Play').click();
+  await expect(metGoals(page)).toHaveCount(1);
+  await isPaused(page);
+});
+
+test('Show me goes back to the election, and later announces no branch', async ({ page }) => {
+  await openLesson(page, 'election');
+  await showSteps(page, 4);
+  await showGoal(page);
+  await expect(present(page)).toContainText('wins the election');
+  await button(page, 'Next').click();
+  await button(page, 'Show me').click();
+  await expect(page.locator('[data-part]').first()).toBeVisible();
+  expect(await page.getByText(/is now branch/).count()).toBe(0);
+});
+
+test('a card opens on the button that adds a voter, and both lists are shown', async ({ page }) => {
+  await openLesson(page, 'membership');
+  await server(page, 4).click();
+  await page.getByRole('button', { name: 'Make a voter' }).click();
+  await button(page, 'Next').click();
+  await play(page, 'Play').click();
+  await button(page, 'Next').click();
+  await expect(page.locator('[data-facts]')).toContainText(/Old: .*needs 2.*New: .*needs 3/s);
+});
+
+test('following the hint of the lesson on leases reads an old value', async ({ page }) => {
+  await beginAt(page, leases, leases.steps.length - 1, 0);
+  const actAndPlay = async (...actions: Action[]): Promise<void> => {
+    await isPaused(page);
+    for (const action of actions) await page.evaluate((one) => flotilla.act(one), action);
+    await play(page, 'Play').click();
+  };
+
+  await actAndPlay({ do: 'put', client: 1, key: 'harbor', value: 'open' });
+  await expect(goalNow(page)).toContainText('make the clocks wrong');
+  await actAndPlay(
+    { do: 'drift_clock', node: 1, ppm: -400_000 },
+    { do: 'drift_clock', node: 2, ppm: 500_000 },
+    { do: 'drift_clock', node: 3, ppm: 500_000 },
+    { do: 'isolate', node: 1 },
+  );
+  await expect(goalNow(page)).toContainText('Two servers lead');
+  await actAndPlay({ do: 'put', client: 2, key: 'harbor', value: 'closed' });
+  await expect(goalNow(page)).toContainText('n1 still leads');
+  await sendAndPlay(page, 1);
+  await expect(metGoals(page)).toHaveCount(1);
 });

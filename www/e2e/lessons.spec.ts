@@ -111,8 +111,10 @@ test('a wrong answer is explained, and the right one completes the lesson', asyn
   await openLesson(page, 'mistake');
   await showUntil(page, 4);
   await lesson(page).getByRole('button', { name: 'Show me' }).click();
-  await lesson(page).getByRole('button', { name: 'They vote twice in a term' }).click();
-  await expect(lesson(page).getByText(/You saw two terms/)).toBeVisible();
+  await lesson(page)
+    .getByRole('button', { name: /^Servers vote twice/ })
+    .click();
+  await expect(lesson(page).getByText(/have different terms/)).toBeVisible();
   await lesson(page)
     .getByRole('button', { name: /leader answers reads without/ })
     .click();
@@ -138,8 +140,10 @@ test('a story counts as done at its end, and Your turn leads to the next one', a
   await command(page, 'Isolate n3');
   await page.locator('[data-client="1"]').click();
   await page.locator('[data-send]').click();
-  await lesson(page).getByRole('button', { name: 'Next story' }).click();
-  await expect(page).toHaveURL(/scenario=story-crash$/);
+  await lesson(page)
+    .getByRole('button', { name: /^Next: How many servers/ })
+    .click();
+  await expect(page).toHaveURL(/lesson=commit$/);
 });
 
 test('only a crash meets its goal, steps can be clicked, and the speed returns', async ({
@@ -220,7 +224,7 @@ test('on a phone, a lesson says above a card that its step is done, and goes on 
   await page.getByRole('button', { name: 'Play', exact: true }).last().click();
   const next = lesson(page).getByRole('button', { name: 'Next', exact: true });
   await expect(next).toBeVisible();
-  await expect(lesson(page).getByText('Play until the counter is 1')).toBeVisible();
+  await expect(lesson(page).getByText('play until the counter is 1')).toBeVisible();
 
   const done = await time(page);
   // The next step begins where this one has ended, although time has run on.

@@ -6,9 +6,10 @@
 import { readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { expect, test } from '@playwright/test';
-import type { PageUpdate } from '../src/engine/core';
+import type { EventView, PageUpdate } from '../src/engine/core';
 import { LESSONS, lessonEntry, TURNS } from '../src/state/lessons/catalogue';
 import { commandLine } from '../src/state/lessons/command-line';
+import { playUntil } from '../src/state/lessons/conditions';
 import { Demo } from '../src/state/lessons/demo';
 import { isQuestion, type Lesson, type Opening, type RunState } from '../src/state/lessons/lesson';
 import { LessonState } from '../src/state/lessons/lesson-state';
@@ -130,6 +131,10 @@ class Run {
     },
     select: (selection: NonNullable<RunState['selected']>) => {
       this.#selected = selection;
+    },
+    goTo: ({ step }: EventView) => {
+      this.#playing = false;
+      this.#core.goToStep(step);
     },
     stepBack: () => {
       this.#core.stepBack();
@@ -290,3 +295,16 @@ for (const [id, action] of PARTS) {
       expect(lessonState.update(run.next()), `${run.state.time} µs`).toBe(false);
   });
 }
+
+test('the moves of the hint on leases work, although the first pause comes a frame late', async () => {
+  const lesson = (await lessonEntry('leases')?.load())?.lesson;
+  const last = lesson?.steps.at(-1);
+  const goal = last?.goals[0];
+  if (!lesson || !last || !goal || isQuestion(goal)) throw new Error('it has no challenge');
+  const [write = {}, ...moves] = goal.show ?? [];
+  // The write is acknowledged at 1,628 ms.
+  for (let at = 1_628_000; at < 1_640_000; at += 1_500) {
+    const show = [write, playUntil(({ time }) => time >= at), ...moves];
+    walkThrough({ ...lesson, steps: [{ ...last, goals: [{ ...goal, show }] }] });
+  }
+});

@@ -8,14 +8,23 @@ import { getPage } from '../../state/context';
 import { isQuestion } from '../../state/lessons/lesson';
 import { goalKey } from '../../state/lessons/lesson-state';
 import Choices from '../../ui/Choices.svelte';
+import Facts from '../../ui/Facts.svelte';
 import Prose from '../../ui/Prose.svelte';
 
 let { onlyCurrent }: { onlyCurrent: boolean } = $props();
-const { lessons } = getPage();
+const { lessons, panel, session } = getPage();
 
 const STATE_TEXTS = { met: 'done: ', now: '', later: 'later: ' } as const;
 const goals = $derived(lessons.step?.goals ?? []);
 const current = $derived(Math.min(lessons.met, goals.length - 1));
+
+const facts = $derived(lessons.picture.facts);
+const section = $derived(lessons.goal && !isQuestion(lessons.goal) && lessons.goal.section);
+// Open a server's card on the section that has the goal's button.
+$effect(() => {
+  const { selected } = session.shown;
+  if (section && selected !== undefined && 'node' in selected) panel.section = section;
+});
 
 function goalState(index: number): 'met' | 'now' | 'later' {
   if (index < lessons.met) return 'met';
@@ -23,6 +32,9 @@ function goalState(index: number): 'met' | 'now' | 'later' {
 }
 </script>
 
+{#if facts.length > 0 && !onlyCurrent}
+  <div data-facts><Facts rows={facts} /></div>
+{/if}
 <ul aria-label="Goals">
   {#each goals as goal, place (place)}
     {@const state = goalState(place)}
@@ -55,13 +67,18 @@ function goalState(index: number): 'met' | 'now' | 'later' {
           {/if}
         </div>
       {:else}
-        <Prose text={goal.says} />
+        <Prose text={(state === 'now' && lessons.pause?.says) || goal.says} />
       {/if}
     </li>
   {/each}
 </ul>
 
 <style>
+[data-facts] {
+  padding: 8px 12px;
+  border-radius: 12px;
+  background: color-mix(in srgb, var(--ink) 5%, var(--card));
+}
 ul {
   display: grid;
   gap: 8px;

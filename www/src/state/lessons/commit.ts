@@ -2,16 +2,15 @@
 import {
   all,
   allConnected,
-  any,
   BREAK,
   CLIENT,
-  candidate,
   downOrIsolated,
   downServer,
   exists,
   follower,
   happened,
   heal,
+  isIsolated,
   leader,
   leaderConnected,
   leaderDownOrIsolated,
@@ -23,7 +22,19 @@ import {
   serverElement,
   writeAcknowledged,
 } from './conditions';
-import type { Lesson } from './lesson';
+import type { Condition, Lesson } from './lesson';
+import { numberedWrites } from './numbered-writes';
+
+/** Holds if a server has all the pre-votes that the remaining servers can give, which is too few. */
+const tooFewVotes: Condition = (run) => {
+  const remaining = run.nodes.filter(({ id, status }) => status === 'up' && !isIsolated(run, id));
+  return remaining.some(
+    ({ role, votes }) =>
+      role === 'preCandidate' &&
+      votes?.granted.length === remaining.length &&
+      remaining.length < votes.needed,
+  );
+};
 
 export const lesson: Lesson = {
   id: 'commit',
@@ -34,7 +45,8 @@ export const lesson: Lesson = {
     {
       title: 'Two servers down',
       text: [
-        'Crash or isolate two of the five servers, but not the leader. Then write something. The other three are still a majority.',
+        'Crash two of the five servers, but not the leader. Or **isolate** them, which cuts all their links. Then write something. The other three are still a majority.',
+        'Before its first write, a client opens a **session**, which gives each of its writes a number.',
       ],
       source: 'Raft paper, section 5.3',
       goals: [
@@ -45,19 +57,20 @@ export const lesson: Lesson = {
           highlight: [serverElement(follower)],
         },
         {
-          says: 'Get a write acknowledged',
+          says: 'Send a write, and play until the client gets its OK',
           when: writeAcknowledged,
           show: [put(1, 'lamp', 'lit')],
           highlight: [CLIENT],
         },
       ],
-      hint: 'Click a follower and choose Crash. Then click a client and send a SET.',
+      hint: 'Click a follower and choose Crash. Then click a client, send a SET and press Play.',
       speed: 1 / 20,
     },
     {
       title: 'One too many',
       text: [
-        'Isolate a third server and write again. The leader adds the entry to its log, but two copies of five are not a majority. After 300 ms without a majority, the leader **steps down**.',
+        'Isolate a third server and write again. The leader adds the entry to its log, but two copies of five are not a majority. After 300 ms without a majority, the leader **steps down**: it becomes a follower.',
+        'A server that hears no leader becomes a **pre-candidate**: it asks who would vote for it.',
       ],
       source: 'Raft dissertation, section 6.2',
       logs: true,
@@ -88,13 +101,18 @@ export const lesson: Lesson = {
     {
       title: 'No answer beats a wrong answer',
       text: [
-        'The remaining servers ask for votes and never get three. So the cluster acknowledges no write and answers no read, because its answer could be wrong. Restart the crashed servers and heal the network.',
+        'With three servers out, no election succeeds. A pre-candidate needs three servers that would vote for it, and finds at most two. Without a leader, the client gets no answer.',
+        'Watch one such try. Then restart the crashed servers and heal the network.',
       ],
       source: 'Raft paper, section 2',
       goals: [
         {
-          says: 'Play until a server asks for votes',
-          when: any(exists(candidate), happened('pre-candidate')),
+          says: 'Play until a server finds too few votes',
+          when: tooFewVotes,
+          missed: {
+            when: exists(leader),
+            says: 'A majority is back too early, and has elected a leader. Try again, and play first.',
+          },
           highlight: [PLAY],
         },
         {
@@ -110,13 +128,16 @@ export const lesson: Lesson = {
     {
       title: 'The client keeps asking',
       text: [
-        'Your client is still waiting. It sends its request again and again, always with the same number, and counts its tries. The next leader will answer it. The number makes sure that the write happens only once.',
+        'Your client sends its write again until it gets an answer. The write keeps the number that its session gave it.',
+        'So the write may get a second entry. The servers see the same number, skip that entry, and apply the write only once.',
       ],
       source: 'Raft paper, section 8',
+      logs: true,
+      facts: numberedWrites,
       goals: [
         { says: 'Play until a leader is elected', when: exists(leader), highlight: [PLAY] },
         {
-          says: 'Play until the write is acknowledged',
+          says: 'Play until the client gets its OK',
           when: writeAcknowledged,
           highlight: [PLAY],
         },
@@ -127,7 +148,7 @@ export const lesson: Lesson = {
     {
       title: 'Challenge: lose two, leader included',
       text: [
-        'Crash or isolate two servers, one of them the leader. Get a write acknowledged before either comes back.',
+        'Crash or isolate two servers, one of them the leader. Get an OK for a write before either comes back.',
       ],
       source: 'Raft paper, section 5.2',
       goals: [
@@ -138,7 +159,7 @@ export const lesson: Lesson = {
           highlight: [serverElement(leader)],
         },
         {
-          says: 'Get a write acknowledged before either comes back',
+          says: 'Send a write, and play until the client gets its OK',
           when: all(downOrIsolated(2), writeAcknowledged),
           show: [put(1, 'lamp', 'lit again')],
           highlight: [CLIENT],
@@ -149,5 +170,5 @@ export const lesson: Lesson = {
     },
   ],
   close:
-    'Any two majorities of five share a server, so no acknowledged write is forgotten. With three servers down, the cluster waits.',
+    'Any two majorities of five share a server, so no committed write is forgotten. With three servers down, the cluster waits.',
 };

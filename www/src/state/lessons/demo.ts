@@ -1,11 +1,12 @@
 /** "Show me": does what a goal waits for, step by step, so that the learner can watch. */
-import type { Action } from '../../engine/core';
+import type { Action, EventView } from '../../engine/core';
 import type { DemoStep, GoalContext } from './lesson';
 
 /** What a demo can do with the run. */
 export interface DemoControls {
   act: (action: Action) => void;
   select: (what: { node: number } | { model: true }) => void;
+  goTo: (event: EventView) => void;
   stepBack: () => void;
   stepForward: () => void;
   play: () => void;
@@ -52,14 +53,18 @@ export class Demo {
     const node = step.select?.(context);
     if (node !== undefined) this.#controls.select({ node: node.id });
     if (step.selectModel) this.#controls.select({ model: true });
-    for (let back = 0; back < (step.back ?? 0); back += 1) this.#controls.stepBack();
+    if (step.backTo !== undefined) {
+      const event = context.past.findLast(({ kind }) => kind === step.backTo);
+      if (event !== undefined && event.step < context.step) this.#controls.goTo(event);
+      else this.#controls.stepBack();
+    }
     const action = step.act?.(context);
     if (action !== undefined) this.#controls.act(action);
     return (
       node !== undefined ||
       step.selectModel === true ||
       action !== undefined ||
-      (step.back ?? 0) > 0
+      step.backTo !== undefined
     );
   }
 }

@@ -45,7 +45,7 @@ export const lesson: Lesson = {
     {
       title: 'Asking first',
       text: [
-        "n1's timer ran out first, and runs again. Before it starts an election, it asks the others whether they would vote for it. This **pre-vote** changes nothing, so a server with a bad connection can't disturb a healthy cluster.",
+        "n1's timer ran out first, and runs again. n1 is now a **pre-candidate**: before it starts an election, it asks the others whether they would vote for it. This **pre-vote** changes nothing, so a server with a bad connection can't disturb a healthy cluster.",
       ],
       source: 'Raft dissertation, section 9.6',
       goals: [
@@ -66,7 +66,7 @@ export const lesson: Lesson = {
     {
       title: 'One vote per term',
       text: [
-        'n1 starts **term** 1 and votes for itself. Each server votes once per term, and only for a candidate whose log of writes is at least as complete as its own.',
+        'n1 is a **candidate**: it has started term 1 and voted for itself. Each server votes once per term, and only for a candidate whose log is at least as new as its own.',
       ],
       source: 'Raft paper, sections 5.2 and 5.4.1',
       logs: true,
@@ -97,6 +97,7 @@ export const lesson: Lesson = {
         {
           says: 'Play until n1 sends a heartbeat',
           when: halfway('heartbeat'),
+          slowWhile: inFlight('heartbeat'),
           highlight: [messageElement('heartbeat')],
         },
       ],
@@ -105,10 +106,17 @@ export const lesson: Lesson = {
     {
       title: 'Go back in time',
       text: [
-        'The page records every moment. Go back in time, and watch the election again. If you change something in the past, a new **branch** begins and the old one stays.',
+        'The playground records every moment. Go back in time to look at the election again. If you change something in the past, a new **branch** of the run begins, and the old one stays.',
       ],
-      goals: [{ says: 'Go back in time', when: wentBack, show: [{ back: 3 }], highlight: [BACK] }],
-      hint: 'The ← key goes back by one event.',
+      goals: [
+        {
+          says: 'Go back in time',
+          when: wentBack,
+          show: [{ backTo: 'leader' }],
+          highlight: [BACK],
+        },
+      ],
+      hint: 'The ← key goes back by one event. You can also click the timeline.',
     },
     {
       title: 'Challenge: two leaders at once',

@@ -48,7 +48,8 @@ export const lesson: Lesson = {
     {
       title: 'The leader tries ten ways to evict',
       text: [
-        'The cache is full. The leader also plays each request on ten **shadow caches** without values. If one clearly misses less, its parameters go into the log.',
+        'The cache is nearly full, so it must **evict** keys: drop them to make room. Its usual rule, **S3-FIFO**, first drops keys that were used only once.',
+        'The leader tries ten variants on **shadow caches**, which hold no values. A **miss** is a read that finds no key. If a variant clearly misses less, its parameters go into the log.',
       ],
       source: 'Flotilla manual, Eviction',
       endsOn: ['new-parameters'],
@@ -68,7 +69,7 @@ export const lesson: Lesson = {
       title: 'A model can choose the keys',
       open: { scenario: 'lesson-model', at: 3_000_000 },
       text: [
-        'A server can use a service of yours instead. The leader then asks this **model** which keys are worth least. Click the model and watch.',
+        'This is a new run, in which a program of yours gives advice. The leader asks this **model** which keys are worth least. Click the model and watch.',
       ],
       source: 'Flotilla manual, Eviction',
       endsOn: ['model-answered'],
@@ -93,7 +94,7 @@ export const lesson: Lesson = {
     {
       title: 'The model lies',
       text: [
-        'Switch the model to "lies". It now recommends the keys that clients want most. Its answers look valid, so the leader follows them.',
+        'Switch the model to "lies". It then advises evicting the keys that clients want most. Its answers look valid, so the leader follows them. The **hit rate** below the model is the share of reads that find their key.',
       ],
       source: 'Flotilla manual, Eviction',
       endsOn: ['removed'],
@@ -114,9 +115,9 @@ export const lesson: Lesson = {
       speed: 1,
     },
     {
-      title: 'Fewer hits, no errors',
+      title: 'What the lies do',
       text: [
-        'Fewer reads find their key: see the hit rate below the model. But every eviction goes through the log, so all three servers drop the same keys. And no write waits for the model.',
+        'The model still lies, and the leader still follows its advice. Play, and watch the three caches and the hit rate.',
       ],
       source: 'Flotilla manual, Eviction',
       logs: true,
@@ -131,31 +132,33 @@ export const lesson: Lesson = {
           asks: 'What can a lying model do to this cluster?',
           choices: [
             {
-              text: 'Make the servers disagree',
+              text: 'Make the servers keep different keys',
               right: (context) =>
                 context.violations.some((violation) => violation.check === 'Replicas agree'),
               because: 'Evictions go through the log, and all servers have the same log.',
             },
             {
-              text: 'Lose a write that had to stay',
+              text: 'Make a read return an old value',
               right: false,
-              because: 'This is a cache. Any key may be evicted, and then all servers drop it.',
+              because:
+                'An evicted key is gone on all servers. A read then finds no value, never an old one.',
             },
             {
-              text: 'Lower the hit rate, and nothing else',
+              text: 'Make more reads miss their key',
               right: true,
-              because: 'The worst it can do is to evict the wrong key.',
+              because:
+                'The worst it can do is to evict the wrong key. Evictions go through the log, so all servers drop the same keys.',
             },
           ],
         },
       ],
-      hint: 'Which of these would make a check fail?',
+      hint: 'Compare the three caches. Then look at the line below the model.',
       speed: 1 / 5,
     },
     {
       title: 'The model talks nonsense',
       text: [
-        'Now pick an answer that can\'t be right, such as "not a number". The leader checks every answer and falls back to a fixed rule. After three bad answers, it stops asking for a while.',
+        'Now pick an answer that can\'t be right, such as "not a number". The leader checks every answer, and falls back to its usual rule, S3-FIFO. After three bad answers, it stops asking for a while.',
       ],
       source: 'Flotilla manual, Eviction',
       endsOn: ['model-paused'],

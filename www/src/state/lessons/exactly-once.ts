@@ -18,12 +18,19 @@ import {
   stepUntil,
   valueRead,
 } from './conditions';
-import type { DemoStep, Lesson, RunState } from './lesson';
+import type { Condition, DemoStep, Lesson, RunState } from './lesson';
+import { numberedWrites } from './numbered-writes';
 
 const increment: DemoStep = request(1, { do: 'increment', key: 'visits' });
 const answered = (run: RunState): boolean => run.clients[0]?.current == null;
 const answerInFlight = (run: RunState): boolean =>
   run.messages.some((message) => message.kind === 'response' && message.to === 'c1');
+/** Holds during c1's first try, from its entry in the leader's log until the answer arrives. */
+const answerIsNear: Condition = (run) => {
+  const node = leader(run);
+  const isOpen = node !== undefined && node.last > node.commit;
+  return run.clients[0]?.attempts === 1 && (isOpen || answerInFlight(run));
+};
 /** The entry of an increment, counted from the end of the leader's log. */
 const incrementAt = (index: number) =>
   entryElement((run) => {
@@ -40,13 +47,14 @@ export const lesson: Lesson = {
     {
       title: 'The first visit',
       text: [
-        'A visitor opens your site. Send `INCR visits` with client c1 and wait for the answer. The counter shows 1.',
+        'A visitor opens your site. Send `INCR visits` with client c1: it adds 1 to a counter.',
+        'Before its first write, c1 opens a **session**, which gives each of its writes a number.',
       ],
       source: 'Raft dissertation, section 6.3',
       key: 'visits',
       goals: [
         {
-          says: 'Play until the counter is 1',
+          says: 'Send it, and play until the counter is 1',
           when: happenedWhere((facts) => facts.is === 'counted' && facts.value === 1),
           show: [increment],
           highlight: [CLIENT],
@@ -58,7 +66,7 @@ export const lesson: Lesson = {
     {
       title: 'The answer gets lost',
       text: [
-        'Increment again. The cluster counts the visit and answers. Drop the answer before it reaches c1.',
+        'Increment again. The cluster counts the visit, and the run pauses when the leader answers. Drop that answer before it reaches c1.',
       ],
       source: 'Raft dissertation, section 6.3',
       key: 'visits',
@@ -66,25 +74,28 @@ export const lesson: Lesson = {
         {
           says: 'Send `INCR visits`, and play until the leader answers',
           when: answerInFlight,
+          slowWhile: answerIsNear,
           show: [increment, stepUntil(answerInFlight)],
           highlight: [CLIENT],
         },
         {
-          says: 'Drop the answer',
+          says: 'Click the answer, and drop it',
           when: all(happened('dropped'), not(answerInFlight), not(answered)),
           show: [dropMessage('response', 'c1')],
           highlight: [messageElement('response')],
         },
       ],
-      hint: 'Click the message and choose Drop. Too late? Increment again, and step forward until the leader answers.',
+      hint: 'Click the marked message and choose Drop. Too late? Press Try again.',
       speed: 1 / 50,
     },
     {
       title: 'The client asks again',
       text: [
-        "c1 can't know whether its request was applied. After 500 ms it sends the request again, with the same number. The cluster knows that number: it changes nothing and repeats the first answer.",
+        "c1 can't know whether its write was applied. After 500 ms it sends the write again, with the same number. The write gets a second entry, but the servers know that number: they skip the entry, and the leader repeats the first answer.",
       ],
       source: 'Raft paper, section 8',
+      logs: true,
+      facts: numberedWrites,
       key: 'visits',
       goals: [
         {
@@ -109,15 +120,16 @@ export const lesson: Lesson = {
     {
       title: 'Check the count',
       text: [
-        'The log now contains the same increment twice: both entries are marked. Send `GET visits` to see whether it was counted twice.',
+        'The log now contains the same increment twice: both entries are marked. Send `GET visits` to check the count.',
       ],
       source: 'Raft dissertation, section 6.3',
       logs: true,
       key: 'visits',
+      facts: numberedWrites,
       marks: [incrementAt(-2), incrementAt(-1)],
       goals: [
         {
-          says: 'Send `GET visits`',
+          says: 'Send `GET visits`, and play until c1 gets its answer',
           when: valueRead,
           show: [request(1, { do: 'get', key: 'visits' })],
           highlight: [CLIENT],
@@ -156,6 +168,13 @@ export const lesson: Lesson = {
         {
           says: 'Have a new leader recognize a repeated request',
           when: all(leaderChanged, happened('duplicate', leader)),
+          slowWhile: answerIsNear,
+          pauses: [
+            {
+              when: all(answerIsNear, answerInFlight),
+              says: 'The leader has applied the write, and its answer is on the way. Act now.',
+            },
+          ],
           show: [
             increment,
             stepUntil(answerInFlight),
@@ -175,5 +194,5 @@ export const lesson: Lesson = {
     },
   ],
   close:
-    'Clients must repeat requests when an answer is lost. A **session** numbers them, and every server remembers the answers. So each request counts once.',
+    'Clients must repeat a write when its answer is lost. A session numbers the writes, and every server remembers the answers. So each write counts once.',
 };

@@ -35,13 +35,13 @@ export const lesson: Lesson = {
       source: 'Raft dissertation, section 6.4',
       goals: [
         {
-          says: 'Get a write acknowledged',
+          says: 'Send the write, and play until the client gets its OK',
           when: writeAcknowledged,
           show: [put(1, 'door', 'open')],
           highlight: [CLIENT],
         },
         {
-          says: 'Read the value back',
+          says: 'Send the read, and play until the client gets the value',
           when: valueRead,
           show: [act(() => ({ do: 'get', client: 1, key: 'door' }))],
           highlight: [CLIENT],
@@ -80,7 +80,7 @@ export const lesson: Lesson = {
       source: 'Raft dissertation, section 6.4',
       goals: [
         {
-          says: 'Get the new value acknowledged',
+          says: 'Send the write, and play until c2 gets its OK',
           when: writeAcknowledged,
           show: [put(2, 'door', 'closed')],
           highlight: [SECOND_CLIENT],
@@ -91,12 +91,14 @@ export const lesson: Lesson = {
     },
     {
       title: 'Challenge: catch it',
-      text: ['Get a stale read: make c1 read `open`. Then say which bug these servers have.'],
+      text: [
+        'Make c1 read the old value, `open`. Reads must be **linearizable**: each sees every write that was done before it began. So a check will fail. Then say which bug these servers have.',
+      ],
       source: 'Raft dissertation, section 6.4',
       key: 'door',
       goals: [
         {
-          says: 'Get a stale read, so that a check fails',
+          says: 'Read the old value, so that a check fails',
           when: any(checkFailed('Reads are fresh'), checkFailed('Linearizable')),
           show: [
             act((run) => {
@@ -110,35 +112,29 @@ export const lesson: Lesson = {
           asks: 'Which bug is it?',
           choices: [
             {
-              text: 'They vote twice in a term',
-              right: (context) =>
-                context.violations.some((violation) => violation.check === 'One vote per term'),
-              because: 'Then one term could have two leaders. You saw two terms.',
+              text: 'Servers vote twice, so two leaders answer reads in one term',
+              right: false,
+              because: 'The two leaders have different terms.',
             },
             {
-              text: 'They commit entries of older terms by counting copies',
-              right: (context) =>
-                context.violations.some((violation) => violation.check === 'State Machine Safety'),
-              because: 'Then a committed entry could disappear. None did.',
+              text: 'A follower answers reads from its own cache',
+              right: false,
+              because: 'The server that gave the old value was a leader.',
             },
             {
-              text: 'A leader answers reads without checking that it still leads',
-              right: (context) =>
-                context.violations.some((violation) => violation.check === 'Reads are fresh'),
-              because: 'It may have been replaced. It has to ask a majority first.',
+              text: 'A leader answers reads without asking a majority',
+              right: true,
+              because: 'It may have been replaced, and only a majority can tell it.',
             },
             {
-              text: 'They report entries that their disks have not stored',
-              right: (context) =>
-                context.violations.some(
-                  (violation) => violation.check === 'Acknowledged is committed',
-                ),
-              because: 'No server crashed, so no disk lost anything.',
+              text: 'A leader says OK before a majority has the write',
+              right: false,
+              because: 'Two of three servers had stored the new value before c2 got its OK.',
             },
           ],
         },
       ],
-      hint: 'Which server still has `open`? Read from it while it still believes that it leads.',
+      hint: 'Which server still has `open`? Pick it as the server to ask.',
       speed: 1 / 50,
     },
   ],

@@ -13,7 +13,9 @@ import {
   heal,
   isolatedServer,
   leader,
+  leaderChanged,
   leaderConnected,
+  not,
   oldLeader,
   onServer,
   PLAY,
@@ -24,7 +26,7 @@ import {
   serverElement,
   writeAcknowledged,
 } from './conditions';
-import type { DemoStep, FindServer, Lesson, Step } from './lesson';
+import type { Condition, DemoStep, FindServer, Lesson, Step } from './lesson';
 
 const byLease = (find: FindServer): DemoStep =>
   act((run) => {
@@ -37,6 +39,9 @@ const drift = (find: FindServer, ppm: number): DemoStep =>
     const node = find(run);
     return node && { do: 'drift_clock', node: node.id, ppm };
   });
+
+const writesDone = (count: number): Condition =>
+  happenedWhere((facts) => facts.is === 'written', count);
 
 const followerAt =
   (index: number): FindServer =>
@@ -70,20 +75,20 @@ export const lesson: Lesson = {
     {
       title: 'Do I still lead?',
       text: [
-        'Send `SET harbor open`, and then `GET harbor`. The leader has the value, but it could have been replaced without knowing. So it asks the others first: one round trip for every read.',
+        'Send `SET harbor open`, and then `GET harbor`. The leader has the value, but it could have been replaced without knowing. So it first asks a majority whether it still leads. This **majority read** costs one round trip.',
       ],
       source: 'Raft dissertation, section 6.4',
       endsOn: ['read-confirmed'],
       key: 'harbor',
       goals: [
         {
-          says: 'Get the write acknowledged',
+          says: 'Send the write, and play until the client gets its OK',
           when: writeAcknowledged,
           show: [put(1, 'harbor', 'open')],
           highlight: [CLIENT],
         },
         {
-          says: 'Play until a majority confirms the leader for your read',
+          says: 'Send the read, and play until a majority confirms the leader',
           when: happened('read-confirmed'),
           show: [act(() => ({ do: 'get', client: 1, key: 'harbor' }))],
           highlight: [CLIENT],
@@ -102,7 +107,7 @@ export const lesson: Lesson = {
       note: timeLeft,
       goals: [
         {
-          says: 'Get an answer by lease',
+          says: 'Send the read, and play until the leader answers alone',
           when: happened('lease-read'),
           show: [byLease(leader)],
           highlight: [CLIENT],
@@ -127,7 +132,7 @@ export const lesson: Lesson = {
           highlight: [serverElement(leader)],
         },
         {
-          says: 'Get an answer by lease from it',
+          says: 'Read by lease from it, and play until it answers',
           when: happened('lease-read'),
           show: [byLease(isolatedServer)],
           highlight: [CLIENT],
@@ -138,7 +143,7 @@ export const lesson: Lesson = {
     {
       title: 'The lease ends',
       text: [
-        "No follower can renew the lease now. Wait until it ends, then read by lease once more. The leader has to ask a majority again, and it can't reach one.",
+        "No follower can renew the lease now. Play until it ends, then read by lease once more. n1 still leads, but it has to ask a majority again, and it can't reach one.",
       ],
       source: 'Raft dissertation, section 6.4.1',
       endsOn: ['lease-refused', 'quorum-lost'],
@@ -150,7 +155,7 @@ export const lesson: Lesson = {
           highlight: [PLAY],
         },
         {
-          says: "Read by lease again. The leader can't answer alone.",
+          says: 'Read by lease again, and play until n1 asks a majority',
           when: all(
             readSent,
             any(
@@ -184,7 +189,7 @@ export const lesson: Lesson = {
           highlight: [BREAK],
         },
         {
-          asks: 'What happens if a clock runs much too slowly?',
+          asks: "What can happen if the leader's clock runs much too slowly?",
           choices: [
             {
               text: 'One term gets two leaders',
@@ -192,12 +197,12 @@ export const lesson: Lesson = {
               because: 'Elections count votes, not time.',
             },
             {
-              text: 'Nothing, because Raft needs no clocks',
+              text: 'Nothing: Raft needs no clocks',
               right: false,
               because: "Logs and elections don't need them, but leases do.",
             },
             {
-              text: 'Lease reads may be stale, and nothing else breaks',
+              text: 'A read by lease may return an old value',
               right: true,
               because: 'A slow leader keeps its lease for longer than the others wait.',
             },
@@ -208,29 +213,46 @@ export const lesson: Lesson = {
       speed: 1 / 20,
     },
     {
-      title: 'Challenge: read the past',
+      title: 'Challenge: make the clocks wrong',
       text: [
-        'Send `SET harbor open`. Then make the clocks wrong and get a **stale read**: a lease read that returns `open` after `closed` was acknowledged.',
+        'This is a new run. Make a read by lease return `open` after `closed` got its OK. Reads must be **linearizable**: each sees every write that was done before it began. So a check will fail.',
+        "Change a clock's speed under Clock in a server's card. The unit is **ppm**, millionths: −400,000 ppm is 40% too slow.",
       ],
       source: 'Raft dissertation, section 6.4.1',
+      key: 'harbor',
       open: { scenario: 'lesson-leases', at: 1_600_000 },
       note: timeLeft,
       goals: [
         {
-          says: 'Get a stale read, so that a check fails',
+          says: 'Send `SET harbor open` and play. Then get an old value.',
           when: any(checkFailed('Reads are fresh'), checkFailed('Linearizable')),
+          pauses: [
+            {
+              when: all(exists(oldLeader), writesDone(2)),
+              says: 'The new value has its OK, and n1 still leads. Read by lease from n1, and play.',
+              request: byLease(oldLeader),
+            },
+            {
+              when: exists(oldLeader),
+              says: 'Two servers lead. Send `SET harbor closed` with c2, and play.',
+            },
+            {
+              when: all(writesDone(1), leaderConnected, not(leaderChanged)),
+              says: 'Now make the clocks wrong, isolate the leader, and play.',
+            },
+          ],
+          missed: {
+            when: any(happened('quorum-lost'), happened('lease-refused')),
+            says: "n1's lease has ended too early. Try again: set n1's clock to −400,000 ppm and the others to 500,000, before you isolate n1.",
+          },
           show: [
             put(1, 'harbor', 'open', writeAcknowledged),
             drift(leader, -400_000),
             drift(followerAt(0), 500_000),
             drift(followerAt(1), 500_000),
-            playUntil((context) => context.time > context.before.time + 250_000),
             onServer(leader, 'isolate'),
             playUntil(exists(oldLeader)),
-            act(
-              () => ({ do: 'put', client: 2, key: 'harbor', value: 'closed' }),
-              happenedWhere((facts) => facts.is === 'written', 2),
-            ),
+            act(() => ({ do: 'put', client: 2, key: 'harbor', value: 'closed' }), writesDone(2)),
             byLease(oldLeader),
           ],
           highlight: [STATUS, serverElement(leader)],
@@ -239,7 +261,7 @@ export const lesson: Lesson = {
           asks: 'Which of these is still true?',
           choices: [
             {
-              text: 'Every read sees all writes that were acknowledged before it began',
+              text: 'Every read sees all writes that were done before it began',
               right: (context) =>
                 !context.violations.some((violation) => violation.check === 'Reads are fresh'),
               because: 'Your read has just broken this.',
@@ -253,7 +275,7 @@ export const lesson: Lesson = {
           ],
         },
       ],
-      hint: "Set the leader's clock to −400,000 ppm and the others to +500,000. Isolate the leader, let c2 send `SET harbor closed`, and read by lease from the old leader. An even slower leader notices that by its calendar clock, and gives no answer.",
+      hint: "Send `SET harbor open` and play. When the run pauses, set n1's clock to −400,000 ppm, and those of n2 and n3 to 500,000. Isolate n1 and play. The run pauses twice more: first send `SET harbor closed` with c2, then read by lease from n1 with c1.",
       speed: 1 / 50,
     },
   ],

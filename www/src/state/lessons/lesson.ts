@@ -62,8 +62,8 @@ export interface DemoStep {
   readonly act?: (run: RunState) => Action | undefined;
   readonly select?: FindServer;
   readonly selectModel?: boolean;
-  /** Goes back by this many events. */
-  readonly back?: number;
+  /** Goes back in time to the last event of this kind, or by one event if there is none. */
+  readonly backTo?: EventKind;
   /** Time runs until this is true, or until the goal is met. */
   readonly until?: Condition;
   /** Whether to advance event by event, because the moment is short. */
@@ -81,7 +81,27 @@ export interface Goal {
   /**
    * A near miss, in which chance was against the learner, and what to say then beside "Try again".
    */
-  readonly missed?: { readonly when: Condition; readonly says: string };
+  readonly missed?: Remark;
+  /**
+   * Moments on the way to the goal at which the learner has to act. The run pauses at each of them,
+   * as it does when a goal is met.
+   */
+  readonly pauses?: readonly Pause[];
+  /** Time passes slowly while this holds, so that no frame skips a short moment that follows. */
+  readonly slowWhile?: Condition;
+  /** The section that a server's card opens on, because it has the button for this goal. */
+  readonly section?: 'members';
+}
+
+/** What to tell the learner while a condition holds. */
+export interface Remark {
+  readonly when: Condition;
+  readonly says: string;
+}
+
+export interface Pause extends Remark {
+  /** The request to send now. A client's card opens with it. */
+  readonly request?: DemoStep;
 }
 
 /** A goal that is met by the right answer. */
@@ -104,6 +124,9 @@ export interface Note {
   readonly left?: number;
 }
 
+/** A name and a value, as a row of a small table. */
+export type Fact = readonly [name: string, value: string];
+
 export interface Step {
   readonly title: string;
   /** Paragraphs; `**strong**` and `` `code` `` are marked. */
@@ -118,6 +141,8 @@ export interface Step {
   readonly logs?: boolean;
   /** Whether the leader's shadow caches stand below the text. */
   readonly shadows?: boolean;
+  /** Returns what the text talks about and the stage doesn't draw. It stands below the text. */
+  readonly facts?: (run: RunState) => readonly Fact[];
   /** The key that the caches on the stage show first. */
   readonly key?: string;
   /** Returns the note to draw below a server. */

@@ -12,7 +12,16 @@ import { LESSONS, lessonEntry } from './catalogue';
 import { Demo } from './demo';
 import { StepEnding } from './ending.svelte';
 import { highlightsOf } from './highlights';
-import { isQuestion, type Lesson, type LessonEntry, type RunState, type Step } from './lesson';
+import {
+  type Goal,
+  type GoalContext,
+  isQuestion,
+  type Lesson,
+  type LessonEntry,
+  type Pause,
+  type RunState,
+  type Step,
+} from './lesson';
 import { LessonRuns, openerOf, scenarioText } from './lesson-runs';
 import { goalKey, LessonState, type Progress } from './lesson-state';
 import { LessonPicture } from './picture.svelte';
@@ -23,6 +32,8 @@ import { loadProgress, mergeProgress, type SavedProgress, saveProgress } from '.
 const DEFAULT_SPEED = 1 / 50;
 /** A step that begins this far from the moment shown says so, in microseconds. */
 const MIN_ANNOUNCED_JUMP = 5_000;
+/** The speed before a short moment. Even a slow frame then takes less time than any message. */
+const SLOW_SPEED = 1 / 250;
 const FIRST_KEY = 'color';
 
 const speedOf = (step: Step): number => step.speed ?? DEFAULT_SPEED;
@@ -42,6 +53,8 @@ export class Lessons implements StepList {
   highlights: readonly string[] = $state.raw([]);
   /** The message for a near miss of the current goal. */
   missed: string | undefined = $state();
+  /** The moment on the way to the current goal that the run is at. */
+  pause: Pause | undefined = $state.raw();
   /** The last answer, if it was wrong. */
   wrong: number | undefined = $state();
   savedProgress: SavedProgress = $state.raw(loadProgress());
@@ -95,6 +108,8 @@ export class Lessons implements StepList {
   #progressByActions = new Map<string, { progress: Progress; done: readonly DoneGoal[] }>();
   /** Whether the learner has switched branches since the last update. */
   #switched = false;
+  /** Whether the current goal has slowed time down. */
+  #isSlowed = false;
   /** The run's actions at the last update. */
   #actions: readonly string[] = [];
 
@@ -123,7 +138,7 @@ export class Lessons implements StepList {
   get needsEvents(): boolean {
     const { goal } = this;
     if (goal === undefined || isQuestion(goal)) return false;
-    return goal.show?.some(({ byEvent, back }) => byEvent || back) ?? false;
+    return goal.show?.some(({ byEvent, backTo }) => byEvent || backTo) ?? false;
   }
 
   /** Starts the lesson in the address, or offers the first one unless there was a visit before. */
@@ -332,7 +347,8 @@ export class Lessons implements StepList {
     const { goal } = this;
     if (goal === undefined || isQuestion(goal)) return undefined;
     const run = this.#untrackedRunState();
-    return goal.show
+    const steps = this.pause?.request ? [this.pause.request] : goal.show;
+    return steps
       ?.map((step) => step.act?.(run))
       .find((action) => action !== undefined && 'client' in action && action.client === client);
   }
@@ -388,10 +404,14 @@ export class Lessons implements StepList {
     // The demo begins with the first update, and none comes before the run has reached its moment.
     this.#demo = new Demo(goal.show ?? [], {
       act: (action) => {
-        if (session.playback.playing) session.playback.togglePlay();
-        void session.actions.act(action);
+        this.#stopPlaying();
+        // Show me may act in the past. The branch that this leaves is not the learner's doing.
+        void session.actions.act(action).then(() => {
+          if (session.feedback.left !== undefined) session.feedback.clear();
+        });
       },
       select: (selection) => session.select(selection),
+      goTo: ({ time, step }) => void session.playback.seek(time, step),
       stepBack: () => void session.playback.stepBack(),
       stepForward: () => void session.playback.stepForward(),
       play: () => {
@@ -413,6 +433,7 @@ export class Lessons implements StepList {
     const state = this.#state;
     if (state === undefined) return;
     this.progress = state.progress;
+    this.#isSlowed = false;
     if (!state.stepDone) this.#session.playback.speed = speedOf(state.step);
   }
 
@@ -496,10 +517,29 @@ export class Lessons implements StepList {
     if (met) this.#onGoalMet();
     else if (!state.stepDone) this.#demo?.update(state.contextOf(run));
 
-    const missed = goal === undefined || isQuestion(goal) ? undefined : goal.missed;
-    this.missed = missed?.when(state.contextOf(run)) ? missed.says : undefined;
+    const task = goal === undefined || isQuestion(goal) ? undefined : goal;
+    const context = state.contextOf(run);
+    this.missed = task?.missed?.when(context) ? task.missed.says : undefined;
+    this.#pace(state.step, task, context);
     const highlights = highlightsOf(goal, run);
     if (highlights.join() !== this.highlights.join()) this.highlights = highlights;
+  }
+
+  /** Slows down before the moments on the way to a goal, and pauses when one of them begins. */
+  #pace(step: Step, goal: Goal | undefined, context: GoalContext): void {
+    const isSlowed = goal?.slowWhile?.(context) ?? false;
+    if (isSlowed !== this.#isSlowed)
+      this.#session.playback.speed = isSlowed ? SLOW_SPEED : speedOf(step);
+    this.#isSlowed = isSlowed;
+
+    // Show me acts at these moments by itself.
+    const pause = this.showing ? undefined : goal?.pauses?.find(({ when }) => when(context));
+    if (pause !== undefined && pause !== this.pause) this.#stopPlaying();
+    this.pause = pause;
+  }
+
+  #stopPlaying(): void {
+    if (this.#session.playback.playing) this.#session.playback.togglePlay();
   }
 
   /**
@@ -544,9 +584,10 @@ export class Lessons implements StepList {
     if (state === undefined) return;
     this.#stopShowing();
     this.progress = state.progress;
+    // Each goal is a moment that the text is about, so the picture stays while the learner reads.
+    this.#stopPlaying();
     if (!state.stepDone) return;
     this.#setBeginOf(state.progress.at + 1);
-    if (this.#session.playback.playing) this.#session.playback.togglePlay();
     if (state.progress.over) this.complete(state.lesson.id);
   }
 

@@ -1,10 +1,12 @@
 /**
  * The lesson on adding and removing servers: learners, joint consensus, a leader that is removed.
  */
+import { serverNames } from '../../drawing/membership';
 import type { NodeView } from '../../engine/core';
 import {
   act,
   CLIENT,
+  entryElement,
   exists,
   happened,
   leader,
@@ -17,7 +19,7 @@ import {
   serverElement,
   writeAcknowledged,
 } from './conditions';
-import type { DemoStep, FindServer, Lesson, Note, RunState } from './lesson';
+import type { DemoStep, Fact, FindElement, FindServer, Lesson, Note, RunState } from './lesson';
 
 const voters = (run: RunState): readonly number[] => leader(run)?.membership.voters ?? [];
 
@@ -44,6 +46,37 @@ function listNote({ id }: NodeView, run: RunState): Note | undefined {
   return old || next ? { text: `${old ? 'old' : 'new'} list only` } : undefined;
 }
 
+/** Describes the lists of voters in the leader's newest entry of members, and their majorities. */
+function lists(run: RunState): Fact[] {
+  const members = leader(run)?.membership;
+  if (members === undefined) return [];
+
+  const { index, outgoing, voters } = members;
+  const row = (name: string, ids: readonly number[]): Fact => {
+    const stored = run.nodes.filter(({ id, durable }) => ids.includes(id) && durable >= index);
+    const needed = Math.floor(ids.length / 2) + 1;
+    return [`${name}: ${serverNames(ids)}`, `needs ${needed}, has ${stored.length}`];
+  };
+  const isJoint = outgoing.length > 0;
+  return [
+    [`Entry ${index}: ${isJoint ? 'both lists' : 'one list'}`, 'stored copies'],
+    ...(isJoint ? [row('Old', outgoing)] : []),
+    row(isJoint ? 'New' : 'Voters', voters),
+  ];
+}
+
+const MEMBERS_ENTRY = entryElement((run) => leader(run)?.membership.index);
+
+/** A server. While its card is open: the button that changes it, and then Play. */
+const changeElement =
+  (find: FindServer, kind: 'voter' | 'nonMember'): FindElement =>
+  (run) => {
+    if (!noChange(run)) return PLAY(run);
+    const { selected } = run;
+    const isOpen = selected !== undefined && 'node' in selected && selected.node === find(run)?.id;
+    return isOpen ? `[data-make="${kind}"]` : serverElement(find)(run);
+  };
+
 export const lesson: Lesson = {
   id: 'membership',
   title: 'Add and remove servers',
@@ -52,7 +85,7 @@ export const lesson: Lesson = {
     {
       title: 'A fourth server',
       text: [
-        'Two new servers, n4 and n5, are running. The cluster still consists of n1, n2 and n3. Click n4 and make it a voter.',
+        'Two new servers, n4 and n5, are running. But only n1, n2 and n3 are **voters**: servers that count in a majority. Click n4 and make it a voter. Each list of members is an entry in the log.',
       ],
       source: 'Raft paper, section 6',
       goals: [
@@ -68,15 +101,17 @@ export const lesson: Lesson = {
             [...membership.voters, ...membership.learners].includes(4),
           ),
           show: [changeVoters((now) => [...now, 4])],
+          section: 'members',
+          highlight: [changeElement(server(4), 'voter')],
         },
       ],
-      hint: "The button is in n4's Members section. Then press Play.",
+      hint: 'Click n4, and choose Make a voter.',
       speed: 1 / 30,
     },
     {
       title: 'Learn first, vote later',
       text: [
-        "n4's log is empty, so its vote would only slow down every decision. It joins as a **learner**: it receives the log, but it can't vote until it has caught up. n4 finds that out from the log itself.",
+        "n4 starts with an empty log, so its vote would only slow down every decision. It joins as a **learner**: it receives the log, but it can't vote until it has caught up.",
       ],
       source: 'Raft dissertation, section 4.2.1',
       logs: true,
@@ -94,9 +129,13 @@ export const lesson: Lesson = {
     {
       title: 'Two majorities',
       text: [
-        "Servers can't all switch to the new list at the same moment. For a while, an old and a new majority could decide different things. So both must agree, which is called **joint consensus**.",
+        "Servers can't all switch to the new list of voters at the same moment. An old and a new majority could decide different things.",
+        'So one entry holds both lists, and needs a majority of each: **joint consensus**. Once it is committed, a second entry keeps only the new list.',
       ],
       source: 'Raft paper, section 6 and figure 11',
+      logs: true,
+      facts: lists,
+      marks: [MEMBERS_ENTRY],
       note: listNote,
       goals: [
         {
@@ -111,9 +150,10 @@ export const lesson: Lesson = {
     {
       title: 'Remove a follower',
       text: [
-        "Now remove a follower. The cluster tells it that it no longer belongs, so it won't disturb the others with elections.",
+        'Now remove a follower. This takes the same two entries: first both lists, then only the new one.',
       ],
-      source: 'Raft dissertation, section 4.2.3',
+      source: 'Raft paper, section 6',
+      facts: lists,
       note: listNote,
       goals: [
         {
@@ -121,18 +161,20 @@ export const lesson: Lesson = {
           when: (context) =>
             noChange(context) && voters(context).length < voters(context.before).length,
           show: [changeVoters((now, run) => now.filter((id) => id !== leaving(run)?.id))],
-          highlight: [(run) => (noChange(run) ? serverElement(leaving) : PLAY)(run)],
+          section: 'members',
+          highlight: [changeElement(leaving, 'nonMember')],
         },
       ],
-      hint: 'Click a follower and choose Remove in its Members section.',
+      hint: 'Click a follower and choose Remove. Then press Play.',
       speed: 1 / 20,
     },
     {
       title: 'Challenge: remove the leader',
       text: [
-        'Remove the leader itself, and get a write acknowledged by the next one. The old leader completes the change first, but its own copy no longer counts.',
+        "Remove the leader itself, and get an OK for a write from the next one. The old leader completes the change first, but in the new list its own copy doesn't count.",
       ],
       source: 'Raft dissertation, section 4.2.2',
+      facts: lists,
       note: listNote,
       goals: [
         {
@@ -140,16 +182,17 @@ export const lesson: Lesson = {
           when: (context) =>
             leaderChanged(context) && !voters(context).includes(leader(context.before)?.id ?? 0),
           show: [changeVoters((now, run) => now.filter((id) => id !== leader(run)?.id))],
-          highlight: [serverElement(leader)],
+          section: 'members',
+          highlight: [changeElement(leader, 'nonMember')],
         },
         {
-          says: 'Get a write acknowledged',
+          says: 'Send a write, and play until the client gets its OK',
           when: writeAcknowledged,
           show: [put(1, 'lamp', 'lit')],
           highlight: [CLIENT],
         },
       ],
-      hint: 'Click the leader and choose Remove in its Members section. Then play.',
+      hint: 'Click the leader and choose Remove. Then press Play.',
       speed: 1 / 20,
     },
   ],

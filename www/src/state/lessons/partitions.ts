@@ -1,6 +1,7 @@
 /** The lesson on partitions: a leader on the smaller side, and a cluster without any majority. */
 import {
   act,
+  all,
   allCaughtUp,
   allConnected,
   BREAK,
@@ -45,6 +46,11 @@ const leaderInMinority: Condition = (run) => {
   return sides.length === 2 && sides.some((side) => side.length === 2 && side.includes(old));
 };
 
+const readsFromSmallerSide: Condition = (run) => {
+  const side = groups(run).find((group) => group.length === 2) ?? [];
+  return run.clients.some(({ readsFrom }) => readsFrom != null && side.includes(readsFrom));
+};
+
 const inThreeGroups: Condition = (run) => {
   const sides = groups(run);
   return sides.length >= 3 && sides.every((side) => side.length <= 2);
@@ -53,31 +59,33 @@ const inThreeGroups: Condition = (run) => {
 export const lesson: Lesson = {
   id: 'partitions',
   title: 'A network cut in two',
-  opening: { scenario: 'lesson-five', at: 600_000 },
+  opening: { scenario: 'lesson-partition', at: 600_000 },
   needsRequests: true,
   steps: [
     {
       title: 'All five agree on red',
-      text: ['Send `SET color red` and wait for the answer. Soon all five servers will have it.'],
+      text: [
+        'Send `SET color red` with client c1, and press Play. The run pauses at each goal below.',
+      ],
       source: 'Raft paper, section 5.3',
       key: 'color',
       endsOn: ['applied'],
       goals: [
         {
-          says: 'Get a write acknowledged',
+          says: 'Send the write, and play until c1 gets its OK',
           when: writeAcknowledged,
           show: [put(1, 'color', 'red')],
           highlight: [CLIENT],
         },
         { says: 'Play until all five servers have it', when: allCaughtUp, highlight: [PLAY] },
       ],
-      hint: 'Click c1 and send a SET.',
+      hint: 'Click c1, send a SET and press Play.',
       speed: 1 / 20,
     },
     {
       title: 'Cut the network',
       text: [
-        'Cut the network: the leader and one follower on one side, three servers on the other. No server has crashed. But neither side can tell a cut from a crash.',
+        'Cut the network: the leader and one follower on one side, three servers on the other. This is a **partition**. No server has crashed. But neither side can tell a cut from a crash.',
       ],
       source: 'Raft paper, section 2',
       key: 'color',
@@ -100,7 +108,8 @@ export const lesson: Lesson = {
     {
       title: 'Three carry on',
       text: [
-        'Three of five servers are a majority, so they elect a new leader. Send `SET color blue` with client c3. If c3 asks the wrong side first, it soon tries another server.',
+        'Three of five servers are a majority, so they elect a new leader. Then send `SET color blue` with client c3.',
+        "The old leader doesn't hear of it. Usually it steps down after 300 ms without a majority. That rule, **check quorum**, is off in this run.",
       ],
       source: 'Raft paper, section 5.2',
       key: 'color',
@@ -111,32 +120,33 @@ export const lesson: Lesson = {
           highlight: [PLAY],
         },
         {
-          says: 'Get the new value acknowledged',
+          says: 'Send the write, and play until c3 gets its OK',
           when: writeAcknowledged,
           show: [put(3, 'color', 'blue')],
           highlight: [THIRD_CLIENT],
         },
       ],
-      hint: 'For a moment there may be two leaders. Only the new one has a majority.',
+      hint: 'Two servers lead, in two terms. Only the new leader has a majority. If c3 asks the wrong side first, it tries another server later.',
       speed: 1 / 20,
     },
     {
       title: 'Two stay silent',
       text: [
-        "The old leader still has `red`. Send it `GET color`. It reaches no majority, so it can't check that this is still right, and it steps down. It gives no value instead of an old one.",
+        'The old leader still believes that it leads, and still has `red`. Send it `GET color`.',
+        'Before it answers, it asks a majority whether it still leads: a **majority read**. It reaches only one follower, so it gives no value instead of an old one.',
       ],
       source: 'Raft dissertation, section 6.4',
       key: 'color',
-      endsOn: ['retries', 'quorum-lost'],
+      endsOn: ['asks'],
       goals: [
         {
           says: 'Send `GET color` to a server on the smaller side',
-          when: readSent,
+          when: all(readSent, readsFromSmallerSide),
           show: [
             act((run) => {
               const side = groups(run).find((group) => group.length === 2);
-              // If time has run, the old leader has stepped down, so ask the first server of the
-              // smaller side.
+              // In the run of an old link, the old leader has stepped down, so ask the first server
+              // of the smaller side.
               const node = oldLeader(run)?.id ?? side?.toSorted()[0];
               return node === undefined ? undefined : { do: 'get', client: 1, key: 'color', node };
             }),
@@ -170,8 +180,11 @@ export const lesson: Lesson = {
     },
     {
       title: 'Challenge: no leader anywhere',
-      text: ['Keep all five servers running, and cut the network so that none of them can lead.'],
+      text: [
+        'This is a new run, in which a leader without a majority steps down again. Keep all five servers running, and cut the network so that none of them can lead.',
+      ],
       source: 'Raft paper, section 5.2',
+      open: { scenario: 'lesson-five', at: 600_000 },
       goals: [
         {
           says: 'Cut the network so that no group has three servers',

@@ -2,7 +2,7 @@
 
 import type { Majority } from '../../drawing/notes';
 import type { Session } from '../session/session.svelte';
-import type { Note, RunState } from './lesson';
+import type { Fact, Note, RunState } from './lesson';
 import type { Lessons } from './lessons.svelte';
 
 export class LessonPicture {
@@ -30,6 +30,10 @@ export class LessonPicture {
     return step?.note
       ? this.#session.shown.nodes.map((node) => step.note?.(node, this.#run()))
       : [];
+  }
+
+  get facts(): readonly Fact[] {
+    return this.#lessons.step?.facts?.(this.#run()) ?? [];
   }
 
   get majorities(): readonly Majority[] {
