@@ -29,7 +29,7 @@ const RETRY_AFTER: Duration = Duration::millis(250);
 
 /// How much longer than an append a claim may take: it follows the leader's first commit, and a
 /// round of statuses.
-const CLAIM_DELAY: Duration = Duration::secs(1);
+const CLAIM_DELAY: Duration = Duration::millis(500);
 
 /// A follower's statement of what it has applied.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -68,7 +68,7 @@ pub(crate) struct Confirmation {
 // Checkpoints store its fields by position.
 #[derive(Clone, Copy, Debug, Default, Serialize, Deserialize)]
 pub(crate) struct MatchTimes {
-    /// When the server last heard from a leader that it had matched. `None` until the first match.
+    /// When the server last led, or heard from a leader that it had matched. `None` until then.
     matched_at: Option<Instant>,
     /// When it last began to need a new match.
     returned_at: Instant,
@@ -135,6 +135,7 @@ impl Confirmation {
         self.heard_at = self.heard_at.min(now);
         self.next_claim = self.next_claim.min(now + RETRY_AFTER);
         self.times.returned_at = self.times.returned_at.min(now);
+        self.times.matched_at = self.times.matched_at.map(|at| at.min(now));
 
         if now.since(self.heard_at) > shared.config.raft.election_timeout_min {
             self.returned_with = Some(shared.raft.log().last().index);
@@ -165,8 +166,10 @@ impl Confirmation {
         if is_exempt || shared.leads_in().is_some() {
             self.returned_with = None;
         }
-        if self.returned_with.is_none() {
-            self.times.matched_at = Some(self.heard_at);
+        if shared.leads_in().is_some() {
+            self.times.matched_at = Some(shared.called_at);
+        } else if self.returned_with.is_none() {
+            self.times.matched_at = self.times.matched_at.max(Some(self.heard_at));
         }
     }
 

@@ -124,16 +124,17 @@ fn the_others_stay_ready_and_name_the_conflict_until_it_is_resolved() {
 #[test]
 fn a_handover_between_distant_servers_leaves_no_follower_unconfirmed_for_readiness() {
     for level in [Level::NINE, Level::NEWEST] {
-        let handovers = (3..8).map(|second| (second * 1_000, "'transfer_leadership'".into()));
+        let handovers = (1..6).map(|round| (round * 3_000, "'transfer_leadership'".into()));
         let mut scenario = scenario("network.latency = '40ms'", handovers.collect());
         scenario.server.level = level;
 
-        let world = run(scenario, 9, |world, step| {
+        let world = run(scenario, 17, |world, step| {
             if step.time < Instant(3_000_000) {
                 return;
             }
             for node in SERVERS {
-                assert_ne!(world.not_ready(node), Some(NotReady::Unconfirmed));
+                let is_unconfirmed = world.not_ready(node) == Some(NotReady::Unconfirmed);
+                assert!(!is_unconfirmed, "{node} at {}, level {level}", step.time);
             }
         });
         assert!(world.elections() > 5);
