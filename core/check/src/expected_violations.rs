@@ -25,7 +25,7 @@ pub fn expectations(world: &World, checker: &Checker) -> Vec<Expectation> {
                 format!("there is no such check; there are {}", names.join(", "))
             }
         };
-        let what = format!("the check \"{name}\" fails, because of the injected bug");
+        let what = format!("the check \"{name}\" fails");
         results.push(Expectation { what, met, found });
     }
     results

@@ -308,7 +308,8 @@ impl Checker {
     }
 
     /// Whether the server's disk may have lost stored data.
-    pub(super) fn is_disk_damaged(&self, node: NodeId) -> bool {
+    #[must_use]
+    pub fn is_disk_damaged(&self, node: NodeId) -> bool {
         self.corrupted.contains(&node)
     }
 

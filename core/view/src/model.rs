@@ -108,7 +108,8 @@ pub use transcript::{
 };
 pub use walkthrough::{
     CarriedSnapshot, MessageState, NeededEntry, NextExperiment, RecoveryStage, RemovedEntries,
-    RepairView, SequelView, SnapshotChunk, SnapshotRole, StepMessage, StepSnapshot, StepSubject,
+    RepairView, SequelView, SnapshotChunk, SnapshotRole, StepMajority, StepMessage, StepSnapshot,
+    StepSubject,
 };
 
 /// Declares types for the playground: camel case in JSON, and a TypeScript declaration if asked

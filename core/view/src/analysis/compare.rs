@@ -179,7 +179,10 @@ impl Experiment {
             length_note,
         } = Pair::new(&base, changes)?;
 
+        let mut questions = presets::of(&base, &base.fields()).into_iter();
+        let asked = questions.find(|question| question.changes == changes);
         let mut setup = CompareSetup {
+            question: asked.map(|question| question.text),
             sides,
             shared,
             warnings,

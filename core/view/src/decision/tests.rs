@@ -173,7 +173,7 @@ fn decisions_have_their_reasons_and_numbers() {
         message_term Current: n1 sent term 1, n2 had term 1
         message_term Newer: n1 sent term 1, n3 had term 0
         read Confirmed: n1 and n3: 2 of 3 voters
-        snapshot_fit Continues: the snapshot ends at 16 of term 1, the log ends there too
+        snapshot_fit Continues: the snapshot ends at 7 of term 1, the log ends there too
         stick_to_leader Leads: n1 leads term 3
         stick_to_leader SticksToLeader: n3 waits 5 ms longer
         vote LogBehind: n4's log ends at entry 3 of term 1, n1's ends at entry 5 of term 3

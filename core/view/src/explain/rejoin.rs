@@ -73,9 +73,14 @@ pub(super) fn too_many(node: NodeId, on_hold: &[NodeId], needed: u64) -> Explana
 
 pub(super) fn restored(address: Address, matched: Index, last: Index) -> Explanation {
     let server = address.node;
+    let progress = if matched < last {
+        "is close enough to the leader"
+    } else {
+        "has caught up"
+    };
     story(
         "vote-restored",
-        format!("{server} has caught up, so its vote counts again."),
+        format!("{server} {progress}, so its vote counts again."),
         Some(format!(
             "It has stored entry {matched}, and the leader's log ends at entry {last}. The vote now \
              belongs to incarnation {}.",

@@ -59,6 +59,9 @@ border! {
         /// Sentences about changes that are given twice or have no effect.
         #[serde(default)]
         pub warnings: Vec<String>,
+        /// The ready-made question that these changes ask, if any.
+        #[serde(default)]
+        pub question: Option<String>,
     }
 
     #[derive(Copy, Deserialize)]

@@ -74,6 +74,8 @@ border! {
     pub struct StageServer {
         pub id: u32,
         pub disk_hangs: bool,
+        /// Whether its disk was ever damaged or replaced. The checks of durability excuse that.
+        pub was_disk_damaged: bool,
         /// What hangs while the rest of its disk works: `log writes`, `snapshot writes`,
         /// `disk reads`.
         pub hanging_parts: Vec<String>,

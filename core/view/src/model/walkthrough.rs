@@ -56,6 +56,16 @@ border! {
         pub snapshot: Option<StepSnapshot>,
         /// The clients' commands, as the step's words quote them.
         pub commands: Vec<String>,
+        pub majorities: Vec<StepMajority>,
+    }
+
+    /// Servers that have decided something together.
+    #[non_exhaustive]
+    pub struct StepMajority {
+        pub servers: Vec<u32>,
+        pub term: u64,
+        /// The two lines of the label that says what they did.
+        pub lines: (String, String),
     }
 
     /// A server's snapshot that a step is about.
@@ -194,6 +204,15 @@ pub enum NextExperiment {
         writes: u64,
         /// The leader, if it takes a snapshot before the restart.
         snapshot_on: Option<u32>,
+    },
+    /// The leader crashes after a write that `lagging` has missed. That follower then times out
+    /// first, and `successor` second.
+    CrashAfterWrite {
+        server: u32,
+        lagging: u32,
+        successor: u32,
+        /// How long the followers may still trust their leader, in microseconds.
+        promise: u64,
     },
     /// The server's restart at `time` is repeated with the injected bug that trusts any snapshot,
     /// and a write follows.

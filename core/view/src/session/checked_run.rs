@@ -7,7 +7,8 @@ use crate::observer::RunObserver;
 use flotilla_check::Checker;
 use flotilla_check::internal::{Check, Violation};
 use flotilla_sim::internal::{Observer, Step, Timeline};
-use flotilla_sim::{Checkpoints, StepTimes, World};
+use flotilla_sim::{Checkpoints, Node, StepTimes, World};
+use flotilla_types::NodeId;
 
 #[derive(Debug)]
 pub(super) struct CheckedRun {
@@ -20,6 +21,8 @@ pub(super) struct CheckedRun {
     last_used: PastChecker,
     /// The times at which each invariant's check made a comparison.
     comparisons: Vec<StepTimes>,
+    /// Each server whose disk may have lost stored data, and the step from which that holds.
+    damaged_disks: Vec<(NodeId, u64)>,
 }
 
 /// The checker as it was after a step.
@@ -41,6 +44,7 @@ impl Default for CheckedRun {
             checkpoints: Checkpoints::new(Checker::default(), MAX_CHECKPOINT_GAP),
             last_used: PastChecker::default(),
             comparisons: Check::ALL.map(|_| StepTimes::default()).into(),
+            damaged_disks: Vec::new(),
         }
     }
 }
@@ -58,6 +62,18 @@ impl CheckedRun {
         }
         self.checkpoints
             .add(step.number, step.number, || latest.clone());
+
+        for node in world.nodes().iter().map(Node::id) {
+            if self.latest.is_disk_damaged(node) && !self.is_disk_damaged(node, step.number) {
+                self.damaged_disks.push((node, step.number));
+            }
+        }
+    }
+
+    /// Tells whether the checks of durability have left this server out by `step`.
+    pub fn is_disk_damaged(&self, node: NodeId, step: u64) -> bool {
+        let mut damaged = self.damaged_disks.iter();
+        damaged.any(|(server, since)| *server == node && *since <= step)
     }
 
     /// Returns the checker as it was after the latest checked step.
@@ -116,6 +132,7 @@ impl CheckedRun {
             self.latest = self.checker_at(timeline, step);
             self.latest_step = step;
             self.checkpoints.forget_after(step);
+            self.damaged_disks.retain(|(_, since)| *since <= step);
             for (check, times) in Check::ALL.into_iter().zip(&mut self.comparisons) {
                 times.truncate(self.latest.comparisons(check));
             }

@@ -108,6 +108,7 @@ impl Session {
         StageServer {
             id: node.id().0,
             disk_hangs: node.device().hangs(),
+            was_disk_damaged: self.log.checks.is_disk_damaged(node.id(), world.steps()),
             hanging_parts: node
                 .device()
                 .hanging_parts()

@@ -172,6 +172,7 @@ fn stage_server(id: u32) -> StageServer {
     StageServer {
         id,
         disk_hangs: false,
+        was_disk_damaged: false,
         hanging_parts: Vec::new(),
         message_limit: None,
         is_throttled: false,

@@ -1,6 +1,8 @@
 //! Tells a walkthrough as the answer to one of the tour's questions. It keeps only the steps that
 //! serve the question, and ends with the answer. `narration/tour.rs` has their words.
 
+pub(super) mod crash;
+
 use super::fact::{Fact, LatestWrite, SkippingServer, TourAnswer};
 use super::moment::running;
 use super::step_draft::StepDraft;
@@ -59,7 +61,6 @@ fn outline(question: TourSubject) -> &'static [Kind] {
         ],
         TourSubject::SkippedWrite => &[
             |fact| matches!(fact, Fact::Recovers { stage: 2, .. }),
-            |fact| matches!(fact, Fact::CheckFails { .. }),
             |fact| matches!(fact, Fact::GetsAnswer { .. }),
         ],
     }
@@ -148,12 +149,35 @@ pub(super) fn tell(
     if decisions.next().is_some()
         || !tour::shown(world, steps).contains(&question)
         || skipping != (question == TourSubject::SkippedWrite).then_some(server)
-        || !is_about_write(question, steps, write)
     {
         return None;
     }
 
-    // Pick from the end, so that an election is told by the attempt that has succeeded.
+    let with_refusal = (question == TourSubject::LeaderCrash).then(|| crash::tell(steps, write));
+    let (mut told, majorities) = match with_refusal.flatten() {
+        Some((told, majorities)) => (told, Some(majorities)),
+        None if is_about_write(question, steps, write) => (pick(question, steps), None),
+        None => return None,
+    };
+
+    let answer = Fact::Answers(Box::new(TourAnswer {
+        question,
+        server,
+        write: write.clone(),
+        majorities,
+    }));
+    let last = ChosenStep::without_event(StepDraft::new(answer), StepId::after(&[], end));
+    told.push(last.with_snapshot(decision.snapshot()));
+    for at in 0..told.len() {
+        told[at].id = StepId::after(&told[..at], told[at].id.time);
+        told[at].question = Some(question);
+    }
+    Some(told)
+}
+
+/// Picks the steps of a question's outline. It begins at the end, so that an election is told by
+/// the attempt that has succeeded.
+fn pick(question: TourSubject, steps: &[ChosenStep]) -> Vec<ChosenStep> {
     let mut rest = steps;
     let mut told = Vec::new();
     for is_wanted in outline(question).iter().rev() {
@@ -165,19 +189,7 @@ pub(super) fn tell(
             rest = &rest[..at];
         }
     }
-
-    let answer = Fact::Answers(Box::new(TourAnswer {
-        question,
-        server,
-        write: write.clone(),
-    }));
-    let last = ChosenStep::without_event(StepDraft::new(answer), StepId::after(&[], end));
-    told.push(last.with_snapshot(decision.snapshot()));
-    for at in 0..told.len() {
-        told[at].id = StepId::after(&told[..at], told[at].id.time);
-        told[at].question = Some(question);
-    }
-    Some(told)
+    told
 }
 
 /// Tells whether `write` has the part in these steps that the question's answer gives it.

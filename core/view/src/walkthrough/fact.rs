@@ -432,6 +432,17 @@ pub struct TourAnswer {
     /// The server that the experiment is about, such as the one that has crashed or caught up.
     pub server: NodeId,
     pub write: LatestWrite,
+    /// Set after a crash whose steps have shown both majorities.
+    pub majorities: Option<Majorities>,
+}
+
+/// The servers whose copies have committed a write, and those that have elected the next leader.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Majorities {
+    pub stored: Vec<NodeId>,
+    pub stored_in: Term,
+    pub voters: Vec<NodeId>,
+    pub elected_in: Term,
 }
 
 /// What has become of the visitor's latest `SET`.

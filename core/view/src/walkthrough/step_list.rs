@@ -122,7 +122,7 @@ impl StepList {
         let is_usual = draft.rank <= Rank::Usual;
         if is_usual {
             let is_repetition = self.count_repetition(moment, &draft);
-            if is_repetition {
+            if is_repetition || self.drop_refused_again(moment, &draft) {
                 return;
             }
         }
@@ -255,6 +255,25 @@ impl StepList {
         true
     }
 
+    /// Tells whether a draft refuses a pre-vote to a server whose earlier attempt has been shown
+    /// to fail. If so, it also drops the step that has just begun this attempt.
+    fn drop_refused_again(&mut self, moment: &Moment, draft: &StepDraft) -> bool {
+        let Some(candidate) = draft.headline.refused_pre_candidate() else {
+            return false;
+        };
+        let raft = &moment.world.current_scenario().server.raft;
+        let is_told = self.steps.iter().any(|step| {
+            step.draft.headline.refused_pre_candidate() == Some(candidate)
+                && moment.step.time.since(step.id.time) >= raft.election_timeout_min
+        });
+
+        self.steps.pop_if(|last| {
+            let is_its_own = last.similar.is_empty() && last.draft.rank <= Rank::Usual;
+            is_told && is_its_own && last.draft.headline.pre_candidate() == Some(candidate)
+        });
+        is_told
+    }
+
     /// Turns a counted repetition into a step after all, if `news`, a new draft about the same
     /// server or entry, follows it at once. So an election that succeeds at the second attempt
     /// shows that attempt.
@@ -359,10 +378,12 @@ impl ChosenStep {
             }
         }
 
+        // An ordered timeout has its requests in a detail.
+        let campaign = (draft.details.iter()).find(|fact| matches!(fact, Fact::Campaigns { .. }));
         ChosenStep {
             event,
             data,
-            awaited: Vec::from_iter(Announced::of(&draft.headline)),
+            awaited: Vec::from_iter(Announced::of(campaign.unwrap_or(&draft.headline))),
             ..ChosenStep::without_event(draft, StepId::after(&[], moment.step.time))
         }
     }
@@ -506,6 +527,10 @@ impl ChosenStep {
 
         let at = self.id.time.since(Instant::ZERO);
         let mut step = StoryStep::at_moment(at, &title, &text);
+        if self.question == Some(TourSubject::LeaderCrash) {
+            tour::add_prediction(&mut step, &self.draft.headline);
+        }
+
         let mut subject = StepSubject::of(
             self.headlines()
                 .chain(mentions)

@@ -13,18 +13,44 @@ pub(super) use round_trip::Arrivals;
 pub(crate) use story::Scene;
 
 use super::fact::{
-    Asked, CommitCause, Content, ElectionCause, Entries, Fact, Message, Progress, StepDownCause,
+    Asked, CommitCause, Content, ElectionCause, Entries, Fact, Majorities, Message, Progress,
+    StepDownCause,
 };
 use crate::explain::actions::place_and_marker;
-use crate::model::{KeyName, NeededEntry, RecoveryStage, StepSubject, TourSubject};
+use crate::model::{KeyName, NeededEntry, RecoveryStage, StepMajority, StepSubject, TourSubject};
 use flotilla_raft::internal::Event as RaftEvent;
 use flotilla_replica::ClientId;
 use flotilla_replica::internal::Event;
 use flotilla_sim::Place;
 use flotilla_sim::internal::{SimEvent, SimEventKind};
-use flotilla_types::{Index, NodeId};
+use flotilla_types::{Index, NodeId, Term};
 
 impl Fact {
+    /// Returns the server that times out in this fact, and asks for pre-votes.
+    pub(super) fn pre_candidate(&self) -> Option<NodeId> {
+        match self {
+            Fact::TimesOut {
+                server,
+                is_pre_vote: true,
+                ..
+            } => Some(*server),
+            _ => None,
+        }
+    }
+
+    /// Returns the server to which this fact refuses a pre-vote.
+    pub(super) fn refused_pre_candidate(&self) -> Option<NodeId> {
+        let Fact::Happens(event) = self else {
+            return None;
+        };
+        match event.kind {
+            SimEventKind::Replica(Event::Raft(RaftEvent::PreVoteRefused { candidate, .. })) => {
+                Some(candidate)
+            }
+            _ => None,
+        }
+    }
+
     /// Returns the message that the fact names.
     pub(super) fn message(&self) -> Option<&Message> {
         match self {
@@ -281,6 +307,9 @@ impl StepSubject {
             } => self.server(*server).server(*other).key(key),
             Fact::Answers(answer) => {
                 let write = &answer.write;
+                if let Some(majorities) = &answer.majorities {
+                    self.add_majorities(majorities, write.leader);
+                }
                 self.servers(&write.holders).key(&write.key);
                 self.servers(&Vec::from_iter(
                     write.skipped_by.iter().map(|wrong| wrong.server),
@@ -292,6 +321,24 @@ impl StepSubject {
                 }
             }
         }
+    }
+
+    fn add_majorities(&mut self, majorities: &Majorities, leader: NodeId) {
+        let majority = |servers: &[NodeId], term: Term, verb: &str, object: String| StepMajority {
+            servers: servers.iter().map(|server| server.0).collect(),
+            term: term.0,
+            lines: (verb.into(), object),
+        };
+        let Majorities {
+            stored,
+            stored_in,
+            voters,
+            elected_in,
+        } = majorities;
+        self.servers(stored).majorities = vec![
+            majority(stored, *stored_in, "stored", "your write".into()),
+            majority(voters, *elected_in, "elected", leader.to_string()),
+        ];
     }
 
     fn event(&mut self, event: &SimEvent) -> &mut StepSubject {

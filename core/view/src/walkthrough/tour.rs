@@ -55,8 +55,18 @@ fn faults(world: &World, leader: &Replica) -> Vec<(TourSubject, NextExperiment)>
         return Vec::new();
     }
 
-    let crash = NextExperiment::CrashLeader {
-        server: leader.id().0,
+    // Only with pre-votes does a refused follower leave the others' terms alone.
+    let raft = &leader.config().raft;
+    let mut others = served(world, leader).map(Replica::id);
+    let server = leader.id().0;
+    let crash = match others.find(|id| ![leader.id(), follower].contains(id)) {
+        Some(successor) if raft.pre_vote => NextExperiment::CrashAfterWrite {
+            server,
+            lagging: follower.0,
+            successor: successor.0,
+            promise: raft.election_timeout_min.0,
+        },
+        _ => NextExperiment::CrashLeader { server },
     };
     let mut offers = vec![(TourSubject::LeaderCrash, crash)];
     offers.extend(catch_ups(world, leader, follower));

@@ -1,21 +1,88 @@
 //! Ready-made comparisons, each phrased as a question. Each sets the load and the fault that it
 //! needs to show a difference.
 
+use super::measure::Measure;
 use super::variant::{BOTH, Pair, Variant, change};
 use crate::model::{CompareField, CompareQuestion, SettingChange};
 
-/// Each question, the changes that both sides get, and the further changes of side B.
-#[rustfmt::skip]
-const QUESTIONS: [(&str, &str, &str); 8] = [
-    ("What does a crash of the leader cost?", "fault=none", "fault=crash-leader"),
-    ("Are five servers slower than three?", "nodes=3", "nodes=5"),
-    ("Do five servers survive two crashes?", "fault=crash-two nodes=3", "nodes=5"),
-    ("What does a long election timeout cost?", "fault=crash-leader", "raft.election_timeout=1s"),
-    ("How much faster are lease reads?", "workload.reads_percent=80% reads=quorum", "reads=lease"),
-    ("What if the servers are far apart?", "", "network.latency=40ms"),
-    ("What if the cache is too small?", "workload.reads_percent=80%", "cache.capacity_bytes=2kb"),
-    ("Does LRU find more keys than S3-FIFO?", "workload.reads_percent=80% cache.capacity_bytes=2kb cache.policy=s3-fifo", "cache.policy=lru"),
+pub(super) struct Question {
+    pub text: &'static str,
+    /// The changes that both sides get.
+    both: &'static str,
+    /// The further changes of side B.
+    only_b: &'static str,
+    /// The measures that concern the question. The first one decides the answer.
+    pub measures: &'static [Measure],
+    /// The answers if B has clearly less of that measure, about as much, and clearly more.
+    pub answers: [&'static str; 3],
+}
+
+/// An open question has no answer in words, because the figures answer it.
+const OPEN: [&str; 3] = [""; 3];
+
+const QUESTIONS: [Question; 8] = [
+    Question {
+        text: "What does a crash of the leader cost?",
+        both: "fault=none",
+        only_b: "fault=crash-leader",
+        measures: &[Measure::LongestWait, Measure::Leaderless],
+        answers: OPEN,
+    },
+    Question {
+        text: "Are five servers slower than three?",
+        both: "nodes=3",
+        only_b: "nodes=5",
+        measures: &[Measure::WriteWait, Measure::ReadWait, Measure::Messages],
+        answers: ["No.", "Hardly.", "Yes."],
+    },
+    Question {
+        text: "Do five servers survive two crashes?",
+        both: "fault=crash-two nodes=3",
+        only_b: "nodes=5",
+        measures: &[Measure::LongestWait, Measure::Leaderless],
+        answers: ["Yes, the other three are a majority.", "", ""],
+    },
+    Question {
+        text: "What does a long election timeout cost?",
+        both: "fault=crash-leader",
+        only_b: "raft.election_timeout=1s",
+        measures: &[Measure::LongestWait, Measure::Leaderless],
+        answers: OPEN,
+    },
+    Question {
+        text: "How much faster are lease reads?",
+        both: "workload.reads_percent=80% reads=quorum",
+        only_b: "reads=lease",
+        measures: &[Measure::ReadWait],
+        answers: OPEN,
+    },
+    Question {
+        text: "What if the servers are far apart?",
+        both: "",
+        only_b: "network.latency=40ms",
+        measures: &[Measure::WriteWait, Measure::ReadWait],
+        answers: OPEN,
+    },
+    Question {
+        text: "What if the cache is too small?",
+        both: "workload.reads_percent=80%",
+        only_b: "cache.capacity_bytes=2kb",
+        measures: &[Measure::HitRate],
+        answers: OPEN,
+    },
+    Question {
+        text: "Does LRU find more keys than S3-FIFO?",
+        both: "workload.reads_percent=80% cache.capacity_bytes=2kb cache.policy=s3-fifo",
+        only_b: "cache.policy=lru",
+        measures: &[Measure::HitRate],
+        answers: ["No.", "Not clearly.", "Yes."],
+    },
 ];
+
+/// Finds a question by its text.
+pub(super) fn named(text: &str) -> Option<&'static Question> {
+    QUESTIONS.iter().find(|question| question.text == text)
+}
 
 fn changes(text: &str) -> impl Iterator<Item = SettingChange> {
     let pairs = text.split(' ').filter_map(|pair| pair.split_once('='));
@@ -31,16 +98,18 @@ pub(super) fn of(base: &Variant, fields: &[CompareField]) -> Vec<CompareQuestion
     };
 
     let mut questions = Vec::new();
-    for (text, a, b) in QUESTIONS {
-        let shared = changes("load=steady").chain(changes(a)).filter(is_new);
+    for question in QUESTIONS {
+        let shared = changes("load=steady")
+            .chain(changes(question.both))
+            .filter(is_new);
         let shared =
             shared.map(|setting| change(&format!("{BOTH}{}", setting.path), &setting.value));
-        let changes = Vec::from_iter(shared.chain(changes(b)));
+        let changes = Vec::from_iter(shared.chain(changes(question.only_b)));
         if let Ok(pair) = Pair::new(base, &changes)
             && pair.variants[0] != pair.variants[1]
         {
             questions.push(CompareQuestion {
-                text: text.into(),
+                text: question.text.into(),
                 changes,
             });
         }

@@ -2,6 +2,7 @@
 
 use super::fields::lower;
 use super::measure::{Measure, Unit};
+use super::presets::{self, Question};
 use super::verdict::Verdict;
 use crate::model::{
     CompareReport, CompareSetup, MeasureLine, MeasureRow, Measured, RunDot, RunOutcome,
@@ -217,11 +218,41 @@ impl Comparison<'_> {
                 "What do you want to compare?".into()
             };
         }
-        match self.claims() {
-            Some(claims) => format!("With {other}, {claims}"),
-            None if self.is_same() => format!("With {other}, every run has the same result"),
-            None => format!("With {other}, these runs show no clear difference"),
-        }
+        let (answer, claims) = self.answer().unwrap_or_else(|| ("", self.claims()));
+        let claims = claims.unwrap_or_else(|| {
+            if self.is_same() {
+                "every run has the same result".into()
+            } else {
+                "these runs show no clear difference".into()
+            }
+        });
+        format!("{answer} With {other}, {claims}")
+            .trim_start()
+            .into()
+    }
+
+    fn question(&self) -> Option<&'static Question> {
+        presets::named(self.setup.question.as_deref()?)
+    }
+
+    /// Answers a ready-made question, and describes the first of its measures that differs.
+    fn answer(&self) -> Option<(&'static str, Option<String>)> {
+        let question = self.question()?;
+        let deciding = self.verdict(question.measures[0])?;
+        let [less, same, more] = question.answers;
+        let answer = match deciding.difference() {
+            Ordering::Less if deciding.is_large() => less,
+            Ordering::Greater if deciding.is_large() => more,
+            _ => same,
+        };
+
+        let claim = question.measures.iter().find_map(|measure| {
+            let verdict = self.verdict(*measure)?;
+            measure
+                .is_visible(verdict)
+                .then(|| measure.claim(verdict.typical))
+        });
+        Some((answer, claim.or_else(|| self.claims())))
     }
 
     /// Describes the most important gain and loss, or else a lesser difference.
@@ -292,8 +323,15 @@ impl Comparison<'_> {
     }
 
     /// Tells whether a measure's row is shown unfolded. The longest wait always is, so that there
-    /// are runs to open. So are failures, even if both sides have them.
+    /// are runs to open. So are failures, even if both sides have them. A ready-made question shows
+    /// only its own measures, and what must never happen.
     fn is_informative(&self, measure: Measure, max_value: u64) -> bool {
+        if let Some(question) = self.question()
+            && !matches!(measure, Measure::FailedChecks | Measure::OutdatedReads)
+        {
+            return question.measures.contains(&measure);
+        }
+
         let verdict = self.verdict(measure);
         match measure {
             Measure::LongestWait => true,

@@ -57,13 +57,17 @@ impl CatchUps {
         if let ProgressState::Snapshot(transfer) = &progress.state {
             return Some(catch_up.of_snapshot(node, transfer.acknowledged, transfer.total, now));
         }
-        let text = match last.0.saturating_sub(progress.matched.0) {
+        // A new leader has matched nothing yet, but it has all that the follower has committed.
+        let has = progress
+            .matched
+            .max(world.node(node).replica()?.raft().commit());
+        let text = match last.0.saturating_sub(has.0) {
             1 => "1 entry behind".into(),
             lacking => format!("{lacking} entries behind"),
         };
         Some(CatchUpView {
             what: String::new(),
-            percent: Some(progress.matched.0 * 100 / last.0.max(1)),
+            percent: Some(has.min(last).0 * 100 / last.0.max(1)),
             sentence: format!("{node} is still {text} after {took}."),
             text,
         })

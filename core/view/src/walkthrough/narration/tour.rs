@@ -4,9 +4,12 @@
 use super::{Words, agree, quoted, share};
 use crate::explain::{list, number};
 use crate::model::TourSubject;
-use crate::walkthrough::fact::{CommitCause, ElectionCause, Fact, LatestWrite, TourAnswer};
-use flotilla_check::internal::Check;
+use crate::walkthrough::answers::crash::refused_candidate;
+use crate::walkthrough::fact::{
+    CommitCause, ElectionCause, Fact, LatestWrite, Majorities, TourAnswer,
+};
 use flotilla_replica::internal::Event;
+use flotilla_sim::StoryStep;
 use flotilla_sim::internal::SimEventKind;
 
 /// Returns the text of a step that leads to the answer to `question`. Without one, the step keeps
@@ -26,8 +29,7 @@ fn replication(headline: &Fact) -> Option<String> {
     Some(match headline {
         Fact::Sends(request) => format!(
             "{} is your client. Writes go to the leader, the server with the crown, which puts \
-             them in order. The other servers are its followers. Each leader's time in office is a \
-             numbered term.",
+             them in order. The other servers are its followers.",
             request.client
         ),
         Fact::Appends { leader, .. } => format!(
@@ -56,8 +58,45 @@ fn replication(headline: &Fact) -> Option<String> {
     })
 }
 
+/// Lets the visitor predict the answer to a follower that lacks the write. The playground asks at
+/// the step before.
+pub(in crate::walkthrough) fn add_prediction(step: &mut StoryStep, headline: &Fact) {
+    if let Fact::Campaigns { server, .. } = headline {
+        step.title = format!("{server} wants to lead");
+    }
+    if let (Fact::Happens(event), Some((candidate, _))) = (headline, refused_candidate(headline)) {
+        let right = format!("No: {candidate}'s log is behind");
+        step.ask = Some(format!("What should {} answer?", event.place));
+        step.choices = vec![format!("Yes: {candidate} asked first"), right.clone()];
+        step.right = Some(right);
+    }
+}
+
 fn crash(headline: &Fact) -> Option<String> {
     Some(match headline {
+        Fact::Misses {
+            server,
+            index,
+            appliers,
+            ..
+        } => format!(
+            "The leader's messages no longer reach {server}. So only {} have your new write, entry \
+             {index}. They are a majority, so you have got your OK.",
+            list(appliers)
+        ),
+        Fact::Campaigns { server, .. } => format!(
+            "A follower that hears from no leader for too long tries to replace it. {server}'s \
+             timer ran out first. It needs a majority, so it asks the others whether they would \
+             vote for it."
+        ),
+        Fact::Happens(event) => {
+            let (candidate, last) = refused_candidate(headline)?;
+            format!(
+                "{candidate}'s log ends at entry {last}, and {}'s goes further. A server votes for \
+                 no log that is behind its own. If {candidate} led, your write would be lost.",
+                event.place
+            )
+        }
         Fact::Crashes { .. } => "Its cache was in memory, and is gone. Its log is safe on its \
             disk. Until there is a new leader, no write can be committed."
             .into(),
@@ -68,7 +107,7 @@ fn crash(headline: &Fact) -> Option<String> {
         } => format!(
             "A leader sends regular heartbeats to show that it is alive, and {server} has heard \
              none for too long. So it becomes a candidate: it starts term {term}, and asks for \
-             votes to lead it."
+             votes to lead it. A term is one leader's time in office."
         ),
         Fact::Votes { .. } => "A server has one vote in each term. It compares the term and \
             number of each log's last entry, and refuses a candidate that is behind."
@@ -89,9 +128,9 @@ fn crash(headline: &Fact) -> Option<String> {
 fn catch_up(headline: &Fact) -> Option<String> {
     Some(match headline {
         Fact::Restarts { last, .. } => format!(
-            "Its log ends at entry {last}, so it lacks your latest write. It refills its cache \
-             from that log. But a crash can make it forget that its last entries are committed. \
-             It applies those once the leader confirms them."
+            "Its log ends at entry {last}, so it lacks your latest write. The crash has erased \
+             its cache, which it refills from that log. It may show an older value at first: it \
+             applies its last entries only once the leader says that they are committed."
         ),
         Fact::SendsMissing { message } => format!(
             "{} has found the last entry on which their logs agree. It sends what comes after \
@@ -119,8 +158,9 @@ fn compaction(headline: &Fact) -> Option<String> {
              {first} to a server that has missed it."
         ),
         Fact::Restarts { last, .. } => format!(
-            "Its log ends at entry {last}, so it needs the entries after that. As after any crash, \
-             its cache may lag until the leader says what is committed."
+            "Its log ends at entry {last}, so it needs the entries after that. The crash has erased \
+             its cache. It refills that only with entries that it knows to be committed, so it \
+             may show an older value than before."
         ),
         Fact::SendsSnapshot { message } => format!(
             "{} has dropped the entry that {} needs. But its snapshot has the result of that entry.",
@@ -162,13 +202,6 @@ fn skipped_write(headline: &Fact) -> Option<String> {
             "This is the same restart, with a bug switched on: {server} ignores which cluster \
              wrote a file. So it fills its cache from the snapshot that looks newest."
         ),
-        Fact::CheckFails {
-            check: Check::AppliedIsCommitted,
-            ..
-        } => "A check is a rule that the playground tests all the time. This one says that a \
-            server may apply only committed entries. The snapshot claims entries that this \
-            cluster has never had."
-            .into(),
         Fact::GetsAnswer { request, .. } => format!(
             "You have sent {}, and a majority has stored it. To you, all looks well.",
             request.command
@@ -194,6 +227,7 @@ pub(super) fn answer(answer: &TourAnswer) -> Words {
         question,
         server,
         write,
+        majorities,
     } = answer;
     let LatestWrite { leader, index, .. } = write;
     let [key, value] = [&write.key.name, &write.value].map(|text| quoted(text));
@@ -210,6 +244,19 @@ pub(super) fn answer(answer: &TourAnswer) -> Words {
                  Its cache {held}. This is the stale-snapshot bug, which Flotilla was built to \
                  prevent.",
                 wrong.claims
+            ),
+        );
+    }
+
+    if let Some(Majorities { stored, voters, .. }) = majorities {
+        let shared = Vec::from_iter(stored.iter().filter(|server| voters.contains(server)));
+        return Words::new(
+            format!("Yes: {key} is still {value}"),
+            format!(
+                "One majority stored your write, and another elected the leader. Any two \
+                 majorities share a server, here {}. Such a server votes for no candidate that \
+                 lacks your write.",
+                list(&shared)
             ),
         );
     }

@@ -110,6 +110,10 @@ cases! {
         run.act(SET).wait(8).also("'crash', node = 1");
     an_isolated_leader_loses_its_entry(run = idle()) =>
         run.act("'isolate', node = 1").wait(1).also(PUT).wait(999).also("'heal'");
+    failed_pre_votes_across_a_cut_are_told_once(run = busy()) => {
+        run.act("'cut', from = 1, to = 3").also("'cut', from = 3, to = 1").wait(500);
+        run.also(SET).wait(1_000).also("'heal'")
+    };
     what_repeats_already_is_no_step_of_a_write(run = idle()) =>
         run.act("'isolate', node = 3").wait(600).act(SET);
 

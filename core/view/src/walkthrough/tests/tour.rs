@@ -22,7 +22,24 @@ fn carry_out(visitor: &mut Visitor, experiment: NextExperiment, pet: &str) {
     let on = |verb: &str, server: u32| format!("'{verb}', node = {server}");
     match experiment {
         NextExperiment::Write => visitor.act(&write),
-        NextExperiment::CrashLeader { server } => visitor.act(&on("crash", server)),
+        NextExperiment::CrashAfterWrite {
+            server,
+            lagging,
+            successor,
+            promise,
+        } => {
+            let link = format!("from = {server}, to = {lagging}");
+            visitor.act("'hold_timers'").also(&format!("'cut', {link}"));
+            visitor.also(&write).wait(150);
+            visitor
+                .also(&on("crash", server))
+                .wait(promise / 1_000 + 150);
+            visitor.also(&on("time_out", lagging)).wait(150);
+            visitor.also(&on("time_out", successor)).wait(150);
+            visitor
+                .also("'release_timers'")
+                .also(&format!("'mend', {link}"))
+        }
         NextExperiment::CatchUp {
             server,
             crashes,
@@ -59,19 +76,19 @@ fn carry_out(visitor: &mut Visitor, experiment: NextExperiment, pet: &str) {
 }
 
 /// Takes the tour, and returns its text. Each experiment must answer its own question, and show no
-/// other subject.
+/// later subject.
 fn take_tour(scenario: &str) -> String {
     let mut visitor = first_screen(scenario);
     let mut experiment = NextExperiment::Write;
     let mut texts = Vec::new();
 
-    let pets = ["cat", "", "dog", "fish", "", "owl"];
+    let pets = ["cat", "dog", "fish", "owl", "", "bee"];
     for (at, (question, pet)) in QUESTIONS.into_iter().zip(pets).enumerate() {
         carry_out(&mut visitor, experiment, pet);
         visitor.finish();
         let view = visitor.session.sequel_for(Some(question)).expect("steps");
         let text = transcript(&view);
-        assert_eq!(view.tour.shown, [question], "{text}");
+        assert_eq!(view.tour.shown.last(), Some(&question), "{text}");
         assert!(view.tour.answered_for.is_some(), "{text}");
         texts.push(text);
 
@@ -92,13 +109,29 @@ fn the_tour_has_true_steps_in_these_words() {
 #[test]
 fn the_tour_outruns_the_trailing_entries_of_a_log() {
     let text = take_tour(&FIRST_SCREEN.replace("trailing_entries = 0", "trailing_entries = 16"));
-    assert!(text.contains("So pet is dog in all three caches"), "{text}");
+    assert!(
+        text.contains("So pet is fish in all three caches"),
+        "{text}"
+    );
 }
 
 #[test]
 fn five_servers_answer_the_same_questions() {
     let text = take_tour(&FIRST_SCREEN.replace("nodes = 3", "nodes = 5"));
-    assert!(text.contains("So pet is fish in all five caches"), "{text}");
+    assert!(text.contains("n5 wants to lead"), "{text}");
+    assert!(text.contains("So pet is owl in all five caches"), "{text}");
+}
+
+#[test]
+fn a_plain_crash_of_a_saved_tour_keeps_its_steps() {
+    let mut visitor = first_screen(FIRST_SCREEN);
+    carry_out(&mut visitor, NextExperiment::Write, "cat");
+    visitor.finish().act("'crash', node = 1").finish();
+
+    let view = visitor.session.sequel_for(Some(TourSubject::LeaderCrash));
+    let steps = view.expect("steps").steps;
+    assert_eq!(steps.len(), 5);
+    assert_eq!(steps[4].step.title, "Yes: pet is still cat");
 }
 
 #[test]

@@ -36,17 +36,29 @@ fn each_question_is_answered_from_a_run_without_reads_or_faults() {
     let answers = subject.questions.iter().map(|question| {
         let experiment = Experiment::new(&subject.encoded, &question.changes).expect("offered");
         assert_eq!(experiment.setup().warnings, [""; 0]);
-        format!("{} {}\n", question.text, headline(&experiment))
+        let (setup, all) = runs(&experiment, 10);
+        let report = compare_report(&setup, &all);
+        let shown = report.rows.iter().filter(|row| !row.is_folded);
+        let shown = Vec::from_iter(shown.map(|row| row.name.as_str())).join(", ");
+        format!("{} {}\n  {shown}\n", question.text, report.headline)
     });
     expect_test::expect![[r#"
         What does a crash of the leader cost? With a crash of the leader, the longest wait is 523 ms instead of 41 ms
-        Are five servers slower than three? With 5 servers, a usual read takes 16 ms instead of 15 ms
-        Do five servers survive two crashes? With 5 servers, the longest wait is 529 ms instead of 2.8 s, but a usual read takes 18 ms instead of 16 ms
+          Longest wait of a client, Time without a leader
+        Are five servers slower than three? Hardly. With 5 servers, a usual read takes 16 ms instead of 15 ms
+          Usual time of a read, Usual time of a write, Messages per second
+        Do five servers survive two crashes? Yes, the other three are a majority. With 5 servers, the longest wait is 529 ms instead of 2.8 s
+          Longest wait of a client, Time without a leader
         What does a long election timeout cost? With election timeout 1s to 2s, the longest wait is 1.9 s instead of 523 ms
+          Longest wait of a client, Time without a leader
         How much faster are lease reads? With lease reads, a usual read takes 5 ms instead of 15 ms
+          Usual time of a read
         What if the servers are far apart? With network latency (one way) 40ms, a usual write takes 87 ms instead of 16 ms
+          Usual time of a read, Usual time of a write
         What if the cache is too small? With cache capacity 2kb, the hit rate is 60.8% instead of 80.2%
-        Does LRU find more keys than S3-FIFO? With eviction policy lru, the hit rate is 55.1% instead of 60.8%
+          Hit rate
+        Does LRU find more keys than S3-FIFO? No. With eviction policy lru, the hit rate is 55.1% instead of 60.8%
+          Hit rate
     "#]].assert_eq(&String::from_iter(answers));
 }
 

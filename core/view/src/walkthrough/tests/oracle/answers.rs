@@ -8,6 +8,7 @@ use flotilla_raft::internal::Event as RaftEvent;
 use flotilla_replica::internal::Event;
 use flotilla_sim::internal::SimEventKind;
 use flotilla_storage::{AsideReason, Finding};
+use flotilla_types::NodeId;
 
 pub(super) fn is_true(answer: &TourAnswer, scene: &Scene) -> Option<bool> {
     let TourAnswer { server, write, .. } = answer;
@@ -41,7 +42,23 @@ pub(super) fn is_true(answer: &TourAnswer, scene: &Scene) -> Option<bool> {
         TourSubject::LeaderCrash => {
             let mut clients = scene.world.clients().iter();
             let answered_at = clients.next_back()?.last_answer()?.answered_at;
-            has_applied && Some(answered_at) < crashed_at && write.leader != *server
+            let has_stored = |id: &NodeId| scene.past.has_applied(*id, write.index);
+            let has_voted = |id: &NodeId| {
+                scene
+                    .replica(*id)
+                    .is_some_and(|voter| voter.raft().vote() == Some(write.leader))
+            };
+            let is_majority = |servers: &[NodeId]| 2 * servers.len() > scene.world.nodes().len();
+            let are_drawn_right = answer.majorities.as_ref().is_none_or(|drawn| {
+                is_majority(&drawn.stored)
+                    && drawn.stored.iter().all(has_stored)
+                    && is_majority(&drawn.voters)
+                    && drawn.voters.iter().all(has_voted)
+            });
+            are_drawn_right
+                && has_applied
+                && Some(answered_at) < crashed_at
+                && write.leader != *server
         }
         TourSubject::CatchUpByEntries => has_applied && installed_at < crashed_at,
         TourSubject::CatchUpBySnapshot => installed_at > crashed_at,
