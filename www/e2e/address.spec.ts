@@ -43,7 +43,7 @@ test.describe('on the first visit', () => {
       await isAt(page, '', '');
     }
 
-    await page.getByRole('link', { name: 'All topics and exercises' }).click();
+    await page.getByRole('link', { name: 'All chapters of the course' }).click();
     await expect(home(page)).toBeVisible();
     await page.goBack();
     await page.getByRole('button', { name: 'Crash the leader', exact: true }).click();
@@ -51,7 +51,7 @@ test.describe('on the first visit', () => {
   });
 });
 
-test('a story ends with the next one, and the last with Home', async ({ page }) => {
+test('a story ends with the next subject, and with the way to Home', async ({ page }) => {
   const finish = async (name: string): Promise<void> => {
     await atStep(page, 1);
     await page.keyboard.press('End');
@@ -60,11 +60,11 @@ test('a story ends with the next one, and the last with Home', async ({ page }) 
     await panel(page).getByRole('button', { name, exact: true }).click();
   };
   await open(page, '?scenario=story-write');
-  await finish('Next story: The leader crashes');
-  await isAt(page, '?scenario=story-crash', 'The leader crashes');
+  await finish('Next: How many servers can fail?');
+  await isAt(page, '?lesson=commit', 'How many servers can fail?');
   await open(page, '?scenario=never-catches-up');
-  await isAt(page, '?scenario=never-catches-up', 'A follower never catches up');
-  await finish('All topics');
+  await isAt(page, '?scenario=never-catches-up', 'A follower on a slow link');
+  await finish('All chapters');
 
   await expect(home(page)).toBeVisible();
 });
@@ -75,7 +75,7 @@ isolatedTest('Back and Forward open each run as it was left', async ({ page }) =
   await command(page, 'Crash n2');
   await openHome(page);
   await home(page)
-    .getByRole('button', { name: /^The leader crashes/ })
+    .getByRole('button', { name: /^Watch The leader crashes/ })
     .click();
   await atStep(page, 1);
   await panel(page).getByRole('button', { name: 'Next', exact: true }).click();
@@ -92,7 +92,7 @@ isolatedTest('Back and Forward open each run as it was left', async ({ page }) =
   await isAt(page, '?scenario=story-crash', 'The leader crashes');
   await expect(step).toHaveAttribute('data-phase', '2');
   await page.goBack();
-  await isAt(page, '?home', 'All topics');
+  await isAt(page, '?home', 'All chapters');
   await page.goBack();
   await isAt(page, '', 'Small');
   await expect(server(page, 2)).toHaveAttribute('data-state', 'down');

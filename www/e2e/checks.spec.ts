@@ -2,7 +2,9 @@
 import type { Page } from '@playwright/test';
 import {
   accessibleInBothThemes,
+  atStep,
   believe,
+  command,
   drop,
   expect,
   fits,
@@ -91,6 +93,15 @@ test('an expectation that is not met heads the panel that it opens', async ({ pa
   await openChecks(page);
   await expect(panel(page).locator('header')).toHaveText('Checks 1 expectation not met');
   await expect(panel(page).locator('[data-met="false"]')).toBeInViewport();
+});
+
+test('a check says from when on it does not apply to a restored disk', async ({ page }) => {
+  await open(page, '?scenario=old-volumes');
+  await atStep(page, 1);
+  await command(page, 'Checks');
+  await expect(check(page, 'Acknowledged survives')).toHaveText('Acknowledged survives');
+  await page.keyboard.press('End');
+  await expect(check(page, 'Acknowledged survives')).toContainText("doesn't apply to n1, n2");
 });
 
 test('checks are read by keyboard', async ({ page }) => {

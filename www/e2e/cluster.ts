@@ -168,7 +168,7 @@ export async function card(page: Page, id: number, section?: string): Promise<vo
   if (section) await panel(page).getByRole('button', { name: section }).click();
 }
 
-/** The list of all topics. */
+/** The list of all chapters. */
 export const home = (page: Page) => page.locator('[data-panel="home"]');
 
 export async function openHome(page: Page): Promise<void> {

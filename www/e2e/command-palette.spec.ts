@@ -18,7 +18,7 @@ import {
 
 const FUNCTIONS: Record<string, string> = {
   // Runs and files.
-  'other scenarios': 'All topics',
+  'other scenarios': 'All chapters',
   'lost log': 'A lost log',
   'new seed': 'Run with another seed',
   'redis-cli': 'Type a Redis command',
@@ -140,7 +140,7 @@ const SUBJECTS: Record<string, readonly string[]> = {
     'nextIndex',
     'follower recovery',
   ],
-  'A follower never catches up': ['slow follower'],
+  'A follower on a slow link': ['slow follower'],
   'A snapshot is reconciled': ['reconciliation', 'recovery', 'snapshot', 'stale snapshot'],
   'Count every visit once': ['retry', 'retries'],
   'Concurrent writes': ['concurrent writes'],
@@ -172,7 +172,7 @@ const section = (name: string) => (page: Page) => expect(panel(page)).toContainT
 const RESULTS: Record<string, (page: Page) => Promise<unknown>> = {
   Settings: shows('settings'),
   'Checks and alerts': shows('checks'),
-  'All topics': shows('home'),
+  'All chapters': shows('home'),
   'n2: Disk': section('Damage the disk'),
   'c1: Workload': section('Start'),
   Model: section('Model'),

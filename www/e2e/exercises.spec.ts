@@ -127,8 +127,9 @@ test('Home opens each exercise, and a hidden bug is not named', async ({ page })
   await open(page);
   for (const entry of EXERCISES) {
     await openHome(page);
-    await button(page, 'Exercises').click();
-    await page.locator(`[data-exercise="${entry.id}"]`).click();
+    for (const name of ['Replication', 'Reads'])
+      await page.getByRole('region', { name }).getByRole('button', { name: 'More' }).click();
+    await page.locator(`[data-subject-id="${entry.id}"]`).click();
     await expect(title(page)).toHaveText(entry.title);
     await expect(task(page)).toBeVisible();
   }
@@ -202,13 +203,18 @@ test('a teacher is warned of an exercise without a goal', async ({ page }) => {
   await expect(page.getByRole('region', { name: 'Hand out' })).toContainText('has no goal');
 });
 
-test('a wrong prediction gets its reason once the run has ended', async ({ page }) => {
+test('a wrong prediction gets its reason at the moment that shows the answer', async ({ page }) => {
   await open(page, '?exercise=predict-a-partition');
   for (const name of ['It refuses it at once', 'One on each side', 'Red: the write is lost'])
     await page.getByRole('radio', { name }).check();
   await panel(page).getByRole('button', { name: 'Confirm' }).click();
   await expect(panel(page)).toContainText('Your predictions');
-  await expect(panel(page)).not.toContainText('check quorum');
-  await page.keyboard.press('End');
-  await expect(panel(page)).toContainText('check quorum');
+
+  await button(page, 'Show answer 1').click();
+  await expect(panel(page)).toContainText("n1 can't know of the partition yet");
+  await expect(panel(page)).not.toContainText('as in the Raft paper');
+
+  await button(page, 'Show answer 2').click();
+  await expect(panel(page)).toContainText('as in the Raft paper');
+  expect(await time(page)).toBe(3_000_000);
 });

@@ -1,8 +1,9 @@
-/** Home, the list of all topics. */
+/** Home, the list of all chapters. */
 import type { Page } from '@playwright/test';
-import { TOPICS } from '../src/features/learn/topics';
+import { TOPICS } from '../src/state/course/topics';
+import { LEARNED, QUESTIONS } from '../src/state/course/words';
+import { EXERCISES } from '../src/state/exercises/catalogue';
 import { LESSONS } from '../src/state/lessons/catalogue';
-import { STORY_ORDER } from '../src/state/stories/catalogue';
 import {
   accessible,
   choose,
@@ -20,7 +21,7 @@ import {
   time,
 } from './cluster';
 
-const LISTED = TOPICS.flatMap(({ best, more }) => [...best, ...more]);
+const LISTED = TOPICS.flatMap(({ course, more }) => [...course, ...more]);
 const subjects = (page: Page) => home(page).locator('[data-subject-id]');
 
 test('the run stands still behind it, and goes on after Esc', async ({ page }) => {
@@ -53,9 +54,11 @@ isolatedTest(
     await open(page);
     await openHome(page);
     await expect(subjects(page).filter({ has: page.getByLabel('done') })).toHaveText([
-      'The leader crashes',
-      'Electing a leader',
+      'Watch The leader crashes',
+      'Try Electing a leader',
     ]);
+    await expect(home(page).locator('[data-course-progress]')).toHaveText('2 of 20 done');
+    await expect(home(page).locator('.solid')).toHaveText('Next: A write is replicated');
 
     await page.getByRole('button', { name: 'A new cluster' }).click();
     await choose(page, '5 servers');
@@ -93,10 +96,23 @@ for (const width of [360, 1280]) {
   });
 }
 
-test('it lists each story and each lesson once', () => {
-  for (const id of [...STORY_ORDER, ...LESSONS.map((lesson) => lesson.id)])
+test('the chapters and the tools fit into a small laptop window', async ({ page }) => {
+  await page.setViewportSize({ width: 1280, height: 680 });
+  await open(page);
+  await openHome(page);
+  const tools = home(page).getByRole('group', { name: 'On your own' });
+  await expect(tools).toBeInViewport({ ratio: 1 });
+  await expect(home(page).getByRole('heading', { level: 2 })).toBeInViewport({ ratio: 1 });
+});
+
+test('it lists each lesson and exercise once, and each subject has its words', () => {
+  for (const { id } of [...LESSONS, ...EXERCISES])
     expect(
       LISTED.filter((subject) => subject.id === id),
       id,
     ).toHaveLength(1);
+
+  const ids = (subjects: typeof LISTED) => subjects.map(({ id }) => id).sort();
+  expect(Object.keys(QUESTIONS).sort()).toEqual(ids(TOPICS.flatMap(({ course }) => course)));
+  expect(Object.keys(LEARNED).sort()).toEqual(ids(LISTED.filter(({ kind }) => kind !== 'lesson')));
 });

@@ -50,7 +50,7 @@ async function write(page: Page): Promise<void> {
   await button(page, 'Start the tour').click();
   await atStep(page, 1);
   await burst(page, () => pressKeys(page, ...Array<string>(12).fill('Enter')));
-  await expect(button(page, 'Crash the leader')).toBeVisible();
+  await expect(button(page, 'Write, then crash the leader')).toBeVisible();
 }
 
 test.describe('on a first visit', () => {
@@ -61,7 +61,7 @@ test.describe('on a first visit', () => {
   }) => {
     await write(page);
     await burst(page, async () => {
-      await button(page, 'Crash the leader').click();
+      await button(page, 'Write, then crash the leader').click();
       await page.keyboard.press('ControlOrMeta+z');
       await page.keyboard.type(':get pet\nget');
     });
@@ -89,7 +89,7 @@ test.describe('on a first visit', () => {
       await current(page).textContent(),
     ];
     const before = await state();
-    await button(page, 'Crash the leader').click();
+    await button(page, 'Write, then crash the leader').click();
     await reload(page);
     await button(page, 'Undo').click();
     expect(await state()).toEqual(before);
@@ -101,7 +101,7 @@ test.describe('on a first visit', () => {
 
   test('the second click of a double-click on an experiment does nothing', async ({ page }) => {
     await write(page);
-    await button(page, 'Crash the leader').click();
+    await button(page, 'Write, then crash the leader').click();
     await atStep(page, 1);
     // Whatever has taken the experiment's place, Undo stands for it here.
     const { x, y } = await boxOf(button(page, 'Undo'));

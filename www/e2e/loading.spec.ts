@@ -111,6 +111,27 @@ for (const [width, height] of [
   });
 }
 
+test('the first card keeps the focus and a press while the page loads', async ({ page, host }) => {
+  const start = page.getByRole('button', { name: 'Start the tour' });
+  const loadWhile = async (act: () => Promise<void>) => {
+    const release = await holdBack(page, /\/page-[^/]*\.js$/);
+    await page.goto(host.address, { waitUntil: 'commit' });
+    await act();
+    await release();
+    await expect(server(page, 1)).toBeVisible();
+  };
+
+  await loadWhile(() => start.focus());
+  await expect(start).toBeFocused();
+
+  await loadWhile(async () => {
+    await start.hover();
+    await page.mouse.down();
+  });
+  await page.mouse.up();
+  await expect(page.locator('[aria-current="step"]')).toContainText('SET pet cat');
+});
+
 test('links, embeds and returning visitors get no first card', async ({ page, host }) => {
   await page.route(/\/page-[^/]*\.js$/, () => undefined);
   for (const query of ['?embed', '?scenario=story-write', '']) {

@@ -4,7 +4,7 @@ import { join, posix } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { ROOT } from '../manual/address';
 import { ENTRIES, PARTS } from '../manual/contents';
-import { TOPICS } from '../src/features/learn/topics';
+import { TOPICS } from '../src/state/course/topics';
 import { lessonEntry } from '../src/state/lessons/catalogue';
 import { RECOVERY, SOURCE_RULES } from '../src/state/source/catalogue';
 import { chapterOf } from '../src/state/source/chapters';

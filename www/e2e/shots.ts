@@ -87,7 +87,7 @@ const GUIDE: Record<string, (page: Page) => Promise<unknown>> = {
   story: async (page) => {
     await open(page, '?scenario=lost-lock');
     await page.getByText('SET with NX').waitFor();
-    for (const name of ['Next', 'Next', 'Next', 'OK']) {
+    for (const name of ['Next', 'Next', 'Next', 'Next', 'Both']) {
       await page.getByRole('button', { name, exact: true }).click();
       await settled(page);
     }
@@ -189,7 +189,7 @@ test('docs, README', async ({ browser }) => {
   await pauseClock(page);
 
   const steps = [];
-  for (const name of ['Start the tour', 'Crash the leader']) {
+  for (const name of ['Start the tour', 'Write, then crash the leader']) {
     await page.getByRole('button', { name, exact: true }).last().dispatchEvent('click');
     await atStep(page, 1);
     steps.push(await recordMotion(page, STEP_TIME));

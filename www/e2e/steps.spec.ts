@@ -79,11 +79,11 @@ test.describe('a first visit', () => {
     await expect(cached(page, 2, 'pet')).toHaveText('cat');
     await expect(panel(page).getByRole('button', { name: 'Send a write' })).toBeVisible();
 
-    await press(page, 'Crash the leader');
+    await press(page, 'Write, then crash the leader');
     await expect(heading(page)).toHaveText('Will your write survive a crash?');
     await toLastStep(page);
-    await expect(server(page, 3)).toHaveAttribute('data-state', 'leader');
-    await expect(cached(page, 3, 'pet')).toHaveText('cat');
+    await expect(server(page, 2)).toHaveAttribute('data-state', 'leader');
+    await expect(cached(page, 2, 'pet')).toHaveText('dog');
 
     await clickMark(page, 'n1 crashed');
     await choose(page, 'Undo');

@@ -3,6 +3,7 @@ import type { Page } from '@playwright/test';
 import {
   atStep,
   cached,
+  choose,
   command,
   drop,
   expect,
@@ -20,6 +21,7 @@ declare const flotilla: { toml: () => string };
 // The window is tall enough for the list of all steps.
 test.use({ ...FIRST_VISIT, reducedMotion: 'reduce', viewport: { width: 1440, height: 900 } });
 
+const CRASH = 'Write, then crash the leader';
 const offers = (page: Page) => page.getByRole('group', { name: 'Try next' });
 const highlighted = (page: Page) => page.locator('[data-tour-next]');
 const completed = (page: Page) => page.getByRole('list', { name: 'Tour' }).locator('.done');
@@ -59,7 +61,7 @@ test('the highlighted experiments lead from a write to a skipped write @main', a
   await expect(offers(page)).toContainText('Will your write survive a crash?');
   await expect(offers(page).getByRole('button')).toHaveCount(1);
   for (const [name, question, answer] of [
-    ['Crash the leader', 'Will your write survive a crash?', 'Yes: pet is still cat'],
+    [CRASH, 'Will your write survive a crash?', 'Yes: pet is still dog'],
     ['Write, then restart n1', 'How does n1 get a write that it missed?', "From the leader's log"],
     [/and take a snapshot$/, /^What if the leader drops/, 'It sends its snapshot'],
     [/another cluster's snapshot$/, /notice a wrong snapshot/, /each file names its cluster/],
@@ -70,26 +72,60 @@ test('the highlighted experiments lead from a write to a skipped write @main', a
     await expect(stepTitle(page)).toHaveText(answer);
   }
 
-  expect(clicks).toBeLessThanOrEqual(35);
-  await expect(cached(page, 1, 'pet')).toHaveText('owl');
-  await expect(cached(page, 2, 'pet')).toHaveText('goat');
+  expect(clicks).toBeLessThanOrEqual(33);
+  await expect(cached(page, 1, 'pet')).toHaveText('bee');
+  await expect(cached(page, 3, 'pet')).toHaveText('goat');
   await expect(page.locator('[data-snapshot-card="trusted"]')).toContainText('goat');
 
   await page.reload();
   await expect(completed(page)).toHaveCount(4);
-  await expect(stepTitle(page)).toHaveText('n2 silently misses your write');
-  await expect(offers(page).getByRole('link', { name: 'Read the chapters' })).toBeVisible();
+  await expect(stepTitle(page)).toHaveText('n3 silently misses your write');
+  await expect(page.locator('.solid:visible')).toHaveText('Next: How many servers can fail?');
   await press(page, 'Undo');
   await expect(completed(page)).toHaveCount(3);
   expect(await hasBug(page)).toBe(false);
 
   await follow(page, 'Inject that bug, then write');
-  await follow(page, 'Turn the bug off');
-  await expect(cached(page, 2, 'pet')).toHaveText('owl');
-  await expect(cached(page, 1, 'visits')).toHaveText('4');
-  await press(page, 'Explore freely');
-  await expect(offers(page)).toBeHidden();
+  await press(page, 'Explore this run');
+  await expect(page.locator('[data-ending]')).toBeHidden();
+  expect(await hasBug(page)).toBe(false);
+  await expect(cached(page, 3, 'pet')).toHaveText('bee');
   await expect(cached(page, 1, 'visits')).not.toHaveText('4');
+
+  // A finished tour counts for its four stories, and free play doesn't offer it again.
+  await openHome(page);
+  await expect(page.locator('[data-course-progress]')).toHaveText('4 of 20 done');
+  await press(page, 'A new cluster');
+  await choose(page, '3 servers');
+  await command(page, 'Crash the leader');
+  await finish(page);
+  await expect(offers(page)).toBeVisible();
+  await expect(page.getByRole('list', { name: 'Tour' })).toBeHidden();
+});
+
+test('the answer is hidden until its step, and closing the ending turns the bug off', async ({
+  page,
+}) => {
+  await open(page);
+  await press(page, 'Start the tour');
+  await finish(page);
+  await press(page, CRASH);
+  await press(page, 'Next');
+  await press(page, 'Next');
+  await expect(stepTitle(page)).toHaveText('n3 wants to lead');
+  await expect(page.locator('.later h3')).toHaveText(['Step 4', 'Step 5', 'Step 6', 'Step 7']);
+  await press(page, 'Yes: n3 asked first');
+  await expect(page.locator('[data-answer]')).toContainText(
+    "The answer is: No: n3's log is behind",
+  );
+  await finish(page);
+  await expect(page.locator('[data-majority]')).toHaveText(['stored your write', 'elected n2']);
+  for (let experiment = 0; experiment < 4; experiment += 1) await follow(page, /./);
+  expect(await hasBug(page)).toBe(true);
+
+  await press(page, 'Close');
+  await expect.poll(() => hasBug(page)).toBe(false);
+  await expect(page.getByRole('button', { name: 'Continue the tour' })).toBeHidden();
 });
 
 test('the tour counts what the visitor does by hand, and resumes after detours', async ({
@@ -104,7 +140,7 @@ test('the tour counts what the visitor does by hand, and resumes after detours',
   await command(page, 'Damage disk of n3: flip a bit');
   await finish(page);
   await follow(page, 'Restart n3, so it checks its disk');
-  await expect(highlighted(page)).toHaveText('Crash the leader');
+  await expect(highlighted(page)).toHaveText(CRASH);
 
   await press(page, "Give n3 another cluster's snapshot");
   await press(page, /^n3 sets aside/);
@@ -133,14 +169,14 @@ test('a closed tour continues from the stage, from Home and from Find anything',
   await press(page, 'Continue the tour');
   await atStep(page, 2);
   await finish(page);
-  await follow(page, 'Crash the leader');
+  await follow(page, CRASH);
 
   await drop(page, 'small.toml', SMALL);
   await openHome(page);
   await panel(page).getByRole('button', { name: 'Continue the tour' }).click();
   await expect(heading(page)).toHaveText('Will your write survive a crash?');
   await finish(page);
-  await expect(stepTitle(page)).toHaveText('Yes: pet is still cat');
+  await expect(stepTitle(page)).toHaveText('Yes: pet is still dog');
 
   await command(page, 'Start the tour');
   await expect(heading(page)).toHaveText('How does a write reach the caches?');
@@ -152,7 +188,7 @@ test('an experiment shows only the step that its click leads to', async ({ page 
   await open(page);
   await press(page, 'Start the tour');
   await finish(page);
-  await follow(page, 'Crash the leader');
+  await follow(page, CRASH);
   const titles = await page.evaluateHandle(() => {
     const seen = new Set<string | undefined>();
     new MutationObserver(() => {

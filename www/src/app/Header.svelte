@@ -50,7 +50,7 @@ const status = $derived.by(() => {
   <button
     class="name"
     translate="no"
-    aria-label="Flotilla: all topics"
+    aria-label="Flotilla: all chapters"
     onclick={() => (isLoading ? loaded.then(() => panel.open('home')) : panel.toggle('home'))}
   >
     <svg width="24" height="24" viewBox="0 0 24 24" aria-hidden="true">

@@ -64,7 +64,7 @@ export class Address {
   readonly #isHome: boolean = $derived.by(() => this.#page.panel.shown === 'home');
   readonly #title: string = $derived.by(() => {
     const { lessons, title } = this.#page;
-    if (this.#isHome) return 'All topics · Flotilla';
+    if (this.#isHome) return 'All chapters · Flotilla';
     return lessons.offered || title === '' ? 'Flotilla' : `${title} · Flotilla`;
   });
 

@@ -101,6 +101,8 @@ export class Page {
     this.story,
     this.walkthroughs,
     this.#plans,
+    this.lessons,
+    this.recovery,
   );
   readonly rules = new OwnRules(this.session, this.panel);
   readonly exercises = new Exercises(this.session, this.panel, this.views, this.rules);

@@ -32,7 +32,7 @@ export type PanelId =
   | 'rule'
   /** The servers' logs, for phones, which have no space for them below the cluster. */
   | 'logs'
-  /** The list of all topics. It takes the whole stage. */
+  /** The list of all chapters. It takes the whole stage. */
   | 'home';
 
 /** Sections of a server's card. */

@@ -40,7 +40,14 @@ let {
   offer,
   forward,
 }: Props = $props();
-const { titles, at } = $derived(list);
+const { at } = $derived(list);
+/** The titles, except those of later steps that would give away the answer to an open question. */
+const titles = $derived.by(() => {
+  const revealed = Math.min(list.revealed ?? Infinity, list.titles.length - (isQuestion ? 1 : 0));
+  return list.titles.map((name, place) =>
+    place <= at || place < revealed ? name : `Step ${place + 1}`,
+  );
+});
 
 /** A window with room for the list of all steps around the current one. */
 const tall = new MediaQuery('(min-width: 700px) and (min-height: 800px)');

@@ -178,8 +178,8 @@ const COMMANDS: readonly Command[] = [
   panelCommand('share', 'Share', Share, {
     keywords: 'link fingerprint embed test picture png svg event log trace',
   }),
-  panelCommand('home', 'All topics', GraduationCap, {
-    keywords: 'home learn tutorial stories lessons other scenarios start',
+  panelCommand('home', 'All chapters', GraduationCap, {
+    keywords: 'home course topics learn tutorial stories lessons other scenarios start',
   }),
   {
     id: 'start-tour',

@@ -15,12 +15,12 @@ import Sliders from '@lucide/svelte/icons/sliders-horizontal';
 import Undo from '@lucide/svelte/icons/undo-2';
 import { formatTime, settingName } from '../../drawing/format';
 import type { FailureView, NodeView } from '../../engine/core';
-import { openSubject, withNames } from '../../features/learn/subjects';
-import { TOPICS } from '../../features/learn/topics';
 import { clusterResults } from '../../state/commands/cluster';
 import { removalName, type SearchResult } from '../../state/commands/command';
 import { faultChoices, faultName, SERVER_FAULTS } from '../../state/commands/faults';
 import type { Page } from '../../state/context';
+import { openSubject, withNames } from '../../state/course/subjects';
+import { type Subject, TOPICS } from '../../state/course/topics';
 import { EXERCISES } from '../../state/exercises/catalogue';
 import { TURNS } from '../../state/lessons/catalogue';
 import { SECTION_NAMES, type Section } from '../../state/panel-state.svelte';
@@ -34,6 +34,9 @@ const MAX_RESULTS = 8;
 const MAX_RECENT = 5;
 
 const recentCommands: string[] = [];
+
+/** Exercises have results of their own, whose names say what they are. */
+const isNoExercise = ({ kind }: Subject): boolean => kind !== 'exercise';
 
 /** Returns the results for one server: its card, its faults and the sections of its card. */
 function serverResults(page: Page, node: NodeView): SearchResult[] {
@@ -204,14 +207,16 @@ function allResults(page: Page): SearchResult[] {
   );
 
   const subjects = TOPICS.flatMap((topic) =>
-    withNames(page, [...topic.best, ...topic.more]).map((subject, index) => ({
-      name: subject.name,
-      icon: Play,
-      about: subject.about,
-      terms: index === 0 ? [topic.name.toLowerCase(), ...subject.terms] : subject.terms,
-      keywords: `${subject.kind} ${topic.name} ${subject.about}`,
-      run: () => openSubject(page, subject),
-    })),
+    withNames(page, [...topic.course, ...topic.more, ...topic.unlisted].filter(isNoExercise)).map(
+      (subject, index) => ({
+        name: subject.name,
+        icon: Play,
+        about: subject.about,
+        terms: index === 0 ? [topic.name.toLowerCase(), ...subject.terms] : subject.terms,
+        keywords: `${subject.kind} ${topic.name} ${subject.about}`,
+        run: () => openSubject(page, subject),
+      }),
+    ),
   );
   const turns = TURNS.map(({ id, name, about }) => ({
     name,

@@ -12,7 +12,9 @@ let { file }: { file: Exercise } = $props();
 const { session, exercises } = getPage();
 
 const { chosen } = exercises;
-const hasEnded = $derived(session.shown.headTime >= session.shown.endTime);
+const isAnswered = (at: number): boolean =>
+  session.shown.headTime >= (exercises.moments[at] ?? session.shown.endTime);
+const reveal = (element: HTMLElement): void => element.scrollIntoView({ block: 'nearest' });
 
 function submit(event: SubmitEvent): void {
   event.preventDefault();
@@ -53,7 +55,7 @@ function submit(event: SubmitEvent): void {
     <h3>Your predictions</h3>
     {#each file.questions as { ask, right, choices, reasons }, at (at)}
       {@const given = file.answer.predictions?.[at]}
-      {@const met = hasEnded && right !== undefined ? given === right : undefined}
+      {@const met = isAnswered(at) && right !== undefined ? given === right : undefined}
       {@const reason = reasons?.[choices?.indexOf(given ?? '') ?? -1]}
       <Outcome {met}>
         <p class="soft small">{ask}</p>
@@ -63,6 +65,9 @@ function submit(event: SubmitEvent): void {
         {/if}
         {#if met === false}
           <p class="small"><b>Correct answer:</b> {right}</p>
+        {/if}
+        {#if session.shown.time === exercises.moments[at]}
+          <span {@attach reveal}></span>
         {/if}
       </Outcome>
     {/each}

@@ -15,6 +15,7 @@ import { saveToml, stem } from '../../state/share/files';
 import PanelBody from '../../ui/PanelBody.svelte';
 import Prose from '../../ui/Prose.svelte';
 import PanelHeader from '../../views/PanelHeader.svelte';
+import Solved from '../../views/Solved.svelte';
 import Option from './Option.svelte';
 import Outcome from './Outcome.svelte';
 import Questions from './Questions.svelte';
@@ -50,6 +51,19 @@ $effect(() => {
   });
 });
 const met = $derived(goals.filter((goal) => goal.met).length);
+const areGoalsMet = $derived(areFinal && met === goals.length);
+
+/** Whether the task asks for a bug, and the right one is not named yet. */
+const lacksBug = $derived(exercise?.rightBug != null && answer.bug !== exercise.rightBug);
+const isSolved = $derived(exercises.rule ? exercises.isRuleRepaired : areGoalsMet && !lacksBug);
+
+function verdict(): string {
+  if (!areGoalsMet) return `${met} of ${goals.length} met`;
+  return lacksBug ? 'Now name the bug' : 'All goals met';
+}
+
+/** The question whose answer the run shows next, or -1. */
+const awaited = $derived(exercises.moments.findIndex((moment) => moment > shown.time));
 
 let results: HTMLElement | undefined = $state();
 async function check(): Promise<void> {
@@ -99,7 +113,7 @@ async function handIn(event: SubmitEvent): Promise<void> {
               <h3 class="grow">Goals at {formatTime(shown.endTime)}</h3>
               <b role="status">
                 {#if areFinal}
-                  {met === goals.length ? 'All goals met' : `${met} of ${goals.length} met`}
+                  {verdict()}
                 {/if}
               </b>
             </div>
@@ -129,7 +143,9 @@ async function handIn(event: SubmitEvent): Promise<void> {
                 onchange={() => exercises.answer({ bug })}
                 text={bugText(bug)}
               />
-              {#if exercise.rightBug && answer.bug === bug}
+              {#if exercise.rightBug && answer.bug === bug && !areGoalsMet}
+                <p class="soft small">Meet the goals first: the run must show your evidence.</p>
+              {:else if exercise.rightBug && answer.bug === bug}
                 {@const isRight = exercise.rightBug === bug}
                 <Outcome met={isRight}>
                   <b>{isRight ? 'That is the bug.' : 'That bug is off. Look again.'}</b>
@@ -170,15 +186,24 @@ async function handIn(event: SubmitEvent): Promise<void> {
       </div>
     {/if}
   </PanelBody>
+  {#if isSolved}
+    <Solved />
+  {/if}
   <div class="row next">
     {#if playback.heldAt !== undefined}
       <button class="solid" form="questions">Confirm answers</button>
     {:else}
       {#if exercises.rule && goals.length === 0}
-        <button class="solid" onclick={() => exercises.writeRule()}>Write the rule</button>
+        <button class={isSolved ? 'quiet' : 'solid'} onclick={() => exercises.writeRule()}>
+          Write the rule
+        </button>
       {:else if atEnd}
         <button class="quiet" onclick={() => playback.seek(exercise.start)}>
           Back to the start
+        </button>
+      {:else if awaited >= 0}
+        <button class="solid" onclick={() => playback.seek(exercises.moments[awaited] ?? 0)}>
+          Show answer {awaited + 1}
         </button>
       {:else}
         <button class="solid" onclick={check}>

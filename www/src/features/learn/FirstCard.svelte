@@ -2,7 +2,7 @@
 /** Puts the first card of `index.html` beside the cluster, and carries out its choices. */
 import { untrack } from 'svelte';
 import { getPage } from '../../state/context';
-import { firstCard, takeChoice, watchChoice } from './first-card';
+import { firstCard, moveCard, takeChoice, watchChoice } from './first-card';
 
 interface Props {
   height: number;
@@ -23,7 +23,7 @@ function carryOut(choice: string | undefined): void {
 }
 
 function adopt(place: HTMLElement): () => void {
-  place.append(firstCard);
+  moveCard(place);
   untrack(() => watchChoice(() => void loaded.then(() => carryOut(takeChoice()))));
 
   height = firstCard.clientHeight;

@@ -1,24 +1,26 @@
 <script lang="ts">
 /**
- * Home, which covers the stage with all stories, lessons and exercises by topic. The run pauses
+ * Home, which covers the stage with the course in eight chapters, and the tools. The run pauses
  * while it is open.
  */
 import { onMount } from 'svelte';
-import { newClusterMenu } from '../../state/commands/menus';
+import { type Item, newClusterMenu } from '../../state/commands/menus';
 import { getPage, type Page } from '../../state/context';
+import { COURSE, countDone, nextSubject } from '../../state/course/course';
+import { openSubject, withNames } from '../../state/course/subjects';
+import { TOPICS } from '../../state/course/topics';
 import { openExample } from '../../state/share/recordings';
 import { MANUAL } from '../../ui/external-links';
 import { phone } from '../../ui/phone';
-import ExerciseCards from './ExerciseCards.svelte';
 import RecentRuns from './RecentRuns.svelte';
 import TopicCard from './TopicCard.svelte';
-import { TOPICS } from './topics';
 
 const page = getPage();
 const { scenarios, panel, session } = page;
 
-const fromLogs = page.commands.get('start-from-logs');
-let showsExercises = $state(false);
+const upcoming = $derived(nextSubject(page));
+const next = $derived(upcoming && withNames(page, [upcoming])[0]);
+
 let hasSavedTour = $state(false);
 void page.tour.findSaved().then((saved) => {
   hasSavedTour = saved !== undefined;
@@ -50,11 +52,28 @@ function leaveFor(open: (page: Page) => unknown): void {
   panel.close();
   void open(page);
 }
+
+const moreTools: readonly Item[] = ['start-from-logs', 'make-exercise'].map((id) => {
+  const { name, icon, tip, run } = page.commands.get(id);
+  return { name, icon, tip, run: () => leaveFor(run) };
+});
+
+/** A trace has no settings to vary, so it is first replaced by a new cluster. */
+async function compareVariants(): Promise<void> {
+  if (session.shown.trace) await page.openNewCluster(3);
+  await page.compare.open();
+}
+
+function tourButton(): string {
+  if (hasTour) return 'Restart the tour';
+  return page.tour.wasFinished ? 'Take the tour again' : 'Start the tour';
+}
 </script>
 
 <div class="home">
   <header>
-    <h2>What do you want to see?</h2>
+    <h2>Raft in eight chapters</h2>
+    <span class="soft" data-course-progress>{countDone(page, COURSE)} of {COURSE.length} done</span>
     <a class="soft" href={MANUAL}>The manual</a>
     <!-- On a phone, the page's header has no room for this button. -->
     {#if phone.current}
@@ -62,15 +81,30 @@ function leaveFor(open: (page: Page) => unknown): void {
     {/if}
   </header>
   <div class="buttons">
-    <button class="solid" data-tip={page.title} onclick={panel.clear}>Continue your run</button>
+    {#if next}
+      <button class="solid" data-next-subject onclick={() => openSubject(page, next)}>
+        Next: {next.name}
+      </button>
+    {/if}
+    <button class={next ? 'quiet' : 'solid'} data-tip={page.title} onclick={panel.clear}>
+      Continue your run
+    </button>
     {#if hasTour}
       <button class="quiet" onclick={() => leaveFor(() => page.continueTour())}>
         Continue the tour
       </button>
     {/if}
-    <button class="quiet" onclick={() => leaveFor(() => page.startTour())}>
-      {hasTour ? 'Restart the tour' : 'Start the tour'}
-    </button>
+    <button class="quiet" onclick={() => leaveFor(() => page.startTour())}>{tourButton()}</button>
+  </div>
+
+  <div class="topics">
+    {#each TOPICS as topic, place (topic.name)}
+      <TopicCard {topic} number={place + 1} next={upcoming} />
+    {/each}
+  </div>
+
+  <div class="buttons tools" role="group" aria-labelledby="own-tools">
+    <h3 id="own-tools">On your own</h3>
     <button
       class="quiet"
       aria-haspopup="menu"
@@ -78,37 +112,23 @@ function leaveFor(open: (page: Page) => unknown): void {
     >
       A new cluster
     </button>
-    <button class="quiet" data-tip={fromLogs.tip} onclick={() => leaveFor(fromLogs.run)}>
-      {fromLogs.name}
-    </button>
-    <button class="quiet" onclick={() => scenarios.chooseFile()}>Open a file</button>
-  </div>
-  <RecentRuns />
-
-  <div class="topics">
-    {#each TOPICS as topic (topic.name)}
-      <TopicCard {topic} />
-    {/each}
-  </div>
-
-  <div class="buttons">
-    <button
-      class="quiet"
-      aria-expanded={showsExercises}
-      onclick={() => (showsExercises = !showsExercises)}
-    >
-      Exercises
-    </button>
     <button class="quiet" onclick={() => leaveFor(() => page.openOnSimulation('rule'))}>
       Write a rule
     </button>
-    <button class="quiet" onclick={() => scenarios.openExampleTrace()}>Test your own Raft</button>
+    <button class="quiet" onclick={() => leaveFor(compareVariants)}>Compare two variants</button>
     <button class="quiet" onclick={() => page.openOnSimulation('failure')}>Find a failure</button>
+    <button class="quiet" onclick={() => scenarios.openExampleTrace()}>Test your own Raft</button>
     <button class="quiet" onclick={() => openExample(session)}>A real incident</button>
+    <button class="quiet" onclick={() => scenarios.chooseFile()}>Open a file</button>
+    <button
+      class="quiet"
+      aria-haspopup="menu"
+      onclick={(event) => page.toggleMenu(event.currentTarget, 'More tools', moreTools)}
+    >
+      More
+    </button>
   </div>
-  {#if showsExercises}
-    <div {@attach (list) => list.scrollIntoView({ block: 'nearest' })}><ExerciseCards /></div>
-  {/if}
+  <RecentRuns />
 </div>
 
 <style>
@@ -117,10 +137,10 @@ function leaveFor(open: (page: Page) => unknown): void {
   flex: 1;
   grid-template-columns: minmax(0, 1fr);
   align-content: start;
-  gap: 18px;
+  gap: 12px;
   min-height: 0;
   scroll-padding: 20px;
-  padding: 28px max(16px, calc(50% - 584px));
+  padding: 16px max(16px, calc(50% - 600px));
   overflow: auto;
   overscroll-behavior: contain;
 }
@@ -133,8 +153,16 @@ header,
 }
 h2 {
   flex: auto;
-  font-size: clamp(24px, 4vw, 34px);
+  font-size: clamp(24px, 4vw, 30px);
   letter-spacing: -0.025em;
+}
+header {
+  column-gap: 16px;
+}
+h3 {
+  margin-right: 8px;
+  font-size: 15px;
+  font-weight: 600;
 }
 a {
   text-decoration-color: var(--wire);
@@ -143,10 +171,13 @@ button {
   height: max(var(--target), 36px);
   padding-inline: 16px;
 }
+.tools button {
+  padding-inline: 14px;
+}
 .topics {
   display: grid;
   grid-template-columns: repeat(auto-fill, minmax(250px, 1fr));
-  gap: 16px;
-  margin-block: 6px;
+  gap: 12px;
+  margin-block: 2px;
 }
 </style>

@@ -4,12 +4,13 @@
  * the cluster.
  */
 import { getPage } from '../../state/context';
+import { findSubject } from '../../state/course/course';
 import { isQuestion } from '../../state/lessons/lesson';
-import { storyAfter } from '../../state/stories/catalogue';
 import Prose from '../../ui/Prose.svelte';
 import { phone } from '../../ui/phone';
 import SheetHandle from '../../ui/SheetHandle.svelte';
 import Words from '../../ui/Words.svelte';
+import Ending from '../../views/Ending.svelte';
 import Shadows from '../../views/Shadows.svelte';
 import Steps from '../../views/Steps.svelte';
 import Goals from './Goals.svelte';
@@ -26,7 +27,8 @@ const { lessons, panel } = page;
 
 const lesson = $derived(lessons.lesson);
 const step = $derived(lessons.step);
-const nextStory = $derived(storyAfter(lesson?.id));
+/** "Your turn" belongs to the story with its id. */
+const subject = $derived(findSubject('lesson', lesson?.id) ?? findSubject('scenario', lesson?.id));
 const at = $derived(lessons.at);
 /** For screen readers: the current goal, or that the step is done. */
 const announcement = $derived.by(() => {
@@ -72,10 +74,8 @@ const reveal = (element: HTMLElement): void => element.scrollIntoView({ block: '
 
 {#snippet forward()}
   {#if lessons.isOver}
-    {#if nextStory}
-      <button class="solid" onclick={() => page.openScenario(nextStory)}>Next story</button>
-    {:else}
-      <button class="solid" onclick={() => panel.open('home')}>All topics</button>
+    {#if brief}
+      <button class="solid" onclick={() => panel.clear()}>Next</button>
     {/if}
   {:else if lessons.stepDone}
     <button class="solid" data-tip="Next (Enter)" onclick={() => lessons.forward()}>Next</button>
@@ -119,6 +119,11 @@ const reveal = (element: HTMLElement): void => element.scrollIntoView({ block: '
             {#if source && !isSmall}
               <span class="soft small">{source}</span>
             {/if}
+          {/if}
+        {/snippet}
+        {#snippet below()}
+          {#if lessons.isOver}
+            <Ending {subject} onexplore={() => lessons.leave()} />
           {/if}
         {/snippet}
       </Steps>

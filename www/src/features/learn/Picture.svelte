@@ -97,8 +97,8 @@ let { of }: { of: string } = $props();
 <style>
 svg {
   flex: none;
-  width: 116px;
-  margin-right: -8px;
+  width: 80px;
+  margin-right: -4px;
 }
 .server circle {
   fill: var(--card);

@@ -1,25 +1,48 @@
 <script lang="ts">
 /**
- * The card of one topic on Home: its best stories and lessons, its chapter, and the others behind
- * More.
+ * The card of one chapter on Home: its subjects in the course, its text in the manual, and other
+ * subjects behind More.
  */
 import ArrowRight from '@lucide/svelte/icons/arrow-right';
 import Check from '@lucide/svelte/icons/check';
 import { getPage } from '../../state/context';
+import { countDone } from '../../state/course/course';
+import { openSubject, withNames } from '../../state/course/subjects';
+import type { Subject, Topic } from '../../state/course/topics';
 import Picture from './Picture.svelte';
-import { openSubject, withNames } from './subjects';
-import type { Topic } from './topics';
 
-let { topic }: { topic: Topic } = $props();
+interface Props {
+  topic: Topic;
+  number: number;
+  /** The subject that the course leads to next, in whichever chapter. */
+  next: Subject | undefined;
+}
+let { topic, number, next }: Props = $props();
 const page = getPage();
 
+const VERBS: Record<Subject['kind'], string> = {
+  scenario: 'Watch',
+  lesson: 'Try',
+  exercise: 'Solve',
+};
+
 let showsAll = $state(false);
-const subjects = $derived(withNames(page, showsAll ? [...topic.best, ...topic.more] : topic.best));
+const subjects = $derived(
+  withNames(page, showsAll ? [...topic.course, ...topic.more] : topic.course),
+);
+const isDone = $derived(countDone(page, topic.course) === topic.course.length);
 const firstSentence = (text: string): string => text.split(/(?<=\.)\s/)[0] ?? '';
 </script>
 
-<section aria-label={topic.name}>
+<section aria-label={topic.name} class:current={next && topic.course.includes(next)}>
   <header>
+    <span class="number" class:complete={isDone}>
+      {#if isDone}
+        <Check aria-label="Chapter {number} is complete" />
+      {:else}
+        {number}
+      {/if}
+    </span>
     <h3>{topic.name}</h3>
     <Picture of={topic.chapter} />
   </header>
@@ -29,13 +52,15 @@ const firstSentence = (text: string): string => text.split(/(?<=\.)\s/)[0] ?? ''
         <button
           data-subject-id={subject.id}
           data-tip={firstSentence(subject.about)}
+          aria-current={subject.id === next?.id ? 'step' : undefined}
           onclick={() => openSubject(page, subject)}
         >
-          {subject.name}
+          <span class="verb soft">{VERBS[subject.kind]}</span>
+          <span class="name" class:soft={page.lessons.isDone(subject.id)}>{subject.name}</span>
           {#if page.lessons.isDone(subject.id)}
             <Check class="done" aria-label="done" />
-          {:else}
-            <ArrowRight />
+          {:else if subject.id === next?.id}
+            <ArrowRight class="arrow" />
           {/if}
         </button>
       </li>
@@ -55,10 +80,13 @@ const firstSentence = (text: string): string => text.split(/(?<=\.)\s/)[0] ?? ''
 section {
   display: grid;
   grid-template-rows: auto 1fr auto;
-  padding: 8px 18px;
+  padding: 6px 14px 2px;
   border-radius: 14px;
   background: var(--card);
   box-shadow: inset 0 0 0 1px var(--line);
+}
+.current {
+  box-shadow: inset 0 0 0 1.5px var(--ink);
 }
 header,
 footer,
@@ -68,43 +96,72 @@ a {
   justify-content: space-between;
   min-height: var(--target);
 }
-h3 {
-  font-size: 18px;
-  font-weight: 700;
-  line-height: 1.2;
+header {
+  gap: 8px;
+  min-height: 46px;
 }
-ul {
-  margin-block: 4px;
+.number {
+  display: grid;
+  flex: none;
+  place-content: center;
+  width: 26px;
+  height: 26px;
+  border-radius: 50%;
+  background: var(--ground);
+  font-size: 14px;
+  font-weight: 700;
+}
+.complete {
+  background: var(--good);
+  color: var(--card);
+}
+.complete :global(svg) {
+  width: 14px;
+  stroke-width: 3;
+}
+h3 {
+  flex: 1;
+  font-size: 16px;
+  font-weight: 700;
+  line-height: 1.15;
 }
 li {
   display: grid;
   border-top: 1px solid var(--line);
 }
-li:first-child {
-  font-weight: 600;
-}
 button {
-  margin-inline: -8px;
-  padding: 8px;
+  margin-inline: -6px;
+  padding: 4px 6px;
 }
 li button {
-  justify-content: space-between;
+  gap: 4px;
   height: auto;
-  min-height: max(var(--target), 39px);
-  line-height: 1.25;
+  min-height: max(var(--target), 33px);
+  font-size: 14px;
+  line-height: 1.2;
   text-align: left;
   white-space: normal;
 }
-li :global(svg) {
-  width: 16px;
-  color: var(--soft);
+.verb {
+  flex: 0 0 39px;
+  font-size: 12px;
+}
+.name {
+  flex: 1;
+}
+[aria-current] .name {
+  font-weight: 700;
+}
+li :global(:is(.arrow, .done)) {
+  flex: none;
+  width: 14px;
 }
 li :global(.done) {
   color: var(--good);
   stroke-width: 2.6;
 }
 footer {
-  font-size: 14px;
+  font-size: 13px;
 }
 a:not(:hover) {
   text-decoration: none;

@@ -25,11 +25,42 @@ export function watchChoice(onChosen: () => void): void {
   if (chosenControl()) onChosen();
 }
 
+/** The controls that the pointer holds down, and that had the focus last. */
+let pressed: HTMLElement | undefined;
+let focused: HTMLElement | undefined;
+
+const controlOf = ({ target }: Event): HTMLElement | undefined =>
+  (target instanceof Element && target.closest<HTMLElement>('[data-choice]')) || undefined;
+const hasModifier = (event: MouseEvent): boolean =>
+  event.ctrlKey || event.metaKey || event.shiftKey || event.altKey;
+
+/**
+ * Moves the card into the page. A moved element loses the focus, and a press that spans the move
+ * never becomes a click, so both are restored.
+ */
+export function moveCard(place: HTMLElement): void {
+  place.append(firstCard);
+  if (document.activeElement === document.body) focused?.focus();
+  pressed?.click();
+  pressed = undefined;
+  focused = undefined;
+}
+
+firstCard.addEventListener('focusin', (event) => {
+  focused = controlOf(event);
+});
+firstCard.addEventListener('pointerdown', (event) => {
+  pressed = event.button === 0 && !hasModifier(event) ? controlOf(event) : undefined;
+});
+for (const type of ['pointerup', 'pointercancel'])
+  addEventListener(type, () => {
+    pressed = undefined;
+  });
+
 firstCard.addEventListener('click', (event) => {
-  const control = event.target instanceof Element && event.target.closest('[data-choice]');
+  const control = controlOf(event);
   // A link for another tab is left to the browser.
-  const hasModifier = event.ctrlKey || event.metaKey || event.shiftKey || event.altKey;
-  if (!control || (hasModifier && control.matches('a'))) return;
+  if (!control || (hasModifier(event) && control.matches('a'))) return;
 
   event.preventDefault();
   takeChoice();

@@ -58,6 +58,16 @@ let opened = $state<string>();
 /** The view Requests marks the requests that these checks have found to contradict each other. */
 const REQUEST_CHECKS = ['Linearizable', 'Replies are right'];
 
+/** These checks leave out the servers whose disks were damaged or replaced. */
+const DURABILITY_CHECKS = ['Acknowledged survives', 'Committed is durable'];
+const damaged = $derived(
+  session.shown.stage?.servers.filter((server) => server.wasDiskDamaged) ?? [],
+);
+const exception = ({ info }: CheckResult): string =>
+  damaged.length > 0 && DURABILITY_CHECKS.includes(info.name)
+    ? `doesn't apply to ${damaged.map(({ id }) => `n${id}`).join(', ')}`
+    : '';
+
 function showRequests({ time, step }: ViolationView): void {
   void session.playback.seek(time, step);
   views.show('requests');
@@ -161,19 +171,19 @@ function showRequests({ time, step }: ViolationView): void {
     {/if}
     {#each [...passed, ...idle] as rule (rule.info.name)}
       <button
-        class="check {rule.standing}"
+        class="check {exception(rule) ? 'nothing' : rule.standing}"
         aria-expanded={opened === rule.info.name}
-        aria-label="{rule.info.name}: {standingText(rule)}"
+        aria-label="{rule.info.name}: {exception(rule) || standingText(rule)}"
         data-rule={rule.info.name}
         data-standing={rule.standing}
         onclick={() => (opened = opened === rule.info.name ? undefined : rule.info.name)}
       >
-        {#if rule.standing === 'holds'}
+        {#if rule.standing === 'holds' && !exception(rule)}
           <Check />
         {:else}
           <Minus />
         {/if}
-        {rule.info.name}
+        {rule.info.name}{exception(rule) && `: ${exception(rule)}`}
       </button>
       {#if opened === rule.info.name}
         {@render details(rule)}
@@ -239,12 +249,16 @@ summary {
 }
 .check {
   width: 100%;
-  height: var(--small);
+  height: auto;
+  min-height: var(--small);
   padding: 0 10px;
   font-size: 14px;
   color: var(--soft);
+  text-align: left;
+  white-space: normal;
 }
 .check :global(svg) {
+  flex: none;
   width: 16px;
 }
 .holds :global(svg) {

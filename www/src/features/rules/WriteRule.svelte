@@ -10,6 +10,7 @@ import { RULES } from '../../state/rule-texts';
 import { isSameRule } from '../../state/rules.svelte';
 import PanelBody from '../../ui/PanelBody.svelte';
 import PanelHeader from '../../views/PanelHeader.svelte';
+import Solved from '../../views/Solved.svelte';
 import RuleResult from './RuleResult.svelte';
 
 const { session, rules, exercises } = getPage();
@@ -172,8 +173,12 @@ function onkeydown(event: KeyboardEvent): void {
     {/key}
   {/if}
 </PanelBody>
+{#if exercises.isRuleRepaired}
+  <Solved />
+{/if}
 <footer class="row">
   {#if rules.replaced === undefined &&
+    exercises.rule !== rules.shown &&
     inRun !== '' &&
     (text.trim() === '' || isSameRule(text, inRun))}
     <button class="quiet" onclick={() => session.setRule(rules.shown, '')}>Use Raft's rule</button>
@@ -189,7 +194,13 @@ function onkeydown(event: KeyboardEvent): void {
   {#if rules.busy}
     <button class="solid push" onclick={() => rules.stop()}>Stop</button>
   {:else}
-    <button class="solid push" disabled={text.trim() === ''} onclick={start}>Test my rule</button>
+    <button
+      class="push {exercises.isRuleRepaired ? 'quiet' : 'solid'}"
+      disabled={text.trim() === ''}
+      onclick={start}
+    >
+      Test my rule
+    </button>
   {/if}
 </footer>
 

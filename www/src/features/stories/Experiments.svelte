@@ -1,51 +1,60 @@
 <script lang="ts">
-/** The buttons at the last step that start the next experiment, below the tour's progress. */
+/**
+ * The buttons at the last step that start the next experiment, below the tour's progress. After the
+ * tour's last experiment, its ending takes their place.
+ */
 import { getPage } from '../../state/context';
+import Ending from '../../views/Ending.svelte';
 import TourProgress from './TourProgress.svelte';
 
 const { tour, walkthroughs, ownWrites } = getPage();
 
-function explore(): void {
-  if (ownWrites.resting) void ownWrites.wake(ownWrites.resting);
+const LEARNED =
+  'A majority stores each write, and a server trusts no data that it has not checked.';
+
+async function explore(): Promise<void> {
+  await tour.removeBug();
+  if (ownWrites.resting) await ownWrites.wake(ownWrites.resting);
   else walkthroughs.playOn();
 }
 </script>
 
-<div class="next" role="group" aria-label="Try next" data-tour-end={tour.isAtEnd || undefined}>
-  {#if tour.introduction}
-    <TourProgress />
-    <p>{tour.introduction}</p>
-  {:else}
-    <p class="soft" aria-hidden="true">Try next</p>
-  {/if}
-  <div class="buttons">
-    {#if tour.highlighted}
-      {@const plan = tour.highlighted}
-      <!-- A click that waits for its turn must not reach another experiment in this place. -->
-      {#key plan.name}
-        <button class="solid" data-experiment data-tour-next onclick={() => tour.start(plan)}>
-          {plan.name}
-        </button>
-      {/key}
-    {/if}
-    {#if tour.isAtEnd}
-      <button class={tour.highlighted ? 'quiet' : 'solid'} data-experiment onclick={explore}>
-        Explore freely
-      </button>
-      <a href="docs/how/index.html" target="_blank" rel="noopener">Read the chapters</a>
+{#if tour.isAtEnd}
+  <div class="next finished"><TourProgress /></div>
+  <Ending learned={LEARNED} onexplore={explore} />
+{:else}
+  <div class="next" role="group" aria-label="Try next">
+    {#if tour.introduction}
+      <TourProgress />
+      <p>{tour.introduction}</p>
     {:else}
+      <p class="soft" aria-hidden="true">Try next</p>
+    {/if}
+    <div class="buttons">
+      {#if tour.highlighted}
+        {@const plan = tour.highlighted}
+        <!-- A click that waits for its turn must not reach another experiment in this place. -->
+        {#key plan.name}
+          <button class="solid" data-experiment data-tour-next onclick={() => tour.start(plan)}>
+            {plan.name}
+          </button>
+        {/key}
+      {/if}
       {#each tour.others as plan, place (`${place} ${plan.name}`)}
         <button class="quiet" data-experiment onclick={() => tour.start(plan)}>{plan.name}</button>
       {/each}
-    {/if}
+    </div>
   </div>
-</div>
+{/if}
 
 <style>
 .next {
   display: grid;
   gap: 6px;
   padding: 6px 20px 8px;
+}
+.next.finished {
+  padding-bottom: 0;
 }
 p {
   font-size: 15px;
@@ -55,8 +64,7 @@ p {
   display: grid;
   gap: 6px;
 }
-button,
-a {
+button {
   display: flex;
   align-items: center;
   justify-content: center;
@@ -66,12 +74,7 @@ a {
   font-size: 14px;
   line-height: 1.15;
   text-align: center;
-  text-decoration: none;
   white-space: normal;
-}
-a {
-  border-radius: 10px;
-  box-shadow: inset 0 0 0 1px var(--line);
 }
 /* In a short window, the second and third buttons share a row. */
 @media (max-height: 759px) {
@@ -81,8 +84,7 @@ a {
   .buttons > :is(:first-child, :nth-child(2):last-child) {
     grid-column: 1 / -1;
   }
-  .quiet,
-  a {
+  .quiet {
     font-size: 13px;
   }
 }

@@ -48,6 +48,14 @@ const isChanged = $derived(story.view?.run === 'changed');
   {:else if story.showsText}
     <Prose {text} />
   {/if}
+  {#if story.predicted}
+    {@const next = story.predicted.step}
+    <p><strong>{next.ask}</strong></p>
+    <Choices
+      choices={next.choices ?? []}
+      onchoose={(chosen) => story.answer(next.ask ?? '', next.choices?.[chosen] ?? '')}
+    />
+  {/if}
   {#if isChanged}
     <p class="warn">You have changed the run, so it may differ from this text.</p>
   {/if}

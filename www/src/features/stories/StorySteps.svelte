@@ -5,11 +5,13 @@
  */
 import { untrack } from 'svelte';
 import { getPage } from '../../state/context';
+import { findSubject } from '../../state/course/course';
+import { LEARNED } from '../../state/course/words';
 import { TURNS } from '../../state/lessons/catalogue';
 import { copy } from '../../state/share/files';
-import { STORY_ORDER, storyAfter } from '../../state/stories/catalogue';
 import { STORY } from '../../state/walkthrough/transition';
 import { flat, phone } from '../../ui/phone';
+import Ending from '../../views/Ending.svelte';
 import PanelEvidence from '../../views/PanelEvidence.svelte';
 import Prompt from '../../views/prompt/Prompt.svelte';
 import ShowRule from '../../views/ShowRule.svelte';
@@ -30,20 +32,20 @@ const whatIf = $derived(isOriginalRunOver ? story.view?.whatIf : undefined);
 /** Whether the current step doesn't happen in this run, so that Next can't lead to it. */
 const isStepUnreachable = $derived(story.neverComes);
 
-/** The id of the story, if it comes with the playground. */
-const builtInId = $derived(
-  story.generated ? undefined : STORY_ORDER.find((id) => id === scenarios.sourceScenario),
+/** The story's subject, if Home lists it. */
+const subject = $derived(
+  story.generated ? undefined : findSubject('scenario', scenarios.sourceScenario),
 );
+const builtInId = $derived(subject?.id);
 const isActionWalkthrough = $derived(story.generated?.of === 'actions');
 const isWalkthroughOver = $derived(isActionWalkthrough && story.isOver && !story.isPreparing);
-const next = $derived(scenarios.builtIn.find(({ id }) => id === storyAfter(builtInId)));
+const isStoryOver = $derived(subject !== undefined && story.isOver && !whatIf);
 /** The short lesson "Your turn" that is offered at the story's end. */
 const turn = $derived(
   story.isOver && !whatIf ? TURNS.find(({ id }) => id === builtInId) : undefined,
 );
 /** Small screens have one row for all buttons. */
 const isSmall = $derived(phone.current || flat.current);
-const isCrowded = $derived(isSmall && (run === 'changed' || turn));
 /** A recovery from a snapshot can be shown with or without the bug of trusting it unchecked. */
 const offersSnapshotWhatIf = $derived(recovery.view?.trusted != null && !walkthroughs.isOnTour);
 
@@ -127,6 +129,8 @@ function done(): void {
   {#snippet below()}
     {#if isWalkthroughOver && walkthroughs.experiments.length > 0}
       <Experiments />
+    {:else if isStoryOver}
+      <Ending {subject} learned={LEARNED[builtInId ?? '']} onexplore={done} />
     {/if}
   {/snippet}
   {#snippet offer()}
@@ -139,9 +143,7 @@ function done(): void {
         Back to the story
       </button>
     {:else if turn}
-      <button class="wide solid" onclick={() => lessons.begin(turn.id)}>
-        {isCrowded ? 'Your turn' : turn.name}
-      </button>
+      <button class="wide link" onclick={() => lessons.begin(turn.id)}>{turn.name}</button>
     {/if}
   {/snippet}
   {#snippet forward()}
@@ -157,7 +159,7 @@ function done(): void {
         data-next-step
         onclick={() => story.forward()}
       >
-        Next
+        {story.predicted ? 'Show me' : 'Next'}
       </button>
     {:else if !story.isOver || whatIf}
       {#if !isStepUnreachable}
@@ -171,16 +173,6 @@ function done(): void {
       </button>
     {:else if builtInId === undefined}
       <button class="quiet" onclick={done}>Done</button>
-    {:else if next === undefined}
-      <button class="solid" onclick={() => panel.open('home')}>All topics</button>
-    {:else}
-      <button
-        class="next {turn ? 'quiet' : 'solid'}"
-        class:wide={!isCrowded}
-        onclick={() => page.openScenario(next.id)}
-      >
-        {isCrowded ? 'Next story' : `Next story: ${next.name}`}
-      </button>
     {/if}
   {/snippet}
 </Steps>
@@ -202,11 +194,5 @@ function done(): void {
   gap: 16px;
   min-height: 24px;
   font-size: 14px;
-}
-/* It shares its line with Back. */
-button.next.wide {
-  flex: 1 1 0;
-  padding-block: 6px;
-  line-height: 1.2;
 }
 </style>

@@ -8,6 +8,7 @@ import type { OwnRules } from '../rules.svelte';
 import { isSameRule } from '../rules.svelte';
 import type { Session } from '../session/session.svelte';
 import type { Views } from '../views.svelte';
+import { EXERCISES } from './catalogue';
 
 export class Exercises {
   /** Answers that are not confirmed yet, by the place of their question. They outlast the panel. */
@@ -59,6 +60,23 @@ export class Exercises {
   /** The rule that the exercise asks for. */
   get rule(): RuleName | undefined {
     return this.hasTask ? this.#last?.rule : undefined;
+  }
+
+  /** Where the exercise comes from: its id, if it is a built-in one. */
+  get origin(): string | undefined {
+    return this.hasTask ? this.#last?.origin : undefined;
+  }
+
+  /** For each question, the moment that shows its answer. Only built-in exercises have any. */
+  get moments(): readonly number[] {
+    return EXERCISES.find(({ id }) => id === this.origin)?.moments ?? [];
+  }
+
+  /** Whether the rule that the exercise asks for has survived its test, as it is typed now. */
+  get isRuleRepaired(): boolean {
+    const { test, drafts } = this.rules;
+    if (test?.report === undefined || test.name !== this.rule) return false;
+    return isSameRule(test.text, drafts[test.name]) && test.report.failure === undefined;
   }
 
   async toggleTask(): Promise<void> {

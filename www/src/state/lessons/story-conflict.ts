@@ -1,4 +1,4 @@
-/** The short lesson "Your turn" after the story "An entry is overwritten". */
+/** The short lesson "Your turn" after the story "Two logs disagree". */
 import {
   all,
   CLIENT,

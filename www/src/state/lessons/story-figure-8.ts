@@ -1,4 +1,4 @@
-/** The short lesson "Your turn" after the story "Figure 8 of the paper". */
+/** The short lesson "Your turn" after the story "Stored, but not committed". */
 
 import type { NodeView } from '../../engine/core';
 import { hasKind } from '../../engine/event-kinds';

@@ -3,7 +3,7 @@
 /** A Redis prompt such as `>`, `redis>`, `127.0.0.1:6379[1]>` or `c2(TX)>`. */
 const REDIS_PROMPT = /^(?:redis )?[\w.:/[\]()-]*[>›❯]\s*/;
 /** A shell's prompt such as `$`, `ada@db1:~$`, `ada@Mac ~ %` or `PS C:\Users\ada>`. */
-const SHELL_PROMPT = /^(?:(?:\S+@\S+(?: \S+ ?)?)?[$%]|(?:PS )?[A-Z]:\\[^>]*>)(?:\s+|$)/;
+const SHELL_PROMPT = /^(?:(?:[^\s@]+@\S+(?: \S+ ?)?)?[$%]|(?:PS )?[A-Z]:\\[^>]*>)(?:\s+|$)/;
 const PROMPT = new RegExp(`${REDIS_PROMPT.source}|${SHELL_PROMPT.source}`);
 /** A call of `redis-cli`, with the options that choose a server. */
 const PROGRAM = /^(?:redis|valkey)-cli(?:\s+-[hp]\s+\S+)*(?:\s+|$)/;

@@ -4,6 +4,15 @@ import type { ScenarioInfo } from '../../engine/core';
 /** The source scenario of the first screen's run. */
 export const FIRST_SCREEN = 'first-screen';
 
+/** The names that built-in scenarios had in earlier releases. */
+const FORMER_NAMES: ReadonlyMap<string | undefined, string> = new Map([
+  ['A client writes', FIRST_SCREEN],
+  ['A follower never catches up', 'never-catches-up'],
+  ['A snapshot is ahead of the leader', 'old-volumes'],
+  ['An entry is overwritten', 'story-conflict'],
+  ['Figure 8 of the paper', 'story-figure-8'],
+]);
+
 /**
  * Finds the source scenario of a run in a released format that has none: a link, a file, or a saved
  * run up to 0.6.0.
@@ -12,6 +21,5 @@ export function sourceScenarioByName(
   name: string | undefined,
   builtIn: readonly ScenarioInfo[],
 ): string | undefined {
-  if (name === 'A client writes') return FIRST_SCREEN;
-  return builtIn.find((scenario) => scenario.name === name)?.id;
+  return FORMER_NAMES.get(name) ?? builtIn.find((scenario) => scenario.name === name)?.id;
 }

@@ -66,6 +66,13 @@ export class Story implements StepList {
     const later = whatIf && run === 'told' ? [whatIf] : [];
     return [...earlier, ...this.steps.map(({ step }) => step.title), ...later];
   });
+  /** How many titles give no answer away: those up to the next question. */
+  readonly revealed: number = $derived.by(() => {
+    const open = this.steps.findIndex(({ step }, at) => at > this.reached && step.ask);
+    if (open < 0) return this.titles.length;
+    // A generated step's title states its outcome.
+    return this.generated ? open : open + 1;
+  });
   /** The commands that the steps quote. */
   readonly quotations: readonly string[] = $derived(
     this.steps.flatMap(({ subject }) => subject?.commands ?? []),
@@ -113,6 +120,11 @@ export class Story implements StepList {
   readonly showsText: boolean = $derived(this.isReached || this.#isApproached);
   /** Whether the story waits for the answer to the current step's question. */
   readonly asks: boolean = $derived(Boolean(this.current?.step.ask) && !this.showsText);
+  /** The next step, if its question is open. Generated steps ask beside the step before. */
+  readonly predicted: StoryStepView | undefined = $derived.by(() => {
+    const next = this.generated && this.showsText ? this.steps[this.#stepIndex + 1] : undefined;
+    return next?.step.ask ? next : undefined;
+  });
   readonly canGoBack: boolean = $derived(this.at > 0);
   readonly isOver: boolean = $derived(this.reached === this.steps.length - 1);
   /** The step whose very moment is shown. */
@@ -287,7 +299,7 @@ export class Story implements StepList {
     const at = this.reached + 1;
     const next = this.steps[at];
     if (next === undefined) return this.view?.run === 'whatIf' ? undefined : this.openWhatIf();
-    if (next.time == null || (next.step.ask && this.#stepIndex < at)) {
+    if (next.time == null || (next.step.ask && !this.generated && this.#stepIndex < at)) {
       if (session.playback.playing) await session.playback.seek(session.shown.time);
       this.#stopped = { at, time: session.shown.time };
     } else if (prefersReducedMotion.current || next.time === session.shown.time) {

@@ -15,6 +15,7 @@ export interface Plan {
   run: () => Promise<boolean>;
 }
 
+type CrashAfterWrite = Extract<NextExperiment, { is: 'crashAfterWrite' }>;
 type CatchUp = Extract<NextExperiment, { is: 'catchUp' }>;
 
 export class Plans {
@@ -42,6 +43,8 @@ export class Plans {
         const isOneDown = this.session.shown.nodes.some(({ status }) => status !== 'up');
         return this.#plan(isOneDown ? `Crash n${node} too` : 'Crash the leader', crash);
       }
+      case 'crashAfterWrite':
+        return this.#crashAfterWrite(experiment);
       case 'restart':
         return this.#plan(`Restart n${node}`, restart);
       case 'restartAfterSnapshot': {
@@ -73,6 +76,30 @@ export class Plans {
       return true;
     };
     return { name, run };
+  }
+
+  /**
+   * Lets the follower that lacks the write ask for votes first. It waits for the promises to end,
+   * because the voter would otherwise refuse for still trusting its leader.
+   */
+  #crashAfterWrite({ server, lagging, successor, promise }: CrashAfterWrite): Plan {
+    const { ownWrites } = this;
+    const link = { from: server, to: lagging };
+    return this.#plan(
+      'Write, then crash the leader',
+      { do: 'hold_timers' },
+      { do: 'cut', ...link },
+      ownWrites.next,
+      () => ownWrites.skipToReplies(),
+      { do: 'crash', node: server },
+      { pause: promise + SETTLE.pause },
+      { do: 'time_out', node: lagging },
+      SETTLE,
+      { do: 'time_out', node: successor },
+      SETTLE,
+      { do: 'release_timers' },
+      { do: 'mend', ...link },
+    );
   }
 
   #catchUp({ server: node, crashes, writes, snapshotOn }: CatchUp): Plan {

@@ -1,11 +1,26 @@
 /** The words of the tour: the parts of its progress line, and a question for each subject. */
 import type { TourOffer, TourSubject } from '../../engine/core';
 
-export const PARTS: readonly { name: string; subjects: readonly TourSubject[] }[] = [
-  { name: 'Replication', subjects: ['replication'] },
-  { name: 'Crash', subjects: ['leaderCrash'] },
-  { name: 'Catch-up', subjects: ['catchUpByEntries', 'catchUpBySnapshot'] },
-  { name: 'Reconciliation', subjects: ['foreignSnapshot', 'skippedWrite'] },
+interface Part {
+  readonly name: string;
+  readonly subjects: readonly TourSubject[];
+  /** The story of the course that it covers. */
+  readonly story: string;
+}
+
+export const PARTS: readonly Part[] = [
+  { name: 'Replication', subjects: ['replication'], story: 'story-write' },
+  { name: 'Crash', subjects: ['leaderCrash'], story: 'story-crash' },
+  {
+    name: 'Catch-up',
+    subjects: ['catchUpByEntries', 'catchUpBySnapshot'],
+    story: 'story-catch-up',
+  },
+  {
+    name: 'Reconciliation',
+    subjects: ['foreignSnapshot', 'skippedWrite'],
+    story: 'story-reconcile',
+  },
 ];
 
 /** All subjects in the tour's order. Links name them by their position here. */

@@ -5,14 +5,16 @@
  */
 import { untrack } from 'svelte';
 import type { ActionView, NextExperiment, TourOffer, TourSubject } from '../../engine/core';
+import type { Lessons } from '../lessons/lessons.svelte';
 import type { Session, TourProgress } from '../session/session.svelte';
 import type { SavedRun } from '../share/saved-run';
 import type { Scenarios } from '../share/scenarios.svelte';
 import { FIRST_SCREEN } from '../share/source-scenario';
 import type { Story } from '../stories/story.svelte';
 import type { WalkthroughController } from '../walkthrough/controller.svelte';
+import type { Recovery } from '../walkthrough/recovery.svelte';
 import type { Plan, Plans } from './plans';
-import { questionBefore, SUBJECTS } from './subjects';
+import { PARTS, questionBefore, SUBJECTS } from './subjects';
 
 const TRUSTS_SNAPSHOTS = 'recovery-ignores-identity';
 const REPAIRS: readonly NextExperiment['is'][] = [
@@ -23,6 +25,8 @@ const REPAIRS: readonly NextExperiment['is'][] = [
   'repair',
 ];
 const MAX_BUTTONS = 3;
+/** The tour's name in the visitor's progress. */
+const TOUR = 'tour';
 
 /**
  * Tells whether a run is one of the tour. In other runs, subjects also get completed in passing.
@@ -31,17 +35,24 @@ const isOfTour = (progress: readonly TourProgress[] = [], source?: string): bool
   progress.some(({ since }) => since !== undefined || source === FIRST_SCREEN);
 
 export class Tour {
+  /** Whether the visitor has ever finished the tour, in whichever run. */
+  readonly wasFinished: boolean = $derived.by(() => this.lessons.isDone(TOUR));
+  readonly #isTourRun: boolean = $derived.by(() =>
+    isOfTour(this.session.tour, this.scenarios.sourceScenario),
+  );
+  /** Whether the open run leads through the tour. Free play does so only until that is finished. */
+  readonly #isOffered: boolean = $derived(this.#isTourRun || !this.wasFinished);
   /** The experiment for the first incomplete subject that the cluster's state allows. */
   readonly offer: TourOffer | undefined = $derived.by(() =>
-    this.walkthroughs.view?.tour.offers.find(({ subject }) => !this.has(subject)),
+    this.walkthroughs.view?.tour.offers.find(
+      ({ subject }) => this.#isOffered && !this.has(subject),
+    ),
   );
   readonly isComplete: boolean = $derived(SUBJECTS.every((subject) => this.has(subject)));
   /** Whether the open run is on the tour, and `resume` has something to show. */
   readonly canResume: boolean = $derived.by(() => {
     const isAtBug = this.#hasBug && this.#laterAction === undefined;
-    return (
-      isOfTour(this.session.tour, this.scenarios.sourceScenario) && (!this.isComplete || isAtBug)
-    );
+    return this.#isTourRun && (!this.isComplete || isAtBug);
   });
   /** Whether the open walkthrough is the one that has completed the tour. */
   readonly isAtEnd: boolean = $derived.by(
@@ -65,7 +76,7 @@ export class Tour {
   /** The line that introduces the buttons. It is undefined where the tour has nothing to offer. */
   readonly introduction: string | undefined = $derived.by(() => {
     if (this.offer) return questionBefore(this.offer);
-    if (this.isAtEnd) return 'You have finished the tour.';
+    if (!this.#isOffered) return undefined;
     if (this.isComplete || !this.highlighted || !this.session.tour?.length) return undefined;
     return 'Repair the cluster to continue the tour.';
   });
@@ -93,6 +104,8 @@ export class Tour {
     private readonly story: Story,
     private readonly walkthroughs: WalkthroughController,
     private readonly plans: Plans,
+    private readonly lessons: Lessons,
+    private readonly recovery: Recovery,
   ) {
     session.actions.onUndone = (removed) => {
       const vacated = new Set(removed.map(({ time }) => time));
@@ -106,6 +119,37 @@ export class Tour {
       if (story.isOver && task === 'free' && session.queue.busy === 0)
         untrack(() => this.#complete(view?.tour.shown ?? []));
     });
+
+    // Each part counts for the story that it covers, once its last step is read.
+    $effect(() => {
+      if (!this.#isTourRun || !story.isOver || story.isPreparing) return;
+      const parts = PARTS.filter(({ subjects }) => subjects.every((subject) => this.has(subject)));
+      const ids = [...parts.map((part) => part.story), ...(this.isComplete ? [TOUR] : [])];
+      untrack(() => {
+        for (const id of ids) lessons.complete(id);
+      });
+    });
+
+    // A visitor who closes the ending has left the tour too.
+    let endedIn: number | undefined;
+    $effect(() => {
+      const { opened } = session.shown;
+      if (story.isOpen) endedIn = this.isAtEnd && story.isOver ? opened : undefined;
+      else if (endedIn === opened) {
+        endedIn = undefined;
+        untrack(() => void this.removeBug());
+      }
+    });
+  }
+
+  /** Continues the run at the moment shown, on a branch without the tour's injected bug. */
+  async removeBug(): Promise<void> {
+    const { session } = this;
+    if (!this.#hasBug) return;
+    await session.queue.whileBusy(() =>
+      session.actions.group(() => this.recovery.setTrust(false, session.shown.time)),
+    );
+    session.feedback.notice = 'The injected bug is off again.';
   }
 
   has(subject: TourSubject): boolean {

@@ -10,7 +10,7 @@ import { FIRST_SCREEN } from '../share/source-scenario';
 import type { Story } from '../stories/story.svelte';
 import type { WalkthroughController } from './controller.svelte';
 
-const PETS = ['cat', 'dog', 'fish', 'owl'] as const;
+const PETS = ['cat', 'dog', 'fish', 'owl', 'bee'] as const;
 /** A pause in which a write reaches every cache, or a snapshot is stored. */
 export const SETTLE = { pause: 150_000 } satisfies Move;
 /** The maximum number of such pauses for which a reply is awaited. */

@@ -14,6 +14,8 @@ import type { WalkthroughController } from './controller.svelte';
  */
 export interface StepList {
   readonly titles: readonly string[];
+  /** How many titles may be shown before their steps. The default is all. */
+  readonly revealed?: number;
   /** The users' commands that the titles may contain. */
   readonly quotations?: readonly string[];
   /** The index of the current step, from 0. */

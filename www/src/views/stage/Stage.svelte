@@ -142,6 +142,8 @@ const serverCount = $derived(shown.nodes.length);
 const hasTimeoutButtons = $derived(
   shown.stage?.areTimersHeld === true &&
     !lessons.picture.hasNotes &&
+    !walkthroughs.isOnTour &&
+    !story.isPreparing &&
     !(story.isShown && !story.generated),
 );
 const hasNotes = $derived(lessons.picture.hasNotes || hasTimeoutButtons);
@@ -261,7 +263,9 @@ $effect(() => {
 const notes = $derived(lessons.picture.notes);
 const showsNotes = $derived(notes.some((note) => note !== undefined));
 const noteRooms = $derived(noteBoxes(stage, service ? [around(stage.model, 46, 30, 60)] : []));
-const majorities = $derived(placeMajorities(lessons.picture.majorities, stage));
+const majorities = $derived(
+  placeMajorities(story.present?.subject?.majorities ?? lessons.picture.majorities, stage),
+);
 /** What the clients were told. An answer at which a check has failed is marked as bad. */
 const clientReplies = $derived(
   shown.stage?.clients.map((client): StageClient => {

@@ -66,7 +66,12 @@ const left = $derived(narrow ? nameWidth + 10 : 140);
 let hovered: number | undefined = $state();
 
 /** In a run from custom logs, the cells show their terms, as the paper's figures do. */
-const table = $derived(recovery.view ? undefined : (session.shown.stage?.table ?? undefined));
+const table = $derived.by(() => {
+  const given = recovery.view ? undefined : session.shown.stage?.table;
+  if (given == null) return undefined;
+  // A story may ask which entries are safe, and doesn't explain their mark.
+  return page.story.isTold && !page.story.generated ? { ...given, safe: undefined } : given;
+});
 /** Whether the notes at the right have room for a column. The cells of custom logs need less. */
 const hasNotes = $derived(table ? !narrow : width > 820);
 

@@ -1,12 +1,12 @@
 /**
- * What Home and Find anything offer, by the topics of the manual's chapters. A scenario that only
+ * What Home and Find anything offer, in the eight chapters of the course. A scenario that only
  * serves a test, or repeats a subject, is not listed here, and opens by its address.
  */
 
-/** A story, another scenario or a lesson. */
+/** A story, another scenario, a lesson or an exercise. */
 export interface Subject {
   /** The parameter of the address that names it. */
-  readonly kind: 'scenario' | 'lesson';
+  readonly kind: 'scenario' | 'lesson' | 'exercise';
   readonly id: string;
   /** The searches for which it comes first. `app/commands/synonyms.ts` has other words for them. */
   readonly terms: readonly string[];
@@ -16,9 +16,12 @@ export interface Topic {
   readonly name: string;
   /** The name of its file in `docs/how`, and of its drawing in `Picture.svelte`. */
   readonly chapter: string;
-  /** The subjects that Home always shows. The first is the one to begin with. */
-  readonly best: readonly Subject[];
+  /** At most three subjects, in the order in which the course leads through them. */
+  readonly course: readonly Subject[];
+  /** The subjects that Home has under More. */
   readonly more: readonly Subject[];
+  /** Scenarios without written steps, which only Find anything offers. */
+  readonly unlisted: readonly Subject[];
 }
 
 const ofKind =
@@ -30,33 +33,35 @@ const ofKind =
   });
 const scenario = ofKind('scenario');
 const lesson = ofKind('lesson');
+const exercise = ofKind('exercise');
 
 export const TOPICS: readonly Topic[] = [
   {
     name: 'Replication',
     chapter: 'write',
-    best: [
+    course: [
       scenario(
         'story-write',
         'replication, log replication, raft, consensus, write, log entry, entry, index, append',
         'store, commit, commit index, apply, acknowledge, state machine, replicated state machine',
       ),
-      lesson('exactly-once', 'retry, client retry, exactly once, session, duplicate request'),
       lesson(
         'commit',
         'majority, majority lost, fault tolerance, availability, step down',
         'odd number of servers, cluster size',
       ),
+      lesson('exactly-once', 'retry, client retry, exactly once, session, duplicate request'),
     ],
     more: [
       scenario('concurrent-writes', 'concurrent writes, concurrency, message loss'),
-      scenario('retry-storm', 'retry, retry storm, overload'),
+      exercise('reorder-writes'),
     ],
+    unlisted: [scenario('retry-storm', 'retry, retry storm, overload')],
   },
   {
     name: 'Crashes and elections',
     chapter: 'election',
-    best: [
+    course: [
       scenario(
         'story-crash',
         'crash, leader crash, failover, election, leader election, rule for a vote, up to date',
@@ -67,20 +72,23 @@ export const TOPICS: readonly Topic[] = [
         'election, leader election, leader, candidate, term, vote, leader heartbeat, election timer',
         'random timeout, pre-vote, pre-candidate, election safety, two leaders',
       ),
-      scenario('slow-disk-elections', 'slow disk, short election timeout'),
+      exercise('repair-the-vote'),
     ],
     more: [
+      scenario('slow-disk-elections', 'slow disk, short election timeout'),
+      scenario('longest-log-wins'),
+      scenario('rolling-restart', 'graceful shutdown, upgrade'),
+    ],
+    unlisted: [
       scenario('return-with-pre-vote', 'pre-vote'),
       scenario('return-without-pre-vote', 'pre-vote, disruptive server'),
-      scenario('longest-log-wins'),
       scenario('transfer-under-load', 'hand over'),
-      scenario('rolling-restart', 'graceful shutdown, upgrade'),
     ],
   },
   {
     name: 'Catching up',
     chapter: 'catch-up',
-    best: [
+    course: [
       scenario(
         'story-catch-up',
         'catch up, follower, follower crash, follower recovery, lag, next index, match index',
@@ -88,7 +96,8 @@ export const TOPICS: readonly Topic[] = [
       ),
       scenario('never-catches-up', 'lag, slow follower, bandwidth, snapshot loop'),
     ],
-    more: [
+    more: [],
+    unlisted: [
       scenario('snapshots-in-turn', 'bandwidth'),
       scenario('distant-site', 'replace a dead server'),
     ],
@@ -96,48 +105,53 @@ export const TOPICS: readonly Topic[] = [
   {
     name: 'Snapshots and recovery',
     chapter: 'snapshots',
-    best: [
+    course: [
       scenario(
         'story-reconcile',
         'snapshot, recovery, snapshot of another cluster, stale snapshot, cluster id, founding',
         'vote on hold',
       ),
-      scenario('hanging-disk', 'disk, disk failure, sync, fsync, gray failure'),
+      scenario('old-volumes', 'stale snapshot, snapshot ahead of the leader, backup, restore'),
     ],
     more: [
+      scenario('hanging-disk', 'disk, disk failure, sync, fsync, gray failure'),
+      scenario('majority-forgot', 'data loss'),
+    ],
+    unlisted: [
       scenario('another-life', 'recovery, snapshot of another cluster'),
-      scenario('old-volumes', 'stale snapshot, snapshot ahead of the leader, backup, restore'),
       scenario('snapshot-in-pieces'),
       scenario('wiped-disk', 'incarnation, disk failure, replace a disk'),
       scenario('older-disk', 'backup, restore'),
       scenario('log-lost', 'data loss'),
-      scenario('majority-forgot', 'data loss'),
     ],
   },
   {
     name: 'Logs that disagree',
     chapter: 'logs',
-    best: [
+    course: [
       scenario(
         'story-conflict',
         'logs disagree, log matching, consistency check, log repair, overwrite, uncommitted entry',
         'leader append-only',
       ),
-      scenario('story-figure-7', 'figure 7, log repair'),
       scenario('story-figure-8', 'figure 8, commit of an older term, previous term, empty entry'),
     ],
-    more: [],
+    more: [scenario('story-figure-7', 'figure 7, log repair')],
+    unlisted: [],
   },
   {
     name: 'Partitions and members',
     chapter: 'partition',
-    best: [
+    course: [
       lesson('partitions', 'partition, network partition, minority, cap theorem'),
-      scenario('two-data-centers', 'data center, disaster'),
+      exercise('predict-a-partition'),
       lesson('membership', 'member, change of members, joint consensus, learner, voter, scale'),
     ],
     more: [
+      scenario('two-data-centers', 'data center, disaster'),
       scenario('partial-partition', 'partial partition, disruptive server, liveness'),
+    ],
+    unlisted: [
       scenario('one-way-partition', 'one-way partition, asymmetric partition, check quorum'),
       scenario('one-broken-link', 'partial partition'),
       scenario('small-messages', 'mtu, black hole, gray failure'),
@@ -147,32 +161,40 @@ export const TOPICS: readonly Topic[] = [
   {
     name: 'Reads',
     chapter: 'reads',
-    best: [
+    course: [
       scenario(
         'story-read',
         'read, stale read, linearizable, linearizable read, ask a majority, consistency',
         'stale leader, two leaders',
       ),
       lesson('leases', 'lease, leader lease, lease read, clock, clock drift'),
+      exercise('stale-read'),
     ],
-    more: [scenario('four-ways-to-read', 'follower read, read latency'), lesson('mistake')],
+    more: [
+      scenario('four-ways-to-read', 'follower read, read latency'),
+      lesson('mistake'),
+      exercise('name-the-bug'),
+    ],
+    unlisted: [],
   },
   {
     name: 'The cache',
     chapter: 'cache',
-    best: [
+    course: [
       scenario('lost-lock', 'cache, lock, distributed lock, lost write'),
       lesson('advisor', 'eviction, cache eviction, machine learning'),
-      scenario('expiry', 'expiry, key expiry, log time'),
     ],
     more: [
       scenario('paused-lock-holder', 'lock, fencing token'),
-      scenario('cache-aside', 'cache aside, eviction'),
       scenario(
         'model-down',
         'ml eviction, ml eviction fallback, eviction fallback, fallback, falling back',
         'model down',
       ),
+    ],
+    unlisted: [
+      scenario('expiry', 'expiry, key expiry, log time'),
+      scenario('cache-aside', 'cache aside, eviction'),
       scenario('job-queue', 'queue'),
     ],
   },

@@ -1,0 +1,36 @@
+/** Describes and opens a subject, whether it is a scenario, a lesson or an exercise. */
+import type { Page } from '../context';
+import { EXERCISES } from '../exercises/catalogue';
+import { lessonEntry } from '../lessons/catalogue';
+import type { Subject } from './topics';
+
+interface Description {
+  readonly name: string;
+  readonly about: string;
+}
+
+export interface NamedSubject extends Subject, Description {}
+
+function descriptionOf({ scenarios }: Page, { kind, id }: Subject): Description | undefined {
+  if (kind === 'lesson') return lessonEntry(id);
+  if (kind === 'scenario') return scenarios.builtIn.find((scenario) => scenario.id === id);
+  const exercise = EXERCISES.find((entry) => entry.id === id);
+  return exercise && { name: exercise.title, about: exercise.about };
+}
+
+/** Adds names and descriptions. Scenarios are left out until the core has listed them. */
+export function withNames(page: Page, subjects: readonly Subject[]): NamedSubject[] {
+  return subjects.flatMap((subject) => {
+    const found = descriptionOf(page, subject);
+    return found ? { ...subject, name: found.name, about: found.about } : [];
+  });
+}
+
+/** Opens a subject. A lesson that is already open goes on where it was. */
+export async function openSubject(page: Page, { kind, id }: Subject): Promise<void> {
+  const { lessons, panel } = page;
+  if (kind === 'scenario') await page.openScenario(id);
+  else if (kind === 'exercise') await page.scenarios.openExercise(id);
+  else if (lessons.lesson?.id === id && !lessons.progress?.over) panel.close();
+  else await lessons.begin(id);
+}
