@@ -109,7 +109,7 @@ test.describe('on a first visit', () => {
     await page.mouse.down({ clickCount: 2 });
     await page.mouse.up({ clickCount: 2 });
     await settled(page);
-    await expect(server(page, 1)).toHaveAttribute('data-state', 'down');
+    expect(await scenarioText(page)).toContain('do = "crash"');
   });
 });
 

@@ -212,11 +212,8 @@ test('the run pauses at the answer to drop, and both entries get the same number
   await expect(page.locator('[data-client="1"]')).not.toContainText('2');
 
   await showSteps(page, 2);
-  await expect(page.locator('[data-facts] dd')).toHaveText([
-    'number 1',
-    'number 2',
-    'number 2, skipped',
-  ]);
+  const writes = page.locator('[data-log="1"] [data-entry]', { hasText: 'INCR' });
+  await expect(writes).toHaveText([/#1 INCR/, /#2 INCR/, /#2 INCR/]);
 });
 
 test('with three servers out, the learner sees an election fail', async ({ page }) => {

@@ -112,6 +112,8 @@ for (const release of ['0.4.0', '0.5.0', '0.6.0', '0.7.0', '0.8.0', '0.9.0']) {
   test(`a link of ${release} to a comparison has the same runs`, async ({ page }) => {
     const comparison = JSON.parse(await readFile(released(`${release}/comparison.json`), 'utf8'));
     await Tab.show(page, `./${comparison.link}`);
+    // A ready-made question may fold this measure.
+    await page.getByText(/more measures/).click();
     const waits = page.getByRole('listitem', { name: 'Longest wait' });
     // On a busy machine, all 40 runs may take longer than an assertion waits.
     await waits.getByRole('button').nth(39).waitFor();

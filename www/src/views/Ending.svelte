@@ -17,13 +17,22 @@ interface Props {
   learned?: string | undefined;
   /** Leaves the subject, and keeps its run. */
   onexplore: () => unknown;
+  /** Runs before each of the buttons leads away. */
+  onleave?: () => Promise<void>;
 }
-let { subject, learned, onexplore }: Props = $props();
+let { subject, learned, onexplore, onleave }: Props = $props();
 const page = getPage();
 
 const topic = $derived(subject && topicOf(subject));
 const upcoming = $derived(nextSubject(page, subject));
 const next = $derived(upcoming && withNames(page, [upcoming])[0]);
+
+async function leave(go: () => unknown): Promise<void> {
+  await onleave?.();
+  await go();
+}
+
+const openNext = (chosen: Subject): Promise<void> => leave(() => openSubject(page, chosen));
 </script>
 
 <div class="ending" role="group" aria-label="What next" data-ending>
@@ -41,12 +50,12 @@ const next = $derived(upcoming && withNames(page, [upcoming])[0]);
   <p class="roomy">{next ? QUESTIONS[next.id] : 'You have finished the course.'}</p>
   <div class="buttons">
     {#if next}
-      <button class="solid" data-next-subject onclick={() => openSubject(page, next)}>
+      <button class="solid" data-next-subject onclick={() => openNext(next)}>
         Next: {next.name}
       </button>
     {/if}
-    <button class="quiet" onclick={onexplore}>Explore this run</button>
-    <button class={next ? 'quiet' : 'solid'} onclick={() => page.panel.open('home')}>
+    <button class="quiet" onclick={() => leave(onexplore)}>Explore this run</button>
+    <button class={next ? 'quiet' : 'solid'} onclick={() => leave(() => page.panel.open('home'))}>
       All chapters
     </button>
   </div>

@@ -180,10 +180,15 @@ impl Recent {
                 .map(|key| key.name()),
             is_followed: followed.is_some_and(|key| carried.any(|request| key.is_in(request))),
             is_housekeeping: command.as_ref().is_some_and(is_housekeeping),
+            number: match &command {
+                Some(LogCommand::Apply(apply)) => Some(apply.sequence.0),
+                _ => None,
+            },
         }
     }
 
-    /// Labels a membership entry, and names the vote that it puts on hold or restores, if any.
+    /// Labels a membership entry by the vote that it puts on hold or restores, or else by its stage
+    /// in a change of the voters.
     fn members_label(&self, index: Index, members: &Membership) -> String {
         let mut earlier = self
             .entries
@@ -191,10 +196,11 @@ impl Recent {
             .rev()
             .filter(|(entry, _)| entry.position.index < index);
         let before = earlier.find_map(|(entry, _)| match &entry.payload {
-            Payload::Membership(before) => Some(on_hold(before)),
+            Payload::Membership(before) => Some(before),
             _ => None,
         });
-        let before = before.unwrap_or_default();
+        let was_joint = before.is_some_and(|before| before.is_joint());
+        let before = before.map(|before| on_hold(before)).unwrap_or_default();
 
         let now = on_hold(members);
         let held = now.iter().find(|id| !before.contains(id));
@@ -204,6 +210,8 @@ impl Recent {
         match (held, restored) {
             (Some(node), _) => format!("{node}: vote on hold"),
             (_, Some(node)) => format!("{node}: vote counts"),
+            _ if members.is_joint() => "both lists".into(),
+            _ if was_joint => "new list".into(),
             _ => "members".into(),
         }
     }

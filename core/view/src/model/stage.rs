@@ -130,6 +130,8 @@ border! {
         pub is_followed: bool,
         /// Whether it is about sessions, settings or time, and has no command of a client.
         pub is_housekeeping: bool,
+        /// The number of its request in the client's session.
+        pub number: Option<u64>,
     }
 
     #[derive(Default)]

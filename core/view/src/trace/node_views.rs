@@ -128,6 +128,7 @@ pub(super) fn stage(run: &Run, step: usize, cuts: &[CutView], blocked: Vec<u64>)
     }
     let entries = commands.into_iter().filter_map(|((index, term), text)| {
         Some(StageEntry {
+            number: None,
             index,
             term,
             text: text?,

@@ -527,10 +527,6 @@ impl ChosenStep {
 
         let at = self.id.time.since(Instant::ZERO);
         let mut step = StoryStep::at_moment(at, &title, &text);
-        if self.question == Some(TourSubject::LeaderCrash) {
-            tour::add_prediction(&mut step, &self.draft.headline);
-        }
-
         let mut subject = StepSubject::of(
             self.headlines()
                 .chain(mentions)
@@ -538,6 +534,9 @@ impl ChosenStep {
                 .chain(ending),
         );
         subject.add_data(&self.data);
+        if self.question == Some(TourSubject::LeaderCrash) {
+            tour::word_pre_vote(&mut step, &mut subject, &self.draft.headline);
+        }
         step.mark = subject.marks();
 
         StoryStepView {

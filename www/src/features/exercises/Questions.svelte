@@ -14,7 +14,13 @@ const { session, exercises } = getPage();
 const { chosen } = exercises;
 const isAnswered = (at: number): boolean =>
   session.shown.headTime >= (exercises.moments[at] ?? session.shown.endTime);
-const reveal = (element: HTMLElement): void => element.scrollIntoView({ block: 'nearest' });
+
+/** Keeps an answer in view, also when the ending takes some of the room. */
+function reveal(element: HTMLElement): () => void {
+  const observer = new ResizeObserver(() => element.scrollIntoView({ block: 'nearest' }));
+  observer.observe(element.closest('.body') ?? element);
+  return () => observer.disconnect();
+}
 
 function submit(event: SubmitEvent): void {
   event.preventDefault();

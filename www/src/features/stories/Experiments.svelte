@@ -13,7 +13,6 @@ const LEARNED =
   'A majority stores each write, and a server trusts no data that it has not checked.';
 
 async function explore(): Promise<void> {
-  await tour.removeBug();
   if (ownWrites.resting) await ownWrites.wake(ownWrites.resting);
   else walkthroughs.playOn();
 }
@@ -21,7 +20,7 @@ async function explore(): Promise<void> {
 
 {#if tour.isAtEnd}
   <div class="next finished"><TourProgress /></div>
-  <Ending learned={LEARNED} onexplore={explore} />
+  <Ending learned={LEARNED} onexplore={explore} onleave={() => tour.removeBug()} />
 {:else}
   <div class="next" role="group" aria-label="Try next">
     {#if tour.introduction}
@@ -108,6 +107,12 @@ button {
     min-height: var(--target);
     padding-inline: 4px;
     font-size: 12px;
+  }
+}
+/* A flat one leaves the room of the progress and the question to the answer's reason. */
+@media (max-height: 499px) {
+  .next > :global(:not(.buttons)) {
+    display: none;
   }
 }
 </style>

@@ -23,7 +23,6 @@ import {
   writeAcknowledged,
 } from './conditions';
 import type { Condition, Lesson } from './lesson';
-import { numberedWrites } from './numbered-writes';
 
 /** Holds if a server has all the pre-votes that the remaining servers can give, which is too few. */
 const tooFewVotes: Condition = (run) => {
@@ -45,7 +44,7 @@ export const lesson: Lesson = {
     {
       title: 'Two servers down',
       text: [
-        'Crash two of the five servers, but not the leader. Or **isolate** them, which cuts all their links. Then write something. The other three are still a majority.',
+        'Crash two of the five servers, but not the leader. Or **isolate** them, which cuts all their links. Then click a client to send a write. The other three are still a majority.',
         'Before its first write, a client opens a **session**, which gives each of its writes a number.',
       ],
       source: 'Raft paper, section 5.3',
@@ -128,12 +127,12 @@ export const lesson: Lesson = {
     {
       title: 'The client keeps asking',
       text: [
-        'Your client sends its write again until it gets an answer. The write keeps the number that its session gave it.',
+        'Your client sends its write again until it gets an answer. A client numbers its writes, and a repeated write keeps its number. The logs show it after #.',
         'So the write may get a second entry. The servers see the same number, skip that entry, and apply the write only once.',
       ],
       source: 'Raft paper, section 8',
       logs: true,
-      facts: numberedWrites,
+      numbersWrites: true,
       goals: [
         { says: 'Play until a leader is elected', when: exists(leader), highlight: [PLAY] },
         {
@@ -170,5 +169,5 @@ export const lesson: Lesson = {
     },
   ],
   close:
-    'Any two majorities of five share a server, so no committed write is forgotten. With three servers down, the cluster waits.',
+    'Any two majorities of five share a server, so no committed write is forgotten. Two of five can fail. A third would stop all writes.',
 };

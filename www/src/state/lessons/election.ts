@@ -45,7 +45,7 @@ export const lesson: Lesson = {
     {
       title: 'Asking first',
       text: [
-        "n1's timer ran out first, and runs again. n1 is now a **pre-candidate**: before it starts an election, it asks the others whether they would vote for it. This **pre-vote** changes nothing, so a server with a bad connection can't disturb a healthy cluster.",
+        "n1's timer ran out first, and runs again. n1 first becomes a **pre-candidate**: before it starts an election, it asks the others whether they would vote for it. This **pre-vote** changes nothing, so a server with a bad connection can't disturb a healthy cluster.",
       ],
       source: 'Raft dissertation, section 9.6',
       goals: [
@@ -66,7 +66,7 @@ export const lesson: Lesson = {
     {
       title: 'One vote per term',
       text: [
-        'n1 is a **candidate**: it has started term 1 and voted for itself. Each server votes once per term, and only for a candidate whose log is at least as new as its own.',
+        'n1 has become a **candidate**: it has started term 1 and voted for itself. Each server votes once per term, and only for a candidate whose log is at least as new as its own.',
       ],
       source: 'Raft paper, sections 5.2 and 5.4.1',
       logs: true,
@@ -84,7 +84,7 @@ export const lesson: Lesson = {
     {
       title: 'Heartbeats',
       text: [
-        "n1 leads term 1. It sends a **heartbeat** every 50 ms, and each one resets the followers' timers. While heartbeats arrive, no follower starts an election.",
+        "n1 leads term 1. Every 50 ms it sends a **heartbeat**, which says what is committed. Each one resets the followers' timers. While heartbeats arrive, no follower starts an election.",
       ],
       source: 'Raft paper, section 5.2',
       endsOn: ['sent'],
@@ -147,5 +147,5 @@ export const lesson: Lesson = {
     },
   ],
   close:
-    'A term has at most one leader, because each server votes once per term and a leader needs a majority.',
+    'A term has at most one leader, because each server votes once per term and a leader needs a majority. An old leader may still believe that it leads, but it can commit nothing.',
 };

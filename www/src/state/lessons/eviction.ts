@@ -69,7 +69,7 @@ export const lesson: Lesson = {
       title: 'A model can choose the keys',
       open: { scenario: 'lesson-model', at: 3_000_000 },
       text: [
-        'This is a new run, in which a program of yours gives advice. The leader asks this **model** which keys are worth least. Click the model and watch.',
+        'This is a new run, in which a program of yours gives advice. This **model** gives each key a score, and the leader evicts those that are worth least. Click the model and watch.',
       ],
       source: 'Flotilla manual, Eviction',
       endsOn: ['model-answered'],
@@ -192,7 +192,7 @@ export const lesson: Lesson = {
       endsOn: ['model-back'],
       goals: [
         {
-          says: 'Play until the leader stops asking a model that is silent or down',
+          says: 'Make the model silent or down, and play until the leader stops asking',
           when: (context) =>
             ['silent', 'down'].includes(context.service?.mode ?? '') &&
             happened('model-paused')(context),
@@ -211,5 +211,5 @@ export const lesson: Lesson = {
     },
   ],
   close:
-    'Bad advice costs hits, never correctness. The log keeps all caches equal, and a fixed rule takes over when the model fails.',
+    'Bad advice costs hits, never correctness. All caches make the same changes in the same order, and a fixed rule takes over when the model fails.',
 };

@@ -19,7 +19,6 @@ import {
   valueRead,
 } from './conditions';
 import type { Condition, DemoStep, Lesson, RunState } from './lesson';
-import { numberedWrites } from './numbered-writes';
 
 const increment: DemoStep = request(1, { do: 'increment', key: 'visits' });
 const answered = (run: RunState): boolean => run.clients[0]?.current == null;
@@ -91,11 +90,11 @@ export const lesson: Lesson = {
     {
       title: 'The client asks again',
       text: [
-        "c1 can't know whether its write was applied. After 500 ms it sends the write again, with the same number. The write gets a second entry, but the servers know that number: they skip the entry, and the leader repeats the first answer.",
+        "c1 can't know whether its write was applied. After 500 ms it sends the write again, with the same number, #2. The write gets a second entry, but the servers know that number: they skip the entry, and the leader sends the lost answer again.",
       ],
       source: 'Raft paper, section 8',
       logs: true,
-      facts: numberedWrites,
+      numbersWrites: true,
       key: 'visits',
       goals: [
         {
@@ -125,7 +124,7 @@ export const lesson: Lesson = {
       source: 'Raft dissertation, section 6.3',
       logs: true,
       key: 'visits',
-      facts: numberedWrites,
+      numbersWrites: true,
       marks: [incrementAt(-2), incrementAt(-1)],
       goals: [
         {

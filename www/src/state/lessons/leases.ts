@@ -100,7 +100,7 @@ export const lesson: Lesson = {
     {
       title: 'A lease',
       text: [
-        'Every server that hears from the leader waits 300 ms before it votes for another one. So the leader has a **lease**: until it ends, it can answer reads alone. The bars show the time that is left. Send `GET harbor` by lease.',
+        'Every server that hears from the leader waits 300 ms before it votes for another one. So the leader has a **lease**: until it ends, it can answer reads alone. The bars show the time that is left. Click c1, and send `GET harbor` with "by lease" under More options.',
       ],
       source: 'Raft dissertation, section 6.4.1',
       endsOn: ['lease-read'],
@@ -143,7 +143,7 @@ export const lesson: Lesson = {
     {
       title: 'The lease ends',
       text: [
-        "No follower can renew the lease now. Play until it ends, then read by lease once more. n1 still leads, but it has to ask a majority again, and it can't reach one.",
+        "Answers to heartbeats renew the lease, and now none arrive. Play until it ends, then read by lease once more. n1 still leads, but it has to ask a majority again, and it can't reach one.",
       ],
       source: 'Raft dissertation, section 6.4.1',
       endsOn: ['lease-refused', 'quorum-lost'],
@@ -172,7 +172,7 @@ export const lesson: Lesson = {
     {
       title: 'Two clocks',
       text: [
-        'The leader measures its lease, 274 ms, on its own clock. The others measure their 300 ms on theirs. The gap is enough for clocks that are one percent off.',
+        'The leader measures its lease on its own clock, and the others measure their 300 ms on theirs. So the lease is a little shorter, in case the clocks differ.',
       ],
       source: 'Raft dissertation, section 6.4.1',
       note: timeLeft,
@@ -215,7 +215,7 @@ export const lesson: Lesson = {
     {
       title: 'Challenge: make the clocks wrong',
       text: [
-        'This is a new run. Make a read by lease return `open` after `closed` got its OK. Reads must be **linearizable**: each sees every write that was done before it began. So a check will fail.',
+        'This is a new run. Set `harbor` to `open`, and later to `closed`. Then make a read by lease still return `open`. Reads must be **linearizable**: each sees every write that was done before it began. So a check will fail.',
         "Change a clock's speed under Clock in a server's card. The unit is **ppm**, millionths: −400,000 ppm is 40% too slow.",
       ],
       source: 'Raft dissertation, section 6.4.1',
@@ -280,5 +280,5 @@ export const lesson: Lesson = {
     },
   ],
   close:
-    'A lease saves one round trip per read, but it relies on clocks. While it reaches its followers, a leader compares their clocks with its own, and raises an alert after a while.',
+    'A lease saves one round trip per read, but it relies on clocks. If they run at very different speeds, a lease can outlast the next election.',
 };

@@ -141,6 +141,8 @@ export interface Step {
   readonly logs?: boolean;
   /** Whether the leader's shadow caches stand below the text. */
   readonly shadows?: boolean;
+  /** Whether the entries show the numbers that the clients have given their writes. */
+  readonly numbersWrites?: boolean;
   /** Returns what the text talks about and the stage doesn't draw. It stands below the text. */
   readonly facts?: (run: RunState) => readonly Fact[];
   /** The key that the caches on the stage show first. */

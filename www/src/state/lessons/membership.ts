@@ -96,7 +96,7 @@ export const lesson: Lesson = {
           highlight: [serverElement(server(4))],
         },
         {
-          says: 'Make it a voter',
+          says: 'Ask to make it a voter',
           when: exists(leader, ({ membership }) =>
             [...membership.voters, ...membership.learners].includes(4),
           ),
@@ -171,7 +171,7 @@ export const lesson: Lesson = {
     {
       title: 'Challenge: remove the leader',
       text: [
-        "Remove the leader itself, and get an OK for a write from the next one. The old leader completes the change first, but in the new list its own copy doesn't count.",
+        "Remove the leader itself, and get an OK for a write from the next one. The old leader completes the change first. It isn't in the new list, so a majority of the others must store that change.",
       ],
       source: 'Raft dissertation, section 4.2.2',
       facts: lists,

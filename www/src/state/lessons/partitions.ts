@@ -166,7 +166,7 @@ export const lesson: Lesson = {
     {
       title: 'Heal the network',
       text: [
-        'Heal the network. The two servers see the newer term and follow the new leader. Your read gets its answer at last: `blue`.',
+        'Open Break something, and heal the network. The two servers see the newer term and follow the new leader. Your read gets its answer at last: `blue`.',
       ],
       source: 'Raft paper, sections 5.1 and 5.3',
       key: 'color',
@@ -187,7 +187,7 @@ export const lesson: Lesson = {
       open: { scenario: 'lesson-five', at: 600_000 },
       goals: [
         {
-          says: 'Cut the network so that no group has three servers',
+          says: 'Cut the network so that nobody can be elected',
           when: (context) =>
             context.nodes.every((node) => node.status === 'up') && inThreeGroups(context),
           show: [
@@ -209,5 +209,5 @@ export const lesson: Lesson = {
     },
   ],
   close:
-    "At most one side of a cut network has a majority. It goes on, and the other side gives no answers. So the two can't contradict each other.",
+    "Only a group with a majority can go on, and here none has one. There is never more than one such group, so two groups can't contradict each other.",
 };

@@ -69,6 +69,7 @@ export class Tour {
   /** The further experiments. The tour has one path, so its steps offer none. */
   readonly others: readonly Plan[] = $derived.by(() =>
     (this.walkthroughs.isOnTour && this.highlighted ? [] : this.walkthroughs.experiments)
+      .filter(({ is }) => is !== 'crashLeader' || this.offer?.subject !== 'leaderCrash')
       .map((experiment) => this.plans.of(experiment))
       .filter(({ name }) => name !== this.highlighted?.name)
       .slice(0, this.highlighted ? MAX_BUTTONS - 1 : MAX_BUTTONS),

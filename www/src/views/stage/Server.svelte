@@ -38,6 +38,8 @@ interface Props {
   recovering: boolean;
   /** Whether alerts are shown. They would distract from the steps of a recovery or a story. */
   showsAlerts: boolean;
+  /** Whether a pre-candidate is called a follower, because the text doesn't explain that term. */
+  hidesPreVote: boolean;
   tabindex: 0 | -1;
   onclick: () => void;
 }
@@ -57,6 +59,7 @@ let {
   muted,
   recovering,
   showsAlerts,
+  hidesPreVote,
   tabindex,
   onclick,
 }: Props = $props();
@@ -84,7 +87,8 @@ const ringWidth = $derived(votes ? 9 : 6);
 const role = $derived.by(() => {
   if (recovering) return 'recovering';
   if (up && reported && !reported.includes('role')) return '';
-  return roleText(node, time, stage);
+  const isFollower = hidesPreVote && node.role === 'preCandidate';
+  return roleText(isFollower ? { ...node, role: 'follower' } : node, time, stage);
 });
 const hasLongRole = $derived(role.length > 9);
 /** The role as lines: a long one takes two in a small circle. */

@@ -514,6 +514,7 @@ function onkeydown(event: KeyboardEvent): void {
               : subject.marks.includes(`n${node.id}`)}
             muted={subject.mutesServer(node.id)}
             recovering={recovery.checks(node)}
+            hidesPreVote={walkthroughs.isOnTour}
             showsAlerts={!showsRecovery && !story.isShown}
             tabindex={tabindex(`[data-node="${node.id}"]`)}
             onclick={() => page.clickServer(node)}

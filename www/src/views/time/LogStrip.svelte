@@ -70,7 +70,7 @@ const table = $derived.by(() => {
   const given = recovery.view ? undefined : session.shown.stage?.table;
   if (given == null) return undefined;
   // A story may ask which entries are safe, and doesn't explain their mark.
-  return page.story.isTold && !page.story.generated ? { ...given, safe: undefined } : given;
+  return story.isTold && !story.generated ? { ...given, safe: undefined } : given;
 });
 /** Whether the notes at the right have room for a column. The cells of custom logs need less. */
 const hasNotes = $derived(table ? !narrow : width > 820);
@@ -272,8 +272,12 @@ const axis = $derived(
 const notesLeft = $derived(
   Math.min(width - notesWidth, termAxis?.end(extent.maxIndex + 1) ?? width) + 24,
 );
-const carried = (index: number, term: number): StageEntry | undefined =>
-  session.shown.stage?.entries.find((entry) => entry.index === index && entry.term === term);
+
+function carried(index: number, term: number): StageEntry | undefined {
+  const entry = session.shown.stage?.entries.find((it) => it.index === index && it.term === term);
+  if (entry?.number == null || !lessons.step?.numbersWrites) return entry;
+  return { ...entry, text: `#${entry.number} ${entry.text}` };
+}
 
 /** Returns the entry that a step says a server needs, if it would come next in this row. */
 function neededIn(row: Row, { id }: NodeView): number | undefined {

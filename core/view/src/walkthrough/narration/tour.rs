@@ -3,7 +3,7 @@
 
 use super::{Words, agree, quoted, share};
 use crate::explain::{list, number};
-use crate::model::TourSubject;
+use crate::model::{MessageKind, StepMessage, StepSubject, TourSubject};
 use crate::walkthrough::answers::crash::refused_candidate;
 use crate::walkthrough::fact::{
     CommitCause, ElectionCause, Fact, LatestWrite, Majorities, TourAnswer,
@@ -29,7 +29,8 @@ fn replication(headline: &Fact) -> Option<String> {
     Some(match headline {
         Fact::Sends(request) => format!(
             "{} is your client. Writes go to the leader, the server with the crown, which puts \
-             them in order. The other servers are its followers.",
+             them in order. The other servers are its followers. Each server has a copy of the \
+             data: its cache.",
             request.client
         ),
         Fact::Appends { leader, .. } => format!(
@@ -58,9 +59,22 @@ fn replication(headline: &Fact) -> Option<String> {
     })
 }
 
-/// Lets the visitor predict the answer to a follower that lacks the write. The playground asks at
-/// the step before.
-pub(in crate::walkthrough) fn add_prediction(step: &mut StoryStep, headline: &Fact) {
+/// Words a pre-vote without that term, and lets the visitor predict the answer to a follower that
+/// lacks the write. The playground asks at the step before.
+pub(in crate::walkthrough) fn word_pre_vote(
+    step: &mut StoryStep,
+    subject: &mut StepSubject,
+    headline: &Fact,
+) {
+    let is_refusal = refused_candidate(headline).is_some();
+    for StepMessage { view, .. } in &mut subject.messages {
+        match view.kind {
+            MessageKind::PreVoteRequest => view.label = "Would you vote for me?".into(),
+            MessageKind::PreVoteResponse if is_refusal => view.label = "No".into(),
+            _ => {}
+        }
+    }
+
     if let Fact::Campaigns { server, .. } = headline {
         step.title = format!("{server} wants to lead");
     }
@@ -86,14 +100,14 @@ fn crash(headline: &Fact) -> Option<String> {
         ),
         Fact::Campaigns { server, .. } => format!(
             "A follower that hears from no leader for too long tries to replace it. {server}'s \
-             timer ran out first. It needs a majority, so it asks the others whether they would \
-             vote for it."
+             timer, the ring around it, ran out first. It needs a majority, so it asks the others \
+             whether they would vote for it."
         ),
         Fact::Happens(event) => {
             let (candidate, last) = refused_candidate(headline)?;
             format!(
-                "{candidate}'s log ends at entry {last}, and {}'s goes further. A server votes for \
-                 no log that is behind its own. If {candidate} led, your write would be lost.",
+                "{candidate}'s log ends at entry {last}, and {}'s goes further. A server refuses \
+                 anyone whose log is behind its own. If {candidate} led, your write would be lost.",
                 event.place
             )
         }
@@ -106,8 +120,8 @@ fn crash(headline: &Fact) -> Option<String> {
             why: ElectionCause::PreVotes(_),
         } => format!(
             "A leader sends regular heartbeats to show that it is alive, and {server} has heard \
-             none for too long. So it becomes a candidate: it starts term {term}, and asks for \
-             votes to lead it. A term is one leader's time in office."
+             none for too long. A majority would vote for it, so it becomes a candidate: it starts \
+             term {term}, and asks for real votes. A term is one leader's time in office."
         ),
         Fact::Votes { .. } => "A server has one vote in each term. It compares the term and \
             number of each log's last entry, and refuses a candidate that is behind."
