@@ -1,5 +1,5 @@
 //! From level 9 on, a follower answers from its own state only once its history has matched that
-//! of its present leader. Until then, it passes reads on, and takes no reply from its session table.
+//! of its present leader. Until then, it passes reads on, and repeats no session's reply.
 //!
 //! While a server is away, the others may return from old copies of their disks, and use a term
 //! again. Equal terms then prove nothing. So a follower needs a new match after its start, after an
@@ -137,7 +137,7 @@ impl Confirmation {
         self.times.returned_at = self.times.returned_at.min(now);
         self.times.matched_at = self.times.matched_at.map(|at| at.min(now));
 
-        if now.since(self.heard_at) > shared.config.raft.election_timeout_min {
+        if self.is_silent(shared, now) {
             self.returned_with = Some(shared.raft.log().last().index);
             self.times.returned_at = now;
             self.next_claim = now;
@@ -171,6 +171,18 @@ impl Confirmation {
         } else if self.returned_with.is_none() {
             self.times.matched_at = self.times.matched_at.max(Some(self.heard_at));
         }
+    }
+
+    /// Notes the leader's answer to a claim. A server that hears nothing else from that leader, as
+    /// after its removal, can't become confirmed. Claiming again at once would never end.
+    pub(crate) fn note_echo(&mut self, shared: &Shared, now: Instant) {
+        if self.is_silent(shared, now) && !shared.release.has(FormerBehavior::HistoriesUnproven) {
+            self.next_claim = now + RETRY_AFTER;
+        }
+    }
+
+    fn is_silent(&self, shared: &Shared, now: Instant) -> bool {
+        now.since(self.heard_at) > shared.config.raft.election_timeout_min
     }
 
     /// Tells whether a ruling of the leader of `term` answers a claim of the present return. The

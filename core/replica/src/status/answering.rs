@@ -23,6 +23,9 @@ impl Replica {
             return self.consistency.on_verdict(&mut self.shared, verdict, out);
         }
 
+        if question.echo.is_some() {
+            self.confirmation.note_echo(&self.shared, now);
+        }
         if let Some((ruling, asked)) = question.ruling.zip(question.echo)
             && self
                 .confirmation

@@ -32,7 +32,7 @@ struct Observer {
     last_entries: BTreeMap<NodeId, Position>,
     /// The keys that each disk has recorded as committed.
     committed: BTreeMap<NodeId, Keys>,
-    /// The last entry and the snapshots of each server that has stopped, and has not followed since.
+    /// The last entry and the snapshots of each server that has stopped and not followed since.
     left_behind: BTreeMap<NodeId, (Position, Vec<String>)>,
     stops: u32,
     replacements: u32,

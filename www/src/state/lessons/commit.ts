@@ -24,7 +24,7 @@ import {
 } from './conditions';
 import type { Condition, Lesson } from './lesson';
 
-/** Holds if a server has all the pre-votes that the remaining servers can give, which is too few. */
+/** Holds if a server has all pre-votes that the remaining servers can give, which is too few. */
 const tooFewVotes: Condition = (run) => {
   const remaining = run.nodes.filter(({ id, status }) => status === 'up' && !isIsolated(run, id));
   return remaining.some(
