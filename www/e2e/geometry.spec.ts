@@ -109,7 +109,10 @@ class Survey {
   async walk(steps: readonly StoryStepView[] = []): Promise<number> {
     const { page } = this;
     const current = page.locator('[aria-current="step"]:has(p)');
-    const forward = panel(page).getByRole('button', { name: /^(Next|Skip)$/, disabled: false });
+    const forward = panel(page).getByRole('button', {
+      name: /^(Next|Skip|Show me)$/,
+      disabled: false,
+    });
     await settled(page);
     for (let count = 1; ; count += 1) {
       const { number, title } = await current.evaluate((step) => ({

@@ -90,7 +90,8 @@ test('the highlighted experiments lead from a write to a skipped write @main', a
   await expect(page.locator('[data-ending]')).toBeHidden();
   expect(await hasBug(page)).toBe(false);
   await expect(cached(page, 3, 'pet')).toHaveText('bee');
-  await expect(cached(page, 1, 'visits')).not.toHaveText('4');
+  await expect.poll(() => page.evaluate(() => flotilla.toml())).toContain('wake_client');
+  await expect(page.getByRole('button', { name: 'Pause', exact: true })).toBeVisible();
 
   // A finished tour counts for its four stories, and free play doesn't offer it again.
   await openHome(page);

@@ -5,8 +5,6 @@ import { WALKTHROUGH_SPARE_HEIGHT } from './log-axis';
 /** The heights in pixels of the ruler above the rows, and of a line of text below a row. */
 const RULER = 18;
 const TEXT_LINE = 15;
-/** The distance that keeps the last line of text from the timeline's labels. */
-const LABEL_GAP = 4;
 /** The least distance from row to row, and the one below which rows use small type. */
 const MIN_PITCH = 16;
 const COMPACT_PITCH = 21;
@@ -26,6 +24,8 @@ interface Room {
   covered: number;
   /** Whether the ruler stays even if a sheet leaves too little room. */
   needsRuler: boolean;
+  /** Whether some step adds a row with a label below it, as the tour's last one does. */
+  needsLine: boolean;
 }
 
 export interface LogsLayout<R> {
@@ -58,15 +58,13 @@ const leastHeight = (rows: readonly Row[]): number =>
  */
 export function layoutLogs<R extends Row>(
   given: readonly (readonly R[])[],
-  { narrow, isFixed, covered, needsRuler }: Room,
+  { narrow, isFixed, covered, needsRuler, needsLine }: Room,
 ): LogsLayout<R> {
   const count = given.length;
   const usual = usualPitch(count, narrow);
   // Even the closest rows leave room for two more.
   const leastRoom = Math.max(count * usual + WALKTHROUGH_SPARE_HEIGHT, (count + 2) * MIN_PITCH);
-  // A cache that has skipped entries adds a row and a label, which need a line more.
-  const hasSkipped = !narrow && given.flat().some(({ row }) => row.applied != null);
-  const rowsHeight = leastRoom + (hasSkipped ? TEXT_LINE + LABEL_GAP : 0);
+  const rowsHeight = leastRoom + (needsLine && !narrow ? TEXT_LINE : 0);
   const fixedHeight = isFixed ? RULER + rowsHeight : undefined;
   const room = (fixedHeight ?? Infinity) - covered;
 

@@ -162,6 +162,7 @@ const layout = $derived(
     isFixed: story.isOpen,
     covered,
     needsRuler: table !== undefined,
+    needsLine: page.walkthroughs.isOnTour,
   }),
 );
 const { pitch, cellHeight, compact, hasRuler, fixedHeight } = $derived(layout);
