@@ -8,6 +8,7 @@ import {
   drop,
   expect,
   FIRST_VISIT,
+  home,
   open,
   openHome,
   panel,
@@ -16,7 +17,7 @@ import {
   test,
 } from './cluster';
 
-declare const flotilla: { toml: () => string };
+declare const flotilla: { toml: () => string; goTo: (time: number) => Promise<void> };
 
 // The window is tall enough for the list of all steps.
 test.use({ ...FIRST_VISIT, reducedMotion: 'reduce', viewport: { width: 1440, height: 900 } });
@@ -98,6 +99,8 @@ test('the highlighted experiments lead from a write to a skipped write @main', a
   await expect(page.locator('[data-course-progress]')).toHaveText('4 of 20 done');
   await press(page, 'A new cluster');
   await choose(page, '3 servers');
+  await expect(home(page)).toBeHidden();
+  await page.evaluate(() => flotilla.goTo(1_000_000));
   await command(page, 'Crash the leader');
   await finish(page);
   await expect(offers(page)).toBeVisible();

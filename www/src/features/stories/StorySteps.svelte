@@ -155,6 +155,7 @@ function done(): void {
       <button
         class="solid forward"
         class:over={isWalkthroughOver}
+        class:steady={walkthroughs.isOnTour}
         disabled={isWalkthroughOver}
         data-next-step
         onclick={() => story.forward()}
@@ -185,6 +186,10 @@ function done(): void {
   justify-content: center;
   min-width: 72px;
   margin-left: auto;
+}
+/* The tour's button keeps its size when it reads Show me. */
+.steady {
+  min-width: 96px;
 }
 .over {
   visibility: hidden;
