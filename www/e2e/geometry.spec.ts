@@ -149,7 +149,7 @@ test.describe('on a first visit', () => {
     }
 
     expect([...firstScreen.flaws, ...tour.flaws, ...tour.moves]).toEqual([]);
-    expect(tour.chips.join()).toMatch(/vote for n\d.*snapshot to \d+/s);
+    expect(tour.chips.join()).toMatch(/Would you vote for me\?.*snapshot to \d+/s);
     await page.setViewportSize(LAPTOP);
     await expect(page.locator('[data-cached]')).toHaveCount(3 * 3);
   });

@@ -90,7 +90,9 @@ export class Subject {
   readonly #visible: readonly StepJourney[] = $derived.by(() => {
     const { messages, time } = this.shown;
     return [...this.#journeys].flatMap(([id, journey]): StepJourney | [] => {
-      const view = messages.find((message) => message.id === id);
+      const live = messages.find((message) => message.id === id);
+      // The tour has words of its own for pre-votes.
+      const view = live?.kind.startsWith('preVote') ? { ...live, label: journey.view.label } : live;
       if (view) return { ...journey, view, state: this.#blocked.has(id) ? 'blocked' : 'inFlight' };
       const stop = journey.stops.find(({ from, until }) => from <= time && time <= until);
       return stop ? { ...journey, state: stop.state } : [];
