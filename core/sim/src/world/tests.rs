@@ -323,7 +323,7 @@ fn a_clone_continues_as_the_original_does() {
 #[test]
 fn random_actions_never_panic_and_replay_from_their_file() {
     let mut seen = [0u64; 27];
-    for seed in 0..120 {
+    for seed in 0..240 {
         let session = storm(seed);
         let text = session.world().current_scenario().to_toml();
         let scenario = Scenario::parse(&text).expect("was written just now");
