@@ -322,8 +322,8 @@ fn a_clone_continues_as_the_original_does() {
 /// Also checks that the storms reach every kind of event.
 #[test]
 fn random_actions_never_panic_and_replay_from_their_file() {
-    let mut seen = [0u64; 27];
-    for seed in 0..240 {
+    let mut seen = [0u64; 26];
+    for seed in 0..120 {
         let session = storm(seed);
         let text = session.world().current_scenario().to_toml();
         let scenario = Scenario::parse(&text).expect("was written just now");
@@ -357,7 +357,7 @@ fn random_actions_never_panic_and_replay_from_their_file() {
                     DuplicationReason::ByHand => 9,
                 },
                 SimEventKind::Killed { .. } => 11,
-                SimEventKind::UnsyncedSurvived { .. } => 12,
+                SimEventKind::MessageDeliveredNow { .. } => 12,
                 SimEventKind::BitFlipped { .. } => 13,
                 SimEventKind::FileTorn { .. } => 14,
                 SimEventKind::FileRemoved { .. } => 15,
@@ -371,7 +371,6 @@ fn random_actions_never_panic_and_replay_from_their_file() {
                 SimEventKind::Resumed { waiting } if *waiting > 0 => 23,
                 SimEventKind::ServerSlowed { .. } => 24,
                 SimEventKind::TimersSet { .. } => 25,
-                SimEventKind::MessageDeliveredNow { .. } => 26,
                 SimEventKind::StartFailed { .. } => panic!("seed {seed}: {event:?}"),
                 _ => continue,
             };

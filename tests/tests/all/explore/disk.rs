@@ -55,6 +55,7 @@ impl Disk for MemoryDisk {
     }
 
     fn remove(&mut self, file: &str) -> Result<(), DiskError> {
-        self.take(file).map(|_| ())
+        Arc::make_mut(&mut self.files).remove(file);
+        Ok(())
     }
 }
