@@ -205,6 +205,12 @@ pub enum NextExperiment {
         /// The leader, if it takes a snapshot before the restart.
         snapshot_on: Option<u32>,
     },
+    /// The server's restart at `time` is repeated with the injected bug that trusts any snapshot,
+    /// and a write follows.
+    TrustSnapshot {
+        server: u32,
+        time: u64,
+    },
     /// The leader crashes after a write that `lagging` has missed. That follower then times out
     /// first, and `successor` second.
     CrashAfterWrite {
@@ -213,11 +219,5 @@ pub enum NextExperiment {
         successor: u32,
         /// How long the followers may still trust their leader, in microseconds.
         promise: u64,
-    },
-    /// The server's restart at `time` is repeated with the injected bug that trusts any snapshot,
-    /// and a write follows.
-    TrustSnapshot {
-        server: u32,
-        time: u64,
     },
 }
