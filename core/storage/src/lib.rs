@@ -76,6 +76,7 @@ pub use wal::{Segment, Wal, segment_file, segment_sequence};
 #[doc(hidden)]
 pub mod internal {
     pub use crate::rules::{Owner, file_owner};
+    pub use crate::streaming_recovery::recover_as;
 
     pub mod promise_marker {
         pub use crate::promise_marker::{find, replace};

@@ -27,6 +27,7 @@ use super::streaming_recovery::Unloading;
 use super::unquarantine::Unquarantine;
 use super::wal::{LogState, Wal, segment_file};
 use assemble::{Assembled, State, assemble, used};
+use flotilla_types::internal::{FormerBehavior, Release};
 use flotilla_types::{Incarnation, Index, SmallMap, Term};
 use serde::Serialize;
 use snapshots::Snapshots;
@@ -76,25 +77,6 @@ impl Recovered {
         }
         Some(snapshot)
     }
-
-    /// Changes the repairs so that they add no segment if the previous run has written nothing.
-    /// Otherwise a server that stops after each start would fill its disk.
-    #[doc(hidden)]
-    pub fn avoid_new_segment(&mut self, disk: &dyn Disk) {
-        let [
-            ..,
-            DiskOp::Append { .. },
-            DiskOp::Sync { .. },
-            DiskOp::SyncDir,
-        ] = self.repairs[..]
-        else {
-            return;
-        };
-        if let Some(ops) = self.wal.rewrite_unused_segment(disk) {
-            let new_segment = self.repairs.len() - 3..;
-            self.repairs.splice(new_segment, ops);
-        }
-    }
 }
 
 /// Recovers the data of `identity`'s server from `disk`. The incarnation on the disk counts. That
@@ -107,13 +89,23 @@ pub fn recover(
     identity: Identity,
     config: &Config,
 ) -> Result<Recovered, RecoveryError> {
+    recover_whole(disk, identity, config, Release::NEWEST)
+}
+
+/// Recovers with the behavior of `release`, and with all payloads.
+pub(super) fn recover_whole(
+    disk: &dyn Disk,
+    identity: Identity,
+    config: &Config,
+    release: Release,
+) -> Result<Recovered, RecoveryError> {
     let Some(plan) = Unquarantine::plan(disk, identity).map_err(RecoveryError::Disk)? else {
-        return recover_in_place(disk, identity, config, 0, None);
+        return recover_in_place(disk, identity, config, release, 0, None);
     };
 
     // A start with another cluster's ID has quarantined this server's files. `plan` is the disk as
     // it will be once they are back.
-    let mut recovered = recover_in_place(&plan, identity, config, plan.next, None)?;
+    let mut recovered = recover_in_place(&plan, identity, config, release, plan.next, None)?;
     recovered.repairs.splice(..0, plan.ops());
     recovered.report.steps.splice(..0, plan.findings());
     Ok(recovered)
@@ -125,6 +117,7 @@ pub(super) fn recover_in_place(
     disk: &dyn Disk,
     identity: Identity,
     config: &Config,
+    release: Release,
     next: u64,
     unloading: Option<&mut Unloading<'_>>,
 ) -> Result<Recovered, RecoveryError> {
@@ -153,6 +146,7 @@ pub(super) fn recover_in_place(
     let mut recovery = Recovery {
         snapshots,
         config,
+        release,
         sorted,
         reading,
         report,
@@ -229,6 +223,7 @@ fn mark_covered(reading: &mut Reading, assembled: Option<&Assembled>) {
 struct Recovery<'a> {
     snapshots: Snapshots<'a>,
     config: &'a Config,
+    release: Release,
     sorted: Sorted,
     reading: Reading,
     report: Report,
@@ -497,7 +492,16 @@ impl Recovery<'_> {
             // After a failed sync, the page cache may hold lost bytes as clean, and the next sync
             // reports success. So the header of a new segment records how many bytes recovery has
             // read. If some are gone later, the next recovery notices.
-            self.repairs.extend(wal.append(&[]));
+            //
+            // If the previous run has written nothing, its header is written again instead.
+            // Otherwise a server that stops after each start would fill its disk.
+            let rewritten = if self.release.has(FormerBehavior::HistoriesUnproven) {
+                None
+            } else {
+                wal.rewrite_unused_segment(self.snapshots.disk)
+            };
+            self.repairs
+                .extend(rewritten.unwrap_or_else(|| wal.append(&[])));
         }
 
         let covers = state.covers().index;

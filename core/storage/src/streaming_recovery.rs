@@ -3,12 +3,13 @@
 use super::config::Config;
 use super::disk::Disk;
 use super::record::{Identity, LogEntry};
-use super::recover::{Completeness, Recovered, recover, recover_in_place};
+use super::recover::{Completeness, Recovered, recover_in_place, recover_whole};
 use super::replay::LogPart;
 use super::report::RecoveryError;
 use super::unquarantine::Unquarantine;
 use bytes::Bytes;
 use flotilla_types::Index;
+use flotilla_types::internal::Release;
 
 /// Drops the payloads of committed entries while segments are read.
 pub(super) struct Unloading<'a> {
@@ -42,7 +43,7 @@ impl Unloading<'_> {
     }
 }
 
-/// Recovers like [`recover`], with a limit on memory. If the log has more than `bytes`, committed
+/// Recovers like [`recover`](crate::recover), with a limit on memory. If the log has more than `bytes`, committed
 /// entries up to the returned index lack their payloads, unless `is_needed` wants them.
 /// [`Wal::find`](super::Wal::find) says where they are on the disk.
 ///
@@ -56,6 +57,20 @@ pub fn recover_in_parts(
     config: &Config,
     (bytes, is_needed): (u64, &dyn Fn(&LogEntry) -> bool),
 ) -> Result<(Recovered, Index), RecoveryError> {
+    recover_as(disk, identity, config, Release::NEWEST, (bytes, is_needed))
+}
+
+/// Like [`recover_in_parts`], but with the behavior of `release`.
+///
+/// # Errors
+/// As for that function.
+pub fn recover_as(
+    disk: &dyn Disk,
+    identity: Identity,
+    config: &Config,
+    release: Release,
+    (bytes, is_needed): (u64, &dyn Fn(&LogEntry) -> bool),
+) -> Result<(Recovered, Index), RecoveryError> {
     let unquarantine = Unquarantine::plan(disk, identity).map_err(RecoveryError::Disk)?;
     if unquarantine.is_none() {
         let mut unloading = Unloading {
@@ -64,7 +79,7 @@ pub fn recover_in_parts(
             upto: Index::ZERO,
         };
         // The 0 sets no minimum for the number of the next segment.
-        let recovered = recover_in_place(disk, identity, config, 0, Some(&mut unloading))?;
+        let recovered = recover_in_place(disk, identity, config, release, 0, Some(&mut unloading))?;
 
         // Dropped payloads can be read later only if the log stays as it is. Otherwise recover
         // again, with all payloads.
@@ -75,5 +90,5 @@ pub fn recover_in_parts(
         }
     }
 
-    Ok((recover(disk, identity, config)?, Index::ZERO))
+    Ok((recover_whole(disk, identity, config, release)?, Index::ZERO))
 }

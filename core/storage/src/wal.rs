@@ -128,7 +128,7 @@ pub fn segment_sequence(file: &str) -> Option<u64> {
 }
 
 /// The temporary name of a segment that is written again.
-const NEW_HEADER: &str = "wal-header.tmp";
+pub(super) const NEW_HEADER: &str = "wal-header.tmp";
 
 /// The bytes to reserve for a record, besides the payload of an entry.
 const SMALL_RECORD: usize = 64;
@@ -305,13 +305,12 @@ impl Wal {
         (ops, names)
     }
 
-    /// Takes back the segment that recovery has just begun, if the one before has nothing but the
-    /// same state. Returns the operations that write that one again instead.
+    /// Returns the operations that write the last segment again, if it has nothing but a header
+    /// with the present state.
     ///
     /// Syncing it would not do: after a failed sync, the page cache may hold lost bytes as clean.
-    pub(super) fn rewrite_unused_segment(&mut self, disk: &dyn Disk) -> Option<Vec<DiskOp>> {
+    pub(super) fn rewrite_unused_segment(&self, disk: &dyn Disk) -> Option<Vec<DiskOp>> {
         let mut wal = self.clone();
-        wal.segments.pop();
         let unused = wal.segments.pop()?;
         wal.next = unused.sequence;
 
@@ -323,10 +322,8 @@ impl Wal {
             return None;
         }
 
-        // The host prepares a segment by its name, so later writes go to a new one.
-        self.segments.pop();
-        self.next -= 1;
-        self.open = false;
+        // The segment stays closed: the host prepares a segment by its name, so later writes go to
+        // a new one.
         let file = || NEW_HEADER.to_owned();
         Some(vec![
             DiskOp::Remove { file: file() },

@@ -9,6 +9,7 @@ use crate::io::error::StartError;
 use crate::server::Replica;
 use flotilla_raft::{EventLevel, Payload};
 use flotilla_storage::{Disk, DiskError, Identity, LogEntry, Recovered, RecoveryError};
+use flotilla_types::internal::Release;
 use flotilla_types::{Index, Instant, Level};
 
 /// Recovers the disk, and leaves out the payloads of committed commands if the log is long. Also
@@ -16,6 +17,7 @@ use flotilla_types::{Index, Instant, Level};
 pub(crate) fn recover(
     config: &Config,
     member: &Member,
+    release: Release,
     disk: &dyn Disk,
 ) -> Result<(Recovered, Index), StartError> {
     let identity = Identity {
@@ -39,7 +41,8 @@ pub(crate) fn recover(
             !matches!(entry.payload, Payload::Command(_)) || FoundingEntry::of(&entry).is_some()
         })
     };
-    flotilla_storage::recover_in_parts(disk, identity, &config.storage, (bytes, &is_needed))
+    let limit = (bytes, &is_needed as &dyn Fn(&LogEntry) -> bool);
+    flotilla_storage::internal::recover_as(disk, identity, &config.storage, release, limit)
         .map_err(StartError::Recovery)
 }
 

@@ -54,10 +54,7 @@ impl Replica {
         } = setup;
 
         // Recover the disk, and restore the cache from the snapshot.
-        let (mut recovered, unloaded) = replay_from_disk::recover(&config, &member, disk)?;
-        if !release.has(FormerBehavior::HistoriesUnproven) {
-            recovered.avoid_new_segment(disk);
-        }
+        let (mut recovered, unloaded) = replay_from_disk::recover(&config, &member, release, disk)?;
         let restored = match &recovered.snapshot_before_repairs() {
             Some(file) => Some(restore_file(&config, &member, disk, file)?),
             None => None,

@@ -1,6 +1,7 @@
 //! A server's storage, driven as a replica drives it. It remembers what it has acknowledged.
 
 use super::disk::MemoryDisk;
+use crate::wal::NEW_HEADER;
 use crate::{
     Completeness, Config, DiskOp, Finding, HardState, Identity, LogEntry, Record, Recovered,
     Segment, SnapshotMark, Wal, recover, save_snapshot,
@@ -309,10 +310,10 @@ pub(super) fn check_one_history(state: &Recovered) {
     assert!(covers.index <= commit && commit <= last.index);
     assert!(last.term <= term, "{} <= {term}", last.term);
 
-    let removes = |op: &DiskOp| matches!(op, DiskOp::Remove { .. });
+    let removes = |op: &DiskOp| matches!(op, DiskOp::Remove { file } if file != NEW_HEADER);
     assert!(
         !state.repairs.iter().any(removes),
-        "recovery deletes nothing"
+        "recovery deletes nothing but its own temporary file"
     );
     if let Completeness::MayBeIncomplete(reasons) = &state.completeness {
         assert!(!reasons.is_empty() && state.hard_state.vote.is_none());
@@ -357,11 +358,12 @@ pub(super) fn check_idempotent(disk: &MemoryDisk, once: &Recovered) {
         };
         assert_eq!(state(&again), state(once));
 
-        let next = again.wal.segments().last().map(Segment::file);
+        let last = again.wal.segments().last().map(Segment::file);
         let harmless = |op: &DiskOp| match op {
             DiskOp::Sync { .. } | DiskOp::SyncDir => true,
-            DiskOp::Append { file, .. } => Some(file) == next.as_ref(),
-            DiskOp::Rename { .. } | DiskOp::Remove { .. } => false,
+            DiskOp::Append { file, .. } => Some(file) == last.as_ref() || file == NEW_HEADER,
+            DiskOp::Remove { file } => file == NEW_HEADER,
+            DiskOp::Rename { from, to } => from == NEW_HEADER && Some(to) == last.as_ref(),
         };
         assert!(again.repairs.iter().all(harmless), "{:?}", again.repairs);
         disk.execute(&again.repairs);

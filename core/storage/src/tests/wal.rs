@@ -124,8 +124,7 @@ fn a_crash_while_a_log_begins_anew_leaves_the_old_log_in_use_or_in_quarantine() 
 #[test]
 fn a_start_adds_a_segment_only_after_a_run_that_has_written() {
     let start = |disk: &mut MemoryDisk| {
-        let mut state = recovered(disk, IDENTITY);
-        state.avoid_new_segment(disk);
+        let state = recovered(disk, IDENTITY);
         for done in 0..state.repairs.len() {
             let mut interrupted = disk.clone();
             interrupted.execute(&state.repairs[..done]);
