@@ -137,9 +137,16 @@ impl Confirmation {
         self.times.returned_at = self.times.returned_at.min(now);
         self.times.matched_at = self.times.matched_at.map(|at| at.min(now));
 
-        if self.is_silent(shared, now) {
-            self.returned_with = Some(shared.raft.log().last().index);
-            self.times.returned_at = now;
+        if !self.is_silent(shared, now) {
+            return;
+        }
+        self.returned_with = Some(shared.raft.log().last().index);
+        self.times.returned_at = now;
+
+        // Only the start of a silence makes a claim due. A server that gets rulings but no appends,
+        // as after its removal, would otherwise answer each ruling with a new claim.
+        let was_silent = self.is_silent(shared, shared.called_at);
+        if !was_silent || shared.release.has(FormerBehavior::HistoriesUnproven) {
             self.next_claim = now;
         }
     }
@@ -170,14 +177,6 @@ impl Confirmation {
             self.times.matched_at = Some(shared.called_at);
         } else if self.returned_with.is_none() {
             self.times.matched_at = self.times.matched_at.max(Some(self.heard_at));
-        }
-    }
-
-    /// Notes the leader's answer to a claim. A server that hears nothing else from that leader, as
-    /// after its removal, can't become confirmed. Claiming again at once would never end.
-    pub(crate) fn note_echo(&mut self, shared: &Shared, now: Instant) {
-        if self.is_silent(shared, now) && !shared.release.has(FormerBehavior::HistoriesUnproven) {
-            self.next_claim = now + RETRY_AFTER;
         }
     }
 
