@@ -121,7 +121,15 @@ impl Admin {
         alerts::log_changes(replica, &self.logged_alerts, self.monitor.alerts());
         self.logged_alerts = self.monitor.alerts().to_vec();
         self.limits.follow(replica);
-        self.catch_ups.follow(now, &replica.metrics(now));
+
+        // A server that stops after each start seems to be catching up.
+        let mut metrics = replica.metrics(now);
+        for stopped in self.monitor.stopped_by_conflict() {
+            metrics
+                .followers
+                .retain(|follower| follower.node != stopped);
+        }
+        self.catch_ups.follow(now, &metrics);
     }
 
     /// Returns why the server must stop, if its directory is gone.

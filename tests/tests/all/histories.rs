@@ -32,7 +32,7 @@ fn sides_by_keys(world: &World, histories: &[DiskHistory]) -> BTreeSet<Side> {
 
 #[test]
 fn the_comparison_names_each_side_and_the_disk_that_has_all_of_it() {
-    for restore in [Start::Nobody, Start::Restored]
+    for restore in [Start::NoServer, Start::Restored]
         .into_iter()
         .flat_map(Restore::all)
     {
@@ -66,13 +66,13 @@ fn the_comparison_names_each_side_and_the_disk_that_has_all_of_it() {
 #[test]
 fn a_side_restarts_only_if_its_majority_has_all_committed_entries() {
     use Disk::{Current, Empty, Old};
-    use Start::{Nobody, Restored};
+    use Start::{NoServer, Restored};
     for (disks, start, expected) in [
-        ([Current, Current, Old], Nobody, &[true][..]),
+        ([Current, Current, Old], NoServer, &[true][..]),
         ([Current, Current, Empty], Restored, &[true]),
-        ([Current, Old, Empty], Nobody, &[true]),
+        ([Current, Old, Empty], NoServer, &[true]),
         // The two copies could elect a leader by themselves.
-        ([Current, Old, Old], Nobody, &[false]),
+        ([Current, Old, Old], NoServer, &[false]),
         ([Current, Empty, Empty], Restored, &[false]),
         ([Current, Old, Old], Restored, &[false, true]),
     ] {
@@ -95,7 +95,7 @@ fn a_prefix_belongs_to_both_sides_and_a_missing_voter_is_named() {
         histories(&restore.run())
     };
     let mut disks = restore([Disk::Current, Disk::Old, Disk::Old], Start::Restored);
-    disks[2] = restore([Disk::Older; 3], Start::Nobody).remove(2);
+    disks[2] = restore([Disk::Older; 3], Start::NoServer).remove(2);
 
     let comparison = Comparison::of(&disks);
     let mut sides = Vec::from_iter(comparison.sides.into_iter().map(|side| side.disks));

@@ -57,7 +57,7 @@ pub struct Monitor {
     /// The latest report of each server. It stays when the server goes down, because that is when
     /// its settings matter.
     reports: BTreeMap<NodeId, (Instant, PeerReport)>,
-    /// For each server that a conflict had stopped, the time of the last stop that it has overcome.
+    /// The conflicts that are over, as the time of each server's latest such stop.
     resolved_conflicts: BTreeMap<NodeId, Instant>,
     /// How many queues the cache had evicted at the last update.
     evicted_queues: u64,
@@ -125,6 +125,13 @@ impl Monitor {
             self.replica_alerts(replica, now, host.disk)
         };
         self.raised.extend(others);
+    }
+
+    /// Returns the members that a conflict of histories had stopped at the last update.
+    #[doc(hidden)]
+    pub fn stopped_by_conflict(&self) -> impl Iterator<Item = NodeId> {
+        let conflicts = self.of_kind(AlertKind::HistoryConflict);
+        conflicts.filter_map(|alert| alert.key().follower)
     }
 
     /// Updates and returns the alerts that change slowly: of the other servers, of the host and of
@@ -205,6 +212,14 @@ impl Monitor {
         let impaired = self.health.impaired(replica);
         let mut alerts = replica.alerts_by(now, disk, &answered, &impaired);
         alerts.retain(|alert| !self.is_caused_by_start(alert, replica, now));
+
+        // These two would advise restarting or replacing a server that a conflict has stopped.
+        alerts.retain(|alert| match alert {
+            Alert::FollowerSilent { follower, .. } | Alert::FollowerBehind { follower, .. } => {
+                !self.stopped_by_conflict().any(|server| server == *follower)
+            }
+            _ => true,
+        });
 
         let has_vote = |node| {
             self.reports

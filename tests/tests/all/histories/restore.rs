@@ -41,7 +41,7 @@ pub enum Stop {
 /// Which servers start after the restore.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Start {
-    Nobody,
+    NoServer,
     /// Those without a current disk.
     Restored,
     /// A supervisor then restarts each server that has stopped, five times.
@@ -115,7 +115,7 @@ impl Restore {
 
             match self.start {
                 Start::Restored if disk != Disk::Current => add(5_200, "'restart'"),
-                Start::Nobody | Start::Restored => {}
+                Start::NoServer | Start::Restored => {}
                 Start::All { late } => {
                     let at = if late == Some(server) { 7_000 } else { 5_200 };
                     add(at, "'restart'");

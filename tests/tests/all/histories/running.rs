@@ -161,11 +161,14 @@ impl Observer {
         );
 
         for stopped in SERVERS.into_iter().filter(|node| !follows(*node)) {
-            let mut alerts = world.node(leader).raised_alerts().iter();
-            let is_named = alerts.any(|raised| {
-                matches!(raised.alert, Alert::HistoryConflict { server, .. } if server == stopped)
-            });
-            require!(is_named, "{leader} has no alert about {stopped}");
+            let alerts = world.node(leader).raised_alerts().iter();
+            let keys = alerts.map(|raised| raised.alert.key());
+            let about = keys.filter(|key| key.follower == Some(stopped));
+            let names = Vec::from_iter(about.map(|key| key.kind.name()));
+            require!(
+                names == ["history-conflict"],
+                "{leader} has {names:?} about {stopped}"
+            );
         }
         Ok(())
     }
