@@ -282,6 +282,18 @@ fn rough(seed: u64, rng: &mut Rng) -> Scenario {
     scenario
 }
 
+/// Runs until a server has unsynced data, which few random moments find, but for at most 200 ms.
+fn run_until_unsynced(timeline: &mut Timeline<()>, node: NodeId) {
+    for _ in 0..400 {
+        let disk = timeline.world().node(node).device().disk();
+        if !disk.unsynced().appends.is_empty() {
+            return;
+        }
+        let soon = timeline.cursor() + Duration::micros(500);
+        timeline.run_until(soon, u64::MAX, &mut |_, _| {});
+    }
+}
+
 /// Forty random actions at random times, with an occasional step back in time.
 fn storm(seed: u64) -> Timeline<()> {
     let mut rng = Rng::new(seed);
@@ -294,6 +306,9 @@ fn storm(seed: u64) -> Timeline<()> {
             timeline.go_to_step(back);
         }
         let action = any_action(&mut rng, timeline.world());
+        if let Action::Crash { node, .. } = action {
+            run_until_unsynced(&mut timeline, node);
+        }
         timeline.act(action).expect("the action names what exists");
     }
     timeline
@@ -322,7 +337,7 @@ fn a_clone_continues_as_the_original_does() {
 /// Also checks that the storms reach every kind of event.
 #[test]
 fn random_actions_never_panic_and_replay_from_their_file() {
-    let mut seen = [0u64; 26];
+    let mut seen = [0u64; 27];
     for seed in 0..120 {
         let session = storm(seed);
         let text = session.world().current_scenario().to_toml();
@@ -357,7 +372,7 @@ fn random_actions_never_panic_and_replay_from_their_file() {
                     DuplicationReason::ByHand => 9,
                 },
                 SimEventKind::Killed { .. } => 11,
-                SimEventKind::MessageDeliveredNow { .. } => 12,
+                SimEventKind::UnsyncedSurvived { .. } => 12,
                 SimEventKind::BitFlipped { .. } => 13,
                 SimEventKind::FileTorn { .. } => 14,
                 SimEventKind::FileRemoved { .. } => 15,
@@ -371,6 +386,7 @@ fn random_actions_never_panic_and_replay_from_their_file() {
                 SimEventKind::Resumed { waiting } if *waiting > 0 => 23,
                 SimEventKind::ServerSlowed { .. } => 24,
                 SimEventKind::TimersSet { .. } => 25,
+                SimEventKind::MessageDeliveredNow { .. } => 26,
                 SimEventKind::StartFailed { .. } => panic!("seed {seed}: {event:?}"),
                 _ => continue,
             };
