@@ -152,8 +152,9 @@ fn a_raft_with_goroutines_runs_in_the_adapter() {
             &["holds a lock", ": startElection sleeps", "n1 is server 0"],
         ),
         (
-            "func (rf *Raft) resetTimer() {",
-            "var own = rand.New(rand.NewSource(time.Now().UnixNano()))\nfunc (rf *Raft) resetTimer() { rand := own",
+            // Random timeouts would not do, because two runs often happen to elect alike.
+            "func (rf *Raft) startElection() {",
+            "var own = rand.New(rand.NewSource(time.Now().UnixNano()))\nfunc (rf *Raft) startElection() { rf.currentTerm += own.Intn(1e8)",
             0,
             &[
                 "generator within Make",
