@@ -9,6 +9,7 @@
 //! `restore.rs` bootstraps from a backup instead, and `seed_log.rs` from a scenario's log.
 
 pub(crate) mod bootstrap_id;
+pub(crate) mod history_name;
 pub(crate) mod restore;
 pub(crate) mod seed_log;
 

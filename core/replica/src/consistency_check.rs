@@ -11,12 +11,10 @@
 //! way.
 //!
 //! Those rounds take seconds. `history_proof.rs` compares the entries themselves, with each append,
-//! and `confirmation.rs` keeps a follower from answering until they have matched. `conflicts.rs`
-//! tells the others why a server stops.
+//! and `confirmation.rs` keeps a follower from answering until they have matched.
 
 pub(crate) mod applied_digest;
 pub(crate) mod confirmation;
-mod conflicts;
 mod contents;
 pub(crate) mod history_proof;
 pub(crate) mod log_history;

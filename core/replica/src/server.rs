@@ -7,6 +7,7 @@ pub(crate) mod sending;
 pub(crate) mod shutdown;
 mod start;
 
+use crate::bootstrap::history_name::HistoryName;
 use crate::consistency_check::ConsistencyCheck;
 use crate::consistency_check::confirmation::Confirmation;
 use crate::eviction::Eviction;
@@ -251,19 +252,21 @@ impl Replica {
     }
 
     fn on_message(&mut self, now: Instant, envelope: Envelope, out: &mut Effects) {
-        if !self.shared.is_of_cluster(envelope.cluster) || envelope.to != self.shared.member.node {
-            let Envelope { from, cluster, .. } = envelope;
-            return out
-                .events
-                .push(Event::ForeignMessageRefused { from, cluster });
-        }
-        if !self.shared.admits(&envelope, out) {
+        let member = &self.shared.member;
+        let name = match HistoryName::decode(envelope.cluster, member.cluster) {
+            Some(name) if envelope.to == member.node => name,
+            _ => {
+                let Envelope { from, cluster, .. } = envelope;
+                let refused = Event::ForeignMessageRefused { from, cluster };
+                return out.events.push(refused);
+            }
+        };
+        if !self.shared.admits(name, &envelope, out) {
             return;
         }
 
         self.snapshots.note_refusal(&self.shared, &envelope);
         let Envelope {
-            cluster: name,
             from: node,
             from_incarnation: incarnation,
             to_incarnation,

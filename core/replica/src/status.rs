@@ -5,26 +5,25 @@
 //! Statuses connect the parts of different servers, so these files implement [`Replica`]. Start
 //! with [`Replica::advance_status`]. `encoding.rs` has the messages, `rounds.rs` the leader's side
 //! and `answering.rs` a member's. In `request_hold.rs`, requests wait until the leader knows the
-//! time.
+//! time. In `conflicts.rs`, a server tells the others why it stops.
 
 mod answering;
+mod conflicts;
 mod encoding;
 mod level_upgrade;
 mod request_hold;
 mod rounds;
 
-pub(crate) use encoding::StopNotice;
 pub(crate) use request_hold::HeldRequests;
 
 use crate::config::replicated_settings::marked;
 use crate::io::event::SnapshotReason;
 use crate::io::{Effects, Request};
 use crate::leadership::stall_detector::Work;
-use crate::recording::take;
 use crate::server::Replica;
 use crate::serving::pending_requests::RequestOrigin;
 use crate::time::Source;
-use encoding::Question;
+use encoding::{Question, Statement};
 use flotilla_cache::NamedSettings;
 use flotilla_raft::Message;
 use flotilla_types::{Address, Duration, Index, Instant, Level, NodeId, SmallMap, Term};
@@ -139,33 +138,30 @@ impl Replica {
         out: &mut Effects,
     ) {
         self.note_leadership();
-        let is_current = from.incarnation >= self.shared.raft.incarnation_of(from.node);
-        if let Message::StatusResponse(status) = &message
-            && let Some(StopNotice { index }) = StopNotice::decode(&status.content)
-        {
-            return self.on_stop_notice(now, from.node, index, out);
+        if from.incarnation < self.shared.raft.incarnation_of(from.node) {
+            return;
         }
 
         match message {
-            Message::StatusRequest(status) if is_current && status.term >= self.term() => {
+            Message::StatusRequest(status) if status.term >= self.term() => {
                 if let (Some(question), None) =
                     (Question::decode(&status.content), self.status.leads)
                 {
                     self.on_question(now, from.node, status.term, &question, out);
                 }
             }
-            Message::StatusResponse(status)
-                if is_current && Some(status.term) == self.status.leads =>
-            {
-                let mut content = &status.content[..];
-                if let Some(report) = take(&mut content) {
+            Message::StatusResponse(status) => match Statement::decode(&status.content) {
+                Some(Statement::Report(report, added))
+                    if Some(status.term) == self.status.leads =>
+                {
                     self.on_report(now, from.node, report);
-                    if let Some(addition) = take(&mut content) {
-                        let assurances = take(&mut content).unwrap_or_default();
+                    if let Some((addition, assurances)) = added {
                         self.on_addition(now, from.node, &addition, &assurances, out);
                     }
                 }
-            }
+                Some(Statement::Conflict(index)) => self.on_conflict(now, from.node, index, out),
+                Some(Statement::Report(..)) | None => {}
+            },
             _ => {}
         }
     }

@@ -6,13 +6,13 @@
 //! cluster's id. Once the entry is committed, it binds the server, which then follows no leader of
 //! another founding.
 
+use super::history_name::{BINDS, HistoryName};
 use crate::config::Setup;
 use crate::config::cache_overrides::CacheOverrides;
 use crate::io::error::StopError;
 use flotilla_types::internal::{FormerBehavior, StableHash};
 
 use crate::config::replicated_settings::marked;
-use crate::consistency_check::history_proof::Proof;
 use crate::consistency_check::term_history::TermHistory;
 use crate::io::{Effects, Envelope};
 use crate::shared::Shared;
@@ -24,13 +24,10 @@ use serde::{Deserialize, Serialize};
 
 /// The highest 24 bits of an identity come from the cluster's id, so that a server without data
 /// knows which foundings it may join. All bits that are not named here are random.
-const OF_CLUSTER: u64 = !(u64::MAX >> 24);
+pub(super) const OF_CLUSTER: u64 = !(u64::MAX >> 24);
 
 /// The bit of an identity which says that the founding is the first entry of its log.
 const IS_FIRST: u64 = 2;
-
-/// The bit which says, only in messages, that the founding binds the sender.
-const BINDS: u64 = 1;
 
 /// What the log decides from level 2 on, beside the cache. The head of a snapshot has it too.
 // Checkpoints store its fields by position.
@@ -222,12 +219,14 @@ impl Shared {
         !self.member.mutants.any()
     }
 
-    /// What messages say in place of the cluster's id.
-    pub(crate) fn cluster_name(&self) -> ClusterId {
-        let binds = if self.founding().is_some() { BINDS } else { 0 };
+    /// Returns what messages without a proof say about this server's history.
+    pub(crate) fn history_name(&self) -> HistoryName {
         match self.foundings.in_log {
-            Some(entry) if self.has_guards() => ClusterId(entry.id | binds),
-            _ => self.member.cluster,
+            Some(entry) if self.has_guards() => HistoryName::Founding {
+                id: entry.id,
+                binds: self.founding().is_some(),
+            },
+            _ => HistoryName::Unfounded,
         }
     }
 
@@ -280,31 +279,20 @@ impl Shared {
         }
     }
 
-    /// Whether the message is for this server's cluster, whatever the founding.
-    pub(crate) fn is_of_cluster(&self, name: ClusterId) -> bool {
-        let cluster = self.member.cluster;
-        name == cluster
-            || name.0 & OF_CLUSTER == part_of(cluster)
-            || Proof::decode(name, cluster).is_some()
-    }
-
-    /// Replaces a proof by the name of its founding, which binds every leader that sends one.
-    fn without_proof(&self, name: ClusterId) -> ClusterId {
-        let own = self.foundings.in_log.map(|entry| entry.id);
-        let proof = Proof::decode(name, self.member.cluster);
-        proof.map_or(name, |proof| ClusterId(proof.founding(own) | BINDS))
-    }
-
     /// Whether consensus may see the message. Stops the server if a majority has another history.
-    pub(crate) fn admits(&mut self, envelope: &Envelope, out: &mut Effects) -> bool {
+    pub(crate) fn admits(
+        &mut self,
+        name: HistoryName,
+        envelope: &Envelope,
+        out: &mut Effects,
+    ) -> bool {
         if !self.has_guards() {
             return true;
         }
 
         self.note_founding();
-        let name = self.without_proof(envelope.cluster);
         let message = &envelope.message;
-        let id = (name != self.member.cluster).then_some(name.0 & !BINDS);
+        let id = name.founding(self.foundings.in_log.map(|own| own.id));
         let first_foreign = match id {
             Some(id) => self.foreign_from(id),
             None => self.foundings.in_log.map(|own| own.index),
@@ -327,7 +315,7 @@ impl Shared {
 
         // The sender lacks the founding that binds this server. If another one binds the sender,
         // the two have different histories.
-        if id.is_some() && name.0 & BINDS != 0 {
+        if name.is_bound() {
             if is_from_leader {
                 let leader = envelope.from;
                 self.stop(StopError::OtherFounding { leader }, out);

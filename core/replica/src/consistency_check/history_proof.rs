@@ -10,13 +10,11 @@
 //! Asking the leader instead could deadlock: a ruling needs a commit, which may need this follower.
 //! Below level 10, only the entries that an append repeats, and snapshots, can be compared.
 //!
-//! `log_history.rs` has the digests, and `codec.rs` says how a message carries one.
-
-mod codec;
-
-pub(crate) use codec::Proof;
+//! `log_history.rs` has the digests, and `bootstrap/history_name.rs` says how a message carries
+//! one.
 
 use super::log_history::LogHistory;
+use crate::bootstrap::history_name::{HistoryName, Proof};
 use crate::io::Effects;
 use crate::io::error::StopError;
 use crate::io::event::Event;
@@ -24,7 +22,7 @@ use crate::server::Replica;
 use crate::shared::Shared;
 use flotilla_raft::{AppendRequest, Message, Persist};
 use flotilla_types::internal::FormerBehavior;
-use flotilla_types::{Address, ClusterId, Index, Instant, Level, Position};
+use flotilla_types::{Address, Index, Instant, Level, Position};
 
 /// What an append shows about the entries that Raft takes to be equal in both logs.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -37,12 +35,12 @@ enum Finding {
 
 impl Replica {
     /// Compares a leader's append with this log, and passes it on to consensus unless it
-    /// contradicts a committed entry. `name` is what its envelope has in place of the cluster's id.
+    /// contradicts a committed entry.
     pub(crate) fn on_append(
         &mut self,
         now: Instant,
         from: Address,
-        name: ClusterId,
+        name: HistoryName,
         request: AppendRequest,
         out: &mut Effects,
     ) {
@@ -114,7 +112,7 @@ impl Shared {
         Some(Proof::new(self.founding_in_log()?.id, mark.digest))
     }
 
-    fn compare_append(&mut self, name: ClusterId, request: &AppendRequest) -> Finding {
+    fn compare_append(&mut self, name: HistoryName, request: &AppendRequest) -> Finding {
         // With an injected bug every append counts as proof, so that a run differs only where the
         // bug shows.
         if !self.has_guards() && self.has_proofs() {
@@ -137,8 +135,10 @@ impl Shared {
         let repeated = &request.entries[..repeated.count()];
 
         self.extend_history();
-        let proof = Proof::decode(name, self.member.cluster);
-        let compared = proof.zip(self.history.mark_for(previous.index));
+        let compared = match name {
+            HistoryName::Proof(proof) => Some(proof).zip(self.history.mark_for(previous.index)),
+            HistoryName::Unfounded | HistoryName::Founding { .. } => None,
+        };
         if let Some((proof, own)) = compared
             && !proof.is_of(own.digest)
         {

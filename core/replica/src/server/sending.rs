@@ -2,6 +2,7 @@
 //! how large a message is, how much may wait, and which heartbeat may overtake.
 
 use super::Replica;
+use crate::bootstrap::history_name::HistoryName;
 use crate::io::{Effects, EntryRead, Envelope};
 use crate::shared::Shared;
 use flotilla_raft::Message;
@@ -39,11 +40,9 @@ pub(crate) fn envelope(shared: &Shared, to: NodeId, message: Message) -> Envelop
         Message::AppendRequest(append) => shared.proof_for(append.previous.index),
         _ => None,
     };
+    let name = proof.map_or_else(|| shared.history_name(), HistoryName::Proof);
     Envelope {
-        cluster: match proof {
-            Some(proof) => proof.encode(shared.member.cluster),
-            None => shared.cluster_name(),
-        },
+        cluster: name.encode(shared.member.cluster),
         from: shared.member.node,
         from_incarnation: shared.raft.incarnation(),
         to,

@@ -1,7 +1,7 @@
 //! A member's side of the exchange of statuses: it answers the leader's questions, and reports
 //! digests, reads and claims without being asked.
 
-use super::encoding::{Addition, Answer, Assurances, Question, Report, encode};
+use super::encoding::{Addition, Answer, Assurances, Question, Report, Statement};
 use crate::io::Effects;
 use crate::server::Replica;
 use crate::time::Source;
@@ -23,9 +23,6 @@ impl Replica {
             return self.consistency.on_verdict(&mut self.shared, verdict, out);
         }
 
-        if question.echo.is_some() {
-            self.confirmation.note_echo(&self.shared, now);
-        }
         if let Some((ruling, asked)) = question.ruling.zip(question.echo)
             && self
                 .confirmation
@@ -85,17 +82,17 @@ impl Replica {
             answer,
             reads,
         };
-        let report = if has_assurances {
+        let added = if has_assurances {
             let mut addition = self.addition(now);
             // The ruling on a claim comes with the echo, so even a host without a calendar asks.
             addition.asked = addition.asked.or(assurances.claim.map(|_| now));
-            encode(term, &(report, addition, assurances))
+            Some((addition, assurances))
         } else if is_asked && self.level() >= Level::THREE {
-            encode(term, &(report, self.addition(now)))
+            Some((self.addition(now), assurances))
         } else {
-            encode(term, &report)
+            None
         };
-        let report = Message::StatusResponse(report);
+        let report = Message::StatusResponse(Statement::Report(report, added).encode(term));
         self.shared.output.messages.push((leader, report));
     }
 
@@ -131,7 +128,7 @@ impl Replica {
             promise: Some(self.shared.config.raft.promise()),
             claim: None,
         };
-        let report = encode(status.term, &(report, addition, assurances));
-        Some(Message::StatusResponse(report))
+        let report = Statement::Report(report, Some((addition, assurances)));
+        Some(Message::StatusResponse(report.encode(status.term)))
     }
 }

@@ -51,6 +51,46 @@ impl Question {
     }
 }
 
+/// What a member says in a status.
+#[expect(clippy::large_enum_variant, reason = "it is never stored")]
+pub(super) enum Statement {
+    /// A report for the leader, with the parts that its level adds.
+    Report(Report, Option<(Addition, Assurances)>),
+    /// From level 10 on: the member stops, because its leader lacks this committed entry.
+    Conflict(Index),
+}
+
+impl Statement {
+    /// The first byte of a conflict. A report begins with 0 or 1.
+    const CONFLICT: u8 = 2;
+
+    pub(super) fn encode(&self, term: Term) -> Status {
+        match self {
+            Statement::Report(report, None) => encode(term, report),
+            Statement::Report(report, Some((addition, assurances))) => {
+                if *assurances == Assurances::default() {
+                    encode(term, &(report, addition))
+                } else {
+                    encode(term, &(report, addition, assurances))
+                }
+            }
+            Statement::Conflict(index) => encode(term, &(Statement::CONFLICT, index)),
+        }
+    }
+
+    pub(super) fn decode(mut content: &[u8]) -> Option<Statement> {
+        if let Some(mut index) = content.strip_prefix(&[Statement::CONFLICT]) {
+            return take(&mut index).map(Statement::Conflict);
+        }
+
+        let report = take(&mut content)?;
+        let addition = take(&mut content);
+        let assurances = take(&mut content).unwrap_or_default();
+        let added = addition.map(|addition| (addition, assurances));
+        Some(Statement::Report(report, added))
+    }
+}
+
 /// What a member sends the leader.
 #[derive(Serialize, Deserialize)]
 pub(super) struct Report {
@@ -95,27 +135,7 @@ pub(super) struct Asked {
     pub(super) at: Instant,
 }
 
-/// What a server sends all members when a conflict of histories stops it, from level 10 on.
-pub(crate) struct StopNotice {
-    /// The committed entry that its leader lacks.
-    pub(crate) index: Index,
-}
-
-impl StopNotice {
-    /// Its first byte. A [`Report`] begins with 0 or 1.
-    const KIND: u8 = 2;
-
-    pub(crate) fn encode(&self, term: Term) -> Status {
-        encode(term, &(StopNotice::KIND, self.index))
-    }
-
-    pub(super) fn decode(content: &[u8]) -> Option<StopNotice> {
-        let index = take(&mut content.strip_prefix(&[StopNotice::KIND])?)?;
-        Some(StopNotice { index })
-    }
-}
-
-pub(super) fn encode(term: Term, content: &impl Serialize) -> Status {
+fn encode(term: Term, content: &impl Serialize) -> Status {
     let content = postcard::to_allocvec(content).expect("every status can be encoded");
     Status::new(term, content.into())
 }

@@ -1,12 +1,12 @@
 //! From level 10 on, a server that stops because its history conflicts with another one tells all
-//! members first. They raise an alert, so that nobody takes it for a failed server and replaces it.
+//! members first. They raise an alert, so that the operator doesn't replace it like a failed server.
 
+use super::encoding::Statement;
 use crate::io::Effects;
 use crate::io::error::StopError;
 use crate::io::event::Event;
 use crate::server::Replica;
 use crate::server::sending::envelope;
-use crate::status::StopNotice;
 use flotilla_raft::Message;
 use flotilla_types::{Index, Instant, Level, NodeId};
 
@@ -25,14 +25,14 @@ impl Replica {
             return;
         }
 
-        let notice = Message::StatusResponse(StopNotice { index }.encode(self.term()));
+        let notice = Message::StatusResponse(Statement::Conflict(index).encode(self.term()));
         let members = shared.raft.membership().members().into_iter();
         for member in members.filter(|member| *member != self.id()) {
             out.messages.push(envelope(shared, member, notice.clone()));
         }
     }
 
-    pub(crate) fn on_stop_notice(
+    pub(super) fn on_conflict(
         &mut self,
         now: Instant,
         server: NodeId,
