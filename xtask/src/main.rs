@@ -123,6 +123,11 @@ Benchmark:
                     Measure the disk's limit, and compare with Valkey 9.1 (two replicas, WAITAOF)
     --only TEXT     With --against, run only the workloads whose name contains TEXT
   bench scale     Compare with Redis at one million and ten million keys (needs 16 GB of memory)
+  bench stalls    Measure write latency during snapshots and with large values (needs Valkey)
+    --against PATH  Also benchmark another server binary
+    --with NAME=VALUE
+                    Also benchmark this build with a setting (repeatable)
+    --rounds N      Runs of 5 s for each server [default: 5]
   bench catch-up  Measure how fast an empty server catches up over a slow link, under write load
     --megabytes N   Dataset size [default: 100]
     --mbits LIST    Link bandwidths in Mbit/s [default: 8,50]
@@ -217,7 +222,7 @@ fn run() -> Result<()> {
                 build_server()?;
                 return delegate("flotilla-bench", "release", Some(benchmark), args);
             }
-            Some(benchmark) if ["scale", "trace", "types"].contains(&&*benchmark) => {
+            Some(benchmark) if ["scale", "stalls", "trace", "types"].contains(&&*benchmark) => {
                 require(&[&C_COMPILER, &REDIS])?;
                 build_server()?;
                 return delegate("flotilla-bench", "release", Some(benchmark), args);

@@ -62,13 +62,15 @@ fn main() -> ExitCode {
         "reads" => reads::compare(if quick { 2_000 } else { 50_000 }, rounds),
         "simulation" => world::compare(if quick { 10 } else { 60 }, rounds),
         "hit-ratio" => return hit_ratio::run(),
-        name @ ("server" | "catch-up" | "memory" | "overload" | "scale" | "trace" | "types") => {
+        name @ ("server" | "catch-up" | "memory" | "overload" | "scale" | "stalls" | "trace"
+        | "types") => {
             let run = match name {
                 "server" => server::run,
                 "catch-up" => server::catch_up::run,
                 "memory" => server::memory::run,
                 "overload" => server::overload::run,
                 "scale" => server::scale::run,
+                "stalls" => server::stalls::run,
                 "trace" => server::trace::run,
                 _ => server::types::run,
             };

@@ -14,6 +14,7 @@ mod process;
 mod redis;
 mod replicated;
 pub mod scale;
+pub mod stalls;
 pub mod trace;
 pub mod types;
 mod work;

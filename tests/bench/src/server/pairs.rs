@@ -125,7 +125,7 @@ fn benchmark(sides: &[Subject], load: Load) -> Result<Vec<Vec<Run>>> {
     let mut requests = u64::MAX;
     for side in sides {
         requests = requests.min(redis::requests_for(side.port, load, seconds)?);
-        wait_until_idle(side)?;
+        wait_until_idle(&side.processes)?;
     }
     interleave(sides, pairs, |side| {
         redis::benchmark(side.port, load, requests)
@@ -145,7 +145,7 @@ pub fn interleave(
         let leader = &sides[at].processes[..1];
         let before = Usage::of(leader)?.cpu_time;
         let measured = run(side)?;
-        wait_until_idle(side)?;
+        wait_until_idle(&side.processes)?;
         let cpu_us = (Usage::of(leader)?.cpu_time - before).max(TICK).as_micros() as f64
             / measured.requests as f64;
         runs[at].push(Run { measured, cpu_us });
@@ -186,11 +186,11 @@ pub fn quartiles(mut values: Vec<f64>) -> [f64; 3] {
 
 /// Waits until a side's servers use no more CPU time. A snapshot that goes on after one
 /// side's run would slow the other side.
-fn wait_until_idle(side: &Subject) -> Result<()> {
-    let mut before = Usage::of(&side.processes)?.cpu_time;
+pub fn wait_until_idle(processes: &[u32]) -> Result<()> {
+    let mut before = Usage::of(processes)?.cpu_time;
     loop {
         sleep(Duration::from_millis(100));
-        let now = Usage::of(&side.processes)?.cpu_time;
+        let now = Usage::of(processes)?.cpu_time;
         if now - before <= TICK {
             return Ok(());
         }

@@ -145,37 +145,58 @@ fn timed(task: impl FnOnce() -> Result<()>) -> Result<String> {
 
 /// How long the task takes, and how long writes take meanwhile.
 fn under_load(port: u16, keys: u32, task: impl FnOnce() -> Result<()>) -> Result<String> {
+    let mut took = String::new();
+    let mut latencies = writes_during(port, keys, VALUE_BYTES, || {
+        took = timed(task)?;
+        Ok(())
+    })?;
+
+    latencies.sort_unstable();
+    let count = latencies.len();
+    let p999 = latencies[latencies.len() * 999 / 1_000];
+    Ok(format!(
+        "{took}; of {count} writes, 99.9% take at most {p999:.1?}, and all {:.1?}",
+        latencies[count - 1]
+    ))
+}
+
+/// Overwrites random keys until the task is done, and returns the latency of each write.
+pub(super) fn writes_during(
+    port: u16,
+    keys: u32,
+    value_bytes: usize,
+    task: impl FnOnce() -> Result<()>,
+) -> Result<Vec<Duration>> {
+    let value = &"y".repeat(value_bytes);
     let is_done = &AtomicBool::new(false);
     thread::scope(|scope| {
-        let writers = Vec::from_iter(
-            (0..WRITERS).map(|seed| scope.spawn(move || write(port, keys, seed, is_done))),
-        );
-        let took = timed(task);
+        let spawn = |seed| scope.spawn(move || write(port, keys, value, seed, is_done));
+        let writers = Vec::from_iter((0..WRITERS).map(spawn));
+        let done = task();
         is_done.store(true, Relaxed);
+
         let mut latencies = Vec::new();
         for writer in writers {
             latencies.extend(writer.join().expect("it does not panic")?);
         }
-        latencies.sort_unstable();
-        let count = latencies.len();
-        let p999 = latencies[latencies.len() * 999 / 1_000];
-        Ok(format!(
-            "{}; of {count} writes, 99.9% take at most {p999:.1?}, and all {:.1?}",
-            took?,
-            latencies[count - 1]
-        ))
+        done.map(|()| latencies)
     })
 }
 
-fn write(port: u16, keys: u32, seed: u64, is_done: &AtomicBool) -> Result<Vec<Duration>> {
+fn write(
+    port: u16,
+    keys: u32,
+    value: &str,
+    seed: u64,
+    is_done: &AtomicBool,
+) -> Result<Vec<Duration>> {
     let mut client = Client::connect(port, PATIENCE)?;
     let mut rng = Rng::new(seed);
-    let value = "y".repeat(VALUE_BYTES);
     let mut latencies = Vec::new();
     while latencies.is_empty() || !is_done.load(Relaxed) {
         let key = work::key(rng.below(keys.into()) as u32);
         let begin = Instant::now();
-        let reply = client.ask(&["SET", &key, &value])?;
+        let reply = client.ask(&["SET", &key, value])?;
         ensure!(matches!(reply, Reply::Status(_)), "SET: {reply:?}");
         latencies.push(begin.elapsed());
     }
