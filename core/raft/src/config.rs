@@ -17,8 +17,8 @@ settings! {
         /// How often an idle leader sends heartbeats.
         heartbeat_interval: Duration = Duration::millis(50),
             in Duration::millis(1)..=Duration::secs(30);
-        /// The maximum payload size of an append message. One entry is always allowed, even if it
-        /// exceeds the limit.
+        /// The maximum payload size of an append message. The limit is lower on a slow link. One
+        /// entry is always allowed, even if it exceeds the limit.
         append_bytes: u64 = 64 << 10, in 1..=64 << 20, "bytes";
         /// The maximum number of entries in an append message.
         append_entries: u64 = 256, in 1..=65_536, "entries";
@@ -31,7 +31,7 @@ settings! {
         inflight_bytes: u64 = 1 << 20, in 1..=1 << 30, "bytes";
         /// The maximum size of uncommitted entries. Beyond it, the leader applies backpressure by
         /// replying that it is busy. One batch is always allowed, even if it exceeds the limit. A
-        /// write larger than `append_bytes` is queued.
+        /// write larger than `append_bytes` or 512 kB is queued.
         uncommitted_bytes: u64 = 16 << 20, in 1..=4 << 30, "bytes";
         /// The payload size of committed entries that a server applies in one step. Each operation,
         /// and each key that it evicts, counts as at least 64 bytes.

@@ -9,7 +9,7 @@ use crate::monitoring::AlertsConfig;
 use crate::time::LogTimeConfig;
 use cache_overrides::CacheOverrides;
 use flotilla_redis::ScriptEngine;
-use flotilla_types::internal::Release;
+use flotilla_types::internal::{FormerBehavior, Release};
 use flotilla_types::{
     ClusterId, ConfigError, Duration, Incarnation, Level, Mutants, NodeId, Settings, settings,
 };
@@ -74,7 +74,9 @@ impl Config {
         config.raft.election_timeout_max = Duration::millis(200);
         config.raft.clock_jump_bound = Duration::millis(50);
 
-        config.raft.append_bytes = 512 << 10;
+        // A near follower stores one append for each round trip and fsync. A slow link's window
+        // makes them smaller.
+        config.raft.append_bytes = 4 << 20;
         config.raft.append_entries = 1_024;
         // Enough for 200 Mbit/s with round trips of 300 ms.
         config.raft.inflight_bytes = 8 << 20;
@@ -93,7 +95,8 @@ impl Config {
         config.snapshot.entries = 100_000;
         // A few thousand small keys, which take a few milliseconds.
         config.snapshot.piece_bytes = 256 << 10;
-        config.snapshot.sync_bytes = 16 << 20;
+        // The log's fsync may wait behind that of a snapshot.
+        config.snapshot.sync_bytes = 2 << 20;
         config.raft.apply_bytes = 16 << 10;
 
         config.cache.capacity_bytes = 1 << 30;
@@ -105,6 +108,18 @@ impl Config {
         config.cache.batch_bytes = 8 << 20;
         config.cache.found_bytes = 16 << 20;
         config.cache.sessions = 10_000;
+        config
+    }
+
+    /// Returns the defaults that real servers of `release` had.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn for_servers_of(release: Release) -> Config {
+        let mut config = Config::for_servers();
+        if release.has(FormerBehavior::OneAppendSize) {
+            config.raft.append_bytes = 512 << 10;
+            config.snapshot.sync_bytes = 16 << 20;
+        }
         config
     }
 

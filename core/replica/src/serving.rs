@@ -150,7 +150,7 @@ impl Replica {
 
     /// Proposes the commands that had to wait and may continue, oldest first.
     pub(super) fn release_writes(&mut self, now: Instant, out: &mut Effects) {
-        let mut room = self.shared.config.raft.append_bytes;
+        let mut room = self.shared.raft.usual_append_bytes();
         while self.may_release_writes()
             && let Some((origin, command)) = self.snapshots.release(&self.shared, &mut room)
         {

@@ -194,6 +194,9 @@ pub enum FormerBehavior {
     /// ahead to compare without keeping its files, and trusts the commit index of any peer. No
     /// alert names a conflict, and each restart of a server that it has stopped adds a segment.
     HistoriesUnproven,
+    /// `raft.append_bytes` also decides which writes count as large, however high it is. Real
+    /// servers have 512 kB, and sync a snapshot after each 16 MB.
+    OneAppendSize,
 }
 
 impl Release {
@@ -272,7 +275,8 @@ impl Release {
             | FormerBehavior::SimpleSubscriptionCleanup
             | FormerBehavior::LowLevelBeforeFirstEntry
             | FormerBehavior::SnapshotsStoredUnchecked
-            | FormerBehavior::HistoriesUnproven => Release::V0_9,
+            | FormerBehavior::HistoriesUnproven
+            | FormerBehavior::OneAppendSize => Release::V0_9,
         };
         self <= last
     }

@@ -11,8 +11,12 @@
 use crate::extensions::window::{TimedHeartbeat, Window};
 use crate::internal::{Event, Output};
 use crate::{AppendRequest, Progress, ProgressState, Raft, Snapshot};
+use flotilla_types::internal::FormerBehavior;
 use flotilla_types::{Duration, Index, Instant, Level, NodeId, Position};
 use serde::{Deserialize, Serialize};
+
+/// The most that [`Raft::usual_append_bytes`] returns.
+const USUAL_APPEND_BYTES: u64 = 512 << 10;
 
 /// What a leader knows about sending to its followers, beyond their [`Progress`].
 // Checkpoints store its fields by position.
@@ -113,6 +117,17 @@ impl Raft {
         Duration(self.config.election_timeout_min.0 / 4)
     }
 
+    /// Returns the size of an append on a link that isn't known to be fast. Only a window allows
+    /// more, up to `append_bytes`. A write counts as large if it exceeds this size.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn usual_append_bytes(&self) -> u64 {
+        if self.release.has(FormerBehavior::OneAppendSize) {
+            return self.config.append_bytes;
+        }
+        self.config.append_bytes.min(USUAL_APPEND_BYTES)
+    }
+
     /// Returns how many appends and bytes may be in flight on a link.
     pub(crate) fn append_limits(&self, link: &Link) -> Limits {
         let config = &self.config;
@@ -126,7 +141,10 @@ impl Raft {
         // At level 1, the answer to a heartbeat waits for the follower's disk, which looks like a
         // slow link. So the window's size in bytes is ignored there.
         match self.level {
-            Level::ONE => limits,
+            Level::ONE => Limits {
+                message_bytes: self.usual_append_bytes(),
+                ..limits
+            },
             _ => self.flow_policy().limits(limits, window),
         }
     }

@@ -51,6 +51,18 @@ fn a_small_write_overtakes_a_large_one_that_waits_for_another() {
 }
 
 #[test]
+fn larger_appends_change_neither_which_writes_are_queued_nor_which_overtake() {
+    let mut bench = TestBench::new(3, |config| {
+        config.cache.value_bytes = 1 << 20;
+        config.cache.batch_bytes = 1 << 20;
+        config.raft.append_bytes = 4 << 20;
+        config.raft.uncommitted_bytes = 2_000_000;
+    });
+    let sizes = [900_000, 900_000, 900_000, 20_000, 10];
+    assert_eq!(answered(&mut bench, &sizes), [0, 1, 4, 2, 3]);
+}
+
+#[test]
 fn a_leader_that_does_not_know_the_time_holds_a_bounded_number_of_bytes() {
     let mut bench = TestBench::new(3, |_| {});
     bench.peers_report = false;

@@ -10,13 +10,15 @@ use flotilla_types::{ConfigError, Setting, SettingKind, Settings};
 /// change to only one of them would make the range invalid.
 pub(crate) const ELECTION_TIMEOUT: &str = "raft.election_timeout";
 
-/// Returns the run's settings by table. The defaults of a recording are those of real servers.
+/// Returns the run's settings by table. The defaults of a recording are those of real servers of
+/// its release.
 pub(crate) fn of_world(world: &World) -> Vec<SettingsTable> {
     let mut current = tables(world.current_scenario());
     if let Some(recording) = world.recording() {
+        let recorded = recording.to_scenario();
         let usual = tables(&Scenario {
-            server: flotilla_replica::Config::for_servers(),
-            ..recording.to_scenario()
+            server: flotilla_replica::Config::for_servers_of(recorded.release),
+            ..recorded
         });
         let usual = usual.into_iter().flat_map(|table| table.settings);
         for (view, usual) in current

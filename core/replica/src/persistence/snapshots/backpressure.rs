@@ -35,7 +35,7 @@ const WORK_PER_BYTE: u64 = 4;
 /// From level 3 on, `snapshot.entries` counts for each so many bytes of the cache.
 const BYTES_PER_THRESHOLD: u64 = 64 << 20;
 
-/// A write is small if so many of them fit into one append.
+/// A write is small if so many of them fit into an append of the usual size.
 const SMALL_PER_APPEND: u64 = 32;
 
 /// The writes that a leader holds back, and what their pace is measured against.
@@ -149,7 +149,7 @@ impl Snapshots {
         let Role::Leader(leader) = shared.raft.role() else {
             return false;
         };
-        bytes > config.append_bytes
+        bytes > shared.raft.usual_append_bytes()
             && leader.uncommitted_bytes > 0
             && leader.uncommitted_bytes + bytes > config.uncommitted_bytes
             && !shared.release.has(FormerBehavior::LargeWritesRefused)
@@ -241,13 +241,14 @@ impl Snapshots {
         }
 
         let config = &shared.config.raft;
-        let small = config.append_bytes / SMALL_PER_APPEND;
+        let append_bytes = shared.raft.usual_append_bytes();
+        let small = append_bytes / SMALL_PER_APPEND;
         let oldest_fits = !Self::must_wait_for_room(shared, oldest);
         let room = config
             .uncommitted_bytes
             .saturating_sub(leader.uncommitted_bytes);
         // While much is uncommitted, the oldest command waits anyway. Otherwise reserve its room.
-        let waits_for_large = leader.uncommitted_bytes > 2 * config.append_bytes;
+        let waits_for_large = leader.uncommitted_bytes > 2 * append_bytes;
         let reserved = if waits_for_large {
             0
         } else {

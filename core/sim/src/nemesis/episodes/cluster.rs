@@ -75,7 +75,9 @@ pub(super) fn draw(theme: Theme, seed: u64, level: Level, slow: Link, rng: &mut 
 fn sizes(theme: Theme, scenario: &mut Scenario, rng: &mut Rng) {
     let server = &mut scenario.server;
     let halvings = 2 * rng.below(if theme == Theme::LargeWrites { 2 } else { 3 });
-    server.raft.append_bytes >>= halvings;
+    if halvings > 0 {
+        server.raft.append_bytes = 512 << 10 >> halvings;
+    }
     server.raft.inflight_bytes >>= halvings;
     server.raft.snapshot_chunk_bytes >>= halvings;
     server.raft.memory_bytes = 16 << 10 << rng.below(6);
