@@ -171,12 +171,13 @@ impl ClusterSettings {
             return self.added.set(name, value);
         }
         self.config.set(name, value).map_err(|mut error| {
-            // This text is the result of a log entry, so every release must suggest the same name.
+            // This text is the result of a log entry, so it must be the same in every release.
             let nearest = nearest(
                 name,
                 self.config.settings().iter().map(|setting| setting.name),
             );
             if nearest != name {
+                error.given = "no setting".into();
                 error.accepted = format!("a known name, perhaps {nearest}");
             }
             error

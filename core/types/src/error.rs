@@ -1,15 +1,25 @@
 //! The error for a setting that cannot work.
 
-use core::fmt::Display;
+use core::fmt::{self, Display};
 
-/// A setting has a value that it can't have.
+/// A setting has a value that it can't have, or doesn't exist.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("{field} is {given}, but must be {accepted}")]
 pub struct ConfigError {
     /// The path in a scenario file, like `raft.heartbeat_interval`.
     pub field: String,
     pub given: String,
+    /// What the value must be. It is empty if the setting doesn't exist.
     pub accepted: String,
+}
+
+impl Display for ConfigError {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{} is {}", self.field, self.given)?;
+        if !self.accepted.is_empty() {
+            write!(f, ", but must be {}", self.accepted)?;
+        }
+        Ok(())
+    }
 }
 
 impl ConfigError {
@@ -30,12 +40,8 @@ impl ConfigError {
     /// Creates the error for an unknown setting, with a suggestion from `known`.
     pub fn unknown(field: &str, known: &[&str]) -> ConfigError {
         let quoted: String = field.chars().take(40).collect();
-        let accepted = match similar(field, known.iter().copied()) {
-            Some(name) => format!("a known name, perhaps {name}"),
-            None if known.len() > MAX_LISTED => "a known name".into(),
-            None => format!("one of {}", known.join(", ")),
-        };
-        ConfigError::new(&quoted, "no setting", accepted)
+        let advice = did_you_mean(field, known.iter().copied());
+        ConfigError::new(&quoted, format_args!("not a setting{advice}"), "")
     }
 
     /// Adds the name of the field's table: `heartbeat_interval` becomes `raft.heartbeat_interval`.

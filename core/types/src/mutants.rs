@@ -5,7 +5,7 @@
 //! compiler removes the code for them.
 
 use super::custom_rules::Rules;
-use super::error::ConfigError;
+use super::error::{ConfigError, similar};
 use serde::Serialize;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize)]
@@ -243,7 +243,10 @@ impl Mutants {
         for name in names {
             let Some(bug) = KnownBug::named(name) else {
                 let all: Vec<&str> = KnownBug::ALL.iter().map(|bug| bug.name()).collect();
-                let accepted = format!("any of {}", all.join(", "));
+                let accepted = match similar(name, all.iter().copied()) {
+                    Some(bug) => format!("an injected bug. Did you mean `{bug}`?"),
+                    None => format!("any of {}", all.join(", ")),
+                };
                 return Err(ConfigError::new("mutants", format!("\"{name}\""), accepted));
             };
             mutants.switch_on(bug)?;

@@ -432,7 +432,7 @@ mod tests {
         );
         assert_eq!(
             refused("puase", "1"),
-            "puase is no setting, but must be a known name, perhaps pause"
+            "puase is not a setting. Did you mean `pause`?"
         );
         for later in ["1m", "1h", "1S", ".5s", "+1s", "1.0us", "1.0000ms", "1m_s"] {
             refused("pause", later);
