@@ -96,7 +96,7 @@ fn an_error_names_the_setting_its_source_and_what_is_right() {
         (
             "raft.heartbeat_intervall",
             "5ms",
-            "raft.heartbeat_intervall is no setting, but must be a known name, perhaps heartbeat_interval",
+            "raft.heartbeat_intervall is not a setting. Did you mean `heartbeat_interval`?",
         ),
         (
             "raft.heartbeat_interval",
@@ -106,7 +106,7 @@ fn an_error_names_the_setting_its_source_and_what_is_right() {
         (
             "lisen",
             "x",
-            "lisen is no setting, but must be a known name, perhaps listen",
+            "lisen is not a setting. Did you mean `listen`?",
         ),
         (
             "raft.listen",

@@ -161,7 +161,7 @@ fn wrong_options_get_an_error_that_says_what_is_right() -> Result<()> {
             "--servers is 0, but must be between 1 and 9",
         ),
         (&["--port", "65535"], "but must be between 1 and"),
-        (&["--set", "raft.pre_vot=true"], "perhaps pre_vote"),
+        (&["--set", "raft.pre_vot=true"], "mean `pre_vote`?"),
         (&["--set", "raft.pre_vote"], "expected NAME=VALUE"),
         (&["--sevrers", "3"], "--servers"),
     ];

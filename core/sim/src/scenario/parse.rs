@@ -249,12 +249,9 @@ impl Scenario {
 
         let valid = self.check_action(&timed);
         valid.map_err(|error| {
-            let field = error.field;
-            let given = error.given;
-            let accepted = error.accepted;
-            let verb = timed.action.verb();
-            let message = format!("`{field}` of `{verb}` is {given}, but must be {accepted}");
-            FieldError::new(&field, message)
+            let name = error.field.clone();
+            let field = format!("`{name}` of `{}`", timed.action.verb());
+            FieldError::new(&name, ConfigError { field, ..error }.to_string())
         })?;
         Ok(timed)
     }

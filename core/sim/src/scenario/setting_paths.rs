@@ -5,7 +5,7 @@ use super::aliases::{known_settings, plain_settings};
 use super::cache_settings::set_cache_setting;
 use super::model::Scenario;
 use flotilla_replica::Config;
-use flotilla_types::internal::units;
+use flotilla_types::internal::{similar, units};
 use flotilla_types::{ConfigError, Instant, Settings};
 
 const TABLES: usize = 12;
@@ -83,9 +83,8 @@ impl Scenario {
         let mut scenario = self.clone();
         for (path, value) in changes {
             let (table, name) = path.split_once('.').unwrap_or((path, ""));
-            let names = self.tables().map(|(name, _)| name);
             let known = scenario.table_mut(table);
-            let settings = known.ok_or_else(|| ConfigError::unknown(path, &names))?;
+            let settings = known.ok_or_else(|| self.unknown_table(path))?;
             let plain = plain_settings(&known_settings(table, settings), name, value);
             for (name, value) in plain.map_err(|e| e.within(table))? {
                 let set = scenario.set_plain(table, name, &value);
@@ -95,6 +94,20 @@ impl Scenario {
         scenario.validate()?;
         scenario.check_clients_asked()?;
         Ok(scenario)
+    }
+
+    /// Creates the error for a path whose table is mistyped or left out. It suggests a whole path,
+    /// or else a table.
+    fn unknown_table(&self, path: &str) -> ConfigError {
+        let mut paths = Vec::new();
+        for (table, settings) in self.tables() {
+            let known = known_settings(table, settings).into_iter();
+            paths.extend(known.map(|setting| format!("{table}.{}", setting.name)));
+        }
+        match similar(path, paths.iter().map(String::as_str)) {
+            Some(meant) => ConfigError::unknown(path, &[meant]),
+            None => ConfigError::unknown(path, &self.tables().map(|(table, _)| table)),
+        }
     }
 
     /// Sets one result of [`plain_settings`].

@@ -422,13 +422,9 @@ pub(super) fn lines(write: impl FnOnce(&mut Written)) -> impl Iterator<Item = St
 }
 
 fn at_field(error: ConfigError) -> FieldError {
-    let field = error.field;
-    let given = error.given;
-    let accepted = error.accepted;
-    FieldError::new(
-        &field,
-        format!("`{field}` is {given}, but must be {accepted}"),
-    )
+    let name = error.field.clone();
+    let field = format!("`{name}`");
+    FieldError::new(&name, ConfigError { field, ..error }.to_string())
 }
 
 fn given(text: Option<&String>) -> String {

@@ -956,9 +956,9 @@ fn impossible_changes_of_settings_name_their_path() {
         storage.segment_bytes is 1, but must be between 256 and 1073741824
         network.latency is 8ms to 2ms, but must be ordered from the shortest to the longest
         network.loss_ppm is "half", but must be millionths, or a percentage such as 5%
-        snapshot.every is no setting, but must be one of entries, log_bytes, piece_bytes, sync_bytes
-        rafts.heartbeat_interval is no setting, but must be a known name, perhaps raft
-        nodes is no setting, but must be one of raft, storage, cache, snapshot, log_time, digest, model, alerts, network, disk, clients, model_service
+        snapshot.every is not a setting. Use one of `entries`, `log_bytes`, `piece_bytes`, `sync_bytes`
+        rafts.heartbeat_interval is not a setting. Did you mean `raft.heartbeat_interval`?
+        nodes is not a setting. Use one of `raft`, `storage`, `cache`, `snapshot`, `log_time`, `digest`, `model`, `alerts`, `network`, `disk`, `clients`, `model_service`
     "#]].assert_eq(&text);
 }
 

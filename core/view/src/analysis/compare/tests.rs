@@ -297,7 +297,7 @@ fn a_wrong_value_is_refused_with_what_would_be_right() {
     expect_test::expect![[r#"
         raft.election_timeout is "soon", but must be a time or a range, such as 500ms or 500ms to 800ms
         raft.election_timeout_min is 60ms, but must be at least twice heartbeat_interval (50ms), or followers start elections against a working leader
-        raft.heartbeat is no setting, but must be a known name, perhaps heartbeat_interval
+        raft.heartbeat is not a setting. Did you mean `heartbeat_interval`?
         the setting is "link.n1-n4.delay", but must be the delay, bandwidth or loss between two servers or sites of the scenario, such as link.n1-n2.delay or connection.east-west.loss
         link.n1-n2.delay is "2h", but must be a delay of up to an hour, such as 45ms or 40ms to 50ms
         link.n1-n2.loss is "101", but must be 0% to 100%
@@ -307,7 +307,7 @@ fn a_wrong_value_is_refused_with_what_would_be_right() {
         reads is "fast", but must be one of quorum, lease, stale, log
         fault is "fire", but must be one of scenario, none, crash-leader, crash-follower, crash-two, shut-down-leader, isolate-leader, isolate-follower, pause-leader, slow-leader-disk, slow-follower-disk
         workload.rate is "many", but must be a whole number from 0
-        workload.rat is no setting, but must be a known name, perhaps workload.rate
+        workload.rat is not a setting. Did you mean `workload.rate`?
         workload.value_bytes is 1048576, but must be between 0 and 65536
         the scenario of B is wrong (the scenario has no version, so add the line `flotilla = 10`), but must be a scenario file
     "#]].assert_eq(&errors.concat());
