@@ -149,8 +149,11 @@ pub mod bounds {
     pub const NAME: usize = 1_024;
     /// The length of a description, in bytes.
     pub const ABOUT: usize = 16 << 10;
-    /// The length of a value or a command line, in bytes.
+    /// The length of a value, in bytes.
     pub const VALUE: usize = 64 << 10;
+    /// The length of a command line, in bytes. It fits the 32 MiB of arguments that a server
+    /// accepts at most, even if each byte is escaped as `\xff`.
+    pub(crate) const LINE: usize = 132 << 20;
     /// Keys of one read, or operations of one batch.
     pub const AT_ONCE: usize = 1_000;
     /// Keys in one page of a listing.

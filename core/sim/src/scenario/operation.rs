@@ -365,7 +365,7 @@ impl Operation {
             Operation::Redis {
                 command, database, ..
             } => {
-                check_text("command", command, 1, bounds::VALUE)?;
+                check_text("command", command, 1, bounds::LINE)?;
                 check_database(*database)?;
                 row(command)
                     .map(drop)

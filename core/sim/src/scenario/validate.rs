@@ -493,7 +493,7 @@ fn check_configuration(policy: bool, capacity: Option<u64>) -> Result<(), Config
 }
 
 fn check_line(line: &str) -> Result<(), ConfigError> {
-    check_text("lines", line, 1, bounds::VALUE)?;
+    check_text("lines", line, 1, bounds::LINE)?;
     match split_line(line.as_bytes()) {
         Some(words) if !words.is_empty() => Ok(()),
         _ => Err(ConfigError::new(
