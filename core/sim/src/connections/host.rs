@@ -68,6 +68,9 @@ impl ConnectionHost for Host {
                 let name = quoted(name).to_ascii_lowercase();
                 change(&name, &setting_value(value)?, self.release).map(Handled::Configure)
             }
+            (ServerCommand::Config, [verb, ..]) if is_verb(verb, b"SET") => Err(Error::new(
+                "on a simulated server, CONFIG SET takes one setting and its value",
+            )),
             _ => Err(needs_server()),
         }
     }
