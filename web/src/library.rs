@@ -22,6 +22,13 @@ impl Playground {
             .run_until_reply(instant(time), clients, u64::from(max_steps))
     }
 
+    /// Returns the line of the command that a client sent in this step, without its input.
+    #[doc(hidden)]
+    #[wasm_bindgen(js_name = replyLine, unchecked_return_type = "TranscriptLine | null | undefined")]
+    pub fn reply_line(&self, client: u32, step: f64) -> Result<JsValue, JsError> {
+        to_js(&self.0.reply_line(client, step as u64))
+    }
+
     /// Returns the newest entries of a server's log, or none while the server is down.
     #[doc(hidden)]
     #[wasm_bindgen(js_name = logEntries, unchecked_return_type = "EntryView[]")]

@@ -85,6 +85,12 @@ impl Exchanges {
         self.until(client, step).map(latest).max().unwrap_or(0)
     }
 
+    /// Returns the exchange that began in the step `sent`, as of the step `shown`.
+    pub(super) fn sent_in(&self, client: ClientId, sent: u64, shown: u64) -> Option<ExchangeView> {
+        let mut exchanges = self.until(client, shown);
+        Some(exchanges.find(|each| each.step == sent)?.view(shown))
+    }
+
     fn until(&self, client: ClientId, step: u64) -> impl Iterator<Item = &Exchange> {
         let exchanges = self.0.iter();
         exchanges.filter(move |exchange| exchange.client == client && exchange.step <= step)

@@ -522,6 +522,25 @@ impl Session {
         lines
     }
 
+    /// Returns the line of the command that a client sent in the step `sent`, without its input.
+    /// Unlike [`Session::transcript`], it copies no other lines, which may be large.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn reply_line(&self, client: u32, sent: u64) -> Option<TranscriptLine> {
+        let step = self.timeline.world().steps();
+        let id = ClientId(client);
+        let mut line = if let Some(exchange) = self.log.exchanges.sent_in(id, sent, step) {
+            exchanges::lines(id, exchange).pop()?
+        } else {
+            let lines = self.log.transcripts.until(id, sent.min(step)).iter().rev();
+            let of_step = lines.take_while(|line| line.step == sent);
+            let mut views = of_step.map(|line| line.view(id, step));
+            views.find(|line| line.input.is_some())?
+        };
+        line.input = None;
+        Some(line)
+    }
+
     pub(super) fn prompt_state(&self, id: ClientId) -> PromptState {
         let world = self.timeline.world();
         let step = world.steps();
