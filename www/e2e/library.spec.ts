@@ -1,12 +1,23 @@
 /** Tests the npm package's class from its source, with the playground's build of the core. */
 import { readFile, writeFile } from 'node:fs/promises';
+import { mock } from 'node:test';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { format } from 'node:util';
 import { runInNewContext } from 'node:vm';
 import { test } from '@playwright/test';
-import { Cluster } from '../library/cluster';
+import {
+  Cluster,
+  CommandError,
+  ConnectionError,
+  type CreateOptions,
+  type Release,
+} from '../library/cluster';
+import { HEADER } from '../src/state/share/newest-level';
 import { ADDRESS } from './browser';
 import { test as browserTest, expect, open } from './cluster';
+
+const createNewest = (options: CreateOptions): Promise<Cluster> =>
+  Cluster.create({ release: HEADER.split('"')[1] as Release, ...options });
 
 test('a write survives a leader crash, and the restarted server catches up @main', async () => {
   const cluster = await Cluster.create({ servers: 3, seed: 7 });
@@ -72,7 +83,7 @@ test('transactions and blocking commands use a connection, whose loss is reporte
 
 test('clients race through a failover, and the same program has the same history', async () => {
   async function race(microtasks: number): Promise<string> {
-    const cluster = await Cluster.create({ clients: 8, seed: 7 });
+    const cluster = await createNewest({ clients: 8, seed: 7 });
     const attempts = Array.from({ length: 8 }, async () => {
       const client = cluster.client();
       const reply = await client.command('SET', 'lock', client.name, 'NX');
@@ -89,7 +100,7 @@ test('clients race through a failover, and the same program has the same history
 });
 
 test('each client has its own transaction, and sends its commands in order', async () => {
-  const cluster = await Cluster.create({ clients: 2 });
+  const cluster = await createNewest({ clients: 2 });
   const clients = [cluster.client(), cluster.client()];
   await Promise.all(clients.map((client) => client.command('WATCH', 'owner')));
   const results = clients.map((client) => {
@@ -102,7 +113,7 @@ test('each client has its own transaction, and sends its commands in order', asy
 });
 
 test('a blocked client wakes at a push, or else times out', async () => {
-  const cluster = await Cluster.create({ clients: 1, timeout: 1000 });
+  const cluster = await createNewest({ clients: 1, timeout: 1000 });
   const client = cluster.client();
   const job = client.command('BLPOP', 'jobs', 0);
   await client.sleep(200);
@@ -112,7 +123,7 @@ test('a blocked client wakes at a push, or else times out', async () => {
 });
 
 test('the rest of a transaction is not sent after its server crashes', async () => {
-  const cluster = await Cluster.create({ clients: 1 });
+  const cluster = await createNewest({ clients: 1 });
   const client = cluster.client();
   const begun = client.command('MULTI');
   const rest = Promise.allSettled([1, 2].map(() => client.command('INCR', 'visits')));
@@ -123,8 +134,82 @@ test('the rest of a transaction is not sent after its server crashes', async () 
   expect(await client.command('GET', 'visits')).toBeNull();
 });
 
+test('an error tells whether its command may have taken effect', async () => {
+  const cluster = await createNewest({ clients: 1, timeout: 8000 });
+  const client = cluster.client();
+  const outcome = (name: string, ...args: string[]): Promise<unknown> =>
+    client.command(name, ...args).catch((error) => {
+      expect(error).toBeInstanceOf(CommandError);
+      return error instanceof ConnectionError ? `${error.kind}, connection` : error.kind;
+    });
+  expect(await outcome('INCRBY', 'visits', 'many')).toBe('reply');
+  expect(await outcome('NONSENSE')).toBe('reply');
+
+  // Another database needs a connection, whose server replies CLUSTERDOWN or UNCERTAIN.
+  await client.command('SELECT', 1);
+  await client.command('INCR', 'visits');
+  cluster.partition([1], [2], [3]);
+  expect(await outcome('INCR', 'visits')).toBe('uncertain');
+  expect(await outcome('GET', 'visits')).toBe('not-applied');
+
+  const outcomes = Promise.all([outcome('INCR', 'visits'), outcome('INCR', 'visits')]);
+  cluster.crash(2);
+  expect(await outcomes).toEqual(['uncertain, connection', 'not-applied, connection']);
+  expect(await outcome('INCR', 'visits')).toBe('uncertain');
+});
+
+test('a connection that fails takes simulated time, so a worker outlasts an outage', async () => {
+  const cluster = await createNewest({ servers: 1, clients: 2 });
+  const [worker, operator] = [cluster.client(), cluster.client()];
+  cluster.command('RPUSH', 'jobs', 'a');
+  cluster.crash(1);
+  const { time } = cluster;
+  expect(() => cluster.command('MULTI')).toThrow(ConnectionError);
+  expect(cluster.time - time).toBeCloseTo(100);
+
+  operator.sleep(950).then(() => cluster.restart(1));
+  const kinds: string[] = [];
+  while (kinds.length < 100 && cluster.servers[0]?.role === 'down')
+    await worker.command('BLPOP', 'jobs', 0).catch(({ kind }) => kinds.push(kind));
+  expect(kinds).toEqual(Array(10).fill('not-applied'));
+  expect(await worker.command('BLPOP', 'jobs', 0)).toEqual(['jobs', 'a']);
+});
+
+test('every failure lets the event loop run', async () => {
+  const cluster = await createNewest({ servers: 1, clients: 1 });
+  const client = cluster.client();
+  async function expectToYield(fail: () => Promise<unknown>): Promise<void> {
+    let hasRun = false;
+    setImmediate(() => {
+      hasRun = true;
+    });
+    for (let count = 0; count < 10 && !hasRun; count++) await expect(fail()).rejects.toThrow();
+    expect(hasRun, String(fail)).toBe(true);
+  }
+
+  await expectToYield(() => client.command('NONSENSE'));
+  await expectToYield(() => client.command('GET color'));
+  await expectToYield(() => client.sleep(-1));
+  cluster.crash(1);
+  await expectToYield(() => client.command('WATCH', 'color'));
+  cluster.free();
+  await expectToYield(() => client.command('GET', 'color'));
+});
+
+test('waits end although fake timers were on before the import', async () => {
+  mock.timers.enable({ apis: ['setImmediate'] });
+  try {
+    const copy = `${new URL('../library/scheduler.ts', import.meta.url)}?with-fake-timers`;
+    const { Scheduler }: typeof import('../library/scheduler') = await import(copy);
+    const scheduler = new Scheduler({ frame: { time: 0 } } as never);
+    await expect(scheduler.wait({ deadline: 0 })).resolves.toBeUndefined();
+  } finally {
+    mock.timers.reset();
+  }
+});
+
 test('sleeps end by deadline and then by age, always take time, and reject at `free`', async () => {
-  const cluster = await Cluster.create({ clients: 1 });
+  const cluster = await createNewest({ clients: 1 });
   const client = cluster.client();
   const start = cluster.time;
   const woken: string[] = [];
@@ -188,9 +273,10 @@ test('a cache lists each type of value as its command does', async () => {
 
 test("`limits: 'server'` allows what the defaults refuse, and `settings` override it", async () => {
   const small = await Cluster.create();
-  const large = await Cluster.create({ limits: 'server' });
+  const large = await createNewest({ limits: 'server' });
   const commands: [string, ...(string | number)[]][] = [
     ['SET', 'k'.repeat(300), 1],
+    ['SET', 'key', 'v'.repeat(300_000)],
     ['MGET', ...Array.from({ length: 200 }, (_, index) => index)],
     ['SET', 'key', 1, 'EX', 2 * 365 * 86_400],
     ['CONFIG', 'SET', 'maxmemory-policy', 'noeviction'],
@@ -199,16 +285,31 @@ test("`limits: 'server'` allows what the defaults refuse, and `settings` overrid
     expect(() => small.command(...command)).toThrow();
     expect(() => large.command(...command)).not.toThrow();
   }
+  expect(() => large.link(ADDRESS)).toThrow('too large for a link');
+  expect(() => large.command('SET', 'key', new Uint8Array(100e6))).toThrow(
+    'at most 33554432 bytes',
+  );
+  expect(() => large.command('CONFIG', 'SET', 'a', 1, 'b', 2)).toThrow('takes one setting');
+  // Escaping makes this line four times as long as the largest value.
+  expect(small.command('SET', 'key', new Uint8Array(64 << 10))).toBe('OK');
 
-  const own = await Cluster.create({ limits: 'server', settings: { 'cache.key_bytes': 10 } });
+  const own = await createNewest({ limits: 'server', settings: { 'cache.key_bytes': 10 } });
   expect(own.command('CONFIG', 'GET', 'cache.key_bytes')).toEqual(['cache.key_bytes', '10']);
 });
 
-test('without the newer options, a cluster has the fingerprint that it had in 0.8.0', async () => {
-  const cluster = await Cluster.create({ seed: 7 });
-  cluster.advance(500 - cluster.time);
-  // See `elected` in `tests/released/0.8.0/programs/cluster.txt`.
-  expect(cluster.fingerprint).toBe('9dd1cf8ad8264a91');
+test('a cluster has the fingerprint of the first release that had its options', async () => {
+  // See `elected` in the output of the programs in `tests/released`.
+  for (const [options, fingerprint] of [
+    [{}, '9dd1cf8ad8264a91'],
+    [{ clients: 3 }, '6d0026f7db68041e'],
+  ] as const) {
+    const cluster = await Cluster.create({ seed: 7, ...options });
+    cluster.advance(500 - cluster.time);
+    expect(cluster.fingerprint).toBe(fingerprint);
+  }
+
+  const newest = await createNewest({});
+  expect(newest.command('CONFIG', 'GET', 'level')).toEqual(['level', HEADER.match(/\d+/)?.[0]]);
 });
 
 test('a scenario with an injected bug reports its violations', async () => {
@@ -237,8 +338,13 @@ test('a bad argument throws a clear error, and leaves the cluster usable', async
   await expect(Cluster.create({ servers: 10 })).rejects.toThrow('servers is 10, but must be');
   await expect(Cluster.create({ nodes: 5 } as never)).rejects.toThrow('one of: servers, seed');
   await expect(Cluster.create({ limits: 'real' as never })).rejects.toThrow('limits is "real"');
-  await expect(Cluster.create({ bugs: ['votes-thrice'] })).rejects.toThrow('votes-twice');
-  await expect(Cluster.create({ settings: { 'raft.prevote': true } })).rejects.toThrow('pre_vote');
+  await expect(Cluster.create({ release: '0.9' as never })).rejects.toThrow('one of: 0.8.0');
+  await expect(Cluster.create({ bugs: ['votes-thrice'] })).rejects.toThrow(
+    'a name in bugs is "votes-thrice", but must be an injected bug. Did you mean `votes-twice`?',
+  );
+  await expect(Cluster.create({ settings: { latency: 1 } })).rejects.toThrow(
+    'latency is not a setting. Did you mean `network.latency`?',
+  );
   await expect(Cluster.create({ wasm: 1 as never })).rejects.toThrow('wasm is 1, but must be');
   await expect(Cluster.open('leader-crush')).rejects.toThrow('Choose one of leader-crash');
 
@@ -250,6 +356,7 @@ test('a bad argument throws a clear error, and leaves the cluster usable', async
   expect(() => cluster.partition(1 as never)).toThrow('an array of server IDs');
   expect(() => cluster.act({ do: 'crush' } as never)).toThrow('Did you mean `crash`?');
   expect(() => cluster.act({ do: 'pause', node: Number.NaN })).toThrow('the field node');
+  expect(() => cluster.act({ do: 'partition', groups: [[undefined]] })).toThrow('a leader?');
   expect(() => cluster.advance(Number.NaN)).toThrow('the duration is NaN');
   expect(() => cluster.command('GET color')).toThrow('must be one word');
   expect(() => cluster.command('SET', 'color', null as never)).toThrow('argument 2 is null');
@@ -260,7 +367,7 @@ test('a bad argument throws a clear error, and leaves the cluster usable', async
   expect(() => cluster.advance(1)).toThrow('has been freed');
 });
 
-/** The package is not installed here, so a copy of a released program uses these files. */
+/** The package is not installed here, so a copy of a program uses these files. */
 const PACKAGE_FILES = {
   'flotilla-sim': new URL('../library/cluster.ts', import.meta.url).href,
   'flotilla-sim/flotilla.wasm': fileURLToPath(
@@ -268,36 +375,48 @@ const PACKAGE_FILES = {
   ),
 };
 
+/** Runs a program that imports the package, and returns what it prints. */
+async function outputOf(program: URL): Promise<string> {
+  let source = await readFile(program, 'utf8');
+  for (const [specifier, file] of Object.entries(PACKAGE_FILES))
+    source = source.replace(`'${specifier}'`, JSON.stringify(file));
+  const copy = test.info().outputPath('program.mjs');
+  await writeFile(copy, source);
+
+  let printed = '';
+  const { log } = console;
+  console.log = (...values) => {
+    printed += `${format(...values)}\n`;
+  };
+  try {
+    await import(pathToFileURL(copy).href);
+  } finally {
+    console.log = log;
+  }
+  return printed;
+}
+
 for (const [release, program] of [
   ['0.8.0', 'cluster'],
   ['0.9.0', 'clients'],
 ]) {
   test(`the program of ${release} prints the same results and fingerprints`, async () => {
     const folder = new URL(`../../tests/released/${release}/programs/`, import.meta.url);
-    const read = (name: string): Promise<string> => readFile(new URL(name, folder), 'utf8');
+    const expected = await readFile(new URL(`${program}.txt`, folder), 'utf8');
+    expect(await outputOf(new URL(`${program}.mjs`, folder))).toBe(expected);
+  });
+}
 
-    let source = await read(`${program}.mjs`);
-    for (const [specifier, file] of Object.entries(PACKAGE_FILES))
-      source = source.replace(`'${specifier}'`, JSON.stringify(file));
-    const copy = test.info().outputPath(`${program}.mjs`);
-    await writeFile(copy, source);
-
-    let printed = '';
-    const { log } = console;
-    console.log = (...values) => {
-      printed += `${format(...values)}\n`;
-    };
-    try {
-      await import(pathToFileURL(copy).href);
-    } finally {
-      console.log = log;
-    }
-    expect(printed).toBe(await read(`${program}.txt`));
+for (const name of ['race.mjs', 'recipes.mjs']) {
+  test(`the manual's ${name} prints what its comments say`, async () => {
+    const example = new URL(`../library/examples/${name}`, import.meta.url);
+    const comments = (await readFile(example, 'utf8')).matchAll(/console\.log.* \/\/ (.*\n)/g);
+    expect(await outputOf(example)).toBe(Array.from(comments, ([, line]) => line).join(''));
   });
 }
 
 browserTest("a cluster's link opens the same history", async ({ page }) => {
-  const cluster = await Cluster.create({ seed: 7, clients: 2, limits: 'server' });
+  const cluster = await createNewest({ seed: 7, clients: 2, limits: 'server' });
   cluster.command('SET', 'color', '"grün"\n');
   // Continue past the end of the scenario that `create` writes.
   cluster.advance(10_000);

@@ -1,5 +1,5 @@
 /** Validates arguments that the bindings would coerce silently, or reject with an unclear error. */
-import type { Action, ServerId } from './types.js';
+import type { Action, ActionArgument, ServerId } from './types.js';
 
 /** The length of the longest run, in milliseconds. It equals `bounds::END` in the core. */
 export const MAX_TIME = 7 * 24 * 3_600_000;
@@ -43,11 +43,14 @@ export function serverId(id: ServerId, servers: number): number {
 }
 
 /** Copies an action without its undefined fields, which the bindings reject. */
-export function plainAction(action: Action): Action {
+export function plainAction(action: ActionArgument): Action {
   if (typeof action?.do !== 'string') {
     throw invalid('action', action, "an object such as { do: 'pause', node: 2 }");
   }
   const json = JSON.stringify(action, (name, value: unknown) => {
+    if (Array.isArray(value) && value.includes(undefined)) {
+      throw new TypeError(`a list in the action ${action.do} has undefined. Is there a leader?`);
+    }
     if (value === null || (typeof value === 'number' && !Number.isFinite(value))) {
       throw new TypeError(`the field ${name} of the action ${action.do} can't be ${value}`);
     }

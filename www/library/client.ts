@@ -1,9 +1,10 @@
 /** The asynchronous client that `Cluster.client` returns. */
 import { MAX_TIME, microseconds } from './arguments.js';
-import { encodeCommand } from './encoding.js';
+import { type Command, encodeCommand } from './encoding.js';
+import { ConnectionError } from './errors.js';
 import type { Run } from './run.js';
-import type { Scheduler } from './scheduler.js';
-import { ConnectionError, type Sender } from './sender.js';
+import { AT_ONCE, type Scheduler } from './scheduler.js';
+import type { Sender } from './sender.js';
 import type { Argument, Client, Reply } from './types.js';
 
 export class AsyncClient implements Client {
@@ -23,7 +24,13 @@ export class AsyncClient implements Client {
   }
 
   async command(name: string, ...args: Argument[]): Promise<Reply> {
-    const command = encodeCommand(name, args);
+    let command: Command;
+    try {
+      command = encodeCommand(name, args);
+    } catch (error) {
+      return this.#rejectLater(error);
+    }
+
     if (this.#isBusy) {
       await new Promise<void>((resolve, reject) => this.#queue.push({ resolve, reject }));
     }
@@ -45,15 +52,26 @@ export class AsyncClient implements Client {
   }
 
   async sleep(milliseconds: number): Promise<void> {
-    const { time } = this.run.frame;
-    const duration = microseconds('the duration', milliseconds, MAX_TIME - time / 1000);
+    let duration: number;
+    try {
+      duration = microseconds('the duration', milliseconds, MAX_TIME - this.run.frame.time / 1000);
+    } catch (error) {
+      return this.#rejectLater(error);
+    }
     // Always let time pass, or a loop around `sleep(0)` would keep every reply from arriving.
-    await this.scheduler.wait({ deadline: time + Math.max(duration, 1) });
+    await this.scheduler.wait({ deadline: this.run.timeAfter(Math.max(duration, 1)) });
+  }
+
+  /** Rejects in a turn of its own, so that a loop that retries can't block the event loop. */
+  async #rejectLater(error: unknown): Promise<never> {
+    await this.scheduler.wait({ deadline: AT_ONCE });
+    throw error;
   }
 
   /** Fails the queued commands, because they may be the rest of a transaction that is gone. */
   #rejectQueue(cause: ConnectionError): void {
     const message = `${this.name} lost its connection in an earlier command. This one was not sent`;
-    for (const { reject } of this.#queue.splice(0)) reject(new Error(message, { cause }));
+    for (const { reject } of this.#queue.splice(0))
+      reject(new ConnectionError('not-applied', message, { cause }));
   }
 }

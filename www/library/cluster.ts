@@ -11,14 +11,14 @@ import {
   serverId,
 } from './arguments.js';
 import { AsyncClient } from './client.js';
-import { createRun, NEWER_OPTIONS } from './create.js';
+import { createRun, OPTIONS_OF_0_9 } from './create.js';
 import { decodeReply, encodeCommand } from './encoding.js';
 import { load } from './load.js';
 import { Run } from './run.js';
 import { Scheduler } from './scheduler.js';
 import { Sender } from './sender.js';
 import type {
-  Action,
+  ActionArgument,
   Argument,
   CachedKey,
   Client,
@@ -33,12 +33,15 @@ import type {
   Violation,
 } from './types.js';
 
+export { CommandError, ConnectionError, type ErrorKind } from './errors.js';
 export type * from './types.js';
 
 /** The workspace's homepage, which the build inserts. */
 declare const HOMEPAGE: string;
 
 const DEFAULT_TIMEOUT = 10_000;
+/** The size of the largest scenario that opens. It equals `bounds::TEXT` in the core. */
+const MAX_SCENARIO_BYTES = 256 << 10;
 const OPEN_OPTIONS = ['timeout', 'wasm'];
 
 /**
@@ -63,9 +66,12 @@ export class Cluster {
     this.#sender = new Sender(run, this.#lastClient, timeout);
   }
 
-  /** Starts a cluster, and simulates until it has elected a leader. */
+  /**
+   * Starts a cluster, and simulates until it has elected a leader. If `settings` prevent that, it
+   * returns after a simulated minute, and `leader` may be undefined.
+   */
   static async create(options: CreateOptions = {}): Promise<Cluster> {
-    checkOptions(options, ['servers', 'seed', ...NEWER_OPTIONS, ...OPEN_OPTIONS]);
+    checkOptions(options, ['servers', 'seed', 'release', ...OPTIONS_OF_0_9, ...OPEN_OPTIONS]);
     const timeout = microseconds('timeout', options.timeout ?? DEFAULT_TIMEOUT);
 
     await load(options.wasm);
@@ -154,8 +160,8 @@ export class Cluster {
   }
 
   /**
-   * Sends a Redis command, simulates until its reply, and returns the decoded reply. Throws on an
-   * error reply, or if none arrives within the cluster's `timeout`.
+   * Sends a Redis command, simulates until its reply, and returns the decoded reply. Throws a
+   * `CommandError` on an error reply, or if none arrives within the cluster's `timeout`.
    */
   command(name: string, ...args: Argument[]): Reply {
     const request = this.#sender.send(encodeCommand(name, args));
@@ -213,7 +219,7 @@ export class Cluster {
   }
 
   /** Performs any scenario action now. Throws if it is malformed or currently impossible. */
-  act(action: Action): void {
+  act(action: ActionArgument): void {
     this.#run.act(plainAction(action));
   }
 
@@ -245,7 +251,10 @@ export class Cluster {
   link(site: string | URL = HOMEPAGE): string {
     if (!/^https?:\/\/./i.test(String(site))) throw invalid('site', site, 'an HTTP or HTTPS URL');
     const { time, step } = this.#run.frame;
-    return new URL(toFragment({ toml: this.#run.playground.toml(), time, step }), site).href;
+    const toml = this.#run.playground.toml();
+    if (new TextEncoder().encode(toml).length > MAX_SCENARIO_BYTES)
+      throw new Error('this run is too large for a link: its scenario exceeds 256 KiB');
+    return new URL(toFragment({ toml, time, step }), site).href;
   }
 
   /**

@@ -1,4 +1,5 @@
 /** Tracks the state of one run. Times are in microseconds. */
+import { errorText } from '../src/engine/error-text.js';
 import {
   type Action,
   type EventKind,
@@ -10,6 +11,7 @@ import {
   Playground,
   type SettingChange,
 } from '../src/wasm/flotilla_web.js';
+import { MAX_TIME } from './arguments.js';
 import type { ClusterEvent } from './types.js';
 
 /** The most steps to simulate in one call. The core can free memory only between calls. */
@@ -34,7 +36,7 @@ export class Run {
   /** Starts a scenario, with `changes` to its settings, and with `bugs` injected. */
   constructor(scenario: string, changes: SettingChange[] = [], bugs: string[] = []) {
     this.#playground = new Playground(scenario);
-    if (bugs.length > 0) this.#playground.setMutants(bugs);
+    if (bugs.length > 0) this.#injectBugs(bugs);
     const refusal = changes.length > 0 && this.#playground.configure(changes);
     if (refusal) throw new Error(refusal.sentence);
 
@@ -45,6 +47,11 @@ export class Run {
   get playground(): Playground {
     if (!this.#playground) throw new Error('this cluster has been freed');
     return this.#playground;
+  }
+
+  /** Returns the time that is `duration` from now, or the end of the longest run. */
+  timeAfter(duration: number): number {
+    return Math.min(this.frame.time + duration, MAX_TIME * 1000);
   }
 
   /** Performs an action. Throws if it is malformed, or if the simulator refuses it. */
@@ -86,6 +93,15 @@ export class Run {
   free(): void {
     this.#playground?.free();
     this.#playground = undefined;
+  }
+
+  #injectBugs(bugs: string[]): void {
+    try {
+      this.playground.setMutants(bugs);
+    } catch (error) {
+      // The core names the field of a scenario file.
+      throw new Error(errorText(error).replace(/^mutants/, 'a name in bugs'));
+    }
   }
 
   /** Reads the next frame, and collects its events if they continue `#events` without a gap. */

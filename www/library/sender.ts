@@ -14,10 +14,15 @@ import {
   type TranscriptLine,
 } from '../src/wasm/flotilla_web.js';
 import { type Command, decodeReply } from './encoding.js';
+import { CommandError, ConnectionError, replyError } from './errors.js';
 import type { Run } from './run.js';
+import { AT_ONCE } from './scheduler.js';
 import type { Reply } from './types.js';
 
-/** A command that was sent. */
+/** How long it takes to find that a command can't be sent, in microseconds. */
+const FAILURE_DELAY = 100_000;
+
+/** An attempt to send a command. */
 export interface Request {
   name: string;
   /** The step that sent it. */
@@ -25,6 +30,8 @@ export interface Request {
   /** When it times out, in microseconds. */
   deadline: number;
   usesConnection: boolean;
+  /** Why it could not be sent. It fails with this error at its deadline. */
+  failure?: unknown;
 }
 
 /**
@@ -32,9 +39,6 @@ export interface Request {
  * subscription, or in another database than 0. Then all commands must use it.
  */
 type ConnectionState = 'none' | 'plain' | 'stateful';
-
-/** A command failed because its connection ended, along with any transaction on it. */
-export class ConnectionError extends Error {}
 
 export class Sender {
   readonly #commands = redisCommands();
@@ -50,22 +54,37 @@ export class Sender {
   /** Sends a command. The previous one must be finished, since it may have begun a transaction. */
   send({ name, line }: Command): Request {
     const usesConnection = this.#needsConnection(name);
-    if (usesConnection) this.#sendOnConnection(line);
-    else this.#sendWithFailover(line);
+    const request = (deadline: number, failure?: unknown): Request => {
+      return { name, step: this.run.frame.step, deadline, usesConnection, failure };
+    };
 
-    const { step, time } = this.run.frame;
-    return { name, step, deadline: time + this.timeout, usesConnection };
+    try {
+      if (usesConnection) this.#checkReachable();
+      const failure = usesConnection ? this.#takeConnectionLoss() : syntaxError(line);
+      if (failure) return request(AT_ONCE, failure);
+
+      if (usesConnection) this.run.act({ do: 'send', client: this.id, lines: [line] });
+      else this.run.act({ do: 'redis', client: this.id, command: line });
+      return request(this.run.timeAfter(this.timeout));
+    } catch (failure) {
+      // Let time pass, or a loop that retries would wait forever for the cluster to recover.
+      return request(this.run.timeAfter(FAILURE_DELAY), failure);
+    }
   }
 
   /** Tells whether a request has its reply, or has lost its connection. */
   hasEnded(request: Request): boolean {
-    return !this.#transcriptLine(request)?.waits;
+    return !request.failure && !this.#transcriptLine(request)?.waits;
   }
 
   /** Returns the reply to a request that has ended or timed out. Throws unless it succeeded. */
   finish(request: Request): Reply {
+    if (request.failure) throw request.failure;
     const line = this.#transcriptLine(request);
-    if (!line) throw new Error(`the reply was lost among the other traffic of c${this.id}`);
+    if (!line) {
+      const message = `the reply was lost among the other traffic of c${this.id}`;
+      throw new CommandError('uncertain', message);
+    }
 
     const { output, waits } = line;
     if (request.usesConnection) {
@@ -79,7 +98,7 @@ export class Sender {
       ? `within ${this.timeout / 1000} ms of simulated time`
       : 'before its connection closed';
     const message = `${request.name} got no reply ${when}, and may or may not take effect`;
-    throw request.usesConnection ? new ConnectionError(message) : new Error(message);
+    throw new (request.usesConnection ? ConnectionError : CommandError)('uncertain', message);
   }
 
   #stateAfter({ name }: Request, output: string | undefined): ConnectionState {
@@ -98,25 +117,22 @@ export class Sender {
     return row !== undefined && (row.blocks || row.runs === 'connection');
   }
 
-  #sendWithFailover(line: string): void {
-    // The action refuses an unknown or malformed command, but not in the words of a server.
-    try {
-      commandWords(line);
-    } catch (error) {
-      throw new Error(errorText(error).replace('(error) ', ''));
-    }
-    this.run.act({ do: 'redis', client: this.id, command: line });
+  /** Throws if no server runs. `send` would be refused too, but would use up the run's actions. */
+  #checkReachable(): void {
+    if (this.run.nodes.some(({ status }) => status === 'up')) return;
+    this.#connection = 'none';
+    throw new ConnectionError('not-applied', 'all servers are down. The command was not sent');
   }
 
-  #sendOnConnection(line: string): void {
+  /** Returns an error, only once, if the connection has ended since the last command. */
+  #takeConnectionLoss(): ConnectionError | undefined {
     // Reconnecting silently would run the rest of a transaction outside of it.
-    if (this.#connection !== 'none' && !this.#openConnection()) {
-      this.#connection = 'none';
-      throw new ConnectionError(
-        'the connection was lost, along with any MULTI, WATCH or SELECT. The command was not sent',
-      );
-    }
-    this.run.act({ do: 'send', client: this.id, lines: [line] });
+    if (this.#connection === 'none' || this.#openConnection()) return undefined;
+    this.#connection = 'none';
+    return new ConnectionError(
+      'not-applied',
+      'the connection was lost, along with any MULTI, WATCH or SELECT. The command was not sent',
+    );
   }
 
   #openConnection(): PromptState | undefined {
@@ -126,7 +142,16 @@ export class Sender {
 
   /** Returns a request's line, unless newer ones have pushed it out of the transcript. */
   #transcriptLine({ step }: Request): TranscriptLine | undefined {
-    const transcript = this.run.playground.transcript(this.id);
-    return transcript.find((line) => line.step === step && line.input !== undefined);
+    return this.run.playground.replyLine(this.id, step) ?? undefined;
+  }
+}
+
+/** Returns a server's error for an unknown or malformed command. The action has other words. */
+function syntaxError(line: string): CommandError | undefined {
+  try {
+    commandWords(line);
+    return undefined;
+  } catch (error) {
+    return replyError(errorText(error).replace('(error) ', ''));
   }
 }

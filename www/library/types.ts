@@ -1,5 +1,11 @@
 /** The public types of the npm package. All times are in simulated milliseconds. */
-import type { CachedKeyView, EventKind, MessageKind, RoleKind } from '../src/wasm/flotilla_web.js';
+import type {
+  Action,
+  CachedKeyView,
+  EventKind,
+  MessageKind,
+  RoleKind,
+} from '../src/wasm/flotilla_web.js';
 
 export type { Action } from '../src/wasm/flotilla_web.js';
 
@@ -13,11 +19,18 @@ export interface OpenOptions {
   wasm?: WasmSource;
 }
 
+export type Release = '0.8.0' | '0.9.0' | '0.10.0';
+
 export interface CreateOptions extends OpenOptions {
   /** The number of servers, from 1 to 9. Defaults to 3. */
   servers?: number;
   /** The seed of all random choices. Defaults to 0. */
   seed?: number;
+  /**
+   * The release whose behavior and feature level to simulate. Defaults to 0.8.0, or to 0.9.0 with
+   * `clients`, `settings`, `bugs` or `limits`, so that an upgrade never changes a history.
+   */
+  release?: Release;
   /** How many clients `Cluster.client` can return, up to 63. Defaults to 0. */
   clients?: number;
   /** Scenario settings by their paths, such as `{ 'network.latency': '20ms' }`. */
@@ -30,6 +43,26 @@ export interface CreateOptions extends OpenOptions {
 
 /** A server's ID, from 1. `undefined` is allowed so that `leader` can be passed, but throws. */
 export type ServerId = number | undefined;
+
+/** An `Action` in which each server is a `ServerId`, so that it can name `leader`. */
+export type ActionArgument = WithServerIds<Action>;
+
+type WithServerIds<A> = {
+  [Field in keyof A]: Field extends ServerField ? Ids<A[Field]> : A[Field];
+};
+type ServerField =
+  | 'node'
+  | 'nodes'
+  | 'from'
+  | 'to'
+  | 'groups'
+  | 'voters'
+  | 'learners'
+  | 'add'
+  | 'remove'
+  | 'replaces'
+  | 'except';
+type Ids<T> = T extends number ? ServerId : T extends (infer Item)[] ? Ids<Item>[] : T;
 
 export type Argument = string | number | bigint | Uint8Array;
 
@@ -45,7 +78,8 @@ export interface Client {
   readonly name: string;
   /**
    * Sends a Redis command once this client's earlier ones have ended, and resolves to the decoded
-   * reply. Rejects on an error reply, or if none arrives within the cluster's `timeout`.
+   * reply. Rejects with a `CommandError` on an error reply, or if none arrives within the cluster's
+   * `timeout`.
    */
   command(name: string, ...args: Argument[]): Promise<Reply>;
   /** Resolves after the given number of simulated milliseconds. */

@@ -49,6 +49,7 @@ const FILES: Record<string, string | Buffer> = {
   'LICENSE-APACHE': read('../LICENSE-APACHE'),
   'LICENSE-MIT': read('../LICENSE-MIT'),
   'library/cluster.d.ts': declarations('library/cluster.ts'),
+  'library/errors.d.ts': declarations('library/errors.ts'),
   'library/types.d.ts': declarations('library/types.ts'),
   [`${BINDINGS}.d.ts`]: dataTypes(),
   [`${BINDINGS}.js`]: read(`${BINDINGS}.js`),

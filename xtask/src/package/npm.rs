@@ -93,6 +93,6 @@ fn check_types(sh: &Shell, project: &Path) -> Result<()> {
     let _in_project = sh.push_dir(project);
     let check = cmd!(sh, "node {tsc} --strict --noEmit --allowJs --checkJs")
         .args(["--module", "nodenext", "--target", "es2022"])
-        .args(["failover.mjs", "draw.mjs"]);
+        .args(["failover.mjs", "race.mjs", "recipes.mjs", "draw.mjs"]);
     job::run("Checking the examples' types", check).map(drop)
 }
