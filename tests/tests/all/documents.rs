@@ -377,13 +377,32 @@ fn the_manual_and_the_help_name_the_newest_level() {
 fn the_javascript_examples_are_quoted() {
     for (page, file, language) in [
         ("libraries/javascript.md", "failover.mjs", "js"),
+        ("libraries/javascript.md", "race.mjs", "js"),
         ("libraries/testing.md", "lock.test.mjs", "js"),
+        ("libraries/testing.md", "recipes.mjs", "js"),
         ("libraries/drawing.md", "index.html", "html"),
         ("libraries/drawing.md", "draw.mjs", "js"),
     ] {
         let code = read_example(&format!("www/library/examples/{file}"));
         check(page, file, &format!("```{language}\n{code}```\n"));
     }
+}
+
+#[test]
+fn the_readmes_quote_the_first_example_and_the_tested_wasm_pack() {
+    let example = read_example("www/library/examples/failover.mjs");
+    for file in ["README.md", "www/library/README.md"] {
+        let text = read_example(file);
+        let (_, rest) = text.split_once("```js\n").expect("it has an example");
+        let (code, _) = rest.split_once("```").expect("the example ends");
+        assert!(example.starts_with(code), "{file} must quote failover.mjs");
+    }
+
+    let readme = read_example("README.md");
+    let (_, rest) = readme.split_once("wasm-pack@").expect("it names a version");
+    let (version, _) = rest.split_once('`').expect("the command ends");
+    let tested = format!("WASM_PACK_VERSION: &str = \"{version}\"");
+    assert!(read_example("xtask/src/install.rs").contains(&tested));
 }
 
 #[test]
