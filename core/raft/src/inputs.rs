@@ -11,10 +11,12 @@
 //!
 //! Each ends with `after_input`, in which a leader sends what its followers lack. Only the
 //! `become_*` functions change the role.
+//!
+//! [`rules::message_term`]: crate::rules::message_term
 
 use crate::internal::{Event, Output};
 use crate::paper::durability::After;
-use crate::rules::{self, MessageTerm};
+use crate::rules::MessageTerm;
 use crate::{
     AppendOutcome, AppendResponse, Conflict, FollowReason, Message, Raft, Role, SnapshotOutcome,
     SnapshotResponse,
@@ -47,7 +49,7 @@ impl Raft {
             return;
         }
         if let Message::VoteRequest(request) = &message
-            && let Some(why) = self.ignored_vote_request(now, from, request)
+            && let Err(why) = self.decide_stick_to_leader(now, from, request)
         {
             let candidate = from;
             out.events.push(Event::VoteRefused { candidate, why });
@@ -55,8 +57,7 @@ impl Raft {
         }
 
         // The term is settled first (figure 2, "All Servers"), so the handlers need not check it.
-        let answer = rules::message_term(message.term(), self.term);
-        match self.deviate_message_term(answer, from, &message) {
+        match self.decide_message_term(from, &message) {
             // A pre-vote changes no server's term.
             MessageTerm::Newer if matches!(message, Message::PreVoteRequest(_)) => {}
             MessageTerm::Newer => {
@@ -106,9 +107,9 @@ impl Raft {
         }
     }
 
-    /// Rejects a message of an older term. The answer names the present term, so that the sender
-    /// steps down. It names round 0, which confirms nothing. Returns false if the message must be
-    /// handled all the same.
+    /// Rejects a message of an older term: step 1 of AppendEntries in figure 2. The answer names
+    /// the present term, so that the sender steps down. It names round 0, which confirms nothing.
+    /// Returns false if the message must be handled all the same.
     fn reject_stale(&mut self, from: NodeId, message: &Message, out: &mut Output) -> bool {
         match message {
             // The rule for votes refuses these requests itself, and reports why.

@@ -67,6 +67,21 @@
 //! | leadership transfer | [`HandOver`], [`TimeoutNow`] |
 //! | ReadIndex, lease | [`ReadVia`], [`ReadIndexRequest`] |
 //!
+//! # Entry points
+//!
+//! The functions above are the stable API, in `released.rs`. Each only converts the output of the
+//! function that does the work. Flotilla's own host, the crate `flotilla-replica`, calls those
+//! directly, so look for these names in the source. Rustdoc hides them.
+//!
+//! | input | stable API | the replica calls | in |
+//! |---|---|---|---|
+//! | a message | [`Raft::on_message`] | `handle_message` | `inputs.rs` |
+//! | a timer | [`Raft::on_deadline`] | `handle_deadline` | `inputs.rs` |
+//! | a finished write | [`Raft::on_durable`] | `handle_durable` | `inputs.rs` |
+//! | the end of a batch | [`Raft::complete`] | `finish_inputs` | `inputs.rs` |
+//! | commands | [`Raft::propose`] | `propose_commands` | `paper/leader.rs` |
+//! | a read | [`Raft::read`] | `begin_read` | `paper/reads.rs` |
+//!
 //! # Where to start
 //!
 //! Read `rules.rs` beside figure 2 of the paper. Each rule there is a short, pure function. Go on
@@ -75,29 +90,43 @@
 //! | place | what it holds |
 //! |---|---|
 //! | `raft.rs`, `message.rs`, `output.rs` | a server's state, and what goes in and out |
-//! | `released.rs` | the functions that a host calls: `on_message` calls `handle_message` |
 //! | `paper/` | elections, replication, changes of members, snapshots and reads |
 //! | `dissertation/` | pre-votes, check-quorum, leases and leadership transfer |
 //! | `extensions/` | what Flotilla adds for lost data, slow disks and links, and jumping clocks |
 //! | `fault_injection/` | injected bugs and custom rules, with which the playground breaks Raft |
+//! | `decisions.rs` | for each rule `x`, a function `decide_x` that combines it with the last two |
 //!
-//! A handler asks its rule, passes the answer through one call `deviate_*`, and acts. In a real
-//! server, that call and those named `bug_*` change nothing, so you can read past them.
+//! A handler calls `decide_x`, and acts on the answer. A few injected bugs change what a handler
+//! does, and not what it decides. Their hooks are named `bug_*`. In a real server they change
+//! nothing, so you can read past them.
 //!
-//! | what is decided | rule | who asks it |
+//! | in figure 2 | rule | handler |
 //! |---|---|---|
-//! | what a message's term means | `message_term` | `handle_message` in `inputs.rs` |
-//! | whether to grant a vote | `vote` | `on_vote_request` in `paper/voting.rs` |
-//! | whether a candidate has won | `election` | `count_vote` in `paper/election.rs` |
-//! | whether to accept an append | `append` | `on_append` in `paper/follower.rs` |
-//! | which entries are removed | `merge` | `append_entries` in `paper/follower.rs` |
-//! | whether to stop instead | `keep_committed` | `extensions/lost_commits.rs` |
-//! | how far a follower commits | `follower_commit` | `append_entries` in `paper/follower.rs` |
-//! | how far the leader commits | `leader_commit` | `advance_commit` in `paper/commit.rs` |
+//! | persistent state | | `persist_hard_state`, `send_after` in `paper/durability.rs` |
+//! | AppendEntries, step 1 | `message_term` | `reject_stale` in `inputs.rs` |
+//! | AppendEntries, step 2 | `append` | `on_append` in `paper/follower.rs` |
+//! | AppendEntries, steps 3 and 4 | `merge` | `append_entries` in `paper/follower.rs` |
+//! | AppendEntries, step 5 | `follower_commit` | `commit_as_follower` in `paper/commit.rs` |
+//! | RequestVote, steps 1 and 2 | `vote` | `on_vote_request` in `paper/voting.rs` |
+//! | all servers: apply | | the host; in the replica, `apply_committed` |
+//! | all servers: a higher term | `message_term` | `handle_message` in `inputs.rs` |
+//! | followers, candidates: timeout | | `campaign` in `paper/election.rs` |
+//! | candidates: start an election | | `become_candidate` in `paper/election.rs` |
+//! | candidates: a majority of votes | `election` | `count_vote` in `paper/election.rs` |
+//! | candidates: a new leader | | `follow` in `paper/follower.rs` |
+//! | leaders: heartbeats | | `become_leader`, `heartbeat` in `paper/leader.rs` |
+//! | leaders: a client's command | | `propose_commands` in `paper/leader.rs` |
+//! | leaders: send from nextIndex | | `replicate` in `paper/replication.rs` |
+//! | leaders: success or failure | | `on_append_response` in `paper/replication.rs` |
+//! | leaders: commit | `leader_commit` | `advance_commit` in `paper/commit.rs` |
+//!
+//! | beyond figure 2 | rule | handler |
+//! |---|---|---|
 //! | whether a read is confirmed | `read` | `confirm_reads` in `paper/reads.rs` |
 //! | whether the lease holds | `lease` | `reads_by_lease` in `dissertation/lease.rs` |
 //! | what a snapshot replaces | `install` | `handle_snapshot_stored` in `paper/snapshot.rs` |
-//! | how the members change | `change` | `ask_change` in `paper/membership_change.rs` |
+//! | how the members change | `change` | `begin_change` in `paper/membership_change.rs` |
+//! | whether a follower must stop | `keep_committed` | `extensions/lost_commits.rs` |
 //!
 //! To follow one write, begin with `propose_commands` in `paper/leader.rs`, and go on to
 //! `replication.rs`, `follower.rs`, `durability.rs` and `commit.rs`. A restart is [`Raft::new`]
@@ -110,6 +139,7 @@
 //! - Followers don't forward commands. The host sends clients to the leader.
 
 mod config;
+mod decisions;
 mod dissertation;
 mod event;
 mod extensions;

@@ -1,4 +1,5 @@
-//! The Raft of the paper. Its handlers ask the rules in `rules.rs`, and act on the answers.
+//! The Raft of the paper. A handler calls a function `decide_*`, which asks a rule in `rules.rs`,
+//! and then acts on the answer. The crate's overview maps figure 2 to these handlers.
 //!
 //! | section | subject | files, in the order to read them |
 //! |---|---|---|

@@ -1,9 +1,9 @@
 //! Raft's rules. Read them beside figure 2 of the paper.
 //!
 //! Each rule is a pure function: it takes what a server knows, and returns
-//! a decision with its reason. The other modules ask a rule, and then do
-//! what it says. "I" is the server that decides, and § is a section of the
-//! paper. Injected bugs and custom rules never stand here. They change
+//! a decision with its reason. A handler asks it through `decisions.rs`,
+//! and does what it says. "I" is the server that decides, and § is a section
+//! of the paper. Injected bugs and custom rules never stand here. They change
 //! a rule's input or its answer, in `fault_injection/`.
 //!
 //! The page quotes these functions, so this file has short lines and is

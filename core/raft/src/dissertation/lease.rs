@@ -142,8 +142,7 @@ impl Raft {
             return false;
         };
 
-        let answer = rules::lease(&me, &lease, now);
-        match self.deviate_lease(answer, &lease, now, out) {
+        match self.decide_lease(&me, &lease, now, out) {
             Ok(left) => {
                 let index = self.commit;
                 out.events.push(Event::LeaseRead { index, left });

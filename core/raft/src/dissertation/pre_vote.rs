@@ -6,28 +6,17 @@
 //!
 //! A pre-vote is judged and counted by the same rules as a vote, but it binds no server.
 
+use crate::decisions::PreVote;
 use crate::internal::{Event, Output};
 use crate::paper::durability::After;
 use crate::paper::election::granted_by;
-use crate::paper::voting::judge;
-use crate::rules::{self, Ask, Election};
+use crate::rules::Election;
 use crate::{
     CampaignReason, CampaignType, Message, PreCandidate, PreVoteRequest, PreVoteResponse, Raft,
     Role,
 };
 use flotilla_types::{Instant, Level, NodeId};
 use std::sync::Arc;
-
-/// Puts a request into the form that the rules take.
-pub(crate) fn ask_for_pre_vote(candidate: NodeId, request: &PreVoteRequest) -> Ask {
-    Ask {
-        candidate,
-        term: request.term,
-        last: request.last,
-        is_pre_vote: true,
-        respects_leader: true,
-    }
-}
 
 impl Raft {
     /// Asks all voters for their pre-votes. No server's term changes, so a server that can't win
@@ -66,19 +55,7 @@ impl Raft {
         request: &PreVoteRequest,
         out: &mut Output,
     ) {
-        let ask = ask_for_pre_vote(candidate, request);
-        let me = self.voter(now, &ask);
-        let answer = judge(&me, &ask);
-        let verdict = self.deviate_vote(answer, me, ask, out);
-
-        let granted = verdict.is_yes();
-        verdict.report(out, |answer| match answer {
-            Ok(()) => Some(Event::PreVoteGranted {
-                candidate,
-                term: request.term.next(),
-            }),
-            Err(why) => Some(Event::PreVoteRefused { candidate, why }),
-        });
+        let granted = self.decide_pre_vote(now, candidate, request, out) == PreVote::Grant;
 
         let response = PreVoteResponse {
             term: self.term,
@@ -139,8 +116,7 @@ impl Raft {
             needed: membership.quorum().min_size() as u64,
         });
 
-        let answer = rules::election(&membership, &votes);
-        if self.deviate_election(answer, &votes, out) == Election::Won {
+        if self.decide_election(&votes, out) == Election::Won {
             let why = CampaignReason::PreVoteWon { votes };
             self.become_candidate(now, why, CampaignType::Election, out);
         }

@@ -5,9 +5,9 @@
 //! that place. Without its bug, a function `bug_*` returns its argument unchanged, or false, or
 //! nothing. A bug reports what it did wrong as a `BugEffect`.
 
+use crate::decisions::judge;
 use crate::internal::{BugEffect, Event, Output};
 use crate::paper::reads::Reader;
-use crate::paper::voting;
 use crate::quorum::majority;
 use crate::rules::{self, Ask, Commit, Leading, Voter};
 use crate::{
@@ -92,7 +92,7 @@ impl Raft {
         mut answer: Result<(), VoteRefusal>,
         mut me: Voter,
         mut ask: Ask,
-    ) -> Result<Option<Box<Event>>, VoteRefusal> {
+    ) -> Result<Option<Event>, VoteRefusal> {
         let mut ignored = None;
         while let Err(why) = answer {
             let Some(bug) = self.bug_ignoring(&why) else {
@@ -112,7 +112,7 @@ impl Raft {
                 | VoteRefusal::WinsTie => return Err(why),
             }
             ignored = ignored.or(Some((bug, why)));
-            answer = voting::judge(&me, &ask);
+            answer = judge(&me, &ask);
         }
 
         let candidate = ask.candidate;
@@ -122,7 +122,7 @@ impl Raft {
             } else {
                 BugEffect::Voted { candidate, despite }
             };
-            Box::new(Event::KnownBug { mutant, effect })
+            Event::KnownBug { mutant, effect }
         }))
     }
 

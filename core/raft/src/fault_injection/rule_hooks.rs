@@ -1,4 +1,4 @@
-//! The one call through which a handler passes each rule's answer.
+//! The one call through which `decisions.rs` passes each rule's answer.
 //!
 //! For the rule `x`, the function `deviate_x` gets Raft's answer, and returns it unchanged unless
 //! an injected bug or a custom rule is on. If both are, the custom rule has the last word.
@@ -16,36 +16,11 @@ use std::sync::Arc;
 pub(crate) enum Verdict<Why> {
     Yes,
     No(Why),
-    /// An injected bug or a custom rule has decided, so Raft's reason must not be reported.
-    Overruled {
-        is_yes: bool,
-        /// What the handler reports instead, unless the deviation is reported already.
-        event: Option<Box<Event>>,
-    },
-}
-
-impl<Why> Verdict<Why> {
-    pub(crate) fn is_yes(&self) -> bool {
-        matches!(self, Verdict::Yes | Verdict::Overruled { is_yes: true, .. })
-    }
-
-    pub(crate) fn is_overruled(&self) -> bool {
-        matches!(self, Verdict::Overruled { .. })
-    }
-
-    /// Reports the event that `describe` makes of Raft's answer, or that of the deviation.
-    pub(crate) fn report(
-        self,
-        out: &mut Output,
-        describe: impl FnOnce(Result<(), Why>) -> Option<Event>,
-    ) {
-        let event = match self {
-            Verdict::Yes => describe(Ok(())),
-            Verdict::No(why) => describe(Err(why)),
-            Verdict::Overruled { event, .. } => event.map(|event| *event),
-        };
-        out.events.extend(event);
-    }
+    /// An injected bug or a custom rule says yes. The event replaces that of Raft's reason, unless
+    /// the deviation is reported already.
+    ForcedYes(Option<Event>),
+    /// A custom rule says no, which is reported already.
+    ForcedNo,
 }
 
 impl Raft {
@@ -90,20 +65,17 @@ impl Raft {
 
         if let Some(decision) = by_reader {
             let is_yes = out.report_decision(decision);
-            // If an injected bug would have granted the vote as well, both are reported.
-            let event = match by_bugs {
-                Ok(event) if is_yes && !ask.is_pre_vote => event,
-                _ => None,
+            return match by_bugs {
+                _ if !is_yes => Verdict::ForcedNo,
+                // If an injected bug would have granted the vote as well, both are reported.
+                Ok(event) if !ask.is_pre_vote => Verdict::ForcedYes(event),
+                _ => Verdict::ForcedYes(None),
             };
-            return Verdict::Overruled { is_yes, event };
         }
 
         match by_bugs {
             Ok(None) => Verdict::Yes,
-            Ok(event) => Verdict::Overruled {
-                is_yes: true,
-                event,
-            },
+            Ok(event) => Verdict::ForcedYes(event),
             Err(why) => Verdict::No(why),
         }
     }
@@ -137,10 +109,8 @@ impl Raft {
         let refusal = self.bug_accepting(leader, request.term, answer.err(), out);
 
         match by_reader {
-            Some(is_yes) => Verdict::Overruled {
-                is_yes,
-                event: None,
-            },
+            Some(true) => Verdict::ForcedYes(None),
+            Some(false) => Verdict::ForcedNo,
             None => refusal.map_or(Verdict::Yes, Verdict::No),
         }
     }
@@ -212,10 +182,7 @@ impl Raft {
 
         match answer {
             Read::Confirmed => Verdict::Yes,
-            _ if self.bug_confirming(reads, out) => Verdict::Overruled {
-                is_yes: true,
-                event: None,
-            },
+            _ if self.bug_confirming(reads, out) => Verdict::ForcedYes(None),
             why => Verdict::No(why),
         }
     }

@@ -10,22 +10,21 @@
 //!
 //! Followers learn the commit index from the next append, and ask [`rules::follower_commit`] how
 //! much of it holds for their own log.
+//!
+//! [`rules::leader_commit`]: crate::rules::leader_commit
+//! [`rules::follower_commit`]: crate::rules::follower_commit
 
 use crate::internal::{Event, Output};
 use crate::quorum::majority;
-use crate::rules::{self, Commit, Follow};
+use crate::rules::{Commit, Follow};
 use crate::{CommitReason, EventLevel, Raft, Role};
 use flotilla_types::{Index, Instant, NodeId, Position};
 
 impl Raft {
-    /// Lets a leader commit what it can. It is called whenever some disk has stored more.
+    /// Lets a leader commit what it can: the last rule of "Leaders" in figure 2. It is called
+    /// whenever some disk has stored more.
     pub(crate) fn advance_commit(&mut self, now: Instant, out: &mut Output) {
-        let Some(me) = self.leading().filter(|me| me.commit < me.log.last().index) else {
-            return;
-        };
-
-        let answer = rules::leader_commit(&me, self.counted_copies());
-        match self.deviate_leader_commit(answer, out) {
+        match self.decide_leader_commit(out) {
             Commit::NoMajority => {}
             Commit::OlderTerm(entry) => {
                 let is_new = self.note_older_entry(entry);
@@ -111,15 +110,16 @@ impl Raft {
         self.begin_read_round(now, out);
     }
 
-    /// Acts on the answer of [`rules::follower_commit`]. `commit` is the leader's commit index.
-    pub(crate) fn follow_commit(
+    /// Commits what the leader has committed, but not beyond `matched`, up to which the logs are
+    /// known to be equal. `commit` is the leader's commit index.
+    pub(crate) fn commit_as_follower(
         &mut self,
-        answer: Follow,
         leader: NodeId,
         commit: Index,
+        matched: Index,
         out: &mut Output,
     ) {
-        match answer {
+        match self.decide_follower_commit(commit, matched, out) {
             Follow::NothingNew => {}
             Follow::UpToMatch(index) | Follow::UpToLeader(index) => {
                 self.raise_commit(index, || CommitReason::LeaderCommit { leader, commit }, out);

@@ -8,10 +8,12 @@
 //!
 //! A candidate that hears from the leader of its term follows it. If the votes are split, no
 //! candidate wins, and the timers run out again.
+//!
+//! [`rules::election`]: crate::rules::election
 
 use crate::internal::{Event, Output};
 use crate::paper::durability::After;
-use crate::rules::{self, Election};
+use crate::rules::Election;
 use crate::{
     CampaignReason, CampaignType, Candidate, Message, Raft, Role, Timer, VoteRequest, VoteResponse,
 };
@@ -151,8 +153,7 @@ impl Raft {
             needed: membership.quorum().min_size() as u64,
         });
 
-        let answer = rules::election(&membership, &votes);
-        if self.deviate_election(answer, &votes, out) == Election::Won {
+        if self.decide_election(&votes, out) == Election::Won {
             self.become_leader(now, votes, out);
         }
     }

@@ -1,24 +1,22 @@
 //! How a follower stores the leader's entries (Raft paper, section 5.3).
 //!
-//! `on_append` is the receiver of AppendEntries in figure 2. Step 1, the term, is already done.
+//! `on_append` is the receiver of AppendEntries in figure 2. Each of its steps has a rule in
+//! `rules.rs`:
 //!
-//! - Step 2: [`rules::append`] checks that this log has the entry before the new ones. By
-//!   induction, both logs are then equal up to there.
-//! - Steps 3 and 4: [`rules::merge`] finds the first entry that is new, and says whether it
-//!   replaces others.
-//! - Step 5: [`rules::follower_commit`] raises the commit index.
-//!
-//! Where the paper compares only terms, `check_founding` and `replace_foreign` also recognize
-//! entries from an earlier cluster of the same servers: see `extensions/bootstrap_id.rs`.
+//! - Step 1: `message_term` finds an append of an older term, which `handle_message` rejects.
+//! - Step 2: `append` checks that this log has the entry before the new ones. By induction, both
+//!   logs are then equal up to there.
+//! - Steps 3 and 4: `merge` finds the first entry that is new, and says whether it replaces others.
+//! - Step 5: `follower_commit` raises the commit index.
 
-use crate::fault_injection::rule_hooks::Verdict;
+use crate::decisions::Append;
 use crate::internal::{Event, Output};
 use crate::paper::durability::After;
 use crate::paper::reads::ForwardedReads;
-use crate::rules::{self, Merge};
+use crate::rules::Merge;
 use crate::{
-    AppendOutcome, AppendRequest, AppendResponse, Conflict, Entry, FollowReason, Follower,
-    LeaderStickiness, Message, Persist, Raft, Role, StickinessReason,
+    AppendOutcome, AppendRequest, AppendResponse, Entry, FollowReason, Follower, LeaderStickiness,
+    Message, Persist, Raft, Role, StickinessReason,
 };
 use flotilla_types::{Index, Instant, NodeId, Position, Term};
 
@@ -36,35 +34,25 @@ impl Raft {
             return;
         }
 
-        // Step 2: this log must have the entry before the new ones.
-        let previous = request.previous;
-        let answer = rules::append(&self.log, previous).and(self.check_founding(previous));
-        let verdict = self.deviate_append(answer, leader, &request, out);
-
-        // If disks have lost committed entries, the server stops and keeps its copy of them.
-        if !verdict.is_overruled()
-            && let Some(conflict) = self.committed_conflict(leader, &request)
-        {
-            out.conflict = Some(conflict);
-            return;
-        }
-
-        // Steps 3 to 5 change the log. A rejection tells the leader where to try next.
         let round = request.round;
         let is_heartbeat = request.entries.is_empty();
-        let outcome = if verdict.is_yes() {
-            let Some(matched) = self.append_entries(leader, request, out) else {
-                return;
-            };
-            AppendOutcome::Accepted { matched }
-        } else {
-            if let Verdict::No(why) = verdict {
-                out.events.push(Event::AppendRejected { leader, why });
+        let outcome = match self.decide_append(leader, &request, out) {
+            // Step 2: this log lacks the entry before the new ones.
+            Append::Reject(hint) => AppendOutcome::Rejected(hint),
+            // Steps 3 to 5.
+            Append::Accept(merge) => {
+                let matched = self.append_entries(merge, leader, request, out);
+                AppendOutcome::Accepted { matched }
             }
-            AppendOutcome::Rejected(self.conflict(previous))
+            // Not in the paper: the leader lacks a committed entry, because disks have lost data.
+            Append::Stop(conflict) => {
+                out.conflict = Some(conflict);
+                return;
+            }
         };
 
-        // The response waits for the disk, because the leader counts it as a copy.
+        // The response waits for the disk, because the leader counts it as a copy. So that a slow
+        // disk doesn't look like a failure, a heartbeat also gets a provisional answer at once.
         let response = AppendResponse {
             term: self.term,
             round,
@@ -78,25 +66,20 @@ impl Raft {
     }
 
     /// Carries out an accepted append. Returns the last index up to which the log now matches the
-    /// leader's, or `None` if the server must stop.
+    /// leader's.
     fn append_entries(
         &mut self,
+        merge: Merge,
         leader: NodeId,
         request: AppendRequest,
         out: &mut Output,
-    ) -> Option<Index> {
+    ) -> Index {
         // The logs will match up to the last entry sent. What a snapshot covers matches anyway.
         let entries = request.entries;
         let upto = request.previous.index.plus(entries.len() as u64);
         let matched = upto.max(self.log.base().index);
 
         // Step 3: remove an entry that conflicts with a new one, and all that follow it.
-        let answer = self.replace_foreign(rules::merge(&self.log, &entries), &entries);
-        let merge = self.deviate_merge(answer, &entries, out);
-        if let Some(conflict) = self.conflict_with_snapshot(leader, merge) {
-            out.conflict = Some(conflict);
-            return None;
-        }
         if let Merge::ReplaceFrom(first) = merge {
             self.remove_conflicting(first, out);
         }
@@ -117,11 +100,10 @@ impl Raft {
         }
 
         // Step 5: commit what the leader has committed, as far as the logs are known to match.
-        let answer = rules::follower_commit(self.commit, request.commit, matched);
-        let answer = self.deviate_follower_commit(answer, request.commit, matched, out);
-        self.follow_commit(answer, leader, request.commit, out);
+        self.commit_as_follower(leader, request.commit, matched, out);
 
-        Some(self.bug_acknowledging_uncompared(matched, out))
+        // This is `matched`, unless an injected bug is on.
+        self.bug_acknowledging_uncompared(matched, out)
     }
 
     /// Appends one of the leader's entries to the log, and asks the host to store it.
@@ -166,15 +148,6 @@ impl Raft {
             last,
             term: first.term,
         });
-    }
-
-    /// Describes this log to a leader whose `previous` entry it lacks.
-    fn conflict(&self, previous: Position) -> Conflict {
-        self.foreign_conflict(previous).unwrap_or_else(|| Conflict {
-            previous,
-            last: self.log.last().index,
-            conflicting: self.log.first_of_term_at(previous.index),
-        })
     }
 
     /// Follows `leader` and resets the election timer. Returns false if this server leads the term

@@ -8,9 +8,11 @@
 //! `begin_change` asks [`rules::change`] for the first stage. `advance_membership_change` asks it
 //! again after every input, and appends the next stage when the rule allows it. That needs only the
 //! log, so a new leader finishes a change.
+//!
+//! [`rules::change`]: crate::rules::change
 
 use crate::internal::{Event, Output};
-use crate::rules::{self, Members, Stage};
+use crate::rules::Stage;
 use crate::{
     ChangeRefusal, FollowReason, Membership, MembershipChange, Message, Payload, Progress,
     ProgressState, Raft, Role, TimeoutNow,
@@ -27,10 +29,7 @@ impl Raft {
         change: MembershipChange,
         out: &mut Output,
     ) -> Result<(), ChangeRefusal> {
-        // No learner is promoted by the first entry, even if it has caught up already.
-        let (Stage::Joint(first) | Stage::Learners(first)) = self.ask_change(Some(change), &[])?;
-        let first = self.deviate_change(first, out);
-
+        let first = self.decide_change(change, out)?;
         self.append_membership(now, self.with_incarnations_of_new_voters(&first), out);
         self.replicate(now, out);
         self.assert_invariants();
@@ -40,7 +39,7 @@ impl Raft {
     /// Takes the next stage of a change once the one before is committed.
     pub(crate) fn advance_membership_change(&mut self, now: Instant, out: &mut Output) {
         let caught_up = self.learners_caught_up(now);
-        let Ok(stage) = self.ask_change(None, &caught_up) else {
+        let Ok(stage) = self.decide_next_stage(&caught_up) else {
             return;
         };
 
@@ -63,22 +62,6 @@ impl Raft {
             }
             self.append_membership(now, self.with_incarnations_of_new_voters(&next), out);
         }
-    }
-
-    /// Asks [`rules::change`] with what this server knows.
-    fn ask_change(
-        &self,
-        wish: Option<MembershipChange>,
-        caught_up: &[NodeId],
-    ) -> Result<Stage, ChangeRefusal> {
-        let me = self.leading().ok_or(ChangeRefusal::NotLeader)?;
-        let members = Members {
-            latest: self.membership(),
-            index: self.membership_index(),
-            caught_up,
-            is_handing_over: self.handing_over_to().is_some(),
-        };
-        rules::change(&me, &members, wish)
     }
 
     fn append_membership(&mut self, now: Instant, membership: Membership, out: &mut Output) {

@@ -10,7 +10,6 @@
 //!
 //! A read goes through `begin_read`, `begin_read_round` and `confirm_reads`.
 
-use crate::fault_injection::rule_hooks::Verdict;
 use crate::internal::{Event, Output};
 use crate::rules::{self, Read};
 use crate::{
@@ -42,9 +41,9 @@ pub struct LeaderReads {
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub(crate) struct Confirming {
     /// The round that a majority must answer.
-    round: u64,
+    pub(crate) round: u64,
     /// The commit index when the round began.
-    index: Index,
+    pub(crate) index: Index,
     pub(crate) readers: Vec<Reader>,
 }
 
@@ -179,34 +178,29 @@ impl Raft {
         let (Some(confirming), Some(me)) = (&leader.reads.confirming, self.leading()) else {
             return;
         };
-        let round = confirming.round;
-        let index = confirming.index;
-        let reads = confirming.readers.len() as u64;
-
-        // An answer to a later round confirms the reads as well.
-        let on_hold = self.votes_on_hold();
-        let answered = leader
-            .progress
-            .iter()
-            .filter(|follower| follower.round >= round);
-        let mut by = vec![self.id];
-        by.extend(answered.map(|progress| progress.node));
-        by.retain(|node| self.membership().is_voter(*node) && !on_hold.contains(node));
-
-        let answer = rules::read(&me, &by);
-        match self.deviate_read(answer, &by, reads, out) {
-            Verdict::Yes => out.report(|| Event::ReadsConfirmed { reads, index, by }),
-            Verdict::No(_) => return,
-            Verdict::Overruled { .. } => {}
+        if self.decide_read(&me, confirming, out) != Read::Confirmed {
+            return;
         }
 
         for reader in &confirming.readers {
-            self.answer_reader(*reader, index, out);
+            self.answer_reader(*reader, confirming.index, out);
         }
         if let Role::Leader(leader) = &mut self.role {
             leader.reads.confirming = None;
         }
         self.begin_read_round(now, out);
+    }
+
+    /// Returns the voters that have answered `round` or a later one, with this leader first.
+    pub(crate) fn voters_that_answered(&self, round: u64) -> Vec<NodeId> {
+        let followers = self.followers().iter();
+        let answered = followers.filter(|follower| follower.round >= round);
+        let mut voters = vec![self.id];
+        voters.extend(answered.map(|follower| follower.node));
+
+        let on_hold = self.votes_on_hold();
+        voters.retain(|node| self.membership().is_voter(*node) && !on_hold.contains(node));
+        voters
     }
 
     /// Tells a reader which index must be applied before its read is answered.
@@ -301,8 +295,7 @@ impl Raft {
             && self.log.term_at(commit) == Some(response.term)
             && self.foreign_from.is_none()
         {
-            let answer = rules::follower_commit(self.commit, commit, commit);
-            self.follow_commit(answer, leader, commit, out);
+            self.commit_as_follower(leader, commit, commit, out);
         }
 
         // The read may have failed meanwhile, or be one from before a restart with the same number.

@@ -7,11 +7,13 @@
 //! 2. The host stores it. Meanwhile the log may grow.
 //! 3. `handle_snapshot_stored` asks [`rules::install`] what stays of the log, and answers the
 //!    leader.
+//!
+//! [`rules::install`]: crate::rules::install
 
 use crate::internal::{Event, Output};
 use crate::paper::durability::After;
 use crate::paper::membership_log::Memberships;
-use crate::rules::{self, Install};
+use crate::rules::Install;
 use crate::{
     CommitReason, InstalledLog, Log, Membership, Message, Persist, Raft, ReceivedSnapshot,
     SnapshotOutcome, SnapshotRequest, SnapshotResponse,
@@ -77,7 +79,7 @@ impl Raft {
 
         let covers = request.covers;
         let round = request.round;
-        let outcome = if rules::install(&self.log, self.commit, covers) == Install::Ignore {
+        let outcome = if self.decide_install(covers) == Install::Ignore {
             // An empty piece is only a heartbeat, and is not reported. Old releases and an injected
             // bug, for which `restarts_snapshots` is true, report it too.
             let is_heartbeat = request.data.is_empty() && !self.restarts_snapshots();
@@ -183,19 +185,17 @@ impl Raft {
 
         // Steps 6 and 7 of figure 13: keep the entries after the snapshot, or discard the log.
         let last = self.log.last().index;
-        let (log, record) = match rules::install(&self.log, self.commit, covers) {
+        let (log, record) = match self.decide_install(covers) {
             Install::Ignore => {
                 let commit = self.commit;
                 return out.events.push(Event::SnapshotIgnored { covers, commit });
             }
-            // The rule compares only terms. A foreign entry, which is from an earlier bootstrap of
-            // the cluster (`extensions/bootstrap_id.rs`), differs even if its term is equal.
-            Install::KeepSuffix if !self.is_foreign(covers.index) => {
+            Install::KeepSuffix => {
                 self.log.compact(covers.index);
                 self.memberships.compact(covers.index);
                 (InstalledLog::SuffixKept { last }, Persist::Snapshot(covers))
             }
-            Install::KeepSuffix | Install::ReplaceLog => self.replace_log(&snapshot, out),
+            Install::ReplaceLog => self.replace_log(&snapshot, out),
         };
         self.snapshot = Some(snapshot);
         out.records.push(record);

@@ -1,9 +1,7 @@
 //! Votes and pre-votes: which ones a server gives, and which ones count.
 
 use super::{Cluster, N1, N2, N3, at, default_config, paper_config, start};
-use crate::dissertation::pre_vote::ask_for_pre_vote;
-use crate::internal::Event;
-use crate::paper::voting::judge;
+use crate::internal::{Event, Output};
 use crate::{
     CampaignReason, CampaignType, Config, Membership, Message, Persist, PreVoteRequest,
     PreVoteResponse, ReadId, ReadOutcome, ReadVia, Restored, Role, TimeoutNow, VoteRefusal,
@@ -309,8 +307,12 @@ fn a_tie_is_only_with_a_voter_whose_answer_is_missing() {
             term: Term(1),
             last: at(1, 1),
         };
-        let ask = ask_for_pre_vote(other, &request);
-        judge(&server.voter(now, &ask), &ask).err()
+        let mut out = Output::default();
+        server.decide_pre_vote(now, other, &request, &mut out);
+        match out.events.pop() {
+            Some(Event::PreVoteRefused { why, .. }) => Some(why),
+            _ => None,
+        }
     };
 
     assert_eq!(
