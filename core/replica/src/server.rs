@@ -1,5 +1,23 @@
-//! One step of a server: it hands the input to the layer that it concerns, then carries out the
-//! output of consensus. The order is always disk, network, state machine, clients.
+//! One step of a server. `take_step` hands each input to the part that it concerns, and
+//! `process_output` then carries out what consensus asks for, in this order:
+//!
+//! 1. It queues the records for the log, and sends the messages. A message need not wait here,
+//!    because consensus holds back a vote or an acknowledgement until its record is durable.
+//! 2. It applies the committed entries, and replies to clients.
+//! 3. It begins the write to the log. This comes last, so that one write has all that the phases
+//!    before have queued.
+//!
+//! A step does no I/O and never waits. It fills [`Effects`], and the host reports the results as
+//! later inputs. So a client's write takes several steps at the leader:
+//!
+//! | input | handler | effect |
+//! |---|---|---|
+//! | `Request` | `on_request` in `serving.rs` proposes it | appends for followers, a disk write |
+//! | `Durable` | `on_durable` counts the leader's own copy | |
+//! | `Message` | `on_message` counts a follower's copy | |
+//!
+//! The step that completes a majority commits the entry. In the same step, `apply_committed` in
+//! `serving/applying.rs` normally applies it, and adds the reply to [`Effects::answers`].
 
 mod accessors;
 pub(crate) mod mutants;
@@ -31,7 +49,8 @@ use flotilla_raft::{Message, ReadOutcome};
 use flotilla_redis::ScriptEngine;
 use flotilla_storage::{DiskError, Quarantine, Record};
 use flotilla_types::internal::FormerBehavior;
-use flotilla_types::{Address, CalendarTime, Instant, KnownBug, Position, earlier};
+use flotilla_types::{Address, CalendarTime, Instant, KnownBug, earlier};
+use std::iter::Peekable;
 use std::sync::Arc;
 
 /// One server of the cluster, without a host.
@@ -101,24 +120,34 @@ impl Replica {
                 self.forget_time();
             }
 
-            // Inputs form one batch until leadership changes, or consensus has output that can't
-            // wait.
-            let leads = self.shared.leads_in();
-            self.shared.output.more_inputs = inputs.peek().is_some();
-            self.on_input(now, first, out);
-            while self.shared.leads_in() == leads
-                && !self.shared.has_stopped()
-                && !self.shared.output.is_urgent()
-                && let Some(next) = inputs.next()
-            {
-                self.on_input(now, next, out);
-            }
-            if self.shared.output.more_inputs {
-                self.shared.raft.finish_inputs(now, &mut self.shared.output);
-            }
-
+            self.on_batch(now, first, &mut inputs, out);
             self.finish_step(now, out);
             self.announce_conflict(out);
+        }
+    }
+
+    /// Handles `first` and the inputs after it, until leadership changes or consensus has output
+    /// that can't wait.
+    fn on_batch(
+        &mut self,
+        now: Instant,
+        first: Input,
+        rest: &mut Peekable<impl Iterator<Item = Input>>,
+        out: &mut Effects,
+    ) {
+        let leads = self.shared.leads_in();
+        self.shared.output.more_inputs = rest.peek().is_some();
+        self.on_input(now, first, out);
+        while self.shared.leads_in() == leads
+            && !self.shared.has_stopped()
+            && !self.shared.output.is_urgent()
+            && let Some(next) = rest.next()
+        {
+            self.on_input(now, next, out);
+        }
+
+        if self.shared.output.more_inputs {
+            self.shared.raft.finish_inputs(now, &mut self.shared.output);
         }
     }
 
@@ -144,7 +173,7 @@ impl Replica {
         }
     }
 
-    /// Carries out what the inputs of a step have changed.
+    /// Carries out what a batch of inputs has changed.
     fn finish_step(&mut self, now: Instant, out: &mut Effects) {
         if self.shared.failed.is_some() {
             return;
@@ -158,20 +187,7 @@ impl Replica {
         }
 
         if self.shared.superseded.is_none() {
-            // First comes the work that may give consensus more to do.
-            if self.shared.release.has(FormerBehavior::StallsByCause) {
-                self.transfer_if_disk_stalled(now, out)
-            } else {
-                self.make_way_if_stalled(now, out)
-            }
-            self.release_writes(now, out);
-            self.advance_time_if_due(now);
-            self.eviction.ask_model_if_due(&self.shared, now, out);
-            let needs_entry = self.snapshots.replace_refused(&mut self.shared, out);
-            if needs_entry {
-                self.propose_own(now, LogCommand::Advance);
-            }
-
+            self.begin_due_work(now, out);
             self.process_output(now, out);
             self.consistency.read_contents(&self.shared, now, out);
             self.process_status(now, out);
@@ -187,12 +203,129 @@ impl Replica {
         self.confirmation.note_contact(&self.shared);
     }
 
+    /// Begins the work that no input has asked for. It may give consensus more to do, so it comes
+    /// before `process_output`.
+    fn begin_due_work(&mut self, now: Instant, out: &mut Effects) {
+        if self.shared.release.has(FormerBehavior::StallsByCause) {
+            self.transfer_if_disk_stalled(now, out)
+        } else {
+            self.make_way_if_stalled(now, out)
+        }
+
+        self.release_writes(now, out);
+        self.advance_time_if_due(now);
+        self.eviction.ask_model_if_due(&self.shared, now, out);
+        let needs_entry = self.snapshots.replace_refused(&mut self.shared, out);
+        if needs_entry {
+            self.propose_own(now, LogCommand::Advance);
+        }
+    }
+
     /// Proposes an entry that only advances log time, if keys or sessions are due to expire.
     fn advance_time_if_due(&mut self, now: Instant) {
         let due = self.time.advance_at(&self.shared, now);
         if due.is_some_and(|at| at <= now) {
             let at = self.propose_entry(now, LogCommand::Advance).ok();
             self.time.advance_proposed(&self.shared, now, at);
+        }
+    }
+
+    /// Carries out the output of consensus. The overview of this file explains the order.
+    fn process_output(&mut self, now: Instant, out: &mut Effects) {
+        self.report_events(now, out);
+        self.queue_records(now, out);
+        self.send(out);
+
+        // Bring the cache up to date, and reply to clients.
+        self.receive_snapshot(out);
+        self.settle_reads(out);
+        self.abandon_proposals(out);
+        self.shared.raft.unload_log(self.shared.applied.index);
+        self.apply_committed(now, out);
+        if self.shared.failed.is_some() {
+            return;
+        }
+        self.serve_reads(now, out);
+
+        self.do_maintenance(now, out);
+        self.begin_log_write(now, out);
+        self.monitoring.observe(&self.shared, now);
+    }
+
+    /// Passes the events of consensus on to the metrics and to the host.
+    fn report_events(&mut self, now: Instant, out: &mut Effects) {
+        for event in self.shared.output.events.drain(..) {
+            self.monitoring.record_event(now, &event, &self.shared.raft);
+            out.events.push(Event::Raft(event));
+        }
+    }
+
+    /// Moves the records of consensus into the log's queue, each with its number.
+    fn queue_records(&mut self, now: Instant, out: &mut Effects) {
+        let shared = &mut self.shared;
+        shared.note_founding();
+
+        let issued = shared.raft.records_issued();
+        let count = shared.output.records.len() as u64;
+        for (persist, number) in shared.output.records.drain(..).zip(issued - count + 1..) {
+            match codec::record(persist, |covers| self.snapshots.take_mark(covers)) {
+                Record::Reset(mark) if self.snapshots.may_lack_own_entries() => {
+                    let queue = &mut shared.log_queue;
+                    let commit = shared.applied.index.max(queue.wal().commit());
+                    let files = queue.begin_anew(mark, number, &mut self.quarantine, now);
+                    out.events.push(Event::HistoryQuarantined { commit, files });
+                }
+                record => shared.log_queue.push(record, number),
+            }
+        }
+    }
+
+    /// Stores what has arrived of a leader's snapshot. Once consensus has installed it, replaces
+    /// the cache and tells the other parts.
+    fn receive_snapshot(&mut self, out: &mut Effects) {
+        self.snapshots.receive(&mut self.shared, out);
+        let Some(covers) = self.shared.output.installed.take() else {
+            return;
+        };
+
+        self.snapshots.install(&mut self.shared, covers, out);
+        self.consistency.on_install(&self.shared, out);
+        self.time.set_clock_rate(&self.shared);
+        self.status.forget_own_settings();
+        self.note_skipped();
+    }
+
+    /// Notes the index that each confirmed read waits for, and declines the reads that have failed.
+    fn settle_reads(&mut self, out: &mut Effects) {
+        for (read, outcome) in std::mem::take(&mut self.shared.output.reads) {
+            match outcome {
+                ReadOutcome::At(index) => self.reads.ready_at(read, index),
+                ReadOutcome::Failed => {
+                    if let Some(origin) = self.reads.failed(read) {
+                        let why = ReadObstacle::NoReadIndex;
+                        self.shared.decline_read(origin, why, out);
+                    }
+                }
+            }
+        }
+    }
+
+    /// Does the work that no client waits for: snapshots, old files, the stored promise, shutdown.
+    fn do_maintenance(&mut self, now: Instant, out: &mut Effects) {
+        self.snapshots.take_if_due(&mut self.shared, out);
+        self.trim_quarantine(now, out);
+        self.advance_promise();
+        self.advance_shutdown(now, out);
+    }
+
+    /// Asks the host to write the queued records, unless a write is in progress. The host reports
+    /// its end as [`Input::Durable`].
+    fn begin_log_write(&mut self, now: Instant, out: &mut Effects) {
+        self.record_commit_if_idle(now);
+        let issued = self.shared.raft.records_issued();
+        let commit = self.shared.raft.commit();
+        if !self.snapshots.delays_log(&self.shared) {
+            self.shared.log_queue.flush(issued, commit, out);
         }
     }
 
@@ -369,89 +502,6 @@ impl Replica {
             error: error.clone(),
         });
         self.shared.failed = Some(StopError::Disk(error));
-    }
-
-    /// Carries out the output of consensus.
-    fn process_output(&mut self, now: Instant, out: &mut Effects) {
-        for event in self.shared.output.events.drain(..) {
-            self.monitoring.record_event(now, &event, &self.shared.raft);
-            out.events.push(Event::Raft(event));
-        }
-
-        // Queue the records for the disk, and send the messages.
-        self.shared.note_founding();
-        self.persist(now, out);
-        self.send(out);
-
-        // Store or install a leader's snapshot.
-        self.snapshots.receive(&mut self.shared, out);
-        if let Some(covers) = self.shared.output.installed.take() {
-            self.install(covers, out);
-        }
-
-        // Settle the requests that consensus has confirmed, or can no longer serve.
-        for (read, outcome) in std::mem::take(&mut self.shared.output.reads) {
-            match outcome {
-                ReadOutcome::At(index) => self.reads.ready_at(read, index),
-                ReadOutcome::Failed => {
-                    if let Some(origin) = self.reads.failed(read) {
-                        let why = ReadObstacle::NoReadIndex;
-                        self.shared.decline_read(origin, why, out);
-                    }
-                }
-            }
-        }
-        self.abandon_proposals(out);
-
-        // Apply what is committed, and answer the clients.
-        self.shared.raft.unload_log(self.shared.applied.index);
-        self.apply_committed(now, out);
-        if self.shared.failed.is_some() {
-            return;
-        }
-        self.serve_reads(now, out);
-
-        self.snapshots.take_if_due(&mut self.shared, out);
-        self.trim_quarantine(now, out);
-        self.advance_promise();
-        self.advance_shutdown(now, out);
-
-        // Begin the next write last, so that it has all records of this step.
-        self.record_commit_if_idle(now);
-        let issued = self.shared.raft.records_issued();
-        let commit = self.shared.raft.commit();
-        if !self.snapshots.delays_log(&self.shared) {
-            self.shared.log_queue.flush(issued, commit, out);
-        }
-        self.monitoring.observe(&self.shared, now);
-    }
-
-    /// Replaces the cache by a leader's snapshot that consensus has installed, and tells the other
-    /// parts.
-    fn install(&mut self, covers: Position, out: &mut Effects) {
-        self.snapshots.install(&mut self.shared, covers, out);
-        self.consistency.on_install(&self.shared, out);
-        self.time.set_clock_rate(&self.shared);
-        self.status.forget_own_settings();
-        self.note_skipped();
-    }
-
-    /// Moves the records of consensus into the log's queue, each with its number.
-    fn persist(&mut self, now: Instant, out: &mut Effects) {
-        let shared = &mut self.shared;
-        let issued = shared.raft.records_issued();
-        let count = shared.output.records.len() as u64;
-        for (persist, number) in shared.output.records.drain(..).zip(issued - count + 1..) {
-            match codec::record(persist, |covers| self.snapshots.take_mark(covers)) {
-                Record::Reset(mark) if self.snapshots.may_lack_own_entries() => {
-                    let queue = &mut shared.log_queue;
-                    let commit = shared.applied.index.max(queue.wal().commit());
-                    let files = queue.begin_anew(mark, number, &mut self.quarantine, now);
-                    out.events.push(Event::HistoryQuarantined { commit, files });
-                }
-                record => shared.log_queue.push(record, number),
-            }
-        }
     }
 
     fn assert_invariants(&self) {

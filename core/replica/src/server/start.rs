@@ -26,9 +26,9 @@ use crate::time::Time;
 use flotilla_cache::Cache;
 use flotilla_cache::internal::StampedCommand;
 use flotilla_raft::internal::Output;
-use flotilla_raft::{EventLevel, Membership, Raft, Restored};
-use flotilla_storage::{Disk, Quarantine};
-use flotilla_types::internal::FormerBehavior;
+use flotilla_raft::{EventLevel, Log, Membership, Raft, Restored, Snapshot};
+use flotilla_storage::{Disk, Quarantine, Recovered};
+use flotilla_types::internal::{FormerBehavior, Release};
 use flotilla_types::{CalendarTime, Incarnation, Instant, KnownBug, Level, Position};
 use std::sync::Arc;
 
@@ -44,95 +44,48 @@ impl Replica {
         now: Instant,
         out: &mut Effects,
     ) -> Result<Replica, StartError> {
-        let Setup {
-            config,
-            member,
-            seed,
-            scripts,
-            overrides,
-            release,
-        } = setup;
-
         // Recover the disk, and restore the cache from the snapshot.
-        let (mut recovered, unloaded) = replay_from_disk::recover(&config, &member, release, disk)?;
-        let restored = match &recovered.snapshot_before_repairs() {
-            Some(file) => Some(restore_file(&config, &member, disk, file)?),
-            None => None,
-        };
-        let empty = || RestoredState {
-            cache: Cache::with_secret(config.cache.clone(), config.hash_secret),
-            digest: AppliedDigest::default(),
-            bootstrap_state: None,
-        };
-        let (snapshot, mut state) = match restored {
-            Some(restored) => (Some(restored.snapshot), restored.state),
-            None => (None, empty()),
-        };
-        let consistency = ConsistencyCheck::new(&state.cache);
-        let mut applied = snapshot
-            .as_ref()
-            .map_or(Position::ZERO, |snapshot| snapshot.covers);
+        let (mut recovered, unloaded) =
+            replay_from_disk::recover(&setup.config, &setup.member, setup.release, disk)?;
+        let mut base = Base::restore(&setup, &recovered, disk)?;
+        report_recovery(&setup, disk, &mut recovered, &mut base, out);
 
-        // Report what recovery found. Two injected bugs ignore it.
-        let mut incarnation = recovered.identity.incarnation;
-        let mutant = KnownBug::RecoveryClampsCommit;
-        if member.mutants.is_on(mutant) {
-            if incarnation > Incarnation::FIRST {
-                let effect = BugEffect::LostDataIgnored;
-                out.events.push(Event::KnownBug { mutant, effect });
-            }
-            incarnation = Incarnation::FIRST;
-        }
-        if let Some(trusted) = mutants::trusted_snapshot(&config, &member, disk, out) {
-            state = trusted.state;
-            applied = trusted.snapshot.covers;
-            incarnation = Incarnation::FIRST;
-            mutants::keep_snapshots_in_place(&mut recovered.repairs);
-        } else {
-            let steps = recovered.report.steps.iter().cloned();
-            out.events.extend(steps.map(Event::Recovery));
-        }
-
-        // Start consensus with the stored term, vote and log.
-        let entries = recovered.entries.into_iter().map(|stored| {
-            let position = stored.position;
-            codec::entry(stored).ok_or(StartError::UnknownEntry { position })
-        });
-        let restored = Restored {
-            bootstrap: Membership::of_voters(&member.voters),
-            incarnation,
-            unsynced: !recovered.repairs.is_empty(),
-            term: recovered.hard_state.term,
-            vote: recovered.hard_state.vote,
-            commit: recovered.commit,
-            snapshot,
-            entries: entries.collect::<Result<_, _>>()?,
-        };
-        let founding = match &state.bootstrap_state {
-            Some(of_snapshot) if !release.has(FormerBehavior::FoundingUnknownAtStart) => {
-                Some(of_snapshot.entry)
-            }
-            _ => restored.entries.iter().find_map(FoundingEntry::of),
-        };
-        let setup = (Arc::new(config.raft.clone()), seed);
-        let mut raft = Raft::new(member.node, setup, restored, now).with_mutants(member.mutants);
-        raft.set_release(release);
-        raft.expect_read_ahead();
-
-        let commit = raft.commit();
-        let quarantined = flotilla_storage::list_quarantine(disk, &recovered.repairs);
-        let quarantine = Quarantine::found(quarantined, now);
+        let raft = start_raft(&setup, &mut recovered, base.snapshot.take(), now)?;
         out.events.push(Event::Started {
             last: raft.log().last(),
-            commit,
+            commit: raft.commit(),
         });
+        let mut replica = Replica::assemble(setup, raft, recovered, base, disk, now);
+        replica.prepare_founding();
 
+        // Apply the committed entries, and begin to write the repairs.
+        replica.apply_from_disk(disk, unloaded, now, out)?;
+        replica.restore_promise(disk);
+        replica.process_output(now, out);
+        replica.measure_writes(now);
+        Ok(replica)
+    }
+
+    /// Puts a server together from its recovered parts. All others begin empty.
+    fn assemble(
+        setup: Setup,
+        raft: Raft,
+        recovered: Recovered,
+        base: Base,
+        disk: &dyn Disk,
+        now: Instant,
+    ) -> Replica {
+        let Base { state, applied, .. } = base;
+        let commit = raft.commit();
+        let founding = find_founding(setup.release, &state, raft.log());
+        let quarantined = flotilla_storage::list_quarantine(disk, &recovered.repairs);
         let awaits_repairs = !recovered.repairs.is_empty();
+
         let shared = Shared {
-            config,
-            overrides: overrides.into(),
-            member,
-            release,
+            config: setup.config,
+            overrides: setup.overrides.into(),
+            member: setup.member,
+            release: setup.release,
             raft,
             output: Output::default(),
             log_queue: LogQueue::new(recovered.wal, recovered.repairs, commit),
@@ -143,52 +96,42 @@ impl Replica {
             step_work: 0,
             history: LogHistory::of_state(state.bootstrap_state.as_deref(), applied, state.digest),
             bootstrap_state: state.bootstrap_state,
-            foundings: Foundings::new(seed, founding),
+            foundings: Foundings::new(setup.seed, founding),
             called_at: now,
             failed: None,
             superseded: None,
             shutdown: None,
         };
-        let mut replica = Replica {
+        Replica {
             time: Time::new(shared.cache.time(), now),
             snapshots: Snapshots::new(&shared, awaits_repairs),
             disk_stall: DiskStall::default(),
             stalls: StallDetector::default(),
             promise: StoredPromise::default(),
-            consistency,
+            consistency: base.consistency,
             confirmation: Confirmation::at_start(&shared),
-            eviction: Eviction::new(seed),
+            eviction: Eviction::new(setup.seed),
             monitoring: Monitoring::default(),
             status: Statuses::default(),
             proposals: Proposals::default(),
             reads: Reads::default(),
             notices: Notices::default(),
-            scripts,
-            quarantine,
+            scripts: setup.scripts,
+            quarantine: Quarantine::found(quarantined, now),
             shared,
-        };
-
-        // A server with an empty log may become the first leader, whose first entry bootstraps the
-        // cluster.
-        if replica.shared.config.level > Level::ONE
-            && replica.shared.raft.log().last() == Position::ZERO
-        {
-            let Config { level, cache, .. } = &*replica.shared.config;
-            let founding = replica
-                .shared
-                .draw_founding(*level, CalendarTime::default(), cache);
-            replica
-                .shared
-                .raft
-                .set_founding_command(StampedCommand::from(founding).encode());
         }
+    }
 
-        // Apply the committed entries, and begin to write the repairs.
-        replica.apply_from_disk(disk, unloaded, now, out)?;
-        replica.restore_promise(disk);
-        replica.process_output(now, out);
-        replica.measure_writes(now);
-        Ok(replica)
+    /// Gives consensus the entry that bootstraps the cluster, if this server's log is empty. It is
+    /// used only if the server becomes the first leader.
+    fn prepare_founding(&mut self) {
+        let shared = &mut self.shared;
+        let Config { level, cache, .. } = &*shared.config;
+        if *level > Level::ONE && shared.raft.log().last() == Position::ZERO {
+            let founding = shared.draw_founding(*level, CalendarTime::default(), cache);
+            let command = StampedCommand::from(founding).encode();
+            shared.raft.set_founding_command(command);
+        }
     }
 
     /// Builds only the events that the host wants.
@@ -196,5 +139,118 @@ impl Replica {
     pub fn with_event_level(mut self, level: EventLevel) -> Replica {
         self.shared.output.level = level;
         self
+    }
+}
+
+/// The state to which a starting server applies its log: that of its snapshot, or an empty one.
+struct Base {
+    snapshot: Option<Snapshot>,
+    state: RestoredState,
+    /// The last entry that `state` contains.
+    applied: Position,
+    consistency: ConsistencyCheck,
+}
+
+impl Base {
+    /// Reads the snapshot that recovery has chosen, if there is one.
+    fn restore(setup: &Setup, recovered: &Recovered, disk: &dyn Disk) -> Result<Base, StartError> {
+        let Setup { config, member, .. } = setup;
+        let (snapshot, state) = match &recovered.snapshot_before_repairs() {
+            Some(file) => {
+                let restored = restore_file(config, member, disk, file)?;
+                (Some(restored.snapshot), restored.state)
+            }
+            None => {
+                let empty = RestoredState {
+                    cache: Cache::with_secret(config.cache.clone(), config.hash_secret),
+                    digest: AppliedDigest::default(),
+                    bootstrap_state: None,
+                };
+                (None, empty)
+            }
+        };
+
+        let covers = snapshot.as_ref().map(|snapshot| snapshot.covers);
+        Ok(Base {
+            applied: covers.unwrap_or(Position::ZERO),
+            consistency: ConsistencyCheck::new(&state.cache),
+            snapshot,
+            state,
+        })
+    }
+}
+
+/// Reports what recovery has found. Two injected bugs ignore that, and only they change `recovered`
+/// and `base`.
+fn report_recovery(
+    setup: &Setup,
+    disk: &dyn Disk,
+    recovered: &mut Recovered,
+    base: &mut Base,
+    out: &mut Effects,
+) {
+    let Setup { config, member, .. } = setup;
+    let incarnation = &mut recovered.identity.incarnation;
+    let mutant = KnownBug::RecoveryClampsCommit;
+    if member.mutants.is_on(mutant) {
+        if *incarnation > Incarnation::FIRST {
+            let effect = BugEffect::LostDataIgnored;
+            out.events.push(Event::KnownBug { mutant, effect });
+        }
+        *incarnation = Incarnation::FIRST;
+    }
+
+    if let Some(trusted) = mutants::trusted_snapshot(config, member, disk, out) {
+        base.state = trusted.state;
+        base.applied = trusted.snapshot.covers;
+        *incarnation = Incarnation::FIRST;
+        mutants::keep_snapshots_in_place(&mut recovered.repairs);
+    } else {
+        let steps = recovered.report.steps.iter().cloned();
+        out.events.extend(steps.map(Event::Recovery));
+    }
+}
+
+/// Starts consensus with the stored term, vote and log. Takes the entries out of `recovered`.
+fn start_raft(
+    setup: &Setup,
+    recovered: &mut Recovered,
+    snapshot: Option<Snapshot>,
+    now: Instant,
+) -> Result<Raft, StartError> {
+    let Setup { config, member, .. } = setup;
+    let stored = std::mem::take(&mut recovered.entries);
+    let entries = stored.into_iter().map(|stored| {
+        let position = stored.position;
+        codec::entry(stored).ok_or(StartError::UnknownEntry { position })
+    });
+    let restored = Restored {
+        bootstrap: Membership::of_voters(&member.voters),
+        incarnation: recovered.identity.incarnation,
+        unsynced: !recovered.repairs.is_empty(),
+        term: recovered.hard_state.term,
+        vote: recovered.hard_state.vote,
+        commit: recovered.commit,
+        snapshot,
+        entries: entries.collect::<Result<_, _>>()?,
+    };
+
+    let settings = (Arc::new(config.raft.clone()), setup.seed);
+    let mut raft = Raft::new(member.node, settings, restored, now).with_mutants(member.mutants);
+    raft.set_release(setup.release);
+    raft.expect_read_ahead();
+    Ok(raft)
+}
+
+/// Finds the entry that has bootstrapped the cluster, in the snapshot or else in the log.
+fn find_founding(release: Release, state: &RestoredState, log: &Log) -> Option<FoundingEntry> {
+    match &state.bootstrap_state {
+        Some(of_snapshot) if !release.has(FormerBehavior::FoundingUnknownAtStart) => {
+            Some(of_snapshot.entry)
+        }
+        _ => {
+            let mut entries = log.range(log.base().index, log.last().index);
+            entries.find_map(FoundingEntry::of)
+        }
     }
 }
