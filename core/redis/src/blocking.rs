@@ -2,7 +2,7 @@
 //! transaction. The server of the client waits between attempts.
 
 use crate::arguments::{Error, Options, Outcome, at_least, counted_keys, float};
-use crate::command::{Family, Flag, Keys, find};
+use crate::command::{AwaitedKeys, Family, Flag, Keys, TimeoutPlace, find};
 use crate::lists::{ENDS, End};
 use crate::sorted_sets::EXTREMES;
 use crate::streams::Reading;
@@ -41,13 +41,14 @@ pub fn blocking(words: &[Bytes]) -> Option<Result<Blocking, Error>> {
 
     let is_list = row.family == Family::List;
     let kind = if is_list { Kind::List } else { Kind::SortedSet };
-    let is_timeout_first = row.syntax.starts_with("timeout");
-    let timeout = timeout(&args[if is_timeout_first { 0 } else { args.len() - 1 }]);
-    // BLMOVE and BRPOPLPUSH wait only for their first key, the source.
-    let max_keys = if row.syntax.contains("destination") {
-        1
-    } else {
-        usize::MAX
+    let (awaited, timeout_place) = row.waits?;
+    let timeout = match timeout_place {
+        TimeoutPlace::TimeoutFirst => timeout(&args[0]),
+        TimeoutPlace::TimeoutLast => timeout(&args[args.len() - 1]),
+    };
+    let max_keys = match awaited {
+        AwaitedKeys::AnyKey => usize::MAX,
+        AwaitedKeys::SourceKey => 1,
     };
 
     Some(count(row.name, args).and_then(|count| {
@@ -148,6 +149,16 @@ pub(crate) fn multiple_pop<'a>(
 
 #[cfg(test)]
 mod tests {
+    use crate::command::{Flag, Keys};
+
+    #[test]
+    fn the_row_of_a_blocking_command_says_how_it_waits() {
+        for row in crate::table::COMMANDS {
+            let waits = row.waits.is_some() || matches!(row.keys, Keys::Streams(_));
+            assert_eq!(waits, row.flags.contains(&Flag::Blocking), "{}", row.name);
+        }
+    }
+
     #[test]
     fn a_command_says_what_it_waits_for_and_how_long() {
         let waits = |line: &str| {

@@ -17,6 +17,8 @@ pub struct Command {
     pub arity: i64,
     pub(crate) keys: Keys,
     pub flags: &'static [Flag],
+    /// How a blocking command waits. Those for streams say so in their options instead.
+    pub(crate) waits: Option<(AwaitedKeys, TimeoutPlace)>,
     /// The lowest level of a cluster that has it.
     pub level: Level,
     pub family: Family,
@@ -90,6 +92,21 @@ pub(crate) enum Keys {
     Streams(Reader),
     /// The first word, and the one behind STORE. Patterns may name any other key.
     Sorted,
+}
+
+/// Which of its keys a blocking command waits for.
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum AwaitedKeys {
+    AnyKey,
+    /// Only the first one. The other is a destination.
+    SourceKey,
+}
+
+/// Which argument of a blocking command is its timeout.
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum TimeoutPlace {
+    TimeoutFirst,
+    TimeoutLast,
 }
 
 /// How a command runs. Each function gets the words after the name, whose number has been checked.

@@ -1,6 +1,7 @@
 //! The table of all commands. A row has the name, the arity (-n means at least n words), the
 //! positions of the keys, the flags, the level and the function, and in its second line the syntax
 //! and a summary. The level is the first version of a cluster's behavior that has the command.
+//! After the level, a command that blocks on a list or a sorted set says how it `waits`.
 //!
 //! A released level never changes. A new command names the next level in its row. A row that
 //! changes leaves a copy in [`REPLACED`], and a function that changes asks
@@ -13,7 +14,7 @@ use crate::command::ServerCommand::{
     Auth, Client, Config, Discard, Exec, Flotilla, Hello, Info, Monitor, Multi, Quit, Reset,
     Select, Slowlog, Subscribe, Unsubscribe, Unwatch, Wait, WaitAof, Watch,
 };
-use crate::command::{Command, Family, Flag, Keys};
+use crate::command::{AwaitedKeys, Command, Family, Flag, Keys, TimeoutPlace};
 use crate::expiry::{EX, EXAT, PX, PXAT};
 use crate::lists::End::{Left, Right};
 use crate::ranges::By;
@@ -52,13 +53,15 @@ const GROUPED: Keys = Keys::Streams(Reader::Consumer);
 
 macro_rules! table {
     ($($family:ident {$(
-        $name:literal $arity:literal $keys:ident [$($flag:ident)*] $level:literal => $run:expr, $syntax:literal, $summary:literal;
+        $name:literal $arity:literal $keys:ident [$($flag:ident)*] $level:literal $(waits($awaited:ident, $timeout:ident))? => $run:expr,
+            $syntax:literal, $summary:literal;
     )*})*) => {
         &[$($(Command {
             name: $name,
             arity: $arity,
             keys: $keys,
             flags: &[$(Flag::$flag),*],
+            waits: [$((AwaitedKeys::$awaited, TimeoutPlace::$timeout))?].first().copied(),
             level: Level::new($level).expect("a row names a level that exists"),
             family: Family::$family,
             syntax: $syntax,
@@ -166,15 +169,15 @@ pub static COMMANDS: &[Command] = table! {
             "key", "Returns the values of all fields";
     }
     List {
-        "blmove"       6 TWO         [Blocking DenyOom Takes] 2 => Write(|keyspace, args| timeout_last(args, |args| lists::lmove(keyspace, args))),
+        "blmove"       6 TWO         [Blocking DenyOom Takes] 2 waits(SourceKey, TimeoutLast) => Write(|keyspace, args| timeout_last(args, |args| lists::lmove(keyspace, args))),
             "key destination <LEFT|RIGHT> <LEFT|RIGHT> timeout", "The blocking form of LMOVE";
-        "blmpop"      -5 COUNTED     [Blocking Takes] 2 => Write(|keyspace, args| timeout_first(args, |args| lists::lmpop(keyspace, args))),
+        "blmpop"      -5 COUNTED     [Blocking Takes] 2 waits(AnyKey, TimeoutFirst) => Write(|keyspace, args| timeout_first(args, |args| lists::lmpop(keyspace, args))),
             "timeout numkeys key ... <LEFT|RIGHT> [COUNT count]", "The blocking form of LMPOP";
-        "blpop"       -3 BUT_LAST    [Blocking Takes] 2 => Write(|keyspace, args| timeout_last(args, |args| lists::pop_first(keyspace, args, Left))),
+        "blpop"       -3 BUT_LAST    [Blocking Takes] 2 waits(AnyKey, TimeoutLast) => Write(|keyspace, args| timeout_last(args, |args| lists::pop_first(keyspace, args, Left))),
             "key ... timeout", "Pops the first element, blocking until one is available";
-        "brpop"       -3 BUT_LAST    [Blocking Takes] 2 => Write(|keyspace, args| timeout_last(args, |args| lists::pop_first(keyspace, args, Right))),
+        "brpop"       -3 BUT_LAST    [Blocking Takes] 2 waits(AnyKey, TimeoutLast) => Write(|keyspace, args| timeout_last(args, |args| lists::pop_first(keyspace, args, Right))),
             "key ... timeout", "Pops the last element, blocking until one is available";
-        "brpoplpush"   4 TWO         [Blocking DenyOom Takes] 2 => Write(|keyspace, args| timeout_last(args, |args| lists::lmove(keyspace, args))),
+        "brpoplpush"   4 TWO         [Blocking DenyOom Takes] 2 waits(SourceKey, TimeoutLast) => Write(|keyspace, args| timeout_last(args, |args| lists::lmove(keyspace, args))),
             "key destination timeout", "The blocking form of RPOPLPUSH";
         "lindex"       3 ONE         []            2 => Read(lists::lindex),
             "key index", "Returns the element at an index";
@@ -248,11 +251,11 @@ pub static COMMANDS: &[Command] = table! {
             "destination key ...", "Stores the result of SUNION";
     }
     SortedSet {
-        "bzmpop"      -5 COUNTED     [Blocking Takes] 2 => Write(|keyspace, args| timeout_first(args, |args| sorted_sets::zmpop(keyspace, args))),
+        "bzmpop"      -5 COUNTED     [Blocking Takes] 2 waits(AnyKey, TimeoutFirst) => Write(|keyspace, args| timeout_first(args, |args| sorted_sets::zmpop(keyspace, args))),
             "timeout numkeys key ... <MIN|MAX> [COUNT count]", "The blocking form of ZMPOP";
-        "bzpopmax"    -3 BUT_LAST    [Fast Blocking Takes] 2 => Write(|keyspace, args| timeout_last(args, |args| sorted_sets::pop_first(keyspace, args, Right))),
+        "bzpopmax"    -3 BUT_LAST    [Fast Blocking Takes] 2 waits(AnyKey, TimeoutLast) => Write(|keyspace, args| timeout_last(args, |args| sorted_sets::pop_first(keyspace, args, Right))),
             "key ... timeout", "Pops the highest-scoring member, blocking until one is available";
-        "bzpopmin"    -3 BUT_LAST    [Fast Blocking Takes] 2 => Write(|keyspace, args| timeout_last(args, |args| sorted_sets::pop_first(keyspace, args, Left))),
+        "bzpopmin"    -3 BUT_LAST    [Fast Blocking Takes] 2 waits(AnyKey, TimeoutLast) => Write(|keyspace, args| timeout_last(args, |args| sorted_sets::pop_first(keyspace, args, Left))),
             "key ... timeout", "Pops the lowest-scoring member, blocking until one is available";
         "zadd"        -4 ONE         [Fast DenyOom Plain] 2 => Write(sorted_sets::zadd),
             "key [NX|XX] [GT|LT] [CH] [INCR] <score member> ...", "Adds members, or changes their scores";
