@@ -311,14 +311,9 @@ impl<W> Calls<W> {
         }
     }
 
-    /// Returns the answers that [`Calls::follow`] takes from this replica. A leader has none,
-    /// because it replies in the step that applies a write. At level 1, a follower's result may
-    /// differ from the leader's, because each server has its own settings. So may that of a
-    /// returning follower, until the leader has confirmed its history.
+    /// Returns the answers that [`Calls::follow`] takes from this replica.
     pub(crate) fn local_answers(&self, replica: &Replica) -> Vec<Response> {
-        let leads = replica.raft().leader() == Some(replica.id());
-        let may_differ = replica.cache().level() == Level::ONE || !replica.is_confirmed();
-        if self.only_leader_replies || leads || may_differ {
+        if self.only_leader_replies || !may_answer_locally(replica) {
             return Vec::new();
         }
         self.client.answers_in(replica.cache())
@@ -582,4 +577,14 @@ fn answers(result: CallResult) -> (Answers, Index) {
         Err(CallError::Refused(refusal)) => (Ok(vec![Answer::Refused(refusal)]), Index::ZERO),
         Err(error) => (Err(error), Index::ZERO),
     }
+}
+
+/// Whether a server may answer its clients' writes from its own session table. A leader need not,
+/// because it replies in the step that applies a write. At level 1, a follower's result may differ
+/// from the leader's, because each server has its own settings. So may that of a returning
+/// follower, until the leader has confirmed its history.
+#[must_use]
+pub fn may_answer_locally(replica: &Replica) -> bool {
+    let leads = replica.raft().leader() == Some(replica.id());
+    !leads && replica.cache().level() > Level::ONE && replica.is_confirmed()
 }

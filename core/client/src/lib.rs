@@ -52,6 +52,7 @@ pub use subscribers::{Delivery, Subscribed, SubscriberTicket, Subscribers, Subsc
 /// For the other crates of this workspace. It is outside the promise of compatibility.
 #[doc(hidden)]
 pub mod internal {
+    pub use crate::batcher::may_answer_locally;
     pub use crate::connections::{OVERLOADED, TrackingStats};
     pub use crate::large_answers::fit_response;
 }

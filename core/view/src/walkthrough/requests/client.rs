@@ -12,6 +12,7 @@ use crate::walkthrough::step_draft::{Rank, StepDraft};
 use bytes::Bytes;
 use flotilla_cache::Command;
 use flotilla_cache::internal::LogCommand;
+use flotilla_client::internal::may_answer_locally;
 use flotilla_redis::join_line;
 use flotilla_replica::internal::{Event, ReadObstacle};
 use flotilla_replica::{ClientId, Request as Sent, RequestBody};
@@ -20,8 +21,8 @@ use flotilla_sim::{
     Address, ClientEvent, MessageId, MessageKind, Operation, OperationResult, Payload, RetryReason,
     Traffic,
 };
+use flotilla_types::NodeId;
 use flotilla_types::internal::FormerBehavior;
-use flotilla_types::{Level, NodeId};
 use std::sync::Arc;
 
 /// What is known of a request's attempts. Events don't say which request they are about, so an
@@ -431,10 +432,8 @@ impl Request {
         let index = self.log_progress.committed?.index;
 
         let release = moment.world.current_scenario().release;
-        let can_answer = !release.has(FormerBehavior::OnlyLeaderReplies)
-            && replica.cache().level() > Level::ONE
-            && replica.is_confirmed()
-            && replica.raft().leader() != Some(server);
+        let can_answer =
+            !release.has(FormerBehavior::OnlyLeaderReplies) && may_answer_locally(replica);
         let number = self.number?;
         let session = replica.cache().session(number.session)?;
         let is_first = session.answer(number.sequence).is_some() && !delivers_response(moment);
