@@ -216,6 +216,47 @@ mod tests {
     }
 
     #[test]
+    fn a_wait_of_half_the_allowed_time_still_doubles_and_the_whole_does_not_shrink() {
+        let mut window = Window::new(Duration::millis(20));
+        let steps = [(0, 100), (16, 110), (128, 111), (128, 120), (128, 121)];
+        let sizes = steps.map(|(in_flight, ms)| round_trip(&mut window, in_flight, ms));
+        assert_eq!(sizes, [64, 128, 128, 128, 126]);
+    }
+
+    #[test]
+    fn a_link_is_late_once_a_heartbeat_takes_longer_than_allowed() {
+        let mut window = Window::new(Duration::millis(25));
+        for (in_flight, ms, is_late) in [(0, 100, false), (1, 125, false), (1, 126, true)] {
+            round_trip(&mut window, in_flight, ms);
+            assert_eq!(window.is_late(Instant::ZERO), is_late, "{ms} ms");
+        }
+
+        // A faster heartbeat shows that the shortest round trip had waited too.
+        round_trip(&mut window, 1, 40);
+        assert_eq!(window.shortest(), Duration::millis(40));
+    }
+
+    #[test]
+    fn a_follower_keeps_up_if_it_has_what_the_leader_had_at_the_heartbeat_before() {
+        let mut window = Window::new(Duration::millis(25));
+        for (last, matched, keeps_up) in
+            [(10, 0, None), (20, 10, Some(true)), (30, 19, Some(false))]
+        {
+            window.time(TimedHeartbeat {
+                round: 1,
+                sent_at: Instant::ZERO,
+                is_alone: false,
+                last: Index(last),
+                snapshot_bytes: 0,
+            });
+            let has_shrunk = window.on_answer(Instant::ZERO, 1, Index(matched));
+
+            assert_eq!((window.keeps_up(), has_shrunk), (keeps_up, false));
+            assert_eq!(window.lags(), keeps_up == Some(false));
+        }
+    }
+
+    #[test]
     fn a_window_recovers_when_the_way_has_become_longer() {
         let mut window = Window::new(Duration::millis(25));
         round_trip(&mut window, 0, 1);

@@ -300,3 +300,30 @@ fn a_heartbeat_behind_entries_does_not_show_that_a_follower_is_far() {
     cluster.with(N1, |server, now, out| server.step_down_if_far(now, out));
     assert_eq!(cluster.server(N1).leader(), Some(N1));
 }
+
+/// A heartbeat that named them would overtake them, and be rejected. But a read may have failed, so
+/// after an election timeout without progress, the heartbeat asks for them.
+#[test]
+fn a_heartbeat_does_not_name_entries_that_the_host_still_reads() {
+    let mut cluster = n3_probed(paper_config());
+    assert_eq!(read_ahead(&mut cluster, 1).pop(), Some(9..=11));
+
+    let named = [(); 3].map(|()| {
+        cluster.wake(N1);
+        take_appends(&mut cluster)[0].previous.index.0
+    });
+    assert_eq!(named, [1, 1, 11]);
+}
+
+#[test]
+fn only_applied_entries_beyond_the_limit_leave_memory() {
+    let mut cluster = n3_behind(Config {
+        memory_bytes: 2,
+        ..paper_config()
+    });
+    let leader = cluster.server(N1);
+    for (applied, disk_only) in [(7, 7), (11, 9)] {
+        leader.unload_log(Index(applied));
+        assert_eq!(leader.log().disk_only(), Index(disk_only));
+    }
+}

@@ -401,3 +401,26 @@ fn the_leader_forgets_a_removed_server_that_lost_its_data() {
     assert_eq!(sent_to.collect::<Vec<_>>(), [N2]);
     assert_eq!(cluster.server(N3).standing(), Standing::NonMember);
 }
+
+/// A log that lags lacks the entries that have restored the votes of others.
+#[test]
+fn a_server_counts_the_votes_on_hold_of_others_only_if_it_can_know_them() {
+    let with_two_on_hold = |mut cluster: Cluster, others: [NodeId; 2]| {
+        for other in others {
+            hear(&mut cluster, N2, address(other, SECOND));
+        }
+        cluster.server(N2).clone()
+    };
+
+    let leaderless = with_two_on_hold(Cluster::new(&[&[], &[], &[]]), [N1, N3]);
+    assert!(leaderless.too_many_votes_on_hold_besides(&|node| node == N2));
+    assert!(!leaderless.too_many_votes_on_hold_besides(&|node| node == N3));
+
+    let follower = with_two_on_hold(leading(), [N1, N3]);
+    assert_eq!(follower.votes_on_hold(), [N1, N3]);
+    assert!(!follower.too_many_votes_on_hold());
+
+    let mut cluster = Cluster::new(&[&[], &[], &[]]);
+    start_empty(&mut cluster, N2, SECOND);
+    assert!(!with_two_on_hold(cluster, [N1, N3]).too_many_votes_on_hold());
+}

@@ -531,3 +531,20 @@ fn an_installed_snapshot_keeps_later_entries_only_if_the_log_matches() {
         assert_eq!(cluster.server(N1).commit(), covers.index);
     }
 }
+
+#[test]
+fn a_snapshot_replaces_a_log_whose_matching_entry_is_foreign() {
+    let mut cluster = Cluster::new(&[&[1, 1, 1, 1], &[], &[]]);
+    cluster.with(N1, |server, now, out| {
+        server.set_foreign_from(Some(Index(2)));
+        server.handle_snapshot_stored(now, snapshot(at(1, 2), Bytes::new()), out)
+    });
+    assert_eq!(cluster.server(N1).log().last(), at(1, 2));
+}
+
+#[test]
+fn a_host_takes_each_byte_of_an_incoming_snapshot_once() {
+    let mut cluster = receiving();
+    let mut take = || cluster.server(N3).take_incoming_bytes().to_bytes();
+    assert_eq!([take(), take()], [&WHOLE[..5], &[]]);
+}

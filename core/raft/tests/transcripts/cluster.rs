@@ -1,10 +1,11 @@
 //! A few servers, their disks and the messages between them, all driven by the script.
 
+use super::format;
 use bytes::Bytes;
 use flotilla_raft::internal::{Event, Output};
 use flotilla_raft::{
-    Config, Entry, Membership, Message, Payload, Persist, Raft, ReadId, ReadOutcome, Restored,
-    Snapshot,
+    CommittedConflict, Config, Entry, Membership, Message, Payload, Persist, Raft, ReadId,
+    ReadOutcome, Restored, Snapshot,
 };
 use flotilla_types::{Address, Incarnation, Index, Instant, Level, NodeId, Position, Rope, Term};
 use std::collections::{BTreeMap, BTreeSet};
@@ -21,6 +22,8 @@ pub struct Machine {
     durable_records: u64,
     /// Records become durable only by the script's `durable`.
     pub slow: bool,
+    /// Its inputs form one batch until the script's `finish`.
+    pub batches: bool,
     /// The last applied index, and the texts of all applied commands.
     applied: Index,
     state: Vec<String>,
@@ -46,6 +49,7 @@ pub enum Line {
     Applied(NodeId, Index, String),
     Read(NodeId, ReadId, ReadOutcome),
     Stored(NodeId, Position),
+    Stopped(NodeId, CommittedConflict),
 }
 
 /// Sender, receiver and message.
@@ -168,7 +172,10 @@ impl Cluster {
         id: NodeId,
         work: impl FnOnce(&mut Raft, Instant, &mut Output) -> T,
     ) -> T {
-        let mut out = Output::default();
+        let mut out = Output {
+            more_inputs: self.machine(id).batches,
+            ..Output::default()
+        };
         let now = self.now;
         let result = work(self.server(id), now, &mut out);
         self.carry_out(id, out);
@@ -178,6 +185,11 @@ impl Cluster {
     fn carry_out(&mut self, id: NodeId, mut out: Output) {
         loop {
             self.record(id, &mut out);
+            if let Some(conflict) = out.conflict.take() {
+                self.lines.push(Line::Stopped(id, conflict));
+                self.crash(id);
+                return;
+            }
             let machine = self.machine(id);
             machine.waiting.append(&mut out.records);
             if let Some(received) = out.received.take() {
@@ -279,7 +291,7 @@ impl Cluster {
             let machine = self.machine(id);
             machine.applied = entry.position.index;
             if let Payload::Command(bytes) = &entry.payload {
-                let text = String::from_utf8_lossy(bytes).into_owned();
+                let text = format::command(bytes);
                 machine.state.push(text.clone());
                 self.lines
                     .push(Line::Applied(id, entry.position.index, text));
@@ -368,6 +380,7 @@ impl Machine {
             waiting: Vec::new(),
             durable_records: 0,
             slow: false,
+            batches: false,
             applied: Index::ZERO,
             state: Vec::new(),
             runs: 0,

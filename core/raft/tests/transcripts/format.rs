@@ -18,6 +18,10 @@ pub fn line(line: &Line) -> String {
         }
         Line::Applied(node, index, text) => format!("{node} applies {text} at index {index}"),
         Line::Stored(node, covers) => format!("{node} has stored the snapshot of {covers}"),
+        Line::Stopped(node, conflict) => format!(
+            "{node} stops: {} has {}, but {} is committed",
+            conflict.leader, conflict.sent, conflict.held
+        ),
         Line::Read(node, read, ReadOutcome::At(index)) => {
             format!("{node} may answer read {} at index {index}", read.0)
         }
@@ -27,10 +31,18 @@ pub fn line(line: &Line) -> String {
     }
 }
 
+/// Returns the text of a command, or only its size if it is large.
+pub fn command(bytes: &[u8]) -> String {
+    match bytes.len() >> 10 {
+        0 => String::from_utf8_lossy(bytes).into_owned(),
+        kib => format!("{kib}KiB"),
+    }
+}
+
 fn entry(entry: &Entry) -> String {
     let what = match &entry.payload {
         Payload::Noop => "noop".to_string(),
-        Payload::Command(bytes) => String::from_utf8_lossy(bytes).into_owned(),
+        Payload::Command(bytes) => command(bytes),
         Payload::Membership(membership) => {
             let numbers = |nodes: &[NodeId]| {
                 let all: Vec<String> = nodes.iter().map(|node| node.0.to_string()).collect();

@@ -7,6 +7,7 @@
 
 mod cluster;
 mod format;
+mod host;
 mod runner;
 
 use std::path::{Path, PathBuf};

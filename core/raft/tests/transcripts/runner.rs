@@ -8,10 +8,12 @@
 //! | `tick 50ms` | time passes; servers handle their deadlines |
 //! | `run 500ms` | the same, and every message arrives at once |
 //! | `propose n1 a b` / `read n1 [lease]` / `snapshot n1` | requests of its host |
+//! | `propose n1 count=4 kib=16` | proposes large commands |
 //! | `transfer n1 [n2]` / `change n1 voters=1,2 learners=3` | requests of an operator |
 //! | `deliver [WHICH]` | delivers the messages in flight, oldest first |
 //! | `repeat [WHICH]` | delivers a copy of the oldest message |
 //! | `drop [WHICH]` / `hold [WHICH]` | drops messages in flight, or holds them back |
+//! | `corrupt` | changes a byte in the oldest piece of a snapshot that is in flight |
 //! | `release` | puts held messages back, as the newest |
 //! | `stabilize` | delivers until no message is in flight |
 //! | `partition n1 n2` | cuts the links between these servers and the others |
@@ -22,12 +24,13 @@
 //! | `jump forward=1s` / `jump back=1s` | the clocks of all servers jump |
 //! | `status` / `log` / `progress n1` / `messages` / `state` / `lease n1` | print the state |
 //!
-//! WHICH is any of `from=n1`, `to=n2`, and `oldest` or `newest` for a single message.
+//! WHICH is any of `from=n1`, `to=n2`, and `oldest` or `newest` for a single message. `host.rs` has
+//! further commands, for Flotilla's extensions.
 
 use super::cluster::{Cluster, Sent};
-use super::format;
+use super::{format, host};
 use bytes::Bytes;
-use flotilla_raft::{Config, MembershipChange, ProposeRefusal, Raft, ReadVia, Role};
+use flotilla_raft::{Config, MembershipChange, Message, ProposeRefusal, Raft, ReadVia, Role};
 use flotilla_types::internal::compact_text;
 use flotilla_types::{Duration, Index, Instant, NodeId, Settings};
 use goldenscript::{Argument, Command, Context};
@@ -35,14 +38,14 @@ use serde::Serialize;
 use std::error::Error;
 use std::fmt::Write;
 
-type Outcome = Result<String, Box<dyn Error>>;
+pub type Outcome = Result<String, Box<dyn Error>>;
 
 #[derive(Default)]
 pub struct Script {
     cluster: Option<Cluster>,
 }
 
-struct Args {
+pub struct Args {
     words: Vec<String>,
     named: Vec<(String, String)>,
 }
@@ -63,19 +66,19 @@ impl Args {
         args
     }
 
-    fn take(&mut self, name: &str) -> Option<String> {
+    pub fn take(&mut self, name: &str) -> Option<String> {
         let place = self.named.iter().position(|(given, _)| given == name)?;
         Some(self.named.remove(place).1)
     }
 
-    fn word(&mut self) -> Result<String, Box<dyn Error>> {
+    pub fn word(&mut self) -> Result<String, Box<dyn Error>> {
         if self.words.is_empty() {
             return Err("an argument is missing".into());
         }
         Ok(self.words.remove(0))
     }
 
-    fn node(&mut self) -> Result<NodeId, Box<dyn Error>> {
+    pub fn node(&mut self) -> Result<NodeId, Box<dyn Error>> {
         node(&self.word()?)
     }
 
@@ -101,7 +104,7 @@ fn node(text: &str) -> Result<NodeId, Box<dyn Error>> {
     })?))
 }
 
-fn nodes(text: &str) -> Result<Vec<NodeId>, Box<dyn Error>> {
+pub fn nodes(text: &str) -> Result<Vec<NodeId>, Box<dyn Error>> {
     text.split(',')
         .filter(|part| !part.is_empty())
         .map(node)
@@ -152,9 +155,9 @@ fn act(cluster: &mut Cluster, verb: &str, args: &mut Args) -> Outcome {
         "campaign" | "tick" | "run" | "jump" => time(cluster, verb, args),
         "propose" | "read" | "snapshot" | "transfer" | "change" => ask(cluster, verb, args),
         "deliver" | "repeat" | "drop" | "hold" | "release" | "stabilize" | "partition" | "cut"
-        | "heal" => network(cluster, verb, args),
+        | "heal" | "corrupt" => network(cluster, verb, args),
         "status" | "log" | "progress" | "messages" | "state" | "lease" => look(cluster, verb, args),
-        unknown => Err(format!("unknown command `{unknown}`").into()),
+        _ => host::act(cluster, verb, args),
     }
 }
 
@@ -265,7 +268,11 @@ fn ask(cluster: &mut Cluster, verb: &str, args: &mut Args) -> Outcome {
     let id = args.node()?;
     match verb {
         "propose" => {
-            let commands: Vec<Bytes> = args.words.drain(..).map(Bytes::from).collect();
+            let mut commands: Vec<Bytes> = args.words.drain(..).map(Bytes::from).collect();
+            if let (Some(count), Some(kib)) = (args.take("count"), args.take("kib")) {
+                let large = Bytes::from(vec![b'x'; kib.parse::<usize>()? << 10]);
+                commands.resize(count.parse()?, large);
+            }
             let taken = cluster.with(id, |server, now, out| {
                 server.propose_commands(now, &commands, out)
             });
@@ -343,6 +350,16 @@ fn network(cluster: &mut Cluster, verb: &str, args: &mut Args) -> Outcome {
         "hold" => {
             let held = choose(cluster, args)?;
             cluster.held.extend(held);
+        }
+        "corrupt" => {
+            let piece = cluster.messages.iter_mut().find_map(|sent| match sent {
+                (_, _, Message::SnapshotRequest(piece)) if !piece.data.is_empty() => Some(piece),
+                _ => None,
+            });
+            let piece = piece.ok_or("no piece is in flight")?;
+            let mut bytes = piece.data.to_vec();
+            bytes[0] ^= 1;
+            piece.data = bytes.into();
         }
         "release" => {
             let held = std::mem::take(&mut cluster.held);
