@@ -262,5 +262,6 @@ mod tests {
         round_trip(&mut window, 0, 1);
         let sizes = [64, 32, 16, 8, 16].map(|in_flight| round_trip(&mut window, in_flight, 300));
         assert_eq!(sizes, [32, 16, 8, 16, 32]);
+        assert_eq!(window.message_bytes(), 4 << 10, "the smallest limit");
     }
 }

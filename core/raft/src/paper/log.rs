@@ -381,7 +381,9 @@ mod tests {
     #[test]
     fn a_conflict_is_skipped_by_whole_terms() {
         let log = log(position(1, 2), &[2, 2, 4, 4, 4]);
-        assert_eq!(log.first_of_term_at(Index(6)), Some(position(4, 5)));
+        let first_of_term = [2, 3, 6].map(|index| log.first_of_term_at(Index(index)));
+        let expected = [None, Some(position(2, 3)), Some(position(4, 5))];
+        assert_eq!(first_of_term, expected);
         assert_eq!(log.last_with_term_up_to(Term(3), Index(7)), Index(4));
         assert_eq!(log.last_with_term_up_to(Term(1), Index(7)), Index(2));
         assert_eq!(log.last_with_term_up_to(Term(4), Index(6)), Index(6));

@@ -327,3 +327,35 @@ fn only_applied_entries_beyond_the_limit_leave_memory() {
         assert_eq!(leader.log().disk_only(), Index(disk_only));
     }
 }
+
+#[test]
+fn a_single_entry_that_is_only_on_the_disk_is_read_ahead() {
+    let mut cluster = Cluster::new(&[&[], &[], &[]]);
+    cluster.isolated = vec![N3];
+    cluster.elect(N1);
+    cluster.server(N1).unload_applied(Index(1));
+    cluster.server(N1).expect_read_ahead();
+    cluster.isolated.clear();
+    heartbeat(&mut cluster, &[], Duration::ZERO);
+
+    assert_eq!(read_ahead(&mut cluster, 1), [1..=1]);
+}
+
+#[test]
+fn a_read_is_over_once_it_is_acknowledged_or_the_leader_has_gone_back() {
+    let mut cluster = n3_probed(paper_config());
+    assert_eq!(read_ahead(&mut cluster, 1).pop(), Some(9..=11));
+    let leader = cluster.server(N1);
+    let link = leader.flow.links.get(N3).expect("it has sent appends");
+    let mut follower = leader.progress(N3).expect("it leads").clone();
+
+    for (matched, next, is_reading) in [(10, 12, true), (11, 12, false), (10, 11, false)] {
+        follower.matched = Index(matched);
+        follower.next = Index(next);
+        assert_eq!(
+            leader.is_reading(&follower, link),
+            is_reading,
+            "{matched}, {next}"
+        );
+    }
+}

@@ -406,3 +406,23 @@ fn a_server_that_asks_for_pre_votes_does_not_disturb_the_leader() {
     assert!(matches!(cluster.server(N1).role(), Role::Leader(_)));
     assert_eq!(cluster.server(N2).term(), Term(1));
 }
+
+#[test]
+fn the_last_contact_is_with_the_later_of_a_leader_and_a_majority() {
+    let mut cluster = leased();
+    cluster.with(N1, |server, now, out| {
+        server.begin_transfer(now, Some(N2), out).expect("it leads");
+    });
+    cluster.deliver();
+    cluster.wake(N2);
+    cluster.deliver();
+
+    let now = cluster.now;
+    let ago = Duration::ZERO;
+    let contacts = [N1, N2].map(|id| cluster.server(id).last_contact(now));
+    let expected = [
+        Contact::Leader { leader: N2, ago },
+        Contact::Majority { ago },
+    ];
+    assert_eq!(contacts, expected);
+}

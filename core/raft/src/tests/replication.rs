@@ -7,6 +7,7 @@ use crate::{
     Raft, Restored, Role,
 };
 use bytes::Bytes;
+use flotilla_types::internal::Release;
 use flotilla_types::{Index, Instant, KnownBug, NodeId, Term};
 use std::sync::Arc;
 
@@ -515,4 +516,25 @@ fn the_answers_that_wait_for_a_hanging_disk_are_bounded() {
     }
     let waiting = cluster.server(N2).waiting_messages().count();
     assert_eq!(waiting, crate::paper::durability::MAX_WAITING);
+}
+
+/// Old scenarios replay with this mistake.
+#[test]
+fn in_release_0_8_a_snapshot_ahead_of_the_leader_goes_unnoticed() {
+    let mut server = with_snapshot(N3);
+    assert!(server.conflict_with(N1, at(3, 4), None).is_some());
+    server.set_release(Release::V0_8);
+    assert_eq!(server.conflict_with(N1, at(3, 4), None), None);
+}
+
+#[test]
+fn the_known_bug_that_answers_before_the_disk_commits_an_unstored_entry() {
+    let mut cluster = Cluster::new(&[&[], &[], &[]]).with_mutant(KnownBug::AcknowledgesBeforeFsync);
+    cluster.elect(N1);
+    cluster.fast_disks = false;
+
+    cluster.propose(N1, "a");
+    cluster.deliver();
+
+    assert_eq!(cluster.server(N1).commit(), Index(2));
 }

@@ -7,7 +7,9 @@ use crate::{
     SnapshotResponse, SnapshotTransfer,
 };
 use bytes::Bytes;
+use flotilla_types::internal::Release;
 use flotilla_types::{Duration, Index, Instant, Position, Rope, Term};
+use std::sync::Arc;
 
 /// A bandwidth that is high enough that no piece waits.
 const UNBOUNDED: u64 = 1 << 40;
@@ -547,4 +549,57 @@ fn a_host_takes_each_byte_of_an_incoming_snapshot_once() {
     let mut cluster = receiving();
     let mut take = || cluster.server(N3).take_incoming_bytes().to_bytes();
     assert_eq!([take(), take()], [&WHOLE[..5], &[]]);
+}
+
+#[test]
+fn the_window_grows_only_for_a_snapshot_that_does_not_fit_into_it() {
+    for (kib, window_kib) in [(64, 64), (1_024, 128)] {
+        let mut cluster = sending(kib << 10, UNBOUNDED);
+        cluster.with(N1, |server, now, out| {
+            Arc::make_mut(&mut server.config).snapshot_chunk_bytes = 64 << 10;
+            server.finish_inputs(now, out);
+        });
+
+        cluster.wake(N1);
+        cluster.deliver_to(N3);
+        cluster.deliver_to(N1);
+
+        let link = cluster.server(N1).flow.links.get(N3).expect("it is in use");
+        assert_eq!(link.window.bytes() >> 10, window_kib);
+    }
+}
+
+#[test]
+fn a_follower_that_has_installed_an_older_snapshot_still_gets_the_present_one() {
+    let mut cluster = sending(5_000, UNBOUNDED);
+    cluster.messages.clear();
+
+    cluster.with(N1, |server, now, out| {
+        let response = SnapshotResponse {
+            term: server.term(),
+            round: 0,
+            covers: at(1, 3),
+            outcome: SnapshotOutcome::Installed { matched: Index(3) },
+        };
+        server.handle_message(now, N3, Message::SnapshotResponse(response), out);
+    });
+
+    assert_eq!(
+        (transfer(&mut cluster).sent, pieces(&cluster)),
+        (4_096, vec![])
+    );
+}
+
+/// Old scenarios replay with this mistake. A silent follower gets only an empty piece.
+#[test]
+fn in_release_0_3_each_heartbeat_repeats_the_unacknowledged_pieces() {
+    let mut cluster = sending(1_000, UNBOUNDED);
+    cluster.server(N1).set_release(Release::V0_3);
+
+    let sent = [(); 3].map(|()| {
+        cluster.messages.clear();
+        cluster.wake(N1);
+        pieces(&cluster)
+    });
+    assert_eq!(sent, [[(0, 1_000)], [(0, 1_000)], [(0, 0)]]);
 }

@@ -205,6 +205,7 @@ impl Cluster {
             }
             self.sync(id, usize::MAX, &mut out);
         }
+        self.server(id).check_invariants();
         self.apply(id);
     }
 

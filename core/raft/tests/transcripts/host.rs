@@ -3,14 +3,14 @@
 //! | command | what it does |
 //! |---|---|
 //! | `batch n1` / `finish n1` | the inputs between them form one batch |
-//! | `announce n1 [except=2,3]` | the leader tells its followers the commit index |
+//! | `announce n1 [except=3]` | the leader tells its followers the commit index |
 //! | `step-down n1` / `prolong n1` | the leader steps down, or gives its transfer more time |
 //! | `compact n1` | the log drops its trailing entries |
 //! | `found n1 NAME` | sets the command with which it would found the cluster |
 //! | `foreign n1 [from=2]` | marks its entries as those of another founding, or removes the mark |
 //! | `promise n1 100ms` | it keeps this promise of an earlier run |
 //! | `timer n1` | prints when it may campaign and vote |
-//! | `links n1` | prints whether heartbeats are delayed, and whether a snapshot should wait |
+//! | `links n1` | prints whether entries delay heartbeats, and whether a snapshot should wait |
 
 use super::cluster::Cluster;
 use super::runner::{Args, Outcome, nodes};
@@ -73,9 +73,9 @@ fn links(server: &Raft) -> String {
         let state = if !follower.has_answered() {
             "have no answer yet"
         } else if server.is_heartbeat_delayed(node) {
-            "are delayed"
+            "wait behind entries"
         } else {
-            "are on time"
+            "are not held up"
         };
         text += &format!("heartbeats to {node} {state}\n");
     }
