@@ -1,11 +1,12 @@
 //! Where the handlers ask Raft's rules.
 //!
-//! For the rule `x` in `rules.rs`, `decide_x` collects what the rule needs, adds what the
-//! extensions know, and returns what the handler must do. It stores nothing and sends nothing, but
-//! may report the reason as an event.
+//! A function `decide_*` collects what its rule in `rules.rs` needs, adds what the extensions know,
+//! and returns what the handler must do. It stores nothing and sends nothing, but may report the
+//! reason as an event.
 //!
-//! Each answer also passes through one call `deviate_*`, for injected bugs and custom rules. In a
-//! real server, that call returns the answer unchanged, so you can read past it.
+//! Most answers also pass through a call `deviate_*`, for injected bugs and custom rules. In a real
+//! server, that call changes no answer. Where it returns a [`Verdict`], that is `Yes` or `No`, so
+//! you can skip the cases `ForcedYes` and `ForcedNo`.
 
 use crate::fault_injection::rule_hooks::Verdict;
 use crate::internal::{Event, Output};
@@ -266,17 +267,16 @@ impl Raft {
         self.deviate_follower_commit(answer, leader_commit, matched, out)
     }
 
-    /// Decides how far this server commits as the leader. Any other server commits nothing here.
-    pub(crate) fn decide_leader_commit(&mut self, out: &mut Output) -> Commit {
-        let Some(me) = self.leading() else {
-            return Commit::NoMajority;
-        };
+    /// Decides how far the leader commits. Returns `None` unless this server leads, and has
+    /// uncommitted entries.
+    pub(crate) fn decide_leader_commit(&mut self, out: &mut Output) -> Option<Commit> {
+        let me = self.leading()?;
         if me.commit == me.log.last().index {
-            return Commit::NoMajority;
+            return None;
         }
 
         let answer = rules::leader_commit(&me, self.counted_copies());
-        self.deviate_leader_commit(answer, out)
+        Some(self.deviate_leader_commit(answer, out))
     }
 }
 

@@ -27,7 +27,7 @@
 //!     ..Restored::default()
 //! };
 //! let mut raft = Raft::new(id, (Config::default().into(), seed), restored, Instant::ZERO);
-//! raft.set_level(Level::NEWEST);
+//! raft.set_level(Level::NEWEST); // All servers of the cluster have today's features.
 //! let mut out = Output::default();
 //! let mut disk = Vec::new();
 //!
@@ -62,6 +62,10 @@
 //! | follower, candidate, leader | [`Role`], with one type for what each role knows |
 //! | RequestVote | [`VoteRequest`], [`VoteResponse`] |
 //! | AppendEntries, heartbeat | [`AppendRequest`], [`AppendResponse`] |
+//! | candidateId, leaderId | the sender of a message |
+//! | lastLogIndex, lastLogTerm | [`VoteRequest::last`] |
+//! | prevLogIndex, prevLogTerm | [`AppendRequest::previous`] |
+//! | success | [`AppendOutcome`] |
 //! | InstallSnapshot | [`SnapshotRequest`], [`SnapshotResponse`] |
 //! | configuration, joint consensus | [`Membership`], [`Membership::is_joint`] |
 //! | leadership transfer | [`HandOver`], [`TimeoutNow`] |
@@ -69,9 +73,9 @@
 //!
 //! # Entry points
 //!
-//! The functions above are the stable API, in `released.rs`. Each only converts the output of the
-//! function that does the work. Flotilla's own host, the crate `flotilla-replica`, calls those
-//! directly, so look for these names in the source. Rustdoc hides them.
+//! Each input has a function of the stable API, in `released.rs`. That only converts the output of
+//! the function that does the work. Flotilla's own host, the crate `flotilla-replica`, calls the
+//! latter directly, so look for its name in the source. Rustdoc hides it.
 //!
 //! | input | stable API | the replica calls | in |
 //! |---|---|---|---|
@@ -94,11 +98,11 @@
 //! | `dissertation/` | pre-votes, check-quorum, leases and leadership transfer |
 //! | `extensions/` | what Flotilla adds for lost data, slow disks and links, and jumping clocks |
 //! | `fault_injection/` | injected bugs and custom rules, with which the playground breaks Raft |
-//! | `decisions.rs` | for each rule `x`, a function `decide_x` that combines it with the last two |
+//! | `decisions.rs` | `decide_*`, which combine the rules with extensions and injected bugs |
 //!
-//! A handler calls `decide_x`, and acts on the answer. A few injected bugs change what a handler
-//! does, and not what it decides. Their hooks are named `bug_*`. In a real server they change
-//! nothing, so you can read past them.
+//! A handler calls a function `decide_*`, and acts on the answer. A few injected bugs, or
+//! **mutants**, change what a handler does, and not what it decides. Their hooks in this crate are
+//! named `bug_*`. In a real server they change nothing, so you can read past them.
 //!
 //! | in figure 2 | rule | handler |
 //! |---|---|---|
@@ -108,7 +112,7 @@
 //! | AppendEntries, steps 3 and 4 | `merge` | `append_entries` in `paper/follower.rs` |
 //! | AppendEntries, step 5 | `follower_commit` | `commit_as_follower` in `paper/commit.rs` |
 //! | RequestVote, steps 1 and 2 | `vote` | `on_vote_request` in `paper/voting.rs` |
-//! | all servers: apply | | the host; in the replica, `apply_committed` |
+//! | all servers: apply | | the host: `serving/applying.rs` in the replica |
 //! | all servers: a higher term | `message_term` | `handle_message` in `inputs.rs` |
 //! | followers, candidates: timeout | | `campaign` in `paper/election.rs` |
 //! | candidates: start an election | | `become_candidate` in `paper/election.rs` |
@@ -116,6 +120,7 @@
 //! | candidates: a new leader | | `follow` in `paper/follower.rs` |
 //! | leaders: heartbeats | | `become_leader`, `heartbeat` in `paper/leader.rs` |
 //! | leaders: a client's command | | `propose_commands` in `paper/leader.rs` |
+//! | leaders: respond once applied | | the host: `serving/applying.rs` in the replica |
 //! | leaders: send from nextIndex | | `replicate` in `paper/replication.rs` |
 //! | leaders: success or failure | | `on_append_response` in `paper/replication.rs` |
 //! | leaders: commit | `leader_commit` | `advance_commit` in `paper/commit.rs` |

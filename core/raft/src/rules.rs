@@ -51,8 +51,8 @@ pub struct Ask {
     /// The candidate's last entry.
     pub last: Position,
     pub is_pre_vote: bool,
-    /// False if the leader has asked the candidate to take over, and for
-    /// a vote without [`Config::check_quorum`](crate::Config).
+    /// False if the leader has asked the candidate to take over. Also
+    /// false for a vote if `check_quorum` is off and no promise binds me.
     pub respects_leader: bool,
 }
 
@@ -73,7 +73,7 @@ pub struct Voter {
 }
 
 /// Whether I vote for a candidate. `last` is the last entry of a log:
-/// its term and its index, lastLogTerm and lastLogIndex.
+/// lastLogTerm and lastLogIndex, which `<` compares in this order.
 pub fn vote(me: &Voter, ask: &Ask) -> Result<(), VoteRefusal> {
     // The candidate's term is over (§5.1).
     if ask.term < me.term {

@@ -8,13 +8,18 @@
 //!    before have queued.
 //!
 //! A step does no I/O and never waits. It fills [`Effects`], and the host reports the results as
-//! later inputs. So a client's write takes several steps at the leader:
+//! later inputs. So a client's write takes several steps:
 //!
-//! | input | handler | effect |
-//! |---|---|---|
-//! | `Request` | `on_request` in `serving.rs` proposes it | appends for followers, a disk write |
-//! | `Durable` | `on_durable` counts the leader's own copy | |
-//! | `Message` | `on_message` counts a follower's copy | |
+//! | server | input | function of `Replica` | result |
+//! |---|---|---|---|
+//! | leader | `Request` | `on_request` in `serving.rs` | a disk write, and appends |
+//! | follower | `Message` | `on_append` in `consistency_check/history_proof.rs` | a disk write |
+//! | follower | `Durable` | `on_durable` | the acknowledgement leaves |
+//! | leader | `Durable` | `on_durable` | its own copy counts |
+//! | leader | `Message` | `on_message` | a follower's copy counts |
+//!
+//! Each of these functions passes its input on to Raft. `Replica::on_append` first compares the
+//! leader's history with its own, and is not the `Raft::on_append` of the paper's figure 2.
 //!
 //! The step that completes a majority commits the entry. In the same step, `apply_committed` in
 //! `serving/applying.rs` normally applies it, and adds the reply to [`Effects::answers`].
@@ -90,7 +95,7 @@ pub struct Replica {
 
 impl Replica {
     /// Handles inputs that wait at the same time. The requests among them share one message to each
-    /// follower and one write to the log.
+    /// follower and one write to the log. [`Replica::step_all`] is its stable form.
     #[doc(hidden)]
     pub fn take_step(
         &mut self,
@@ -121,7 +126,7 @@ impl Replica {
             }
 
             self.on_batch(now, first, &mut inputs, out);
-            self.finish_step(now, out);
+            self.finish_batch(now, out);
             self.announce_conflict(out);
         }
     }
@@ -174,7 +179,7 @@ impl Replica {
     }
 
     /// Carries out what a batch of inputs has changed.
-    fn finish_step(&mut self, now: Instant, out: &mut Effects) {
+    fn finish_batch(&mut self, now: Instant, out: &mut Effects) {
         if self.shared.failed.is_some() {
             return;
         }
@@ -267,15 +272,16 @@ impl Replica {
 
         let issued = shared.raft.records_issued();
         let count = shared.output.records.len() as u64;
-        for (persist, number) in shared.output.records.drain(..).zip(issued - count + 1..) {
+        let record_numbers = issued - count + 1..;
+        for (persist, record_number) in shared.output.records.drain(..).zip(record_numbers) {
             match codec::record(persist, |covers| self.snapshots.take_mark(covers)) {
                 Record::Reset(mark) if self.snapshots.may_lack_own_entries() => {
                     let queue = &mut shared.log_queue;
                     let commit = shared.applied.index.max(queue.wal().commit());
-                    let files = queue.begin_anew(mark, number, &mut self.quarantine, now);
+                    let files = queue.begin_anew(mark, record_number, &mut self.quarantine, now);
                     out.events.push(Event::HistoryQuarantined { commit, files });
                 }
-                record => shared.log_queue.push(record, number),
+                record => shared.log_queue.push(record, record_number),
             }
         }
     }

@@ -30,6 +30,7 @@ impl Replica {
             return self.shared.redirect(origin, out);
         }
 
+        // A request normally passes here. It waits while a new leader doesn't know the time yet.
         self.shared.note_founding();
         let Some(request) = self.hold_back(now, request, out) else {
             return;
@@ -40,6 +41,7 @@ impl Replica {
 
         match request.body {
             RequestBody::Command(command) => {
+                // While snapshots lag behind, a write waits, and `release_writes` proposes it.
                 if let Some(command) = self.snapshots.admit(&self.shared, origin, command, out) {
                     self.propose(now, origin, command, out);
                 }

@@ -30,7 +30,8 @@ pub(super) struct Shared {
     pub(super) output: Output,
     pub(super) log_queue: LogQueue,
     pub(super) cache: Cache,
-    /// The last entry in the cache. Invariant: `applied <= commit`.
+    /// The last entry that was applied to the cache: the paper's lastApplied. Invariant:
+    /// `applied <= commit`.
     pub(super) applied: Position,
     /// A digest that is equal on servers that have applied the same entries, also through
     /// snapshots.

@@ -24,7 +24,11 @@ impl Raft {
     /// Lets a leader commit what it can: the last rule of "Leaders" in figure 2. It is called
     /// whenever some disk has stored more.
     pub(crate) fn advance_commit(&mut self, now: Instant, out: &mut Output) {
-        match self.decide_leader_commit(out) {
+        let Some(decision) = self.decide_leader_commit(out) else {
+            return;
+        };
+
+        match decision {
             Commit::NoMajority => {}
             Commit::OlderTerm(entry) => {
                 let is_new = self.note_older_entry(entry);
@@ -127,22 +131,22 @@ impl Raft {
         }
     }
 
-    /// Raises the commit index, and reports why. It never lowers the index.
+    /// Raises the commit index, and reports why.
     pub(crate) fn raise_commit(
         &mut self,
         to: Index,
         why: impl FnOnce() -> CommitReason,
         out: &mut Output,
     ) {
-        if to > self.commit {
-            let from = self.commit;
-            self.commit = to;
-            out.report(|| Event::CommitAdvanced {
-                from,
-                to,
-                why: why(),
-            });
-            self.report_committed_membership(from, out);
-        }
+        let from = self.commit;
+        assert!(to > from, "the commit index only rises: {from} to {to}");
+
+        self.commit = to;
+        out.report(|| Event::CommitAdvanced {
+            from,
+            to,
+            why: why(),
+        });
+        self.report_committed_membership(from, out);
     }
 }

@@ -51,18 +51,23 @@ impl Raft {
             }
         };
 
-        // The response waits for the disk, because the leader counts it as a copy. So that a slow
-        // disk doesn't look like a failure, a heartbeat also gets a provisional answer at once.
         let response = AppendResponse {
             term: self.term,
             round,
             clock: now,
             outcome,
         };
-        let is_redundant = is_heartbeat && self.confirm_heartbeat(leader, &response, out);
-        if !is_redundant {
-            self.send_after(After::Log, leader, Message::AppendResponse(response), out);
+
+        // Not in the paper: while the disk is busy, a heartbeat may get a provisional answer.
+        if is_heartbeat {
+            let is_redundant = self.confirm_heartbeat(leader, &response, out);
+            if is_redundant {
+                return;
+            }
         }
+
+        // The response waits for the disk, because the leader counts it as a copy.
+        self.send_after(After::Log, leader, Message::AppendResponse(response), out);
     }
 
     /// Carries out an accepted append. Returns the last index up to which the log now matches the
@@ -215,7 +220,7 @@ impl Raft {
             self.persist_hard_state(out);
         }
 
-        // Only a leader's message or a granted vote resets the election timer.
+        // A higher term alone does not reset the election timer.
         let timer = match &self.role {
             Role::Follower(follower) => follower.timer,
             Role::PreCandidate(pre_candidate) => pre_candidate.timer,

@@ -39,7 +39,7 @@ pub struct Progress {
 pub enum ProgressState {
     /// The leader does not know yet where the logs match, so it sends one append at a time.
     Probe {
-        /// An append is in flight. The next one leaves with a heartbeat.
+        /// An append is in flight. The next one follows an answer, if need be to a heartbeat.
         waiting: bool,
     },
     /// The leader sends appends without waiting for answers, up to a limit.

@@ -27,6 +27,7 @@ impl Raft {
         let Role::Leader(leader) = &self.role else {
             return;
         };
+        // In a batch of inputs, `finish_inputs` sends all entries together.
         if out.more_inputs {
             return;
         }
@@ -89,11 +90,8 @@ impl Raft {
                 return link.window.note_unsent(inflight.bytes());
             }
 
-            let append = self.append_from(
-                follower.next,
-                self.config.append_entries,
-                limits.message_bytes,
-            );
+            let max_entries = self.config.append_entries;
+            let append = self.append_from(follower.next, max_entries, limits.message_bytes);
             let last_sent = append.previous.index.plus(append.entries.len() as u64);
             let bytes = append.entries.iter().map(|entry| entry.payload.len()).sum();
             follower.next = last_sent.next();

@@ -128,19 +128,19 @@ impl Replica {
         }
     }
 
-    /// The last entry to apply: the commit index, or the end of the log with the injected bug.
-    pub(crate) fn applies_up_to(&self, out: &mut Effects) -> Index {
+    /// Returns the last entry to apply: `commit`, or the end of the log with the injected bug.
+    pub(crate) fn overshoot_if_mutant(&self, commit: Index, out: &mut Effects) -> Index {
         let leads = matches!(self.shared.raft.role(), Role::Leader(_));
         let mutant = KnownBug::AnswersBeforeCommit;
         if leads && self.shared.has_mutant(mutant) {
             let index = self.shared.raft.log().last().index;
-            if index > self.shared.applied.index.max(self.shared.raft.commit()) {
+            if index > self.shared.applied.index.max(commit) {
                 let effect = BugEffect::AppliedUncommitted { index };
                 out.events.push(Event::KnownBug { mutant, effect });
             }
             return index;
         }
-        self.shared.raft.commit()
+        commit
     }
 
     /// Lets the injected bugs change a command, or forget that it ran, before it is applied.

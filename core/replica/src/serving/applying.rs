@@ -23,7 +23,7 @@ impl Replica {
     /// Applies as many committed entries as one step may. The rest follows with the next step,
     /// which is due at once.
     pub(crate) fn apply_committed(&mut self, now: Instant, out: &mut Effects) {
-        let commit = self.applies_up_to(out);
+        let commit = self.overshoot_if_mutant(self.shared.raft.commit(), out);
         let mut room = self.shared.config.raft.apply_bytes;
         let first_notice = self.notices.all.len();
 
