@@ -7,7 +7,7 @@
 //! 3. It begins the write to the log. This comes last, so that one write has all that the phases
 //!    before have queued.
 //!
-//! A step does no I/O and never waits. It fills [`Effects`], and the host reports the results as
+//! A step does no I/O and never waits. It fills `Effects`, and the host reports the results as
 //! later inputs. So a client's write takes several steps:
 //!
 //! | server | input | function of `Replica` | result |
