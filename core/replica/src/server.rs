@@ -13,13 +13,13 @@
 //! | server | input | function of `Replica` | result |
 //! |---|---|---|---|
 //! | leader | `Request` | `on_request` in `serving.rs` | a disk write, and appends |
-//! | follower | `Message` | `on_append` in `consistency_check/history_proof.rs` | a disk write |
+//! | follower | `Message` | `on_message` | a disk write |
 //! | follower | `Durable` | `on_durable` | the acknowledgement leaves |
 //! | leader | `Durable` | `on_durable` | its own copy counts |
 //! | leader | `Message` | `on_message` | a follower's copy counts |
 //!
-//! Each of these functions passes its input on to Raft. `Replica::on_append` first compares the
-//! leader's history with its own, and is not the `Raft::on_append` of the paper's figure 2.
+//! Each of these functions passes its input on to Raft. A follower first compares an append with
+//! its own history, in `consistency_check/history_proof.rs`.
 //!
 //! The step that completes a majority commits the entry. In the same step, `apply_committed` in
 //! `serving/applying.rs` normally applies it, and adds the reply to [`Effects::answers`].
@@ -430,7 +430,9 @@ impl Replica {
         let from = Address { node, incarnation };
         let Shared { raft, output, .. } = &mut self.shared;
         match message {
-            Message::AppendRequest(request) => self.on_append(now, from, name, request, out),
+            Message::AppendRequest(request) => {
+                self.compare_then_append(now, from, name, request, out)
+            }
             message if message.is_status() => self.on_status(now, from, message, out),
             message => raft.handle_message(now, from, message, output),
         }

@@ -36,7 +36,7 @@ enum Finding {
 impl Replica {
     /// Compares a leader's append with this log, and passes it on to consensus unless it
     /// contradicts a committed entry.
-    pub(crate) fn on_append(
+    pub(crate) fn compare_then_append(
         &mut self,
         now: Instant,
         from: Address,
