@@ -1,5 +1,6 @@
 //! Applies committed entries to the cache, and answers their clients.
 
+use super::pending_requests::RequestOrigin;
 use super::redis_commands::requested_keys;
 use crate::bootstrap::bootstrap_id::BootstrapState;
 use crate::consistency_check::applied_digest::AppliedDigest;
@@ -7,8 +8,8 @@ use crate::io::error::StopError;
 use crate::io::event::Event;
 use crate::io::{Effects, Outcome};
 use crate::server::Replica;
-use flotilla_cache::internal::{LogCommand, Removed, StampedCommand};
-use flotilla_cache::{Operation, SessionId};
+use flotilla_cache::internal::{Applied, LogCommand, Removed, StampedCommand};
+use flotilla_cache::{NamedSettings, Operation, SessionId};
 use flotilla_raft::{Entry, EventLevel, Payload};
 use flotilla_types::{Index, Instant, Level, Position};
 use std::sync::Arc;
@@ -70,70 +71,52 @@ impl Replica {
             }
         };
 
-        // Every entry counts as applied, even one without a command.
+        self.advance_applied(entry);
+        stamped.map_or(1, |stamped| {
+            self.apply_command(now, index, stamped, origin, out)
+        })
+    }
+
+    /// Counts an entry as applied, even one without a command.
+    fn advance_applied(&mut self, entry: &Entry) {
         self.shared.applied = entry.position;
         self.snapshots.count_entry(&self.shared, entry);
-        self.time.applied(index);
-        self.eviction.applied(index);
+        self.time.applied(entry.position.index);
+        self.eviction.applied(entry.position.index);
         let level = self.shared.cache.level();
         self.shared.digest.add_entry(entry, level);
-        let Some(stamped) = stamped else {
-            return 1;
-        };
+    }
 
+    /// Runs an entry's command, and answers `origin`. Returns the cost, as for [`Replica::apply`].
+    fn apply_command(
+        &mut self,
+        now: Instant,
+        index: Index,
+        stamped: StampedCommand,
+        origin: Option<RequestOrigin>,
+        out: &mut Effects,
+    ) -> usize {
         let operations = match &stamped.command {
             LogCommand::Apply(apply) => apply.operation.count(),
             _ => 1,
         };
-        self.time.observe_stamp(&self.shared, &stamped, now);
-        if let LogCommand::Apply(apply) = &stamped.command {
-            self.eviction
-                .record_requested_keys(&self.shared, || requested_keys(&apply.operation));
-        }
-
-        // Run the command.
+        self.observe_command(now, &stamped);
         let stamped = self.with_mutants(now, index, stamped, out);
-        let settings_before = if changes_settings(&stamped.command) {
-            Some(self.shared.cache.settings().in_force(level))
-        } else {
-            None
-        };
+        let level = self.shared.cache.level();
+        let settings = changes_settings(&stamped.command)
+            .then(|| self.shared.cache.settings().in_force(level));
+
         let (applied, work, lookups) = self.apply_to_cache(index, &stamped, out);
-        self.shared.digest.add_effects(&applied, level);
-        if level >= Level::THREE {
-            self.snapshots.count_work(work);
-        }
 
-        // Tell the other parts of the server.
-        self.apply_beside_cache(index, &stamped.command, out);
-        self.eviction
-            .learn_from_entry(&self.shared, &stamped.command, &applied, out);
-        self.consistency.bound_frozen_contents(&self.shared, out);
-        if stamped.command == LogCommand::Compare && level >= Level::THREE {
-            self.consistency.freeze_contents(&self.shared, out);
-        }
-
-        // Report what has changed.
-        if self.shared.cache.level() > level {
-            let level = self.shared.cache.level();
-            self.status.forget_own_settings();
-            out.events.push(Event::LevelReached { level, index });
-        }
-        if let Some(before) = settings_before {
-            let settings = self.shared.cache.settings().in_force(level).into_iter();
-            let changed = settings.filter(|setting| !before.contains(setting));
-            out.events
-                .extend(changed.map(|(name, value)| Event::SettingChanged { name, value }));
-        }
-
+        self.follow_command(index, level, &stamped.command, &applied, work, out);
+        self.report_configuration(index, level, settings, out);
         self.forget_if_mutant(index, &stamped.command, &applied, out);
-        let taken = applied.execution;
         let cost = operations.max((work / OPERATION_WORK) as usize) + applied.removed.len();
         if self.shared.event_level() == EventLevel::All {
             out.events.push(Event::Applied {
                 index,
                 command: stamped.command,
-                taken,
+                taken: applied.execution,
             });
             self.report_removals(index, applied.removed, applied.sessions_expired, out);
         }
@@ -148,6 +131,60 @@ impl Replica {
             out.answers.push(origin.response(outcome));
         }
         cost
+    }
+
+    /// Shows a command's time and keys to the clock and the eviction model, before it runs.
+    fn observe_command(&mut self, now: Instant, stamped: &StampedCommand) {
+        self.time.observe_stamp(&self.shared, stamped, now);
+        if let LogCommand::Apply(apply) = &stamped.command {
+            self.eviction
+                .record_requested_keys(&self.shared, || requested_keys(&apply.operation));
+        }
+    }
+
+    /// Updates the other parts of the server after a command has run at `level`.
+    fn follow_command(
+        &mut self,
+        index: Index,
+        level: Level,
+        command: &LogCommand,
+        applied: &Applied,
+        work: u64,
+        out: &mut Effects,
+    ) {
+        self.shared.digest.add_effects(applied, level);
+        if level >= Level::THREE {
+            self.snapshots.count_work(work);
+        }
+
+        self.apply_beside_cache(index, command, out);
+        self.eviction
+            .learn_from_entry(&self.shared, command, applied, out);
+        self.consistency.bound_frozen_contents(&self.shared, out);
+        if *command == LogCommand::Compare && level >= Level::THREE {
+            self.consistency.freeze_contents(&self.shared, out);
+        }
+    }
+
+    /// Reports how the level and the settings differ from those before a command.
+    fn report_configuration(
+        &mut self,
+        index: Index,
+        level_before: Level,
+        settings_before: Option<NamedSettings>,
+        out: &mut Effects,
+    ) {
+        let level = self.shared.cache.level();
+        if level > level_before {
+            self.status.forget_own_settings();
+            out.events.push(Event::LevelReached { level, index });
+        }
+        if let Some(before) = settings_before {
+            let settings = self.shared.cache.settings().in_force(level_before);
+            let changed = (settings.into_iter()).filter(|setting| !before.contains(setting));
+            out.events
+                .extend(changed.map(|(name, value)| Event::SettingChanged { name, value }));
+        }
     }
 
     /// Applies the part of a command that concerns the servers, and not the cache.
