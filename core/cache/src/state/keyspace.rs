@@ -94,6 +94,17 @@ pub struct Replied {
     /// Whether the commands together have taken more work than a transaction may.
     #[doc(hidden)]
     pub exceeds_work: bool,
+    /// `lookups` without those of the last command.
+    earlier_lookups: Lookups,
+}
+
+impl Replied {
+    /// Drops the last reply. Its hits and misses count when the command is repeated.
+    #[doc(hidden)]
+    pub fn withhold_last_reply(&mut self) {
+        self.replies.pop();
+        self.lookups = self.earlier_lookups;
+    }
 }
 
 impl<'a> Keyspace<'a> {
@@ -589,6 +600,7 @@ impl Cache {
         let mut bytes = 0;
         let mut work = 0;
         let mut lookups = Lookups::default();
+        let mut earlier_lookups = lookups;
         for command in commands {
             keyspace.database = command.database;
             keyspace.work_left.set(max_work);
@@ -600,6 +612,7 @@ impl Cache {
                 keyspace.misses.set(misses);
             }
             let counted = keyspace.lookups.take();
+            earlier_lookups = lookups;
             if !command.is_probe {
                 lookups += counted;
             }
@@ -618,6 +631,7 @@ impl Cache {
             used: keyspace.used.into_inner(),
             misses: keyspace.misses.get(),
             lookups,
+            earlier_lookups,
         }
     }
 }

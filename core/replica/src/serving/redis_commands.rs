@@ -4,7 +4,7 @@ use crate::io::Effects;
 use crate::server::{Replica, mutants};
 use bytes::Bytes;
 use flotilla_cache::internal::{Applied, Applier, Lookups, StampedCommand};
-use flotilla_cache::{Found, Keyspace, Notice, Operation, RedisCommand};
+use flotilla_cache::{Found, Keyspace, Notice, Operation, RedisCommand, Replied};
 use flotilla_redis::keys_of;
 use flotilla_types::internal::{FormerBehavior, StableHash};
 use flotilla_types::{Index, Instant, Level, LogTime};
@@ -18,6 +18,17 @@ pub(crate) fn requested_keys(operation: &Operation) -> Vec<Bytes> {
         Operation::Redis(command) => keys_of(command).cloned().collect(),
         other => other.keys(),
     }
+}
+
+/// Tells whether these replies would be wrong for a transaction, which has one limit on work for
+/// all its commands.
+///
+/// A query doesn't say whether it is a transaction, and the released [`Found`] has no case for too
+/// much work. It can only end early. A transaction is then repeated in the log, and gets its error
+/// there. Of separate commands, the last one is asked again.
+fn may_hide_too_much_work(replied: &Replied) -> bool {
+    let is_error = |reply: &[Bytes]| reply.first().is_some_and(|piece| piece.starts_with(b"-"));
+    replied.exceeds_work && matches!(&replied.replies[..], [_, .., last] if !is_error(last))
 }
 
 impl Replica {
@@ -87,14 +98,10 @@ impl Replica {
             |keyspace, command| flotilla_redis::read_with_scripts(keyspace, command, engine),
         );
 
-        // The commands may be a transaction, which has one limit on work for all. Without its last
-        // reply it is repeated in the log, and gets the error there.
-        if replied.exceeds_work
-            && let [_, .., last] = &replied.replies[..]
-            && !last.first().is_some_and(|piece| piece.starts_with(b"-"))
-            && !(self.shared.release).has(FormerBehavior::ReadingTransactionsLogged)
-        {
-            replied.replies.pop();
+        let has_reading_transactions =
+            !(self.shared.release).has(FormerBehavior::ReadingTransactionsLogged);
+        if has_reading_transactions && may_hide_too_much_work(&replied) {
+            replied.withhold_last_reply();
         }
 
         self.monitoring

@@ -76,6 +76,11 @@ fn a_second_attempt_counts_no_hits_or_misses() {
         send(2_000, (2, 1), &lines),
     ];
     assert_eq!(run(&actions).lookups, 6);
+
+    // Together, these exceed the work of a transaction, so the second one is asked again.
+    let costly = ["LCS t t LEN", "LCS s s LEN"];
+    let apart = costly.map(|line| compared(&[line]).lookups);
+    assert_eq!(compared(&costly).lookups, apart[0] + apart[1]);
 }
 
 #[test]
