@@ -8,6 +8,7 @@ use crate::security::tls::{self, Caller, Tls};
 use crate::system::{accept, lock};
 use flotilla_client::ConnectionId;
 use flotilla_redis::Error;
+use flotilla_types::NodeId;
 use std::io::{self, Read as _, Write as _};
 use std::net::SocketAddr;
 use std::sync::Arc;
@@ -18,7 +19,20 @@ use tracing::debug;
 
 pub type Listener = (TcpListener, ClientPort);
 
+/// Returns the id of a server's connection `number`. Its last digits name the server, so that an id
+/// from one server selects no connection of another: 701 is the seventh connection of n1.
+fn connection_id(server: NodeId, number: i64) -> ConnectionId {
+    let server = i64::from(server.0);
+    ConnectionId(if server < 100 {
+        number * 100 + server
+    } else {
+        // No server has the number 0, so ids that end in 00 are free for longer numbers.
+        (number * 1_000_000 + server) * 100
+    })
+}
+
 pub async fn accept(
+    server: NodeId,
     clients: Listener,
     sentinel: Option<Listener>,
     tls: Option<Arc<Tls>>,
@@ -26,10 +40,9 @@ pub async fn accept(
 ) {
     let permits = Arc::new(Semaphore::new(registry.maxclients as usize));
     let reserved_permits = Arc::new(Semaphore::new(accept::RESERVED_CLIENTS));
-    let mut last_id = 0;
+    let mut opened = 0;
 
     let mut open = |(socket, mut address): (TcpStream, SocketAddr), port: ClientPort| {
-        last_id += 1;
         let Ok(permit) = Arc::clone(&permits).try_acquire_owned() else {
             registry.counts.rejected_connections.add(1);
             match Arc::clone(&reserved_permits).try_acquire_owned() {
@@ -52,7 +65,8 @@ pub async fn accept(
         }
         // A socket for both families shows an IPv4 address in the form of IPv6.
         address.set_ip(address.ip().to_canonical());
-        let connection = Connection::new(ConnectionId(last_id), address, port, &registry);
+        opened += 1;
+        let connection = Connection::new(connection_id(server, opened), address, port, &registry);
         let tls = tls.clone();
         tokio::spawn(async move {
             if let Err(error) = serve(connection, socket, tls.as_deref()).await {
@@ -112,5 +126,19 @@ fn refuse(socket: TcpStream) {
         let _ = socket.write_all(b"-ERR max number of clients reached\r\n");
         // Closing with unread input would reset the connection, and could lose the error.
         let _ = socket.read(&mut [0; 16 << 10]);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{NodeId, connection_id};
+    use std::collections::BTreeSet;
+
+    #[test]
+    fn no_two_connections_of_a_cluster_have_the_same_id() {
+        let of_server = |server| (1..=300).map(move |number| connection_id(NodeId(server), number));
+        let ids = BTreeSet::from_iter((1..=300).flat_map(of_server));
+        assert_eq!(ids.len(), 300 * 300);
+        assert_eq!(ids.first().map(|id| id.0), Some(101));
     }
 }

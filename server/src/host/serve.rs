@@ -310,6 +310,7 @@ async fn run(
     );
     registry.set_timeouts(settings.timeouts);
     tokio::spawn(listener::accept(
+        settings.node,
         clients,
         sentinel,
         if settings.tls_clients { tls } else { None },
