@@ -121,5 +121,5 @@ pub mod internal {
     pub use crate::notification::KeyEvent;
     pub use crate::policy::EvictionPolicy;
     pub use crate::state::{Applied, Applier, Lookups, RemovalReason, Removed};
-    pub use crate::store::{ChangedKey, ChangedKeys};
+    pub use crate::store::{AccessKind, ChangedKeys, Deadline, KeyAccess, ScriptReads};
 }

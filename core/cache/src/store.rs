@@ -4,7 +4,8 @@ mod changes;
 mod undo;
 mod value;
 
-pub use changes::{ChangedKey, ChangedKeys};
+pub(super) use changes::ReadKeys;
+pub use changes::{AccessKind, ChangedKeys, Deadline, KeyAccess, ScriptReads};
 pub(super) use value::{Apart, LONG_BYTES, Patch};
 
 use super::collection::{Collection, Kind, Leaves};
@@ -349,7 +350,7 @@ impl Store {
 
     fn insert_hashed(&mut self, hash: u64, id: EntryId, entry: Entry) -> bool {
         if let Some(changes) = &mut self.changes {
-            changes.add(entry.key());
+            changes.add(AccessKind::Change, entry.key());
         }
         self.hashes.insert(hash, id);
         self.bytes += entry.size();
@@ -368,18 +369,23 @@ impl Store {
         id: EntryId,
         change: impl FnOnce(&mut Entry),
     ) -> (&mut Entry, u64) {
+        self.note_change(id);
+        self.try_update(id, change)
+    }
+
+    /// Like [`Store::update`], for a `change` that may have no effect. If it has one, the caller
+    /// must call [`Store::note_change`].
+    pub(super) fn try_update(
+        &mut self,
+        id: EntryId,
+        change: impl FnOnce(&mut Entry),
+    ) -> (&mut Entry, u64) {
         let entry = self.entries.get_mut(id.0).expect("the entry exists");
         let former = entry.expires;
         let size = entry.size();
         change(entry);
         let expires = entry.expires;
         self.bytes = self.bytes - size + entry.size();
-        // A command that has changed nothing leaves both the version and the expiry.
-        if let Some(changes) = &mut self.changes
-            && (entry.version == changes.index.0 || former != expires)
-        {
-            changes.add(entry.key());
-        }
 
         if former != expires {
             let count = &mut self.counts[usize::from(entry.database)];
@@ -404,7 +410,7 @@ impl Store {
     pub(super) fn remove(&mut self, id: EntryId) -> Option<Entry> {
         let entry = self.entries.remove(id.0)?;
         if let Some(changes) = &mut self.changes {
-            changes.add(entry.key());
+            changes.add(AccessKind::Change, entry.key());
         }
         if !self.patched.is_empty() {
             self.patched.remove(&id);
@@ -430,6 +436,7 @@ impl Store {
         let moved = all.filter(|(_, entry)| [one, other].contains(&entry.database));
         let moved = Vec::from_iter(moved.map(|(id, _)| id));
         for id in &moved {
+            self.note_change(*id);
             let entry = self.entries.get_mut(id.0).expect("it was just listed");
             entry.database = if entry.database == one { other } else { one };
             entry.version = version;

@@ -3,7 +3,7 @@
 
 use super::command::{EntryId, SessionId};
 use super::notification::Notification;
-use super::store::ChangedKeys;
+use super::store::{ChangedKeys, ScriptReads};
 use super::subscriptions::{Scope, SubscriptionChange};
 use bytes::Bytes;
 
@@ -39,7 +39,11 @@ pub enum Notice {
     Keyspace(Notification),
     /// An entry had too many keyspace notifications, so some are missing at this point.
     NotificationsDropped,
-    /// Keys have changed. Unlike the other notices, a server gets this one only if it asks for it.
+    /// An entry has changed or read keys. Unlike the other notices, a server gets this one only if
+    /// it asks for it.
     #[doc(hidden)]
     Changed(Box<ChangedKeys>),
+    /// This server has run scripts outside the log. It gets this notice along with `Changed`.
+    #[doc(hidden)]
+    ScriptsRead(Box<ScriptReads>),
 }

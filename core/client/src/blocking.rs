@@ -344,6 +344,11 @@ impl<W> Waits<W> {
         }
     }
 
+    /// Returns who waits for the answer to a ticket, unless that wait has ended.
+    pub(crate) fn waiter_of(&self, ticket: &WaitTicket) -> Option<&W> {
+        Some(&self.all.get(&ticket.number)?.waiter)
+    }
+
     /// Ends a wait with `error`, because this server has refused to send its attempt.
     pub(crate) fn on_refused(&mut self, ticket: WaitTicket, error: Error) {
         if let Purpose::Attempt(Some(claim)) = ticket.purpose {

@@ -49,7 +49,7 @@ use flotilla_types::{CalendarTime, Duration, Index, Instant, Level, NodeId, Rng}
 use pause_recovery::Unread;
 use sentinel::Sentinel;
 use std::collections::{BTreeMap, BTreeSet};
-use tracking::Tracking;
+use tracking::{Arrived, Tracking};
 
 /// How many requests may be in flight. Questions that come meanwhile form the next ones.
 const WINDOW: u64 = 16;
@@ -180,6 +180,8 @@ enum Waiter {
     Subscriber(Box<SubscriberTicket>),
     /// The probe of `tracking/freshness.rs`.
     Freshness,
+    /// A read that only makes this server catch up.
+    Nobody,
 }
 
 impl Shared {
@@ -187,7 +189,7 @@ impl Shared {
     fn ask(&mut self, after: Index, asked: Asked, waiter: Waiter) {
         let connection = match waiter {
             Waiter::Connection(id) => Some(id),
-            Waiter::Wait(_) | Waiter::Subscriber(_) | Waiter::Freshness => None,
+            Waiter::Wait(_) | Waiter::Subscriber(_) | Waiter::Freshness | Waiter::Nobody => None,
         };
         self.calls
             .ask_for(connection, after, (self.now, self.calendar), asked, waiter);
@@ -222,7 +224,7 @@ impl<H: ConnectionHost> Connections<H> {
                 waits: Waits::default(),
                 subscribers,
                 sentinel: Sentinel::new(config),
-                tracking: Tracking::new(config.has_tracking),
+                tracking: Tracking::new(config),
                 timers: BTreeSet::new(),
                 last_tries: BTreeSet::new(),
                 unread: Unread::default(),
@@ -339,7 +341,7 @@ impl<H: ConnectionHost> Connections<H> {
 
         // This comes first, while the writes that the notices concern are still in flight.
         for notice in notices {
-            self.invalidate_for(notice);
+            self.invalidate_for(notice, replica.applied().index);
         }
 
         let shared = &mut self.shared;
@@ -373,6 +375,7 @@ impl<H: ConnectionHost> Connections<H> {
         }
         shared.applied = replica.applied().index;
         shared.applied_level = cache.level();
+        shared.tracking.held.timeout = replica.config().raft.election_timeout_min;
         shared.has_stopped = replica.has_shut_down();
     }
 
@@ -453,6 +456,8 @@ impl<H: ConnectionHost> Connections<H> {
 
         loop {
             self.dispatch_answers();
+            self.release_held();
+            self.invalidate_expired(replica);
             self.check_freshness();
             self.advance_touched();
             self.advance_tracking();
@@ -605,10 +610,13 @@ impl<H: ConnectionHost> Connections<H> {
             match waiter {
                 Waiter::Connection(id) if is_overloaded => self.change(id, Connection::on_overload),
                 Waiter::Connection(id) => {
+                    let arrived = Arrived {
+                        answers,
+                        index,
+                        position,
+                    };
                     self.change(id, |connection, shared| {
-                        let count = answers.as_ref().map_or(0, Vec::len);
-                        connection.track_answers(index, position..position + count, shared);
-                        connection.on_answers(answers, index, shared)
+                        connection.on_arrived(arrived, shared)
                     });
                 }
                 Waiter::Wait(ticket) if is_overloaded => {
@@ -616,9 +624,13 @@ impl<H: ConnectionHost> Connections<H> {
                         .waits
                         .on_refused(*ticket, Error(OVERLOADED.into()));
                 }
-                Waiter::Wait(ticket) => self.shared.waits.on_answer(*ticket, answers, index),
+                Waiter::Wait(ticket) => {
+                    self.track_attempt(&ticket, position);
+                    self.shared.waits.on_answer(*ticket, answers, index);
+                }
                 Waiter::Subscriber(ticket) => self.shared.subscribers.on_answer(*ticket, &answers),
                 Waiter::Freshness => self.shared.tracking.freshness.on_answer(index),
+                Waiter::Nobody => {}
             }
         }
     }
@@ -642,7 +654,7 @@ impl<H: ConnectionHost> Connections<H> {
 
         for (id, answers, index) in self.shared.waits.take_ended() {
             self.change(id, |connection, shared| {
-                connection.on_unblocked(answers, index, shared)
+                connection.on_wait_ended(answers, index, shared)
             });
         }
         for (id, delivery) in self.shared.subscribers.take_deliveries() {

@@ -87,9 +87,11 @@ pub(crate) fn run(
             let engine = engine.ok_or_else(crate::scripts::no_engine)?;
             function(keyspace, &words[1..], engine)
         }
-        Run::Alone(_) | Run::Read(_) | Run::Server(_) | Run::Sentinel => {
+        Run::Read(_) => {
+            keyspace.note_reads(row.keys(words));
             run_read(keyspace, row, words)
         }
+        Run::Alone(_) | Run::Server(_) | Run::Sentinel => run_read(keyspace, row, words),
     }
 }
 

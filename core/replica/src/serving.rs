@@ -285,9 +285,12 @@ impl Replica {
         let is_stale = staleness.is_some() && self.shared.bootstrap_state.is_some();
         let found = match (self.shared.cache.config().query_refusal(&query), &query) {
             (Some(refusal), _) => Err(refusal),
-            (None, Query::Redis(commands)) => {
-                Ok(self.read_commands(now, commands, if is_stale { time } else { LogTime::ZERO }))
-            }
+            (None, Query::Redis(commands)) => Ok(self.read_commands(
+                now,
+                origin,
+                commands,
+                if is_stale { time } else { LogTime::ZERO },
+            )),
             (None, Query::Copies(entry)) => match self.copies(*entry) {
                 Some(copies) => Ok(Found::Copies(copies)),
                 None => return self.shared.redirect(origin, out),

@@ -197,6 +197,10 @@ pub enum FormerBehavior {
     /// `raft.append_bytes` also decides which writes count as large, however high it is. Real
     /// servers have 512 kB, and sync a snapshot after each 16 MB.
     OneAppendSize,
+    /// Invalidations follow all finished replies, and a read is tracked from when its command
+    /// begins. A server that can't tell what has changed names no keys, and an expiry waits for its
+    /// removal. The application `local_cache` uses one key at a time.
+    UnorderedInvalidations,
 }
 
 impl Release {
@@ -274,6 +278,7 @@ impl Release {
             | FormerBehavior::BugsDisablePromises
             | FormerBehavior::SimpleSubscriptionCleanup
             | FormerBehavior::LowLevelBeforeFirstEntry
+            | FormerBehavior::UnorderedInvalidations
             | FormerBehavior::SnapshotsStoredUnchecked
             | FormerBehavior::HistoriesUnproven
             | FormerBehavior::OneAppendSize => Release::V0_9,

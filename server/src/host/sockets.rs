@@ -50,8 +50,8 @@ impl Host {
         }
     }
 
-    /// Lets the replica report changed keys while any client tracks, and logs when the clients'
-    /// caches are emptied as a precaution.
+    /// Lets the replica report changed keys while any client tracks, and logs when cached keys are
+    /// invalidated as a precaution.
     pub(super) fn follow_tracking(&mut self) {
         let tracking = self.connections.tracking_stats();
         let before = std::mem::replace(&mut self.core.stats.tracking, tracking);
@@ -61,6 +61,8 @@ impl Host {
             "too many keys are tracked"
         } else if tracking.lag_resets > before.lag_resets {
             "this server is cut off or lagging"
+        } else if tracking.gap_resets > before.gap_resets {
+            "a snapshot or a very large write hides which keys have changed"
         } else {
             return;
         };
@@ -68,7 +70,7 @@ impl Host {
             clients = tracking.clients,
             reason,
             event = "client-caches-reset",
-            "invalidated all keys that clients have cached"
+            "invalidated cached keys as a precaution"
         );
     }
 

@@ -193,7 +193,9 @@ fn stats(info: &mut Info<'_>) {
     info.add("evicted_keys", keys.evicted - before.evicted);
     info.add("keyspace_hits", keys.hits - before.hits);
     info.add("keyspace_misses", keys.misses - before.misses);
+    info.add("tracking_total_keys", info.stats.tracking.keys);
     info.add("tracking_total_items", info.stats.tracking.items);
+    info.add("tracking_total_prefixes", info.stats.tracking.prefixes);
     info.add("total_error_replies", counts.errors.get());
 }
 

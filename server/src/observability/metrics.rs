@@ -274,8 +274,8 @@ pub fn text(
         ),
         (
             "tracking_resets_total",
-            "Times that all keys in clients' caches were invalidated, because too many were tracked or the server lagged",
-            stats.tracking.overflows + stats.tracking.lag_resets,
+            "Times that keys in clients' caches were invalidated as a precaution, because too many were tracked, or the server lagged or couldn't tell which had changed",
+            stats.tracking.overflows + stats.tracking.lag_resets + stats.tracking.gap_resets,
         ),
         (
             "checksum_mismatches_total",

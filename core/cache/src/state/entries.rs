@@ -297,7 +297,7 @@ impl State {
         let mut changes = 0;
         let mut exists = true;
         let mut events = None;
-        let (entry, before) = self.store.update(id, |entry| {
+        let (entry, before) = self.store.try_update(id, |entry| {
             let Some(Apart::Collection(collection)) = entry.apart.as_mut().map(Arc::make_mut)
             else {
                 unreachable!("{id} has a collection");
@@ -331,6 +331,9 @@ impl State {
         let copied = if is_large_copy { before } else { COPIED_BYTES };
         self.store.written += growth.max(after.saturating_sub(before)) + copied;
 
+        if changes > 0 {
+            self.store.note_change(id);
+        }
         for event in events.into_iter().flatten() {
             self.notify_entry(event, id, out);
         }
@@ -365,7 +368,8 @@ impl State {
         out: &mut Output,
     ) {
         if let Some(removed) = self.remove(entry) {
-            self.store.note_unasked_removal(removed.key());
+            let is_expiry = why == RemovalReason::Expired;
+            self.store.note_unasked_removal(entry, &removed, is_expiry);
             let size = removed.size();
             let key = Bytes::copy_from_slice(removed.key());
             out.removed.push(Removed { key, size, why });

@@ -6,6 +6,7 @@ mod collections;
 mod databases;
 mod lookups;
 mod notifications;
+mod read_keys;
 mod strings;
 
 pub(super) use atomic::Compiled;
@@ -17,7 +18,7 @@ use super::operations::{Applying, Executed};
 use super::{Cache, Output, State};
 use crate::notification::KeyEvent;
 use crate::policy::EvictionPolicy;
-use crate::store::Entry;
+use crate::store::{Entry, ReadKeys};
 use crate::{
     AddedConfig, Answer, Config, EntryId, KeyCount, Notice, RedisCommand, Refusal, Scope, Scripts,
     Subscriptions,
@@ -68,6 +69,8 @@ pub struct Keyspace<'a> {
     when_full: WhenFull,
     compiled: Compiled,
     refusal: Cell<Option<Refusal>>,
+    /// Set during [`Keyspace::with_read_keys`].
+    read_keys: Option<ReadKeys>,
     /// Whether a script is calling the present command.
     #[doc(hidden)]
     pub is_in_script: bool,
@@ -124,6 +127,7 @@ impl<'a> Keyspace<'a> {
             when_full: WhenFull::default(),
             compiled: Compiled::default(),
             refusal: Cell::new(None),
+            read_keys: None,
             is_in_script: false,
         }
     }

@@ -190,11 +190,13 @@ impl Store {
     /// Opens a savepoint. Returns what [`Store::roll_back_changes`] needs besides the entries.
     pub(crate) fn begin_changes(&mut self) -> Store {
         self.entries.undo.push(Undo::Notes(Notes::default()));
+        self.changes.iter_mut().for_each(|changes| changes.begin());
         self.without_keys()
     }
 
     pub(crate) fn commit_changes(&mut self) {
         self.entries.undo.pop();
+        self.changes.iter_mut().for_each(|changes| changes.commit());
     }
 
     pub(crate) fn roll_back_changes(&mut self, before: Store) {
@@ -202,6 +204,7 @@ impl Store {
             Undo::Notes(notes) => self.restore(notes),
             Undo::Copy(copy) => self.replace(Arc::unwrap_or_clone(copy)),
         }
+        (self.changes.iter_mut()).for_each(|changes| changes.roll_back());
         self.written = before.written;
         self.evicted_queues = before.evicted_queues;
         self.garbage = before.garbage;

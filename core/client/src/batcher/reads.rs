@@ -4,8 +4,9 @@
 use super::{Calls, InFlight, Question, answers};
 use crate::{Call, CallError, CallResult, Reply};
 use flotilla_cache::{Answer, Found, Query};
-use flotilla_replica::Consistency;
+use flotilla_replica::{ClientId, Consistency};
 use flotilla_types::{Index, Instant, Level, NodeId};
+use std::ops::Range;
 
 /// The most bytes in the queries of several connections, so that their request fits into a message
 /// between servers.
@@ -180,6 +181,28 @@ impl<W> Calls<W> {
             }
             one => self.share(questions, index, |_| one.clone()),
         }
+    }
+
+    /// Lists who waits for a read of Redis commands, each with the positions of its commands.
+    pub(crate) fn readers_of(
+        &self,
+        client: ClientId,
+        request: u64,
+    ) -> impl Iterator<Item = (Range<usize>, &W)> {
+        let call = self.client.call_of_request(client, request);
+        let questions = match call.and_then(|call| self.in_flight.get(&call)) {
+            Some(InFlight::Reads(questions)) => &questions[..],
+            _ => &[],
+        };
+        let commands = |query: &Query| match query {
+            Query::Redis(commands) => commands.len(),
+            _ => 0,
+        };
+        questions.iter().scan(0, move |end, question| {
+            let first = *end;
+            *end += question.parts.iter().map(commands).sum::<usize>();
+            Some((first..*end, &question.waiter))
+        })
     }
 
     /// Gives each question its part of what was found.

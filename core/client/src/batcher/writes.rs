@@ -16,6 +16,7 @@ use flotilla_cache::{Answer, Found, Operation, Query, RedisCommand, Refusal, Seq
 use flotilla_replica::Consistency;
 use flotilla_types::{Duration, Index, Instant, Level};
 use std::collections::VecDeque;
+use std::ops::Range;
 
 pub(super) fn ping() -> Operation {
     Operation::Redis(RedisCommand::new(vec!["PING".into()]))
@@ -338,15 +339,19 @@ impl<W> Calls<W> {
         }
     }
 
-    /// Returns who waits for the operation at this position of a request, if that is in flight.
-    pub(crate) fn writer_of(&self, request: (SessionId, Sequence), position: usize) -> Option<&W> {
-        let InFlight::Writes(writers) = self.in_flight.get(&self.client.call_of(request)?)? else {
-            return None;
+    /// Lists who waits for a request in flight, each with the positions of its operations.
+    pub(crate) fn writers_of(
+        &self,
+        request: (SessionId, Sequence),
+    ) -> impl Iterator<Item = (Range<usize>, &W)> {
+        let call = self.client.call_of(request);
+        let waiters = match call.and_then(|call| self.in_flight.get(&call)) {
+            Some(InFlight::Writes(writers)) => &writers.waiters[..],
+            _ => &[],
         };
-        let mut end = 0;
-        writers.waiters.iter().find_map(|(count, waiter)| {
-            end += count;
-            (position < end).then_some(waiter)
+        waiters.iter().scan(0, |end, (count, waiter)| {
+            *end += count;
+            Some((*end - count..*end, waiter))
         })
     }
 

@@ -2,8 +2,9 @@
 //! value crosses a link. A read goes to the leader only if the follower lags, or gets no index.
 
 use super::Client;
+use crate::call::CallId;
 use crate::in_flight::{InFlight, Purpose};
-use flotilla_replica::Replica;
+use flotilla_replica::{ClientId, Replica};
 use flotilla_types::internal::FormerBehavior;
 use flotilla_types::{Duration, Index, Instant, NodeId};
 
@@ -42,6 +43,12 @@ impl Client {
         };
         let is_read = matches!(sent.purpose, Purpose::Read { server: None, .. });
         (is_read && is_eligible).then_some(local.server)
+    }
+
+    /// Returns the call that waits for a request, if that is one of this client.
+    pub(crate) fn call_of_request(&self, client: ClientId, request: u64) -> Option<CallId> {
+        let sent = self.requests.get(&request).filter(|_| client == self.id)?;
+        sent.purpose.call()
     }
 
     /// Tells whether the server has long been behind a read index, or this read has waited far

@@ -36,15 +36,15 @@ impl<H: ConnectionHost> Connection<H> {
         let number = self.open(Some((row, Arc::clone(&command.words))), shared.now);
         self.slot(number).is_silent = self.replies.take_skip();
 
-        let begun = match self.run(number, row, command, shared) {
+        let mut begun = match self.run(number, row, command, shared) {
             Ok(Begun::Ask(command)) if command.writes => {
                 self.check_in_time(shared).map(|()| Begun::Ask(command))
             }
             other => other,
         };
 
-        if let (Some(tracker), Ok(Begun::Ask(command))) = (&mut self.tracker, &begun) {
-            tracker.on_ask(command, &mut shared.tracking);
+        if let (Some(tracker), Ok(Begun::Ask(command))) = (&mut self.tracker, &mut begun) {
+            tracker.on_begin(command);
         }
         if !matches!(row.run, Run::Server(ServerCommand::Client)) {
             self.end_caching_exception();

@@ -8,11 +8,11 @@ use super::host::{
 use super::modes::Replies;
 use super::pause_recovery::{Lateness, too_late};
 use super::pending_command::{PendingCommand, Words};
-use super::tracking::Tracker;
+use super::tracking::{Tracker, waits_for_replies};
 use super::transaction::Transaction;
 use crate::Subscribed;
 use bytes::Bytes;
-use flotilla_redis::{Command, Error, Value, Version, find};
+use flotilla_redis::{Command, Error, Run, ServerCommand, Value, Version, find};
 use flotilla_types::{Duration, Index, Instant, NodeId};
 use std::collections::VecDeque;
 
@@ -166,8 +166,8 @@ impl<H: ConnectionHost> Connection<H> {
             self.ask_next(shared);
         }
 
-        self.release_replies();
-        self.release_invalidations(&mut shared.tracking);
+        self.release_output(&mut shared.tracking);
+        self.release_as_formerly(&mut shared.tracking);
         let closing = self
             .closing
             .filter(|closing| *closing != Closing::Finished || self.slots.is_empty());
@@ -194,11 +194,10 @@ impl<H: ConnectionHost> Connection<H> {
     }
 
     pub fn state(&self) -> ConnectionState {
-        ConnectionState {
+        let mut state = ConnectionState {
             database: self.database,
             version: self.version,
             no_touch: self.no_touch,
-            is_tracking: self.tracker.is_some(),
             queued: self.transaction.queued(),
             is_blocked: matches!(self.pause, Pause::Blocked(_)),
             subscriptions: self.subscribed.counts,
@@ -208,9 +207,13 @@ impl<H: ConnectionHost> Connection<H> {
                     .as_ref()
                     .map_or(0, |executing| executing.memory())
                 + self.subscribed.bytes
-                + self.tracker.as_ref().map_or(0, |tracker| tracker.bytes)
                 + self.reply_bytes,
+            ..ConnectionState::default()
+        };
+        if let Some(tracker) = &self.tracker {
+            tracker.describe(&mut state);
         }
+        state
     }
 
     pub fn close(&mut self, closing: Closing, shared: &mut Shared) {
@@ -224,7 +227,8 @@ impl<H: ConnectionHost> Connection<H> {
             && let Some(next) = self.received.front()
         {
             let row = next.as_deref().map_err(Error::clone).and_then(find);
-            if !self.may_begin(row.as_ref().ok().copied(), next.as_deref().unwrap_or(&[])) {
+            let words = next.as_deref().unwrap_or(&[]);
+            if !self.may_begin(row.as_ref().ok().copied(), words, shared) {
                 return;
             }
             match (self.received.pop_front(), row) {
@@ -242,13 +246,15 @@ impl<H: ConnectionHost> Connection<H> {
         }
     }
 
-    /// Tells whether the next command may begin. A blocking command and a change of subscriptions
-    /// begin when all earlier commands have their replies.
-    fn may_begin(&self, row: Option<&Command>, words: &[Bytes]) -> bool {
+    /// Tells whether the next command may begin. A blocking command, a change of subscriptions and
+    /// CLIENT TRACKING begin when all earlier commands have their replies.
+    fn may_begin(&self, row: Option<&Command>, words: &[Bytes], shared: &Shared) -> bool {
         match (&self.pause, row) {
             (Pause::Subscribing(_), row) => row.is_some_and(super::waiting::changes_subscriptions),
             (_, Some(row)) if self.unanswered > 0 && self.transaction.queued().is_none() => {
-                !super::waiting::waits(row, words)
+                let is_client = matches!(row.run, Run::Server(ServerCommand::Client));
+                !(super::waiting::waits(row, words)
+                    || is_client && waits_for_replies(&words[1..], shared))
             }
             _ => true,
         }
@@ -346,9 +352,10 @@ impl<H: ConnectionHost> Connection<H> {
         self.unanswered -= 1;
     }
 
-    /// Moves the replies that wait for no earlier one into `sent`.
-    pub fn release_replies(&mut self) {
-        let ready = self.slots.iter().take_while(|slot| slot.reply.is_some());
+    /// Moves the replies that wait for no earlier one into `sent`, up to that of command `last`.
+    pub fn release_replies_up_to(&mut self, last: u64) {
+        let numbered = self.slots.iter().zip(self.first..);
+        let ready = numbered.take_while(|(slot, number)| *number <= last && slot.reply.is_some());
         let count = ready.count();
         self.sent.reserve(count);
         for slot in self.slots.drain(..count) {

@@ -196,6 +196,15 @@ pub struct ConnectionState {
     pub no_touch: bool,
     /// Whether CLIENT TRACKING is on.
     pub is_tracking: bool,
+    /// Whether it tracks with BCAST.
+    #[doc(hidden)]
+    pub is_broadcast: bool,
+    /// The connection that gets its invalidations.
+    #[doc(hidden)]
+    pub redirect: Option<ConnectionId>,
+    /// Whether an invalidation has found that connection closed.
+    #[doc(hidden)]
+    pub is_redirect_broken: bool,
     /// The number of its subscriptions, indexed by `Scope`.
     pub subscriptions: [usize; 3],
     /// Bytes for its transaction, subscriptions and prefixes, and output that waits for a reply.
@@ -209,7 +218,7 @@ pub enum Closing {
     Finished,
     /// CLIENT KILL has closed it. The host need not wait until the client has read its replies.
     Killed,
-    /// It is closed like a killed one, for this reason: it would miss messages as a subscriber, or
-    /// its client must find another server.
+    /// It is closed like a killed one, for this reason: it would miss messages or invalidations,
+    /// or its client must find another server.
     CutOff(&'static str),
 }

@@ -20,6 +20,8 @@ pub(super) struct PendingCommand {
     /// connection.
     pub writes: bool,
     pub purpose: Purpose,
+    /// Whether CLIENT TRACKING covers the keys that it reads.
+    pub is_tracked: bool,
     /// What is asked in its place at level 1.
     pub translation: Option<Box<Translated>>,
 }
@@ -66,6 +68,7 @@ impl PendingCommand {
             operation,
             writes: true,
             purpose,
+            is_tracked: false,
             translation: None,
         }
     }

@@ -35,7 +35,8 @@ impl<H: ConnectionHost> Connection<H> {
             *entry = self.last_write;
         }
 
-        let upcoming = self.pending.iter().take(MAX_BATCH_COMMANDS);
+        let max_commands = self.trackable(MAX_BATCH_COMMANDS);
+        let upcoming = self.pending.iter().take(max_commands);
         let mut queries = upcoming.clone().map_while(PendingCommand::query).peekable();
         let asked = match queries.peek().map(ReadKind::of) {
             None => {
@@ -67,6 +68,7 @@ impl<H: ConnectionHost> Connection<H> {
             }
         };
 
+        self.track_question(shared);
         shared.ask(self.last_write, asked, Waiter::Connection(self.id));
     }
 

@@ -1,151 +1,119 @@
 //! Client-side caching: a server tells its clients when keys that they have read change.
 //!
-//! Each server invalidates from the entries that it applies, so tracking is not replicated. No
-//! invalidation is lost, because of three rules:
+//! Each server invalidates from the entries that it applies, so tracking is not replicated. A
+//! client sees the order of the log, as if Redis had run it, because of these rules:
 //!
-//! 1. A read is registered when it begins. It sees at least the entries that this server has
-//!    applied by then, even if the leader answers it, so each later change finds the registration.
-//! 2. An invalidation waits for the reply to the read that it concerns. It is dropped only if that
-//!    reply is known to include the change.
-//! 3. If the server can't tell which keys have changed, it invalidates all. `freshness.rs` finds
-//!    out whether it is missing entries.
+//! 1. A read outside the log is registered when it is asked. It sees at least the entries that this
+//!    server has applied by then, so each later change finds the registration. The entry that the
+//!    answer names tells which of those changes the reply includes.
+//! 2. A read in the log is registered when this server applies it, in order with the changes around
+//!    it. An answer that depends on its entry waits until then (`questions.rs`).
+//! 3. An invalidation follows the reply that it makes stale, or that of the connection's own write,
+//!    and precedes all later replies (`messages.rs`).
+//! 4. If the server can't tell which keys have changed, it names all tracked keys. `freshness.rs`
+//!    finds out whether it is missing entries.
 //!
-//! This file has what all connections share, `tracker.rs` one connection's part, and `commands.rs`
+//! This file turns applied entries into invalidations. `tracker.rs` has one connection's keys,
+//! `readers.rs` and `broadcast.rs` find the connections that a key concerns, and `commands.rs` has
 //! the subcommands of CLIENT.
 
+mod broadcast;
 mod commands;
+mod expiry;
+mod former;
 mod freshness;
+mod messages;
+mod questions;
+mod readers;
 mod tracker;
 
-pub(super) use commands::{changes_tracking, is_tracking};
+pub(super) use commands::{changes_tracking, is_tracking, waits_for_replies};
+pub(super) use questions::Arrived;
 pub(super) use tracker::Tracker;
 
-use super::{ConnectionHost, ConnectionId, Connections, Waiter};
+use super::{Closing, ConnectionHost, ConnectionId, Connections, ConnectionsConfig, Waiter};
 use crate::Asked;
-use bytes::Bytes;
-use flotilla_cache::internal::{ChangedKey, ChangedKeys};
+use broadcast::{Batch, Prefixes};
+use expiry::Expiry;
+use flotilla_cache::internal::{AccessKind, ChangedKeys};
 use flotilla_cache::{Notice, Query, RedisCommand};
-use flotilla_redis::Value;
+use flotilla_types::internal::FormerBehavior;
 use flotilla_types::{Index, Instant};
 use freshness::Freshness;
-use std::collections::{BTreeMap, BTreeSet};
+use messages::Invalidation;
+use questions::{Held, Own};
+use readers::Readers;
+use std::collections::BTreeSet;
 
-/// The most memory for registered reads. At this bound, all keys are invalidated.
-const MAX_BYTES: usize = 64 << 20;
-/// What a registered read counts besides its key.
-const READ_BYTES: usize = 128;
+const CHANGES_MISSED: &str =
+    "it tracks keys with BCAST, and this server can't name all that have changed";
 
 /// The tracking state that all connections of a server share.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Tracking {
-    /// See [`ConnectionsConfig::has_tracking`](super::ConnectionsConfig::has_tracking).
+    /// See [`ConnectionsConfig::has_tracking`].
     is_supported: bool,
+    /// See [`FormerBehavior::UnorderedInvalidations`].
+    is_former: bool,
     /// All connections, because any may be the target of a redirect. A running command can't see
     /// `Connections::by_id`, which lends it its own connection.
     pub open: BTreeSet<ConnectionId>,
     clients: BTreeSet<ConnectionId>,
-    /// Those of `clients` that have asked for BCAST.
-    broadcast_clients: BTreeSet<ConnectionId>,
-    /// The keys that each connection may have cached. The entries of a connection that no longer
-    /// tracks stay until their keys change.
-    reads: BTreeMap<(Bytes, ConnectionId), Registration>,
-    bytes: usize,
-    /// Whether `reads` was emptied at its bound, and the clients have not been told yet.
-    has_overflowed: bool,
-    /// The keys of the invalidations that are on their way from one connection to another.
-    redirected: Vec<(ConnectionId, ConnectionId, Value)>,
+    readers: Readers,
+    prefixes: Prefixes,
+    pub held: Held,
+    expiry: Expiry,
+    /// The invalidations that are on their way from one connection to another.
+    redirected: Vec<(ConnectionId, ConnectionId, Invalidation)>,
     pub freshness: Freshness,
     overflows: u64,
     lag_resets: u64,
-}
-
-#[derive(Clone, Copy, Debug)]
-struct Registration {
-    /// The number of the command that has read the key last.
-    number: u64,
-    /// Whether the client has no other reply about this key.
-    is_only_read: bool,
-    /// The latest entry that has changed the key, if that read may have seen it.
-    changed: Option<Index>,
+    gap_resets: u64,
 }
 
 /// What a server reports about client-side caching.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct TrackingStats {
     pub clients: usize,
+    pub keys: usize,
     /// The pairs of a key and a connection that may have cached it.
     pub items: usize,
+    pub prefixes: usize,
     pub bytes: usize,
-    /// How often all keys were invalidated because `bytes` had reached its bound.
+    /// How often some keys were invalidated because `bytes` had reached its bound.
     pub overflows: u64,
     /// How often all keys were invalidated because the server was cut off or lagging.
     pub lag_resets: u64,
+    /// How often all keys were invalidated after a snapshot or an entry with too many keys.
+    pub gap_resets: u64,
 }
 
 impl Tracking {
-    pub fn new(is_supported: bool) -> Tracking {
+    pub fn new(config: &ConnectionsConfig) -> Tracking {
         Tracking {
-            is_supported,
+            is_supported: config.has_tracking,
+            is_former: config.release.has(FormerBehavior::UnorderedInvalidations),
             ..Tracking::default()
         }
     }
 
     pub fn deadline(&self) -> Option<Instant> {
-        (!self.clients.is_empty()).then(|| self.freshness.deadline())
-    }
-
-    /// Registers that command `number` of a connection reads a key.
-    fn add_read(&mut self, key: &[u8], reader: ConnectionId, number: u64) {
-        // Copy the key, which would otherwise keep its command's buffer from being freed.
-        let read = (Bytes::copy_from_slice(key), reader);
-        let registration = self.reads.entry(read).or_insert_with(|| {
-            self.bytes += READ_BYTES + key.len();
-            Registration {
-                number,
-                is_only_read: true,
-                changed: None,
-            }
-        });
-        registration.is_only_read &= registration.number == number;
-        registration.number = number;
-
-        if self.bytes > MAX_BYTES {
-            self.forget_reads();
-            self.has_overflowed = true;
-            self.overflows += 1;
-        }
-    }
-
-    fn read_of(&mut self, key: &Bytes, reader: ConnectionId) -> Option<&mut Registration> {
-        self.reads.get_mut(&(key.clone(), reader))
-    }
-
-    fn remove_read(&mut self, key: &Bytes, reader: ConnectionId) {
-        if self.reads.remove(&(key.clone(), reader)).is_some() {
-            self.bytes -= READ_BYTES + key.len();
-        }
-    }
-
-    fn forget_reads(&mut self) {
-        self.reads.clear();
-        self.bytes = 0;
-    }
-
-    /// Returns the connections that may need an invalidation for this key.
-    fn interested_in(&self, key: &Bytes) -> BTreeSet<ConnectionId> {
-        let [first, last] = [i64::MIN, i64::MAX].map(|id| (key.clone(), ConnectionId(id)));
-        let readers = self.reads.range(first..=last).map(|((_, id), _)| id);
-        readers.chain(&self.broadcast_clients).copied().collect()
-    }
-
-    /// Ends a connection's tracking.
-    pub fn stop(&mut self, id: ConnectionId) {
-        self.broadcast_clients.remove(&id);
-        if self.clients.remove(&id) && self.clients.is_empty() {
-            self.forget_reads();
-        }
+        let probe = (!self.clients.is_empty()).then(|| self.freshness.deadline());
+        let deadlines = [probe, self.held.deadline(), self.expiry.deadline()];
+        deadlines.into_iter().flatten().min()
     }
 }
+
+/// Returns a read that makes this server catch up with the leader's commit index. Ask it after
+/// [`EVERY_ENTRY`], so that it is never a stale read.
+fn probe() -> Asked {
+    Asked::Read(vec![Query::Redis(vec![RedisCommand::new(vec![
+        "PING".into(),
+    ])])])
+}
+
+/// The last possible entry, which no server has applied and no reply includes.
+const EVERY_ENTRY: Index = Index(u64::MAX);
 
 impl<H: ConnectionHost> Connections<H> {
     #[doc(hidden)]
@@ -154,57 +122,105 @@ impl<H: ConnectionHost> Connections<H> {
         let tracking = &self.shared.tracking;
         TrackingStats {
             clients: tracking.clients.len(),
-            items: tracking.reads.len(),
-            bytes: tracking.bytes,
+            keys: tracking.readers.keys(),
+            items: tracking.readers.items(),
+            prefixes: tracking.prefixes.len(),
+            bytes: tracking.readers.bytes(),
             overflows: tracking.overflows,
             lag_resets: tracking.lag_resets,
+            gap_resets: tracking.gap_resets,
         }
     }
 
-    /// Queues the invalidations for a notice of this server's replica.
-    pub(super) fn invalidate_for(&mut self, notice: &Notice) {
+    /// Queues the invalidations for a notice of this server's replica, which has applied the entry
+    /// `applied` by now.
+    pub(super) fn invalidate_for(&mut self, notice: &Notice, applied: Index) {
         match notice {
-            Notice::Changed(changes) => match &changes.keys {
-                Some(keys) => keys.iter().for_each(|key| self.invalidate(key, changes)),
-                None => self.invalidate_all(Tracker::invalidate_all),
-            },
-            Notice::Skipped => self.invalidate_all(Tracker::invalidate_all),
+            _ if self.shared.tracking.clients.is_empty() => {}
+            _ if self.shared.tracking.is_former => self.invalidate_as_formerly(notice),
+            Notice::Changed(changes) => self.follow_entry(changes),
+            Notice::ScriptsRead(reads) => self.follow_scripts(reads),
+            Notice::Skipped => self.on_gap(applied),
             _ => {}
         }
     }
 
-    fn invalidate(&mut self, changed: &ChangedKey, changes: &ChangedKeys) {
-        let ChangedKey { key, operation } = changed;
-        for id in self.shared.tracking.interested_in(key) {
-            let connection = self.by_id.get_mut(&id);
-            let Some(tracker) = connection.and_then(|connection| connection.tracker.as_mut())
-            else {
-                self.shared.tracking.remove_read(key, id);
-                continue;
-            };
+    /// Registers the reads of an entry and invalidates its changes, in their order.
+    fn follow_entry(&mut self, changes: &ChangedKeys) {
+        let entry = changes.index;
+        if !changes.has_all_changes() {
+            return self.on_gap(entry);
+        }
 
-            // A connection's own write is either in flight, or the leader has answered it already.
-            let is_own = operation.is_some_and(|position| {
-                let calls = &self.shared.calls;
-                let writer = (changes.request).and_then(|sent| calls.writer_of(sent, position));
-                matches!(writer, Some(Waiter::Connection(writer)) if *writer == id)
-                    || tracker.has_written(changes.index, position)
-            });
-            if tracker.invalidate(key, changes.index, is_own, &mut self.shared.tracking) {
-                self.change(id, |_, _| {});
+        let own_commands = self.own_commands(changes);
+        let mut batch = Batch::default();
+        for access in &changes.accesses {
+            let key = &access.key;
+            let own = (access.operation).and_then(|position| own_commands.get(&position).copied());
+            match access.kind {
+                AccessKind::Read => {
+                    if let Some(own) = own.filter(|own| own.is_tracked) {
+                        self.change_tracker(own.connection, |tracker, readers| {
+                            tracker.add(key, own.number, Index::ZERO, readers);
+                        });
+                    }
+                }
+                AccessKind::Expiry(deadline) if self.shared.tracking.expiry.has_named(deadline) => {
+                }
+                AccessKind::Change | AccessKind::Expiry(_) => {
+                    self.invalidate(key, entry, own);
+                    batch.add(&self.shared.tracking.prefixes, key, own);
+                }
+                AccessKind::Flush => self.change_all_trackers(|tracker, readers| {
+                    tracker.on_flush(entry, own, readers);
+                }),
             }
+        }
+        self.broadcast(batch);
+    }
+
+    /// Invalidates a key for the connections that have read it before `entry`.
+    fn invalidate(&mut self, key: &[u8], entry: Index, own: Option<Own>) {
+        for id in self.shared.tracking.readers.of(key).to_vec() {
+            self.change_tracker(id, |tracker, readers| {
+                tracker.on_change(key, entry, own, readers);
+            });
         }
     }
 
-    fn invalidate_all(&mut self, tell: fn(&mut Tracker)) {
-        self.shared.tracking.forget_reads();
-        for id in self.shared.tracking.clients.clone() {
+    /// Handles changes up to `entry` whose keys this server will never know.
+    fn on_gap(&mut self, entry: Index) {
+        self.shared.tracking.gap_resets += 1;
+        self.invalidate_all(entry);
+        for id in self.shared.tracking.prefixes.clients() {
             self.change(id, |connection, _| {
                 connection
-                    .tracker
-                    .iter_mut()
-                    .for_each(|tracker| tell(tracker));
+                    .closing
+                    .get_or_insert(Closing::CutOff(CHANGES_MISSED));
             });
+        }
+    }
+
+    /// Invalidates all keys, as if `entry` had changed them.
+    fn invalidate_all(&mut self, entry: Index) {
+        self.change_all_trackers(|tracker, readers| tracker.invalidate_all(entry, readers));
+    }
+
+    fn change_tracker(
+        &mut self,
+        id: ConnectionId,
+        change: impl FnOnce(&mut Tracker, &mut Readers),
+    ) {
+        self.change(id, |connection, shared| {
+            if let Some(tracker) = &mut connection.tracker {
+                change(tracker, &mut shared.tracking.readers);
+            }
+        });
+    }
+
+    fn change_all_trackers(&mut self, change: impl Fn(&mut Tracker, &mut Readers)) {
+        for id in self.shared.tracking.clients.clone() {
+            self.change_tracker(id, &change);
         }
     }
 
@@ -215,24 +231,31 @@ impl<H: ConnectionHost> Connections<H> {
             return;
         }
 
+        let applied = shared.applied;
         let freshness = &mut shared.tracking.freshness;
-        let is_overdue = freshness.is_overdue(shared.now, shared.applied);
+        let is_overdue = freshness.is_overdue(shared.now, applied);
         if freshness.begins_probe(shared.now) && !self.is_shutting_down && !shared.has_stopped {
-            // No server has applied the last possible entry, so this is never a stale read.
-            let ping = Query::Redis(vec![RedisCommand::new(vec!["PING".into()])]);
-            shared.ask(Index(u64::MAX), Asked::Read(vec![ping]), Waiter::Freshness);
+            shared.ask(EVERY_ENTRY, probe(), Waiter::Freshness);
         }
         if is_overdue {
             shared.tracking.lag_resets += 1;
-            self.invalidate_all(Tracker::invalidate_all_at_once);
+            self.invalidate_all(applied);
         }
     }
 
     /// Carries out what one connection has caused for others: an overflow, or a redirect.
     pub(super) fn advance_tracking(&mut self) {
-        if std::mem::take(&mut self.shared.tracking.has_overflowed) {
-            self.invalidate_all(Tracker::invalidate_all);
+        if self.shared.tracking.readers.is_full() {
+            self.shared.tracking.overflows += 1;
+            while let Some((key, ids)) = self.shared.tracking.readers.evict() {
+                for id in ids.iter() {
+                    self.change_tracker(*id, |tracker, readers| {
+                        tracker.on_change(&key, EVERY_ENTRY, None, readers);
+                    });
+                }
+            }
         }
+
         for (from, to, keys) in std::mem::take(&mut self.shared.tracking.redirected) {
             if self.by_id.contains_key(&to) {
                 self.change(to, |target, _| target.send_redirected(keys));

@@ -52,7 +52,7 @@ impl<H: ConnectionHost> Connection<H> {
             self.check_in_time(shared)?;
         }
         if let Some(tracker) = &mut self.tracker {
-            tracker.on_block(number, &command);
+            tracker.on_block(number, &command, &blocking);
         }
         self.pause = Pause::Blocked(number);
         self.needs_cluster = true;
@@ -177,7 +177,7 @@ impl<H: ConnectionHost> Connection<H> {
             }
             // Otherwise the message follows the finished replies, and overtakes the others.
             Delivery::Message(array) => {
-                self.release_replies();
+                self.release_output(&mut shared.tracking);
                 let (kind, rest) = as_push(array, version);
                 self.sent.extend(kind.map(Sent::Piece));
                 self.sent.push(Sent::Message(rest));

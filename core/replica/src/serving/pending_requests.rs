@@ -38,6 +38,10 @@ impl RequestOrigin {
         self.client
     }
 
+    pub(crate) fn id(self) -> u64 {
+        self.id
+    }
+
     pub(crate) fn response(self, outcome: Outcome) -> Response {
         Response {
             client: self.client,

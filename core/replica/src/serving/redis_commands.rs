@@ -1,13 +1,16 @@
 //! Redis commands: the replica runs them against its cache, with the host's script engine.
 
+use super::pending_requests::RequestOrigin;
 use crate::io::Effects;
 use crate::server::{Replica, mutants};
 use bytes::Bytes;
-use flotilla_cache::internal::{Applied, Applier, Lookups, StampedCommand};
+use flotilla_cache::internal::{Applied, Applier, Lookups, ScriptReads, StampedCommand};
 use flotilla_cache::{Found, Keyspace, Notice, Operation, RedisCommand, Replied};
-use flotilla_redis::keys_of;
+use flotilla_redis::{Run, find, keys_of, read_with_scripts};
 use flotilla_types::internal::{FormerBehavior, StableHash};
 use flotilla_types::{Index, Instant, Level, LogTime};
+use std::cell::{Cell, RefCell};
+use std::collections::BTreeMap;
 
 /// The keys that an operation names.
 pub(crate) fn requested_keys(operation: &Operation) -> Vec<Bytes> {
@@ -18,6 +21,11 @@ pub(crate) fn requested_keys(operation: &Operation) -> Vec<Bytes> {
         Operation::Redis(command) => keys_of(command).cloned().collect(),
         other => other.keys(),
     }
+}
+
+fn is_script(command: &RedisCommand) -> bool {
+    !command.words.is_empty()
+        && find(&command.words).is_ok_and(|row| matches!(row.run, Run::Script(_)))
 }
 
 /// Tells whether these replies would be wrong for a transaction, which has one limit on work for
@@ -61,7 +69,7 @@ impl Replica {
             .extend(applier.bug.map(|bug| mutants::of_cache(bug, index)));
         let Applier { work, lookups, .. } = applier;
         if let Some(changes) = self.shared.cache.take_changes()
-            && !mutants::hides_changes(&self.shared, index, out)
+            && !(changes.has_changes() && mutants::hides_changes(&self.shared, index, out))
         {
             self.notices.all.push(Notice::Changed(changes));
         }
@@ -75,6 +83,7 @@ impl Replica {
     pub(crate) fn read_commands(
         &mut self,
         now: Instant,
+        origin: RequestOrigin,
         commands: &[RedisCommand],
         expired_by: LogTime,
     ) -> Found {
@@ -90,13 +99,28 @@ impl Replica {
             now.0
         };
 
+        let reports_scripts = self.notices.are_changes_wanted;
+        let next_position = Cell::new(0);
+        let script_keys = RefCell::new(BTreeMap::new());
+        let interpreter = |keyspace: &mut Keyspace<'_>, command: &RedisCommand| {
+            let position = next_position.replace(next_position.get() + 1);
+            if !(reports_scripts && is_script(command)) {
+                return read_with_scripts(keyspace, command, engine);
+            }
+            let (reply, keys) =
+                keyspace.with_read_keys(|keyspace| read_with_scripts(keyspace, command, engine));
+            (script_keys.borrow_mut()).extend(keys.map(|keys| (position, keys)));
+            reply
+        };
+
         let mut replied = self.shared.cache.read_with_scripts(
             commands,
             self.log_time(now),
             expired_by,
             seed,
-            |keyspace, command| flotilla_redis::read_with_scripts(keyspace, command, engine),
+            interpreter,
         );
+        self.report_script_reads(origin, script_keys.into_inner());
 
         let has_reading_transactions =
             !(self.shared.release).has(FormerBehavior::ReadingTransactionsLogged);
@@ -114,6 +138,20 @@ impl Replica {
             Vec::from_iter(answered.flat_map(keys_of).cloned())
         });
         Found::Replies(replied.replies)
+    }
+
+    /// Tells the host which keys the scripts of a read have read, if it had any.
+    fn report_script_reads(&mut self, origin: RequestOrigin, keys: BTreeMap<usize, Vec<Bytes>>) {
+        if !keys.is_empty() {
+            self.notices
+                .all
+                .push(Notice::ScriptsRead(Box::new(ScriptReads {
+                    client: origin.client().0,
+                    request: origin.id(),
+                    index: self.shared.applied.index,
+                    keys,
+                })));
+        }
     }
 }
 

@@ -21,8 +21,8 @@ impl Notices {
     fn finish(&mut self, first: usize) -> bool {
         let is_awaited = |notice: &Notice| match notice {
             Notice::Written { may_end_waits, .. } => *may_end_waits,
-            // This one is local to the server, so it must cause no message.
-            Notice::Changed(_) => false,
+            // These are local to the server, so they must cause no message.
+            Notice::Changed(_) | Notice::ScriptsRead(_) => false,
             _ => true,
         };
         let are_awaited = self.all[first..].iter().any(is_awaited);
@@ -41,7 +41,7 @@ impl Replica {
         std::mem::take(&mut self.notices.all)
     }
 
-    /// Sets whether the notices include the keys that each entry changes.
+    /// Sets whether the notices include the keys that each entry changes and reads.
     #[doc(hidden)]
     pub fn report_changed_keys(&mut self, are_wanted: bool) {
         self.notices.are_changes_wanted = are_wanted;

@@ -23,6 +23,9 @@ impl Registry {
                     is_blocked,
                     no_touch,
                     is_tracking,
+                    is_broadcast,
+                    redirect,
+                    is_redirect_broken,
                     subscriptions: [channels, patterns, shards],
                     ..
                 },
@@ -38,14 +41,17 @@ impl Registry {
             (queued.is_some(), 'x'),
             (*is_blocked, 'b'),
             (*is_tracking, 't'),
+            (*is_redirect_broken, 'R'),
+            (*is_broadcast, 'B'),
             (self.budget.spares(client.id.0), 'e'),
             (*no_touch, 'T'),
         ];
         let flags = String::from_iter(flags.iter().filter(|(has, _)| *has).map(|(_, flag)| flag));
+        let redirect = redirect.map_or(if *is_tracking { 0 } else { -1 }, |target| target.0);
         format!(
             "id={} addr={} laddr={} name={name} age={} idle={} flags={} db={database} sub={channels} psub={patterns} ssub={shards} multi={} \
-             qbuf=0 qbuf-free=0 argv-mem=0 obl=0 oll=0 omem=0 tot-mem={memory} cmd={command} user=default resp={} \
-             lib-name={library} lib-ver={release}\n",
+             qbuf=0 qbuf-free=0 argv-mem=0 obl=0 oll=0 omem=0 tot-mem={memory} cmd={command} user=default \
+             redir={redirect} resp={} lib-name={library} lib-ver={release}\n",
             client.id.0,
             client.address,
             client.port.address,

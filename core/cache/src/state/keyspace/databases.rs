@@ -9,7 +9,13 @@ use crate::{EntryId, Notice, Refusal};
 impl Keyspace<'_> {
     /// Deletes all keys of one database, or of all.
     pub fn flush(&mut self, database: Option<u8>) -> Result<(), Refusal> {
-        self.writable().0.store.note_all_changed();
+        let changes = self.writable().0.store.begin_flush();
+        let flushed = self.remove_keys_of(database);
+        self.writable().0.store.end_flush(changes, flushed.is_ok());
+        flushed
+    }
+
+    fn remove_keys_of(&mut self, database: Option<u8>) -> Result<(), Refusal> {
         let store = &self.state().store;
         let total_keys = store.len();
         let to_remove = database.map_or(total_keys, |database| {
@@ -66,7 +72,6 @@ impl Keyspace<'_> {
         }
         self.charge(VISIT_WORK * store.len() as u64 + LOOKUP_WORK * (one + other) as u64)?;
         let (state, _, index) = self.writable();
-        state.store.note_all_changed();
         let moved = state.store.swap(databases, index.0);
         state.store.written += Size::of_key(0).memory() * moved.len() as u64;
         state.note_arrivals(&moved);

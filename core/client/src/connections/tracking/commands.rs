@@ -1,10 +1,11 @@
 //! CLIENT TRACKING, CACHING, GETREDIR and TRACKINGINFO. The errors are those of Redis.
 
-use super::READ_BYTES;
+use super::broadcast::Prefixes;
+use super::readers::ITEM_BYTES;
 use super::tracker::{Mode, Tracker};
 use crate::connections::Shared;
 use crate::connections::connection::Connection;
-use crate::connections::host::{ConnectionHost, ConnectionId};
+use crate::connections::host::{ConnectionHost, ConnectionId, ConnectionState};
 use bytes::Bytes;
 use flotilla_cache::Refusal;
 use flotilla_redis::{Error, Outcome, Value, integer, quoted};
@@ -23,6 +24,13 @@ pub(in crate::connections) fn changes_tracking(args: &[Bytes], shared: &Shared) 
 pub(in crate::connections) fn is_tracking(args: &[Bytes], shared: &Shared) -> bool {
     changes_tracking(args, shared)
         || shared.tracking.is_supported && is_any(&args[0], ["GETREDIR", "TRACKINGINFO"])
+}
+
+/// Tells whether the arguments of CLIENT begin with TRACKING, which waits for all earlier replies.
+/// So each command has one set of options from its beginning to its reply.
+pub(in crate::connections) fn waits_for_replies(args: &[Bytes], shared: &Shared) -> bool {
+    let tracking = &shared.tracking;
+    tracking.is_supported && !tracking.is_former && args[0].eq_ignore_ascii_case(b"TRACKING")
 }
 
 /// The options of CLIENT TRACKING.
@@ -106,7 +114,7 @@ impl Tracker {
     }
 
     /// Adds prefixes for BCAST, all or none. Without any, it adds the empty one.
-    fn add_prefixes(&mut self, mut prefixes: Vec<Bytes>) -> Result<(), Error> {
+    fn add_prefixes(&mut self, mut prefixes: Vec<Bytes>, all: &mut Prefixes) -> Result<(), Error> {
         let overlap = |prefix: &Bytes, which: &str, other: &Bytes| {
             Error::new(format_args!(
                 "Prefix '{}' overlaps with {which} prefix '{}'. Prefixes for a single client must not overlap.",
@@ -133,12 +141,21 @@ impl Tracker {
             prefixes.push(Bytes::new());
         }
         for prefix in prefixes {
-            let bytes = READ_BYTES + prefix.len();
-            if self.prefixes.insert(prefix) {
-                self.bytes += bytes;
+            if self.prefixes.insert(prefix.clone()) {
+                self.prefix_bytes += ITEM_BYTES + prefix.len();
+                all.add(prefix, self.id);
             }
         }
         Ok(())
+    }
+
+    /// Adds what CLIENT LIST shows of tracking.
+    pub fn describe(&self, state: &mut ConnectionState) {
+        state.is_tracking = true;
+        state.is_broadcast = self.mode == Mode::Broadcast;
+        state.redirect = self.redirect;
+        state.is_redirect_broken = self.is_redirect_broken;
+        state.memory += self.memory();
     }
 
     fn flags(&self) -> Vec<&'static str> {
@@ -174,6 +191,10 @@ impl<H: ConnectionHost> Connection<H> {
         match (&args[0].to_ascii_uppercase()[..], &args[1..]) {
             (b"TRACKING", [switch, options @ ..]) => {
                 let options = Options::parse(options, shared)?;
+                if !shared.tracking.is_former {
+                    // The former options still apply to what is queued.
+                    self.release_output(&mut shared.tracking);
+                }
                 match &switch.to_ascii_uppercase()[..] {
                     b"ON" => self.start_tracking(number, options, shared)?,
                     b"OFF" => self.stop_tracking(shared),
@@ -202,8 +223,7 @@ impl<H: ConnectionHost> Connection<H> {
         let mut new = Box::new(Tracker::new(self.id));
         if mode == Mode::Broadcast {
             let tracker = self.tracker.as_mut().unwrap_or(&mut new);
-            tracker.add_prefixes(options.prefixes)?;
-            shared.tracking.broadcast_clients.insert(self.id);
+            tracker.add_prefixes(options.prefixes, &mut shared.tracking.prefixes)?;
         }
 
         let tracker = self.tracker.get_or_insert(new);
@@ -211,7 +231,10 @@ impl<H: ConnectionHost> Connection<H> {
         tracker.redirect = options.redirect;
         tracker.is_redirect_broken = false;
         tracker.no_loop = options.no_loop;
-        tracker.last_asked = number;
+        tracker.on_enabled(number);
+        if shared.tracking.is_former {
+            tracker.former.get_or_insert_default().last_begun = number;
+        }
         if shared.tracking.clients.is_empty() {
             shared.tracking.freshness.restart(shared.now);
         }
@@ -220,9 +243,15 @@ impl<H: ConnectionHost> Connection<H> {
     }
 
     pub(in crate::connections) fn stop_tracking(&mut self, shared: &mut Shared) {
-        if self.tracker.take().is_some() {
-            shared.tracking.stop(self.id);
+        let Some(mut tracker) = self.tracker.take() else {
+            return;
+        };
+        let tracking = &mut shared.tracking;
+        tracker.stop(&mut tracking.readers);
+        for prefix in &tracker.prefixes {
+            tracking.prefixes.remove(prefix, self.id);
         }
+        tracking.clients.remove(&self.id);
     }
 
     /// Runs CLIENT CACHING.

@@ -1,41 +1,40 @@
-//! One connection's tracking: which of its reads are registered, and when its invalidations are
-//! sent.
+//! One connection's tracking: its options, and the keys that its client may have cached.
 
-use super::{READ_BYTES, Tracking};
-use crate::connections::Shared;
-use crate::connections::connection::Connection;
-use crate::connections::host::{ConnectionHost, ConnectionId, Sent};
-use crate::connections::pending_command::{PendingCommand, Purpose, commands_in};
+use super::former::FormerTracker;
+use super::messages::{Invalidation, Queue};
+use super::questions::{Own, Question};
+use super::readers::{Key, Readers};
+use crate::connections::host::ConnectionId;
 use bytes::Bytes;
-use flotilla_cache::RedisCommand;
-use flotilla_redis::{Run, Value, Version, find};
 use flotilla_types::Index;
-use std::collections::{BTreeMap, BTreeSet, VecDeque};
-use std::ops::{Bound, Range};
+use std::collections::{BTreeMap, BTreeSet};
+use std::ops::Bound;
 
-/// The channel on which a client of RESP2 gets redirected invalidations.
-const CHANNEL: &str = "__redis__:invalidate";
-
+/// Invariant: [`Readers`] lists the connection for the keys of `cached` and `reading`, except for
+/// a key of `reading` that it has evicted.
 #[derive(Clone, Debug)]
 pub(in crate::connections) struct Tracker {
-    id: ConnectionId,
+    pub(super) id: ConnectionId,
     pub(super) mode: Mode,
     /// The prefixes for BCAST. None begins with another one, but the first may be empty.
     pub(super) prefixes: BTreeSet<Bytes>,
+    pub(super) prefix_bytes: usize,
     pub(super) redirect: Option<ConnectionId>,
     pub(super) is_redirect_broken: bool,
     pub(super) no_loop: bool,
     /// Whether CLIENT CACHING has made an exception for the next command or transaction.
     pub(super) has_exception: bool,
+
+    cached: BTreeMap<Key, Cached>,
+    /// The keys of the reads in flight, each with the latest entry that has changed it meanwhile.
+    reading: BTreeMap<Key, Index>,
     /// The number of the latest command that has asked the cluster, and does not block.
     pub(super) last_asked: u64,
-    /// The connection's answered writes that this server has not applied yet, which NOLOOP must
-    /// recognize. Each has its entry's index and its positions in that entry.
-    own_writes: VecDeque<(Index, Range<usize>)>,
-    /// The invalidations that are not sent yet, by the command whose reply must precede them.
-    queued: BTreeMap<u64, Vec<Invalidation>>,
-    /// The memory of `prefixes` and `queued`.
-    pub bytes: usize,
+    /// The number of the latest command that has added to `cached`.
+    last_cached: u64,
+    pub(super) question: Question,
+    pub(super) queue: Queue,
+    pub(super) former: Option<Box<FormerTracker>>,
 }
 
 /// Which reads are tracked.
@@ -49,37 +48,13 @@ pub(super) enum Mode {
     Broadcast,
 }
 
-#[derive(Clone, Debug)]
-enum Invalidation {
-    Key(Bytes),
-    /// The key has changed, but the reply to its only read may include that already, as is usual
-    /// at a follower right after a write. The read stays registered meanwhile.
-    UnlessSeen(Bytes),
-    All,
-}
-
-impl Invalidation {
-    fn memory(&self) -> usize {
-        match self {
-            Invalidation::Key(key) | Invalidation::UnlessSeen(key) => READ_BYTES + key.len(),
-            Invalidation::All => READ_BYTES,
-        }
-    }
-}
-
-/// Returns the keys that a command names, if it runs in a way that `is_selected` accepts.
-fn keys_if(command: &RedisCommand, is_selected: fn(Run) -> bool) -> impl Iterator<Item = &Bytes> {
-    let row = find(&command.words).ok().filter(|row| is_selected(row.run));
-    row.into_iter().flat_map(|row| row.keys(&command.words))
-}
-
-/// A script may read and write all keys that it declares.
-fn may_read(run: Run) -> bool {
-    matches!(run, Run::Read(_) | Run::Script(_))
-}
-
-fn may_write(run: Run) -> bool {
-    matches!(run, Run::Write(_) | Run::Script(_))
+/// The replies about one key that no invalidation has followed.
+#[derive(Clone, Copy, Debug)]
+struct Cached {
+    /// The number of the last one's command.
+    number: u64,
+    /// All of them include the changes up to this entry, which a follower may not have applied yet.
+    seen: Index,
 }
 
 impl Tracker {
@@ -88,47 +63,38 @@ impl Tracker {
             id,
             mode: Mode::All,
             prefixes: BTreeSet::new(),
+            prefix_bytes: 0,
             redirect: None,
             is_redirect_broken: false,
             no_loop: false,
             has_exception: false,
+            cached: BTreeMap::new(),
+            reading: BTreeMap::new(),
             last_asked: 0,
-            own_writes: VecDeque::new(),
-            queued: BTreeMap::new(),
-            bytes: 0,
+            last_cached: 0,
+            question: Question::default(),
+            queue: Queue::default(),
+            former: None,
         }
     }
 
-    fn tracks_next_read(&self) -> bool {
+    /// Returns the memory that counts for this connection. Tracked keys have a bound of their own.
+    pub(super) fn memory(&self) -> usize {
+        self.prefix_bytes + self.queue.bytes()
+    }
+
+    /// Notes that command `number` has turned tracking on. No message precedes its reply.
+    pub(super) fn on_enabled(&mut self, number: u64) {
+        self.last_asked = number;
+        self.last_cached = number;
+    }
+
+    pub(super) fn tracks_next_read(&self) -> bool {
         match self.mode {
             Mode::All => true,
             Mode::OptIn => self.has_exception,
             Mode::OptOut => !self.has_exception,
             Mode::Broadcast => false,
-        }
-    }
-
-    /// Registers the reads of a command or a transaction that begins.
-    pub fn on_ask(&mut self, command: &PendingCommand, tracking: &mut Tracking) {
-        if !matches!(command.purpose, Purpose::Reply | Purpose::Exec(_)) {
-            return;
-        }
-        self.last_asked = command.number;
-        if self.tracks_next_read() {
-            let commands = commands_in(command.operations());
-            for key in commands.flat_map(|command| keys_if(command, may_read)) {
-                tracking.add_read(key, self.id, command.number);
-            }
-        }
-    }
-
-    /// Handles a read that may block. A later invalidation can't wait for its reply, which may
-    /// never come. So the reply is followed by one for its own keys, and is not cached.
-    pub fn on_block(&mut self, number: u64, command: &RedisCommand) {
-        for key in keys_if(command, may_read) {
-            if self.tracks_next_read() || self.prefix_of(key).is_some() {
-                self.queue(number, Invalidation::Key(Bytes::copy_from_slice(key)));
-            }
         }
     }
 
@@ -140,206 +106,143 @@ impl Tracker {
         candidates.find(|prefix| key.starts_with(prefix))
     }
 
-    pub(super) fn has_written(&self, entry: Index, position: usize) -> bool {
-        let first = self.own_writes.partition_point(|(index, _)| *index < entry);
-        let candidate = self.own_writes.get(first);
-        candidate.is_some_and(|(index, own)| *index == entry && own.contains(&position))
+    /// Tells whether a change of this key concerns the client.
+    pub(super) fn tracks(&self, key: &[u8]) -> bool {
+        self.cached.contains_key(key) || self.prefix_of(key).is_some()
     }
 
-    /// Queues an invalidation for a change in this entry, if the client may have cached the key.
-    /// Returns whether it did. `is_own` says that the connection has made the change itself.
-    pub(super) fn invalidate(
-        &mut self,
-        key: &Bytes,
-        entry: Index,
-        is_own: bool,
-        tracking: &mut Tracking,
-    ) -> bool {
-        // The registration stays, because a later command of the pipeline may have read the key.
-        if is_own && self.no_loop {
-            return false;
-        }
-        if self.prefix_of(key).is_some() {
-            self.queue(self.last_asked, Invalidation::Key(key.clone()));
-            return true;
-        }
-        let Some(read) = tracking.read_of(key, self.id) else {
-            return false;
-        };
-
-        // As in Redis, the reply to a write precedes its invalidation.
-        let after = if is_own { self.last_asked } else { read.number };
-        if read.is_only_read && after == read.number {
-            if read.changed.is_none() {
-                self.queue(after, Invalidation::UnlessSeen(key.clone()));
-            }
-            read.changed = read.changed.max(Some(entry));
-        } else {
-            tracking.remove_read(key, self.id);
-            self.queue(after, Invalidation::Key(key.clone()));
-        }
-        true
+    /// Returns the number of a command, if it is one of this connection.
+    pub(super) fn own_number(&self, command: Option<Own>) -> Option<u64> {
+        let own = command.filter(|command| command.connection == self.id)?;
+        Some(own.number)
     }
 
-    /// Drops the invalidations for changes that a read has seen, because it ran after `entry`.
-    fn on_read_answered(&mut self, number: u64, entry: Index, tracking: &mut Tracking) {
-        let is_seen = |queued: &mut Invalidation| {
-            let Invalidation::UnlessSeen(key) = queued else {
-                return false;
-            };
-            let read = tracking.read_of(key, self.id);
-            read.is_some_and(|read| read.changed.take_if(|changed| *changed <= entry).is_some())
-        };
-        if let Some(queued) = self.queued.get_mut(&number) {
-            let seen = queued.extract_if(.., is_seen);
-            self.bytes -= seen.map(|seen| seen.memory()).sum::<usize>();
-        }
+    /// Registers that the reply to command `number` has a key as it was after the entry `seen`.
+    pub(super) fn add(&mut self, key: &[u8], number: u64, seen: Index, readers: &mut Readers) {
+        let entry = self.cached.entry(readers.add(key, self.id));
+        let cached = entry.or_insert(Cached { number, seen });
+        cached.number = cached.number.max(number);
+        cached.seen = cached.seen.min(seen);
+        self.last_cached = self.last_cached.max(number);
     }
 
-    /// Invalidates all keys, after the replies that are outstanding.
-    pub(super) fn invalidate_all(&mut self) {
-        self.own_writes.clear();
-        let last = self.queued.get(&self.last_asked).and_then(|all| all.last());
-        if !matches!(last, Some(Invalidation::All)) {
-            self.queue(self.last_asked, Invalidation::All);
-        }
+    pub(super) fn begin_read(&mut self, key: &[u8], readers: &mut Readers) {
+        (self.reading.entry(readers.add(key, self.id))).or_insert(Index::ZERO);
     }
 
-    /// Like [`Tracker::invalidate_all`], but also before the outstanding replies, which a server
-    /// that is cut off gives only after a timeout.
-    pub(super) fn invalidate_all_at_once(&mut self) {
-        self.invalidate_all();
-        self.queue(0, Invalidation::All);
-    }
-
-    fn queue(&mut self, after: u64, invalidation: Invalidation) {
-        self.bytes += invalidation.memory();
-        self.queued.entry(after).or_default().push(invalidation);
-    }
-
-    /// Takes the invalidations that wait for no reply, and returns the keys of each message. Nil
-    /// stands for all. `first_open` is the number of the first command whose reply is not sent.
-    fn take_due(&mut self, first_open: u64, tracking: &mut Tracking) -> Vec<Value> {
-        let mut keys = BTreeSet::new();
-        let mut has_all = false;
-        while let Some(entry) = self.queued.first_entry()
-            && *entry.key() < first_open
+    /// Registers a read that ran after the entry `seen`, or invalidates it if it is stale already.
+    pub(super) fn on_read(&mut self, key: &[u8], number: u64, seen: Index, readers: &mut Readers) {
+        if self
+            .reading
+            .get(key)
+            .is_some_and(|changed| *changed <= seen)
         {
-            let (after, due) = entry.remove_entry();
-            for invalidation in due {
-                self.bytes -= invalidation.memory();
-                match invalidation {
-                    Invalidation::All => has_all = true,
-                    Invalidation::Key(key) => drop(keys.insert(key)),
-                    Invalidation::UnlessSeen(key) => {
-                        let read = tracking.read_of(&key, self.id);
-                        if read.is_some_and(|read| read.number == after) {
-                            tracking.remove_read(&key, self.id);
-                        }
-                        keys.insert(key);
-                    }
-                }
-            }
-        }
-
-        // As in Redis, only BCAST has several keys in one message.
-        let keys = keys.into_iter().map(Value::Bulk);
-        if has_all {
-            vec![Value::Nil]
-        } else if self.mode == Mode::Broadcast && keys.len() > 0 {
-            vec![keys.collect()]
+            self.add(key, number, seen, readers);
         } else {
-            keys.map(|key| Value::Array(vec![key])).collect()
-        }
-    }
-}
-
-impl<H: ConnectionHost> Connection<H> {
-    /// Ends the exception that CLIENT CACHING has made, unless a transaction is open.
-    pub(in crate::connections) fn end_caching_exception(&mut self) {
-        if let Some(tracker) = &mut self.tracker {
-            tracker.has_exception &= self.transaction.queued().is_some();
+            self.invalidate_after(number, key, readers);
         }
     }
 
-    /// Notes that the first pending commands are answered from entry `index`. If they are writes,
-    /// they have these positions in its series.
-    pub(in crate::connections) fn track_answers(
+    /// Forgets the reads in flight, after [`Tracker::on_read`] has handled the answered ones.
+    pub(super) fn end_reads(&mut self, readers: &mut Readers) {
+        for key in std::mem::take(&mut self.reading).keys() {
+            self.release(key, readers);
+        }
+    }
+
+    /// Invalidates a key that `entry` has changed, unless the client's replies include that change.
+    pub(super) fn on_change(
         &mut self,
-        index: Index,
-        positions: Range<usize>,
-        shared: &mut Shared,
+        key: &[u8],
+        entry: Index,
+        command: Option<Own>,
+        readers: &mut Readers,
     ) {
-        let Some(tracker) = &mut self.tracker else {
+        if let Some(changed) = self.reading.get_mut(key) {
+            *changed = entry.max(*changed);
+        }
+        let Some(cached) = self.cached.get(key).filter(|cached| cached.seen < entry) else {
             return;
         };
-        let answered = self.pending.iter().take(positions.len());
-        if self.pending.front().is_some_and(|first| !first.writes) {
-            for read in answered {
-                tracker.on_read_answered(read.number, index, &mut shared.tracking);
+
+        match self.own_number(command) {
+            // As in Redis, the key is no longer tracked, although the client is not told.
+            Some(_) if self.no_loop => self.forget(key, readers),
+            own => self.invalidate_after(own.unwrap_or(cached.number), key, readers),
+        }
+    }
+
+    /// Names a key after the reply to command `number`, and stops tracking it.
+    pub(super) fn invalidate_after(&mut self, number: u64, key: &[u8], readers: &mut Readers) {
+        self.forget(key, readers);
+        self.queue.push(number, Invalidation::of(&[key]));
+    }
+
+    /// Tells the client that `entry` has flushed a database.
+    pub(super) fn on_flush(&mut self, entry: Index, command: Option<Own>, readers: &mut Readers) {
+        self.take_all(entry, readers);
+        let last_stale = match self.mode {
+            Mode::Broadcast => self.last_asked,
+            _ => self.last_cached,
+        };
+        let after = self.own_number(command).unwrap_or(last_stale);
+        self.queue.push(after, Invalidation::All);
+    }
+
+    /// Names all tracked keys, as if `entry` had changed them. BCAST has none to name.
+    pub(super) fn invalidate_all(&mut self, entry: Index, readers: &mut Readers) {
+        if let Some(former) = &mut self.former {
+            return former.invalidate_all_at_once();
+        }
+        for (key, cached) in self.take_all(entry, readers) {
+            self.queue.push(cached.number, Invalidation::of(&[&key]));
+        }
+
+        // A server that is cut off gives its outstanding replies only after a timeout. So one
+        // message precedes them, and another one follows them.
+        if self.mode == Mode::Broadcast {
+            if self.question.is_open {
+                self.queue.push(0, Invalidation::All);
             }
-            return;
-        }
-
-        // Writes that this server has applied were handled then.
-        if index <= shared.applied {
-            return;
-        }
-        if tracker.no_loop {
-            let own_writes = &mut tracker.own_writes;
-            own_writes.retain(|(entry, _)| *entry > shared.applied);
-            own_writes.push_back((index, positions));
-            return;
-        }
-
-        // Don't wait for the entry, or the client would not see its own writes.
-        let commands = answered.flat_map(|command| commands_in(command.operations()));
-        for key in commands.flat_map(|command| keys_if(command, may_write)) {
-            tracker.invalidate(key, index, true, &mut shared.tracking);
+            self.queue.push(self.last_asked, Invalidation::All);
         }
     }
 
-    /// Sends the invalidations that wait for no reply, or passes them on for a redirect.
-    pub(in crate::connections) fn release_invalidations(&mut self, tracking: &mut Tracking) {
-        let first_open = self.first_open();
-        let Some(tracker) = &mut self.tracker else {
-            return;
-        };
-        let redirect = tracker.redirect;
-        for keys in tracker.take_due(first_open, tracking) {
-            match redirect {
-                Some(to) => tracking.redirected.push((self.id, to, keys)),
-                None => self.send_push("invalidate", keys),
-            }
+    /// Invalidates all keys that commands up to `number` have read, after that command's reply.
+    pub(super) fn invalidate_all_after(&mut self, number: u64, readers: &mut Readers) {
+        for key in self.take_all(Index::ZERO, readers).keys() {
+            self.queue.push(number, Invalidation::of(&[key]));
+        }
+        if self.mode == Mode::Broadcast {
+            self.queue.push(number, Invalidation::All);
         }
     }
 
-    /// Sends another connection's invalidation. In RESP2, only a subscriber can get it.
-    pub(super) fn send_redirected(&mut self, keys: Value) {
-        if self.version == Version::Resp2 && self.subscribed.bytes > 0 {
-            let words = [Value::text("message"), Value::text(CHANNEL)];
-            let message = Value::from_iter(words.into_iter().chain([keys]));
-            self.sent.push(Sent::Message(message.encoded(self.version)));
-        } else {
-            self.send_push("invalidate", keys);
-        }
+    /// Stops tracking all keys, as the connection ends its tracking.
+    pub(super) fn stop(&mut self, readers: &mut Readers) {
+        self.end_reads(readers);
+        self.take_all(Index::ZERO, readers);
     }
 
-    pub(super) fn on_broken_redirect(&mut self, target: ConnectionId) {
-        if let Some(tracker) = &mut self.tracker {
-            tracker.is_redirect_broken = true;
-            self.send_push("tracking-redir-broken", target.0.into());
+    /// Takes all cached keys, and notes that `entry` has changed those of the reads in flight.
+    fn take_all(&mut self, entry: Index, readers: &mut Readers) -> BTreeMap<Key, Cached> {
+        for changed in self.reading.values_mut() {
+            *changed = entry.max(*changed);
         }
+        let cached = std::mem::take(&mut self.cached);
+        cached.keys().for_each(|key| self.release(key, readers));
+        cached
     }
 
-    /// Sends a push message, if the client can tell it from a reply.
-    fn send_push(&mut self, kind: &str, content: Value) {
-        let array = Value::Array(vec![Value::text(kind), content]).encoded(self.version);
-        let message = match self.version {
-            Version::Resp3 => [b">", &array[1..]].concat().into(),
-            Version::Resp2 if self.host.separates_messages() => array,
-            Version::Resp2 => return,
-        };
-        self.sent.push(Sent::Message(message));
+    fn forget(&mut self, key: &[u8], readers: &mut Readers) {
+        self.cached.remove(key);
+        self.release(key, readers);
+    }
+
+    /// Leaves the readers of a key, unless the connection still needs to hear of its changes.
+    fn release(&self, key: &[u8], readers: &mut Readers) {
+        if !self.cached.contains_key(key) && !self.reading.contains_key(key) {
+            readers.remove(key, self.id);
+        }
     }
 }
