@@ -112,9 +112,11 @@ impl Applications {
         })
     }
 
-    /// Notes the servers' clocks and timeouts, on which the times of replies depend.
+    /// Notes the servers' clocks and timeouts, on which the times of replies depend, and their
+    /// flushes.
     pub(super) fn observe_servers(&mut self, world: &World, step: &Step) {
         self.longest_timeout = self.longest_timeout.max(world.longest_election_timeout());
+        self.local_caches.observe_servers(step);
 
         for server in world.nodes().iter().map(Node::id) {
             if timers_wrong_until(world, step, server, MAX_DRIFT_PPM).is_none() {
@@ -237,7 +239,10 @@ impl Applications {
     fn judge(&mut self, history_event: &HistoryEvent) -> Result<(), (&'static str, String)> {
         let history = &self.history;
         let is_calm = self.is_calm;
-        self.local_caches.follow(history, history_event);
+        named(
+            "Local caches",
+            self.local_caches.judge(history, history_event),
+        )?;
         named("Replies", progress::judge(history, history_event, is_calm))?;
         if let HistoryEvent::Ended(op) = *history_event {
             match history[op].topic {

@@ -1,21 +1,35 @@
 //! Checks client-side caching. A connection that tracks keys caches each value of `tracked:…` that
 //! it reads, until an invalidation arrives. Once an operation shows that the key has changed since,
-//! the invalidation is due. So a quiet cluster leaves no stale value in any cache.
+//! the invalidation is due. So a quiet cluster leaves no stale value in any cache. After the
+//! connection's own write, it is due before the next reply.
+//!
+//! Some client libraries ignore an invalidation without keys. So that counts only for BCAST, and
+//! in a run that has flushed a database.
 
 use super::CheckResult;
-use super::history::{History, HistoryEvent, Op, Reply, Topic};
+use super::history::{Call, History, HistoryEvent, Op, Reply, Topic};
+use flotilla_cache::Operation;
+use flotilla_cache::internal::LogCommand;
 use flotilla_replica::ClientId;
+use flotilla_replica::internal::Event;
+use flotilla_sim::internal::{SimEvent, SimEventKind, Step};
 use flotilla_types::Instant;
 use std::collections::BTreeMap;
 
 #[derive(Clone, Debug, Default)]
-pub(super) struct LocalCaches(BTreeMap<usize, LocalCache>);
+pub(super) struct LocalCaches {
+    by_connection: BTreeMap<usize, LocalCache>,
+    has_flushed: bool,
+}
 
 /// The cache of one connection.
 #[derive(Clone, Debug, Default)]
 struct LocalCache {
     /// Whether the client has asked for NOLOOP. It then drops the keys that it writes by itself.
     no_loop: bool,
+    is_broadcast: bool,
+    /// The connection's own write to each key that it had cached, until the invalidation arrives.
+    written: BTreeMap<String, usize>,
     values: BTreeMap<String, Cached>,
 }
 
@@ -28,18 +42,61 @@ struct Cached {
     outdated_by: Option<usize>,
 }
 
+/// Tells whether a call that is done has changed its key.
+fn is_change(call: &Call) -> bool {
+    call.name() == "SET" || call.name() == "DEL" && call.reply == Reply::Number(1)
+}
+
+fn flushes(operation: &Operation) -> bool {
+    match operation {
+        Operation::Batch(all) | Operation::Series(all) => all.iter().any(flushes),
+        Operation::Redis(command) => command.words[0].eq_ignore_ascii_case(b"FLUSHDB"),
+        _ => false,
+    }
+}
+
 impl LocalCaches {
-    pub(super) fn follow(&mut self, history: &History, event: &HistoryEvent) {
+    /// Notes whether a server has applied a flush in this step.
+    pub(super) fn observe_servers(&mut self, step: &Step) {
+        let is_flush = |event: &SimEvent| {
+            matches!(&event.kind, SimEventKind::Replica(Event::Applied { command: LogCommand::Apply(apply), .. })
+                if flushes(&apply.operation))
+        };
+        self.has_flushed |= !self.by_connection.is_empty() && step.events.iter().any(is_flush);
+    }
+
+    pub(super) fn judge(&mut self, history: &History, event: &HistoryEvent) -> CheckResult {
         match event {
-            HistoryEvent::Ended(op) => self.on_ended(history, &history[*op]),
+            HistoryEvent::Ended(op) => {
+                self.check_own_writes(history, &history[*op])?;
+                self.on_ended(history, &history[*op]);
+            }
             HistoryEvent::Invalidated { connection, keys } => {
-                if let Some(cache) = self.0.get_mut(connection) {
-                    let is_kept = |key: &String| !keys.is_empty() && !keys.contains(key);
+                if let Some(cache) = self.by_connection.get_mut(connection) {
+                    let clears = keys.is_empty() && (cache.is_broadcast || self.has_flushed);
+                    let is_kept = |key: &String| !clears && !keys.contains(key);
                     cache.values.retain(|key, _| is_kept(key));
+                    cache.written.retain(|key, _| is_kept(key));
                 }
             }
-            HistoryEvent::Closed { connection, .. } => drop(self.0.remove(connection)),
+            HistoryEvent::Closed { connection, .. } => drop(self.by_connection.remove(connection)),
             _ => {}
+        }
+        Ok(())
+    }
+
+    /// Fails if `op` is done before the invalidation for an earlier write of its connection.
+    fn check_own_writes(&self, history: &History, op: &Op) -> CheckResult {
+        let cache = self
+            .by_connection
+            .get(&op.connection)
+            .filter(|_| op.is_done());
+        match cache.and_then(|cache| cache.written.values().next()) {
+            Some(write) => Err(format!(
+                "the reply to {op} precedes the invalidation for {}",
+                history[*write]
+            )),
+            None => Ok(()),
         }
     }
 
@@ -48,7 +105,9 @@ impl LocalCaches {
             && (call.name(), call.word(1), call.word(2)) == ("CLIENT", "TRACKING", "ON")
             && op.is_done()
         {
-            self.0.entry(op.connection).or_default().no_loop = call.last_word() == "NOLOOP";
+            let cache = self.by_connection.entry(op.connection).or_default();
+            cache.no_loop = call.last_word() == "NOLOOP";
+            cache.is_broadcast = call.word(3) == "BCAST";
         }
         if op.topic != Topic::Tracked {
             return;
@@ -57,7 +116,7 @@ impl LocalCaches {
         if op.is_done() {
             self.note_changes(history, op);
         }
-        let Some(cache) = self.0.get_mut(&op.connection) else {
+        let Some(cache) = self.by_connection.get_mut(&op.connection) else {
             return;
         };
         for call in &op.calls {
@@ -71,6 +130,9 @@ impl LocalCaches {
                     cache.values.insert(call.key().into(), cached);
                 }
                 "SET" | "DEL" if cache.no_loop => drop(cache.values.remove(call.key())),
+                _ if op.is_done() && is_change(call) && cache.values.contains_key(call.key()) => {
+                    cache.written.insert(call.key().into(), op.id);
+                }
                 _ => {}
             }
         }
@@ -79,13 +141,11 @@ impl LocalCaches {
     /// Marks the cached values that `op` shows to be stale, because it comes after their read.
     fn note_changes(&mut self, history: &History, op: &Op) {
         for call in &op.calls {
-            let caches = self.0.values_mut();
+            let caches = self.by_connection.values_mut();
             for cached in caches.filter_map(|cache| cache.values.get_mut(call.key())) {
                 let has_changed = match call.name() {
-                    "SET" => true,
-                    "DEL" => call.reply == Reply::Number(1),
                     "GET" => !op.may_be_stale && call.reply != cached.value,
-                    _ => false,
+                    _ => is_change(call),
                 };
                 if has_changed && history[cached.read].precedes(op) {
                     cached.outdated_by.get_or_insert(op.id);
@@ -95,7 +155,9 @@ impl LocalCaches {
     }
 
     pub(super) fn are_empty(&self) -> bool {
-        self.0.values().all(|cache| cache.values.is_empty())
+        self.by_connection
+            .values()
+            .all(|cache| cache.values.is_empty())
     }
 
     /// Fails if a stale value stays for too long. `is_late` says whether a client should have got
@@ -105,7 +167,11 @@ impl LocalCaches {
         history: &History,
         is_late: impl Fn(ClientId, Instant) -> bool,
     ) -> CheckResult {
-        for cached in self.0.values().flat_map(|cache| cache.values.values()) {
+        for cached in self
+            .by_connection
+            .values()
+            .flat_map(|cache| cache.values.values())
+        {
             let read = &history[cached.read];
             if let Some(later) = cached.outdated_by.map(|op| &history[op])
                 && (later.ended_at()).is_some_and(|since| is_late(read.client, since))

@@ -78,6 +78,7 @@ fn each_check_tells_a_wrong_history_from_a_right_one() {
         .map(|event| format!("1 ! *2 +__keyspace@0__:noted:{event}"));
     let both_set = noted.replace("{}", &format!("{set_a}, {set_b}, {{}}"));
     let tracks = "1 CLIENT TRACKING ON > +OK";
+    let named = "1 ! *2 +invalidate *1 +tracked:a";
     let cached = format!("{tracks}, 1 GET tracked:a > +x");
 
     #[rustfmt::skip]
@@ -110,7 +111,9 @@ fn each_check_tells_a_wrong_history_from_a_right_one() {
         ("Notifications", &format!("{both_set}, {expired_a}, wait"), "1 ! *2 +__keyevent@0__:evicted +noted:b", "2 PING > +PONG"),
         ("Local caches", &format!("{cached}, 2 SET tracked:a y > +OK, 1 ! *2 +invalidate {{}}, wait"), "*1 +tracked:a", "*1 +tracked:b"),
         ("Local caches", &format!("{cached}, 2 GET tracked:a > {{}}, wait"), "+x", "$-1"),
-        ("Local caches", &format!("{tracks}, 1 GET tracked:a, {{}}, 2 GET tracked:a > +y, wait"), "1 > +x, 1 ! *2 +invalidate $-1", "1 ! *2 +invalidate $-1, 1 > +x"),
+        ("Local caches", &format!("{tracks}, 1 GET tracked:a, {{}}, 2 GET tracked:a > +y, wait"), &format!("1 > +x, {named}"), &format!("{named}, 1 > +x")),
+        ("Local caches", "1 CLIENT TRACKING ON {} > +OK, 1 GET tracked:a > +x, 2 DEL tracked:a > :1, 1 ! *2 +invalidate $-1, wait", "BCAST", "NOLOOP"),
+        ("Local caches", &format!("{cached}, 1 SET tracked:a y > +OK, {{}}"), &format!("{named}, 1 PING > +PONG"), &format!("1 PING > +PONG, {named}")),
         ("Locks", "1 SET lock:200 a NX > +OK, 2 SET lock:200 b NX > {}", "$-1", "+OK"),
         ("Locks", "1 SET lock:200 a NX > +OK, wait, 2 GET lock:200 > {}", "$-1", "+a"),
         ("Locks", "1 SET lock:200 a NX > +OK, 2 GET lock:200 > {}", "+a", "$-1"),

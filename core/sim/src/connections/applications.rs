@@ -249,8 +249,8 @@ impl Program {
         if self.pending_replies == 0 {
             let usual = Duration(self.draw.rng.below(self.pause.0));
             self.wakes_at = Some(now + self.rest.unwrap_or(usual));
-            self.cache.on_last_reply(&reply);
         }
+        self.cache.on_reply(&reply);
         self.replies.push(reply);
     }
 

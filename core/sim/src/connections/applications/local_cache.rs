@@ -1,11 +1,13 @@
 //! The application `local_cache`, which uses client-side caching for the keys `tracked:…`. All its
 //! connections write. The first one also reads without a cache, and so shows the true values. Each
-//! other one tracks keys in some mode, and reads only those that its cache lacks.
+//! other one tracks keys in some mode, and reads those that its cache lacks or that it has just
+//! written, in pipelines, transactions and scripts.
 
 use super::{Draw, Turn, is_error, script, transaction};
 use flotilla_redis::Value;
 use flotilla_types::Duration;
-use std::collections::BTreeSet;
+use flotilla_types::internal::FormerBehavior;
+use std::collections::{BTreeSet, VecDeque};
 
 const KEYS: u64 = 6;
 
@@ -18,8 +20,10 @@ pub(super) struct LocalCache {
     /// The options of CLIENT TRACKING, once the connection has sent them.
     options: Option<&'static str>,
     keys: BTreeSet<String>,
-    /// The key that the last command of the latest pipeline reads.
-    reading: Option<String>,
+    /// For each command without a reply, the key that its reply lets the connection cache.
+    reading: VecDeque<Option<String>>,
+    /// Whether it ignores invalidations without keys, as some client libraries do.
+    needs_names: bool,
 }
 
 fn key(number: u64) -> String {
@@ -31,12 +35,22 @@ pub(super) fn audit() -> Vec<String> {
     transaction((0..KEYS).map(|number| format!("GET {}", key(number))))
 }
 
+fn is_former(draw: &Draw) -> bool {
+    draw.release.has(FormerBehavior::UnorderedInvalidations)
+}
+
+/// Builds a script that declares the key of its calls.
+fn script_on(key: &str, calls: &[String]) -> String {
+    format!("EVAL 'calls: {}' 1 {key}", calls.join("; "))
+}
+
 fn write(draw: &mut Draw, key: &str) -> Vec<String> {
     let set = format!("SET {key} {}", draw.value());
     match draw.rng.below(6) {
         0 => vec![format!("DEL {key}")],
         1 => vec![format!("{set} PX {}", draw.rng.between(20, 500))],
-        2 => vec![script(&[set])],
+        2 if is_former(draw) => vec![script(&[set])],
+        2 => vec![script_on(key, &[set])],
         3 => transaction([set]),
         _ => vec![set],
     }
@@ -50,39 +64,86 @@ impl LocalCache {
             return Turn::of(if writes { write(draw, &key) } else { audit() });
         }
         let Some(options) = self.options else {
-            let options = draw.one_of(["", "NOLOOP", "OPTIN", "BCAST PREFIX tracked: NOLOOP"]);
-            self.options = Some(options);
-            return Turn::of([format!("CLIENT TRACKING ON {options}")]);
+            return self.enable_tracking(draw);
         };
 
         let mut lines = Vec::new();
+        self.add_step(&mut lines, key, options, draw);
+        while !is_former(draw) && lines.len() < 12 && draw.percent(40) {
+            let key = self::key(draw.rng.below(KEYS));
+            self.add_step(&mut lines, key, options, draw);
+        }
+        Turn::of(lines)
+    }
+
+    fn enable_tracking(&mut self, draw: &mut Draw) -> Turn {
+        let mut options = draw.one_of(["", "NOLOOP", "OPTIN", "BCAST PREFIX tracked: NOLOOP"]);
+        if !is_former(draw) && draw.percent(50) {
+            if options.starts_with("BCAST") {
+                options = "BCAST PREFIX tracked:";
+            } else {
+                self.needs_names = true;
+            }
+        }
+        self.options = Some(options);
+        self.reading.push_back(None);
+        Turn::of([format!("CLIENT TRACKING ON {options}")])
+    }
+
+    /// Adds the commands for one use of a key to a pipeline.
+    fn add_step(&mut self, lines: &mut Vec<String>, key: String, options: &str, draw: &mut Draw) {
+        let get = format!("GET {key}");
+        let mut read = match options {
+            // This is what valkey-go and rueidis send.
+            "OPTIN" => transaction([format!("PTTL {key}"), get.clone()]),
+            _ => vec![get.clone()],
+        };
+
+        let mut is_read = !self.keys.contains(&key);
+        let mut is_kept = true;
         if draw.percent(15) {
             // With NOLOOP, no invalidation follows the connection's own write.
             if options.ends_with("NOLOOP") {
                 self.keys.remove(&key);
+                is_read = true;
             }
-            lines = write(draw, &key);
-        }
-        if self.keys.contains(&key) {
-            lines.push("PING".into());
-            return Turn::of(lines);
+            is_read |= !is_former(draw);
+
+            if !is_former(draw) && draw.percent(40) {
+                // Write and read at once, in either order.
+                let mut calls = [format!("SET {key} {}", draw.value()), get];
+                if draw.percent(50) {
+                    calls.reverse();
+                    is_kept = false;
+                }
+                let is_script = draw.percent(50);
+                read = if is_script {
+                    vec![script_on(&key, &calls)]
+                } else {
+                    transaction(calls)
+                };
+            } else {
+                lines.extend(write(draw, &key));
+            }
         }
 
-        let get = format!("GET {key}");
-        if options == "OPTIN" {
-            // This is what valkey-go and rueidis send.
-            lines.push("CLIENT CACHING YES".into());
-            lines.extend(transaction([format!("PTTL {key}"), get]));
+        if !is_read {
+            lines.push("PING".into());
         } else {
-            lines.push(get);
+            lines.extend((options == "OPTIN").then(|| "CLIENT CACHING YES".into()));
+            lines.extend(read);
         }
-        self.reading = Some(key);
-        Turn::of(lines)
+        self.reading.resize(lines.len() - 1, None);
+        self.reading.push_back((is_read && is_kept).then_some(key));
     }
 
-    /// Handles the last reply of a pipeline.
-    pub(super) fn on_last_reply(&mut self, reply: &Value) {
-        if let Some(key) = self.reading.take().filter(|_| !is_error(reply)) {
+    pub(super) fn on_reply(&mut self, reply: &Value) {
+        if let Some(key) = self
+            .reading
+            .pop_front()
+            .flatten()
+            .filter(|_| !is_error(reply))
+        {
             self.keys.insert(key);
         }
     }
@@ -98,6 +159,7 @@ impl LocalCache {
             Some(Value::Array(keys)) => {
                 (self.keys).retain(|key| !keys.contains(&Value::text(key.clone())));
             }
+            _ if self.needs_names => {}
             _ => self.keys.clear(),
         }
     }
