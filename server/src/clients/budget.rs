@@ -2,10 +2,15 @@
 //! commands, transactions and unsent replies.
 //!
 //! Above half of the limit, connections that use much begin no more commands. Above the limit, the
-//! largest is closed.
+//! largest is closed. A shared message counts once for the total, but in full for the size of each
+//! connection that holds it.
+
+mod messages;
 
 use crate::inbox::ToSocket;
 use crate::system::lock;
+use bytes::Bytes;
+use messages::SharedMessages;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard};
@@ -25,6 +30,7 @@ pub struct Budget {
     shares: Mutex<BTreeMap<i64, (usize, UnboundedSender<ToSocket>)>>,
     /// The connections that CLIENT NO-EVICT protects.
     spared: Mutex<BTreeSet<i64>>,
+    messages: Mutex<SharedMessages>,
 }
 
 /// What one connection uses.
@@ -42,6 +48,7 @@ impl Budget {
             total: AtomicUsize::new(0),
             shares: Mutex::default(),
             spared: Mutex::default(),
+            messages: Mutex::default(),
         })
     }
 
@@ -88,22 +95,30 @@ impl Budget {
     fn remove(&self, id: i64) -> Option<UnboundedSender<ToSocket>> {
         self.set_spared(id, false);
         let (bytes, socket) = self.shares().remove(&id)?;
-        self.total.fetch_sub(bytes, Ordering::Relaxed);
+        let freed = lock(&self.messages).release(id, usize::MAX);
+        self.total.fetch_sub(bytes + freed, Ordering::Relaxed);
         Some(socket)
+    }
+
+    fn enforce(&self) {
+        while self.used() > self.limit {
+            self.close_largest();
+        }
     }
 
     /// Closes the largest connection. Protected ones are spared if closing others can keep the
     /// limit.
     fn close_largest(&self) {
         let spared = lock(&self.spared).clone();
-        let bytes_of = |id| self.shares().get(id).map_or(0, |(bytes, _)| *bytes);
+        let held_by = |id: &i64| lock(&self.messages).bytes_of(*id);
+        let bytes_of = |id| self.shares().get(id).map_or(0, |(bytes, _)| *bytes) + held_by(id);
         let can_spare = spared.iter().map(bytes_of).sum::<usize>() <= self.limit;
         // Choose among the unprotected connections if `can_spare`, and else among the protected.
         let largest = self
             .shares()
             .iter()
             .filter(|(id, _)| spared.contains(id) != can_spare)
-            .max_by_key(|(_, (bytes, _))| *bytes)
+            .max_by_key(|(id, (bytes, _))| *bytes + held_by(id))
             .map(|(id, _)| *id);
         if let Some(socket) = largest.and_then(|id| self.remove(id)) {
             // Sending fails only if the connection has ended already.
@@ -129,9 +144,23 @@ impl Share {
                 .total
                 .fetch_sub(std::mem::replace(known, bytes), Ordering::Relaxed);
         }
-        while budget.used() > budget.limit {
-            budget.close_largest();
+        budget.enforce();
+    }
+
+    /// Counts a message that other connections may hold too. Leave it out of [`Share::set`].
+    pub fn hold(&self, message: &Bytes) {
+        let budget = &self.budget;
+        if budget.shares().contains_key(&self.id) {
+            let added = lock(&budget.messages).hold(self.id, message);
+            budget.total.fetch_add(added, Ordering::Relaxed);
+            budget.enforce();
         }
+    }
+
+    /// Releases the oldest `count` messages of [`Share::hold`].
+    pub fn release(&self, count: usize) {
+        let freed = lock(&self.budget.messages).release(self.id, count);
+        self.budget.total.fetch_sub(freed, Ordering::Relaxed);
     }
 
     /// Tells whether memory is so short that the connection should first finish what it has begun.
@@ -139,11 +168,13 @@ impl Share {
         self.bytes > SMALL && self.budget.used() > self.budget.limit / 2
     }
 
-    pub fn why_closed(&self) -> String {
+    /// Explains why the connection is closed. `shared_bytes` are those of its shared messages.
+    pub fn why_closed(&self, shared_bytes: usize) -> String {
         format!(
             "all clients together need more memory than `maxmemory-clients` allows ({} bytes), and this one needs \
              most ({} bytes)",
-            self.budget.limit, self.bytes
+            self.budget.limit,
+            self.bytes + shared_bytes
         )
     }
 }
@@ -156,7 +187,7 @@ impl Drop for Share {
 
 #[cfg(test)]
 mod tests {
-    use super::{Budget, ToSocket};
+    use super::{Budget, Bytes, ToSocket};
 
     #[test]
     fn a_spared_connection_is_closed_only_if_nothing_else_helps() {
@@ -170,6 +201,21 @@ mod tests {
         assert_eq!(budget.shares().keys().collect::<Vec<_>>(), [&2, &3]);
         shares[1].set(101 << 20);
         assert_eq!(budget.shares().keys().collect::<Vec<_>>(), [&3]);
+    }
+
+    #[test]
+    fn a_shared_message_counts_once_and_its_holders_are_closed_first() {
+        let budget = Budget::new(10 << 20);
+        let (socket, _) = tokio::sync::mpsc::unbounded_channel();
+        let mut shares = [1, 2, 3, 4].map(|id| budget.share(id, socket.clone()));
+        let message = Bytes::from(vec![0; 7 << 20]);
+        shares[..3].iter().for_each(|share| share.hold(&message));
+        shares[0].release(1);
+        assert_eq!((budget.used(), budget.shares().len()), (7 << 20, 4));
+
+        shares[3].set(4 << 20);
+        assert_eq!(budget.shares().keys().collect::<Vec<_>>(), [&1, &4]);
+        assert_eq!(budget.used(), 4 << 20);
     }
 
     #[test]

@@ -5,6 +5,7 @@
 mod graceful_close;
 mod output;
 mod read_ahead;
+mod shared_pieces;
 
 pub use graceful_close::close_with;
 pub use read_ahead::Input;
@@ -22,6 +23,7 @@ use flotilla_redis::Error;
 use graceful_close::{CLOSE_TIMEOUT, DRAIN_TIMEOUT};
 use output::Output;
 use read_ahead::ReadAhead;
+use shared_pieces::SharedPieces;
 use std::collections::VecDeque;
 use std::future::ready;
 use std::io;
@@ -91,6 +93,7 @@ pub struct Connection {
     output: Output,
     /// What the buffer of `output` holds, sent or not.
     output_bytes: usize,
+    shared: SharedPieces,
     share: Share,
     /// The connection's state, as the loop last reported it.
     state: ConnectionState,
@@ -141,6 +144,7 @@ impl Connection {
             reply_bytes: 0,
             output: Output::default(),
             output_bytes: 0,
+            shared: SharedPieces::default(),
             share,
             state: ConnectionState::default(),
             needs_auth: session.needs_auth(),
@@ -220,7 +224,7 @@ impl Connection {
         let mut authenticated_at = Instant::now();
         loop {
             if self.is_too_large {
-                return Ok(Some(self.share.why_closed()));
+                return Ok(Some(self.share.why_closed(self.shared.bytes())));
             }
 
             let has_more = self.forward_commands();
@@ -260,7 +264,7 @@ impl Connection {
             if should_read {
                 self.fit_input();
             }
-            self.share.set(self.memory());
+            self.share.set(self.memory() - self.shared.bytes());
 
             let is_unread = (self.reply_bytes >= MAX_REPLY_BYTES || self.share.is_tight())
                 && !self.output.is_empty();
@@ -460,6 +464,11 @@ impl Connection {
             if matches!(sent, Sent::Reply(_)) {
                 self.command_bytes -= self.unanswered.pop_front().unwrap_or(0);
             }
+            if let Sent::Message(message) = &sent
+                && self.state.is_broadcast
+            {
+                self.shared.add(self.replies.len(), message, &self.share);
+            }
             let piece = sent.into_bytes();
             self.reply_bytes += size_of::<Bytes>() + piece.len();
             self.replies.push_back(piece);
@@ -472,6 +481,7 @@ impl Connection {
             return;
         }
         let (count, bytes) = Output::fitting(self.replies.iter().map(Bytes::len));
+        self.shared.advance(count, &self.share);
         self.output.extend(self.replies.drain(..count), bytes);
         self.replies
             .shrink_to(2 * self.replies.len() + MAX_COMMANDS);

@@ -7,7 +7,7 @@ use std::io::IoSlice;
 /// How many bytes are encoded ahead of the client. One more reply may exceed them.
 pub(super) const MAX_UNSENT: usize = 1 << 20;
 /// A piece shorter than this is copied, so that one system call sends many.
-const SHARED_BYTES: usize = 4 << 10;
+pub(super) const SHARED_BYTES: usize = 4 << 10;
 
 /// A queue of pieces of bytes to send. No piece is empty.
 #[derive(Debug, Default)]
