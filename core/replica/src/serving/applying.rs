@@ -7,9 +7,9 @@ use crate::consistency_check::applied_digest::AppliedDigest;
 use crate::io::error::StopError;
 use crate::io::event::Event;
 use crate::io::{Effects, Outcome};
-use crate::server::Replica;
-use flotilla_cache::internal::{Applied, LogCommand, Removed, StampedCommand};
-use flotilla_cache::{NamedSettings, Operation, SessionId};
+use crate::server::{Replica, mutants};
+use flotilla_cache::internal::{Applied, Applier, LogCommand, Lookups, Removed, StampedCommand};
+use flotilla_cache::{Keyspace, NamedSettings, Notice, Operation, RedisCommand, SessionId};
 use flotilla_raft::{Entry, EventLevel, Payload};
 use flotilla_types::{Index, Instant, Level, Position};
 use std::sync::Arc;
@@ -131,6 +131,44 @@ impl Replica {
             out.answers.push(origin.response(outcome));
         }
         cost
+    }
+
+    /// Applies a command to the cache. Returns the result, and the work and the lookups of its
+    /// Redis commands.
+    fn apply_to_cache(
+        &mut self,
+        index: Index,
+        stamped: &StampedCommand,
+        out: &mut Effects,
+    ) -> (Applied, u64, Lookups) {
+        let engine = self.scripts.as_deref();
+        let interpreter = |keyspace: &mut Keyspace<'_>, command: &RedisCommand| {
+            flotilla_redis::execute(keyspace, command, engine)
+        };
+        let mut applier = Applier {
+            mutants: self.shared.member.mutants,
+            ..Applier::new(Some(&interpreter), &mut self.notices.all)
+        };
+
+        if self.notices.are_changes_wanted {
+            self.shared.cache.collect_changes(index, &stamped.command);
+        }
+        let applied = self
+            .shared
+            .cache
+            .apply_entry_with(index, stamped, &mut applier);
+
+        out.events
+            .extend(applier.bug.map(|bug| mutants::of_cache(bug, index)));
+        let Applier { work, lookups, .. } = applier;
+        if let Some(changes) = self.shared.cache.take_changes()
+            && !(changes.has_changes() && mutants::hides_changes(&self.shared, index, out))
+        {
+            self.notices.all.push(Notice::Changed(changes));
+        }
+        self.shared.step_work += work;
+        self.monitoring.count_removals(&applied.removed);
+        (applied, work, lookups)
     }
 
     /// Shows a command's time and keys to the clock and the eviction model, before it runs.

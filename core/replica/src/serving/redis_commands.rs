@@ -2,13 +2,13 @@
 
 use super::pending_requests::RequestOrigin;
 use crate::io::Effects;
-use crate::server::{Replica, mutants};
+use crate::server::Replica;
 use bytes::Bytes;
-use flotilla_cache::internal::{Applied, Applier, Lookups, ScriptReads, StampedCommand};
+use flotilla_cache::internal::ScriptReads;
 use flotilla_cache::{Found, Keyspace, Notice, Operation, RedisCommand, Replied};
 use flotilla_redis::{Run, find, keys_of, read_with_scripts};
 use flotilla_types::internal::{FormerBehavior, StableHash};
-use flotilla_types::{Index, Instant, Level, LogTime};
+use flotilla_types::{Instant, Level, LogTime};
 use std::cell::{Cell, RefCell};
 use std::collections::BTreeMap;
 
@@ -40,44 +40,6 @@ fn may_hide_too_much_work(replied: &Replied) -> bool {
 }
 
 impl Replica {
-    /// Applies a command to the cache. Returns the result, and the work and the lookups of its
-    /// Redis commands.
-    pub(crate) fn apply_to_cache(
-        &mut self,
-        index: Index,
-        stamped: &StampedCommand,
-        out: &mut Effects,
-    ) -> (Applied, u64, Lookups) {
-        let engine = self.scripts.as_deref();
-        let interpreter = |keyspace: &mut Keyspace<'_>, command: &RedisCommand| {
-            flotilla_redis::execute(keyspace, command, engine)
-        };
-        let mut applier = Applier {
-            mutants: self.shared.member.mutants,
-            ..Applier::new(Some(&interpreter), &mut self.notices.all)
-        };
-
-        if self.notices.are_changes_wanted {
-            self.shared.cache.collect_changes(index, &stamped.command);
-        }
-        let applied = self
-            .shared
-            .cache
-            .apply_entry_with(index, stamped, &mut applier);
-
-        out.events
-            .extend(applier.bug.map(|bug| mutants::of_cache(bug, index)));
-        let Applier { work, lookups, .. } = applier;
-        if let Some(changes) = self.shared.cache.take_changes()
-            && !(changes.has_changes() && mutants::hides_changes(&self.shared, index, out))
-        {
-            self.notices.all.push(Notice::Changed(changes));
-        }
-        self.shared.step_work += work;
-        self.monitoring.count_removals(&applied.removed);
-        (applied, work, lookups)
-    }
-
     /// Runs read-only Redis commands, for which keys that expire by `expired_by` are absent. It
     /// records the keys that were found, so that a later entry reports them to all servers.
     pub(crate) fn read_commands(
