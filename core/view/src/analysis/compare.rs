@@ -179,14 +179,14 @@ impl Experiment {
             length_note,
         } = Pair::new(&base, changes)?;
 
-        let mut questions = presets::of(&base, &base.fields()).into_iter();
-        let asked = questions.find(|question| question.changes == changes);
+        let has_change = variants[0] != variants[1];
+        let asked = presets::asked_by(changes, &base.fields()).filter(|_| has_change);
         let mut setup = CompareSetup {
-            question: asked.map(|question| question.text),
+            question: asked.map(|question| question.text.into()),
             sides,
             shared,
             warnings,
-            has_change: variants[0] != variants[1],
+            has_change,
             seeds: SEEDS,
             incident: None,
             real: Vec::new(),

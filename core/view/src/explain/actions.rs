@@ -61,10 +61,10 @@ pub(crate) fn label(action: &Action) -> String {
             format!("request to {}", operators::order(add, remove))
         }
         Action::AlterState { node, .. } => format!("{node}'s memory changed"),
-        Action::Drop { message } => format!("message {message} dropped"),
-        Action::Delay { message, .. } => format!("message {message} delayed"),
-        Action::Deliver { message } => format!("message {message} delivered"),
-        Action::Duplicate { message } => format!("message {message} duplicated"),
+        Action::Drop { .. } => "message dropped".into(),
+        Action::Delay { .. } => "message delayed".into(),
+        Action::Deliver { .. } => "message delivered".into(),
+        Action::Duplicate { .. } => "message duplicated".into(),
         Action::Write { client, keys, .. } => format!("{client} set {}", key_count(*keys as usize)),
         Action::Read { client, keys, .. } => format!("{client} read {}", key_count(*keys as usize)),
         Action::PauseClient { client } => format!("{client} paused"),

@@ -713,10 +713,11 @@ fn committed(node: NodeId, from: Index, to: Index, why: &CommitReason) -> Explan
         } => {
             let stored = matched.iter().filter(|(_, upto)| *upto >= to).count() as u64;
             let have = if stored == 1 { "has" } else { "have" };
+            // The caption outlasts its moment, so it must stay true when more servers have stored.
             detail(
                 "committed",
                 format!(
-                    "{node} commits {new}: {} of {} {have} stored {pronoun}.",
+                    "{node} commits {new} once {} of {} {have} stored {pronoun}.",
                     number(stored),
                     count(matched.len() as u64, "server", "servers")
                 ),

@@ -25,7 +25,7 @@ border! {
         pub servers: Vec<u32>,
         /// Whether it has a leader that can commit, or will elect one.
         pub majority: bool,
-        /// Its share of the voters: `3 of 5`, `2 of 5 running`.
+        /// Its share of the voters: `3 of 5`, `2 of 5 running here`.
         pub share: String,
         /// What it can do: `can write`, `no majority`.
         pub can: &'static str,

@@ -39,6 +39,8 @@ pub(super) struct ChosenStep {
     pub draft: StepDraft,
     /// The tour's question that it serves, if any. It then has the tour's words.
     pub question: Option<TourSubject>,
+    /// Whether its experiment is about a refused pre-vote, for which the tour has its own words.
+    pub tells_pre_vote: bool,
     /// The headlines of the earlier, similar drafts that share this step.
     similar: Vec<Claim>,
     /// The first later occurrences of the headline.
@@ -258,12 +260,13 @@ impl StepList {
     /// Tells whether a draft refuses a pre-vote to a server whose earlier attempt has been shown
     /// to fail. If so, it also drops the step that has just begun this attempt.
     fn drop_refused_again(&mut self, moment: &Moment, draft: &StepDraft) -> bool {
-        let Some(candidate) = draft.headline.refused_pre_candidate() else {
+        let Some((candidate, _)) = draft.headline.refused_pre_vote() else {
             return false;
         };
         let raft = &moment.world.current_scenario().server.raft;
         let is_told = self.steps.iter().any(|step| {
-            step.draft.headline.refused_pre_candidate() == Some(candidate)
+            let refusal = step.draft.headline.refused_pre_vote();
+            refusal.is_some_and(|(refused, _)| refused == candidate)
                 && moment.step.time.since(step.id.time) >= raft.election_timeout_min
         });
 
@@ -393,6 +396,7 @@ impl ChosenStep {
             id,
             draft,
             question: None,
+            tells_pre_vote: false,
             similar: Vec::new(),
             repetitions: Vec::new(),
             event: None,
@@ -534,7 +538,7 @@ impl ChosenStep {
                 .chain(ending),
         );
         subject.add_data(&self.data);
-        if self.question == Some(TourSubject::LeaderCrash) {
+        if self.tells_pre_vote {
             tour::word_pre_vote(&mut step, &mut subject, &self.draft.headline);
         }
         step.mark = subject.marks();

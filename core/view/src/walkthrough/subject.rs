@@ -18,6 +18,7 @@ use super::fact::{
 };
 use crate::explain::actions::place_and_marker;
 use crate::model::{KeyName, NeededEntry, RecoveryStage, StepMajority, StepSubject, TourSubject};
+use flotilla_raft::VoteRefusal;
 use flotilla_raft::internal::Event as RaftEvent;
 use flotilla_replica::ClientId;
 use flotilla_replica::internal::Event;
@@ -38,14 +39,14 @@ impl Fact {
         }
     }
 
-    /// Returns the server to which this fact refuses a pre-vote.
-    pub(super) fn refused_pre_candidate(&self) -> Option<NodeId> {
+    /// Returns the server to which this fact refuses a pre-vote, and the reason.
+    pub(super) fn refused_pre_vote(&self) -> Option<(NodeId, &VoteRefusal)> {
         let Fact::Happens(event) = self else {
             return None;
         };
-        match event.kind {
-            SimEventKind::Replica(Event::Raft(RaftEvent::PreVoteRefused { candidate, .. })) => {
-                Some(candidate)
+        match &event.kind {
+            SimEventKind::Replica(Event::Raft(RaftEvent::PreVoteRefused { candidate, why })) => {
+                Some((*candidate, why))
             }
             _ => None,
         }

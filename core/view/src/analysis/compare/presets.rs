@@ -89,22 +89,37 @@ fn changes(text: &str) -> impl Iterator<Item = SettingChange> {
     pairs.map(|(path, value)| change(path, value))
 }
 
+impl Question {
+    /// Returns the changes that ask it, for a scenario with these fields.
+    fn changes(&self, fields: &[CompareField]) -> Vec<SettingChange> {
+        let is_new = |change: &SettingChange| {
+            !fields
+                .iter()
+                .any(|field| field.path == change.path && field.value == change.value)
+        };
+        let shared = changes("load=steady")
+            .chain(changes(self.both))
+            .filter(is_new)
+            .map(|setting| change(&format!("{BOTH}{}", setting.path), &setting.value));
+        shared.chain(changes(self.only_b)).collect()
+    }
+}
+
+/// Finds the question that these changes ask.
+pub(super) fn asked_by(
+    changes: &[SettingChange],
+    fields: &[CompareField],
+) -> Option<&'static Question> {
+    QUESTIONS
+        .iter()
+        .find(|question| question.changes(fields) == changes)
+}
+
 /// Returns the questions that apply to this scenario.
 pub(super) fn of(base: &Variant, fields: &[CompareField]) -> Vec<CompareQuestion> {
-    let is_new = |change: &SettingChange| {
-        !fields
-            .iter()
-            .any(|field| field.path == change.path && field.value == change.value)
-    };
-
     let mut questions = Vec::new();
     for question in QUESTIONS {
-        let shared = changes("load=steady")
-            .chain(changes(question.both))
-            .filter(is_new);
-        let shared =
-            shared.map(|setting| change(&format!("{BOTH}{}", setting.path), &setting.value));
-        let changes = Vec::from_iter(shared.chain(changes(question.only_b)));
+        let changes = question.changes(fields);
         if let Ok(pair) = Pair::new(base, &changes)
             && pair.variants[0] != pair.variants[1]
         {

@@ -229,7 +229,7 @@ fn what_is_not_carried_over_is_named() {
     assert_eq!(
         experiment.setup().notes,
         [
-            "Left out, because each run has other messages: \"message #12 dropped\".",
+            "Left out, because each run has other messages: \"message dropped\".",
             "The scenario has no requests, so c1 sends 50 a second in each run, half of them writes."
         ]
     );

@@ -72,7 +72,7 @@ impl Caches<'_> {
         let held = key.get(replica.cache());
         let applied = replica.applied().index;
         let change = self.recent.keys.iter().find(|change| change.key == *key);
-        let applied_change = change.filter(|change| change.index <= applied);
+        let applied_change = change.filter(|change| change.is_applied_by(replica));
         // The index of the entry that last wrote or removed the key on this server.
         let changed_by = held
             .map(|entry| entry.version)

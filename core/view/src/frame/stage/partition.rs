@@ -268,7 +268,7 @@ impl<'s> Side<'s> {
         } else if left_out.into_iter().any(Server::runs) {
             format!("{} voting", share_of(new))
         } else {
-            format!("{} running", share_of(new))
+            format!("{} running here", share_of(new))
         }
     }
 }

@@ -8,14 +8,14 @@ use crate::cluster::key::{Key, requests};
 use crate::frame::cache::value_text;
 use crate::model::StageCommit;
 use flotilla_cache::internal::RemovalReason;
-use flotilla_cache::{Answer, Cache, Execution, Operation};
+use flotilla_cache::{Answer, Execution, Operation};
 use flotilla_raft::internal::Event as RaftEvent;
 use flotilla_raft::{CommitReason, Entry};
 use flotilla_replica::internal::Event;
 use flotilla_replica::{ClientId, Replica};
 use flotilla_sim::internal::{SimEventKind, Step};
 use flotilla_sim::{Answered, ClientEvent, Operation as Request, OperationResult, Place, World};
-use flotilla_types::{Index, Instant, LogTime, NodeId, Position, SmallMap};
+use flotilla_types::{Index, Instant, LogTime, NodeId, Position, SmallMap, Term};
 use std::collections::VecDeque;
 use std::sync::Arc;
 
@@ -52,8 +52,18 @@ pub(super) struct ChangedKey {
     /// Its row in the drawing, which it keeps for as long as it is shown.
     pub row: usize,
     pub index: Index,
+    /// The term of the entry at `index`, unless a snapshot had replaced that entry already.
+    pub term: Option<Term>,
     pub removed: Option<RemovalReason>,
     pub expiry: Option<Expiry>,
+}
+
+impl ChangedKey {
+    /// Tells whether a server has applied this change, and not another entry at its index.
+    pub fn is_applied_by(&self, replica: &Replica) -> bool {
+        let terms = self.term.zip(replica.raft().log().term_at(self.index));
+        self.index <= replica.applied().index && terms.is_none_or(|(one, other)| one == other)
+    }
 }
 
 #[derive(Clone, Copy, Debug)]
@@ -152,7 +162,7 @@ impl Recent {
                     .flat_map(Key::all_of)
                     .take(KEPT_KEYS)
                 {
-                    self.record_change(key, *index, cache, None);
+                    self.record_change(key, *index, replica, None);
                 }
             }
             Event::KeysRemoved { index, removed } if *index > last_recorded => {
@@ -169,7 +179,7 @@ impl Recent {
                         },
                         None => continue,
                     };
-                    self.record_change(key, *index, cache, Some(gone.why));
+                    self.record_change(key, *index, replica, Some(gone.why));
                 }
             }
             Event::Raft(RaftEvent::CommitAdvanced {
@@ -199,9 +209,10 @@ impl Recent {
         &mut self,
         key: Key,
         index: Index,
-        cache: &Cache,
+        replica: &Replica,
         removed: Option<RemovalReason>,
     ) {
+        let cache = replica.cache();
         let position = self.keys.iter().position(|changed| changed.key == key);
         let replaced = position.unwrap_or(SHOWN_KEYS).min(SHOWN_KEYS - 1);
         let row = self
@@ -226,6 +237,7 @@ impl Recent {
                 key,
                 row,
                 index,
+                term: replica.raft().log().term_at(index),
                 removed,
                 expiry,
             },

@@ -362,3 +362,12 @@ fn a_run_from_logs_claims_only_what_the_table_proves() {
     );
     assert_eq!(claims(&exercise, 1), (true, None, vec![], 0));
 }
+
+#[test]
+fn a_lost_write_is_not_ascribed_to_the_entry_that_has_its_index() {
+    let text = include_str!("../../../../../tests/scenarios/lost-lock.toml");
+    let mut session = Session::parse(text).expect("a scenario");
+    let caches = at(&mut session, 1_390).stage().caches;
+    let writers = caches.iter().map(|cache| cache.values[0].written_by);
+    assert_eq!(Vec::from_iter(writers), [None, None]);
+}

@@ -5,21 +5,14 @@ use crate::walkthrough::fact::{CommitCause, Fact, LatestWrite, Majorities};
 use crate::walkthrough::step_draft::StepDraft;
 use crate::walkthrough::step_list::ChosenStep;
 use flotilla_raft::VoteRefusal;
-use flotilla_raft::internal::Event as RaftEvent;
-use flotilla_replica::internal::Event;
-use flotilla_sim::internal::SimEventKind;
 use flotilla_types::{Index, NodeId};
 
 /// Returns the candidate and the end of its log, if this fact refuses it a pre-vote for that log.
 pub(in crate::walkthrough) fn refused_candidate(fact: &Fact) -> Option<(NodeId, Index)> {
-    let Fact::Happens(event) = fact else {
-        return None;
-    };
-    match event.kind {
-        SimEventKind::Replica(Event::Raft(RaftEvent::PreVoteRefused {
-            candidate,
-            why: VoteRefusal::LogBehind { candidate_last, .. },
-        })) => Some((candidate, candidate_last.index)),
+    match fact.refused_pre_vote()? {
+        (candidate, VoteRefusal::LogBehind { candidate_last, .. }) => {
+            Some((candidate, candidate_last.index))
+        }
         _ => None,
     }
 }
@@ -105,5 +98,9 @@ pub(super) fn tell(
         voters,
         elected_in,
     };
-    Some((vec![missed, crash, asks, refusal, starts, wins], majorities))
+    let mut told = vec![missed, crash, asks, refusal, starts, wins];
+    for step in &mut told {
+        step.tells_pre_vote = true;
+    }
+    Some((told, majorities))
 }

@@ -106,8 +106,8 @@ fn crash(headline: &Fact) -> Option<String> {
         Fact::Happens(event) => {
             let (candidate, last) = refused_candidate(headline)?;
             format!(
-                "{candidate}'s log ends at entry {last}, and {}'s goes further. A server refuses \
-                 anyone whose log is behind its own. If {candidate} led, your write would be lost.",
+                "{candidate}'s log ends at entry {last}, and {}'s goes further. A server votes \
+                 for no log that is behind its own. If {candidate} led, your write would be lost.",
                 event.place
             )
         }

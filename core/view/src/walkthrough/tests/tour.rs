@@ -132,6 +132,9 @@ fn a_plain_crash_of_a_saved_tour_keeps_its_steps() {
     let steps = view.expect("steps").steps;
     assert_eq!(steps.len(), 5);
     assert_eq!(steps[4].step.title, "Yes: pet is still cat");
+    let subjects = steps.iter().filter_map(|step| step.subject.as_ref());
+    let mut messages = subjects.flat_map(|subject| &subject.messages);
+    assert!(messages.all(|message| message.view.label != "Would you vote for me?"));
 }
 
 #[test]

@@ -36,7 +36,7 @@ fn a_side_counts_the_voters_that_work() {
         (&[ISOLATE], "1 of 5: no majority; 4 of 5: can elect soon"),
         (
             &[SPLIT, "'crash', node = 3"],
-            "2 of 5 running: no majority; 2 of 5: no majority",
+            "2 of 5 running here: no majority; 2 of 5: no majority",
         ),
         (
             &[SPLIT, "'pause', node = 3"],
