@@ -205,6 +205,8 @@ test('a teacher is warned of an exercise without a goal', async ({ page }) => {
 
 test('a wrong prediction gets its reason at the moment that shows the answer', async ({ page }) => {
   await open(page, '?exercise=predict-a-partition');
+  await expect(panel(page).getByRole('radio').first()).toBeVisible();
+  await expect(page.locator('[data-part]')).toHaveCount(0);
   for (const name of ['It refuses it at once', 'One on each side', 'Red: the write is lost'])
     await page.getByRole('radio', { name }).check();
   await panel(page).getByRole('button', { name: 'Confirm' }).click();
@@ -214,7 +216,10 @@ test('a wrong prediction gets its reason at the moment that shows the answer', a
   await expect(panel(page)).toContainText("n1 can't know of the partition yet");
   await expect(panel(page)).not.toContainText('as in the Raft paper');
 
-  await button(page, 'Show answer 2').click();
+  await button(page, 'Show the rest').click();
   await expect(panel(page)).toContainText('as in the Raft paper');
   expect(await time(page)).toBe(3_000_000);
+  await expect(page.locator('[data-part]')).toHaveCount(2);
+  await expect(page.locator('[data-badge]')).toHaveCount(0);
+  await expect(page.getByRole('list', { name: 'Logs' })).toContainText('term 1 or 2');
 });

@@ -110,9 +110,6 @@ test.describe('with keys only', () => {
     await begin(page, 'Electing a leader');
     await play(page);
     await at(page, 2);
-    const asks = await page.locator('[data-state="preCandidate"]').getAttribute('data-node');
-    await press(page, asks ?? '');
-    await met(page, 0);
     for (const step of [3, 4, 5]) {
       await play(page);
       await at(page, step);

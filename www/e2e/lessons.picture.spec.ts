@@ -110,7 +110,7 @@ test('the lesson on eviction says once how full the caches are', async ({ page }
   await openLesson(page, 'advisor');
   await expect(note(page, 1)).toContainText('% full');
   await expect(page.locator('[data-note]')).toHaveCount(1);
-  await expect(page.getByRole('columnheader', { name: '4 of 10 shadow caches' })).toBeVisible();
+  await expect(page.locator('[data-facts]')).toContainText(/Usual rule.*Best of 9 variants/s);
 });
 
 test('a slow disk, a full disk and a wrong clock are marked on their servers', async ({ page }) => {

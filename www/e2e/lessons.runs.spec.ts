@@ -8,6 +8,7 @@ import type { Action } from '../src/engine/core';
 import { lesson as advisor } from '../src/state/lessons/eviction';
 import { lesson as leases } from '../src/state/lessons/leases';
 import { isQuestion, type Lesson } from '../src/state/lessons/lesson';
+import { lesson as partitions } from '../src/state/lessons/partitions';
 import { lesson as catchUp } from '../src/state/lessons/story-catch-up';
 import { toFragment } from '../src/state/share/link';
 import {
@@ -184,7 +185,6 @@ test('Show me names the answer to a question, and does not call it right', async
   const at = advisor.steps.findIndex(({ goals }) => goals.some(isQuestion));
   await beginAt(page, advisor, at, advisor.steps[at]?.goals.findIndex(isQuestion) ?? 0);
   const question = lesson(page).locator('[data-goal="now"] .question');
-  // The first answer depends on the run, and is wrong in this one.
   const answer = await question.getByRole('button').last().textContent();
   await button(page, 'Show me').click();
   await expect(lesson(page).locator('.question')).toContainText(`The answer is: ${answer}`);
@@ -268,4 +268,28 @@ test('following the hint of the lesson on leases reads an old value', async ({ p
   await expect(goalNow(page)).toContainText('n1 still leads');
   await sendAndPlay(page, 1);
   await expect(metGoals(page)).toHaveCount(1);
+});
+
+test("a goal's moment has its result, and neither a caption nor other messages", async ({
+  page,
+}) => {
+  await openLesson(page, 'exactly-once');
+  await expect(page.locator('[data-client]')).toHaveCount(1);
+  await expect(page.locator('[data-present]')).toHaveCount(0);
+  await button(page, 'Show me').click();
+  const result = page.locator('[data-result]');
+  await expect(result).toContainText('has applied write #1');
+  await expect(page.locator('[data-present], [data-message]')).toHaveCount(0);
+
+  await page.keyboard.press('Home');
+  await expect(result).toBeHidden();
+});
+
+test("an old link's run, in which the leader steps down, gets its own words", async ({ page }) => {
+  const opening = { scenario: 'lesson-five', at: 600_000 };
+  await beginAt(page, { ...partitions, opening }, 1, 0);
+  await showSteps(page, 2);
+  await showGoal(page);
+  await showGoal(page);
+  await expect(page.locator('[data-result]')).toContainText('The smaller side has none.');
 });

@@ -140,8 +140,6 @@ test('a story counts as done at its end, and Your turn leads to the next one', a
   await command(page, 'Isolate n3');
   await page.locator('[data-client="1"]').click();
   await page.locator('[data-send]').click();
-  // The client's card is still open, and makes way for the ending.
-  await lesson(page).getByRole('button', { name: 'Next', exact: true }).click();
   await lesson(page).locator('[data-next-subject]').click();
   await expect(page).toHaveURL(/lesson=commit$/);
 });

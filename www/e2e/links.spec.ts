@@ -55,7 +55,7 @@ test('a link into a replaced lesson opens the same moment as ever, and offers th
   await expect.poll(() => time(page)).toBe(1_650_817);
   expect(await step(page)).toBe(332);
   await page.getByRole('button', { name: 'Open the story' }).click();
-  await expect(title(page)).toHaveText('Stored, but not committed');
+  await expect(title(page)).toHaveText('An entry from an older term');
 });
 
 test('the address of a replaced lesson opens its subject in the story', async ({ page }) => {

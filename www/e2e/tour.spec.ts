@@ -206,3 +206,33 @@ test('an experiment shows only the step that its click leads to', async ({ page 
   const seen = await titles.evaluate((all) => [...all].filter((title) => title !== undefined));
   expect(seen.filter((title) => !title.startsWith('Yes'))).toHaveLength(1);
 });
+
+test('the crash writes again, so it has its answer after the key was deleted', async ({ page }) => {
+  await open(page);
+  await press(page, 'Start the tour');
+  await finish(page);
+  await page.getByRole('textbox', { name: 'Command' }).fill('DEL pet');
+  await page.keyboard.press('Enter');
+  await atStep(page, 1);
+  await finish(page);
+  await expect(cached(page, 1, 'pet')).not.toHaveText('cat');
+
+  await follow(page, CRASH);
+  await expect(stepTitle(page)).toHaveText('Yes: pet is still dog');
+});
+
+test("a flat window shows two lines of an answer's reason", async ({ page }) => {
+  await open(page);
+  await press(page, 'Start the tour');
+  await finish(page);
+  await page.setViewportSize({ width: 667, height: 331 });
+
+  const reason = page.locator('[aria-current="step"] p').first();
+  const visibleLines = (text: Element): number => {
+    const { top, bottom } = text.getBoundingClientRect();
+    const body = text.closest('.body')?.getBoundingClientRect() ?? new DOMRect();
+    const height = Math.min(bottom, body.bottom) - Math.max(top, body.top);
+    return height / Number.parseFloat(getComputedStyle(text).lineHeight);
+  };
+  await expect.poll(() => reason.evaluate(visibleLines)).toBeGreaterThanOrEqual(2);
+});

@@ -94,10 +94,10 @@ test('a translated story stays true, and so does the next one', async ({ page, o
     (tab) => tab.keyboard.press('End'),
     async (tab) => {
       await tab.keyboard.press('Control+k');
-      await tab.getByRole('combobox').fill('A lock is lost');
-      await expect(tab.getByRole('option').first()).toContainText('A lock is lost');
+      await tab.getByRole('combobox').fill('Two clients want one lock');
+      await expect(tab.getByRole('option').first()).toContainText('Two clients want one lock');
       await tab.keyboard.press('Enter');
-      await expect(title(tab)).toContainText('A lock is lost');
+      await expect(title(tab)).toContainText('Two clients want one lock');
     },
     (tab) => tab.keyboard.press('End'),
   ]);

@@ -36,10 +36,10 @@ const status = $derived.by(() => {
     return { says: 'Injected bug is on', look: 'bad' };
   }
   if (page.rules.anyInRun) return { says: 'Your rule is on', look: 'warn' };
-  // Alerts are left out during a recovery or a story, whose steps explain the same trouble in
-  // order.
-  if (alerts > 0 && page.recovery.view === undefined && !page.story.explainsRun)
-    return { says: formatCount(alerts, 'alert'), look: 'warn' };
+  // Alerts are left out during a recovery, a story or a lesson, whose steps explain the same
+  // trouble in order.
+  const isExplained = page.recovery.view !== undefined || page.story.explainsRun || page.isTeaching;
+  if (alerts > 0 && !isExplained) return { says: formatCount(alerts, 'alert'), look: 'warn' };
   if (search.busy)
     return { says: `Searching (${formatCount(search.tally.runs, 'run')})`, look: 'soft' };
   return { says: 'All checks pass', look: 'good' };

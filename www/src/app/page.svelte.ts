@@ -9,6 +9,7 @@ import { FaultTool } from '../state/commands/fault-tool.svelte';
 import type { MenuEntry, OpenMenu } from '../state/commands/menus';
 import { Compare } from '../state/compare.svelte';
 import { CustomLogs } from '../state/custom-logs.svelte';
+import { isExercise } from '../state/exercises/catalogue';
 import { Draft } from '../state/exercises/draft.svelte';
 import { Exercises } from '../state/exercises/exercises.svelte';
 import { Search } from '../state/failure-search.svelte';
@@ -158,8 +159,18 @@ export class Page {
     this.lessons.title ?? this.#recordingTitle() ?? this.session.shown.scenario?.name ?? '',
   );
 
+  /**
+   * Whether a lesson or an exercise of the playground is open. Like a story, it then hides what it
+   * doesn't explain: alerts, status requests, and the text of housekeeping entries.
+   */
+  readonly isTeaching: boolean = $derived(
+    this.lessons.lesson !== undefined || isExercise(this.exercises.origin),
+  );
+
   /** The event that the caption, Why?, the editor and screen readers tell. */
-  readonly event = $derived(currentEvent(this.session.shown, this.focus, this.story, this.lessons));
+  readonly event = $derived(
+    currentEvent(this.session.shown, this.focus, this.story, this.lessons, this.isTeaching),
+  );
 
   readonly isAboutRecovery = $derived.by(() => {
     if (this.lessons.lesson?.id === RECOVERY_LESSON) return true;
@@ -206,9 +217,10 @@ export class Page {
 
     $effect(() => {
       // Close the panel at each step of a lesson and at its end, because the lesson's text needs
-      // that place.
-      void lessons.isOver;
-      if (lessons.step === undefined) return;
+      // that place. A focused command line would open its card again, on top of the ending.
+      const { isOver, step } = lessons;
+      if (step === undefined) return;
+      if (isOver) this.commandLine.hasFocus = false;
       untrack(panel.close);
       panel.clientTab = undefined;
     });

@@ -19,7 +19,7 @@ export function termLabel(
 
 /**
  * Labels the terms of `log`, each where it begins. A snapshot may hide that place in `log`, so the
- * `others` are searched too.
+ * `others` are searched too. If they have entries of other terms below a label, it names all terms.
  */
 export function termLabels(
   log: LogRow | undefined,
@@ -34,9 +34,17 @@ export function termLabels(
   const own = shownIn(log);
   const groups = [...own, ...others.flatMap(shownIn)];
 
-  return [...new Set(own.map(({ term }) => term))].map((term) => {
-    const first = Math.min(...groups.flatMap((group) => (group.term === term ? group.first : [])));
-    return { x: axis.end(Math.max(first - 1, axis.lastFolded)), text: labelOf(term) };
+  const starts = [...new Set(own.map(({ term }) => term))].map((term) => {
+    const firsts = groups.flatMap((group) => (group.term === term ? group.first : []));
+    return { term, index: Math.max(Math.min(...firsts), axis.lastFolded + 1) };
+  });
+
+  return starts.map(({ term, index }, at) => {
+    const end = starts[at + 1]?.index ?? Infinity;
+    const below = groups.filter(({ first, last }) => first < end && last >= index);
+    const terms = [...new Set(below.map((group) => group.term))].sort((a, b) => a - b);
+    const text = terms.length > 1 ? `term ${terms.join(' or ')}` : labelOf(term);
+    return { x: axis.end(index - 1), text };
   });
 }
 

@@ -166,7 +166,7 @@ export function layoutSites(
     { cacheWidth: 92, smallest: narrow ? 20 : 28, mayCoverLines: false },
     { cacheWidth: 92, smallest: narrow ? 20 : 28, mayCoverLines: true },
     { cacheWidth: 0, smallest: MIN_RADIUS, mayCoverLines: true },
-  ];
+  ].filter(({ cacheWidth }) => cacheWidth === 0 || !area.withoutCaches);
   for (const { cacheWidth, smallest, mayCoverLines } of attempts)
     for (let radius = largest; radius >= smallest; radius -= 1) {
       const placed = placeServers(groups, sites, { radius, cacheWidth, mayCoverLines });

@@ -105,9 +105,22 @@ export function placeCard(
     return place && { lines: place.lines, box: boxAt(pointOnRoute(route, place.along), place) };
   };
 
-  // It goes to one side only if it would otherwise lose all its keys.
-  const upright = placeAlong({ x: 0, y: 1 });
-  const placed = upright?.lines.length === 1 ? placeAlong({ x: 1, y: 0 }) : upright;
+  const isNearOther = ({ box }: Omit<PlacedCard, 'arrow'>): boolean => {
+    const distance = (at: Point): number => {
+      const nearest = nearestIn(box, at);
+      return Math.hypot(nearest.x - at.x, nearest.y - at.y);
+    };
+    return nodes.some((other) => distance(other) < distance(server));
+  };
+
+  // It goes to one side only if it would otherwise lose all its keys, or seem to be another
+  // server's.
+  let placed = placeAlong({ x: 0, y: 1 });
+  if (placed?.lines.length === 1) placed = placeAlong({ x: 1, y: 0 });
+  else if (placed && isNearOther(placed)) {
+    const beside = placeAlong({ x: 1, y: 0 });
+    if (beside && beside.lines.length >= placed.lines.length) placed = beside;
+  }
   if (placed === undefined) return undefined;
 
   const { lines, box } = placed;

@@ -5,8 +5,8 @@
  */
 import Check from '@lucide/svelte/icons/check';
 import { getPage } from '../state/context';
-import { countDone, nextSubject, topicOf } from '../state/course/course';
-import { openSubject, withNames } from '../state/course/subjects';
+import { countDone, topicOf } from '../state/course/course';
+import { nextNamedSubject, openSubject } from '../state/course/subjects';
 import { type Subject, TOPICS } from '../state/course/topics';
 import { QUESTIONS } from '../state/course/words';
 
@@ -24,8 +24,7 @@ let { subject, learned, onexplore, onleave }: Props = $props();
 const page = getPage();
 
 const topic = $derived(subject && topicOf(subject));
-const upcoming = $derived(nextSubject(page, subject));
-const next = $derived(upcoming && withNames(page, [upcoming])[0]);
+const next = $derived(nextNamedSubject(page, subject));
 
 async function leave(go: () => unknown): Promise<void> {
   await onleave?.();
@@ -48,7 +47,7 @@ const openNext = (chosen: Subject): Promise<void> => leave(() => openSubject(pag
     </p>
   {/if}
   <p class="roomy">{next ? QUESTIONS[next.id] : 'You have finished the course.'}</p>
-  <div class="buttons">
+  <div class="next-buttons">
     {#if next}
       <button class="solid" data-next-subject onclick={() => openNext(next)}>
         Next: {next.name}
@@ -85,24 +84,13 @@ const openNext = (chosen: Subject): Promise<void> => leave(() => openSubject(pag
   stroke-width: 3;
   vertical-align: -1px;
 }
-.buttons {
-  display: grid;
+.next-buttons {
   grid-template-columns: 1fr 1fr;
-  gap: 6px;
-}
-button {
-  justify-content: center;
-  height: auto;
-  min-height: 36px;
-  padding: 0 8px;
-  font-size: 14px;
-  line-height: 1.15;
-  white-space: normal;
 }
 [data-next-subject] {
   grid-column: 1 / -1;
 }
-/* A small sheet has all buttons side by side, and leaves the rest of its room to the step. */
+/* A small sheet leaves its room to the step. */
 @media (max-width: 699px), (max-height: 499px) {
   .ending {
     gap: 4px;
@@ -112,15 +100,6 @@ button {
   }
   .roomy {
     display: none;
-  }
-  .buttons {
-    display: flex;
-  }
-  button {
-    flex: 1 1 auto;
-    min-height: var(--target);
-    padding-inline: 4px;
-    font-size: 12px;
   }
 }
 @media (max-height: 499px) {

@@ -8,10 +8,10 @@ import type { CacheRowView, FoundKeys, NodeDetail, NodeView } from '../../engine
  */
 import { getPage } from '../../state/context';
 import { REPLACED } from '../../state/session/replaced';
-import Shadows from '../../views/Shadows.svelte';
 import CacheMap from './CacheMap.svelte';
 import Collection from './Collection.svelte';
 import { askPolicy } from './policy.svelte';
+import Shadows from './Shadows.svelte';
 
 let { node, detail }: { node: NodeView; detail: NodeDetail } = $props();
 const cache = $derived(detail.cache ?? undefined);

@@ -1,19 +1,17 @@
 <script lang="ts">
 /**
  * A table of the leader's shadow caches, which count the misses that other eviction parameters
- * would cause. It appears in the section Cache. The first row is the baseline. At most `best`
- * others follow: the one in use, and then those with the fewest misses.
+ * would cause. It appears in the section Cache. The first row is the baseline. The one in use
+ * follows, and then those with the fewest misses.
  */
-import { getPage } from '../state/context';
+import { getPage } from '../../state/context';
 
-let { best = Number.POSITIVE_INFINITY }: { best?: number } = $props();
 const { session } = getPage();
 
-const shadows = $derived(session.shown.stage?.shadows ?? []);
 const shown = $derived.by(() => {
-  const [baseline, ...others] = shadows;
+  const [baseline, ...others] = session.shown.stage?.shadows ?? [];
   others.sort((a, b) => Number(b.isUsed) - Number(a.isUsed) || a.missPercent - b.missPercent);
-  return baseline === undefined ? [] : [baseline, ...others.slice(0, best)];
+  return baseline === undefined ? [] : [baseline, ...others];
 });
 </script>
 
@@ -21,11 +19,7 @@ const shown = $derived.by(() => {
   <table aria-label="Shadow caches">
     <thead>
       <tr>
-        <th scope="col">
-          {shown.length < shadows.length
-            ? `${shown.length} of ${shadows.length} shadow caches`
-            : 'Shadow cache'}
-        </th>
+        <th scope="col">Shadow cache</th>
         <th scope="col">Misses</th>
       </tr>
     </thead>

@@ -64,6 +64,10 @@ function verdict(): string {
 
 /** The question whose answer the run shows next, or -1. */
 const awaited = $derived(exercises.moments.findIndex((moment) => moment > shown.time));
+/** Whether that moment answers the last question too. */
+const showsRest = $derived(
+  exercises.moments.length > awaited + 1 && exercises.moments.at(-1) === exercises.moments[awaited],
+);
 
 let results: HTMLElement | undefined = $state();
 async function check(): Promise<void> {
@@ -203,7 +207,7 @@ async function handIn(event: SubmitEvent): Promise<void> {
         </button>
       {:else if awaited >= 0}
         <button class="solid" onclick={() => playback.seek(exercises.moments[awaited] ?? 0)}>
-          Show answer {awaited + 1}
+          {showsRest ? 'Show the rest' : `Show answer ${awaited + 1}`}
         </button>
       {:else}
         <button class="solid" onclick={check}>

@@ -11,12 +11,18 @@ import Choices from '../../ui/Choices.svelte';
 import Facts from '../../ui/Facts.svelte';
 import Prose from '../../ui/Prose.svelte';
 
-let { onlyCurrent }: { onlyCurrent: boolean } = $props();
+interface Props {
+  onlyCurrent: boolean;
+  /** What has happened at the last met goal. It stands below that goal. */
+  result: string | undefined;
+}
+let { onlyCurrent, result }: Props = $props();
 const { lessons, panel, session } = getPage();
 
 const STATE_TEXTS = { met: 'done: ', now: '', later: 'later: ' } as const;
 const goals = $derived(lessons.step?.goals ?? []);
 const current = $derived(Math.min(lessons.met, goals.length - 1));
+const resultAt = $derived(goals.findLastIndex((goal, at) => at < lessons.met && !isQuestion(goal)));
 
 const facts = $derived(lessons.picture.facts);
 const section = $derived(lessons.goal && !isQuestion(lessons.goal) && lessons.goal.section);
@@ -45,7 +51,9 @@ function goalState(index: number): 'met' | 'now' | 'later' {
         {/if}
       </span>
       <span class="visually-hidden">{STATE_TEXTS[state]}</span>
-      {#if isQuestion(goal)}
+      {#if isQuestion(goal) && state === 'later'}
+        <p>Answer a question</p>
+      {:else if isQuestion(goal)}
         {@const { wrong, progress } = lessons}
         {@const answer = progress?.answers[goalKey(progress.at, place)]}
         {@const right = answer && goal.choices[answer.choice]}
@@ -70,11 +78,15 @@ function goalState(index: number): 'met' | 'now' | 'later' {
         <Prose text={(state === 'now' && lessons.pause?.says) || goal.says} />
       {/if}
     </li>
+    {#if result && place === resultAt}
+      <li data-result><Prose text={result} /></li>
+    {/if}
   {/each}
 </ul>
 
 <style>
-[data-facts] {
+[data-facts],
+[data-result] {
   padding: 8px 12px;
   border-radius: 12px;
   background: color-mix(in srgb, var(--ink) 5%, var(--card));

@@ -6,8 +6,8 @@
 import { onMount } from 'svelte';
 import { type Item, newClusterMenu } from '../../state/commands/menus';
 import { getPage, type Page } from '../../state/context';
-import { COURSE, countDone, nextSubject } from '../../state/course/course';
-import { openSubject, withNames } from '../../state/course/subjects';
+import { COURSE, countDone } from '../../state/course/course';
+import { nextNamedSubject, openSubject } from '../../state/course/subjects';
 import { TOPICS } from '../../state/course/topics';
 import { openExample } from '../../state/share/recordings';
 import { MANUAL } from '../../ui/external-links';
@@ -18,8 +18,7 @@ import TopicCard from './TopicCard.svelte';
 const page = getPage();
 const { scenarios, panel, session } = page;
 
-const upcoming = $derived(nextSubject(page));
-const next = $derived(upcoming && withNames(page, [upcoming])[0]);
+const next = $derived(nextNamedSubject(page));
 
 let hasSavedTour = $state(false);
 void page.tour.findSaved().then((saved) => {
@@ -99,7 +98,7 @@ function tourButton(): string {
 
   <div class="topics">
     {#each TOPICS as topic, place (topic.name)}
-      <TopicCard {topic} number={place + 1} next={upcoming} />
+      <TopicCard {topic} number={place + 1} {next} />
     {/each}
   </div>
 

@@ -11,7 +11,6 @@ import { phone } from '../../ui/phone';
 import SheetHandle from '../../ui/SheetHandle.svelte';
 import Words from '../../ui/Words.svelte';
 import Ending from '../../views/Ending.svelte';
-import Shadows from '../../views/Shadows.svelte';
 import Steps from '../../views/Steps.svelte';
 import Goals from './Goals.svelte';
 
@@ -45,19 +44,24 @@ $effect(() => {
   tall = false;
   hintShown = false;
 });
-const texts = $derived(lessons.isOver ? [lesson?.close ?? ''] : (step?.text ?? []));
 const isSmall = $derived(phone.current && !tall);
+/** Whether a goal's result takes the place of the step's text, because there is no room for both. */
+const hasOneText = $derived(brief || isSmall);
+const texts = $derived.by(() => {
+  if (lessons.isOver) return [lesson?.close ?? ''];
+  return hasOneText && lessons.goalResult ? [lessons.goalResult] : (step?.text ?? []);
+});
 const reveal = (element: HTMLElement): void => element.scrollIntoView({ block: 'nearest' });
 </script>
 
 {#snippet task(hasText: boolean)}
-  {#each hasText ? texts : [] as text (text)}
+  {#each hasText || lessons.goalResult ? texts : [] as text (text)}
     <Prose {text} />
   {/each}
-  {#if hasText && step?.shadows}
-    <Shadows best={isSmall ? 1 : 3} />
-  {/if}
-  <Goals onlyCurrent={brief || isSmall || lessons.isOver} />
+  <Goals
+    onlyCurrent={hasOneText || lessons.isOver}
+    result={hasOneText ? undefined : lessons.goalResult}
+  />
   {#if (hintShown || lessons.missed) && step?.hint && !lessons.stepDone}
     <div data-hint {@attach reveal}>
       <Prose text={lessons.missed ?? step.hint} />

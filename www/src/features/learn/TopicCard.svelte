@@ -34,7 +34,7 @@ const isDone = $derived(countDone(page, topic.course) === topic.course.length);
 const firstSentence = (text: string): string => text.split(/(?<=\.)\s/)[0] ?? '';
 </script>
 
-<section aria-label={topic.name} class:current={next && topic.course.includes(next)}>
+<section aria-label={topic.name} class:current={topic.course.some(({ id }) => id === next?.id)}>
   <header>
     <span class="number" class:complete={isDone}>
       {#if isDone}

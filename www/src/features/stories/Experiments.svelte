@@ -29,7 +29,7 @@ async function explore(): Promise<void> {
     {:else}
       <p class="soft" aria-hidden="true">Try next</p>
     {/if}
-    <div class="buttons">
+    <div class="next-buttons">
       {#if tour.highlighted}
         {@const plan = tour.highlighted}
         <!-- A click that waits for its turn must not reach another experiment in this place. -->
@@ -59,35 +59,20 @@ p {
   font-size: 15px;
   line-height: 20px;
 }
-.buttons {
-  display: grid;
-  gap: 6px;
-}
-button {
-  display: flex;
-  align-items: center;
-  justify-content: center;
-  height: auto;
-  min-height: 36px;
-  padding: 0 8px;
-  font-size: 14px;
-  line-height: 1.15;
-  text-align: center;
-  white-space: normal;
-}
 /* In a short window, the second and third buttons share a row. */
 @media (max-height: 759px) {
-  .buttons {
+  .next-buttons {
     grid-template-columns: auto auto;
   }
-  .buttons > :is(:first-child, :nth-child(2):last-child) {
+  .next-buttons > :is(:first-child, :nth-child(2):last-child) {
     grid-column: 1 / -1;
   }
+}
+@media (min-width: 700px) and (min-height: 500px) and (max-height: 759px) {
   .quiet {
     font-size: 13px;
   }
 }
-/* A small sheet has all buttons side by side. */
 @media (max-width: 699px), (max-height: 499px) {
   .next {
     gap: 2px;
@@ -99,19 +84,10 @@ button {
   p.soft {
     display: none;
   }
-  .buttons {
-    display: flex;
-  }
-  .buttons > * {
-    flex: 1 1 auto;
-    min-height: var(--target);
-    padding-inline: 4px;
-    font-size: 12px;
-  }
 }
-/* A flat one leaves the room of the progress and the question to the answer's reason. */
+/* A flat sheet leaves the room of the progress and the question to the answer's reason. */
 @media (max-height: 499px) {
-  .next > :global(:not(.buttons)) {
+  .next > :global(:not(.next-buttons)) {
     display: none;
   }
 }

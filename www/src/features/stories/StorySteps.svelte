@@ -4,6 +4,7 @@
  * that lead on.
  */
 import { untrack } from 'svelte';
+import { MediaQuery } from 'svelte/reactivity';
 import { getPage } from '../../state/context';
 import { findSubject } from '../../state/course/course';
 import { LEARNED } from '../../state/course/words';
@@ -39,13 +40,15 @@ const subject = $derived(
 const builtInId = $derived(subject?.id);
 const isActionWalkthrough = $derived(story.generated?.of === 'actions');
 const isWalkthroughOver = $derived(isActionWalkthrough && story.isOver && !story.isPreparing);
-const isStoryOver = $derived(subject !== undefined && story.isOver && !whatIf);
+const isStoryOver = $derived(subject !== undefined && run !== undefined && story.isOver && !whatIf);
 /** The short lesson "Your turn" that is offered at the story's end. */
 const turn = $derived(
   story.isOver && !whatIf ? TURNS.find(({ id }) => id === builtInId) : undefined,
 );
 /** Small screens have one row for all buttons. */
 const isSmall = $derived(phone.current || flat.current);
+/** A window without room for both a card of evidence and the ending. Why? still has the card. */
+const short = new MediaQuery('max-height: 859px');
 /** A recovery from a snapshot can be shown with or without the bug of trusting it unchecked. */
 const offersSnapshotWhatIf = $derived(recovery.view?.trusted != null && !walkthroughs.isOnTour);
 
@@ -92,7 +95,7 @@ function done(): void {
           <p class="soft" translate="no" data-undrawn-key>{line}</p>
         {/each}
         <!-- A recovery's table already shows what its card would compare. -->
-        {#if evidence && !recovery.phase?.table.length}
+        {#if evidence && !recovery.phase?.table.length && !(isStoryOver && short.current)}
           <PanelEvidence {evidence} />
         {/if}
         {#if event}

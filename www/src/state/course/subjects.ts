@@ -2,6 +2,7 @@
 import type { Page } from '../context';
 import { EXERCISES } from '../exercises/catalogue';
 import { lessonEntry } from '../lessons/catalogue';
+import { nextSubject } from './course';
 import type { Subject } from './topics';
 
 interface Description {
@@ -24,6 +25,12 @@ export function withNames(page: Page, subjects: readonly Subject[]): NamedSubjec
     const found = descriptionOf(page, subject);
     return found ? { ...subject, name: found.name, about: found.about } : [];
   });
+}
+
+/** Returns the subject that `nextSubject` finds, with its name. */
+export function nextNamedSubject(page: Page, from?: Subject): NamedSubject | undefined {
+  const next = nextSubject(page, from);
+  return next && withNames(page, [next])[0];
 }
 
 /** Opens a subject. A lesson that is already open goes on where it was. */

@@ -13,7 +13,7 @@ export const QUESTIONS: Readonly<Record<string, string>> = {
   'story-reconcile': 'Will a server notice a wrong snapshot?',
   'old-volumes': 'What if a majority goes back in time?',
   'story-conflict': 'What if two logs differ at one entry?',
-  'story-figure-8': 'Is an entry safe once a majority has it?',
+  'story-figure-8': 'What if leaders crash in the middle of a write?',
   partitions: 'What if the servers split into two groups?',
   'predict-a-partition': 'Can you tell what a cut will do?',
   membership: 'How does a running cluster grow?',

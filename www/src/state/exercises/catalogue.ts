@@ -7,7 +7,7 @@ export interface ExerciseEntry {
   id: string;
   title: string;
   about: string;
-  /** For each question, the moment at which the run shows its answer, in microseconds. */
+  /** The moments at which the run shows the answer to each question, in microseconds. */
   moments?: readonly number[];
 }
 
@@ -16,7 +16,7 @@ export const EXERCISES: readonly ExerciseEntry[] = [
     id: 'predict-a-partition',
     title: 'Predict a partition',
     about: 'Answer three questions, then watch.',
-    moments: [1_100_000, 3_000_000, 6_000_000],
+    moments: [1_100_000, 3_000_000, 3_000_000],
   },
   {
     id: 'stale-read',

@@ -67,7 +67,7 @@ export class Exercises {
     return this.hasTask ? this.#last?.origin : undefined;
   }
 
-  /** For each question, the moment that shows its answer. Only built-in exercises have any. */
+  /** The moments that show the answer to each question. Only built-in exercises have any. */
   get moments(): readonly number[] {
     return EXERCISES.find(({ id }) => id === this.origin)?.moments ?? [];
   }

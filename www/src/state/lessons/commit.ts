@@ -40,23 +40,27 @@ export const lesson: Lesson = {
   title: 'How many servers can fail?',
   opening: { scenario: 'lesson-five', at: 600_000 },
   needsRequests: true,
+  clients: 1,
+  messages: ['request'],
   steps: [
     {
       title: 'Two servers down',
       text: [
-        'Crash two of the five servers, but not the leader. Or **isolate** them, which cuts all their links. Then click a client to send a write. The other three are still a majority.',
-        'Before its first write, a client opens a **session**, which gives each of its writes a number.',
+        'This cluster has five servers, so a majority is three. Click a follower and crash it, or **isolate** it, which cuts all its links. Do that twice. Then click c1 to send a write.',
       ],
       source: 'Raft paper, section 5.3',
       goals: [
         {
           says: 'Crash or isolate two followers',
+          result: 'Two servers are out. The other three still reach each other.',
           when: all(downOrIsolated(2), leaderConnected),
           show: [onServer(follower, 'crash'), onServer(follower, 'crash')],
           highlight: [serverElement(follower)],
         },
         {
           says: 'Send a write, and play until the client gets its OK',
+          result:
+            'Three of five servers have stored the write, so the leader has committed it and said OK. The followers apply it a moment later.',
           when: writeAcknowledged,
           show: [put(1, 'lamp', 'lit')],
           highlight: [CLIENT],
@@ -67,29 +71,29 @@ export const lesson: Lesson = {
     },
     {
       title: 'One too many',
-      text: [
-        'Isolate a third server and write again. The leader adds the entry to its log, but two copies of five are not a majority. After 300 ms without a majority, the leader **steps down**: it becomes a follower.',
-        'A server that hears no leader becomes a **pre-candidate**: it asks who would vote for it.',
-      ],
+      text: ['What if a third server fails? Isolate one more follower, and write again.'],
       source: 'Raft dissertation, section 6.2',
       logs: true,
-      endsOn: ['quorum-lost'],
       marks: [OPEN_ENTRY],
       goals: [
         {
           says: 'Isolate a third server, but not the leader',
+          result: 'The leader reaches only one follower now. Two of five servers are no majority.',
           when: all(downOrIsolated(3), leaderConnected),
           show: [onServer(follower, 'isolate')],
           highlight: [serverElement(follower)],
         },
         {
           says: 'Send a write',
+          result: 'The write is on its way to the leader.',
           when: happened('asks'),
           show: [put(1, 'lamp', 'out')],
           highlight: [CLIENT],
         },
         {
           says: 'Play until the leader steps down',
+          result:
+            'Two copies of five commit nothing, so the client has no answer. After 300 ms without a majority, the leader **steps down**: it becomes a follower. A server that looks for votes is a **pre-candidate**.',
           when: happened('quorum-lost'),
           highlight: [PLAY],
         },
@@ -100,13 +104,14 @@ export const lesson: Lesson = {
     {
       title: 'No answer beats a wrong answer',
       text: [
-        'With three servers out, no election succeeds. A pre-candidate needs three servers that would vote for it, and finds at most two. Without a leader, the client gets no answer.',
-        'Watch one such try. Then restart the crashed servers and heal the network.',
+        'Can the servers elect another leader? A pre-candidate asks which servers would vote for it. Its dots count them, and it needs three.',
       ],
       source: 'Raft paper, section 2',
       goals: [
         {
           says: 'Play until a server finds too few votes',
+          result:
+            'Only two servers would vote for it, so no election begins. Without a leader, the client keeps trying. Now restart the crashed servers, and heal the network.',
           when: tooFewVotes,
           missed: {
             when: exists(leader),
@@ -116,6 +121,8 @@ export const lesson: Lesson = {
         },
         {
           says: 'Get all five servers running and connected',
+          result:
+            'All five servers are back. A server that has crashed has lost its cache, but kept its log.',
           when: allConnected,
           show: [heal, restart, restart, restart],
           highlight: [(run) => (run.cuts.length > 0 ? BREAK(run) : serverElement(downServer)(run))],
@@ -127,16 +134,22 @@ export const lesson: Lesson = {
     {
       title: 'The client keeps asking',
       text: [
-        'Your client sends its write again until it gets an answer. A client numbers its writes, and a repeated write keeps its number. The logs show it after #.',
-        'So the write may get a second entry. The servers see the same number, skip that entry, and apply the write only once.',
+        'Your client sends its write again until it gets an answer. It numbers its writes, and the logs now show that number after #. A repeated write keeps its number.',
       ],
       source: 'Raft paper, section 8',
       logs: true,
       numbersWrites: true,
       goals: [
-        { says: 'Play until a leader is elected', when: exists(leader), highlight: [PLAY] },
+        {
+          says: 'Play until a leader is elected',
+          result: 'A majority can vote again, so there is a leader, in a new term.',
+          when: exists(leader),
+          highlight: [PLAY],
+        },
         {
           says: 'Play until the client gets its OK',
+          result:
+            'The write is committed at last. If two entries have the same number, the servers apply only the first.',
           when: writeAcknowledged,
           highlight: [PLAY],
         },
@@ -153,12 +166,14 @@ export const lesson: Lesson = {
       goals: [
         {
           says: 'Crash or isolate two servers, the leader among them',
+          result: 'The leader is out, and one follower too. Three servers remain.',
           when: all(downOrIsolated(2), leaderDownOrIsolated),
           show: [onServer(leader, 'crash'), onServer(follower, 'crash')],
           highlight: [serverElement(leader)],
         },
         {
           says: 'Send a write, and play until the client gets its OK',
+          result: 'The other three have elected a leader, and have committed the write.',
           when: all(downOrIsolated(2), writeAcknowledged),
           show: [put(1, 'lamp', 'lit again')],
           highlight: [CLIENT],

@@ -4,7 +4,6 @@ import {
   any,
   atLeast,
   BACK,
-  candidate,
   exists,
   halfway,
   happened,
@@ -15,58 +14,64 @@ import {
   onServer,
   PLAY,
   playUntil,
-  selected,
   serverElement,
   voteNote,
   wentBack,
 } from './conditions';
-import type { FindServer, Lesson } from './lesson';
-
-/** Finds the candidate, or the leader if the election is already over when the learner clicks. */
-const firstToAsk: FindServer = (run) => candidate(run) ?? leader(run);
+import type { Lesson } from './lesson';
 
 export const lesson: Lesson = {
   id: 'election',
   title: 'Electing a leader',
   opening: { scenario: 'lesson-three' },
-  hidesClients: true,
+  clients: 0,
+  hidesCaches: true,
+  messages: ['preVoteRequest', 'preVoteResponse', 'voteRequest', 'voteResponse', 'heartbeat'],
   steps: [
     {
       title: 'The first timer',
       text: [
-        'Three servers have just started, and none of them leads. Each ring is an **election timer**, set to a random time between 150 and 300 ms. Press Play: whose ring runs out first? That server gets a thick outline, and its ring starts again.',
+        'Three servers have just started, and none of them leads. Each ring is an **election timer**, set to a random time between 150 and 300 ms. Press Play.',
       ],
       source: 'Raft paper, section 5.2',
       goals: [
-        { says: 'Play until a timer runs out', when: happened('pre-candidate'), highlight: [PLAY] },
+        {
+          says: 'Play until a timer runs out',
+          result:
+            "n1's timer has run out first, and starts again. n1 asks the others whether they would vote for it. This question is a **pre-vote**, and n1 is a **pre-candidate**.",
+          when: happened('pre-candidate'),
+          highlight: [PLAY],
+        },
       ],
       hint: 'There is nothing else to do. The timers run by themselves.',
     },
     {
       title: 'Asking first',
       text: [
-        "n1's timer ran out first, and runs again. n1 first becomes a **pre-candidate**: before it starts an election, it asks the others whether they would vote for it. This **pre-vote** changes nothing, so a server with a bad connection can't disturb a healthy cluster.",
+        "A pre-vote changes no term. So a server with a bad connection can ask again and again, and doesn't disturb a healthy cluster. The dots in n1 count the votes for it, its own included.",
       ],
       source: 'Raft dissertation, section 9.6',
       goals: [
         {
-          says: 'Click the server that asks',
-          when: selected(firstToAsk),
-          show: [{ select: firstToAsk }],
-          highlight: [serverElement(firstToAsk)],
+          says: 'Play until another server answers',
+          result: 'The others know no leader either, so they give n1 their pre-votes.',
+          when: any(halfway('preVoteResponse'), inFlight('voteRequest'), exists(leader)),
+          highlight: [PLAY],
         },
         {
-          says: 'Play until it starts an election, and asks for votes',
+          says: 'Play until n1 starts an election, and asks for votes',
+          result:
+            'A majority would vote for n1. So it becomes a **candidate**: it starts term 1, votes for itself, and asks for real votes.',
           when: any(halfway('voteRequest'), inFlight('voteResponse'), exists(leader)),
           highlight: [PLAY],
         },
       ],
-      hint: 'Its label says "pre-candidate".',
+      hint: 'Press Play. n1 needs one yes besides its own.',
     },
     {
       title: 'One vote per term',
       text: [
-        'n1 has become a **candidate**: it has started term 1 and voted for itself. Each server votes once per term, and only for a candidate whose log is at least as new as its own.',
+        'Each server votes once per term, and only for a candidate whose log is at least as new as its own. The note below each server shows its vote.',
       ],
       source: 'Raft paper, sections 5.2 and 5.4.1',
       logs: true,
@@ -74,28 +79,38 @@ export const lesson: Lesson = {
       goals: [
         {
           says: 'Play until another server sends its vote',
+          result:
+            'All logs are empty, so the log of n1 is new enough. A server stores its vote on its disk before it sends it.',
           when: any(inFlight('voteResponse'), exists(leader)),
           highlight: [messageElement('voteRequest'), PLAY],
         },
-        { says: 'Play until n1 leads', when: exists(leader), highlight: [PLAY] },
+        {
+          says: 'Play until n1 leads',
+          result:
+            'Two of three votes are a majority, so n1 leads. Like every new leader, it adds an entry to its log.',
+          when: exists(leader),
+          highlight: [PLAY],
+        },
       ],
       hint: 'n1 needs two of three votes, and its own is one of them.',
     },
     {
       title: 'Heartbeats',
       text: [
-        "n1 leads term 1. Every 50 ms it sends a **heartbeat**, which says what is committed. Each one resets the followers' timers. While heartbeats arrive, no follower starts an election.",
+        "Every 50 ms, the leader sends a **heartbeat**, to show that it is alive. Each of its messages fills a follower's ring again, so no follower starts an election.",
       ],
       source: 'Raft paper, section 5.2',
-      endsOn: ['sent'],
       goals: [
         {
           says: 'Play until both others have heard from n1',
+          result: "n2 and n3 have got the leader's first entry, and their rings are full.",
           when: atLeast(2, (node) => node.role === 'follower' && typeof node.leader === 'number'),
           highlight: [PLAY],
         },
         {
           says: 'Play until n1 sends a heartbeat',
+          result:
+            'The rings have run down a little, and the heartbeats are on their way. They also say which entries are committed.',
           when: halfway('heartbeat'),
           slowWhile: inFlight('heartbeat'),
           highlight: [messageElement('heartbeat')],
@@ -106,7 +121,7 @@ export const lesson: Lesson = {
     {
       title: 'Go back in time',
       text: [
-        'The playground records every moment. Go back in time to look at the election again. If you change something in the past, a new **branch** of the run begins, and the old one stays.',
+        'The playground records every moment, so you can look at the election again. Use the framed button below, or the ← key.',
       ],
       goals: [
         {
@@ -121,12 +136,13 @@ export const lesson: Lesson = {
     {
       title: 'Challenge: two leaders at once',
       text: [
-        'Raft allows one leader per term. But an old leader may not know yet that it was replaced. Make two servers lead at the same moment.',
+        'Raft allows one leader per term. But an old leader may not know yet that it was replaced. Cut its links, so that two servers lead at the same moment.',
       ],
       source: 'Raft paper, section 5.2',
       goals: [
         {
           says: 'Have two leaders at the same moment, in different terms',
+          result: "The old leader hasn't heard of the new term, and still wears its crown.",
           when: leadersAtOnce(2),
           missed: {
             when: happened('quorum-lost'),

@@ -4,7 +4,7 @@
  */
 import type { NodeView, ServiceMode } from '../../engine/core';
 import { act, all, happened, inFlight, MODEL, messageElement, PLAY, server } from './conditions';
-import type { Condition, DemoStep, Lesson, Note, RunState } from './lesson';
+import type { Condition, DemoStep, Fact, Lesson, Note, RunState } from './lesson';
 
 const setMode = (mode: ServiceMode): DemoStep => act(() => ({ do: 'model_service', mode }));
 const hasMode =
@@ -37,27 +37,40 @@ const hitRate = (
 function cacheNote({ id, role }: NodeView, { details }: RunState): Note | undefined {
   const cache = details.find((detail) => detail.id === id)?.cache;
   if (cache == null || role !== 'leader') return undefined;
-  return { text: `${cache.keys} keys, ${Math.round((100 * cache.bytes) / cache.capacity)}% full` };
+  return { text: `cache ${Math.round((100 * cache.bytes) / cache.capacity)}% full` };
+}
+
+/** Compares the misses of the usual rule with those of the best variant that the leader tries. */
+function misses({ stage }: RunState): Fact[] {
+  const [usual, ...variants] = stage?.shadows ?? [];
+  if (usual === undefined) return [];
+  const best = Math.min(...variants.map(({ missPercent }) => missPercent));
+  return [
+    ['Usual rule', `${usual.missPercent}% misses`],
+    [`Best of ${variants.length} variants`, `${best}% misses`],
+  ];
 }
 
 export const lesson: Lesson = {
   id: 'advisor',
   title: 'A cache that gets bad advice',
   opening: { scenario: 'lesson-learned', at: 1_500_000 },
+  messages: ['question', 'advice'],
   steps: [
     {
-      title: 'The leader tries ten ways to evict',
+      title: 'A full cache must drop keys',
       text: [
-        'The cache is nearly full, so it must **evict** keys: drop them to make room. Its usual rule, **S3-FIFO**, first drops keys that were used only once.',
-        'The leader tries ten variants on **shadow caches**, which hold no values. A **miss** is a read that finds no key. If a variant clearly misses less, its parameters go into the log.',
+        'The cache is nearly full, so it must **evict** keys: drop them to make room. A read that finds no key is a **miss**, and its client then writes the key again.',
+        'The usual rule first evicts keys that were used only once. The leader also counts the misses that variants of that rule would cause.',
       ],
       source: 'Flotilla manual, Eviction',
-      endsOn: ['new-parameters'],
       note: cacheNote,
-      shadows: true,
+      facts: misses,
       goals: [
         {
-          says: 'Play until all three servers have new parameters',
+          says: 'Play until all servers switch to a better variant',
+          result:
+            'One variant has clearly missed less. The leader has put it into the log, so that all caches switch at the same entry, and keep the same keys.',
           when: all(...[1, 2, 3].map((id) => happened('new-parameters', server(id)))),
           highlight: [PLAY],
         },
@@ -69,10 +82,9 @@ export const lesson: Lesson = {
       title: 'A model can choose the keys',
       open: { scenario: 'lesson-model', at: 3_000_000 },
       text: [
-        'This is a new run, in which a program of yours gives advice. This **model** gives each key a score, and the leader evicts those that are worth least. Click the model and watch.',
+        'This is a new run, with a **model**: a program of yours that tells the leader which keys are worth least. The **hit rate** below it is the share of reads that find their key.',
       ],
       source: 'Flotilla manual, Eviction',
-      endsOn: ['model-answered'],
       note: cacheNote,
       goals: [
         {
@@ -81,9 +93,17 @@ export const lesson: Lesson = {
           show: [{ selectModel: true }],
           highlight: [MODEL],
         },
-        { says: 'Play until the leader asks it', when: inFlight('question'), highlight: [PLAY] },
+        {
+          says: 'Play until the leader asks it',
+          result:
+            'The cache is almost full, so the leader sends the model some keys to choose from.',
+          when: inFlight('question'),
+          highlight: [PLAY],
+        },
         {
           says: 'Play until the leader uses its answer',
+          result:
+            "The leader has added the model's choice to its log, as an entry that evicts. So every server will drop the same keys.",
           when: happened('model-answered'),
           highlight: [messageElement('advice'), PLAY],
         },
@@ -94,19 +114,20 @@ export const lesson: Lesson = {
     {
       title: 'The model lies',
       text: [
-        'Switch the model to "lies". It then advises evicting the keys that clients want most. Its answers look valid, so the leader follows them. The **hit rate** below the model is the share of reads that find their key.',
+        'Click the model, and switch it to "lies". It then advises evicting the keys that clients want most. Watch the hit rate.',
       ],
       source: 'Flotilla manual, Eviction',
-      endsOn: ['removed'],
       goals: [
         {
           says: 'Switch the model to "lies"',
+          result: 'Its answers still look valid, so the leader will follow them.',
           when: hasMode('lies'),
           show: [setMode('lies')],
           highlight: [MODEL],
         },
         {
           says: 'Play until clients have read 300 more keys',
+          result: 'The hit rate has fallen, because the wanted keys are evicted first.',
           when: (context) => hitRate(300, context) !== undefined,
           highlight: [PLAY],
         },
@@ -117,65 +138,67 @@ export const lesson: Lesson = {
     {
       title: 'What the lies do',
       text: [
-        'The model still lies, and the leader still follows its advice. Play, and watch the three caches and the hit rate.',
+        'The model still lies, and the leader still follows its advice. Can that do more harm than misses?',
       ],
       source: 'Flotilla manual, Eviction',
       logs: true,
-      endsOn: ['removed'],
       goals: [
         {
           says: 'Play until all three servers have evicted a key',
+          result:
+            'All three servers have applied the same entry, and have evicted a key that clients want.',
           when: all(...[1, 2, 3].map((id) => happened('removed', server(id)))),
           highlight: [PLAY],
         },
         {
-          asks: 'What can a lying model do to this cluster?',
+          asks: 'A client now reads that key. What does it get?',
           choices: [
             {
-              text: 'Make the servers keep different keys',
-              right: (context) =>
-                context.violations.some((violation) => violation.check === 'Replicas agree'),
-              because: 'Evictions go through the log, and all servers have the same log.',
-            },
-            {
-              text: 'Make a read return an old value',
+              text: 'An error, because the model lied',
               right: false,
-              because:
-                'An evicted key is gone on all servers. A read then finds no value, never an old one.',
+              because: 'No server can tell a lie from good advice.',
             },
             {
-              text: 'Make more reads miss their key',
+              text: 'An older value of the key',
+              right: false,
+              because: 'A cache keeps no older values. An evicted key is gone on all servers.',
+            },
+            {
+              text: 'No value',
               right: true,
-              because:
-                'The worst it can do is to evict the wrong key. Evictions go through the log, so all servers drop the same keys.',
+              because: 'The model only chooses keys. It can cause misses, but no wrong value.',
             },
           ],
         },
       ],
-      hint: 'Compare the three caches. Then look at the line below the model.',
+      hint: 'Press Play, and compare the three caches.',
       speed: 1 / 5,
     },
     {
       title: 'The model talks nonsense',
       text: [
-        'Now pick an answer that can\'t be right, such as "not a number". The leader checks every answer, and falls back to its usual rule, S3-FIFO. After three bad answers, it stops asking for a while.',
+        'The model gives each key a score. Now click it, and pick an answer that can\'t be right, such as "not a number".',
       ],
       source: 'Flotilla manual, Eviction',
-      endsOn: ['model-paused'],
       goals: [
         {
           says: 'Switch the model to an invalid answer',
+          result: "The model's next answer will be invalid.",
           when: (context) => NONSENSE.includes(context.service?.mode ?? ''),
           show: [setMode('not-a-number')],
           highlight: [MODEL],
         },
         {
           says: 'Play until the leader rejects an answer',
+          result:
+            'The leader checks every answer. It ignores this one, and evicts by its usual rule.',
           when: happened('model-of-no-use'),
           highlight: [PLAY],
         },
         {
           says: 'Play until the leader stops asking',
+          result:
+            'After three bad answers, the leader leaves the model alone for a second. The clients get their answers all the while.',
           when: happened('model-paused'),
           highlight: [PLAY],
         },
@@ -189,10 +212,11 @@ export const lesson: Lesson = {
         "Make the leader give up on a model that doesn't answer. Then repair the model, and play until the leader uses it again.",
       ],
       source: 'Flotilla manual, Eviction',
-      endsOn: ['model-back'],
       goals: [
         {
           says: 'Make the model silent or down, and play until the leader stops asking',
+          result:
+            'The model has not answered, so the leader pauses again, and evicts by its usual rule.',
           when: (context) =>
             ['silent', 'down'].includes(context.service?.mode ?? '') &&
             happened('model-paused')(context),
@@ -201,6 +225,7 @@ export const lesson: Lesson = {
         },
         {
           says: 'Repair the model, and play until the leader uses its answer',
+          result: 'After its pause, the leader has asked again, and has got a valid answer.',
           when: happened('model-back'),
           show: [setMode('works')],
           highlight: [MODEL],

@@ -42,18 +42,23 @@ export const lesson: Lesson = {
   title: 'Count every visit once',
   opening: { scenario: 'lesson-three', at: 500_000 },
   needsRequests: true,
+  clients: 1,
+  messages: ['request', 'response'],
   steps: [
     {
       title: 'The first visit',
       text: [
-        'A visitor opens your site. Send `INCR visits` with client c1: it adds 1 to a counter.',
-        'Before its first write, c1 opens a **session**, which gives each of its writes a number.',
+        'A visitor opens your site. Click c1, and send `INCR visits`, which adds 1 to a counter.',
+        'c1 numbers its writes, and the logs show that number after #. The servers remember the numbers of each client, in its **session**.',
       ],
       source: 'Raft dissertation, section 6.3',
       key: 'visits',
+      numbersWrites: true,
       goals: [
         {
           says: 'Send it, and play until the counter is 1',
+          result:
+            'The leader has applied write #1, and has answered with the new count, 1. The followers apply it a moment later.',
           when: happenedWhere((facts) => facts.is === 'counted' && facts.value === 1),
           show: [increment],
           highlight: [CLIENT],
@@ -64,14 +69,14 @@ export const lesson: Lesson = {
     },
     {
       title: 'The answer gets lost',
-      text: [
-        'Increment again. The cluster counts the visit, and the run pauses when the leader answers. Drop that answer before it reaches c1.',
-      ],
+      text: ['Count a second visit. This time, make the answer get lost on its way to c1.'],
       source: 'Raft dissertation, section 6.3',
       key: 'visits',
+      numbersWrites: true,
       goals: [
         {
           says: 'Send `INCR visits`, and play until the leader answers',
+          result: 'The leader has counted the visit. Its answer is the framed message beside it.',
           when: answerInFlight,
           slowWhile: answerIsNear,
           show: [increment, stepUntil(answerInFlight)],
@@ -79,6 +84,7 @@ export const lesson: Lesson = {
         },
         {
           says: 'Click the answer, and drop it',
+          result: 'The answer is gone. The leader has counted the visit, but c1 still waits.',
           when: all(happened('dropped'), not(answerInFlight), not(answered)),
           show: [dropMessage('response', 'c1')],
           highlight: [messageElement('response')],
@@ -90,7 +96,7 @@ export const lesson: Lesson = {
     {
       title: 'The client asks again',
       text: [
-        "c1 can't know whether its write was applied. After 500 ms it sends the write again, with the same number, #2. The write gets a second entry, but the servers know that number: they skip the entry, and the leader sends the lost answer again.",
+        "c1 can't know whether its write was lost, or only the answer. So after 500 ms it has to try again.",
       ],
       source: 'Raft paper, section 8',
       logs: true,
@@ -99,16 +105,21 @@ export const lesson: Lesson = {
       goals: [
         {
           says: 'Play until c1 sends the request again',
+          result:
+            'c1 sends the write again, with the same number. It tries another server, in case the leader has failed.',
           when: happened('retries'),
           highlight: [PLAY],
         },
         {
           says: 'Play until a server recognizes it',
+          result:
+            'The write has reached the leader, and has got a second entry. But the session has that number already, so the entry changes nothing.',
           when: happened('duplicate'),
           highlight: [PLAY],
         },
         {
           says: 'Play until c1 gets its answer',
+          result: 'The leader has remembered the lost answer, and c1 has it now.',
           when: incremented,
           highlight: [PLAY],
         },
@@ -119,7 +130,7 @@ export const lesson: Lesson = {
     {
       title: 'Check the count',
       text: [
-        'The log now contains the same increment twice: both entries are marked. Send `GET visits` to check the count.',
+        'The two marked entries have the same number. Send `GET visits` to see how often they have counted.',
       ],
       source: 'Raft dissertation, section 6.3',
       logs: true,
@@ -129,28 +140,28 @@ export const lesson: Lesson = {
       goals: [
         {
           says: 'Send `GET visits`, and play until c1 gets its answer',
+          result: 'The count is right: the two marked entries have added only one visit.',
           when: valueRead,
           show: [request(1, { do: 'get', key: 'visits' })],
           highlight: [CLIENT],
         },
         {
-          asks: 'What would the counter show without request numbers?',
+          asks: 'Suppose that the request was lost, and not its answer. What does the second try do?',
           choices: [
             {
-              text: 'One too few',
+              text: 'Nothing: the servers skip it',
               right: false,
-              because: 'Only an answer was lost, not the increment.',
+              because: 'The servers have never seen its number, so it is new to them.',
             },
             {
-              text: 'One too many',
+              text: 'It counts the visit once',
               right: true,
-              because:
-                'The log contains the increment twice, and only its number shows that it is the same one.',
+              because: 'Its number is new to the servers. So c1 may always try again.',
             },
             {
-              text: 'The same',
+              text: 'It counts the visit twice',
               right: false,
-              because: 'Without the number, the repeated request is an increment like any other.',
+              because: 'The first try has never arrived, so there is only one entry.',
             },
           ],
         },
@@ -160,12 +171,17 @@ export const lesson: Lesson = {
     },
     {
       title: 'Challenge: the new leader remembers',
-      text: ['Make a new leader recognize a request that the old leader has already applied.'],
+      text: [
+        'Count a visit, drop its answer, and crash the leader. Will the next leader recognize the write when c1 sends it again?',
+      ],
       source: 'Raft dissertation, section 6.3',
       key: 'visits',
+      numbersWrites: true,
       goals: [
         {
           says: 'Have a new leader recognize a repeated request',
+          result:
+            "The old leader's answer was lost, and c1 has sent its write to the new one. That server has applied the same log, so it knows the number too.",
           when: all(leaderChanged, happened('duplicate', leader)),
           slowWhile: answerIsNear,
           pauses: [

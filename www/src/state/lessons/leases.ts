@@ -71,24 +71,28 @@ export const lesson: Lesson = {
   // The lease has its full length only once the followers have stored and sent their promises.
   opening: { scenario: 'lesson-leases', at: 1_600_000 },
   needsRequests: true,
+  messages: ['response'],
   steps: [
     {
       title: 'Do I still lead?',
       text: [
-        'Send `SET harbor open`, and then `GET harbor`. The leader has the value, but it could have been replaced without knowing. So it first asks a majority whether it still leads. This **majority read** costs one round trip.',
+        'Click c1, and send `SET harbor open`. Then send `GET harbor`. The leader has the value, but it could have been replaced without knowing.',
       ],
       source: 'Raft dissertation, section 6.4',
-      endsOn: ['read-confirmed'],
       key: 'harbor',
       goals: [
         {
           says: 'Send the write, and play until the client gets its OK',
+          result:
+            "`harbor` is open in the leader's cache. The followers apply the write a moment later.",
           when: writeAcknowledged,
           show: [put(1, 'harbor', 'open')],
           highlight: [CLIENT],
         },
         {
           says: 'Send the read, and play until a majority confirms the leader',
+          result:
+            'n1 has asked the followers whether it still leads, and only now sends its answer. This **majority read** costs a message to them and back: one **round trip**.',
           when: happened('read-confirmed'),
           show: [act(() => ({ do: 'get', client: 1, key: 'harbor' }))],
           highlight: [CLIENT],
@@ -100,14 +104,15 @@ export const lesson: Lesson = {
     {
       title: 'A lease',
       text: [
-        'Every server that hears from the leader waits 300 ms before it votes for another one. So the leader has a **lease**: until it ends, it can answer reads alone. The bars show the time that is left. Click c1, and send `GET harbor` with "by lease" under More options.',
+        'A follower that hears from the leader gives no vote for the next 300 ms. So the leader has a **lease**: a time in which no other server can be elected. The bars show what is left.',
+        'Click c1, and send `GET harbor` with "by lease" under More options.',
       ],
       source: 'Raft dissertation, section 6.4.1',
-      endsOn: ['lease-read'],
       note: timeLeft,
       goals: [
         {
           says: 'Send the read, and play until the leader answers alone',
+          result: 'n1 has answered at once, without a round trip.',
           when: happened('lease-read'),
           show: [byLease(leader)],
           highlight: [CLIENT],
@@ -119,20 +124,22 @@ export const lesson: Lesson = {
     {
       title: 'Alone, and still right',
       text: [
-        'Isolate the leader and read by lease again, right away. It answers, although it reaches no other server. That is safe: until the lease ends, the others give no vote, so no other leader can be elected.',
+        'Does a lease hold without the followers? Isolate the leader, and read by lease again right away.',
       ],
       source: 'Raft dissertation, section 6.4.1',
-      endsOn: ['lease-read'],
       note: timeLeft,
       goals: [
         {
           says: 'Isolate the leader',
+          result: 'n1 reaches no other server, but its lease still runs.',
           when: exists(isolatedServer, (node) => node.role === 'leader'),
           show: [onServer(leader, 'isolate')],
           highlight: [serverElement(leader)],
         },
         {
           says: 'Read by lease from it, and play until it answers',
+          result:
+            'n1 answers alone, and that is safe. The others give no vote yet, so no other leader can have written a newer value.',
           when: happened('lease-read'),
           show: [byLease(isolatedServer)],
           highlight: [CLIENT],
@@ -142,20 +149,20 @@ export const lesson: Lesson = {
     },
     {
       title: 'The lease ends',
-      text: [
-        "Answers to heartbeats renew the lease, and now none arrive. Play until it ends, then read by lease once more. n1 still leads, but it has to ask a majority again, and it can't reach one.",
-      ],
+      text: ["The followers' answers to heartbeats renew the lease, and now none arrive."],
       source: 'Raft dissertation, section 6.4.1',
-      endsOn: ['lease-refused', 'quorum-lost'],
       note: timeLeft,
       goals: [
         {
           says: 'Play until the lease ends',
+          result: 'The lease has ended, a little before the followers may vote again.',
           when: exists(isolatedServer, (node, run) => (node.lease?.until ?? 0) < run.time),
           highlight: [PLAY],
         },
         {
           says: 'Read by lease again, and play until n1 asks a majority',
+          result:
+            'Without a lease, n1 needs a majority again. It reaches none, so the read gets no value.',
           when: all(
             readSent,
             any(
@@ -172,18 +179,20 @@ export const lesson: Lesson = {
     {
       title: 'Two clocks',
       text: [
-        'The leader measures its lease on its own clock, and the others measure their 300 ms on theirs. So the lease is a little shorter, in case the clocks differ.',
+        'The leader measures its lease on its own clock, and the followers measure their 300 ms on theirs. Here all three clocks are right.',
       ],
       source: 'Raft dissertation, section 6.4.1',
       note: timeLeft,
       goals: [
         {
           says: 'Play until another leader is elected',
+          result: 'n1 may still wear its crown, but its lease had ended before this election.',
           when: leaderConnected,
           highlight: [PLAY],
         },
         {
           says: 'Heal the network',
+          result: 'n1 will follow the new leader as soon as it hears from it.',
           when: (context) => context.cuts.length === 0,
           show: [heal],
           highlight: [BREAK],
@@ -215,8 +224,8 @@ export const lesson: Lesson = {
     {
       title: 'Challenge: make the clocks wrong',
       text: [
-        'This is a new run. Set `harbor` to `open`, and later to `closed`. Then make a read by lease still return `open`. Reads must be **linearizable**: each sees every write that was done before it began. So a check will fail.',
-        "Change a clock's speed under Clock in a server's card. The unit is **ppm**, millionths: −400,000 ppm is 40% too slow.",
+        'In this new run, make a read by lease return an old value. It pauses whenever you must act.',
+        "A server's card has its Clock. The unit is **ppm**, millionths: −400,000 ppm is 40% too slow.",
       ],
       source: 'Raft dissertation, section 6.4.1',
       key: 'harbor',
@@ -224,7 +233,9 @@ export const lesson: Lesson = {
       note: timeLeft,
       goals: [
         {
-          says: 'Send `SET harbor open` and play. Then get an old value.',
+          says: 'Send `SET harbor open`, play, and follow the prompts',
+          result:
+            "n1's lease has outlasted the election, and it has given the old value. So a check fails: reads must be **linearizable**, and see every earlier write.",
           when: any(checkFailed('Reads are fresh'), checkFailed('Linearizable')),
           pauses: [
             {
@@ -258,19 +269,17 @@ export const lesson: Lesson = {
           highlight: [STATUS, serverElement(leader)],
         },
         {
-          asks: 'Which of these is still true?',
+          asks: 'Would a majority read at n1 have returned the old value too?',
           choices: [
             {
-              text: 'Every read sees all writes that were done before it began',
-              right: (context) =>
-                !context.violations.some((violation) => violation.check === 'Reads are fresh'),
-              because: 'Your read has just broken this.',
+              text: 'Yes, n1 has no other value',
+              right: false,
+              because: 'n1 would have to reach a majority first, and it is isolated.',
             },
             {
-              text: 'A term has at most one leader',
-              right: (context) =>
-                !context.violations.some((violation) => violation.check === 'Election Safety'),
-              because: "Elections count votes, so wrong clocks can't break them.",
+              text: 'No, it would have waited',
+              right: true,
+              because: 'A majority read counts answers, and needs no clock.',
             },
           ],
         },

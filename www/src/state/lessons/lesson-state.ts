@@ -4,7 +4,14 @@
  * playground.
  */
 import type { EventView } from '../../engine/core';
-import { type GoalContext, isQuestion, type Lesson, type RunState, type Step } from './lesson';
+import {
+  type Goal,
+  type GoalContext,
+  isQuestion,
+  type Lesson,
+  type RunState,
+  type Step,
+} from './lesson';
 
 /** The right choice of a question. */
 export interface Answer {
@@ -85,6 +92,13 @@ export class LessonState {
 
   get stepDone(): boolean {
     return this.goal === undefined;
+  }
+
+  /** Returns the result of the step's last met goal. Questions don't count: they take no time. */
+  resultAt(run: RunState): string | undefined {
+    const met = this.step.goals.slice(0, this.progress.met[this.progress.at] ?? 0);
+    const result = met.findLast((goal): goal is Goal => !isQuestion(goal))?.result;
+    return typeof result === 'function' ? result(run) : result;
   }
 
   /** Opens a step, or the first one that is not done if that comes earlier. */

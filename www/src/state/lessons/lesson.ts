@@ -10,6 +10,7 @@ import type {
   CutView,
   EventKind,
   EventView,
+  MessageKind,
   MessageView,
   NodeDetail,
   NodeView,
@@ -75,6 +76,11 @@ export interface Goal {
   /** What the learner has to do or see. */
   readonly says: string;
   readonly when: Condition;
+  /**
+   * What has happened when the goal is met. It takes the caption's place at that moment, so it must
+   * be true however the learner got there.
+   */
+  readonly result?: string | ((run: RunState) => string);
   /** How "Show me" does it; without steps, time only has to run. */
   readonly show?: readonly DemoStep[];
   readonly highlight?: readonly FindElement[];
@@ -139,8 +145,6 @@ export interface Step {
   readonly speed?: number;
   /** Whether the text is about logs, entries or snapshots, so that even phones show the logs. */
   readonly logs?: boolean;
-  /** Whether the leader's shadow caches stand below the text. */
-  readonly shadows?: boolean;
   /** Whether the entries show the numbers that the clients have given their writes. */
   readonly numbersWrites?: boolean;
   /** Returns what the text talks about and the stage doesn't draw. It stands below the text. */
@@ -180,8 +184,12 @@ export interface Lesson {
    * answers need.
    */
   readonly needsRequests?: boolean;
-  /** Whether the stage leaves out the clients until one has a request. */
-  readonly hidesClients?: boolean;
+  /** How many clients the stage draws, unless a further one has a request. The default is all. */
+  readonly clients?: number;
+  /** Whether the stage leaves out the caches, because no step is about values. */
+  readonly hidesCaches?: boolean;
+  /** The only kinds of messages that the stage draws while the run pauses at a goal. */
+  readonly messages?: readonly MessageKind[];
   readonly steps: readonly Step[];
   /** What the learner should remember, shown at the end. */
   readonly close: string;

@@ -55,6 +55,12 @@ export class Lessons implements StepList {
   missed: string | undefined = $state();
   /** The moment on the way to the current goal that the run is at. */
   pause: Pause | undefined = $state.raw();
+  /** Whether the run rests at the moment at which the step began, or its last goal was met. */
+  isAtGoal = $state(false);
+  /** What has happened at the last goal, while the run rests there. */
+  goalResult: string | undefined = $state();
+  /** Whether the run rests at the moment at which the step began. */
+  #isAtBeginning = $state(false);
   /** The last answer, if it was wrong. */
   wrong: number | undefined = $state();
   savedProgress: SavedProgress = $state.raw(loadProgress());
@@ -132,6 +138,12 @@ export class Lessons implements StepList {
   /** The event that has ended the step, while its moment is shown. */
   get endingEvent(): EventView | undefined {
     return this.#ending.event;
+  }
+
+  /** Whether the lesson's own words are about the moment shown, so that it needs no caption. */
+  get tellsMoment(): boolean {
+    if (!this.isAtGoal || this.endingEvent !== undefined) return false;
+    return this.#isAtBeginning || this.goalResult !== undefined;
   }
 
   /** Whether the current goal waits for a moment that only single events reach. */
@@ -290,6 +302,8 @@ export class Lessons implements StepList {
     this.lesson = undefined;
     this.progress = undefined;
     this.highlights = [];
+    this.isAtGoal = false;
+    this.goalResult = undefined;
   }
 
   /**
@@ -434,6 +448,7 @@ export class Lessons implements StepList {
     if (state === undefined) return;
     this.progress = state.progress;
     this.#isSlowed = false;
+    this.goalResult = undefined;
     if (!state.stepDone) this.#session.playback.speed = speedOf(state.step);
   }
 
@@ -516,6 +531,11 @@ export class Lessons implements StepList {
     }
     if (met) this.#onGoalMet();
     else if (!state.stepDone) this.#demo?.update(state.contextOf(run));
+
+    this.isAtGoal = !run.playing && step === this.#goalStart.step;
+    this.#isAtBeginning = step === this.#goalStartTimes.get(goalKey(state.progress.at, 0))?.step;
+    // A step that is read again has met its goals, but shows its beginning.
+    this.goalResult = this.isAtGoal && !this.#isAtBeginning ? state.resultAt(run) : undefined;
 
     const task = goal === undefined || isQuestion(goal) ? undefined : goal;
     const context = state.contextOf(run);

@@ -55,11 +55,11 @@ function lists(run: RunState): Fact[] {
   const row = (name: string, ids: readonly number[]): Fact => {
     const stored = run.nodes.filter(({ id, durable }) => ids.includes(id) && durable >= index);
     const needed = Math.floor(ids.length / 2) + 1;
-    return [`${name}: ${serverNames(ids)}`, `needs ${needed}, has ${stored.length}`];
+    return [`${name}: ${serverNames(ids)}`, `${stored.length}, needs ${needed}`];
   };
   const isJoint = outgoing.length > 0;
   return [
-    [`Entry ${index}: ${isJoint ? 'both lists' : 'one list'}`, 'stored copies'],
+    [`Entry ${index}`, 'stored by'],
     ...(isJoint ? [row('Old', outgoing)] : []),
     row(isJoint ? 'New' : 'Voters', voters),
   ];
@@ -81,11 +81,14 @@ export const lesson: Lesson = {
   id: 'membership',
   title: 'Add and remove servers',
   opening: { scenario: 'lesson-members', at: 1_200_000 },
+  clients: 1,
+  hidesCaches: true,
+  messages: [],
   steps: [
     {
       title: 'A fourth server',
       text: [
-        'Two new servers, n4 and n5, are running. But only n1, n2 and n3 are **voters**: servers that count in a majority. Click n4 and make it a voter. Each list of members is an entry in the log.',
+        "n1, n2 and n3 are the cluster's **voters**: the servers that count in a majority. n4 and n5 are running, but are not members yet, so their logs are empty. Let n4 join.",
       ],
       source: 'Raft paper, section 6',
       goals: [
@@ -97,6 +100,8 @@ export const lesson: Lesson = {
         },
         {
           says: 'Ask to make it a voter',
+          result:
+            'The list of members is an entry in the log. The leader has added a new list, which has n4.',
           when: exists(leader, ({ membership }) =>
             [...membership.voters, ...membership.learners].includes(4),
           ),
@@ -111,14 +116,15 @@ export const lesson: Lesson = {
     {
       title: 'Learn first, vote later',
       text: [
-        "n4 starts with an empty log, so its vote would only slow down every decision. It joins as a **learner**: it receives the log, but it can't vote until it has caught up.",
+        'With an empty log, n4 would only slow down every commit. So it joins as a **learner**: it gets the log, but has no vote until it has caught up.',
       ],
       source: 'Raft dissertation, section 4.2.1',
       logs: true,
-      endsOn: ['caught-up'],
       goals: [
         {
           says: 'Play until n4 has caught up',
+          result:
+            'n4 has the log. The leader has added one more entry, which begins to make n4 a voter.',
           when: happened('caught-up'),
           highlight: [logElement(server(4)), PLAY],
         },
@@ -129,8 +135,7 @@ export const lesson: Lesson = {
     {
       title: 'Two majorities',
       text: [
-        "Servers can't all switch to the new list of voters at the same moment. An old and a new majority could decide different things.",
-        'So one entry holds both lists, and needs a majority of each: **joint consensus**. Once it is committed, a second entry keeps only the new list.',
+        "The servers can't all switch to the new voters at once, and an old and a new majority could disagree. So one entry has both lists, and needs a majority of each: **joint consensus**.",
       ],
       source: 'Raft paper, section 6 and figure 11',
       logs: true,
@@ -140,6 +145,8 @@ export const lesson: Lesson = {
       goals: [
         {
           says: 'Play until n4 is a voter and the change is complete',
+          result:
+            'Both majorities have stored that entry. A second one has only the new list, and is committed too. A majority is now three of four.',
           when: (context) => noChange(context) && voters(context).includes(4),
           highlight: [serverElement(server(4)), PLAY],
         },
@@ -150,7 +157,7 @@ export const lesson: Lesson = {
     {
       title: 'Remove a follower',
       text: [
-        'Now remove a follower. This takes the same two entries: first both lists, then only the new one.',
+        'Click a follower, and remove it. This takes the same two entries: first both lists, then only the new one.',
       ],
       source: 'Raft paper, section 6',
       facts: lists,
@@ -158,6 +165,8 @@ export const lesson: Lesson = {
       goals: [
         {
           says: 'Remove a follower, and play until the change is complete',
+          result:
+            'Three voters remain, so a majority is two again. The removed server still runs, but no longer counts.',
           when: (context) =>
             noChange(context) && voters(context).length < voters(context.before).length,
           show: [changeVoters((now, run) => now.filter((id) => id !== leaving(run)?.id))],
@@ -170,15 +179,15 @@ export const lesson: Lesson = {
     },
     {
       title: 'Challenge: remove the leader',
-      text: [
-        "Remove the leader itself, and get an OK for a write from the next one. The old leader completes the change first. It isn't in the new list, so a majority of the others must store that change.",
-      ],
+      text: ['Remove the leader itself, and get an OK for a write from the next one.'],
       source: 'Raft dissertation, section 4.2.2',
       facts: lists,
       note: listNote,
       goals: [
         {
           says: 'Remove the leader, and play until another server leads',
+          result:
+            'The old leader has completed the change first, with the same two entries. Then the remaining voters have elected one of them.',
           when: (context) =>
             leaderChanged(context) && !voters(context).includes(leader(context.before)?.id ?? 0),
           show: [changeVoters((now, run) => now.filter((id) => id !== leader(run)?.id))],
@@ -187,6 +196,8 @@ export const lesson: Lesson = {
         },
         {
           says: 'Send a write, and play until the client gets its OK',
+          result:
+            'The client has found the new leader, and has its OK. The removed servers get no more entries.',
           when: writeAcknowledged,
           show: [put(1, 'lamp', 'lit')],
           highlight: [CLIENT],
@@ -197,5 +208,5 @@ export const lesson: Lesson = {
     },
   ],
   close:
-    'The member list is an entry in the log. A server uses the newest list in its log, even before that entry is committed.',
+    'The list of members is an entry in the log, so the cluster can change while it runs. During a change, each decision needs an old and a new majority.',
 };

@@ -61,18 +61,19 @@ export const lesson: Lesson = {
   title: 'A network cut in two',
   opening: { scenario: 'lesson-partition', at: 600_000 },
   needsRequests: true,
+  messages: ['request'],
   steps: [
     {
       title: 'All five agree on red',
-      text: [
-        'Send `SET color red` with client c1, and press Play. The run pauses at each goal below.',
-      ],
+      text: ['Click c1, send `SET color red`, and press Play. The run pauses at each goal below.'],
       source: 'Raft paper, section 5.3',
       key: 'color',
       endsOn: ['applied'],
       goals: [
         {
           says: 'Send the write, and play until c1 gets its OK',
+          result:
+            'A majority has stored red, and the leader has applied it. The followers learn of the commit a moment later.',
           when: writeAcknowledged,
           show: [put(1, 'color', 'red')],
           highlight: [CLIENT],
@@ -85,13 +86,14 @@ export const lesson: Lesson = {
     {
       title: 'Cut the network',
       text: [
-        'Cut the network: the leader and one follower on one side, three servers on the other. This is a **partition**. No server has crashed. But neither side can tell a cut from a crash.',
+        'A **partition** cuts the network into groups. Open Break something, and put the leader and one follower on one side.',
       ],
       source: 'Raft paper, section 2',
       key: 'color',
       goals: [
         {
           says: 'Leave the leader on the side with two servers',
+          result: 'No server has crashed. But to each side, it looks as if the other had.',
           when: leaderInMinority,
           show: [
             act((run) => {
@@ -108,19 +110,24 @@ export const lesson: Lesson = {
     {
       title: 'Three carry on',
       text: [
-        'Three of five servers are a majority, so they elect a new leader. Then send `SET color blue` with client c3.',
-        "The old leader doesn't hear of it. Usually it steps down after 300 ms without a majority. That rule, **check quorum**, is off in this run.",
+        'The larger side is cut off from its leader. Three of five servers are a majority, so they can elect another one.',
       ],
       source: 'Raft paper, section 5.2',
       key: 'color',
       goals: [
         {
           says: 'Play until the larger side has a leader',
+          result: (run) =>
+            oldLeader(run)
+              ? 'Two servers lead, in two terms: the old leader has not heard of the election. Now write with c3, which asks the larger side.'
+              : 'The old leader has stepped down, because it reaches no majority. Now write with c3.',
           when: newLeaderElected,
           highlight: [PLAY],
         },
         {
-          says: 'Send the write, and play until c3 gets its OK',
+          says: 'Send `SET color blue` with c3, and play until it gets its OK',
+          result:
+            'Three servers have stored blue, so the new leader has committed it. The smaller side knows nothing of it.',
           when: writeAcknowledged,
           show: [put(3, 'color', 'blue')],
           highlight: [THIRD_CLIENT],
@@ -130,17 +137,16 @@ export const lesson: Lesson = {
       speed: 1 / 20,
     },
     {
-      title: 'Two stay silent',
+      title: 'A read on the smaller side',
       text: [
-        'The old leader still believes that it leads, and still has `red`. Send it `GET color`.',
-        'Before it answers, it asks a majority whether it still leads: a **majority read**. It reaches only one follower, so it gives no value instead of an old one.',
+        'The smaller side still has `red`, which is out of date. Will the old leader give it to a client?',
       ],
       source: 'Raft dissertation, section 6.4',
       key: 'color',
-      endsOn: ['asks'],
       goals: [
         {
           says: 'Send `GET color` to a server on the smaller side',
+          result: 'The read is on its way.',
           when: all(readSent, readsFromSmallerSide),
           show: [
             act((run) => {
@@ -154,7 +160,11 @@ export const lesson: Lesson = {
           highlight: [CLIENT],
         },
         {
-          says: 'Play for 300 ms. No value comes.',
+          says: 'Play for 300 ms',
+          result: (run) =>
+            oldLeader(run)
+              ? 'No value comes. Before a leader answers, a majority must confirm that it still leads: a **majority read**. The old leader reaches only one follower. Usually it would have stepped down by now, but that rule is off in this run.'
+              : 'No value comes. Only a leader that a majority confirms may answer: a **majority read**. The smaller side has none.',
           when: (context) =>
             context.time > context.before.time + 300_000 && not(valueRead)(context),
           highlight: [PLAY],
@@ -165,15 +175,31 @@ export const lesson: Lesson = {
     },
     {
       title: 'Heal the network',
-      text: [
-        'Open Break something, and heal the network. The two servers see the newer term and follow the new leader. Your read gets its answer at last: `blue`.',
-      ],
+      text: ['Open Break something, and heal the network. What will become of your read?'],
       source: 'Raft paper, sections 5.1 and 5.3',
       key: 'color',
       goals: [
-        { says: 'Heal the network', when: allConnected, show: [heal], highlight: [BREAK] },
-        { says: 'Play until the read is answered', when: valueRead, highlight: [PLAY] },
-        { says: 'Play until all five servers are equal', when: allCaughtUp, highlight: [PLAY] },
+        {
+          says: 'Heal the network',
+          result:
+            'The links work again. The next message will tell the two servers of the newer term.',
+          when: allConnected,
+          show: [heal],
+          highlight: [BREAK],
+        },
+        {
+          says: 'Play until the read is answered',
+          result: 'The client has tried again, and has got `blue`, never the old value.',
+          when: valueRead,
+          highlight: [PLAY],
+        },
+        {
+          says: 'Play until all five servers are equal',
+          result:
+            'The two servers follow the new leader, and have caught up. The read has got `blue`, never the old value.',
+          when: allCaughtUp,
+          highlight: [PLAY],
+        },
       ],
       hint: 'Choose Break something, then Heal network.',
       speed: 1 / 20,
@@ -181,13 +207,14 @@ export const lesson: Lesson = {
     {
       title: 'Challenge: no leader anywhere',
       text: [
-        'This is a new run, in which a leader without a majority steps down again. Keep all five servers running, and cut the network so that none of them can lead.',
+        'This is a new run, in which a leader steps down after 300 ms without a majority. Keep all five servers running, and cut the network so that none of them can lead.',
       ],
       source: 'Raft paper, section 5.2',
       open: { scenario: 'lesson-five', at: 600_000 },
       goals: [
         {
-          says: 'Cut the network so that nobody can be elected',
+          says: 'Cut the network so that no server can be elected',
+          result: "No group has three servers. The leader hasn't noticed that yet.",
           when: (context) =>
             context.nodes.every((node) => node.status === 'up') && inThreeGroups(context),
           show: [
@@ -200,6 +227,8 @@ export const lesson: Lesson = {
         },
         {
           says: 'Play until no server leads',
+          result:
+            'The leader has stepped down. The dots count who would vote for a server, and none finds three.',
           when: (context) => inThreeGroups(context) && leader(context) === undefined,
           highlight: [PLAY],
         },

@@ -1,6 +1,7 @@
 /** What the open step of a lesson adds to the drawing, at the moment shown. */
 
 import type { Majority } from '../../drawing/notes';
+import type { MessageView } from '../../engine/core';
 import type { Session } from '../session/session.svelte';
 import type { Fact, Note, RunState } from './lesson';
 import type { Lessons } from './lessons.svelte';
@@ -38,6 +39,13 @@ export class LessonPicture {
 
   get majorities(): readonly Majority[] {
     return this.#lessons.step?.majorities?.(this.#run()) ?? [];
+  }
+
+  /** Tells whether a message is left out, because it would distract from a goal's moment. */
+  hidesMessage({ id, kind }: MessageView): boolean {
+    const { lesson, isAtGoal } = this.#lessons;
+    const isSelected = id === this.#session.shown.message?.view.id;
+    return isAtGoal && !isSelected && lesson?.messages?.includes(kind) === false;
   }
 
   /** The indexes of the entries that the step marks. */

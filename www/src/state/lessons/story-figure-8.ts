@@ -1,4 +1,4 @@
-/** The short lesson "Your turn" after the story "Stored, but not committed". */
+/** The short lesson "Your turn" after the story "An entry from an older term". */
 
 import type { NodeView } from '../../engine/core';
 import { hasKind } from '../../engine/event-kinds';

@@ -66,9 +66,17 @@ export class Story implements StepList {
     const later = whatIf && run === 'told' ? [whatIf] : [];
     return [...earlier, ...this.steps.map(({ step }) => step.title), ...later];
   });
+  /** The index of the next step with a question, or -1. */
+  readonly #nextQuestion: number = $derived.by(() =>
+    this.steps.findIndex(({ step }, at) => at > this.reached && step.ask),
+  );
+  /** Whether a written story is on the screen, and one of its questions is still to come. */
+  readonly hasOpenQuestion: boolean = $derived.by(
+    () => this.isTold && !this.generated && this.#nextQuestion >= 0,
+  );
   /** How many titles give no answer away: those up to the next question. */
   readonly revealed: number = $derived.by(() => {
-    const open = this.steps.findIndex(({ step }, at) => at > this.reached && step.ask);
+    const open = this.#nextQuestion;
     if (open < 0) return this.titles.length;
     // A generated step's title states its outcome.
     return this.generated ? open : open + 1;

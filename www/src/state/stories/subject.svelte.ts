@@ -91,8 +91,8 @@ export class Subject {
     const { messages, time } = this.shown;
     return [...this.#journeys].flatMap(([id, journey]): StepJourney | [] => {
       const live = messages.find((message) => message.id === id);
-      // The tour has words of its own for pre-votes.
-      const view = live?.kind.startsWith('preVote') ? { ...live, label: journey.view.label } : live;
+      // A step may have its own words for a message.
+      const view = live && { ...live, label: journey.view.label };
       if (view) return { ...journey, view, state: this.#blocked.has(id) ? 'blocked' : 'inFlight' };
       const stop = journey.stops.find(({ from, until }) => from <= time && time <= until);
       return stop ? { ...journey, state: stop.state } : [];

@@ -16,6 +16,7 @@ export function currentEvent(
   focus: Focus,
   story: Story,
   lessons: Lessons,
+  isTeaching: boolean,
 ): EventView | undefined {
   const { past } = shown.history;
   const selected = focus.event;
@@ -23,8 +24,8 @@ export function currentEvent(
   const told = chosen ?? story.present?.event;
   if (told) return told;
 
-  // A walkthrough hides alerts, which it doesn't explain.
+  // Walkthroughs and lessons hide alerts, which they don't explain.
   const recent = lessons.endingEvent ?? shown.present;
-  if (!story.isTold || !isAlert(recent)) return recent;
+  if (!(story.isTold || isTeaching) || !isAlert(recent)) return recent;
   return past.findLast((event) => event.weight !== 'trace' && !isAlert(event));
 }

@@ -24,7 +24,7 @@ import Notice from './Notice.svelte';
 import Problem from './Problem.svelte';
 
 const page = getPage();
-const { session, tool, scenarios, offline, panel, focus, recovery, story } = page;
+const { session, tool, scenarios, offline, panel, focus, recovery, story, lessons } = page;
 const { shown, feedback } = session;
 
 /**
@@ -37,10 +37,15 @@ const REACTION_TIME = 600;
 const FAST = 1 / 10;
 
 /** Whether the panel explains the moment shown, so that the event's sentence would repeat it. */
-const isToldByPanel = $derived(
-  (story.isShown || (story.isOpen && panel.shown === 'source')) &&
-    (story.drawn !== undefined || story.isPreparing),
-);
+const isToldByPanel = $derived.by(() => {
+  const showsStory = story.isShown || (story.isOpen && panel.shown === 'source');
+  if (showsStory && (story.drawn !== undefined || story.isPreparing)) return true;
+  if (focus.event !== undefined || recovery.view) return false;
+
+  // What has happened before an exercise begins is not part of its task.
+  const start = page.isTeaching ? shown.exercise?.start : undefined;
+  return lessons.tellsMoment || (shown.time === start && (page.event?.time ?? 0) < start);
+});
 const fault = $derived(tool.fault);
 const instruction = $derived.by(() => {
   if (fault?.id === 'partition') return 'Partition: choose the servers of one side.';

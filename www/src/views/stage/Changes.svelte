@@ -2,14 +2,14 @@
 import { changeText, leaderOf, serverNames } from '../../drawing/membership';
 /**
  * A note on the stage about a membership change, leadership transfer or shutdown in progress. A
- * story tells these itself.
+ * story or a lesson tells these itself.
  */
 import { getPage } from '../../state/context';
 
-const { session, story } = getPage();
+const { session, story, lessons } = getPage();
 const leader = $derived(leaderOf(session.shown.nodes));
 const text = $derived.by(() => {
-  if (story.isShown) return '';
+  if (story.isShown || lessons.lesson) return '';
   const texts: string[] = [];
   const change = leader && changeText(leader.membership);
   if (change) texts.push(change);

@@ -106,7 +106,6 @@ const showsRecovery = $derived(recovery.view !== undefined);
  * then hidden.
  */
 const isAboutLogs = $derived(Boolean(shown.stage?.table) && shown.stage?.keys.length === 0);
-let hadRequest = false;
 /**
  * Whether the walkthrough names no client, and is about logs alone or about a recovery from which a
  * crowd of clients would distract.
@@ -117,18 +116,28 @@ const isWithoutClients = $derived.by(() => {
   const isAboutServers = (isAboutLogs && story.isOpen) || isCrowdedRecovery;
   return isAboutServers && !subjects.some((named) => named?.clients.length);
 });
+const promptOf = (id: number): PromptState | undefined =>
+  shown.connections?.prompts.find(({ client }) => client === id);
+/** The last client that has had a request since the others were left out, or 0. */
+let lastActive = 0;
 /**
- * The clients to draw. A table of logs and some lessons leave them out, until one has a request.
+ * The clients to draw. A table of logs and some lessons leave clients out, until they have a
+ * request.
  */
 const clients = $derived.by(() => {
   if (isWithoutClients) return [];
   const explainsLogs = isAboutLogs && page.panel.has('table');
-  const hides = !story.isOpen && (explainsLogs || lessons.lesson?.hidesClients === true);
-  const hasRequest =
-    shown.clients.some(({ current }) => current != null) ||
-    Boolean(shown.connections?.prompts.some(({ open }) => open));
-  hadRequest = hides && (hadRequest || hasRequest);
-  return hides && !hadRequest ? [] : shown.clients.slice(0, MAX_CLIENTS);
+  const wanted = explainsLogs ? 0 : lessons.lesson?.clients;
+  if (wanted === undefined || story.isOpen) {
+    lastActive = 0;
+    return shown.clients.slice(0, MAX_CLIENTS);
+  }
+
+  const active = shown.clients.findLast(
+    ({ id, current }) => current != null || Boolean(promptOf(id)?.open),
+  );
+  lastActive = Math.max(lastActive, active?.id ?? 0);
+  return shown.clients.slice(0, Math.max(wanted, lastActive));
 });
 let wasOnTour = false;
 /** The idle client, which the tour leaves out, also on the way to its next experiment. */
@@ -153,6 +162,9 @@ const service = $derived(
     ? shown.service
     : undefined,
 );
+/** Whether a story is about how many entries a server has, and not about their values. */
+const isAboutLag = $derived(story.isOpen && Boolean(story.view?.lag));
+const withoutCaches = $derived(isAboutLogs || isAboutLag || lessons.lesson?.hidesCaches === true);
 const hasModel = $derived(service !== undefined);
 const hasPanel = $derived(page.panel.shown !== undefined || lessons.lesson !== undefined);
 const area = $derived({
@@ -183,7 +195,7 @@ const fitted = $derived(
     ? { layout: layoutStage(traceArea, serverCount, 0), place: undefined, clientLines: 0 }
     : arrangeWith(
         figure.additions,
-        { ...area, notes: hasNotes, withoutCaches: isAboutLogs, model: hasModel },
+        { ...area, notes: hasNotes, withoutCaches, model: hasModel },
         serverCount,
         clientCount,
         groups,
@@ -198,7 +210,12 @@ const hasKeyLine = $derived(
 );
 /** Where the lines of text below the cluster begin. */
 const linesTop = $derived(arranged.bottom - (hasKeyLine ? KEY_LINE_HEIGHT : 0));
-const partition = $derived(network?.sides ?? []);
+/** Whether an exercise's questions are open. What the sides can do might answer them. */
+const hidesOutcome = $derived(session.playback.heldAt !== undefined);
+const partition = $derived.by(() => {
+  const sides = network?.sides ?? [];
+  return hidesOutcome ? sides.map((side) => ({ ...side, majority: false })) : sides;
+});
 /**
  * The sides as JSON. They are new objects in each frame, and placing their labels is slow, so the
  * layout below depends on this text instead.
@@ -308,8 +325,6 @@ const forwarded = $derived(
 );
 const routeOf = (message: MessageView): Route | undefined =>
   routeBetween(forwarded.get(message.id) ?? message, subject.isBlocked(message.id));
-const promptOf = (id: number): PromptState | undefined =>
-  shown.connections?.prompts.find(({ client }) => client === id);
 /**
  * Returns the route from a client to the server of its connection, or else the route of its
  * request.
@@ -331,8 +346,10 @@ function isPipeCut(one: number, other: number): boolean {
   const [from = '', to = ''] = [one, other].map((id) => siteOf(network, id));
   return pipes.some(({ link, isCut }) => isCut && isSameLink(link.ends, { from, to }));
 }
-const messages = $derived(subject.otherMessages);
-const snapshot = $derived(subject.reached?.snapshot ?? undefined);
+const messages = $derived(
+  subject.otherMessages.filter((message) => !lessons.picture.hidesMessage(message)),
+);
+const snapshot = $derived((!isAboutLag && subject.reached?.snapshot) || undefined);
 const manyMessages = $derived(messages.length > MAX_MESSAGES);
 const placedMessages = $derived(manyMessages ? placeMessages(messages, routeOf, shown.time) : []);
 /** The other texts on the stage, which the labels and chips of messages avoid. */
@@ -489,7 +506,7 @@ function onkeydown(event: KeyboardEvent): void {
           {/if}
         {/each}
       {/if}
-      <PartitionLabels groups={partition} labels={groupLabels} {narrow} />
+      <PartitionLabels groups={partition} labels={hidesOutcome ? [] : groupLabels} {narrow} />
       {#each shown.nodes as node, at (node.id)}
         {@const here = stage.nodes[at]}
         {@const note = notes[at]}
@@ -515,7 +532,7 @@ function onkeydown(event: KeyboardEvent): void {
             muted={subject.mutesServer(node.id)}
             recovering={recovery.checks(node)}
             hidesPreVote={walkthroughs.isOnTour}
-            showsAlerts={!showsRecovery && !story.isShown}
+            showsAlerts={!showsRecovery && !story.isShown && !page.isTeaching}
             tabindex={tabindex(`[data-node="${node.id}"]`)}
             onclick={() => page.clickServer(node)}
           />
@@ -575,8 +592,8 @@ function onkeydown(event: KeyboardEvent): void {
       {/if}
       {#each manyMessages ? [] : messages as message (message.id)}
         {@const route = routeOf(message)}
-        <!-- Stories hide the leader's status requests, which none of them explains. -->
-        {#if route && !(story.isTold && message.kind.startsWith('status'))}
+        <!-- Stories and lessons hide the leader's status requests, which none of them explains. -->
+        {#if route && !((story.isTold || page.isTeaching) && message.kind.startsWith('status'))}
           <Message
             {message}
             nameOf={shown.nameOf}

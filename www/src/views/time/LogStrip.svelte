@@ -105,9 +105,15 @@ function withTerm(row: Row): Row {
  * marked as differing, and the note says whether the server can win an election.
  */
 function ofTable(row: Row, node: NodeView): Row {
-  if (session.shown.leader) return row;
-  const entries = row.entries.map((entry) => ({ ...entry, differs: false }));
-  return { ...row, entries, note: customLogs.atRest?.rows[node.id - 1]?.election ?? '' };
+  // A story says what is committed, and the cells show the rest.
+  const isTold = story.isTold && !story.generated;
+  if (session.shown.leader) return isTold ? { ...row, note: '' } : row;
+  const note = customLogs.atRest?.rows[node.id - 1]?.election ?? '';
+  return { ...withoutConflicts(row), note };
+}
+
+function withoutConflicts(row: Row): Row {
+  return { ...row, entries: row.entries.map((entry) => ({ ...entry, differs: false })) };
 }
 
 function isMarked(server: number, index: number, term: number): boolean {
@@ -138,6 +144,8 @@ function rowsOf(node: NodeView): LabeledRow[] {
       differs || sourceRows.length > 1 || row.tone !== 'plain' || state.tone !== 'plain';
     const below =
       hasNotes || table || !matters ? [] : [narrow ? name : '', row.note].filter(Boolean);
+    // The red outline of a conflict would say which entry is going to be removed.
+    if (story.hasOpenQuestion) row = withoutConflicts(row);
     return { row, name, below: below.join(': '), isRemoved: false };
   });
 
@@ -206,14 +214,15 @@ const extent: Extent = $derived({
   shortestBar: barEnds.length > 0 ? Math.min(...barEnds) : undefined,
 });
 /**
- * The indexes that get narrow cells in a story, because all logs have only unmarked internal
- * entries there.
+ * The indexes that get narrow cells in a story or a lesson, because all logs have only unmarked
+ * internal entries there.
  */
 const housekeeping = $derived.by(() => {
-  const entries = story.isTold ? (session.shown.stage?.entries ?? []) : [];
+  const entries = story.isTold || page.isTeaching ? (session.shown.stage?.entries ?? []) : [];
   return [...new Set(entries.map(({ index }) => index))].filter(
     (index) =>
       !subject.entries.includes(index) &&
+      !lessons.picture.markedEntries.includes(index) &&
       entries.every((entry) => entry.index !== index || entry.isHousekeeping),
   );
 });
