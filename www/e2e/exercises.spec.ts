@@ -221,5 +221,5 @@ test('a wrong prediction gets its reason at the moment that shows the answer', a
   expect(await time(page)).toBe(3_000_000);
   await expect(page.locator('[data-part]')).toHaveCount(2);
   await expect(page.locator('[data-badge]')).toHaveCount(0);
-  await expect(page.getByRole('list', { name: 'Logs' })).toContainText('term 1 or 2');
+  await expect(page.getByRole('list', { name: 'Logs' })).toContainText('terms differ');
 });

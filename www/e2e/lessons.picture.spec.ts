@@ -24,7 +24,7 @@ const button = (page: Page, name: string) =>
 test('a step ends on the caption of its subject, although other events follow', async ({
   page,
 }) => {
-  await openLesson(page, 'partitions');
+  await openLesson(page, 'story-catch-up');
   await button(page, 'Show me').click();
   await expect(page.locator('[data-goal="met"]').first()).toBeAttached();
   await button(page, 'Show me').click();

@@ -161,7 +161,8 @@ isolatedTest(
     await openLesson(page, 'election');
     await showSteps(page, 1);
     const stepBegins = await time(page);
-    await showGoal(page);
+    await button(page, 'Show me').click();
+    await expect(metGoals(page)).toHaveCount(1);
     // The goal needs three servers: Show me has to take this back.
     for (const name of ['Crash n2', 'Crash n3']) await command(page, name);
     await expect(server(page, 3)).toHaveAttribute('data-state', 'down');

@@ -19,7 +19,7 @@ export function termLabel(
 
 /**
  * Labels the terms of `log`, each where it begins. A snapshot may hide that place in `log`, so the
- * `others` are searched too. If they have entries of other terms below a label, it names all terms.
+ * `others` are searched too. Where they begin to have other terms, a label says so.
  */
 export function termLabels(
   log: LogRow | undefined,
@@ -39,12 +39,17 @@ export function termLabels(
     return { term, index: Math.max(Math.min(...firsts), axis.lastFolded + 1) };
   });
 
-  return starts.map(({ term, index }, at) => {
+  return starts.flatMap(({ term, index }, at) => {
     const end = starts[at + 1]?.index ?? Infinity;
-    const below = groups.filter(({ first, last }) => first < end && last >= index);
-    const terms = [...new Set(below.map((group) => group.term))].sort((a, b) => a - b);
-    const text = terms.length > 1 ? `term ${terms.join(' or ')}` : labelOf(term);
-    return { x: axis.end(index - 1), text };
+    const conflicts = groups.filter(
+      (group) => group.term !== term && group.first < end && group.last >= index,
+    );
+    const label = { x: axis.end(index - 1), text: labelOf(term) };
+    if (conflicts.length === 0) return label;
+
+    const from = Math.max(index, Math.min(...conflicts.map(({ first }) => first)));
+    const conflict = { x: axis.end(from - 1), text: 'terms differ' };
+    return from > index ? [label, conflict] : conflict;
   });
 }
 

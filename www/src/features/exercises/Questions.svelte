@@ -14,6 +14,13 @@ const { session, exercises } = getPage();
 const { chosen } = exercises;
 const isAnswered = (at: number): boolean =>
   session.shown.headTime >= (exercises.moments[at] ?? session.shown.endTime);
+/** Tells whether the moment shown is that of an answer. The run's end shows the last one again. */
+function isShownNow(at: number): boolean {
+  const { time, endTime } = session.shown;
+  return (
+    time === exercises.moments[at] || (time === endTime && at === exercises.moments.length - 1)
+  );
+}
 
 /** Keeps an answer in view, also when the ending takes some of the room. */
 function reveal(element: HTMLElement): () => void {
@@ -72,7 +79,7 @@ function submit(event: SubmitEvent): void {
         {#if met === false}
           <p class="small"><b>Correct answer:</b> {right}</p>
         {/if}
-        {#if session.shown.time === exercises.moments[at]}
+        {#if isShownNow(at)}
           <span {@attach reveal}></span>
         {/if}
       </Outcome>

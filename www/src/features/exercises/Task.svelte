@@ -158,6 +158,7 @@ async function handIn(event: SubmitEvent): Promise<void> {
             {/each}
           </fieldset>
         {/if}
+        <Questions file={exercise.file} />
         {#if allow.length > 0}
           <section aria-label="Your actions">
             <h3>Your actions</h3>
@@ -179,7 +180,6 @@ async function handIn(event: SubmitEvent): Promise<void> {
             {/each}
           </section>
         {/if}
-        <Questions file={exercise.file} />
         <form id="hand-in" aria-label="Hand in" onsubmit={handIn} bind:this={form}>
           <label class="labeled">
             Your name, for the answer

@@ -10,7 +10,7 @@ import TourProgress from './TourProgress.svelte';
 const { tour, walkthroughs, ownWrites } = getPage();
 
 const LEARNED =
-  'A majority stores each write, and a server trusts no data that it has not checked.';
+  'Without this bug, a server trusts no data that it has not checked. And a majority stores each write.';
 
 async function explore(): Promise<void> {
   if (ownWrites.resting) await ownWrites.wake(ownWrites.resting);

@@ -41,6 +41,14 @@ const builtInId = $derived(subject?.id);
 const isActionWalkthrough = $derived(story.generated?.of === 'actions');
 const isWalkthroughOver = $derived(isActionWalkthrough && story.isOver && !story.isPreparing);
 const isStoryOver = $derived(subject !== undefined && run !== undefined && story.isOver && !whatIf);
+/** What the story has shown. Beside a "What if" with a bug, it describes the other run. */
+const learned = $derived.by(() => {
+  const text = LEARNED[builtInId ?? ''];
+  const hasBug = run === 'whatIf' && session.shown.scenario?.mutants.length;
+  return text && hasBug
+    ? `Without this bug, ${text.charAt(0).toLowerCase()}${text.slice(1)}`
+    : text;
+});
 /** The short lesson "Your turn" that is offered at the story's end. */
 const turn = $derived(
   story.isOver && !whatIf ? TURNS.find(({ id }) => id === builtInId) : undefined,
@@ -133,7 +141,7 @@ function done(): void {
     {#if isWalkthroughOver && walkthroughs.experiments.length > 0}
       <Experiments />
     {:else if isStoryOver}
-      <Ending {subject} learned={LEARNED[builtInId ?? '']} onexplore={done} />
+      <Ending {subject} {learned} onexplore={done} />
     {/if}
   {/snippet}
   {#snippet offer()}

@@ -43,7 +43,7 @@ export const LEARNED: Readonly<Record<string, string>> = {
   'story-figure-8':
     'A leader counts copies only for entries of its own term. Older entries are committed along with them.',
   'story-read': 'A leader answers a read only once a majority has confirmed that it still leads.',
-  'lost-lock': 'An OK before a majority has the write can be lost, and a lock with it.',
+  'lost-lock': 'A write that gets its OK before a majority has it can be lost, and a lock with it.',
   'paused-lock-holder':
     'A lock can end while its holder is paused. Only a write that checks the token is safe.',
   'concurrent-writes':
@@ -64,7 +64,8 @@ export const LEARNED: Readonly<Record<string, string>> = {
     'Only the side with a majority commits. A write on the other side waits, until its client tries again.',
   'repair-the-vote':
     "Compare the terms of the last entries first, and the logs' lengths only if those are equal.",
-  'stale-read': "A server that doesn't ask the leader can't know what it has missed.",
+  'stale-read':
+    "A server that doesn't ask the leader can't know what it has missed. No check fails, because c2 asked for a stale read.",
   'reorder-writes':
     'Writes that overlap may take effect in either order. The log decides, not the time of sending.',
   'name-the-bug':

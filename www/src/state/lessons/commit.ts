@@ -70,8 +70,8 @@ export const lesson: Lesson = {
       speed: 1 / 20,
     },
     {
-      title: 'One too many',
-      text: ['What if a third server fails? Isolate one more follower, and write again.'],
+      title: 'A third server fails',
+      text: ['Isolate one more follower, and write again.'],
       source: 'Raft dissertation, section 6.2',
       logs: true,
       marks: [OPEN_ENTRY],
@@ -91,9 +91,9 @@ export const lesson: Lesson = {
           highlight: [CLIENT],
         },
         {
-          says: 'Play until the leader steps down',
+          says: 'Play, and watch the leader',
           result:
-            'Two copies of five commit nothing, so the client has no answer. After 300 ms without a majority, the leader **steps down**: it becomes a follower. A server that looks for votes is a **pre-candidate**.',
+            'Two copies of five commit nothing, so the client has no answer. After 300 ms without a majority, the leader **steps down**: it becomes a follower. An isolated server hears no leader, and asks who would vote for it: it is a **pre-candidate**.',
           when: happened('quorum-lost'),
           highlight: [PLAY],
         },
@@ -102,16 +102,16 @@ export const lesson: Lesson = {
       speed: 1 / 20,
     },
     {
-      title: 'No answer beats a wrong answer',
+      title: 'Without a leader',
       text: [
         'Can the servers elect another leader? A pre-candidate asks which servers would vote for it. Its dots count them, and it needs three.',
       ],
       source: 'Raft paper, section 2',
       goals: [
         {
-          says: 'Play until a server finds too few votes',
+          says: 'Play until a connected server has asked for votes',
           result:
-            'Only two servers would vote for it, so no election begins. Without a leader, the client keeps trying. Now restart the crashed servers, and heal the network.',
+            'No server finds more than two votes, so no election begins, and the client keeps trying. Now click the crashed servers to restart them. Heal network is under Break something.',
           when: tooFewVotes,
           missed: {
             when: exists(leader),
@@ -149,7 +149,7 @@ export const lesson: Lesson = {
         {
           says: 'Play until the client gets its OK',
           result:
-            'The write is committed at last. If two entries have the same number, the servers apply only the first.',
+            'The write is committed at last. If two entries have the same number after #, the servers apply only the first.',
           when: writeAcknowledged,
           highlight: [PLAY],
         },

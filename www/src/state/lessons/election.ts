@@ -48,7 +48,7 @@ export const lesson: Lesson = {
     {
       title: 'Asking first',
       text: [
-        "A pre-vote changes no term. So a server with a bad connection can ask again and again, and doesn't disturb a healthy cluster. The dots in n1 count the votes for it, its own included.",
+        'An election starts a new term, which makes any leader step down. A pre-vote starts none, so a server with a bad connection can ask without harm. The dots in n1 count the votes for it, its own included.',
       ],
       source: 'Raft dissertation, section 9.6',
       goals: [
@@ -82,12 +82,12 @@ export const lesson: Lesson = {
           result:
             'All logs are empty, so the log of n1 is new enough. A server stores its vote on its disk before it sends it.',
           when: any(inFlight('voteResponse'), exists(leader)),
-          highlight: [messageElement('voteRequest'), PLAY],
+          highlight: [PLAY],
         },
         {
           says: 'Play until n1 leads',
           result:
-            'Two of three votes are a majority, so n1 leads. Like every new leader, it adds an entry to its log.',
+            'The first vote has arrived. With its own, n1 has two of three, and does not wait for the other. Like every new leader, it adds an entry to its log.',
           when: exists(leader),
           highlight: [PLAY],
         },

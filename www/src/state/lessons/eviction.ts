@@ -70,7 +70,7 @@ export const lesson: Lesson = {
         {
           says: 'Play until all servers switch to a better variant',
           result:
-            'One variant has clearly missed less. The leader has put it into the log, so that all caches switch at the same entry, and keep the same keys.',
+            'One variant has clearly missed less. The leader has put it into the log, as a narrow entry, so that all caches switch at the same entry, and keep the same keys.',
           when: all(...[1, 2, 3].map((id) => happened('new-parameters', server(id)))),
           highlight: [PLAY],
         },
@@ -144,14 +144,14 @@ export const lesson: Lesson = {
       logs: true,
       goals: [
         {
-          says: 'Play until all three servers have evicted a key',
+          says: 'Play until all three servers have evicted the next key',
           result:
             'All three servers have applied the same entry, and have evicted a key that clients want.',
           when: all(...[1, 2, 3].map((id) => happened('removed', server(id)))),
           highlight: [PLAY],
         },
         {
-          asks: 'A client now reads that key. What does it get?',
+          asks: 'Suppose that a client reads an evicted key. What does it get?',
           choices: [
             {
               text: 'An error, because the model lied',
@@ -191,7 +191,7 @@ export const lesson: Lesson = {
         {
           says: 'Play until the leader rejects an answer',
           result:
-            'The leader checks every answer. It ignores this one, and evicts by its usual rule.',
+            'The leader checks every answer. It has just thrown an invalid one away, and will evict by its usual rule.',
           when: happened('model-of-no-use'),
           highlight: [PLAY],
         },
@@ -209,14 +209,14 @@ export const lesson: Lesson = {
     {
       title: 'Challenge: off and on again',
       text: [
-        "Make the leader give up on a model that doesn't answer. Then repair the model, and play until the leader uses it again.",
+        'After its pause, the leader will ask again. Make it give up once more, on a model that does not answer. Then repair the model, and play until the leader uses it again.',
       ],
       source: 'Flotilla manual, Eviction',
       goals: [
         {
           says: 'Make the model silent or down, and play until the leader stops asking',
           result:
-            'The model has not answered, so the leader pauses again, and evicts by its usual rule.',
+            'The model has not answered, so the leader stops asking again, and evicts by its usual rule.',
           when: (context) =>
             ['silent', 'down'].includes(context.service?.mode ?? '') &&
             happened('model-paused')(context),
@@ -236,5 +236,5 @@ export const lesson: Lesson = {
     },
   ],
   close:
-    'Bad advice costs hits, never correctness. All caches make the same changes in the same order, and a fixed rule takes over when the model fails.',
+    'Bad advice costs hits, never correctness. All caches make the same changes in the same order, and the usual rule takes over when the model fails.',
 };

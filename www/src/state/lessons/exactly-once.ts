@@ -14,7 +14,6 @@ import {
   onServer,
   PLAY,
   request,
-  serverElement,
   stepUntil,
   valueRead,
 } from './conditions';
@@ -113,7 +112,7 @@ export const lesson: Lesson = {
         {
           says: 'Play until a server recognizes it',
           result:
-            'The write has reached the leader, and has got a second entry. But the session has that number already, so the entry changes nothing.',
+            'That server has sent c1 back to the leader, where the write has got a second entry. But the session has that number already, so the entry changes nothing.',
           when: happened('duplicate'),
           highlight: [PLAY],
         },
@@ -130,7 +129,7 @@ export const lesson: Lesson = {
     {
       title: 'Check the count',
       text: [
-        'The two marked entries have the same number. Send `GET visits` to see how often they have counted.',
+        'The two marked entries have the same number after #. Send `GET visits` to confirm the count.',
       ],
       source: 'Raft dissertation, section 6.3',
       logs: true,
@@ -146,22 +145,22 @@ export const lesson: Lesson = {
           highlight: [CLIENT],
         },
         {
-          asks: 'Suppose that the request was lost, and not its answer. What does the second try do?',
+          asks: 'Suppose that the request was lost, and not its answer. What happens to the repeated request?',
           choices: [
             {
-              text: 'Nothing: the servers skip it',
+              text: 'It is skipped',
               right: false,
               because: 'The servers have never seen its number, so it is new to them.',
             },
             {
-              text: 'It counts the visit once',
+              text: 'It is applied',
               right: true,
               because: 'Its number is new to the servers. So c1 may always try again.',
             },
             {
-              text: 'It counts the visit twice',
+              text: 'It is refused with an error',
               right: false,
-              because: 'The first try has never arrived, so there is only one entry.',
+              because: 'To the servers, it is a request like any other.',
             },
           ],
         },
@@ -170,7 +169,7 @@ export const lesson: Lesson = {
       speed: 1 / 30,
     },
     {
-      title: 'Challenge: the new leader remembers',
+      title: 'Challenge: a new leader',
       text: [
         'Count a visit, drop its answer, and crash the leader. Will the next leader recognize the write when c1 sends it again?',
       ],
@@ -179,7 +178,7 @@ export const lesson: Lesson = {
       numbersWrites: true,
       goals: [
         {
-          says: 'Have a new leader recognize a repeated request',
+          says: 'Make c1 repeat a write to a new leader',
           result:
             "The old leader's answer was lost, and c1 has sent its write to the new one. That server has applied the same log, so it knows the number too.",
           when: all(leaderChanged, happened('duplicate', leader)),
@@ -196,10 +195,12 @@ export const lesson: Lesson = {
             dropMessage('response', 'c1'),
             onServer(leader, 'crash'),
           ],
-          highlight: [serverElement(leader), messageElement('response')],
+          highlight: [(run) => messageElement('response')(run) ?? CLIENT(run)],
         },
         {
           says: 'Play until c1 gets its answer',
+          result:
+            'c1 has the answer that the old leader had given, and the visit has counted once.',
           when: incremented,
           highlight: [PLAY],
         },

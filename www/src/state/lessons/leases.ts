@@ -22,7 +22,6 @@ import {
   playUntil,
   put,
   readSent,
-  STATUS,
   serverElement,
   writeAcknowledged,
 } from './conditions';
@@ -76,7 +75,7 @@ export const lesson: Lesson = {
     {
       title: 'Do I still lead?',
       text: [
-        'Click c1, and send `SET harbor open`. Then send `GET harbor`. The leader has the value, but it could have been replaced without knowing.',
+        'Click c1, and send `SET harbor open`. Then send `GET harbor`. n1 will have the value, but another server could have become leader without n1 knowing.',
       ],
       source: 'Raft dissertation, section 6.4',
       key: 'harbor',
@@ -104,7 +103,7 @@ export const lesson: Lesson = {
     {
       title: 'A lease',
       text: [
-        'A follower that hears from the leader gives no vote for the next 300 ms. So the leader has a **lease**: a time in which no other server can be elected. The bars show what is left.',
+        'A follower that hears from the leader gives no vote for the next 300 ms. So the leader has a **lease**: a time in which no other server can be elected. It is a little shorter, to be safe. The bars show what is left.',
         'Click c1, and send `GET harbor` with "by lease" under More options.',
       ],
       source: 'Raft dissertation, section 6.4.1',
@@ -122,7 +121,7 @@ export const lesson: Lesson = {
       speed: 1 / 40,
     },
     {
-      title: 'Alone, and still right',
+      title: 'The leader alone',
       text: [
         'Does a lease hold without the followers? Isolate the leader, and read by lease again right away.',
       ],
@@ -137,7 +136,7 @@ export const lesson: Lesson = {
           highlight: [serverElement(leader)],
         },
         {
-          says: 'Read by lease from it, and play until it answers',
+          says: 'Read by lease from it, and play',
           result:
             'n1 answers alone, and that is safe. The others give no vote yet, so no other leader can have written a newer value.',
           when: happened('lease-read'),
@@ -177,7 +176,7 @@ export const lesson: Lesson = {
       hint: 'The bar below the old leader shows how much of its lease is left.',
     },
     {
-      title: 'Two clocks',
+      title: 'Each has its own clock',
       text: [
         'The leader measures its lease on its own clock, and the followers measure their 300 ms on theirs. Here all three clocks are right.',
       ],
@@ -191,7 +190,7 @@ export const lesson: Lesson = {
           highlight: [PLAY],
         },
         {
-          says: 'Heal the network',
+          says: 'Heal the network, under Break something',
           result: 'n1 will follow the new leader as soon as it hears from it.',
           when: (context) => context.cuts.length === 0,
           show: [heal],
@@ -224,8 +223,7 @@ export const lesson: Lesson = {
     {
       title: 'Challenge: make the clocks wrong',
       text: [
-        'In this new run, make a read by lease return an old value. It pauses whenever you must act.',
-        "A server's card has its Clock. The unit is **ppm**, millionths: −400,000 ppm is 40% too slow.",
+        'In this new run, make a read by lease return an old value. The run pauses whenever you must act.',
       ],
       source: 'Raft dissertation, section 6.4.1',
       key: 'harbor',
@@ -235,7 +233,7 @@ export const lesson: Lesson = {
         {
           says: 'Send `SET harbor open`, play, and follow the prompts',
           result:
-            "n1's lease has outlasted the election, and it has given the old value. So a check fails: reads must be **linearizable**, and see every earlier write.",
+            "n1's lease has outlasted the election, and it has given the old value. So a check fails: reads must be **linearizable**, which means that they see every earlier write.",
           when: any(checkFailed('Reads are fresh'), checkFailed('Linearizable')),
           pauses: [
             {
@@ -249,7 +247,7 @@ export const lesson: Lesson = {
             },
             {
               when: all(writesDone(1), leaderConnected, not(leaderChanged)),
-              says: 'Now make the clocks wrong, isolate the leader, and play.',
+              says: 'Now make the clocks wrong: click a server, and then Clock. Set n1 to −400,000 **ppm**, or millionths, which is 40% too slow, and the others to 500,000. Isolate n1, and play.',
             },
           ],
           missed: {
@@ -266,7 +264,7 @@ export const lesson: Lesson = {
             act(() => ({ do: 'put', client: 2, key: 'harbor', value: 'closed' }), writesDone(2)),
             byLease(oldLeader),
           ],
-          highlight: [STATUS, serverElement(leader)],
+          highlight: [CLIENT],
         },
         {
           asks: 'Would a majority read at n1 have returned the old value too?',

@@ -35,6 +35,7 @@ const MIN_ANNOUNCED_JUMP = 5_000;
 /** The speed before a short moment. Even a slow frame then takes less time than any message. */
 const SLOW_SPEED = 1 / 250;
 const FIRST_KEY = 'color';
+const BEGINS_AT = 'This step begins at';
 
 const speedOf = (step: Step): number => step.speed ?? DEFAULT_SPEED;
 
@@ -320,6 +321,7 @@ export class Lessons implements StepList {
     const { at } = state.progress;
     const sameRun = openerOf(state.lesson, at) === openerOf(state.lesson, from.at);
     if (!sameRun) this.#forgetActions();
+    if (session.feedback.notice.startsWith(BEGINS_AT)) session.feedback.notice = '';
     this.#goalStart = undefined;
     this.#enterStep();
     const begin =
@@ -330,7 +332,7 @@ export class Lessons implements StepList {
       begin?.step === session.shown.step &&
       Math.abs(from.time - begin.time) > MIN_ANNOUNCED_JUMP
     )
-      session.feedback.notice = `This step begins at ${formatTime(begin.time)}.`;
+      session.feedback.notice = `${BEGINS_AT} ${formatTime(begin.time)}.`;
   }
 
   goTo(index: number): Promise<void> {
@@ -605,10 +607,27 @@ export class Lessons implements StepList {
     this.#stopShowing();
     this.progress = state.progress;
     // Each goal is a moment that the text is about, so the picture stays while the learner reads.
-    this.#stopPlaying();
+    if (this.#session.playback.playing) void this.#restAtGoal(state);
     if (!state.stepDone) return;
     this.#setBeginOf(state.progress.at + 1);
     if (state.progress.over) this.complete(state.lesson.id);
+  }
+
+  /** Pauses the run. A frame that is under way still arrives, and becomes the goal's moment. */
+  async #restAtGoal(state: LessonState): Promise<void> {
+    const { queue, shown, playback } = this.#session;
+    const start = this.#goalStart;
+    const actions = this.#actions.join();
+    playback.togglePlay();
+    await queue.drained();
+
+    const isUntouched = start === this.#goalStart && actions === this.#actions.join();
+    if (start === undefined || !isUntouched || playback.moving || shown.step <= start.step) return;
+    const moment = { time: shown.time, step: shown.step };
+    this.#goalStart = { ...start, ...moment };
+    if (state.stepDone) this.#setBeginOf(state.progress.at + 1);
+    else this.#goalStartTimes.set(start.key, moment);
+    this.#updateNow();
   }
 
   /**

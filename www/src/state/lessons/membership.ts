@@ -42,8 +42,8 @@ function listNote({ id }: NodeView, run: RunState): Note | undefined {
   if (members === undefined || members.outgoing.length === 0) return undefined;
   const old = members.outgoing.includes(id);
   const next = members.voters.includes(id);
-  if (old && next) return { text: 'old and new list' };
-  return old || next ? { text: `${old ? 'old' : 'new'} list only` } : undefined;
+  if (old && next) return { text: 'in both lists' };
+  return old || next ? { text: `in the ${old ? 'old' : 'new'} list` } : undefined;
 }
 
 /** Describes the lists of voters in the leader's newest entry of members, and their majorities. */
@@ -101,7 +101,7 @@ export const lesson: Lesson = {
         {
           says: 'Ask to make it a voter',
           result:
-            'The list of members is an entry in the log. The leader has added a new list, which has n4.',
+            'The list of members is an entry in the log. The leader has added such an entry, which names n4.',
           when: exists(leader, ({ membership }) =>
             [...membership.voters, ...membership.learners].includes(4),
           ),
@@ -116,7 +116,7 @@ export const lesson: Lesson = {
     {
       title: 'Learn first, vote later',
       text: [
-        'With an empty log, n4 would only slow down every commit. So it joins as a **learner**: it gets the log, but has no vote until it has caught up.',
+        'With an empty log, n4 would only slow down every commit. So it will join as a **learner**: it gets the log, but has no vote until it has caught up.',
       ],
       source: 'Raft dissertation, section 4.2.1',
       logs: true,
@@ -135,7 +135,7 @@ export const lesson: Lesson = {
     {
       title: 'Two majorities',
       text: [
-        "The servers can't all switch to the new voters at once, and an old and a new majority could disagree. So one entry has both lists, and needs a majority of each: **joint consensus**.",
+        "The servers can't all switch to new voters at once. In a bigger change than this one, an old and a new majority might share no server. So each change begins with an entry that has both lists, and needs a majority of each: **joint consensus**.",
       ],
       source: 'Raft paper, section 6 and figure 11',
       logs: true,
@@ -146,7 +146,7 @@ export const lesson: Lesson = {
         {
           says: 'Play until n4 is a voter and the change is complete',
           result:
-            'Both majorities have stored that entry. A second one has only the new list, and is committed too. A majority is now three of four.',
+            'Both majorities have stored the entry "both lists". The next one, "new list", needs only the new voters, and is committed too. A majority is now three of four.',
           when: (context) => noChange(context) && voters(context).includes(4),
           highlight: [serverElement(server(4)), PLAY],
         },
@@ -195,9 +195,9 @@ export const lesson: Lesson = {
           highlight: [changeElement(leader, 'nonMember')],
         },
         {
-          says: 'Send a write, and play until the client gets its OK',
+          says: 'Click c1, send a write, and play until the client gets its OK',
           result:
-            'The client has found the new leader, and has its OK. The removed servers get no more entries.',
+            'The client has found the new leader, and has its OK. That leader sends the removed servers nothing.',
           when: writeAcknowledged,
           show: [put(1, 'lamp', 'lit')],
           highlight: [CLIENT],

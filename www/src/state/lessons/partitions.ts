@@ -64,11 +64,10 @@ export const lesson: Lesson = {
   messages: ['request'],
   steps: [
     {
-      title: 'All five agree on red',
+      title: 'Get all five to agree on red',
       text: ['Click c1, send `SET color red`, and press Play. The run pauses at each goal below.'],
       source: 'Raft paper, section 5.3',
       key: 'color',
-      endsOn: ['applied'],
       goals: [
         {
           says: 'Send the write, and play until c1 gets its OK',
@@ -78,7 +77,12 @@ export const lesson: Lesson = {
           show: [put(1, 'color', 'red')],
           highlight: [CLIENT],
         },
-        { says: 'Play until all five servers have it', when: allCaughtUp, highlight: [PLAY] },
+        {
+          says: 'Play until all five caches have it',
+          result: 'The followers have applied the write too.',
+          when: allCaughtUp,
+          highlight: [PLAY],
+        },
       ],
       hint: 'Click c1, send a SET and press Play.',
       speed: 1 / 20,
@@ -92,7 +96,7 @@ export const lesson: Lesson = {
       key: 'color',
       goals: [
         {
-          says: 'Leave the leader on the side with two servers',
+          says: 'Leave the leader with only one follower',
           result: 'No server has crashed. But to each side, it looks as if the other had.',
           when: leaderInMinority,
           show: [
@@ -119,7 +123,7 @@ export const lesson: Lesson = {
           says: 'Play until the larger side has a leader',
           result: (run) =>
             oldLeader(run)
-              ? 'Two servers lead, in two terms: the old leader has not heard of the election. Now write with c3, which asks the larger side.'
+              ? "Two servers lead, in two terms: the old leader has not heard of the election. In this run, it doesn't step down by itself. Now write with c3."
               : 'The old leader has stepped down, because it reaches no majority. Now write with c3.',
           when: newLeaderElected,
           highlight: [PLAY],
@@ -145,7 +149,7 @@ export const lesson: Lesson = {
       key: 'color',
       goals: [
         {
-          says: 'Send `GET color` to a server on the smaller side',
+          says: 'Click c1, and send `GET color` to the old leader',
           result: 'The read is on its way.',
           when: all(readSent, readsFromSmallerSide),
           show: [
@@ -163,7 +167,7 @@ export const lesson: Lesson = {
           says: 'Play for 300 ms',
           result: (run) =>
             oldLeader(run)
-              ? 'No value comes. Before a leader answers, a majority must confirm that it still leads: a **majority read**. The old leader reaches only one follower. Usually it would have stepped down by now, but that rule is off in this run.'
+              ? 'No value comes. Before a leader answers, a majority must confirm that it still leads: a **majority read**. The old leader reaches only one follower.'
               : 'No value comes. Only a leader that a majority confirms may answer: a **majority read**. The smaller side has none.',
           when: (context) =>
             context.time > context.before.time + 300_000 && not(valueRead)(context),
@@ -175,7 +179,7 @@ export const lesson: Lesson = {
     },
     {
       title: 'Heal the network',
-      text: ['Open Break something, and heal the network. What will become of your read?'],
+      text: ['Open Break something, and heal the network. Which color will your read get?'],
       source: 'Raft paper, sections 5.1 and 5.3',
       key: 'color',
       goals: [
@@ -196,7 +200,7 @@ export const lesson: Lesson = {
         {
           says: 'Play until all five servers are equal',
           result:
-            'The two servers follow the new leader, and have caught up. The read has got `blue`, never the old value.',
+            'The two servers have seen the newer term, and follow its leader. A follower answers a read only after it has asked its leader, and has caught up. So the read has got `blue`.',
           when: allCaughtUp,
           highlight: [PLAY],
         },
@@ -228,7 +232,7 @@ export const lesson: Lesson = {
         {
           says: 'Play until no server leads',
           result:
-            'The leader has stepped down. The dots count who would vote for a server, and none finds three.',
+            'The leader has stepped down. A **pre-candidate** asks who would vote for it. Its dots count them, and never reach three.',
           when: (context) => inThreeGroups(context) && leader(context) === undefined,
           highlight: [PLAY],
         },

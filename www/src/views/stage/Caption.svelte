@@ -41,6 +41,7 @@ const isToldByPanel = $derived.by(() => {
   const showsStory = story.isShown || (story.isOpen && panel.shown === 'source');
   if (showsStory && (story.drawn !== undefined || story.isPreparing)) return true;
   if (focus.event !== undefined || recovery.view) return false;
+  if (page.exercises.moments.includes(shown.time)) return true;
 
   // What has happened before an exercise begins is not part of its task.
   const start = page.isTeaching ? shown.exercise?.start : undefined;

@@ -89,7 +89,7 @@ async function open(): Promise<void> {
 >
   <!-- A chip that has no room on its route is tied to it by a line. -->
   <path class="tie" d="M0 0L{offset.x} {offset.y}" />
-  {#if route.cut === undefined || arrowAt < route.cut}
+  {#if chip.state !== 'unsent' && (route.cut === undefined || arrowAt < route.cut)}
     <path class="arrow" d={chip.state === 'lost' ? CROSS : ARROW} transform={markAt(arrowAt)} />
   {/if}
   {#if route.cut !== undefined}

@@ -349,7 +349,7 @@ function isPipeCut(one: number, other: number): boolean {
 const messages = $derived(
   subject.otherMessages.filter((message) => !lessons.picture.hidesMessage(message)),
 );
-const snapshot = $derived((!isAboutLag && subject.reached?.snapshot) || undefined);
+const snapshot = $derived(subject.reached?.snapshot ?? undefined);
 const manyMessages = $derived(messages.length > MAX_MESSAGES);
 const placedMessages = $derived(manyMessages ? placeMessages(messages, routeOf, shown.time) : []);
 /** The other texts on the stage, which the labels and chips of messages avoid. */
@@ -638,7 +638,7 @@ function onkeydown(event: KeyboardEvent): void {
           <RecoveryDisk at={here} {room} rows={recovery.rowsOf(node) ?? []} />
         {/if}
       {/each}
-      {#if subject.chips.length > 0 || snapshot}
+      {#if (subject.chips.length > 0 || snapshot) && !isAboutLag}
         <Chips {stage} {routeOf} taken={textBoxes} {divider} {narrow} {snapshot} />
       {/if}
       {#if explanation}

@@ -76,7 +76,7 @@ const radius = $derived(height < 16 ? 4 : 5);
   <text x={x + width / 2} y={baseline}>{text}</text>
 {/snippet}
 
-<g class="{row.kind} {row.tone}" class:pale class:muted class:aside class:removed>
+<g class="{row.kind} {row.tone}" class:pale class:muted class:aside class:removed class:table>
   {#each bars as bar (bar.first)}
     {@const { x, width, free, text, percent } = bar}
     {@const middle = free - Math.min(free - x, textWidth(text) + 20) / 2}
@@ -335,6 +335,11 @@ text {
 .marked {
   --outline: var(--ink);
   --thick: 1.8;
+}
+/* Custom logs are about terms, so a mark keeps the term's color. */
+.marked:where(.table .stored:not(.committed)) {
+  --outline: var(--edge);
+  --thick: 3;
 }
 .differs {
   --outline: var(--bad);

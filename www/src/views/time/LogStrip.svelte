@@ -218,7 +218,9 @@ const extent: Extent = $derived({
  * internal entries there.
  */
 const housekeeping = $derived.by(() => {
-  const entries = story.isTold || page.isTeaching ? (session.shown.stage?.entries ?? []) : [];
+  // A story about lag folds many writes into narrow cells, which the legend would misname.
+  const isTold = story.isTold && !story.view?.lag;
+  const entries = isTold || page.isTeaching ? (session.shown.stage?.entries ?? []) : [];
   return [...new Set(entries.map(({ index }) => index))].filter(
     (index) =>
       !subject.entries.includes(index) &&
@@ -338,7 +340,10 @@ const ruler = $derived.by(() => {
   const log = leader ?? currentRows.toSorted((a, b) => lastOf(b) - lastOf(a))[0];
   const terms = termLabels(log, allRows.filter(isInUse), axis, (term) => {
     const name = leaders.has(term) ? session.shown.nameOf(leaders.get(term) ?? 0) : undefined;
-    return termLabel(term, name, term === session.shown.leader?.term);
+    const stillLeads = session.shown.nodes.some(
+      (node) => node.status === 'up' && node.role === 'leader' && node.term === term,
+    );
+    return termLabel(term, name, stillLeads);
   });
   const namesCluster = allRows.some(isForeign) || page.isAboutRecovery;
   const cluster = session.shown.logs?.cluster ?? '';

@@ -153,7 +153,9 @@ const names = $derived.by(() => {
   const placed: { at: number; from: number; to: number }[] = upcoming
     ? [{ at: pixelAt(upcoming.time), from: upcomingFrom, to: upcomingFrom + upcomingWidth }]
     : [];
+  // In a walkthrough, the names of later marks would give its next steps away.
   const newest = marks
+    .filter(({ time }) => !page.story.isTold || time <= session.shown.time)
     .filter(({ actions }) => !upcoming || !actions.includes(upcoming))
     .toReversed();
 

@@ -38,7 +38,8 @@ fn replication(headline: &Fact) -> Option<String> {
              these logs. {leader} adds your write at the end, and sends it to the followers."
         ),
         Fact::Accepts { .. } => "A follower adds the entry only if it has the one before it. It \
-            tells the leader once the entry is stored on its disk, where a crash can't erase it."
+            tells the leader once the entry is stored on its disk, where a crash can't erase it. \
+            Until then, its answer is dashed: not sent yet."
             .into(),
         Fact::Commits {
             leader,
@@ -100,14 +101,15 @@ fn crash(headline: &Fact) -> Option<String> {
         ),
         Fact::Campaigns { server, .. } => format!(
             "A follower that hears from no leader for too long tries to replace it. {server}'s \
-             timer, the ring around it, ran out first. It needs a majority, so it asks the others \
-             whether they would vote for it."
+             timer, the ring around it, ran out first, and has started again. It asks the others \
+             whether they would vote for it. The dots count its votes."
         ),
         Fact::Happens(event) => {
             let (candidate, last) = refused_candidate(headline)?;
             format!(
-                "{candidate}'s log ends at entry {last}, and {}'s goes further. A server votes \
-                 for no log that is behind its own. If {candidate} led, your write would be lost.",
+                "{candidate}'s log ends at entry {last}, and {}'s goes further. A server never \
+                 votes for a candidate whose log is behind its own. If {candidate} led, your write \
+                 would be lost.",
                 event.place
             )
         }
@@ -119,9 +121,9 @@ fn crash(headline: &Fact) -> Option<String> {
             term,
             why: ElectionCause::PreVotes(_),
         } => format!(
-            "A leader sends regular heartbeats to show that it is alive, and {server} has heard \
-             none for too long. A majority would vote for it, so it becomes a candidate: it starts \
-             term {term}, and asks for real votes. A term is one leader's time in office."
+            "The timer of {server} has run out. It has asked who would vote for it, and a majority \
+             has said yes. So it becomes a candidate: it starts term {term}, and asks for real \
+             votes. A term is a numbered period with at most one leader."
         ),
         Fact::Votes { .. } => "A server has one vote in each term. It compares the term and \
             number of each log's last entry, and refuses a candidate that is behind."
