@@ -39,7 +39,7 @@ test('a student predicts, acts, checks, and hands in the file that the grader is
   page,
 }) => {
   await open(page, '?exercise=stale-read');
-  await expect(task(page)).toContainText('Make that read find nothing');
+  await expect(task(page)).toContainText('the stale read finds no key');
   for (const key of ['Space', 'End', 'ArrowRight', 'n']) await page.keyboard.press(key);
   await command(page, 'Isolate n3');
   await expect(notice(page)).toContainText('Answer the questions first');

@@ -90,6 +90,13 @@ const openNext = (chosen: Subject): Promise<void> => leave(() => openSubject(pag
 [data-next-subject] {
   grid-column: 1 / -1;
 }
+/* A short window has no room for all three texts below the step's own. */
+@media (max-height: 719px) {
+  [data-learned] + .progress,
+  [data-learned] + .progress + .roomy {
+    display: none;
+  }
+}
 /* A small sheet leaves its room to the step. */
 @media (max-width: 699px), (max-height: 499px) {
   .ending {
