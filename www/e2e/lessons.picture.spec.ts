@@ -28,7 +28,7 @@ test('a step ends on the caption of its subject, although other events follow', 
   await button(page, 'Show me').click();
   await expect(page.locator('[data-goal="met"]').first()).toBeAttached();
   await button(page, 'Show me').click();
-  await button(page, 'Next').click();
+  await expect(button(page, 'Next')).toBeVisible();
   await expect(present(page)).toContainText(/^n\d applies/);
   await page.keyboard.press('w');
   await expect(panel(page)).toContainText(/Why did n\d apply/);

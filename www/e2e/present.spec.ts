@@ -75,7 +75,7 @@ test('a lesson opens with the cluster, and Page Down goes through its steps', as
   await page.keyboard.press('PageDown');
   await expect(lesson).toHaveAttribute('data-step', '2');
   await page.keyboard.press('PageDown');
-  await expect(server(page, 1)).toHaveAttribute('aria-pressed', 'true');
+  await expect(lesson.locator('[data-goal="met"]')).toHaveCount(1);
 
   await page.keyboard.press('PageDown');
   await expect(lesson.getByRole('button', { name: 'Next' })).toBeVisible();
