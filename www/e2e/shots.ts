@@ -139,12 +139,12 @@ test('docs, why', async ({ browser }) => {
   const page = await browser.newPage({ ...FIRST_VISIT, reducedMotion: 'reduce' });
   await open(page);
   await page.getByRole('button', { name: 'Start the tour' }).click();
-  await page.getByRole('button', { name: 'Through the log' }).click();
+  const win = page.locator('[aria-current="step"]', { hasText: 'wins, and leads' });
   await settled(page);
-
-  await page.locator('[data-tour-next]').click();
-  await page.getByRole('button', { name: 'wins, and leads' }).click();
-  await settled(page);
+  while (await win.isHidden()) {
+    await page.locator('.floats .solid:enabled:visible').first().click();
+    await settled(page);
+  }
   await page.keyboard.press('w');
   await page.getByText('What led here').waitFor();
   await page.mouse.move(0, 0);
