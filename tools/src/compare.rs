@@ -38,6 +38,9 @@ pub fn run(args: &CompareArgs) -> Result<bool> {
     setup.warnings.iter().for_each(|text| warn(text));
 
     let report = compare_report(setup, &outcomes(&experiment, args.jobs));
+    if let Some(question) = &setup.question {
+        println!("{question}");
+    }
     print(&report, &setup.sides, args);
 
     // A scenario that is too long for a link still has its result.
