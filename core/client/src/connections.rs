@@ -181,7 +181,7 @@ enum Waiter {
     /// The probe of `tracking/freshness.rs`.
     Freshness,
     /// A read that only makes this server catch up.
-    Nobody,
+    CatchUp,
 }
 
 impl Shared {
@@ -189,7 +189,7 @@ impl Shared {
     fn ask(&mut self, after: Index, asked: Asked, waiter: Waiter) {
         let connection = match waiter {
             Waiter::Connection(id) => Some(id),
-            Waiter::Wait(_) | Waiter::Subscriber(_) | Waiter::Freshness | Waiter::Nobody => None,
+            Waiter::Wait(_) | Waiter::Subscriber(_) | Waiter::Freshness | Waiter::CatchUp => None,
         };
         self.calls
             .ask_for(connection, after, (self.now, self.calendar), asked, waiter);
@@ -630,7 +630,7 @@ impl<H: ConnectionHost> Connections<H> {
                 }
                 Waiter::Subscriber(ticket) => self.shared.subscribers.on_answer(*ticket, &answers),
                 Waiter::Freshness => self.shared.tracking.freshness.on_answer(index),
-                Waiter::Nobody => {}
+                Waiter::CatchUp => {}
             }
         }
     }
