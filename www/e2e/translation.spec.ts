@@ -115,7 +115,9 @@ test('a translated lesson stays true, and its sentences are whole', async ({ pag
     },
     (tab) => click(tab, 'Hint'),
   ]);
-  await expect(page.locator('font font', { hasText: /needs one yes besides its own/ })).toBeVisible();
+  await expect(
+    page.locator('font font', { hasText: /needs one yes besides its own/ }),
+  ).toBeVisible();
 });
 
 test('a translated summary stays true', async ({ page, original }) => {

@@ -45,7 +45,7 @@ $effect(() => {
   hintShown = false;
 });
 const isSmall = $derived(phone.current && !tall);
-/** Whether a goal's result takes the place of the step's text, because there is no room for both. */
+/** Whether a goal's result takes the place of the step's text, for lack of room. */
 const hasOneText = $derived(brief || isSmall);
 const texts = $derived.by(() => {
   if (lessons.isOver) return [lesson?.close ?? ''];
