@@ -43,9 +43,9 @@ impl Unloading<'_> {
     }
 }
 
-/// Recovers like [`recover`](crate::recover), with a limit on memory. If the log has more than `bytes`, committed
-/// entries up to the returned index lack their payloads, unless `is_needed` wants them.
-/// [`Wal::find`](super::Wal::find) says where they are on the disk.
+/// Recovers like [`recover`](crate::recover()), with a limit on memory. If the log has more than
+/// `bytes`, committed entries up to the returned index lack their payloads, unless `is_needed`
+/// wants them. [`Wal::find`](super::Wal::find) says where they are on the disk.
 ///
 /// If recovery must rename or write the log again, nothing is left out.
 ///

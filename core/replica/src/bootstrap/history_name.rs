@@ -1,11 +1,10 @@
 //! What a message says about its sender's history, and how that is encoded in
 //! [`Envelope::cluster`](crate::Envelope::cluster), which every host passes on unchanged.
 //!
-//! | name | encoding |
-//! |---|---|
-//! | `Unfounded` | the cluster's id |
-//! | `Founding` | the founding's identity, and in the lowest bit whether it binds the sender |
-//! | `Proof` | 16 bits that no founding of this cluster begins with, the low 32 bits of the digest, and the low 16 of the founding |
+//! - `Unfounded` is the cluster's id.
+//! - `Founding` is the founding's identity. Its lowest bit says whether it binds the sender.
+//! - `Proof` has 16 bits with which no founding of this cluster begins, then the low 32 bits of the
+//!   digest, and the low 16 of the founding.
 
 use super::bootstrap_id::{OF_CLUSTER, part_of};
 use flotilla_types::ClusterId;

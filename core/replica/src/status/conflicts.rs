@@ -1,5 +1,5 @@
 //! From level 10 on, a server that stops because its history conflicts with another one tells all
-//! members first. They raise an alert, so that the operator doesn't replace it like a failed server.
+//! members first. They raise an alert, so that the operator doesn't take it for a failed server.
 
 use super::encoding::Statement;
 use crate::io::Effects;
