@@ -1,7 +1,6 @@
 //! Redis commands: the replica runs them against its cache, with the host's script engine.
 
 use super::pending_requests::RequestOrigin;
-use crate::io::Effects;
 use crate::server::Replica;
 use bytes::Bytes;
 use flotilla_cache::internal::ScriptReads;
