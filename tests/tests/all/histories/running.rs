@@ -5,7 +5,7 @@ use super::restore::{
     committed_keys, histories, history, rescued_keys,
 };
 use flotilla_core::replica::Replica;
-use flotilla_core::replica::internal::{Alert, Comparison, Event, Side};
+use flotilla_core::replica::internal::{Comparison, Event, Side};
 use flotilla_core::sim::internal::{Scenario, SimEventKind};
 use flotilla_core::sim::{Place, World};
 use flotilla_core::storage::Disk as _;
