@@ -68,6 +68,12 @@ pub(crate) fn npm_packages(sh: &Shell, packages: Packages) -> Result<()> {
     // Change the directory, because with `--prefix` some versions of npm on Windows install the
     // current one.
     let _in_www = sh.push_dir("www");
+
+    // npm writes this file last. After an interrupted installation, it would keep truncated files.
+    if !sh.path_exists("node_modules/.package-lock.json") {
+        sh.remove_path("node_modules")?;
+    }
+
     // Keep the tests' packages if they are installed, since `--omit` would remove them.
     let includes_dev = packages == Packages::All || sh.path_exists("node_modules/@playwright/test");
     let choice = if includes_dev {
