@@ -326,6 +326,6 @@ fn a_recording_has_the_defaults_of_its_release() {
         let view = settings.find(|view| view.path == path).expect("it exists");
         view.setting.default.clone()
     };
-    assert_eq!(default("raft.append_bytes"), "512kb");
-    assert_eq!(default("snapshot.sync_bytes"), "16mb");
+    assert_eq!(default("raft.append_bytes"), "524288");
+    assert_eq!(default("snapshot.sync_bytes"), "16777216");
 }
