@@ -41,7 +41,11 @@ impl Expiry {
                 (Place::Node(node), SimEventKind::CalendarSet { offset: ..=-1 }) => {
                     self.behind.extend([node])
                 }
-                (_, SimEventKind::ClockSet { .. }) => self.is_unreliable |= self.had_leader,
+                // Clocks that are set as the run begins only have different origins.
+                (_, SimEventKind::ClockSet { .. }) => {
+                    let is_jump = self.had_leader || world.now().since(Instant::ZERO) > PRECISION;
+                    self.is_unreliable |= is_jump
+                }
                 (_, SimEventKind::ClockDrifts { ppm }) => {
                     self.is_unreliable |= ppm.unsigned_abs() > bound
                 }
