@@ -201,6 +201,9 @@ pub enum FormerBehavior {
     /// begins. A server that can't tell what has changed names no keys, and an expiry waits for its
     /// removal. The application `local_cache` uses one key at a time.
     UnorderedInvalidations,
+    /// A leader replaces a corrupt snapshot only by a later one, even if it can't commit an entry
+    /// without the follower that needs the snapshot.
+    SnapshotsNotRewritten,
 }
 
 impl Release {
@@ -281,6 +284,7 @@ impl Release {
             | FormerBehavior::UnorderedInvalidations
             | FormerBehavior::SnapshotsStoredUnchecked
             | FormerBehavior::HistoriesUnproven
+            | FormerBehavior::SnapshotsNotRewritten
             | FormerBehavior::OneAppendSize => Release::V0_9,
         };
         self <= last

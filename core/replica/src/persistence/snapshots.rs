@@ -168,6 +168,18 @@ impl Snapshots {
         self.taken_at = shared.applied.index;
         self.applied_bytes = 0;
         self.applied_work = 0;
+        let job = self.begin_job(shared, why, out);
+        self.queue
+            .submit(job, shared.config.snapshot.piece_bytes, out);
+    }
+
+    /// Reports a snapshot of the present state, and returns the job that writes it.
+    fn begin_job(
+        &mut self,
+        shared: &mut Shared,
+        why: SnapshotReason,
+        out: &mut Effects,
+    ) -> SnapshotJob {
         shared.cache.expect_copies();
         self.backpressure.begin_snapshot(&shared.cache);
 
@@ -189,9 +201,7 @@ impl Snapshots {
         }
 
         let encoder = SnapshotEncoder::new(&head, &mutants::cache_for_snapshot(shared));
-        let job = SnapshotJob::own(identity(shared), covers, membership, encoder);
-        self.queue
-            .submit(job, shared.config.snapshot.piece_bytes, out);
+        SnapshotJob::own(identity(shared), covers, membership, encoder)
     }
 
     /// Continues with the next piece. Tells consensus once the whole file is durable.
@@ -212,6 +222,12 @@ impl Snapshots {
             out.discarded.push(Discarded::new(bytes));
         }
         out.discarded.extend(saved.encoded);
+
+        // The log and consensus already name a file that was only written again.
+        if saved.is_rewritten {
+            self.refusals = Refusals::default();
+            return;
+        }
 
         self.unnamed.push(saved.mark);
         match saved.restored {

@@ -3,12 +3,16 @@
 //! A leader with snapshots in files sends what its disk returns. If that is corrupt, followers find
 //! a wrong checksum at the end and begin again, so the leader replaces the snapshot. It does the
 //! same if the file is gone.
+//!
+//! A new snapshot must cover more, so an idle leader adds an entry. But it may need that follower to
+//! commit the entry. So while it has applied nothing since, it also writes the same file again.
 
 use super::Snapshots;
 use crate::io::event::SnapshotReason;
 use crate::io::{Effects, Envelope};
 use crate::shared::Shared;
 use flotilla_raft::{Message, ProgressState, Role, SnapshotOutcome};
+use flotilla_types::internal::FormerBehavior;
 use flotilla_types::{Index, Position};
 use serde::{Deserialize, Serialize};
 
@@ -82,7 +86,23 @@ impl Snapshots {
         if count < MAX_REFUSALS || covers.index != self.taken_at {
             return false;
         }
-        self.take(shared, SnapshotReason::Damaged, out);
+        if shared.applied == covers && !shared.release.has(FormerBehavior::SnapshotsNotRewritten) {
+            self.rewrite(shared, out);
+        } else {
+            self.take(shared, SnapshotReason::Damaged, out);
+        }
         shared.raft.log().last().index == self.taken_at && covers.index == self.taken_at
+    }
+
+    /// Writes the newest snapshot again from the cache, which has not changed since.
+    fn rewrite(&mut self, shared: &mut Shared, out: &mut Effects) {
+        let newest = shared.raft.snapshot().filter(|_| !self.queue.is_busy());
+        let Some(checksum) = newest.map(|snapshot| snapshot.data.checksum()) else {
+            return;
+        };
+
+        let job = self.begin_job(shared, SnapshotReason::Damaged, out);
+        let max = shared.config.snapshot.piece_bytes;
+        self.queue.submit(job.rewriting(checksum), max, out);
     }
 }

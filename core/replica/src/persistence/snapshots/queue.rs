@@ -47,7 +47,7 @@ enum Writing {
     Last(SavedSnapshot),
     /// A piece of a file that is no longer needed.
     Abandoned(SnapshotFileWriter),
-    /// The removal of a file whose content turned out to be unreadable.
+    /// The removal of a file whose content turned out to be unusable.
     Removal,
 }
 
@@ -60,6 +60,8 @@ pub(super) struct SnapshotJob {
     unsynced: u64,
     snapshot: Snapshot,
     source: Source,
+    /// The checksum of the snapshot whose file this job replaces.
+    rewrites: Option<u32>,
 }
 
 /// The origin of the pieces. Boxes keep a replica small: the playground has a copy for each
@@ -87,6 +89,8 @@ pub(super) struct SavedSnapshot {
     pub(super) restored: Option<Box<RestoredState>>,
     /// The state that was encoded, which shares less and less with the present one.
     pub(super) encoded: Option<Discarded>,
+    /// Whether it has replaced a corrupt file of the same snapshot.
+    pub(super) is_rewritten: bool,
 }
 
 impl SnapshotJob {
@@ -127,7 +131,15 @@ impl SnapshotJob {
             unsynced: 0,
             snapshot,
             source,
+            rewrites: None,
         }
+    }
+
+    /// Lets the job replace the file of the same snapshot. The log records that snapshot's
+    /// `checksum`, so the job is abandoned if its bytes turn out to differ.
+    pub(super) fn rewriting(mut self, checksum: u32) -> SnapshotJob {
+        self.rewrites = Some(checksum);
+        self
     }
 
     /// Writes the next piece. After the last one, completes the file.
@@ -148,6 +160,11 @@ impl SnapshotJob {
             return Ok((ops, Writing::Pieces(self)));
         }
 
+        let checksum = self.snapshot.data.checksum();
+        if self.rewrites.is_some_and(|recorded| recorded != checksum) {
+            return Ok((vec![self.file.abandon()], Writing::Removal));
+        }
+
         let (mark, finishes) = self.file.finish();
         ops.extend(finishes);
         let snapshot = self.snapshot;
@@ -162,6 +179,7 @@ impl SnapshotJob {
             snapshot,
             restored,
             encoded,
+            is_rewritten: self.rewrites.is_some(),
         };
         Ok((ops, Writing::Last(saved)))
     }

@@ -7,7 +7,7 @@ use flotilla_raft::internal::Event as RaftEvent;
 use flotilla_replica::Config;
 use flotilla_replica::internal::Event;
 use flotilla_types::internal::HEADER;
-use flotilla_types::{Duration, Instant, NodeId};
+use flotilla_types::{Duration, Index, Instant, NodeId, Release};
 use std::sync::Arc;
 
 const N3: NodeId = NodeId(3);
@@ -189,4 +189,37 @@ fn a_leader_that_is_far_from_all_others_steps_down() {
         (Duration::secs(2)..Duration::secs(10)).contains(&outcome.took),
         "{outcome:?}"
     );
+}
+
+#[test]
+fn a_leader_that_needs_a_follower_to_commit_rewrites_the_corrupt_snapshot_for_it() {
+    let file = "snapshot-00000000000000000004-0000000001.snap";
+    let text = format!(
+        r#"{HEADER}
+        name = "corrupt snapshot"
+        end = "10s"
+        nodes = 3
+        actions = [
+          {{ at = "1s", do = "transfer_leadership", to = 1 }},
+          {{ at = "1500ms", do = "crash", node = 3 }},
+          {{ at = "1600ms", do = "put", client = 1, key = "a", value = "1" }},
+          {{ at = "1800ms", do = "put", client = 1, key = "a", value = "2" }},
+          {{ at = "2500ms", do = "take_snapshot", node = 1 }},
+          {{ at = "2600ms", do = "crash", node = 2 }},
+          {{ at = "2700ms", do = "corrupt", node = 1, file = "{file}", offset = 200 }},
+          {{ at = "3s", do = "restart", node = 3 }},
+        ]
+        disk = {{ snapshots_in_files = true }}
+        raft = {{ trailing_entries = 0 }}"#
+    );
+    let has_recovered = |world: &World| world.member(N3).unwrap().applied().index > Index(4);
+
+    let scenario = Scenario::parse(&text).unwrap();
+    let release = Release::V0_9;
+    let former = Scenario {
+        release,
+        ..scenario.clone()
+    };
+    assert!(measure(scenario, has_recovered).has_ended);
+    assert!(!measure(former, has_recovered).has_ended);
 }
