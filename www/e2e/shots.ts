@@ -13,15 +13,15 @@ import {
   card,
   command,
   FIRST_VISIT,
-  goTo,
   leader,
   open,
   openHome,
   pauseClock,
-  scenario,
+  server,
   settled,
   stepUntil,
 } from './cluster';
+import { boxOf } from './position';
 
 const SIZES = [
   { width: 390, height: 844 },
@@ -82,7 +82,7 @@ const STATES: Record<string, (page: Page) => Promise<unknown>> = {
   },
 };
 
-/** What `docs/start/page.md` shows. */
+/** Pictures of the manual that begin with a plain run. */
 const GUIDE: Record<string, (page: Page) => Promise<unknown>> = {
   story: async (page) => {
     await open(page, '?scenario=lost-lock');
@@ -91,15 +91,6 @@ const GUIDE: Record<string, (page: Page) => Promise<unknown>> = {
       await page.getByRole('button', { name, exact: true }).click();
       await settled(page);
     }
-  },
-  disk: async (page) => {
-    await nextLeader(page);
-    await card(page, 3, 'Disk');
-  },
-  recovery: async (page) => {
-    await command(page, 'Snapshot from the future');
-    await page.getByRole('button', { name: 'Go to the recovery' }).click();
-    await page.getByRole('button', { name: 'Next' }).click();
   },
   recording: async (page) => {
     await openHome(page);
@@ -111,11 +102,6 @@ const GUIDE: Record<string, (page: Page) => Promise<unknown>> = {
     await settled(page);
     await page.keyboard.press('w');
     await page.getByText('What led here').waitFor();
-  },
-  partition: async (page) => {
-    await scenario(page, 'minority-leader');
-    await goTo(page, 4_000_000);
-    await page.getByRole('slider', { name: 'Timeline' }).blur();
   },
   sequence: async (page) => {
     await nextLeader(page);
@@ -135,20 +121,69 @@ for (const [name, arrive] of Object.entries(GUIDE)) {
   });
 }
 
-test('docs, why', async ({ browser }) => {
-  const page = await browser.newPage({ ...FIRST_VISIT, reducedMotion: 'reduce' });
-  await open(page);
-  await page.getByRole('button', { name: 'Start the tour' }).click();
-  const win = page.locator('[aria-current="step"]', { hasText: 'wins, and leads' });
+/** Clicks the highlighted button until the present step has this text. */
+async function followUntil(page: Page, text: string | RegExp): Promise<void> {
   await settled(page);
-  while (await win.isHidden()) {
+  while (await page.locator('[aria-current="step"]', { hasText: text }).isHidden()) {
     await page.locator('.floats .solid:enabled:visible').first().click();
     await settled(page);
   }
+}
+
+/** Clicks Next until the last step. */
+async function followSteps(page: Page): Promise<void> {
+  await atStep(page, 1);
+  while (await page.getByRole('group', { name: 'Try next' }).isHidden()) {
+    await page.locator('[data-next-step]').click();
+    await settled(page);
+  }
+}
+
+/** Drags the mouse once around a server. */
+async function encircle(page: Page, id: number): Promise<void> {
+  const { x, y, width, height } = await boxOf(server(page, id));
+  const centerX = x + width / 2;
+  const centerY = y + height / 2;
+  for (let degrees = 0; degrees <= 360; degrees += 15) {
+    const angle = (degrees * Math.PI) / 180;
+    await page.mouse.move(centerX - 90 * Math.cos(angle), centerY + 90 * Math.sin(angle));
+    if (degrees === 0) await page.mouse.down();
+  }
+  await page.mouse.up();
+}
+
+/** Follows `docs/start/page.md`, so that its pictures show the reader's own run. */
+test('docs, tutorial', async ({ browser }) => {
+  const page = await browser.newPage({ ...FIRST_VISIT, reducedMotion: 'reduce' });
+  const click = (name: string) => page.getByRole('button', { name, exact: true }).click();
+  const shoot = async (name: string): Promise<void> => {
+    await page.mouse.move(0, 0);
+    await settled(page);
+    await page.screenshot({ path: `../docs/guide-${name}.png` });
+  };
+
+  await open(page);
+  await click('Start the tour');
+  await followUntil(page, 'wins, and leads');
   await page.keyboard.press('w');
   await page.getByText('What led here').waitFor();
-  await page.mouse.move(0, 0);
-  await page.screenshot({ path: '../docs/guide-why.png' });
+  await shoot('why');
+
+  await page.keyboard.press('Control+z');
+  await settled(page);
+  await page.locator('[data-client="2"]').click();
+  await page.keyboard.type('SET pet dog\n');
+  await followSteps(page);
+  await card(page, 3, 'Disk');
+  await page.getByText('wal-00000001.log').first().waitFor();
+  await shoot('disk');
+
+  await encircle(page, 1);
+  await followSteps(page);
+  await shoot('partition');
+
+  await followUntil(page, /sets? it aside/);
+  await shoot('recovery');
   await page.close();
 });
 
