@@ -1,5 +1,6 @@
 /** The small form of the page fills the frame of an article. */
 import type { FrameLocator, Page } from '@playwright/test';
+import { CHAPTER_HEIGHT } from '../src/state/share/frame';
 import { toFragment } from '../src/state/share/link';
 import { ADDRESS } from './browser';
 import {
@@ -11,9 +12,11 @@ import {
   open,
   panel,
   SMALL,
+  server,
   settled,
   isolatedTest as test,
 } from './cluster';
+import { boxOf } from './position';
 
 /** Shows a long article with this code in it. */
 async function article(page: Page, code: string): Promise<FrameLocator> {
@@ -129,4 +132,14 @@ test('a frame simulates only while it is in sight', async ({ page }) => {
   await page.evaluate(() => scrollTo(0, 0));
   await expect.poll(standsStill).toBe(true);
   await expect(frame.getByRole('button', { name: 'Pause', exact: true })).toBeAttached();
+});
+
+test("in a chapter's story, a snapshot's arrow doesn't cross its server's label", async ({
+  page,
+}) => {
+  await page.setViewportSize({ width: 720, height: CHAPTER_HEIGHT });
+  await open(page, '?embed&scenario=story-reconcile&step=1');
+  const arrow = await boxOf(page.locator('[data-snapshot-card="taken"] > path').first());
+  const label = await boxOf(server(page, 3).getByText('n3', { exact: true }));
+  expect(arrow.y + arrow.height).toBeLessThan(label.y);
 });

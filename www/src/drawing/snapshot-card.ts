@@ -7,7 +7,7 @@ import { boxAt, placeChips, type Surroundings } from './chip-places';
 import { CHIP, type ChipForm, fitted } from './chips';
 import { formatCount } from './format';
 import { around, type Box, type Point, pointOnRoute, type StageLayout } from './geometry';
-import { grow, type Line } from './partition';
+import { distanceToLine, grow, type Line } from './partition';
 
 export interface PlacedCard {
   lines: ChipForm;
@@ -72,6 +72,12 @@ const nearestIn = ({ left, right, top, bottom }: Box, { x, y }: Point): Point =>
   y: Math.max(top, Math.min(bottom, y)),
 });
 
+/** Returns the shortest line from one box to the other, a little apart from both. */
+function lineBetween(from: Box, to: Box): Line {
+  const start = nearestIn(grow(from, 2), centerOf(to));
+  return [start, nearestIn(grow(to, 2), start)];
+}
+
 /** Places the card. If the server shows no cache, the card prefers the place of that. */
 export function placeCard(
   snapshot: StepSnapshot,
@@ -84,7 +90,8 @@ export function placeCard(
   const server = nodes[snapshot.server - 1];
   if (server === undefined) return undefined;
   const cache = caches[snapshot.server - 1];
-  const home = cache ?? around(server, radius, radius, radius);
+  const serverBox = around(server, radius, radius, radius);
+  const home = cache ?? serverBox;
   const movesData = ['taken', 'installed', 'trusted'].includes(snapshot.role);
   const hasArrow = movesData && hasCache && cache !== undefined;
 
@@ -123,9 +130,11 @@ export function placeCard(
   }
   if (placed === undefined) return undefined;
 
+  // If the server stands between its cache and the card, the arrow only reaches the server.
   const { lines, box } = placed;
-  const atCache = nearestIn(grow(home, 2), centerOf(box));
-  const atCard = nearestIn(grow(box, 2), atCache);
+  const direct = lineBetween(home, box);
+  const isBlocked = distanceToLine(direct, server) < radius;
+  const [atCache, atCard] = isBlocked ? lineBetween(serverBox, box) : direct;
   const arrow: Line = snapshot.role === 'taken' ? [atCache, atCard] : [atCard, atCache];
   const isLongEnough = Math.hypot(atCache.x - atCard.x, atCache.y - atCard.y) > ARROW / 2;
   return { lines, box, arrow: hasArrow && isLongEnough ? arrow : undefined };
