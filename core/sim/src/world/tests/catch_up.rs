@@ -6,8 +6,8 @@ use flotilla_raft::Standing;
 use flotilla_raft::internal::Event as RaftEvent;
 use flotilla_replica::Config;
 use flotilla_replica::internal::Event;
-use flotilla_types::internal::HEADER;
-use flotilla_types::{Duration, Index, Instant, NodeId, Release};
+use flotilla_types::internal::{HEADER, Release};
+use flotilla_types::{Duration, Index, Instant, NodeId};
 use std::sync::Arc;
 
 const N3: NodeId = NodeId(3);
