@@ -29,10 +29,17 @@ struct State {
     answers: Option<Vec<(Operation, Answer)>>,
 }
 
-/// Tells whether a logged operation may stand for a withdrawn pop. When a client leaves, its server
-/// repeats the request with PING in the place of that client's pop.
-fn may_be_withdrawn(logged: &Operation) -> bool {
-    matches!(logged, Operation::Redis(command) if *command.words == ["PING"])
+/// Tells whether a request and a logged operation may be a pop and its withdrawal. When a client
+/// leaves, its server repeats the request with PING in the place of that client's pop. Either copy
+/// may be the one that is applied.
+fn may_be_withdrawn(requested: &Operation, logged: &Operation) -> bool {
+    let is_ping = |operation: &Operation| match operation {
+        Operation::Redis(command) => *command.words == ["PING"],
+        _ => false,
+    };
+    let logged_row = shown_operation(logged).redis_command();
+    let is_pop_logged = logged_row.is_some_and(|row| row.flags.contains(&Flag::Blocking));
+    is_ping(logged) || (is_ping(requested) && is_pop_logged)
 }
 
 impl SingleCache {
@@ -108,7 +115,9 @@ impl SingleCache {
         let is_same =
             |logged: &Operation| *logged == operation || shown_operation(logged) == *request;
         let mut with_this_answer = in_entry.iter().filter(|(_, given)| given == answer);
-        if with_this_answer.any(|(logged, _)| is_same(logged) || may_be_withdrawn(logged)) {
+        if with_this_answer
+            .any(|(logged, _)| is_same(logged) || may_be_withdrawn(&operation, logged))
+        {
             return Some(Ok(()));
         }
 
