@@ -4,8 +4,8 @@
 //! a wrong checksum at the end and begin again, so the leader replaces the snapshot. It does the
 //! same if the file is gone.
 //!
-//! A new snapshot must cover more, so an idle leader adds an entry. But it may need that follower to
-//! commit the entry. So while it has applied nothing since, it also writes the same file again.
+//! A new snapshot must cover more, so an idle leader adds an entry. But it may need that follower
+//! to commit the entry. So while it has applied nothing since, it also writes the same file again.
 
 use super::Snapshots;
 use crate::io::event::SnapshotReason;
