@@ -207,7 +207,9 @@ impl Observer for Checker {
                     failures.push((Check::KnowsItsFiles, vec![*node], seen));
                 }
                 (Place::Client(client), SimEventKind::Client(ClientEvent::Invoked(operation))) => {
-                    self.history.follow_servers();
+                    let running = world.nodes().iter().filter_map(|node| node.replica());
+                    self.history
+                        .follow_servers(running.map(|replica| replica.level()).min());
                     self.history
                         .begin(step.time, *client, Arc::clone(operation));
                     let began = (*client, step.time);

@@ -8,7 +8,7 @@
 use super::History;
 use crate::linearizability::call::{self, AnswerKind, Call, Outcome};
 use crate::linearizability::{Contradiction, Environment};
-use flotilla_cache::{Answer, Apply, Operation, Refusal, Sequence, SessionId};
+use flotilla_cache::{Answer, Apply, Operation, Query, Refusal, Sequence, SessionId};
 use flotilla_replica::ClientId;
 use flotilla_sim::{Answered, OperationResult};
 use flotilla_types::{Fingerprint, Index, Instant, Level, Map, SmallMap};
@@ -22,6 +22,9 @@ type Part = (SessionId, Sequence, usize);
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Writes {
+    /// Whether calendar times reach the log as they are. A server at level 1 replaces them by
+    /// durations.
+    keeps_calendar_times: bool,
     /// The writes that no server has applied, by the numbers of their calls.
     unapplied: Map<u64, Write>,
     of_part: Map<Part, u64>,
@@ -53,12 +56,28 @@ pub(super) enum WriteFate {
 
 /// Returns the digest by which a write is recognized in a request. `None` for a read, and if the
 /// log may have the operation in another form.
-fn digest(call: &Call) -> Option<u64> {
+fn digest(call: &Call, keeps_calendar_times: bool) -> Option<u64> {
     if !call.writes() {
         return None;
     }
     let operation = Operation::from(&*call.operation);
-    (operation.level() == Level::ONE).then(|| Fingerprint::of(&operation))
+    is_sent_unchanged(&operation, keeps_calendar_times).then(|| Fingerprint::of(&operation))
+}
+
+fn is_sent_unchanged(operation: &Operation, keeps_calendar_times: bool) -> bool {
+    match operation {
+        Operation::Batch(all) => all
+            .iter()
+            .all(|part| is_sent_unchanged(part, keeps_calendar_times)),
+        Operation::ExpireAt { .. }
+        | Operation::PutWhen { .. }
+        | Operation::Read(Query::Expiry { .. })
+            if keeps_calendar_times =>
+        {
+            true
+        }
+        _ => operation.level() == Level::ONE,
+    }
 }
 
 fn parts(apply: &Apply) -> impl Iterator<Item = (Part, &Operation)> {
@@ -72,7 +91,7 @@ fn parts(apply: &Apply) -> impl Iterator<Item = (Part, &Operation)> {
 
 impl Writes {
     pub(super) fn begin(&mut self, call: &Arc<Call>) {
-        if let Some(digest) = digest(call) {
+        if let Some(digest) = digest(call, self.keeps_calendar_times) {
             let number = call.number();
             let call = Arc::clone(call);
             let part = None;
@@ -138,16 +157,20 @@ impl Writes {
         if self.unapplied.contains_key(&call.number()) {
             return Some(Arc::clone(call));
         }
+        // Only an open call still shows whether it was tracked. Assume the worst of the others.
+        let is_tracked = self.open.contains_key(&call.number()) || digest(call, false).is_some();
         let may_still_apply =
-            (call.writes() && digest(call).is_none()) || self.unsure.contains_key(&call.number());
+            (call.writes() && !is_tracked) || self.unsure.contains_key(&call.number());
         may_still_apply.then(|| Arc::new(call.without_answer()))
     }
 }
 
 impl History {
-    /// Starts tracking what servers apply and answer.
-    pub(crate) fn follow_servers(&mut self) {
-        self.writes.get_or_insert_default();
+    /// Tracks what servers apply and answer, from the next call on. `lowest_level` is that of the
+    /// running servers, or `None` if all are down.
+    pub(crate) fn follow_servers(&mut self, lowest_level: Option<Level>) {
+        let writes = self.writes.get_or_insert_default();
+        writes.keeps_calendar_times = lowest_level > Some(Level::ONE);
     }
 
     /// Records that a client sends a request, maybe again.
