@@ -15,6 +15,8 @@ const KEYS: u64 = 6;
 /// The number of keys that are written together and expire together.
 const EXPIRING: u64 = 10;
 
+const OCCASIONAL_LOSS_PPM: u32 = 10_000;
+
 /// A low value of `cache.found_bytes`. In runs that have it, clients try to read more than that.
 pub(super) const SMALL_RESULT: u64 = 64 << 10;
 
@@ -50,6 +52,10 @@ pub(super) fn client_without_queue(world: &World, rng: &mut Rng) -> Option<Clien
 
 /// Makes a client only read, for longer than its session lasts without a keep-alive.
 pub(super) fn long_read(world: &World, rng: &mut Rng) -> Option<Action> {
+    // Each lost message costs a timeout, so the reads could outlast the run.
+    if world.current_scenario().network.loss_ppm > OCCASIONAL_LOSS_PPM {
+        return None;
+    }
     Some(Action::Read {
         client: client_without_queue(world, rng)?,
         keys: 600,
