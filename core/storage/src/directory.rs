@@ -358,11 +358,13 @@ impl Disk for Directory {
     fn rename(&mut self, from: &str, to: &str) -> Result<(), DiskError> {
         check_name(to)?;
         self.check_exists(from)?;
+
+        // Windows may refuse to replace a file that is open.
+        self.open.remove(to);
         let path = &self.shared.path;
         let renamed = fs::rename(path.join(from), path.join(to));
         self.remember_failure(from, "renaming", renamed)?;
 
-        self.open.remove(to);
         if let Some(opened) = self.open.remove(from) {
             self.open.insert(to.into(), opened);
         }
