@@ -74,13 +74,14 @@ test('eviction policy and capacity change on all servers while they run', async 
   const capacity = panel(page).getByRole('spinbutton', { name: 'Capacity, bytes' });
   await capacity.fill('2500');
   await capacity.press('Tab');
+
+  // The followers apply the changes a moment after the leader.
+  await goTo(page, 1_000_000);
   await openCache(page);
-  const says = panel(page).getByText('of 2.5 kB');
-  await playUntil(page, () => expect(says).toBeVisible(SLOW));
-  for (const id of ['1', '2', '3']) {
-    await page.keyboard.press(id);
+  for (const id of [1, 2, 3]) {
+    await card(page, id);
     await expect(page.locator('[data-policy]'), `of n${id}`).toHaveAttribute('data-policy', 'lru');
-    await expect(says, `of n${id}`).toBeVisible();
+    await expect(panel(page), `of n${id}`).toContainText('of 2.5 kB');
   }
 });
 
