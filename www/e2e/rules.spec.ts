@@ -47,7 +47,7 @@ test('a wrong rule opens at its decision, with the values that it saw', async ({
 
   await button(page, 'Show the failure').click();
   await expect(status(page)).toHaveText('Check failed');
-  await expect(result(page)).toContainText('Leader Completeness fails');
+  await expect(result(page)).toContainText(/Leader Completeness fails.*says: "A leader's log has/);
 
   await button(page, `Use in "${name}"`).click();
   await expect(title(page)).toHaveText(name ?? '');

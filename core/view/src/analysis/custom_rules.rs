@@ -99,11 +99,12 @@ fn failure(example: Counterexample) -> RuleFailureView {
         RuleFailure::CheckFailed(violation) => (
             "Your rule fails",
             format!(
-                "{} fails: {}.",
+                "{} fails: {}. This check says: \"{}\"",
                 violation.check.name(),
                 stale_leader(violation.check, example.decided.as_ref())
                     .as_deref()
-                    .unwrap_or(violation.seen.trim_end_matches('.'))
+                    .unwrap_or(violation.seen.trim_end_matches('.')),
+                violation.check.says()
             ),
         ),
         RuleFailure::Impossible => (

@@ -102,7 +102,7 @@ fn crash(headline: &Fact) -> Option<String> {
         Fact::Campaigns { server, .. } => format!(
             "A follower that hears from no leader for too long tries to replace it. {server}'s \
              timer, the ring around it, ran out first, and has started again. It asks the others \
-             whether they would vote for it. The dots count its votes."
+             whether they would vote for it: a pre-vote. The dots count its votes."
         ),
         Fact::Happens(event) => {
             let (candidate, last) = refused_candidate(headline)?;
