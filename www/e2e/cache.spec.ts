@@ -81,7 +81,7 @@ test('eviction policy and capacity change on all servers while they run', async 
   for (const id of [1, 2, 3]) {
     await card(page, id);
     await expect(page.locator('[data-policy]'), `of n${id}`).toHaveAttribute('data-policy', 'lru');
-    await expect(panel(page), `of n${id}`).toContainText('of 2.5 kB');
+    await expect(panel(page).getByText('of 2.5 kB'), `of n${id}`).toBeVisible();
   }
 });
 
