@@ -18,21 +18,32 @@ pub(crate) struct ProcessTree {
 }
 
 /// A script that waits until its input closes, and then stops the process `$1` and its descendants.
-/// It interrupts them first, so that test runners can clean up.
+/// It interrupts them first, so that test runners can clean up. Three seconds later, it kills them
+/// and whatever they have started meanwhile.
+///
+/// Each process is signaled before its children. Otherwise a shell could see its child end, and run
+/// its next command.
 #[cfg(unix)]
 const WATCHDOG: &str = r#"
+    with_descendants() {
+        ps -A -o pid= -o ppid= | awk -v roots="$*" '
+            { children[$2] = children[$2] " " $1 }
+            END {
+                last = split(roots, queue)
+                for (first = 1; first <= last; first++) {
+                    if (seen[queue[first]]++) continue
+                    print queue[first]
+                    count = split(children[queue[first]], list)
+                    for (i = 1; i <= count; i++) queue[++last] = list[i]
+                }
+            }'
+    }
+
     read line
-    descendants=$(ps -A -o pid= -o ppid= | awk -v root="$1" '
-        { parent[$1] = $2 }
-        END {
-            for (pid in parent) {
-                for (up = parent[pid]; up > 1 && up != root && up in parent; up = parent[up]);
-                if (up == root) print pid
-            }
-        }')
-    kill -s INT "$1" $descendants
+    interrupted=$(with_descendants "$1")
+    kill -s INT $interrupted
     sleep 3
-    kill -s KILL "$1" $descendants
+    kill -s KILL $(with_descendants $interrupted)
 "#;
 
 #[cfg(unix)]
@@ -90,17 +101,38 @@ mod tests {
 
     use super::{Command, ProcessTree, Stdio, io};
 
-    #[test]
-    fn a_grandchild_ends_with_the_tree() -> io::Result<()> {
-        let script = "(echo started; sleep 60; echo survived) & wait";
+    /// Runs a script until it prints a line, stops it, and returns what its processes print after
+    /// that. The output ends when the last of them has ended.
+    fn output_after_stop(script: &str) -> io::Result<String> {
         let mut command = Command::new("sh");
         command.args(["-c", script]).stdout(Stdio::piped());
         let mut tree = ProcessTree::spawn(command)?;
-        let mut lines = BufReader::new(tree.root.stdout.take().expect("it is piped")).lines();
-        assert_eq!(lines.next().transpose()?.as_deref(), Some("started"));
+        let mut output = BufReader::new(tree.root.stdout.take().expect("it is piped"));
+        assert!(output.read_line(&mut String::new())? > 0);
 
         drop(tree);
-        assert_eq!(lines.next().transpose()?, None);
+        io::read_to_string(output)
+    }
+
+    /// The shells ignore the interrupt because they run in the background. If one of them were
+    /// killed after its child, it could go on to its next command.
+    #[test]
+    fn no_descendant_goes_on_after_its_child_is_killed() -> io::Result<()> {
+        let script = r#"
+            nest() {
+                if [ "$1" = 0 ]; then echo started; sleep 60; else (nest $(($1 - 1))); fi
+                echo survived
+            }
+            nest 100 & wait
+        "#;
+        assert_eq!(output_after_stop(script)?, "");
+        Ok(())
+    }
+
+    #[test]
+    fn a_process_that_starts_after_the_interrupt_ends_too() -> io::Result<()> {
+        let script = "trap '' INT; echo started; sleep 1; (sleep 60; echo survived) & wait";
+        assert_eq!(output_after_stop(script)?, "");
         Ok(())
     }
 
