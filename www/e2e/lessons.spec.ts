@@ -200,6 +200,21 @@ test('a lesson returns to a goal if what met it is deleted, and back with the ol
   await expect(page.locator('[data-lesson][data-step="2"]')).toBeVisible();
 });
 
+isolatedTest('after a reload, Undo reopens the goal that its action had met', async ({ page }) => {
+  await openLesson(page, 'story-crash');
+  await showUntil(page, 2);
+  await settled(page);
+  await page.reload();
+  await expect(page.locator('[data-lesson][data-step="2"]')).toBeVisible();
+  await expect(server(page, 1)).toHaveAttribute('data-state', 'down');
+  await settled(page);
+
+  await page.keyboard.press('Control+z');
+  await expect(server(page, 1)).toHaveAttribute('data-state', 'leader');
+  await expect(page.locator('[data-lesson][data-step="1"]')).toBeVisible();
+  await expect(page.locator('[data-goal="met"]')).toHaveCount(0);
+});
+
 test('on a phone, the logs are shown beside the text while a step is about them', async ({
   page,
 }) => {

@@ -25,7 +25,7 @@ import {
 import { LessonRuns, openerOf, scenarioText } from './lesson-runs';
 import { goalKey, LessonState, type Progress } from './lesson-state';
 import { LessonPicture } from './picture.svelte';
-import type { LessonPlace, Moment } from './place';
+import type { DoneGoal, LessonPlace, Moment } from './place';
 import { storyOfLesson } from './released';
 import { loadProgress, mergeProgress, type SavedProgress, saveProgress } from './saved-progress';
 
@@ -38,12 +38,6 @@ const FIRST_KEY = 'color';
 const BEGINS_AT = 'This step begins at';
 
 const speedOf = (step: Step): number => step.speed ?? DEFAULT_SPEED;
-
-interface DoneGoal {
-  step: number;
-  goal: number;
-  actions: readonly string[];
-}
 
 export class Lessons implements StepList {
   lesson: Lesson | undefined = $state.raw();
@@ -226,6 +220,7 @@ export class Lessons implements StepList {
       begins: Object.fromEntries(this.#goalStartTimes),
       runs: Object.fromEntries(runs.left),
       goalStart: { time: start.time, step: start.step, toml: start.toml },
+      undo: { done: this.#doneGoals, actions: start.actions },
     };
   }
 
@@ -241,12 +236,15 @@ export class Lessons implements StepList {
     if (lesson === undefined) return false;
 
     const state = LessonState.resumed(lesson, place);
-    const { at } = state.progress;
+    const { at, met } = state.progress;
     this.isResumed = true;
     const runs = this.#start(state);
     this.#goalStartTimes = new Map(Object.entries(place.begins));
     for (const [opener, left] of Object.entries(place.runs)) runs.left.set(Number(opener), left);
-    this.#goalStart = { ...place.goalStart, key: state.goalKey, actions: [] };
+    const { done = [], actions = [] } = place.undo ?? {};
+    this.#goalStart = { ...place.goalStart, key: state.goalKey, actions };
+    // A link may name goals that this version of the lesson lacks.
+    this.#doneGoals = done.filter(({ step, goal }) => goal < (met[step] ?? 0));
 
     void runs.show(at, place.goalStart, toml, { byHand, groups });
     // A goal compares the run with what it was when the goal was set.

@@ -8,6 +8,13 @@ export interface Moment {
   readonly step: number;
 }
 
+/** A met goal, with the learner's actions that led to it. Undoing one of them reopens the goal. */
+export interface DoneGoal {
+  readonly step: number;
+  readonly goal: number;
+  readonly actions: readonly string[];
+}
+
 export interface LessonPlace {
   readonly id: string;
   /** The step that is open. */
@@ -22,19 +29,29 @@ export interface LessonPlace {
   readonly runs: Readonly<Record<string, string>>;
   /** The run when the current goal was set. */
   readonly goalStart: Moment & { readonly toml: string };
+  /** What Undo needs to reopen a goal. Links before 0.10.0 lack it. */
+  readonly undo?:
+    | {
+        /** The goals that were met in this run. */
+        readonly done: readonly DoneGoal[];
+        /** The run's actions when the current goal was set. */
+        readonly actions: readonly string[];
+      }
+    | undefined;
 }
 
 /** Parses a `LessonPlace` from JSON, and throws if the text is not one. */
 export function parsePlace(json: string): LessonPlace {
-  const { id, at, met, answers, begins, runs, goalStart } = parseObject(JSON.parse(json));
+  const { id, at, met, answers, begins, runs, goalStart, undo } = parseObject(JSON.parse(json));
   return withAddedStep({
     id: parseString(id),
     at: parseCount(at),
-    met: Object.values(parseObject(met)).map(parseCount),
+    met: parseList(met, parseCount),
     answers: parseRecord(answers, parseAnswer),
     begins: parseRecord(begins, parseMoment),
     runs: parseRecord(runs, parseString),
     goalStart: { ...parseMoment(goalStart), toml: parseString(parseObject(goalStart).toml) },
+    undo: undo === undefined ? undefined : parseUndo(undo),
   });
 }
 
@@ -81,6 +98,23 @@ function parseAnswer(value: unknown): Answer {
   const { choice, shown } = parseObject(value);
   return { choice: parseCount(choice), shown: shown === true };
 }
+
+function parseUndo(value: unknown): LessonPlace['undo'] {
+  const { done, actions } = parseObject(value);
+  return { done: parseList(done, parseDoneGoal), actions: parseList(actions, parseString) };
+}
+
+function parseDoneGoal(value: unknown): DoneGoal {
+  const { step, goal, actions } = parseObject(value);
+  return {
+    step: parseCount(step),
+    goal: parseCount(goal),
+    actions: parseList(actions, parseString),
+  };
+}
+
+const parseList = <T>(value: unknown, parse: (one: unknown) => T): T[] =>
+  Object.values(parseObject(value)).map(parse);
 
 const parseRecord = <T>(value: unknown, parse: (one: unknown) => T): Record<string, T> =>
   Object.fromEntries(Object.entries(parseObject(value)).map(([key, entry]) => [key, parse(entry)]));
