@@ -81,6 +81,7 @@ isolatedTest(
     await view(page).getByRole('button', { name: 'What if the cache is too small?' }).click();
     await finished(page);
     await expect(headline(page)).toContainText('With cache capacity 2kb, the hit rate is');
+    await expect(view(page).locator('header')).toContainText('What if the cache is too small?');
     const elections = view(page).getByRole('listitem', { name: 'Elections' });
     await expect(elections).toHaveCount(0);
     await view(page).getByText('more measures').click();

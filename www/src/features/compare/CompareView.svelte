@@ -56,6 +56,9 @@ async function share(): Promise<void> {
   <!-- svelte-ignore a11y_no_noninteractive_tabindex -->
   <section aria-label="Comparison of A and B" aria-busy={compare.isRunning} tabindex="0">
     <header>
+      {#if setup?.question}
+        <p class="soft question">{setup.question}</p>
+      {/if}
       <h2 class="title" aria-live="polite" data-picture>
         {report?.headline ?? (compare.isEditing ? 'What do you want to compare?' : 'Comparing…')}
       </h2>
@@ -153,7 +156,8 @@ header {
   display: grid;
   gap: 4px;
 }
-h2 {
+h2,
+.question {
   margin-right: calc(var(--switch, 0px) - 44px);
   overflow-wrap: anywhere;
 }
@@ -220,7 +224,8 @@ progress {
   }
 }
 @media (max-width: 699px) {
-  h2 {
+  h2,
+  .question {
     margin: 0;
   }
   .side {
