@@ -193,7 +193,13 @@ fn a_subscriber_that_does_not_read_is_closed_for_its_memory() -> Result<()> {
 /// The replay takes no notices, and has the same effects.
 #[test]
 fn a_leader_announces_a_message_at_once_also_in_a_replay() -> Result<()> {
-    let (mut cluster, place) = three(&[])?;
+    // A follower is not told if its answers are late by a quarter of the election timeout. With
+    // the usual timeout, a busy machine is enough for that.
+    let patient = [
+        "raft.election_timeout_min=2s",
+        "raft.election_timeout_max=3s",
+    ];
+    let (mut cluster, place) = three(&patient)?;
     let file = place.path().join("n1.recording");
     cluster.stop(1)?;
     cluster.start_with(1, &["--record", &file.display().to_string()])?;
