@@ -72,6 +72,14 @@ export async function settled(page: Page): Promise<void> {
   await until(page, SETTLED);
 }
 
+/** Reloads the page once it has settled, and waits until it shows its run again. */
+export async function reload(page: Page): Promise<void> {
+  await settled(page);
+  await page.reload();
+  await page.locator('[data-status]').waitFor();
+  await settled(page);
+}
+
 /** Gives input as fast as is possible: the core gets no request until all of it is given. */
 export async function burst(page: Page, give: () => Promise<unknown>): Promise<void> {
   await settled(page);

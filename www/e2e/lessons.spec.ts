@@ -13,6 +13,7 @@ import {
   open,
   openHome,
   openLesson,
+  reload,
   server,
   settled,
   test,
@@ -203,11 +204,9 @@ test('a lesson returns to a goal if what met it is deleted, and back with the ol
 isolatedTest('after a reload, Undo reopens the goal that its action had met', async ({ page }) => {
   await openLesson(page, 'story-crash');
   await showUntil(page, 2);
-  await settled(page);
-  await page.reload();
+  await reload(page);
   await expect(page.locator('[data-lesson][data-step="2"]')).toBeVisible();
   await expect(server(page, 1)).toHaveAttribute('data-state', 'down');
-  await settled(page);
 
   await page.keyboard.press('Control+z');
   await expect(server(page, 1)).toHaveAttribute('data-state', 'leader');

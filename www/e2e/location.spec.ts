@@ -13,6 +13,7 @@ import {
   panel,
   play,
   present,
+  reload,
   server,
   settled,
   test,
@@ -21,13 +22,6 @@ import {
 
 const heading = (page: Page) => panel(page).getByRole('heading', { level: 2 });
 const button = (page: Page, name: string) => page.getByRole('button', { name, exact: true });
-
-async function reload(page: Page): Promise<void> {
-  await settled(page);
-  await page.reload();
-  await page.locator('[data-status]').waitFor();
-  await settled(page);
-}
 
 test.describe('in a new profile', () => {
   test.use({ ...FIRST_VISIT, reducedMotion: 'reduce' });
