@@ -375,10 +375,26 @@ const PACKAGE_FILES = {
   ),
 };
 
+/** Runs `body` with these global variables, and then restores the former ones. */
+async function withGlobals(globals: object, body: () => Promise<unknown>): Promise<void> {
+  const former = Object.keys(globals).map(
+    (name) => [name, Object.getOwnPropertyDescriptor(globalThis, name)] as const,
+  );
+  Object.assign(globalThis, globals);
+  try {
+    await body();
+  } finally {
+    for (const [name, property] of former) {
+      if (property) Object.defineProperty(globalThis, name, property);
+      else Reflect.deleteProperty(globalThis, name);
+    }
+  }
+}
+
 /** Runs a program that imports the package, and returns what it prints. */
-async function outputOf(program: URL): Promise<string> {
+async function outputOf(program: URL, imports: Record<string, string> = {}): Promise<string> {
   let source = await readFile(program, 'utf8');
-  for (const [specifier, file] of Object.entries(PACKAGE_FILES))
+  for (const [specifier, file] of Object.entries({ ...PACKAGE_FILES, ...imports }))
     source = source.replace(`'${specifier}'`, JSON.stringify(file));
   const copy = test.info().outputPath('program.mjs');
   await writeFile(copy, source);
@@ -406,6 +422,80 @@ for (const [release, program] of [
     expect(await outputOf(new URL(`${program}.mjs`, folder))).toBe(expected);
   });
 }
+
+const ofManual = (name: string): URL =>
+  new URL(`../../tests/released/0.10.0/programs/${name}`, import.meta.url);
+
+// A later release may change a run's timing, so either client may win the race.
+for (const [name, printed] of [
+  ['failover.mjs', /^OK\nblue\nhttp.*#s1=.+\n$/],
+  ['race.mjs', /^\[ ('OK', null|null, 'OK') \]\n$/],
+  ['recipes.mjs', /^\[ 1 \]\ntrue\n$/],
+] as const) {
+  test(`${name} of 0.10.0 prints the same results`, async () => {
+    // The package's build defines this name.
+    await withGlobals({ HOMEPAGE: ADDRESS }, async () => {
+      expect(await outputOf(ofManual(name))).toMatch(printed);
+    });
+  });
+}
+
+test('lock.test.mjs of 0.10.0 passes', async () => {
+  // This replaces Node's runner. The seeds differ only in timing, so the first few are enough.
+  const runner = `data:text/javascript,let count = 0; export const test = (name, run) => {
+    if (count++ < 3) globalThis.lockTests.push(run); }`;
+  const lockTests: (() => Promise<void>)[] = [];
+  await withGlobals({ lockTests, HOMEPAGE: ADDRESS }, async () => {
+    await outputOf(ofManual('lock.test.mjs'), { 'node:test': runner });
+    expect(lockTests).toHaveLength(3);
+    for (const run of lockTests) await run();
+  });
+});
+
+/** As much of an element as `draw.mjs` uses. */
+class DrawnElement {
+  children: DrawnElement[] = [];
+  textContent = '';
+  onclick?: () => void;
+
+  appendChild(child: DrawnElement): DrawnElement {
+    this.children.push(child);
+    return child;
+  }
+
+  replaceChildren(): void {
+    this.children = [];
+  }
+
+  setAttribute(): void {}
+
+  withText(text: string): DrawnElement[] {
+    const below = this.children.flatMap((child) => child.withText(text));
+    return this.textContent.includes(text) ? [this, ...below] : below;
+  }
+}
+
+test('draw.mjs of 0.10.0 draws a write and a failover', async () => {
+  const body = new DrawnElement();
+  const document = { body, createElement: () => new DrawnElement() };
+  const timers: (() => void)[] = [];
+  const setInterval = (draw: () => void) => timers.push(draw);
+
+  await withGlobals({ document, setInterval }, async () => {
+    await outputOf(ofManual('draw.mjs'));
+    const drawUntil = (text: string, count: number): void => {
+      for (let frame = 0; frame < 1_000 && body.withText(text).length < count; frame += 1)
+        for (const draw of timers) draw();
+      expect(body.withText(text), text).toHaveLength(count);
+    };
+
+    body.withText('Write')[0]?.onclick?.();
+    drawUntil('visits = 1', 3);
+    body.withText('\nleader')[0]?.onclick?.();
+    drawUntil('\ndown', 1);
+    drawUntil('\nleader', 1);
+  });
+});
 
 for (const name of ['race.mjs', 'recipes.mjs']) {
   test(`the manual's ${name} prints what its comments say`, async () => {

@@ -80,6 +80,7 @@ for (const [release, summary] of [
   ['0.7.0', '178 commands from 6 connections'],
   ['0.8.0', '149 commands from 6 connections'],
   ['0.9.0', '85 commands from 7 connections'],
+  ['0.10.0', '64 commands from 7 connections'],
 ] as const) {
   const links: Link[] = JSON.parse(await readFile(released(`${release}/links.json`), 'utf8'));
   for (const { what, link, lesson, ...moment } of links) {
@@ -108,7 +109,7 @@ for (const [release, summary] of [
   });
 }
 
-for (const release of ['0.4.0', '0.5.0', '0.6.0', '0.7.0', '0.8.0', '0.9.0']) {
+for (const release of ['0.4.0', '0.5.0', '0.6.0', '0.7.0', '0.8.0', '0.9.0', '0.10.0']) {
   test(`a link of ${release} to a comparison has the same runs`, async ({ page }) => {
     const comparison = JSON.parse(await readFile(released(`${release}/comparison.json`), 'utf8'));
     await Tab.show(page, `./${comparison.link}`);

@@ -29,7 +29,7 @@ const stateWith = (storage: OriginStorage) => ({
   origins: [{ origin: new URL(ADDRESS).origin, ...storage }],
 });
 
-for (const release of ['0.5.0', '0.6.0', '0.7.0', '0.8.0', '0.9.0']) {
+for (const release of ['0.5.0', '0.6.0', '0.7.0', '0.8.0', '0.9.0', '0.10.0']) {
   const stored = await readReleased(release, 'browser.json');
   const { moment, recent = [], sessionStorage: ofTab, ...ofOrigin } = stored;
 
@@ -101,7 +101,7 @@ interface SavedLocation extends SavedTab {
   actionsAfterUndo?: number;
 }
 
-for (const release of ['0.7.0', '0.8.0', '0.9.0']) {
+for (const release of ['0.7.0', '0.8.0', '0.9.0', '0.10.0']) {
   const locations: SavedLocation[] = await readReleased(release, 'locations.json');
   for (const saved of locations) {
     isolatedTest(`a reload restores a location of ${release} ${saved.what}`, async ({ page }) => {
@@ -171,7 +171,7 @@ async function startNextExperiment(page: Page, subject: string): Promise<void> {
   await settled(page);
 }
 
-for (const release of ['0.8.0', '0.9.0']) {
+for (const release of ['0.8.0', '0.9.0', '0.10.0']) {
   const progress: SavedProgress[] = await readReleased(release, 'progress.json');
   for (const { what, moment, changes, nextSubject, afterEachUndo, tab, storage } of progress) {
     isolatedTest.describe(`the progress of ${release}`, () => {
@@ -218,24 +218,44 @@ async function openExperiment(page: Page): Promise<number> {
   return Number(/&p=tour\.(\d+)/.exec(link)?.[1]);
 }
 
-const TOURS: SavedTour[] = await readReleased('0.9.0', 'tours.json');
+for (const release of ['0.9.0', '0.10.0']) {
+  const tours: SavedTour[] = await readReleased(release, 'tours.json');
+  for (const tour of tours) {
+    isolatedTest.describe(`a saved tour of ${release}`, () => {
+      isolatedTest.use({ storageState: stateWith(tour.storage) });
 
-for (const tour of TOURS) {
-  isolatedTest.describe('a saved tour of 0.9.0', () => {
-    isolatedTest.use({ storageState: stateWith(tour.storage) });
+      isolatedTest(tour.what, async ({ page }) => {
+        await load(page, tour.tab);
+        await isAt(page, tour.moment);
+        if (!tour.hasOpenSteps) await command(page, 'Continue the tour');
+        await hasChanges(page, tour.changes);
+        expect(await openExperiment(page)).toBe(tour.experiment);
 
-    isolatedTest(tour.what, async ({ page }) => {
-      await load(page, tour.tab);
-      await isAt(page, tour.moment);
-      if (!tour.hasOpenSteps) await command(page, 'Continue the tour');
-      await hasChanges(page, tour.changes);
-      expect(await openExperiment(page)).toBe(tour.experiment);
-
-      const { completed, nextSubject } = tour;
-      if (nextSubject) await startNextExperiment(page, nextSubject);
-      await expect
-        .poll(() => completedSubjects(page))
-        .toEqual(nextSubject ? [...completed, nextSubject] : completed);
+        const { completed, nextSubject } = tour;
+        if (nextSubject) await startNextExperiment(page, nextSubject);
+        await expect
+          .poll(() => completedSubjects(page))
+          .toEqual(nextSubject ? [...completed, nextSubject] : completed);
+      });
     });
-  });
+  }
 }
+
+/** The storage of a visitor who has completed these subjects of the course. */
+const course: { done: string[]; storage: OriginStorage } = await readReleased(
+  '0.10.0',
+  'course.json',
+);
+
+isolatedTest.describe('the course progress of 0.10.0', () => {
+  isolatedTest.use({ storageState: stateWith(course.storage) });
+
+  isolatedTest('Home marks the completed subjects, and no others', async ({ page }) => {
+    await open(page);
+    await openHome(page);
+    const done = page.locator('[data-subject-id]').filter({ has: page.getByLabel('done') });
+    await expect(done).toHaveCount(course.done.length);
+    for (const id of course.done)
+      await expect(done.and(page.locator(`[data-subject-id="${id}"]`))).toBeVisible();
+  });
+});

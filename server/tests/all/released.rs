@@ -1,6 +1,7 @@
 //! The programs, settings, data and recording in `tests/released` work as they did in their
 //! release.
 
+mod clusters;
 mod files;
 mod metrics;
 mod programs;
@@ -45,8 +46,10 @@ fn checksum(path: &Path, mut sum: u32) -> Result<u32> {
     }
     let names = fs::read_dir(path)?.map(|entry| Ok(entry?.file_name()));
     let mut names = names.collect::<Result<Vec<_>>>()?;
-    // File managers and editors leave hidden files.
-    names.retain(|name| !name.as_encoded_bytes().starts_with(b"."));
+    // File managers and editors leave hidden files, but these two are a server's.
+    names.retain(|name| {
+        name == ".old" || name == ".spare" || !name.as_encoded_bytes().starts_with(b".")
+    });
     names.sort();
     for name in names {
         sum = crc32c_append(sum, name.as_encoded_bytes());
@@ -67,6 +70,7 @@ fn no_file_was_edited() -> Result<()> {
         ("0.7.0", 0x8f2c_4fb3),
         ("0.8.0", 0x00fe_82cf),
         ("0.9.0", 0x63e2_9fe2),
+        ("0.10.0", 0xbda3_ca83),
     ] {
         let sum = checksum(&release(version), 0)?;
         ensure!(
@@ -80,7 +84,7 @@ fn no_file_was_edited() -> Result<()> {
 #[test]
 fn every_setting_gets_its_value() -> Result<()> {
     for version in [
-        "0.1.0", "0.2.0", "0.3.0", "0.4.0", "0.5.0", "0.6.0", "0.7.0", "0.8.0", "0.9.0",
+        "0.1.0", "0.2.0", "0.3.0", "0.4.0", "0.5.0", "0.6.0", "0.7.0", "0.8.0", "0.9.0", "0.10.0",
     ] {
         settings_of(&release(version).join("server.toml")).context(version)?;
     }

@@ -26,7 +26,7 @@ fn open(name: &str) -> Session {
 
 fn of_each_release(list: &str) -> String {
     [
-        "0.3.0", "0.4.0", "0.5.0", "0.6.0", "0.7.0", "0.8.0", "0.9.0",
+        "0.3.0", "0.4.0", "0.5.0", "0.6.0", "0.7.0", "0.8.0", "0.9.0", "0.10.0",
     ]
     .map(|version| read(&format!("{version}/{list}")))
     .concat()
@@ -79,7 +79,7 @@ fn every_step_of_a_story_has_the_same_moment() {
 #[test]
 fn only_the_right_answer_meets_the_goals_of_its_exercise() {
     for version in [
-        "0.2.0", "0.3.0", "0.4.0", "0.5.0", "0.6.0", "0.7.0", "0.8.0", "0.9.0",
+        "0.2.0", "0.3.0", "0.4.0", "0.5.0", "0.6.0", "0.7.0", "0.8.0", "0.9.0", "0.10.0",
     ] {
         for (name, is_solved) in [("exercise", false), ("right", true), ("wrong", false)] {
             let name = format!("{version}/exercise/{name}.toml");
@@ -100,7 +100,7 @@ fn only_the_right_answer_meets_the_goals_of_its_exercise() {
 #[test]
 fn every_checkpoint_is_decoded_and_encoded_to_the_same_bytes() {
     for version in [
-        "0.2.0", "0.3.0", "0.4.0", "0.5.0", "0.6.0", "0.7.0", "0.8.0", "0.9.0",
+        "0.2.0", "0.3.0", "0.4.0", "0.5.0", "0.6.0", "0.7.0", "0.8.0", "0.9.0", "0.10.0",
     ] {
         let file = fs::read(path(&format!("{version}/cluster.flotilla"))).expect(version);
         let (_, mut offset) = header(&file).expect(version);

@@ -25,7 +25,7 @@ fn json_has_the_three_answers() {
 #[test]
 fn the_typed_logs_of_a_release_get_the_same_answers() {
     let released = Path::new(env!("CARGO_MANIFEST_DIR")).join("../tests/released");
-    for version in ["0.6.0", "0.7.0", "0.8.0", "0.9.0"] {
+    for version in ["0.6.0", "0.7.0", "0.8.0", "0.9.0", "0.10.0"] {
         compare_answers(&released.join(version).join("logs"));
     }
 }

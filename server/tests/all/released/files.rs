@@ -12,8 +12,8 @@ use std::fs;
 use std::path::Path;
 use std::process::{Command, Stdio};
 
-const RELEASES: [&str; 8] = [
-    "0.2.0", "0.3.0", "0.4.0", "0.5.0", "0.6.0", "0.7.0", "0.8.0", "0.9.0",
+const RELEASES: [&str; 9] = [
+    "0.2.0", "0.3.0", "0.4.0", "0.5.0", "0.6.0", "0.7.0", "0.8.0", "0.9.0", "0.10.0",
 ];
 
 /// Compares `found` with a release's text file, and reports the first line that differs.
@@ -40,7 +40,7 @@ fn every_entry_has_the_same_answer_work_and_digests() -> Result<()> {
 
 #[test]
 fn every_entry_has_the_same_memory_notifications_and_snapshots() -> Result<()> {
-    for version in ["0.7.0", "0.8.0", "0.9.0"] {
+    for version in ["0.7.0", "0.8.0", "0.9.0", "0.10.0"] {
         let found = states(&release(version).join("log"))?;
         compare_lines(version, "log.states.txt", &found)?;
     }
@@ -172,6 +172,11 @@ fn the_recordings_have_the_same_effects() -> Result<()> {
         ("0.8.0", "n1.recording", "81 steps"),
         ("0.9.0", "cluster.flotilla", "644 steps"),
         ("0.9.0", "n1.recording", "32 steps"),
+        ("0.10.0", "cluster.flotilla", "550 steps"),
+        ("0.10.0", "gap.flotilla", "589 steps"),
+        ("0.10.0", "isolated-leader.flotilla", "475 steps"),
+        ("0.10.0", "single.flotilla", "77 steps"),
+        ("0.10.0", "n1.recording", "130 steps"),
     ] {
         let said = output(program().arg("replay").arg(release(version).join(name)))?;
         ensure!(

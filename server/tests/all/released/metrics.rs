@@ -34,7 +34,7 @@ fn every_metric_keeps_its_name_type_and_labels() -> Result<()> {
 
     // Some series exist only on the leader, which may change, so both servers are scraped.
     let mut released = String::new();
-    for version in ["0.7.0", "0.8.0", "0.9.0"] {
+    for version in ["0.7.0", "0.8.0", "0.9.0", "0.10.0"] {
         released += &fs::read_to_string(release(version).join("metrics.txt"))?;
     }
     let mut missing = BTreeSet::from_iter(released.lines());

@@ -66,3 +66,14 @@ program!("0.3.0" connections prints [
     "listener is closed",
     "level 3",
 ]);
+
+/// The examples of the manual of 0.10.0.
+mod manual {
+    use super::PRINTED;
+
+    program!("0.10.0" simulated_cluster prints ["n1: Down", "Leader"]);
+    program!("0.10.0" three_servers prints ["BecameLeader"]);
+    program!("0.10.0" one_server prints ["answer: Written"]);
+    program!("0.10.0" redis_commands prints ["EXPIRETIME scores => 1800000060"]);
+    program!("0.10.0" replicated_sum prints ["The sums are [5050, 5050, 5050]"]);
+}

@@ -28,12 +28,19 @@ fn wait_before_campaign(folder: &Path) -> Result<Duration> {
 
 #[test]
 fn a_server_campaigns_only_after_the_promise_of_its_marker() -> Result<()> {
+    for version in ["0.9.0", "0.10.0"] {
+        check_markers(version).context(version)?;
+    }
+    Ok(())
+}
+
+fn check_markers(version: &str) -> Result<()> {
     // The level is in an entry of `log`, and in the snapshot of `snapshot`.
     for (name, micros) in [("log", 1_980_198), ("snapshot", 990_099)] {
         let promise = Duration::micros(micros);
         let place = tempfile::tempdir()?;
         let dir = place.path().join("n1");
-        copy_folder(&release("0.9.0").join(name), &dir)?;
+        copy_folder(&release(version).join(name), &dir)?;
 
         let wait = wait_before_campaign(&dir)?;
         ensure!(wait >= promise, "{name}: it campaigns after {wait:?}");

@@ -5,7 +5,9 @@ use std::fs;
 use std::mem::discriminant;
 use std::path::{Path, PathBuf};
 
-pub const VERSIONS: [&str; 6] = ["0.4.0", "0.5.0", "0.6.0", "0.7.0", "0.8.0", "0.9.0"];
+pub const VERSIONS: [&str; 7] = [
+    "0.4.0", "0.5.0", "0.6.0", "0.7.0", "0.8.0", "0.9.0", "0.10.0",
+];
 
 /// The fields whose values may change: words for people, a time, and the way in which a trace is
 /// packed.
