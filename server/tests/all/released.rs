@@ -2,10 +2,12 @@
 //! release.
 
 mod clusters;
+mod contents;
 mod files;
 mod metrics;
 mod programs;
 mod promises;
+mod recordings;
 mod transcript;
 
 use anyhow::{Context, Result, ensure};
@@ -71,6 +73,7 @@ fn no_file_was_edited() -> Result<()> {
         ("0.8.0", 0x00fe_82cf),
         ("0.9.0", 0x63e2_9fe2),
         ("0.10.0", 0xbda3_ca83),
+        ("contents", 0xcdef_09c8),
     ] {
         let sum = checksum(&release(version), 0)?;
         ensure!(

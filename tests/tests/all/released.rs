@@ -1,6 +1,8 @@
 //! The scenario files in `tests/released` run as they did, and checkpoints keep their bytes.
 //! `golden.rs` opens the links of 0.1.0.
 
+mod contents;
+
 use flotilla_core::check::Checker;
 use flotilla_core::replica::internal::Effects;
 use flotilla_core::replica::internal::recording::{Record, Timed};

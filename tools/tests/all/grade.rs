@@ -309,3 +309,45 @@ fn a_goal_that_checks_nothing_gives_no_points_for_an_empty_answer() {
         assert!(output.contains("line 6: `leader = false` checks nothing"));
     }
 }
+
+#[test]
+fn each_released_submission_keeps_its_mark() {
+    let released = Path::new(env!("CARGO_MANIFEST_DIR")).join("../tests/released");
+    let listed = fs::read_to_string(released.join("contents/marks.txt")).expect("it is there");
+    let mut folders = Vec::from_iter(listed.lines().filter_map(|line| line.rsplit_once('/')));
+    folders.dedup_by_key(|(folder, _)| *folder);
+    assert_eq!(folders.len(), 13);
+
+    let place = tempfile::tempdir().expect("a temporary folder");
+    let csv = place.path().join("marks.csv");
+    let options = ["--rule-runs=40", "--csv", csv.to_str().expect("UTF-8")];
+    let mut found = String::new();
+    for (name, _) in folders {
+        let folder = released.join(name);
+        let (code, text) = grade(&folder.join("exercise.toml"), &folder, &options);
+        assert_eq!(code, Some(0), "{name}: {text}");
+        found += &marks(name, &fs::read_to_string(&csv).expect("it is written"));
+    }
+    assert_eq!(found, listed);
+}
+
+/// Lists each file of a CSV with its points, and with the point for each part of the exercise.
+fn marks(folder: &str, csv: &str) -> String {
+    let mut rows = csv.lines().map(|row| Vec::from_iter(row.split(',')));
+    let header = rows.next().expect("it has a header");
+    let line = |row: Vec<&str>| {
+        let [file, _student, points, of, parts @ ..] = &row[..] else {
+            panic!("{csv}");
+        };
+        let titles = header[4..].iter().take(of.parse().expect(csv));
+        let parts = titles
+            .zip(parts)
+            .map(|(title, point)| format!("{title}={point}"));
+        let parts = Vec::from_iter(parts).join(", ");
+        format!(
+            "{folder}/{} {points} of {of}: {parts}\n",
+            file.trim_matches('"')
+        )
+    };
+    rows.map(line).collect()
+}
