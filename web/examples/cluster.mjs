@@ -3,7 +3,7 @@ import { initSync, Playground } from '../pkg/flotilla_web.js';
 
 initSync({ module: readFileSync(new URL('../pkg/flotilla_web_bg.wasm', import.meta.url)) });
 const cluster = new Playground(`
-  flotilla = 10
+  flotilla = 11
   name = "From JavaScript"
   seed = 11
   end = "10s"

@@ -7,7 +7,7 @@ import type { CreateOptions, Release } from './types.js';
 /** The options that 0.9.0 added. */
 export const OPTIONS_OF_0_9 = ['clients', 'settings', 'bugs', 'limits'] as const;
 /** The feature level of each release. */
-const LEVELS: Record<Release, number> = { '0.8.0': 8, '0.9.0': 9, '0.10.0': 10 };
+const LEVELS: Record<Release, number> = { '0.8.0': 8, '0.9.0': 9, '0.10.0': 10, '0.11.0': 11 };
 /** The size of the largest cluster. It equals `bounds::NODES` in the core. */
 const MAX_SERVERS = 9;
 /** The setting `clients.count` allows 64, and `Cluster.command` uses one of them. */

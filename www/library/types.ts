@@ -19,7 +19,7 @@ export interface OpenOptions {
   wasm?: WasmSource;
 }
 
-export type Release = '0.8.0' | '0.9.0' | '0.10.0';
+export type Release = '0.8.0' | '0.9.0' | '0.10.0' | '0.11.0';
 
 export interface CreateOptions extends OpenOptions {
   /** The number of servers, from 1 to 9. Defaults to 3. */

@@ -11,7 +11,7 @@ pub(crate) struct Release {
 }
 
 /// All releases, oldest first.
-pub(crate) const RELEASES: [Release; 9] = [
+pub(crate) const RELEASES: [Release; 10] = [
     Release {
         name: "0.1.0",
         commit: "ef3943701106cf6f17bba79b3d8a5855ace9a0e2",
@@ -56,6 +56,11 @@ pub(crate) const RELEASES: [Release; 9] = [
         name: "0.9.0",
         commit: "16ae1de03d74b7b9a21970a29889aa0879d42f6f",
         level: 9,
+    },
+    Release {
+        name: "0.10.0",
+        commit: "30e4b95c9ac8bc7dd0fa5841f949788d1543f161",
+        level: 10,
     },
 ];
 

@@ -268,6 +268,7 @@ mod tests {
             (Level::EIGHT, 12),
             (Level::NINE, 13),
             (Level::TEN, 14),
+            (Level::ELEVEN, 15),
         ] {
             cache.apply_entry(Index(level.number().into()), &founding(level));
             let snapshot = cache.snapshot();
@@ -276,8 +277,8 @@ mod tests {
             assert_eq!(restored.map(|cache| cache.level()), Ok(level));
         }
 
-        let newer = [&[15, 0], &cache.snapshot()[2..]].concat();
+        let newer = [&[16, 0], &cache.snapshot()[2..]].concat();
         let restored = Cache::restore(Config::default(), &newer);
-        assert_eq!(restored, Err(RestoreError::Format { given: 15 }));
+        assert_eq!(restored, Err(RestoreError::Format { given: 16 }));
     }
 }

@@ -17,7 +17,7 @@ use std::sync::{Arc, OnceLock};
 
 /// Declares an enum or a struct. New cases and fields go at the end, behind `[later]`.
 ///
-/// An enum of events ends with a mark such as `[since V0_10]`. The cases behind it stay out of the
+/// An enum of events ends with a mark such as `[since V0_11]`. The cases behind it stay out of the
 /// fingerprint (the digest of all events) of a run that behaves as an earlier release.
 #[doc(hidden)]
 #[macro_export]

@@ -27,10 +27,12 @@ impl Level {
     pub const EIGHT: Level = Level(8);
     /// Promises for leases, and confirmed followers. Servers of release 0.8.0 can't be members.
     pub const NINE: Level = Level(9);
-    /// What release 0.10.0 adds. Servers of release 0.9.0 can't be members.
+    /// Appends prove the leader's history. Servers of release 0.9.0 can't be members.
     pub const TEN: Level = Level(10);
+    /// What release 0.11.0 adds. Servers of release 0.10.0 can't be members.
+    pub const ELEVEN: Level = Level(11);
     /// The highest level that this version supports.
-    pub const NEWEST: Level = Level::TEN;
+    pub const NEWEST: Level = Level::ELEVEN;
 
     /// Returns the level with this number, or `None` if this version does not know it.
     #[must_use]

@@ -16,7 +16,7 @@ pub const HEADER: &str = crate::with_header!();
 #[macro_export]
 macro_rules! with_header {
     ($($text:literal)?) => {
-        concat!("flotilla = 10" $(, "\n", $text)?)
+        concat!("flotilla = 11" $(, "\n", $text)?)
     };
 }
 
@@ -31,8 +31,9 @@ pub enum Release {
     V0_7,
     V0_8,
     V0_9,
-    #[default]
     V0_10,
+    #[default]
+    V0_11,
 }
 
 /// A behavior that a later release has changed. Each variant describes the old behavior, and is one
@@ -207,7 +208,7 @@ pub enum FormerBehavior {
 }
 
 impl Release {
-    pub const ALL: [Release; 8] = [
+    pub const ALL: [Release; 9] = [
         Release::V0_3,
         Release::V0_4,
         Release::V0_5,
@@ -216,8 +217,9 @@ impl Release {
         Release::V0_8,
         Release::V0_9,
         Release::V0_10,
+        Release::V0_11,
     ];
-    pub const NEWEST: Release = Release::V0_10;
+    pub const NEWEST: Release = Release::V0_11;
 
     /// Tells whether this release still has the old behavior.
     #[must_use]
@@ -302,6 +304,7 @@ impl Release {
             Release::V0_8 => "0.8.0",
             Release::V0_9 => "0.9.0",
             Release::V0_10 => "0.10.0",
+            Release::V0_11 => "0.11.0",
         }
     }
 
@@ -317,6 +320,7 @@ impl Release {
             Release::V0_8 => Level::EIGHT,
             Release::V0_9 => Level::NINE,
             Release::V0_10 => Level::TEN,
+            Release::V0_11 => Level::ELEVEN,
         }
     }
 
@@ -339,6 +343,7 @@ impl Release {
             (Some(0), Some(7)) => Release::V0_7,
             (Some(0), Some(8)) => Release::V0_8,
             (Some(0), Some(9)) => Release::V0_9,
+            (Some(0), Some(10)) => Release::V0_10,
             _ => Release::NEWEST,
         }
     }

@@ -117,7 +117,7 @@ server_settings! {
     "request_timeout": "How long a request may wait before the client gets CLUSTERDOWN or UNCERTAIN, 4s by \
          default"
         => request_timeout: Duration = ConnectionsConfig::REQUEST_TIMEOUT, values::request_timeout;
-    "level": "The feature level of a new cluster. Defaults to the newest level, 10. To include servers \
+    "level": "The feature level of a new cluster. Defaults to the newest level, 11. To include servers \
          of an earlier release, use its level, such as 4 for 0.4.0";
     "maxmemory": "An alias for cache.maxmemory. Accepts units, such as 100mb";
     "maxmemory-policy": "An alias for cache.policy. Also accepts Redis's policy names";

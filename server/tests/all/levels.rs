@@ -26,7 +26,7 @@ fn new_commands_wait_for_their_level_which_outlasts_restarts() -> Result<()> {
         ("ZRANK z ann WITHSCORE", "CONFIG SET level 3"),
         (SWAP, "unknown command 'swapdb'"),
         (RANK, "wrong number of arguments"),
-        ("CONFIG SET level 11", "between 2 and 10"),
+        ("CONFIG SET level 12", "between 2 and 11"),
     ] {
         let reply = client.text(line)?;
         ensure!(reply.contains(error), "{line}: {reply}");

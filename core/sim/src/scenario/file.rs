@@ -23,7 +23,7 @@ use std::sync::Arc;
 /// use flotilla_sim::{ScenarioFile, expectations};
 ///
 /// let text = r#"
-///     flotilla = 10
+///     flotilla = 11
 ///     name = "A disk hangs"
 ///     end = "3s"
 ///     nodes = 3

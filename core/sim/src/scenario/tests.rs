@@ -116,8 +116,8 @@ fn a_scenario_is_written_in_a_readable_form() {
     scenario.network.loss_ppm = 1_000;
     scenario.server.raft.append_entries = 8;
     expect![[r#"
-        flotilla = 10
-        release = "0.10.0"
+        flotilla = 11
+        release = "0.11.0"
         name = 'Follower "recovery"'
         about = """
         A follower crashes.
@@ -172,7 +172,7 @@ fn syntax_errors_show_their_place() {
         ],
         &expect![[r#"
             nothing
-                the scenario has no version, so add the line `flotilla = 10`
+                the scenario has no version, so add the line `flotilla = 11`
             a cut file
                 can't read the scenario: line 2, column 16: invalid basic string, expected `"`
                   | name = "cut off
@@ -215,9 +215,9 @@ fn other_versions_are_refused() {
         ],
         &expect![[r#"
             no version
-                the scenario has no version, so add the line `flotilla = 10`
+                the scenario has no version, so add the line `flotilla = 11`
             a later one
-                the scenario has version 99, but this build reads versions 1 to 10: use a newer Flotilla
+                the scenario has version 99, but this build reads versions 1 to 11: use a newer Flotilla
             a text
                 can't read the scenario: line 1, column 1: `flotilla` is "one", but must be a whole number
                   | flotilla = "one"
@@ -258,15 +258,15 @@ fn missing_fields_are_named() {
         &expect![[r#"
             name
                 can't read the scenario: line 1, column 1: `name` is missing: a string, such as "blue"
-                  | flotilla = 10
+                  | flotilla = 11
                   | ^
             end
                 can't read the scenario: line 1, column 1: `end` is missing: a duration, such as "50ms"
-                  | flotilla = 10
+                  | flotilla = 11
                   | ^
             nodes
                 can't read the scenario: line 1, column 1: `nodes` is missing: a whole number from 0
-                  | flotilla = 10
+                  | flotilla = 11
                   | ^
         "#]],
     );

@@ -309,6 +309,6 @@ fn a_wrong_value_is_refused_with_what_would_be_right() {
         workload.rate is "many", but must be a whole number from 0
         workload.rat is not a setting. Did you mean `workload.rate`?
         workload.value_bytes is 1048576, but must be between 0 and 65536
-        the scenario of B is wrong (the scenario has no version, so add the line `flotilla = 10`), but must be a scenario file
+        the scenario of B is wrong (the scenario has no version, so add the line `flotilla = 11`), but must be a scenario file
     "#]].assert_eq(&errors.concat());
 }
