@@ -202,4 +202,21 @@ mod tests {
         )]));
         tester.check("LCS a a LEN => ERR this takes more than the 1000000 units…");
     }
+
+    /// The pattern matches, but only after more steps than the matcher takes.
+    #[test]
+    fn a_match_that_is_given_up_fails_even_below_the_limit_on_work() {
+        let config = Config {
+            key_bytes: 65_536,
+            ..Config::default()
+        };
+        let mut tester = Tester::at(Level::ELEVEN, config);
+        let limit = vec![("work_units".into(), "200000000".into())];
+        tester.apply(Operation::Configure(limit));
+        tester.ask(&format!("SET {}b 1", "a".repeat(65_000)));
+
+        let reply = tester.ask(&format!("KEYS *{}b", "a".repeat(30_000)));
+
+        assert!(reply.to_string().contains("cache.work_units"), "{reply}");
+    }
 }

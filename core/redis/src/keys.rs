@@ -6,7 +6,7 @@ use crate::pattern::matches_with_work;
 use crate::resp::Value;
 use bytes::Bytes;
 use flotilla_cache::internal::{Encoding, KeyEvent};
-use flotilla_cache::{Collection, Entry, EntryId, Keyspace, Kind, Refusal};
+use flotilla_cache::{Collection, Entry, EntryId, Keyspace, Kind, MAX_WORK, Refusal};
 use flotilla_types::Level;
 
 pub(crate) fn del(keyspace: &mut Keyspace<'_>, keys: &[Bytes]) -> Outcome {
@@ -280,7 +280,9 @@ pub(crate) fn is_match(
     name: &[u8],
 ) -> Result<bool, Error> {
     let (is_match, work) = matches_with_work(pattern, name);
-    keyspace.charge(work)?;
+    // The matcher has given up, so the command must fail even if its own limit is higher.
+    let is_undecided = work >= MAX_WORK && keyspace.level() >= Level::ELEVEN;
+    keyspace.charge(if is_undecided { u64::MAX } else { work })?;
     Ok(is_match)
 }
 
