@@ -1,7 +1,8 @@
 //! A backup: the state of a cluster after one entry, in one file.
 //!
-//! The file is [`MAGIC`]; the cluster's id, the entry and the calendar time in microseconds, each
-//! as eight little-endian bytes; a snapshot of the cache; and the CRC-32C of all that.
+//! The file is [`MAGIC`]; a byte with the format's version; the cluster's id, the entry, the calendar
+//! time in microseconds and from version 2 on the bootstrap ID, each as eight little-endian bytes;
+//! a snapshot of the cache; and the CRC-32C of all that.
 
 use crate::system::clock::calendar;
 use crate::system::files::check_input;
@@ -11,14 +12,15 @@ use flotilla_cache::{
     Cache, Collection, Config, Group, Kind, SnapshotReader, SnapshotWriter, StreamId,
 };
 use flotilla_types::internal::files::FileKind;
-use flotilla_types::{CalendarTime, ClusterId, Index};
+use flotilla_types::{CalendarTime, ClusterId, Index, Level};
 use std::fs::File;
 use std::io::Read;
 use std::path::Path;
 
-/// The last byte is the version of the format.
-const MAGIC: &[u8; 9] = b"FLOTBAK\0\x01";
-const HEAD_BYTES: usize = MAGIC.len() + 24;
+const MAGIC: &[u8; 8] = b"FLOTBAK\0";
+/// The version that has the bootstrap ID. It is written from level 11 on, so that release 0.10.0 can
+/// restore the backups of a cluster that can still be downgraded.
+const WITH_FOUNDING: u8 = 2;
 
 /// How many bytes a server encodes at a time, between two steps.
 const PIECE_BYTES: usize = 256 << 10;
@@ -36,9 +38,20 @@ pub struct Backup {
 }
 
 impl Backup {
-    pub fn new(cluster: ClusterId, entry: Index, cache: &Cache) -> Backup {
-        let numbers = [cluster.0, entry.0, calendar().0].map(u64::to_le_bytes);
-        let head = [&MAGIC[..], numbers.as_flattened()].concat();
+    pub fn new(
+        cluster: ClusterId,
+        founding: Option<ClusterId>,
+        entry: Index,
+        cache: &Cache,
+    ) -> Backup {
+        let founding = founding.filter(|_| cache.level() >= Level::ELEVEN);
+        let version = if founding.is_some() { WITH_FOUNDING } else { 1 };
+        let numbers = [cluster.0, entry.0, calendar().0]
+            .into_iter()
+            .chain(founding.map(|id| id.0));
+        let mut head = [&MAGIC[..], &[version]].concat();
+        head.extend(numbers.flat_map(u64::to_le_bytes));
+
         Backup {
             head: Some(head.into()),
             cache: SnapshotWriter::new(cache),
@@ -68,6 +81,8 @@ impl Iterator for Backup {
 /// The contents of a backup.
 pub struct Saved {
     pub cluster: ClusterId,
+    /// The bootstrap ID. Backups below level 11 lack it.
+    pub founding: Option<ClusterId>,
     pub entry: Index,
     pub time: CalendarTime,
     pub cache: Cache,
@@ -93,24 +108,22 @@ pub fn decode(
 ) -> Result<Saved> {
     let mut head = Vec::new();
     file.by_ref()
-        .take(HEAD_BYTES as u64)
+        .take(MAGIC.len() as u64 + 1)
         .read_to_end(&mut head)?;
-    let numbers = match head.strip_prefix(&MAGIC[..8]) {
-        Some([version, ..]) if *version > MAGIC[8] => {
-            bail!("a newer release wrote it: use that release or a later one")
-        }
-        Some([_, numbers @ ..]) => Vec::from_iter(
-            numbers
-                .as_chunks()
-                .0
-                .iter()
-                .copied()
-                .map(u64::from_le_bytes),
-        ),
+    let count: usize = match head.strip_prefix(MAGIC) {
+        Some([..WITH_FOUNDING]) => 3,
+        Some([WITH_FOUNDING]) => 4,
+        Some([_]) => bail!("a newer release wrote it: use that release or a later one"),
         _ => bail!("it is not a Flotilla backup"),
     };
-    let (&[cluster, entry @ (1..), time], Some(mut left)) =
-        (&numbers[..], len.checked_sub(HEAD_BYTES as u64 + 4))
+
+    file.by_ref()
+        .take(8 * count as u64)
+        .read_to_end(&mut head)?;
+    let (numbers, _) = head[MAGIC.len() + 1..].as_chunks();
+    let numbers = Vec::from_iter(numbers.iter().copied().map(u64::from_le_bytes));
+    let (Some(&[cluster, entry @ (1..), time, ..]), Some(mut left)) =
+        (numbers.get(..count), len.checked_sub(head.len() as u64 + 4))
     else {
         bail!("it is truncated")
     };
@@ -145,6 +158,7 @@ pub fn decode(
     );
     Ok(Saved {
         cluster: ClusterId(cluster),
+        founding: numbers.get(3).copied().map(ClusterId),
         entry: Index(entry),
         time: CalendarTime(time),
         cache,

@@ -1,6 +1,7 @@
 //! The connections between servers. Start with `network.rs`, which knows the addresses, and
 //! `peer.rs`, which has the protocol.
 
+pub(crate) mod admission;
 pub(crate) mod announce;
 pub(crate) mod catch_up;
 pub(crate) mod control_message;

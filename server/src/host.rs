@@ -430,6 +430,10 @@ impl Host {
     fn follow_replica(&mut self, now: Instant) {
         let notices = self.core.take_notices();
         self.connections.follow(now, self.core.replica(), &notices);
+        self.admin
+            .network
+            .admission
+            .on_level(self.core.replica().level());
         let raft = self.core.replica().raft();
         self.threads.relay.follow((raft.term(), raft.leader()));
     }

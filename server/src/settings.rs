@@ -7,6 +7,7 @@
 mod addresses;
 pub(crate) mod client_timeouts;
 pub(crate) mod limits;
+pub(crate) mod no_limit;
 mod overrides;
 pub(crate) mod policies;
 mod redis_file;

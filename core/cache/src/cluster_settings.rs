@@ -9,6 +9,8 @@ use flotilla_types::{ConfigError, Level, Settings, check_range, nearest};
 /// A value of `capacity_bytes`, from level 3 on, that makes it `maxmemory`, but at least 1 GiB.
 pub const AUTO_CAPACITY: &str = "auto";
 const MIN_AUTO_CAPACITY: u64 = 1 << 30;
+/// The largest value of `capacity_bytes`.
+pub const MAX_CAPACITY: u64 = *CAPACITIES.end();
 
 const CAPACITY: &str = "capacity_bytes";
 const POLICY: &str = "policy";
@@ -148,7 +150,7 @@ impl ClusterSettings {
             .map_err(|error| Refusal::Setting(error.within("cache").to_string()))?;
         if settings.has_auto_capacity {
             let config = &mut settings.config;
-            config.capacity_bytes = config.maxmemory.clamp(MIN_AUTO_CAPACITY, *CAPACITIES.end());
+            config.capacity_bytes = config.maxmemory.clamp(MIN_AUTO_CAPACITY, MAX_CAPACITY);
         }
         Ok(settings)
     }

@@ -83,7 +83,7 @@ mod text;
 mod wakeups;
 
 pub use candidate::Candidate;
-pub use cluster_settings::{AUTO_CAPACITY, ClusterSettings};
+pub use cluster_settings::{AUTO_CAPACITY, ClusterSettings, MAX_CAPACITY};
 pub use codec::{Command, DecodeError};
 pub use collection::{
     Collection, Consumer, ConsumerId, Group, GroupMut, Item, ItemRef, Kind, Pending, StreamId,

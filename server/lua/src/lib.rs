@@ -48,6 +48,19 @@ impl Lua {
     pub fn check() -> std::io::Result<()> {
         arena::Arena::reserve().map(drop)
     }
+
+    /// Like [`Lua::check`], but keeps the addresses for the scripts of this thread, so that data
+    /// can't use them up first.
+    ///
+    /// # Errors
+    /// The system does not give them to this process.
+    pub fn reserve() -> std::io::Result<()> {
+        if !Machine::exists() {
+            Lua::check()?;
+            Machine::with(|_| ());
+        }
+        Ok(())
+    }
 }
 
 impl ScriptEngine for Lua {

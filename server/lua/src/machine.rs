@@ -56,10 +56,21 @@ impl Machine {
     pub fn with<T>(action: impl FnOnce(&mut Machine) -> T) -> T {
         let mut machine = MACHINE.take().unwrap_or_else(|| Box::new(Machine::new()));
         let result = action(&mut machine);
-        if machine.arena.used() <= MAX_KEPT_ARENA_BYTES {
-            MACHINE.set(Some(machine));
+        if machine.arena.used() > MAX_KEPT_ARENA_BYTES {
+            // Give the memory back, and take the addresses again before anything else can.
+            drop(machine);
+            machine = Box::new(Machine::new());
         }
+        MACHINE.set(Some(machine));
         result
+    }
+
+    /// Tells whether this thread has a machine.
+    pub fn exists() -> bool {
+        let machine = MACHINE.take();
+        let exists = machine.is_some();
+        MACHINE.set(machine);
+        exists
     }
 
     fn new() -> Machine {

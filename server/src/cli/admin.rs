@@ -8,13 +8,13 @@ use crate::cluster::report::Report;
 use crate::observability::advice::NO_QUORUM;
 use crate::observability::alerts;
 use crate::observability::status::Status;
-use crate::system::files::{Unfinished, check_output};
+use crate::system::files::{Unfinished, check_output, kind_of};
 use anyhow::{Context, Result, anyhow, bail, ensure};
 use flotilla_cache::Config;
 use flotilla_redis::Value;
 use flotilla_replica::Bootstrap;
-use flotilla_types::NodeId;
 use flotilla_types::internal::files::FileKind;
+use flotilla_types::{CalendarTime, ClusterId, Index, NodeId};
 use std::collections::BTreeSet;
 use std::io::Write as _;
 use std::path::Path;
@@ -217,9 +217,82 @@ pub(super) fn fetch_backup(
     Ok((new, saved, bytes))
 }
 
-pub fn backup(target: &Target, path: &Path) -> Result<()> {
+/// Where the data of a backup comes from.
+struct Origin {
+    cluster: ClusterId,
+    founding: Option<ClusterId>,
+    time: CalendarTime,
+    entry: Index,
+    keys: usize,
+}
+
+impl Origin {
+    fn of(saved: &backup::Saved) -> Origin {
+        Origin {
+            cluster: saved.cluster,
+            founding: saved.founding,
+            time: saved.time,
+            entry: saved.entry,
+            keys: saved.cache.len(),
+        }
+    }
+
+    /// Explains why this backup may have data that `new` lacks. `None` if `new` continues it.
+    /// `status` is that of the cluster from which `new` comes.
+    fn why_needed_beside(&self, new: &Origin, status: &Status) -> Option<String> {
+        // A backup without a bootstrap ID is from another bootstrap if it is older than the cluster.
+        let founded_at = status
+            .servers
+            .iter()
+            .filter_map(|server| server.founded_at)
+            .min();
+        let has_other_founding = match self.founding {
+            Some(_) => self.founding != new.founding,
+            None => founded_at > Some(self.time.0 / 1_000_000),
+        };
+
+        let why = if self.cluster != new.cluster {
+            format!("is from cluster {}, not {}", self.cluster, new.cluster)
+        } else if has_other_founding {
+            "is from another bootstrap of this cluster, which may have lost its data since".into()
+        } else if self.entry > new.entry {
+            format!(
+                "ends at entry {}, but the cluster is back at {}",
+                self.entry, new.entry
+            )
+        } else {
+            return None;
+        };
+        Some(format!(
+            "{why}. It has {} keys, and the cluster has {}",
+            self.keys, new.keys
+        ))
+    }
+}
+
+/// Writes a backup to `path`. Without `replace`, it overwrites only an earlier backup of the same
+/// history.
+pub fn backup(target: &Target, path: &Path, replace: bool) -> Result<()> {
+    const ADVICE: &str = "Choose another file, or pass --replace to overwrite it";
     check_output(path, FileKind::Backup)?;
+
+    // Read the existing backup first, so that only one dataset is in memory at a time.
+    let existing = if !replace && kind_of(path) == Some(FileKind::Backup) {
+        let saved = backup::read(path, Config::default(), |_| {});
+        Some(Origin::of(
+            &saved.map_err(|error| anyhow!("{error:#}. {ADVICE}"))?,
+        ))
+    } else {
+        None
+    };
     let (new, saved, bytes) = fetch_backup(target, path)?;
+    if let Some(existing) = existing {
+        let status = fetch(&mut target.connect()?)?;
+        if let Some(why) = existing.why_needed_beside(&Origin::of(&saved), &status) {
+            bail!("{} {why}. {ADVICE}", path.display());
+        }
+    }
+
     new.finish()?;
     print(&format!(
         "{} has {} keys in {bytes} bytes: cluster {} after entry {}. It was read back and verified.\n",

@@ -11,6 +11,7 @@ use crate::host::{eviction_model, serve};
 use crate::observability::stderr;
 use crate::record::Recording;
 use crate::security::certificates;
+use crate::settings::limits::reserve_for_scripts;
 use crate::settings::{Given, ServerSettings, SettingsError, described_defaults, loopback};
 use crate::system::files::{check_input, check_output};
 use anyhow::{Context as _, Result, anyhow};
@@ -140,17 +141,22 @@ enum Command {
     Backup {
         /// The backup file to write.
         file: PathBuf,
+        /// Overwrite an existing backup even if it is not an earlier one of this cluster.
+        #[arg(long)]
+        replace: bool,
         #[command(flatten)]
         target: Target,
     },
     /// Bootstrap a new cluster from a backup.
     ///
     /// Run it for each server, with the same file, before the first start. The cluster needs a new
-    /// id.
+    /// id. It keeps the backup's cache settings, except those that the configuration names.
     #[command(after_help = example("restore monday.backup --config new.toml"))]
     Restore {
         /// A file written by `flotilla backup` or `flotilla rescue`.
         file: PathBuf,
+        #[command(flatten)]
+        consent: restore::Consent,
         #[command(flatten)]
         from: SettingsArgs,
     },
@@ -168,6 +174,8 @@ enum Command {
         /// Accept the possible data loss, and write the backup and the new data directory.
         #[arg(long)]
         yes: bool,
+        #[command(flatten)]
+        consent: restore::Consent,
         #[command(flatten)]
         from: SettingsArgs,
     },
@@ -472,19 +480,27 @@ fn run(command: Command, verbose: u8) -> Result<()> {
             Change::Replace { old, new } => admin::change(&target, &[new], &[old])?,
         },
         Command::Transfer { to, target } => admin::transfer(&target, to)?,
-        Command::Backup { file, target } => admin::backup(&target, &file)?,
-        Command::Restore { file, from } => {
-            restore::restore(&file, &from.settings_after_warnings()?)?
-        }
+        Command::Backup {
+            file,
+            replace,
+            target,
+        } => admin::backup(&target, &file, replace)?,
+        Command::Restore {
+            file,
+            consent,
+            from,
+        } => restore::restore(&file, &from.settings_after_warnings()?, consent)?,
         Command::Rescue {
             folder,
             backup,
             yes,
+            consent,
             from,
         } => restore::rescue(
             &folder,
             yes.then_some(&backup),
             &from.settings_after_warnings()?,
+            consent,
         )?,
         Command::Import(import) => import.run()?,
         Command::Export(export) => export.run()?,
@@ -549,6 +565,7 @@ fn model(address: SocketAddr) -> Result<()> {
 }
 
 fn replay(file: &Path) -> Result<()> {
+    reserve_for_scripts()?;
     let in_file = |error: &dyn Error| anyhow!("{}: {error}", file.display());
     let bytes = check_input(file, &[FileKind::Recording, FileKind::ServerRecording])
         .and_then(|()| fs::read(file))

@@ -37,6 +37,7 @@ pub fn check(settings: &ServerSettings) -> Result<()> {
         is_running: false,
     };
 
+    limits::reserve_for_scripts()?;
     check.data_dir()?;
     check.ports()?;
     check.certificate()?;

@@ -14,12 +14,13 @@ mod writer;
 use super::progress::Progress;
 use super::redis_client::Target;
 use crate::system::files::check_input;
-use anyhow::{Context, Result, ensure};
+use anyhow::{Context, Result, bail, ensure};
 use bytes::Bytes;
 use clap::Args;
 use destination::Destination;
 use flotilla_cache::StreamId;
 use flotilla_types::internal::files::FileKind;
+use flotilla_types::words::count_in_digits;
 use slots::Slots;
 use source::Certificates;
 use std::fmt;
@@ -39,6 +40,9 @@ pub struct Import {
     /// Accept a source that has only a part of the data, such as one shard of a Redis Cluster.
     #[arg(long)]
     partial: bool,
+    /// Import into a cluster that has keys, and overwrite those with the same names.
+    #[arg(long)]
+    replace: bool,
     /// Continue, and exit successfully, even if the cluster evicts imported keys.
     #[arg(long)]
     allow_eviction: bool,
@@ -121,7 +125,17 @@ fn too_long(bytes: u64, limit: u64) -> String {
 impl Import {
     pub fn run(&self) -> Result<()> {
         self.certificates.check(&self.source)?;
-        let destination = Destination::new(self.target.connect()?)?;
+        let mut destination = Destination::new(self.target.connect()?)?;
+        if !self.replace
+            && let keys @ 1.. = destination.count_keys()?
+        {
+            bail!(
+                "the cluster already has {}, so nothing was imported. Pass --replace to import \
+                 anyway, which overwrites the keys that the source has too",
+                count_in_digits(keys, "key")
+            );
+        }
+
         let value_bytes = destination.value_bytes;
         let mut writer = Writer::new(destination, self.allow_eviction);
         let mut each = |found: Found| match found {
@@ -162,7 +176,7 @@ impl Import {
 
         if let Some((first, last)) = slots.gap() {
             self.accept_part(&format!(
-                "it seems to be one shard of a Redis Cluster, because none of its {keys} keys is in the hash slots {first} to {last}. Import the file of each shard"
+                "it seems to be one shard of a Redis Cluster, because none of its {keys} keys is in the hash slots {first} to {last}. Import the file of each shard, with --replace"
             ))?;
         }
         file.rewind()?;

@@ -6,21 +6,41 @@ use super::progress::Progress;
 use super::stopped_server::StoppedServer;
 use crate::backup::{self, Backup};
 use crate::host::{data_dir, serve};
-use crate::settings::ServerSettings;
+use crate::settings::limits::Limits;
+use crate::settings::{ServerSettings, no_limit};
 use crate::system::clock::Clock;
 use crate::system::files::{Unfinished, check_output, has_data};
 use anyhow::{Context, Result, bail, ensure};
-use flotilla_cache::Cache;
+use clap::Args;
+use flotilla_cache::internal::{LogCommand, RemovalReason, StampedCommand, known_at};
+use flotilla_cache::{Cache, Restarted};
 use flotilla_replica::internal::{Effects, Event};
 use flotilla_replica::restore_disk;
 use flotilla_storage::DirectoryReader;
 use flotilla_types::internal::files::FileKind;
 use flotilla_types::terminal::one_line;
-use flotilla_types::{ClusterId, Index};
+use flotilla_types::words::sentence;
+use flotilla_types::{ClusterId, Index, Level};
 use std::io::Write as _;
 use std::path::{Path, PathBuf};
 
-fn check_new(former: ClusterId, settings: &ServerSettings) -> Result<()> {
+const COUNTERS_GO_BACK: &str = "Counters go back to their values in this state, so fencing tokens \
+    and ids that were issued later would be issued again. Before clients connect, raise each such \
+    counter past them with INCRBY.\n";
+
+/// What the operator allows a restore to give up.
+#[derive(Args, Clone, Copy)]
+pub struct Consent {
+    /// Use a data directory that has data, and move that into a subdirectory. With `rescue`, also
+    /// overwrite an existing backup file.
+    #[arg(long)]
+    replace: bool,
+    /// Continue even if the configured memory limit evicts restored keys.
+    #[arg(long)]
+    allow_eviction: bool,
+}
+
+fn check_new(former: ClusterId, settings: &ServerSettings, consent: Consent) -> Result<()> {
     ensure!(
         former != settings.cluster,
         "`cluster` is the id of the former cluster, whose servers could then connect. Give all \
@@ -28,22 +48,72 @@ fn check_new(former: ClusterId, settings: &ServerSettings) -> Result<()> {
         ClusterId(crate::random())
     );
     ensure!(
-        !has_data(&settings.dir),
-        "{} already contains data: keep it, and choose a new `dir`",
+        consent.replace || !has_data(&settings.dir),
+        "{} already contains data: choose a new `dir`, or pass --replace to move that data into a \
+         subdirectory",
         settings.dir.display()
     );
     Ok(())
 }
 
-pub fn restore(file: &Path, settings: &ServerSettings) -> Result<()> {
+pub fn restore(file: &Path, settings: &ServerSettings, consent: Consent) -> Result<()> {
     let mut progress = Progress::new();
     let total = file.metadata().map_or(0, |found| found.len());
-    let saved = backup::read(file, settings.core.cache.clone(), |read| {
+    let mut saved = backup::read(file, settings.core.cache.clone(), |read| {
         progress.show_bytes("reading", read, total)
     })?;
     drop(progress);
-    check_new(saved.cluster, settings)?;
+    check_new(saved.cluster, settings, consent)?;
+    apply_chosen_settings(&mut saved.cache, saved.entry, settings, consent)?;
+
+    if has_data(&settings.dir) {
+        let kept = data_dir::move_data_aside(&settings.dir)?;
+        print(&format!(
+            "The earlier data is now in {}.\n",
+            one_line(&kept.to_string_lossy())
+        ));
+    }
     bootstrap(&saved.cache, saved.entry, settings)
+}
+
+/// Gives `cache` the settings that the operator has chosen. It keeps all others.
+fn apply_chosen_settings(
+    cache: &mut Cache,
+    entry: Index,
+    settings: &ServerSettings,
+    consent: Consent,
+) -> Result<()> {
+    let before = cache.settings();
+    let mut changes = known_at(cache.level(), settings.chosen_cache_settings());
+    if !no_limit::has_chosen_capacity(&before) {
+        changes.extend(no_limit::capacity_for(&changes));
+    }
+    // A backup of level 1 has no settings of its own.
+    if cache.level() == Level::ONE {
+        return Ok(());
+    }
+    let after = before.with(cache.level(), &changes).with_context(|| {
+        format!(
+            "the backup has feature level {}, which refuses a setting",
+            cache.level()
+        )
+    })?;
+    if after == before {
+        return Ok(());
+    }
+
+    let command = LogCommand::Restarted(Restarted::new(Vec::new(), changes).into());
+    let applied = cache.apply_entry(entry, &StampedCommand::without_stamp(command));
+    let removed = applied.removed.iter();
+    let evicted = removed
+        .filter(|key| key.why != RemovalReason::Expired)
+        .count();
+    ensure!(
+        evicted == 0 || consent.allow_eviction,
+        "the configured limit would evict {evicted} keys, so nothing was written. Raise \
+         `maxmemory` or `cache.capacity_bytes`, or pass --allow-eviction"
+    );
+    Ok(())
 }
 
 /// Writes the directory of a founding server of the new cluster, with `cache` as its state.
@@ -58,9 +128,9 @@ fn bootstrap(cache: &Cache, entry: Index, settings: &ServerSettings) -> Result<(
         || format!("can't write {dir}. Don't start a server there, and try again with a new `dir`");
     data_dir::set_founders(&mut disk, count).with_context(context)?;
     restore_disk(
-        (cache, entry),
-        &start.config,
-        &start.member(),
+        cache,
+        entry,
+        &start.setup(&settings.cache),
         &mut disk,
         |bytes| progress.show_bytes("writing", bytes, cache.bytes()),
     )
@@ -81,17 +151,29 @@ fn bootstrap(cache: &Cache, entry: Index, settings: &ServerSettings) -> Result<(
              Restore the other servers from the same file, then start all.\n",
         );
     }
+
+    let limits = Limits::of(cache, settings.policy_name.as_deref());
+    print(&format!("\n{}\n", sentence(&limits)));
+    for warning in limits.warnings() {
+        print(&format!("Warning: {warning}.\n"));
+    }
+    print(COUNTERS_GO_BACK);
     Ok(())
 }
 
 /// Saves the state in `dir` as the backup `file`, and restores a new server from it. Without
 /// `file`, it only says what may be lost.
-pub fn rescue(dir: &Path, file: Option<&PathBuf>, settings: &ServerSettings) -> Result<()> {
+pub fn rescue(
+    dir: &Path,
+    file: Option<&PathBuf>,
+    settings: &ServerSettings,
+    consent: Consent,
+) -> Result<()> {
     let server = StoppedServer::of(dir, DirectoryReader::open(dir)?)?;
     let server =
         server.with_context(|| format!("{} contains no log or snapshot", dir.display()))?;
     let former = server.identity;
-    check_new(former.cluster, settings)?;
+    check_new(former.cluster, settings, consent)?;
 
     let _ = writeln!(std::io::stderr(), "reading {}", dir.display());
     let mut effects = Effects::default();
@@ -99,6 +181,7 @@ pub fn rescue(dir: &Path, file: Option<&PathBuf>, settings: &ServerSettings) -> 
     let commit = replica.raft().commit();
     let is_on_hold = replica.raft().is_vote_on_hold();
     let term = replica.raft().log().last().term;
+    let founding = replica.founding();
     let (cache, last) = replica.into_whole_state()?;
     ensure!(
         last > Index::ZERO,
@@ -135,6 +218,7 @@ pub fn rescue(dir: &Path, file: Option<&PathBuf>, settings: &ServerSettings) -> 
     print(&(text + "\n"));
 
     let Some(file) = file else {
+        print(&format!("{COUNTERS_GO_BACK}\n"));
         bail!(
             "dry run: nothing was written. Stop all servers, and pass all their data directories \
              to `flotilla inspect`. It says whether the cluster can restart without a rescue, and \
@@ -144,17 +228,19 @@ pub fn rescue(dir: &Path, file: Option<&PathBuf>, settings: &ServerSettings) -> 
     check_output(file, FileKind::Backup)?;
     // Don't even replace a backup, because it may have writes that this directory lacks.
     ensure!(
-        !file.exists(),
-        "{} already exists: choose another --backup",
+        consent.replace || !file.exists(),
+        "{} already exists: choose another --backup, or pass --replace to overwrite it",
         file.display()
     );
+    // Find out now whether the restore would be refused, before anything is written.
+    apply_chosen_settings(&mut cache.clone(), last, settings, consent)?;
 
     let mut new = Unfinished::create(file)?;
-    Backup::new(former.cluster, last, &cache)
+    Backup::new(former.cluster, founding, last, &cache)
         .try_for_each(|piece| new.file.write_all(&piece))
         .with_context(|| format!("can't write {}", file.display()))?;
     new.finish()?;
     print(&format!("{} is a backup of that state.\n", file.display()));
-    drop(cache);
-    restore(file, settings)
+    drop((cache, server));
+    restore(file, settings, consent)
 }

@@ -1,6 +1,7 @@
 //! Reads the data directory of a server that is not running, and changes nothing in it.
 
 use crate::host::{data_dir, serve};
+use crate::settings::limits::reserve_for_scripts;
 use crate::system::clock::Clock;
 use anyhow::{Result, bail};
 use flotilla_cache::Cache;
@@ -48,6 +49,7 @@ impl StoppedServer {
 
     /// Starts the server's replica in memory. Its writes stay in `effects`.
     pub(super) fn replica(&self, config: &Config, effects: &mut Effects) -> Result<Replica> {
+        reserve_for_scripts()?;
         let Identity { cluster, node, .. } = self.identity;
         let start = serve::start_as(cluster, node, config, self.founders, Clock::start());
         Ok(start.replica_with(start.setup(&Default::default()), &self.disk, effects)?)

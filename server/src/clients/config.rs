@@ -3,12 +3,12 @@
 
 use super::registry::Registry;
 use crate::settings::client_timeouts::Timeouts;
-use crate::settings::{from_redis, names, policies, redis_names};
+use crate::settings::{from_redis, names, no_limit, policies, redis_names};
 use crate::system::lock;
 use bytes::Bytes;
 use flotilla_cache::internal::{EvictionPolicy, setting_aliases};
 use flotilla_cache::{ClusterSettings, Config, DATABASES, NamedSettings, Operation};
-use flotilla_client::Handled;
+use flotilla_client::{Caller, Handled};
 use flotilla_redis::internal::setting_value;
 use flotilla_redis::{Error, Value, integer, matches, quoted};
 use flotilla_types::internal::units::rounded_to_zero;
@@ -30,7 +30,7 @@ static REPLICATED: LazyLock<Vec<String>> = LazyLock::new(|| {
     cache.chain([LEVEL.into()]).chain(of_redis).collect()
 });
 
-pub fn config(args: &[Bytes], registry: &Registry, level: Level) -> Result<Handled, Error> {
+pub fn config(args: &[Bytes], registry: &Registry, caller: &Caller) -> Result<Handled, Error> {
     match (&args[0].to_ascii_uppercase()[..], &args[1..]) {
         (b"GET", patterns) if REPLICATED.iter().any(|name| is_asked(patterns, name)) => {
             Ok(Handled::Settings(patterns.to_vec()))
@@ -41,7 +41,7 @@ pub fn config(args: &[Bytes], registry: &Registry, level: Level) -> Result<Handl
                 set_own(pairs, registry)?;
                 Ok(Handled::Reply(Value::OK))
             }
-            (pairs @ [_, ..], []) => change(pairs, registry, level).map(Handled::Configure),
+            (pairs @ [_, ..], []) => change(pairs, registry, caller).map(Handled::Configure),
             _ => Err(Error::arity("config|set")),
         },
         _ => Err(Error::subcommand("config", &args[0])),
@@ -123,7 +123,7 @@ pub fn reply(
 }
 
 /// Turns CONFIG SET of replicated settings into an operation for the log.
-fn change(pairs: &[[Bytes; 2]], registry: &Registry, level: Level) -> Result<Operation, Error> {
+fn change(pairs: &[[Bytes; 2]], registry: &Registry, caller: &Caller) -> Result<Operation, Error> {
     let mut changes = NamedSettings::new();
     let mut substitution = None;
     let mut warnings = Vec::new();
@@ -140,16 +140,22 @@ fn change(pairs: &[[Bytes; 2]], registry: &Registry, level: Level) -> Result<Ope
 
         match name.strip_prefix(TABLE) {
             Some(POLICY) => {
-                substitution = policies::substitution_at(&value, level);
+                substitution = policies::substitution_at(&value, caller.level);
                 let policy =
                     EvictionPolicy::from_typed(&value).map_or(value, |policy| policy.to_string());
                 changes.push((POLICY.into(), policy));
             }
             Some(name) => changes.push((name.into(), value)),
-            None if name == LEVEL => return raise(&value, pairs.len()),
+            None if name == LEVEL => return raise(&value, pairs.len(), caller.applied_level),
             None => return Err(Error::new(why_not(name, registry))),
         }
     }
+
+    // A server that has applied nothing doesn't know the capacity, and must not let it fall.
+    if caller.applied_level == Level::ONE || !no_limit::has_chosen_capacity(&caller.settings) {
+        changes.extend(no_limit::capacity_for(&changes));
+    }
+
     // Try the changes on the defaults, to refuse invalid ones before they reach the log.
     Config::default().with(&changes)?;
     if let Some(text) = substitution {
@@ -178,13 +184,17 @@ fn why_not(name: &str, registry: &Registry) -> String {
     })
 }
 
-fn raise(level: &str, settings: usize) -> Result<Operation, Error> {
+/// Turns CONFIG SET of the level into an operation. The cluster has at least the level `reached`.
+fn raise(level: &str, settings: usize, reached: Level) -> Result<Operation, Error> {
+    let lowest = reached.max(Level::TWO);
     let known = level.parse().ok().and_then(Level::new);
-    let Some(level) = known.filter(|level| *level > Level::ONE) else {
-        let accepted = format!(
-            "between 2 and {}, because a level only rises",
-            Level::NEWEST
-        );
+    let Some(level) = known.filter(|level| *level >= lowest) else {
+        let range = if lowest == Level::NEWEST {
+            lowest.to_string()
+        } else {
+            format!("between {lowest} and {}", Level::NEWEST)
+        };
+        let accepted = format!("{range}, because a level only rises");
         return Err(Error::new(ConfigError::new(LEVEL, level, accepted)));
     };
     match settings {

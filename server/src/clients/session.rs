@@ -52,7 +52,7 @@ impl ConnectionHost for Session {
                 self.registry.counts.reset();
                 return Ok(self.inquire(Inquiry::ResetStats, caller));
             }
-            ServerCommand::Config => return config::config(args, &self.registry, caller.level),
+            ServerCommand::Config => return config::config(args, &self.registry, caller),
             ServerCommand::Flotilla => return self.operator_command(args, caller),
             ServerCommand::Hello => self.hello(args, caller),
             ServerCommand::Info => return Ok(self.inquire(Inquiry::Info(args.to_vec()), caller)),

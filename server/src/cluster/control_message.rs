@@ -19,6 +19,8 @@ pub enum ControlMessage {
     LongStep,
     /// The server's loop is too busy to send its heartbeats or answers in time.
     Busy,
+    /// Keeps the connection of the heartbeat relay open, and says nothing about the server's loop.
+    KeepAlive,
 }
 
 /// What an operator asks of the leader.

@@ -12,7 +12,7 @@
 
 use super::control_message::ControlMessage;
 use super::network::Network;
-use super::peer::{self, FIRST_RELEASED, Frame, Traffic};
+use super::peer::{self, FIRST_RELEASED, Frame, PROVEN};
 use crate::inbox::LONGEST_STEP;
 use crate::security::tls::Writer;
 use flotilla_replica::Envelope;
@@ -34,6 +34,10 @@ const LONG_STEP: Duration = Duration::from_millis(250);
 /// after.
 const KEEP_CONNECTION: Duration = Duration::from_secs(5);
 
+/// How often a connection with proofs is used, so that it stays open. Opening one takes two more
+/// round trips and an answer from the other server's loop, which may be in the same long step.
+const KEEP_ALIVE: Duration = Duration::from_secs(2);
+
 /// The main loop's handle to the relay thread, which ends when this is dropped.
 pub struct HeartbeatRelay(Arc<Mutex<Latest>>);
 
@@ -44,6 +48,8 @@ struct Latest {
     /// When its latest step began or ended.
     moved_at: Instant,
     is_in_step: bool,
+    /// When the connections were last kept open.
+    kept_alive: Instant,
     leader: (Term, Option<NodeId>),
     /// The message to repeat for each server, and whether it is due even if the loop is not busy.
     messages: BTreeMap<NodeId, (Envelope, bool)>,
@@ -68,6 +74,7 @@ impl HeartbeatRelay {
             turn: Instant::now(),
             moved_at: Instant::now(),
             is_in_step: false,
+            kept_alive: Instant::now(),
             leader: Default::default(),
             messages: BTreeMap::new(),
         }));
@@ -127,6 +134,10 @@ impl Latest {
         let may_run = self.is_in_step || standing < Duration::from_micros(PATIENCE.0);
         let is_late = (late..LONGEST_STEP).contains(&busy) && may_run;
         let is_in_long_step = self.is_in_step && standing > LONG_STEP && busy < LONGEST_STEP;
+        let keeps_alive = self.kept_alive.elapsed() >= KEEP_ALIVE;
+        if keeps_alive {
+            self.kept_alive = Instant::now();
+        }
 
         let due = versions.into_iter().filter_map(|(to, version)| {
             let mut frames = Vec::new();
@@ -138,6 +149,9 @@ impl Latest {
             }
             frames.extend(is_late.then(|| ControlMessage::Busy.frame()));
             frames.extend(is_in_long_step.then(|| ControlMessage::LongStep.frame()));
+            if keeps_alive && version >= PROVEN {
+                frames.push(ControlMessage::KeepAlive.frame());
+            }
             (version > FIRST_RELEASED && !frames.is_empty()).then_some(Repeated {
                 to,
                 version,
@@ -197,14 +211,15 @@ async fn send(
         version,
         frames,
     } = repeated;
-    let (mut socket, mut bytes) = match open {
-        Some((socket, greeted_in)) if greeted_in == version => (socket, Vec::new()),
-        _ => {
-            let greeting = peer::greeting(network.hello(to, Traffic::Messages), version);
-            (network.dial(to).await?.1, greeting)
-        }
+    if version < PROVEN && network.admission.needs_proof() {
+        return Err(io::ErrorKind::PermissionDenied.into());
+    }
+    let mut socket = match open {
+        Some((socket, greeted_in)) if greeted_in == version => socket,
+        _ => peer::introduce(network, to, version).await?,
     };
 
+    let mut bytes = Vec::new();
     for frame in &frames {
         peer::encode_in(version, frame, &mut bytes);
     }
@@ -244,7 +259,7 @@ mod tests {
     fn while_the_loop_is_busy_the_latest_answer_is_sent_again_in_the_agreed_version()
     -> io::Result<()> {
         let other = TcpListener::bind("127.0.0.1:0")?;
-        let network = Network::new(ClusterId(1), NodeId(2), None);
+        let network = Network::new(ClusterId(1), NodeId(2), None, Default::default());
         network.set_address(NodeId(1), &other.local_addr()?.to_string());
         network.set_version(NodeId(1), 3);
         let relay = HeartbeatRelay::start(network, Duration::from_millis(20))?;
@@ -278,6 +293,7 @@ mod tests {
                 turn: then,
                 moved_at: then,
                 is_in_step,
+                kept_alive: then,
                 leader: Default::default(),
                 messages: [(NodeId(1), (answer(), false))].into(),
             };

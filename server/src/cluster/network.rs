@@ -2,6 +2,7 @@
 //! connects to it and tells its address. So a new or moved server needs no change in the settings
 //! of the others.
 
+use super::admission::Admission;
 use super::peer::{self, Hello, Traffic};
 use crate::inbox::Inbox;
 use crate::security::tls::{self, Reader, Tls, Writer};
@@ -34,6 +35,7 @@ pub struct Network {
     cluster: ClusterId,
     pub node: NodeId,
     pub tls: Option<Arc<Tls>>,
+    pub admission: Admission,
     addresses: Mutex<BTreeMap<NodeId, Destination>>,
     failures: Mutex<BTreeMap<u32, NoConnection>>,
     /// The version of the protocol that the latest connection to each server has agreed on.
@@ -53,7 +55,8 @@ impl Network {
         listener: TcpListener,
         inbox: &Inbox,
     ) -> Arc<Network> {
-        let network = Network::new(settings.cluster, settings.node, tls);
+        let admission = Admission::new(settings.passwords.clone());
+        let network = Network::new(settings.cluster, settings.node, tls, admission);
         for node in settings.nodes() {
             network.learn(node, &settings.address_of(node), inbox);
         }
@@ -67,11 +70,17 @@ impl Network {
         network
     }
 
-    pub fn new(cluster: ClusterId, node: NodeId, tls: Option<Arc<Tls>>) -> Arc<Network> {
+    pub fn new(
+        cluster: ClusterId,
+        node: NodeId,
+        tls: Option<Arc<Tls>>,
+        admission: Admission,
+    ) -> Arc<Network> {
         Arc::new(Network {
             cluster,
             node,
             tls,
+            admission,
             addresses: Mutex::default(),
             failures: Mutex::default(),
             versions: Mutex::default(),
@@ -112,6 +121,9 @@ impl Network {
                     Arc::clone(self),
                     inbox.clone(),
                 ));
+            }
+            if self.admission.passwords.are_set() {
+                tokio::spawn(peer::compare_passwords(node, Arc::clone(self)));
             }
         }
     }

@@ -8,6 +8,8 @@
 //! A connection begins with a version and a [`Frame::Hello`]. If the other server is too old for
 //! that version, the next connection offers the one before. `framing.rs` has the bytes. A checksum
 //! that does not match closes the connection, and the core expects that messages get lost.
+//! A server with a password offers version 5, in which both ends then prove that they know it
+//! (`proof.rs`).
 //!
 //! Since version 3, both sides send [`Frame::Echo`] four times a second. After a partition, TCP
 //! would wait for up to two minutes before it tries again, so a server replaces a connection that
@@ -15,7 +17,9 @@
 //! (`heartbeat_relay.rs`) tells the other servers of that step, so they keep the connections.
 
 mod framing;
+mod greeting;
 mod outgoing;
+mod proof;
 
 use super::network::Network;
 use crate::inbox::{Event, Inbox};
@@ -25,10 +29,12 @@ use bytes::BytesMut;
 use flotilla_replica::internal::{SLOW_MESSAGE, encoded_size, has_room_behind};
 use flotilla_replica::{Envelope, Outcome, Request, Response};
 use flotilla_types::{ClusterId, NodeId};
-use framing::{Damaged, decode_in, decode_version};
+pub(crate) use framing::encode_in;
+use framing::{Damaged, decode_in};
 pub use framing::{decode, encode};
-pub(crate) use framing::{encode_in, greeting};
-pub(crate) use outgoing::connect;
+pub(crate) use greeting::introduce;
+pub(crate) use outgoing::{compare_passwords, connect};
+pub(crate) use proof::PROVEN;
 use serde::{Deserialize, Serialize};
 use std::fmt::Display;
 use std::io;
@@ -45,14 +51,14 @@ use tokio::time::{Instant, Interval, MissedTickBehavior, interval_at, timeout};
 use tracing::warn;
 
 /// Begins a connection whose frames are those of [`encode`]. The last byte is their version. A
-/// server itself first offers the highest version in `READABLE`.
+/// server itself first offers a later version in `READABLE`.
 pub const MAGIC: &[u8; 9] = b"FLOTILLA\x03";
 /// The versions that this server reads. Servers are upgraded one at a time, so every released
 /// version stays here.
 ///
 /// Version 1 is refused: its servers skip commands that they don't know, and their data would
 /// differ.
-pub const READABLE: RangeInclusive<u8> = 2..=4;
+pub const READABLE: RangeInclusive<u8> = 2..=5;
 
 /// The version of release 0.1.0, which has level 1 only and refuses every other greeting.
 pub(super) const FIRST_RELEASED: u8 = 2;
@@ -90,6 +96,9 @@ pub enum Frame {
     Echo,
     /// A control message in JSON, since version 3: see `control_message.rs`.
     Note(String),
+    /// The sender's random contribution to the proofs of a password, since version 5.
+    Challenge(proof::Nonce),
+    Proof(Vec<proof::Tag>),
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -119,11 +128,6 @@ pub enum FrameError {
     TooLong(usize),
     #[error("a frame that this version can't read")]
     Unreadable,
-}
-
-/// Returns the words in which every release refuses a newer version.
-fn too_old_for(version: u8) -> String {
-    format!("is too old for version {version} of the protocol")
 }
 
 /// The sending half of a connection. Frames leave together with [`Link::flush`].
@@ -225,6 +229,14 @@ async fn write(
     }
 }
 
+/// Sends one frame on a connection that has no [`Link`] yet.
+async fn send_now(socket: &mut tls::Writer, version: u8, frame: &Frame) -> io::Result<()> {
+    let mut bytes = Vec::new();
+    encode_in(version, frame, &mut bytes);
+    socket.write_all(&bytes).await?;
+    socket.flush().await
+}
+
 /// Returns a timer that ticks once per echo interval. A pause of this server counts as one
 /// interval.
 fn ticks() -> Interval {
@@ -287,6 +299,13 @@ impl Reader {
     async fn next(&mut self) -> io::Result<Option<Frame>> {
         let mut began = None;
         loop {
+            // A connection without a proof ends once the level demands one.
+            if let Some((network, _)) = &self.watcher
+                && self.version < PROVEN
+                && network.admission.needs_proof()
+            {
+                return Err(io::Error::other(greeting::UNPROVEN));
+            }
             if let Some(frame) = decode_in(self.version, &mut self.input)? {
                 return Ok(Some(frame));
             }
@@ -303,29 +322,18 @@ impl Reader {
         }
     }
 
-    /// Reads the version of the other server, and uses it from now on. That server is told why it
-    /// is refused, so the texts name this one, `own`.
-    async fn read_version(&mut self, own: NodeId) -> io::Result<()> {
-        let version = loop {
-            if let Some(version) = decode_version(&mut self.input)? {
-                break version;
+    /// Reads the answer to a greeting. An older server's refusal has no checksums and so looks
+    /// corrupted. Such bytes are read again in the old format.
+    async fn first_answer(&mut self) -> io::Result<Option<Frame>> {
+        let answer = self.next().await;
+        if answer.as_ref().is_err_and(Damaged::is_cause_of) {
+            self.version = FIRST_RELEASED;
+            let unchecked = timeout(2 * ECHO_INTERVAL, self.next()).await;
+            if let Ok(refusal @ Ok(Some(Frame::Refused(_)))) = unchecked {
+                return refusal;
             }
-            if !self.read().await? {
-                return Err(io::ErrorKind::UnexpectedEof.into());
-            }
-        };
-
-        let why = if version > *READABLE.end() {
-            format!("{own} {}: upgrade {own} first", too_old_for(version))
-        } else if version < *READABLE.start() {
-            format!(
-                "{own} no longer reads version {version} of the protocol: upgrade the other server"
-            )
-        } else {
-            self.version = version;
-            return Ok(());
-        };
-        Err(io::Error::other(why))
+        }
+        answer
     }
 }
 
@@ -388,28 +396,6 @@ pub(crate) async fn accept(
     }
 }
 
-/// Waits for the other server's greeting, and refuses it unless it has the same `cluster` and `to`
-/// as `own`, which is a greeting addressed to this server.
-async fn greet(own: Hello, reader: &mut Reader) -> io::Result<Hello> {
-    let first = async {
-        reader.read_version(own.to).await?;
-        reader.next().await
-    };
-    let Some(Frame::Hello(hello)) = timeout(HELLO_TIMEOUT, first).await?? else {
-        return Err(io::Error::other("it did not introduce itself"));
-    };
-    if (hello.cluster, hello.to) != (own.cluster, own.to) {
-        let why = format!(
-            "{} of cluster {} wants to reach {}, but this is {} of cluster {}: \
-             compare `cluster` and `servers` in their settings",
-            hello.from, hello.cluster, hello.to, own.to, own.cluster
-        );
-        return Err(io::Error::other(why));
-    }
-
-    Ok(hello)
-}
-
 /// Serves an accepted connection: checks its greeting, and passes its frames to the main loop.
 async fn receive(
     network: &Arc<Network>,
@@ -417,7 +403,6 @@ async fn receive(
     connection: Connection,
     inbox: &Inbox,
 ) -> io::Result<()> {
-    let own = network.hello(network.node, Traffic::Messages);
     // Most frames are small and urgent.
     socket.set_nodelay(true)?;
     let (socket, mut writer) = timeout(
@@ -428,21 +413,7 @@ async fn receive(
 
     // Until there is a common version, a refusal has the form that every release reads.
     let mut reader = Reader::new(socket, FIRST_RELEASED);
-    let Hello { from, traffic, .. } = match greet(own, &mut reader).await {
-        Ok(hello) => hello,
-        Err(error) if Damaged::is_cause_of(&error) => return Err(error),
-        Err(error) => {
-            let mut refusal = Vec::new();
-            encode_in(
-                reader.version,
-                &Frame::Refused(error.to_string()),
-                &mut refusal,
-            );
-            // The other server may have disconnected already.
-            let _ = (writer.write_all(&refusal).await, writer.flush().await);
-            return Err(error);
-        }
-    };
+    let Hello { from, traffic, .. } = greeting::accept(network, &mut reader, &mut writer).await?;
 
     if traffic == Traffic::Messages {
         network.heard_from(from);

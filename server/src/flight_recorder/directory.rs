@@ -23,6 +23,9 @@ use std::path::{Path, PathBuf};
 
 pub const FORMAT: u8 = 1;
 
+/// The name of the recording's directory, inside the data directory.
+pub const NAME: &str = "recording";
+
 /// The most that a server sends in one reply.
 pub const PIECE_BYTES: u64 = 1 << 20;
 
@@ -67,7 +70,7 @@ pub fn split(name: &str) -> Option<(u64, &str)> {
 impl Folder {
     /// Returns the recording's directory within the server's directory `dir`.
     pub fn of(dir: &Path) -> Folder {
-        Folder(dir.join("recording"))
+        Folder(dir.join(NAME))
     }
 
     pub fn exists(&self) -> bool {

@@ -17,7 +17,7 @@ use crate::observability::status::Status;
 use crate::observability::{advice, alerts, info, metrics};
 use crate::security::renewal::Renewal;
 use crate::settings::ServerSettings;
-use crate::settings::limits::{Limits, LimitsLog};
+use crate::settings::limits::LimitsLog;
 use crate::system::clock::calendar;
 use flotilla_raft::Standing;
 use flotilla_redis::{Error, Value};
@@ -103,6 +103,7 @@ impl Admin {
         facts.disk = self.watch.seen().usage;
         facts.certificate_end = self.network.tls.as_ref().map(|tls| tls.credentials().end);
         facts.renewal_failure = self.renewal.failure();
+        facts.without_common_password = self.network.admission.without_common_password();
         facts.is_removed = self.readiness.is_removed(replica);
         facts.duplicates = self.duplicates.found(now);
 
@@ -214,7 +215,12 @@ impl Host {
             if *entry > replica.applied().index {
                 return true;
             }
-            let backup = Backup::new(self.cluster, replica.applied().index, replica.cache());
+            let backup = Backup::new(
+                self.cluster,
+                replica.founding(),
+                replica.applied().index,
+                replica.cache(),
+            );
             handle.reply(Value::Integer(backup.bytes as i64));
             session.backup = Some(backup.into());
             false
@@ -247,6 +253,7 @@ impl Host {
             }
             ControlMessage::Done(id, result) => self.admin.commands.done(id, result),
             ControlMessage::Busy => self.inputs.push(Input::PeerBusy { from }),
+            ControlMessage::KeepAlive => {}
             ControlMessage::LongStep => {
                 self.admin.network.note_long_step(from);
                 // Its latest report holds until the step ends.
@@ -266,6 +273,12 @@ impl Host {
                 "another server has this server's number: give each its own `node`"
             );
         }
+
+        // A server that is catching up learns the cluster's level here first.
+        admin
+            .network
+            .admission
+            .on_level(Level::new(report.level).unwrap_or_default());
 
         // The settings of a server that has moved name its present address.
         admin.network.learn(from, &report.address, &admin.inbox);
@@ -416,7 +429,8 @@ impl Host {
             founding: replica.founding().map(|id| id.to_string()),
             founded_at: admin.founded_at,
             data_bytes: Some(replica.cache().bytes()),
-            limits: (metrics.applied > Index::ZERO).then(|| Limits::of(replica.cache())),
+            limits: (metrics.applied > Index::ZERO)
+                .then(|| admin.limits.limits_of(replica.cache())),
             certificate_end: facts.certificate_end.map(|end| end.0 / 1_000_000),
             earlier_promise_ms: raft.earlier_promise().map(|wait| wait.0 / 1_000),
             health: Some(admin.monitor.health.report().clone()),

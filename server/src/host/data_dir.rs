@@ -4,13 +4,16 @@ mod watch;
 
 pub use watch::DirectoryWatch;
 
+use super::known_members;
 use super::serve::ServeError;
+use crate::flight_recorder::directory as recording;
 use crate::settings::ServerSettings;
+use crate::system::clock::calendar;
 use crate::system::files;
-use flotilla_replica::{DiskUsage, Founders};
+use flotilla_replica::{Bootstrap, DiskUsage, Founders};
 use flotilla_storage::{Directory, Disk, DiskError};
-use std::io;
-use std::path::Path;
+use std::path::{Path, PathBuf};
+use std::{fs, io};
 
 /// The name of the file with the number of [`Founders`].
 const FOUNDERS: &str = "servers";
@@ -25,6 +28,31 @@ pub fn open_empty(settings: &ServerSettings) -> Result<Directory, ServeError> {
     } else {
         Ok(disk)
     }
+}
+
+/// Moves a stopped server's data into a new subdirectory of `dir`, and returns that. Files that are
+/// not its data stay, such as its configuration or a backup.
+pub fn move_data_aside(dir: &Path) -> Result<PathBuf, ServeError> {
+    let _locked = Directory::open(dir)?;
+    let aside = dir.join(format!("replaced-{}", calendar().0 / 1_000));
+    let is_of_server = |name: &String| {
+        Bootstrap::is_data(name)
+            || [FOUNDERS, known_members::FILE, recording::NAME].contains(&&**name)
+    };
+    let names = Vec::from_iter(files::names(dir).filter(is_of_server));
+
+    let moved = fs::create_dir(&aside).and_then(|()| {
+        names
+            .iter()
+            .try_for_each(|name| fs::rename(dir.join(name), aside.join(name)))
+    });
+    moved.map_err(|error| {
+        io::Error::other(format!(
+            "can't move the data to {}: {error}",
+            aside.display()
+        ))
+    })?;
+    Ok(aside)
 }
 
 /// Returns the number of founders. If the directory has none, it stores the length of `servers`.
@@ -100,8 +128,6 @@ pub fn set_founders(disk: &mut Directory, count: u32) -> Result<(), DiskError> {
 /// another owner stays as it is.
 #[cfg(unix)]
 pub fn make_private(dir: &Path) {
-    use flotilla_replica::Bootstrap;
-    use std::fs;
     use std::os::unix::fs::PermissionsExt as _;
     // `.old` is a removed log segment that awaits reuse, so it holds data too.
     for name in files::names(dir).filter(|name| Bootstrap::is_data(name) || name == ".old") {

@@ -7,7 +7,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use tokio::task::{JoinHandle, spawn_blocking};
 
-const FILE: &str = "members.json";
+pub(super) const FILE: &str = "members.json";
 
 pub struct KnownMembers {
     path: PathBuf,

@@ -23,6 +23,7 @@ use crate::record::{QueuedRecorder, Recorder, Start};
 use crate::security::renewal::Renewal;
 use crate::security::tls::Tls;
 use crate::settings::ServerSettings;
+use crate::settings::limits::reserve_for_scripts;
 use crate::settings::warnings::warnings;
 use crate::system::accept;
 use crate::system::clock::Clock;
@@ -131,6 +132,7 @@ pub(crate) fn serve(
     stop: &watch::Receiver<bool>,
 ) -> Result<(), ServeError> {
     Port::all(settings)?;
+    reserve_for_scripts()?;
     for warning in warnings(settings) {
         warn!(event = "configuration-warning", "{warning}");
     }
@@ -215,6 +217,9 @@ async fn bootstrap(
 ) -> Result<Option<bool>, ServeError> {
     let (inbox, mut events) = inbox();
     let (network, probes) = connect(settings, tls, &inbox)?;
+    network
+        .admission
+        .start_at(settings.core.level, network.tls.is_some());
     tokio::select! {
       is_new = is_new_cluster(settings, &network, probes, &mut events) => Ok(Some(is_new)),
       Ok(_) = stop.wait_for(|stop| *stop) => Ok(None),
@@ -294,7 +299,9 @@ async fn run(
         flight_recorder,
     );
     let replica = replica.map_err(ServeError::Start)?;
-    warn_of_ignored(settings, replica.replica());
+    let level = starting_level(settings, replica.replica());
+    network.admission.start_at(level, network.tls.is_some());
+    warn_of_ignored(settings, level);
     let connections = connections(settings);
 
     let disk = DiskThreads::start(disk, &inbox, settings.core.storage.segment_bytes)?;
@@ -363,14 +370,18 @@ async fn run(
     Ok((end, disk.close()))
 }
 
-fn warn_of_ignored(settings: &ServerSettings, replica: &Replica) {
-    let cache = &settings.core.cache;
+/// Returns the level in the server's log, or the one in its settings if it has no entries.
+fn starting_level(settings: &ServerSettings, replica: &Replica) -> Level {
     let is_new = replica.raft().log().last().index.0 == 0;
-    let level = if is_new {
+    if is_new {
         settings.core.level
     } else {
-        replica.level()
-    };
+        replica.level_in_log()
+    }
+}
+
+fn warn_of_ignored(settings: &ServerSettings, level: Level) {
+    let cache = &settings.core.cache;
     if level == Level::ONE && (cache.maxmemory > 0 || cache.policy.refuses()) {
         warn!(
             event = "maxmemory-ignored",

@@ -107,7 +107,8 @@ pub fn stopped<'r>(
                  Here, {}.\n\
                  There, {theirs}.\n\
                  Likely causes: a directory of an earlier cluster, `--bootstrap` or `init` after \
-                 a disk loss on either side, or servers restored from different backups.\n\
+                 a disk loss on either side, or servers restored from different backups or with \
+                 different cache settings.\n\
                  This server keeps its data, and can't tell which side is right.\n\
                  Copy the data directories of all servers before anything else.\n\
                  {choice}",

@@ -124,10 +124,17 @@ pub fn text(alert: &Alert) -> String {
             count(*keys, "list or stream", "lists or streams")
         ),
         Alert::CacheNearlyFull(bound) => format!(
-            "the cache has reached {}% of {} ({}), and with noeviction a full one refuses writes",
+            "the cache has reached {}% of its limit of {}, and a full one refuses writes with OOM. \
+             To store more, run CONFIG SET {} <size>. To evict keys instead, run CONFIG SET \
+             maxmemory-policy s3-fifo",
             bound.percent(),
             size(bound.bytes),
             bound.setting
+        ),
+        Alert::NoCommonPassword { server } => format!(
+            "{server} shares no highest-ranking password with this server, so new connections \
+             between them fail. Give both a common password before you restart a server or raise \
+             the feature level"
         ),
         Alert::NoProgress {
             work,

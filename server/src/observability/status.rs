@@ -2,6 +2,7 @@
 
 use crate::cluster::report::Report;
 use crate::format::date;
+use crate::settings::limits::Limits;
 use flotilla_types::words::{count_in_digits, list, sentence};
 use flotilla_types::{CalendarTime, Duration, NodeId};
 use serde::{Deserialize, Serialize};
@@ -85,8 +86,11 @@ impl Status {
             .find_map(|report| report.limits.as_ref())
         {
             lines.push(sentence(limits));
-            lines.extend(limits.warning().map(|text| format!("Warning: {text}.")));
         }
+        // During an upgrade, only some servers know all warnings.
+        let warnings =
+            self.grouped(|server| server.limits.iter().flat_map(Limits::warnings).collect());
+        lines.extend(warnings.map(|(text, _)| format!("Warning: {text}.")));
         let ends = self.grouped(|server| {
             Vec::from_iter(
                 server

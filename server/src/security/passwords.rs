@@ -258,6 +258,14 @@ impl Passwords {
         !self.0.is_empty()
     }
 
+    /// Returns the digests of the passwords for the highest right that has any. Servers prove to
+    /// each other that they know one of them.
+    pub(crate) fn highest_ranking(&self) -> Vec<Vec<u8>> {
+        let highest = self.0.iter().map(|source| source.right).max();
+        let sources = self.0.iter().filter(|source| Some(source.right) == highest);
+        Vec::from_iter(sources.flat_map(|source| lock(&source.digests).clone()))
+    }
+
     /// Returns the right of a new connection: the highest if no password is set, and else none.
     pub(crate) fn first_right(&self) -> Option<Right> {
         (!self.are_set()).then_some(Right::Operate)

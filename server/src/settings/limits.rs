@@ -8,8 +8,12 @@ use flotilla_cache::internal::EvictionPolicy;
 use flotilla_replica::{CacheBound, Replica};
 use flotilla_types::{Index, Level};
 use serde::{Deserialize, Serialize};
-use std::fmt;
+use std::{fmt, io};
 use tracing::{info, warn};
+
+const EVICTS_BY_DEFAULT: &str = "below feature level 11, a full cache evicts keys by default, even \
+    locks and queues. To keep them, run CONFIG SET level 11 once all servers are upgraded, or CONFIG \
+    SET maxmemory-policy noeviction";
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
@@ -21,10 +25,14 @@ pub struct Limits {
     /// The setting `maxmemory` in bytes, or 0 if it is not in force.
     pub maxmemory: u64,
     pub policy: String,
+    /// Whether the policy is the one that levels below 11 have by default, and this server's
+    /// settings don't name it.
+    pub evicts_by_default: bool,
 }
 
 impl Limits {
-    pub fn of(cache: &Cache) -> Limits {
+    /// `policy_name` is the eviction policy that this server's settings name.
+    pub fn of(cache: &Cache, policy_name: Option<&str>) -> Limits {
         let bound = CacheBound::of(cache);
         Limits {
             bound_setting: bound.setting.into(),
@@ -36,11 +44,16 @@ impl Limits {
                 0
             },
             policy: cache.eviction_policy().to_string(),
+            evicts_by_default: cache.level() < Level::ELEVEN
+                && cache.eviction_policy() == EvictionPolicy::S3Fifo
+                && policy_name.is_none(),
         }
     }
 
-    pub fn warning(&self) -> Option<String> {
-        low_capacity(self.capacity_bytes, self.maxmemory)
+    pub fn warnings(&self) -> Vec<String> {
+        let eviction = self.evicts_by_default.then(|| EVICTS_BY_DEFAULT.into());
+        let capacity = low_capacity(self.capacity_bytes, self.maxmemory);
+        Vec::from_iter(eviction.into_iter().chain(capacity))
     }
 }
 
@@ -87,17 +100,21 @@ impl LimitsLog {
         }
     }
 
+    pub fn limits_of(&self, cache: &Cache) -> Limits {
+        Limits::of(cache, self.policy_name.as_deref())
+    }
+
     pub fn follow(&mut self, replica: &Replica) {
         // Wait for the first entry, because the cache lacks the cluster's settings until then.
         if replica.applied().index == Index::ZERO {
             return;
         }
-        let limits = Limits::of(replica.cache());
+        let limits = self.limits_of(replica.cache());
         if self.logged.as_ref() != Some(&limits) {
             info!(event = "cache-limit", "{limits}");
-            limits
-                .warning()
-                .inspect(|warning| warn!(event = "cache-limit-warning", "{warning}"));
+            for warning in limits.warnings() {
+                warn!(event = "cache-limit-warning", "{warning}");
+            }
             let name = self.policy_name.as_ref();
             let running = replica.cache().eviction_policy();
             if let Some(text) = name.and_then(|name| policies::substitution(name, running)) {
@@ -115,28 +132,30 @@ impl LimitsLog {
     }
 }
 
-/// Returns warnings about resource limits under which a script could stop the server. Any limit on
-/// the address space gets one, even if the script engine fits now: it reserves its addresses only
-/// at the first script, when threads and data may have used them up.
+/// Reserves the virtual memory that this thread needs to run scripts. Any log may have a script, so
+/// a server without it could stop at any time, and again at each restart.
+///
+/// # Errors
+/// The system refuses it.
+pub fn reserve_for_scripts() -> io::Result<()> {
+    flotilla_lua::Lua::reserve().map_err(|error| {
+        io::Error::other(format!(
+            "can't reserve the 8 GiB of virtual address space that the script engine needs: \
+             {error}. Set `ulimit -v unlimited`, or LimitAS=infinity in systemd"
+        ))
+    })
+}
+
+/// Returns warnings about resource limits at which the server would stop.
 pub fn of_process() -> Vec<String> {
-    let (is_space_limited, data_bytes) = process_limits();
-    let space = |will| {
+    let (space_bytes, data_bytes) = process_limits();
+    let space = space_bytes.map(|bytes| {
         format!(
-            "address space is limited, so a script {will} stop this server: the script engine \
-             reserves several GiB of virtual memory. Set `ulimit -v unlimited`, or \
-             LimitAS=infinity in systemd"
+            "`ulimit -v`, or LimitAS in systemd, allows {} of virtual address space, of which the \
+             script engine reserves 8 GiB. This server stops if it needs more",
+            size(bytes)
         )
-    };
-
-    let reservation = match flotilla_lua::Lua::check() {
-        Ok(()) => is_space_limited.then(|| space("may")),
-        Err(_) if is_space_limited => Some(space("will")),
-        Err(error) => Some(format!(
-            "the system refuses to reserve 8 GiB of virtual memory, so a script will stop this \
-             server: {error}"
-        )),
-    };
-
+    });
     let data = data_bytes.map(|bytes| {
         format!(
             "`ulimit -d`, or LimitDATA in systemd, allows {} of memory. This server stops if it needs more, and a script \
@@ -144,18 +163,20 @@ pub fn of_process() -> Vec<String> {
             size(bytes)
         )
     });
-    reservation.into_iter().chain(data).collect()
+    space.into_iter().chain(data).collect()
 }
 
-/// Returns whether the address space is limited, and the limit on writable memory in bytes.
+/// Returns the limits on the address space and on writable memory, in bytes.
 #[cfg(target_os = "linux")]
-fn process_limits() -> (bool, Option<u64>) {
+fn process_limits() -> (Option<u64>, Option<u64>) {
     use rustix::process::{Resource, getrlimit};
-    let [space, data] = [Resource::As, Resource::Data].map(|resource| getrlimit(resource).current);
-    (space.is_some(), data)
+    (
+        getrlimit(Resource::As).current,
+        getrlimit(Resource::Data).current,
+    )
 }
 
 #[cfg(not(target_os = "linux"))]
-fn process_limits() -> (bool, Option<u64>) {
-    (false, None)
+fn process_limits() -> (Option<u64>, Option<u64>) {
+    (None, None)
 }

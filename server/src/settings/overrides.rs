@@ -1,9 +1,9 @@
 //! The settings of the cache that depend on the cluster's level. The level is the version of the
 //! replicated behavior that all servers have agreed on.
 
-use super::{Given, SettingsError};
+use super::{Given, ServerSettings, SettingsError, no_limit};
 use flotilla_cache::internal::EvictionPolicy;
-use flotilla_cache::{AUTO_CAPACITY, AddedConfig, ClusterSettings};
+use flotilla_cache::{AUTO_CAPACITY, AddedConfig, ClusterSettings, NamedSettings};
 use flotilla_replica::{CacheOverrides, Config};
 use flotilla_types::internal::units;
 use flotilla_types::{ConfigError, Level, Setting, Settings};
@@ -14,6 +14,12 @@ impl Given {
     /// Returns the eviction policy's name as it was given, which may be one of Redis's names.
     pub(super) fn policy_name(&self) -> Option<String> {
         self.texts.get(POLICY).map(|(name, _)| name.clone())
+    }
+
+    /// Returns the names of the cache settings that were given.
+    pub(super) fn chosen_in_cache(&self) -> Vec<String> {
+        let names = self.texts.keys();
+        Vec::from_iter(names.filter_map(|path| Some(path.strip_prefix("cache.")?.into())))
     }
 
     /// Removes the cache settings that need level 3 from `self`, and returns them as overrides. The
@@ -43,12 +49,19 @@ impl Given {
             }
         }
 
+        let mut chosen = NamedSettings::new();
         for (name, _) in ClusterSettings::default().named() {
             let path = format!("cache.{name}");
             let Some((text, source)) = self.texts.get(&path).cloned() else {
                 continue;
             };
-            overrides.in_new_cluster.retain(|(known, _)| *known != name);
+            chosen.push((name.clone(), text.clone()));
+            for defaults in [
+                &mut overrides.in_new_cluster,
+                &mut overrides.from_level_eleven,
+            ] {
+                defaults.retain(|(known, _)| *known != name);
+            }
             if AddedConfig::has(&name) {
                 units::set(&mut AddedConfig::default(), &name, &text)
                     .map_err(|error| SettingsError::new(&source, error.within("cache")))?;
@@ -61,7 +74,21 @@ impl Given {
                 valid.map_err(|error| SettingsError::new(source, error))?;
             }
         }
+
+        // Below level 11, a downgrade would take the other capacity for an edit, and evict keys.
+        overrides
+            .from_level_eleven
+            .extend(no_limit::capacity_for(&chosen));
         Ok(overrides)
+    }
+}
+
+impl ServerSettings {
+    /// Returns the cache settings that the operator has chosen, with their values.
+    pub(crate) fn chosen_cache_settings(&self) -> NamedSettings {
+        let mut all = self.cache.of_new_cluster(&self.core.cache).named();
+        all.retain(|(name, _)| self.chosen_in_cache.contains(name));
+        all
     }
 }
 
@@ -69,7 +96,7 @@ impl Given {
 /// defaults of a new cluster.
 pub(crate) fn described_tables() -> [(&'static str, String, Vec<Setting>); 8] {
     let mut config = Config::for_servers();
-    let cache = CacheOverrides::for_servers().of_new_cluster(&config.cache);
+    let cache = CacheOverrides::for_servers().of_new_cluster_at(Level::NEWEST, &config.cache);
     config.tables().map(|(table, declared)| {
         let mut all = declared.settings();
         if table == "cache" {

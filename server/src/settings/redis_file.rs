@@ -45,8 +45,8 @@ pub(super) fn explain(text: &str) -> Option<String> {
                 carried.push(format!("{own} = \"{value}\""));
                 directives.remove(of_redis);
             }
-            None if own == "maxmemory-policy" => carried.push(format!(
-                "{own} = \"noeviction\" # the default of Redis, but not of Flotilla"
+            None if own == "maxmemory" => carried.push(format!(
+                "{own} = \"0\" # no limit: the default of Redis, but not of Flotilla"
             )),
             _ => {}
         }

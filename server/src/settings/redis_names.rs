@@ -8,7 +8,7 @@ const ADVICE: &[(&[&str], &str)] = &[
     ),
     (
         &["masterauth", "masteruser", "tls-replication"],
-        "servers authenticate each other by the certificates in `tls.dir`",
+        "servers authenticate each other by `password` and the certificates in `tls.dir`",
     ),
     (
         &["bind", "port", "tls-port", "unixsocket"],

@@ -70,6 +70,8 @@ server_settings! {
         timeouts: Timeouts = Timeouts::default();
         core: Config = Config::for_servers();
         cache: CacheOverrides = CacheOverrides::default();
+        /// The names of the cache settings that were given.
+        chosen_in_cache: Vec<String> = Vec::new();
         /// The eviction policy's name as it was given, which may be one of Redis's names.
         policy_name: Option<String> = None;
         /// Warnings about settings without effect. An earlier release accepted them, so they are no
@@ -119,7 +121,8 @@ server_settings! {
         => request_timeout: Duration = ConnectionsConfig::REQUEST_TIMEOUT, values::request_timeout;
     "level": "The feature level of a new cluster. Defaults to the newest level, 11. To include servers \
          of an earlier release, use its level, such as 4 for 0.4.0";
-    "maxmemory": "An alias for cache.maxmemory. Accepts units, such as 100mb";
+    "maxmemory": "An alias for cache.maxmemory. Accepts units, such as 100mb. 0 means no limit. If it is \
+         not set, the cache holds 1 GiB of keys and values";
     "maxmemory-policy": "An alias for cache.policy. Also accepts Redis's policy names";
     "notify-keyspace-events": "An alias for cache.notify_keyspace_events";
     "maxmemory-clients": "The memory limit for all client buffers together, 512mb by default. Above it, the \

@@ -51,6 +51,7 @@ fn flags_replace_the_settings_of_the_file() {
 fn a_written_file_reads_back() {
     let mut settings = parsed(FILE, &[]).expect("all are possible");
     settings.core = Config::for_servers();
+    settings.chosen_in_cache.clear();
     assert_eq!(parsed(&settings.to_toml(), &[]), Ok(settings));
 }
 
@@ -299,7 +300,7 @@ fn a_file_of_redis_is_translated_without_its_password() {
     let cache = &settings.core.cache;
     assert_eq!(settings.listen.to_string(), "0.0.0.0:6380");
     assert_eq!((cache.maxmemory, cache.value_bytes), (300 << 20, 2 << 20));
-    assert_eq!(cache.policy.name(), "noeviction");
+    assert!(refusal("port 6380\nsave 60 1").contains("maxmemory = \"0\" # no limit"));
 
     for other in [
         "maxmemory-clients: Flotilla has it, but",

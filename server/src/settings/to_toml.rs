@@ -40,7 +40,12 @@ pub(crate) fn described_defaults() -> String {
                 _ => format!("{} to {} {}", setting.low, setting.high, setting.unit),
             };
             text += &format!("# {}\n# {}\n", setting.about, range.trim_end());
-            text += &format!("{} = \"{}\"\n\n", setting.name, setting.given);
+            // Writing out this default would lift the limit of 1 GiB.
+            text += &if (table, setting.name) == ("cache", "maxmemory") {
+                format!("# {} =\n\n", setting.name)
+            } else {
+                format!("{} = \"{}\"\n\n", setting.name, setting.given)
+            };
         }
     }
     text

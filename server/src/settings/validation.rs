@@ -16,6 +16,7 @@ impl Given {
     pub(crate) fn check(mut self) -> Result<ServerSettings, SettingsError> {
         let whole = self.clone();
         let policy_name = self.policy_name();
+        let chosen_in_cache = self.chosen_in_cache();
         let cache = self.cache_overrides()?;
         let known = names();
         for (name, (_, source)) in &self.texts {
@@ -39,6 +40,7 @@ impl Given {
                 .filter_map(|(node, address)| Some((node, address.name?)))
                 .collect(),
             cache,
+            chosen_in_cache,
             policy_name,
             ..ServerSettings::of_rows(&mut self)?
         };

@@ -85,7 +85,7 @@ fn a_start_reads_a_long_log_in_parts() -> Result<()> {
 
 #[test]
 fn maxmemory_counts_what_small_keys_cost() -> Result<()> {
-    let (mut cluster, _place) = servers(1, &["maxmemory=20mb"])?;
+    let (mut cluster, _place) = servers(1, &["maxmemory=20mb", "maxmemory-policy=s3-fifo"])?;
     let before = Usage::of(&mut cluster, 1)?.memory;
     fill(&mut cluster.client(1)?, 0..300_000, "0123456789")?;
     let counted = number(&cluster, 1, "used_memory")?;

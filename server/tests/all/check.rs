@@ -2,6 +2,7 @@
 
 use crate::common::{output, refused, unstarted};
 use anyhow::{Result, ensure};
+use flotilla_soak::cluster::wait_for;
 use std::fs;
 use std::net::TcpListener;
 
@@ -98,17 +99,24 @@ fn check_warns_of_probable_mistakes() -> Result<()> {
 
 #[cfg(target_os = "linux")]
 #[test]
-fn check_and_the_start_warn_of_a_limit_on_address_space() -> Result<()> {
+fn a_server_starts_only_with_the_address_space_that_scripts_need() -> Result<()> {
     let (mut cluster, _place) = unstarted(1, &[])?;
-    for (kib, warning) in [
-        (4 << 20, "a script will stop"),
-        (64 << 20, "a script may stop"),
-    ] {
-        let check = "(shift; \"$0\" check \"$@\" >&2)";
-        cluster.start_after(1, &format!("ulimit -v {kib}; {check}"))?;
-        cluster.wait_until_whole()?;
-        cluster.stop(1)?;
-        assert_eq!(cluster.log(1)?.matches(warning).count(), 2);
-    }
+    let check = "(shift; \"$0\" check \"$@\" >&2)";
+
+    cluster.start_after(1, &format!("ulimit -v {}; {check}", 4 << 20))?;
+    let process = cluster.process(1)?;
+    let status = wait_for("the server to exit", || process.try_wait().ok()?)?;
+    assert_eq!(status.code(), Some(1));
+    assert_eq!(
+        cluster.log(1)?.matches("Set `ulimit -v unlimited`").count(),
+        2
+    );
+
+    cluster.start_after(1, &format!("ulimit -v {}; {check}", 64 << 20))?;
+    cluster.wait_until_whole()?;
+    assert_eq!(
+        cluster.log(1)?.matches("allows 64 GiB of virtual").count(),
+        2
+    );
     Ok(())
 }

@@ -85,7 +85,7 @@ fn servers_of_other_versions_learn_which_one_to_upgrade() -> Result<()> {
 
     let cases = [
         (READABLE.start() - 1, "upgrade the other server"),
-        (READABLE.end() + 1, "upgrade n1 first"),
+        (READABLE.end() + 1, "upgrade it first"),
     ];
     for (version, advice) in cases {
         let mut socket = wait_for("the server to listen", || {

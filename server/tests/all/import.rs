@@ -115,7 +115,7 @@ fn what_only_newer_releases_have_is_imported_or_listed() -> Result<()> {
     ];
     fs::write(&file, parts.concat())?;
     refused_with_all(
-        import(&cluster, &file.display().to_string()),
+        import(&cluster, &format!("{} --replace", file.display())),
         &["Imported 3 keys", "module data"],
     );
     assert_eq!(client.text("HMGET packed a b")?, r#"["7" "8"]"#);
@@ -131,7 +131,7 @@ fn a_cluster_of_an_earlier_level_takes_what_it_can() -> Result<()> {
     assert_eq!(client.text("GET a")?, "1");
     run_all(&mut client, &["CONFIG SET level 2"])?;
     refused(
-        import(&cluster, &dump("redis-8.8")),
+        import(&cluster, &(dump("redis-8.8") + " --replace")),
         "2 consumer groups of \"stream:deleted\" of database 0: they need level 3",
     );
     assert_eq!(client.text("XLEN stream:deleted")?, "3");

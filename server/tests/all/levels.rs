@@ -41,13 +41,15 @@ fn new_commands_wait_for_their_level_which_outlasts_restarts() -> Result<()> {
     // With a new entry, n3 is whole only once the leader reaches it again.
     ask(&cluster, 3, "DEL absent")?;
     cluster.wait_until_whole()?;
-    for line in [
-        "CONFIG SET level 3",
-        "CONFIG SET level 3",
-        "CONFIG SET level 2",
-    ] {
-        assert_eq!(client.text(line)?, "OK");
+    for _ in 0..2 {
+        assert_eq!(client.text("CONFIG SET level 3")?, "OK");
     }
+    wait_for_level(&cluster, "3")?;
+    let refusal = client.text("CONFIG SET level 2")?;
+    ensure!(
+        refusal.contains("between 3 and 11, because a level only rises"),
+        "{refusal}"
+    );
     for line in ["ZRANK z ann WITHSCORE", RANK] {
         assert_eq!(client.text(line)?, "[0 \"1.5\"]");
     }

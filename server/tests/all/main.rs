@@ -19,6 +19,7 @@ mod clients;
 mod command_line;
 #[path = "../common/mod.rs"]
 mod common;
+mod defaults;
 mod dev;
 mod documents;
 mod emergencies;
@@ -43,6 +44,8 @@ mod mistakes;
 #[cfg(all(target_os = "linux", target_env = "gnu"))]
 mod mock_system;
 mod monitoring;
+mod overwrites;
+mod peer_passwords;
 mod play;
 mod port;
 mod record;

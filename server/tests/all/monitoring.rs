@@ -126,7 +126,7 @@ fn all_servers_stay_ready_during_a_long_script_and_beside_idle_connections() -> 
 
 #[test]
 fn the_bound_in_force_is_shown_and_a_full_cache_is_reported() -> Result<()> {
-    let (cluster, _place) = servers(1, &["cache.capacity_bytes=64mb"])?;
+    let (cluster, _place) = servers(1, &["cache.capacity_bytes=64mb", "cache.policy=s3-fifo"])?;
     let says = |words| {
         cluster.wait_for_log(1, words)?;
         wait_for_status(&cluster, 1, words)
@@ -156,7 +156,7 @@ fn the_bound_in_force_is_shown_and_a_full_cache_is_reported() -> Result<()> {
     let mut client = cluster.client(1)?;
     let page = "x".repeat(1_000);
     fill(&mut client, 0..1_480, &page)?;
-    says("with noeviction a full one refuses writes")?;
+    says("a full one refuses writes with OOM")?;
     ensure!(!cluster.log(1)?.contains("eviction started"));
     set("maxmemory-policy lru")?;
     fill(&mut client, 2_000..2_500, &page)?;

@@ -14,8 +14,9 @@ use std::process::Command;
 
 const PROGRAM: &str = env!("CARGO_BIN_EXE_flotilla");
 /// Small files, so that there are many, and a small cache, so that it evicts.
-const SETTINGS: [&str; 3] = [
+const SETTINGS: [&str; 4] = [
     "cache.capacity_bytes=4096",
+    "cache.policy=s3-fifo",
     "storage.segment_bytes=4096",
     "snapshot.entries=100",
 ];

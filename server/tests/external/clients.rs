@@ -251,7 +251,7 @@ fn redis_cli_finds_the_largest_key_and_counts_all() -> Result<()> {
     );
     assert_eq!(
         client.text("CONFIG GET data* maxmemory-p*")?,
-        r#"["databases" "16" "maxmemory-policy" "s3-fifo"]"#
+        r#"["databases" "16" "maxmemory-policy" "noeviction"]"#
     );
     Ok(())
 }

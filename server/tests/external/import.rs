@@ -69,7 +69,7 @@ fn every_encoding_of_redis_and_valkey_is_imported() -> Result<()> {
                 "RPUSH list former",
             ],
         )?;
-        import(&cluster, &source)?;
+        import(&cluster, &format!("{source} --replace"))?;
 
         let counts = if source == dump("redis-6") {
             r#"[6 "0-0" "210000-0" nil nil]"#
@@ -115,7 +115,7 @@ fn a_large_value_arrives_in_bounded_requests() -> Result<()> {
             &mut Connection::to(cluster.port(1))?,
             &["FLUSHALL", "SET large:list former EX 1000"],
         )?;
-        let said = import(&cluster, &source)?;
+        let said = import(&cluster, &format!("{source} --replace"))?;
         ensure!(said.contains("Imported 606 keys"), "{said}");
         assert_same(&contents(cluster.port(1))?, &expected);
     }
@@ -140,7 +140,7 @@ fn what_cannot_be_taken_is_listed_and_replaces_nothing() -> Result<()> {
 
     for source in sources(&redis, place.path())? {
         refused_with_all(
-            import(&cluster, &source),
+            import(&cluster, &format!("{source} --replace")),
             &[
                 "Imported 1 keys",
                 "2 keys were not",
@@ -170,7 +170,8 @@ fn add_strings(redis: &Redis) -> Result<()> {
 
 #[test]
 fn a_full_cluster_fails_the_import() -> Result<()> {
-    let (cluster, redis, place) = cluster_and_redis(&["cache.capacity_bytes=80000"], "")?;
+    let (cluster, redis, place) =
+        cluster_and_redis(&["cache.capacity_bytes=80000", "cache.policy=s3-fifo"], "")?;
     let mut client = Connection::to(cluster.port(1))?;
     add_strings(&redis)?;
     let [file, running] = sources(&redis, place.path())?;
@@ -183,7 +184,7 @@ fn a_full_cluster_fails_the_import() -> Result<()> {
         );
     }
 
-    let said = import(&cluster, &format!("{file} --allow-eviction"))?;
+    let said = import(&cluster, &format!("{file} --allow-eviction --replace"))?;
     let left: u32 = client.text("DBSIZE")?.parse()?;
     let counts = format!(
         "Imported {left} keys. 0 had expired.\n{} more keys were written",
@@ -195,7 +196,10 @@ fn a_full_cluster_fails_the_import() -> Result<()> {
         &mut client,
         &["FLUSHALL", "CONFIG SET maxmemory-policy noeviction"],
     )?;
-    refused(import(&cluster, &file), "run the import again: OOM");
+    refused(
+        import(&cluster, &file),
+        "again with --replace: the cluster is full: raise",
+    );
     Ok(())
 }
 
@@ -239,7 +243,7 @@ fn one_shard_of_a_redis_cluster_is_imported_only_on_request() -> Result<()> {
     }
 
     run_all(&mut shard, &["CLUSTER ADDSLOTSRANGE 8192 16383"])?;
-    import(&cluster, &running).map(drop)
+    import(&cluster, &format!("{running} --replace")).map(drop)
 }
 
 #[test]
@@ -326,7 +330,7 @@ fn a_source_with_tls_is_verified_and_gets_a_certificate_and_a_password() -> Resu
 
     output(&mut command(secure, &[authority, own]))?;
     // This variable replaces the system's CAs.
-    output(command(secure, &[own]).env("SSL_CERT_FILE", "certs/ca.crt"))?;
+    output(command(secure, &[own, "--replace"]).env("SSL_CERT_FILE", "certs/ca.crt"))?;
     assert_eq!(Connection::to(cluster.port(1))?.text("GET a")?, "1");
     Ok(())
 }

@@ -170,11 +170,12 @@ impl Coverage {
     }
 
     /// Returns how often each alert was raised. Leaves out those that a correct simulated server
-    /// can't have: it has no addresses or certificates, and applies entries in no time.
+    /// can't have: it has no addresses, certificates or passwords, and applies entries in no time.
     #[doc(hidden)]
     pub fn alerts(&self) -> impl Iterator<Item = (AlertKind, u64)> + '_ {
         use AlertKind::{
-            ApplyStalled, CertificateEnded, CertificateEndsSoon, DuplicateServer, RenewalFailed,
+            ApplyStalled, CertificateEnded, CertificateEndsSoon, DuplicateServer, NoCommonPassword,
+            RenewalFailed,
         };
         let counts = self.0[CoverageMark::ALL.len()..].iter().copied();
         AlertKind::ALL
@@ -189,6 +190,7 @@ impl Coverage {
                         | CertificateEndsSoon
                         | CertificateEnded
                         | RenewalFailed
+                        | NoCommonPassword
                 )
             })
     }

@@ -421,6 +421,7 @@ impl Alerts {
             | Alert::CertificateEndsSoon { .. }
             | Alert::CertificateEnded { .. }
             | Alert::RenewalFailed { .. }
+            | Alert::NoCommonPassword { .. }
             | Alert::QueueEvicted { .. }
             | Alert::CacheNearlyFull(_) => (true, "no fault of this run causes it"),
         };

@@ -144,7 +144,7 @@ impl<H: ConnectionHost> Connection<H> {
                 // These commands mark an operator's connection, which must stay open while this
                 // server is cut off.
                 self.needs_cluster &= !matches!(command, Flotilla | Monitor);
-                return self.run_in_host(number, command, args, shared.level);
+                return self.run_in_host(number, command, args, shared);
             }
             ServerCommand::Discard if !is_in_multi => {
                 return Err(Error::new("DISCARD without MULTI"));
@@ -205,7 +205,7 @@ impl<H: ConnectionHost> Connection<H> {
         number: u64,
         command: ServerCommand,
         args: &[Bytes],
-        level: Level,
+        shared: &Shared,
     ) -> Result<Begun, Error> {
         let mut caller = Caller {
             command: CommandNumber {
@@ -216,7 +216,9 @@ impl<H: ConnectionHost> Connection<H> {
             written: self.last_write,
             version: self.version,
             closes: false,
-            level,
+            level: shared.level,
+            applied_level: shared.applied_level,
+            settings: shared.limits.clone(),
         };
 
         let handled = self.host.run(command, args, &mut caller);

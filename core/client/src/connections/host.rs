@@ -1,7 +1,7 @@
 //! The interface between a connection and its host, which is the real server or the simulator.
 
 use bytes::Bytes;
-use flotilla_cache::{Answer, NamedSettings, Operation, RedisCommand};
+use flotilla_cache::{Answer, ClusterSettings, NamedSettings, Operation, RedisCommand};
 use flotilla_redis::{Command, Error, ServerCommand, Value, Version};
 use flotilla_types::{Duration, Index, Level, NodeId};
 use std::sync::Arc;
@@ -77,6 +77,12 @@ pub struct Caller {
     /// The cluster's level, as far as this server knows it.
     #[doc(hidden)]
     pub level: Level,
+    /// The level that this server has applied. The cluster's is at least as high.
+    #[doc(hidden)]
+    pub applied_level: Level,
+    /// The cluster's settings, as this server has applied them.
+    #[doc(hidden)]
+    pub settings: ClusterSettings,
 }
 
 /// One command of one connection.

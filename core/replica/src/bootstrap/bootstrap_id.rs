@@ -15,9 +15,10 @@ use flotilla_types::internal::{FormerBehavior, StableHash};
 use crate::config::replicated_settings::marked;
 use crate::consistency_check::term_history::TermHistory;
 use crate::io::{Effects, Envelope};
+use crate::server::Replica;
 use crate::shared::Shared;
 use flotilla_cache::internal::known_at;
-use flotilla_cache::{Config, Founding, NamedSettings};
+use flotilla_cache::{Cache, Config, Founding, NamedSettings};
 use flotilla_raft::{CommittedConflict, Entry, Message, Payload, Persist};
 use flotilla_types::{CalendarTime, ClusterId, Index, Level, NodeId, Position};
 use serde::{Deserialize, Serialize};
@@ -49,12 +50,16 @@ pub(crate) struct FoundingEntry {
     pub(crate) index: Index,
 }
 
+fn founding_of(entry: &Entry) -> Option<Founding> {
+    let Payload::Command(bytes) = &entry.payload else {
+        return None;
+    };
+    Founding::decode(bytes)
+}
+
 impl FoundingEntry {
     pub(crate) fn of(entry: &Entry) -> Option<FoundingEntry> {
-        let Payload::Command(bytes) = &entry.payload else {
-            return None;
-        };
-        let id = Founding::decode(bytes)?.id;
+        let id = founding_of(entry)?.id;
         let index = entry.position.index;
         Some(FoundingEntry { id, index })
     }
@@ -77,24 +82,31 @@ impl BootstrapState {
         }
     }
 
-    /// Makes the founding of a cluster that begins with the state of another one. `settings` are
-    /// those that this server starts with.
+    /// Makes the founding of a cluster that begins with `cache`, the state of another one. Its
+    /// identity covers the cache's settings, so servers that restored other ones refuse each other.
     pub(crate) fn restored(
-        cluster: ClusterId,
+        setup: &Setup,
         index: Index,
         digest: u64,
-        settings: &Config,
+        cache: &Cache,
     ) -> BootstrapState {
-        let seed = StableHash::of(cluster.0).number(index.0).number(digest);
-        let drawn = Foundings::new(seed.finish(), None).drawn;
-        BootstrapState::new(
-            index,
-            &Founding::new(
-                part_of(cluster) | drawn | IS_FIRST,
-                CalendarTime::default(),
-                settings,
-            ),
-        )
+        let cluster = setup.member.cluster;
+        let mut seed = StableHash::of(cluster.0).number(index.0).number(digest);
+        for (name, value) in cache.settings().named() {
+            seed = seed.text(&name).text(&value);
+        }
+        let id = part_of(cluster) | Foundings::new(seed.finish(), None).drawn | IS_FIRST;
+
+        // Record the settings that this server starts with. Below level 11, those are the ones of
+        // an upgraded cluster. From then on, they must not look like a raise of the level.
+        let epoch = CalendarTime::default();
+        let config = &setup.config.cache;
+        let founding = if cache.level() < Level::ELEVEN {
+            Founding::new(id, epoch, config)
+        } else {
+            founding_at(cache.level(), id, epoch, config, Some(&setup.overrides))
+        };
+        BootstrapState::new(index, &founding)
     }
 }
 
@@ -137,7 +149,7 @@ fn founding_at(
     let mut founding = Founding::new(id, epoch, &config.nearest_at(level));
     founding.level = level;
     if let Some(overrides) = overrides.filter(|overrides| overrides.apply_at(level)) {
-        founding.settings = known_at(level, overrides.of_new_cluster(config).named());
+        founding.settings = known_at(level, overrides.of_new_cluster_at(level, config).named());
     }
     founding
 }
@@ -155,6 +167,18 @@ pub(crate) fn given_founding(setup: &Setup) -> Founding {
         &config.cache,
         Some(&setup.overrides),
     )
+}
+
+impl Replica {
+    /// Returns the level that this server will have once it has applied its whole log. It scans the
+    /// entries that are not applied yet.
+    #[must_use]
+    pub fn level_in_log(&self) -> Level {
+        let log = self.shared.raft.log();
+        let pending = log.range(self.shared.applied.index, log.last().index);
+        let levels = pending.filter_map(|entry| Some(founding_of(entry)?.level));
+        levels.fold(self.level(), Level::max)
+    }
 }
 
 impl Shared {

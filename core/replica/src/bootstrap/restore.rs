@@ -2,7 +2,7 @@
 //! left.
 
 use super::bootstrap_id::BootstrapState;
-use crate::config::{Config, Member};
+use crate::config::Setup;
 use crate::consistency_check::applied_digest::AppliedDigest;
 use crate::io::Effects;
 use crate::io::error::StopError;
@@ -19,18 +19,20 @@ use std::sync::Arc;
 const PIECE_BYTES: usize = 1 << 20;
 
 /// Writes the files of a server of a new cluster to an empty disk. `cache` has applied the entries
-/// up to `index`, which is not 0. Every first voter needs the same cache: at level 2, another one
-/// gives another founding, and they refuse each other. `progress` gets the bytes written so far.
+/// up to `index`, which is not 0. Every first voter needs the same cache: from level 2 on, other
+/// contents or settings give another founding, and the servers refuse each other. `progress` gets
+/// the bytes written so far.
 ///
 /// # Errors
 /// The disk fails.
 pub fn restore_disk(
-    (cache, index): (&Cache, Index),
-    config: &Config,
-    member: &Member,
+    cache: &Cache,
+    index: Index,
+    setup: &Setup,
     disk: &mut dyn Disk,
     mut progress: impl FnMut(u64),
 ) -> Result<(), RecoveryError> {
+    let Setup { config, member, .. } = setup;
     let identity = Identity {
         cluster: member.cluster,
         node: member.node,
@@ -40,7 +42,7 @@ pub fn restore_disk(
 
     let digest = AppliedDigest::of_founding(member.cluster.0, cache);
     let bootstrap_state = if cache.level() > Level::ONE {
-        let state = BootstrapState::restored(member.cluster, index, digest.effects, &config.cache);
+        let state = BootstrapState::restored(setup, index, digest.effects, cache);
         Some(Arc::new(state))
     } else {
         None

@@ -2,10 +2,10 @@
 //!
 //! [`Config::cache`](crate::Config::cache) has the values for levels 1 and 2. A cluster that rises
 //! from there keeps its limits, so other defaults hold only in one that was bootstrapped at level 3
-//! or later.
+//! or later. Level 11 changes some defaults in every cluster.
 
 use flotilla_cache::internal::{HIGHEST_TTL_MAX, later_policy, level_of_list};
-use flotilla_cache::{AUTO_CAPACITY, ClusterSettings, Config, NamedSettings};
+use flotilla_cache::{AUTO_CAPACITY, ClusterSettings, Config, NamedSettings, PolicyKind};
 use flotilla_types::Level;
 use std::slice;
 
@@ -19,14 +19,17 @@ pub struct CacheOverrides {
     /// The changes that hold in every cluster from level 3 on. They override `in_new_cluster`. The
     /// policy `volatile-lru` is set here too, and replaces `volatile-ttl` from level 4 on.
     pub from_level_three: NamedSettings,
+    /// The changes that hold in every cluster from level 11 on. They override the other two lists,
+    /// so a host removes those of the settings that its operator has chosen.
+    pub from_level_eleven: NamedSettings,
 }
 
-/// The prefixes of the two lists' settings in a recording.
-const TABLES: [&str; 2] = ["new_cluster.", "level_three."];
+/// The prefixes of the lists' settings in a recording.
+const TABLES: [&str; 3] = ["new_cluster.", "level_three.", "level_eleven."];
 
 impl CacheOverrides {
     /// Returns the overrides that go with [`Config::for_servers`](crate::Config::for_servers):
-    /// limits above what applications send.
+    /// limits above what applications send, and from level 11 on no eviction.
     #[must_use]
     pub fn for_servers() -> CacheOverrides {
         let defaults = [
@@ -39,22 +42,46 @@ impl CacheOverrides {
             ("script_bytes", (512 << 20).to_string()),
             ("subscriptions", 250_000.to_string()),
         ];
+        let at_eleven = [
+            ("policy", PolicyKind::NoEviction.to_string()),
+            ("batch_operations", 1_000_000.to_string()),
+            // Enough for a script to scan and delete a million keys. With much more, the slowest
+            // commands would outlast the other servers' patience with a busy leader.
+            ("work_units", 200_000_000.to_string()),
+        ];
         CacheOverrides {
             in_new_cluster: defaults.map(|(name, value)| (name.into(), value)).into(),
             from_level_three: vec![("model_scores".into(), "false".into())],
+            from_level_eleven: at_eleven.map(|(name, value)| (name.into(), value)).into(),
         }
     }
 
-    /// The settings with which a server bootstraps a cluster at level 3 or later.
+    /// Returns the settings of a cluster that was bootstrapped at level 3 or later, while it is
+    /// below level 11.
     #[must_use]
     pub fn of_new_cluster(&self, config: &Config) -> ClusterSettings {
-        let changes = [&self.in_new_cluster[..], &self.from_level_three].concat();
+        self.of_new_cluster_at(Level::THREE, config)
+    }
+
+    /// Returns the settings at `level` of a cluster that was bootstrapped at level 3 or later.
+    #[must_use]
+    pub fn of_new_cluster_at(&self, level: Level, config: &Config) -> ClusterSettings {
+        let changes = [&self.in_new_cluster[..], &self.in_every_cluster(level)].concat();
         changed(config, &changes)
     }
 
-    /// Returns the settings for a cluster that has risen to level 3, or was restored from a backup.
-    pub(crate) fn of_older_cluster(&self, config: &Config) -> ClusterSettings {
-        changed(config, &self.from_level_three)
+    /// Returns the settings at `level` of a cluster that has risen to level 3, or was restored from
+    /// a backup below level 11.
+    pub(crate) fn of_older_cluster_at(&self, level: Level, config: &Config) -> ClusterSettings {
+        changed(config, &self.in_every_cluster(level))
+    }
+
+    fn in_every_cluster(&self, level: Level) -> NamedSettings {
+        let mut changes = self.from_level_three.clone();
+        if level >= Level::ELEVEN {
+            changes.extend_from_slice(&self.from_level_eleven);
+        }
+        changes
     }
 
     /// Tells whether there are overrides, and they count at this level.
@@ -66,7 +93,11 @@ impl CacheOverrides {
     /// [`Config::named`](crate::Config::named).
     #[must_use]
     pub fn named(&self) -> NamedSettings {
-        let lists = [&self.in_new_cluster, &self.from_level_three];
+        let lists = [
+            &self.in_new_cluster,
+            &self.from_level_three,
+            &self.from_level_eleven,
+        ];
         let settings = TABLES.into_iter().zip(lists).flat_map(|(table, list)| {
             list.iter()
                 .map(move |(name, value)| (format!("{table}{name}"), value.clone()))
@@ -76,7 +107,11 @@ impl CacheOverrides {
 
     /// Adds a setting of [`CacheOverrides::named`]. Returns false for any other.
     pub fn add(&mut self, path: &str, value: &str) -> bool {
-        let lists = [&mut self.in_new_cluster, &mut self.from_level_three];
+        let lists = [
+            &mut self.in_new_cluster,
+            &mut self.from_level_three,
+            &mut self.from_level_eleven,
+        ];
         for (table, list) in TABLES.into_iter().zip(lists) {
             if let Some(name) = path.strip_prefix(table) {
                 list.push((name.into(), value.into()));

@@ -6,6 +6,10 @@
 //!
 //! *Overrides* (`cache_overrides.rs`) are values that count only from level 3 on. Some are higher
 //! default limits for new clusters only, because an upgraded cluster keeps its limits.
+//!
+//! Level 11 changes defaults in every cluster, so servers report other values once it is reached.
+//! That is no edit: such a value replaces only the one that the server reported before. What a
+//! client has set therefore stays.
 
 use super::cache_overrides::are_overridden;
 use crate::bootstrap::bootstrap_id::BootstrapState;
@@ -18,22 +22,35 @@ use flotilla_cache::internal::{
 use flotilla_cache::{AddedConfig, NamedSettings, Restarted};
 use flotilla_types::{Instant, Level, NodeId};
 
-/// The pair with which a server's list of settings begins from level 4 on. Below that level, a
-/// server reports the policy `volatile-lru` as `volatile-ttl`. Without the mark, raising the level
-/// would look as if the operator had changed the policy.
+/// The name of the pair with which a server's list of settings begins from level 4 on. Its value is
+/// the latest level that changed what such a list says. Below level 4, a server reports the policy
+/// `volatile-lru` as `volatile-ttl`, and below level 11 it reports other defaults. Without the
+/// mark, raising the level would look as if the operator had changed those settings.
 const MARK_NAME: &str = "level";
-const MARK_LEVEL: Level = EvictionPolicy::LATER_LEVEL;
+
+/// Returns the [mark](MARK_NAME) that a list needs at `level`. Only overrides change at level 11.
+fn mark_at(level: Level, settings: &NamedSettings) -> Option<Level> {
+    if level >= Level::ELEVEN && are_overridden(settings) {
+        return Some(Level::ELEVEN);
+    }
+    (level >= EvictionPolicy::LATER_LEVEL).then_some(EvictionPolicy::LATER_LEVEL)
+}
 
 /// Puts the [mark](MARK_NAME) before the settings if the level needs it.
 pub(crate) fn marked(level: Level, mut settings: NamedSettings) -> NamedSettings {
-    if level >= MARK_LEVEL {
-        settings.insert(0, (MARK_NAME.into(), MARK_LEVEL.number().to_string()));
+    if let Some(mark) = mark_at(level, &settings) {
+        settings.insert(0, (MARK_NAME.into(), mark.to_string()));
     }
     settings
 }
 
-fn is_marked(settings: &NamedSettings) -> bool {
-    settings.first().is_some_and(|(name, _)| name == MARK_NAME)
+fn mark_of(settings: &NamedSettings) -> Option<Level> {
+    let (_, number) = settings.first().filter(|(name, _)| name == MARK_NAME)?;
+    Level::new(number.parse().ok()?)
+}
+
+fn has_defaults_of_level_eleven(settings: &NamedSettings) -> bool {
+    mark_of(settings) >= Some(Level::ELEVEN)
 }
 
 impl BootstrapState {
@@ -53,11 +70,13 @@ impl BootstrapState {
     }
 
     /// Returns the command that records which servers report other settings than the log has, and
-    /// which new values all voters share. `None` if nothing has changed.
+    /// which new values all voters share. `None` if nothing has changed. `used` has the cluster's
+    /// present settings.
     pub(crate) fn changes<'a>(
         &self,
         reported: impl Iterator<Item = (NodeId, &'a NamedSettings)>,
         voters: &[NodeId],
+        used: &NamedSettings,
     ) -> Option<Restarted> {
         let changed = reported.filter(|(node, settings)| self.settings_of(*node) != *settings);
         let servers: Vec<_> = changed
@@ -76,18 +95,27 @@ impl BootstrapState {
             let mut lacking = AddedConfig::default().named();
             lacking.retain(|(name, _)| before.iter().all(|(listed, _)| listed != name));
             before.extend(lacking);
-            let as_before = if is_marked(&before) {
+            let as_before = if mark_of(&before).is_some() {
                 settings.clone()
             } else {
                 with_policy_of(Level::THREE, settings.clone())
             };
 
+            // A new default replaces only the former default.
+            let has_new_defaults =
+                has_defaults_of_level_eleven(settings) && !has_defaults_of_level_eleven(&before);
+            let may_replace = |name: &String| {
+                let earlier = before.iter().find(|(listed, _)| listed == name);
+                !has_new_defaults || earlier.is_some_and(|earlier| used.contains(earlier))
+            };
+
             // Compare each setting but the mark.
             let both = settings.iter().zip(as_before);
-            for (setting, as_before) in both.skip(is_marked(settings).into()) {
+            for (setting, as_before) in both.skip(mark_of(settings).is_some().into()) {
+                let (name, _) = setting;
                 let is_new = !before.contains(&as_before) && !agreed.contains(setting);
                 let is_shared = voters.iter().all(|voter| present(voter).contains(setting));
-                if is_new && is_shared && voters.contains(node) {
+                if is_new && is_shared && voters.contains(node) && may_replace(name) {
                     agreed.push(setting.clone());
                 }
             }
@@ -113,13 +141,32 @@ impl Replica {
         let table = has_overrides.then(|| level_of_table(self.level()));
         let reported = reported.filter(|(_, list)| {
             are_overridden(list).then(|| level_of_list(list)) == table
-                && is_marked(list) == (self.level() >= MARK_LEVEL)
+                && mark_of(list) == mark_at(self.level(), list)
         });
 
-        let changes = bootstrap_state.and_then(|state| state.changes(reported, &voters));
+        let used = self.shared.cache.settings().named();
+        let changes = bootstrap_state.and_then(|state| state.changes(reported, &voters, &used));
         if let Some(restarted) = changes {
             self.propose_own(now, LogCommand::Restarted(Box::new(restarted)));
         }
+    }
+
+    /// Returns the voters whose settings the log lacks for level 11, once the cluster has that
+    /// level. Its defaults take effect when none is left.
+    pub(crate) fn voters_with_former_defaults(&self) -> Vec<NodeId> {
+        let has_new_defaults =
+            self.level() >= Level::ELEVEN && self.shared.overrides.apply_at(self.level());
+        let Some(state) = self
+            .shared
+            .bootstrap_state
+            .as_ref()
+            .filter(|_| has_new_defaults)
+        else {
+            return Vec::new();
+        };
+        let mut voters = self.shared.raft.membership().all_voters();
+        voters.retain(|voter| !has_defaults_of_level_eleven(state.settings_of(*voter)));
+        voters
     }
 
     /// Reports each setting of this server that differs from the cluster's. It is called once in
@@ -131,7 +178,7 @@ impl Replica {
         let as_new = self
             .shared
             .overrides
-            .of_new_cluster(&self.shared.config.cache)
+            .of_new_cluster_at(self.level(), &self.shared.config.cache)
             .named();
 
         for (own, used) in self.started_with().into_iter().zip(used) {
@@ -153,9 +200,9 @@ impl Replica {
             _ if !overrides.apply_at(self.level()) => config.named(),
             // The founding settings have overrides, so the cluster began at level 3 or later.
             Some(state) if are_overridden(&state.settings) => {
-                overrides.of_new_cluster(config).named()
+                overrides.of_new_cluster_at(self.level(), config).named()
             }
-            _ => overrides.of_older_cluster(config).named(),
+            _ => overrides.of_older_cluster_at(self.level(), config).named(),
         };
         known_at(self.level(), settings)
     }
@@ -165,7 +212,7 @@ impl Replica {
 mod tests {
     use super::{BootstrapState, marked};
     use flotilla_cache::internal::known_at;
-    use flotilla_cache::{ClusterSettings, Config, Founding};
+    use flotilla_cache::{ClusterSettings, Config, Founding, NamedSettings};
     use flotilla_types::{CalendarTime, Index, Level, NodeId};
 
     /// The one server starts with each of these levels and policies. Returns the policies that the
@@ -178,12 +225,51 @@ mod tests {
             let policy = [("policy".into(), policy.into())];
             let own = ClusterSettings::default().with(Level::NEWEST, &policy);
             let own = marked(level, known_at(level, own.unwrap().named()));
-            if let Some(restarted) = state.changes([(NodeId(1), &own)].into_iter(), &[NodeId(1)]) {
+            let reported = [(NodeId(1), &own)].into_iter();
+            if let Some(restarted) = state.changes(reported, &[NodeId(1)], &Vec::new()) {
                 state.apply(&restarted);
                 agreed.extend(restarted.agreed.into_iter().map(|(_, value)| value));
             }
         }
         agreed
+    }
+
+    /// Raises a cluster with the policy `used` to level 11. Each voter has its policies before and
+    /// after, and they report one at a time. Returns the changes of the cluster's settings.
+    fn raise(used: &str, voters: &[[&str; 2]]) -> NamedSettings {
+        let with = |policy: &str| {
+            let policy = [("policy".into(), policy.into())];
+            let settings = ClusterSettings::default().with(Level::NEWEST, &policy);
+            settings.unwrap().named()
+        };
+        let founding = Founding::new(0, CalendarTime(0), &Config::default());
+        let mut state = BootstrapState::new(Index(1), &founding);
+        let nodes = Vec::from_iter((1..).map(NodeId).take(voters.len()));
+        for (node, [before, _]) in nodes.iter().zip(voters) {
+            state
+                .servers
+                .push((*node, marked(Level::TEN, with(before))));
+        }
+
+        let mut agreed = Vec::new();
+        for (node, [_, after]) in nodes.iter().zip(voters) {
+            let own = marked(Level::ELEVEN, with(after));
+            let restarted = state.changes([(*node, &own)].into_iter(), &nodes, &with(used));
+            let restarted = restarted.expect("the mark has changed");
+            state.apply(&restarted);
+            agreed.extend(restarted.agreed);
+        }
+        agreed
+    }
+
+    #[test]
+    fn a_new_default_replaces_only_the_former_one_and_only_if_no_voter_names_that() {
+        let unnamed = ["s3-fifo", "noeviction"];
+        let named = ["s3-fifo", "s3-fifo"];
+        let new_default = [("policy".into(), "noeviction".into())];
+        assert_eq!(raise("s3-fifo", &[unnamed; 3]), new_default);
+        assert_eq!(raise("lru", &[unnamed; 3]), []);
+        assert_eq!(raise("s3-fifo", &[unnamed, named, unnamed]), []);
     }
 
     /// The default would undo a CONFIG SET that has followed the raise.

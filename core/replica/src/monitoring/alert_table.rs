@@ -202,7 +202,8 @@ alerts! {
         "cache-nearly-full", Warning, "cache almost full",
         "The policy is `noeviction`, and the cache has reached {NEARLY_FULL_PERCENT}% of [its \
             bound](../operate/memory.md#limit-the-cache).",
-        "Raise the setting that the alert names, or let workers drain their queues.";
+        "Raise the setting that the alert names, delete keys, or [turn eviction \
+         on](../operate/memory.md#limit-the-cache).";
     DiskStalled { lasting: Duration }:
         "disk-stalled", Warning, "disk stalled",
         "The server's disk has not finished a write for {STALL_SECONDS} seconds.",
@@ -269,6 +270,15 @@ alerts! {
          were probably started from old copies of their disks. Either side may be the right one.",
         "Don't replace that server or empty its directory, whatever other alerts advise. Stop all \
          servers, and [choose one history](../operate/troubleshooting.md#conflicting-histories).";
+    [since V0_11]
+    NoCommonPassword { server: NodeId }:
+        "no-common-password", Critical, "no common password",
+        "This server and another one share no [highest-ranking \
+         password](../operate/security.md#authentication-between-servers). Established \
+         connections keep working, but new ones fail.",
+        "Give both servers a common password, as in a \
+         [rotation](../operate/security.md#rotate-a-password). Until then, don't restart a server \
+         or raise the feature level.";
 }
 
 open! {
@@ -296,6 +306,7 @@ impl Alert {
             }
             | Alert::OtherFounding { server }
             | Alert::HistoryConflict { server, .. }
+            | Alert::NoCommonPassword { server }
             | Alert::TooFar { server, .. }
             | Alert::DuplicateServer { server, .. }
             | Alert::BootstrapUnsafe { server, .. }

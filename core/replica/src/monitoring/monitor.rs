@@ -26,6 +26,8 @@ pub struct HostFacts {
     pub disk: Option<DiskUsage>,
     pub certificate_end: Option<CalendarTime>,
     pub renewal_failure: Option<String>,
+    /// The servers that share no password with this one.
+    pub without_common_password: Vec<NodeId>,
     /// See [`PeerReport::bootstraps_with`].
     pub bootstraps_with: Option<u32>,
     /// See [`Readiness::is_removed`](crate::Readiness::is_removed).
@@ -176,6 +178,8 @@ impl Monitor {
         alerts.extend(end.and_then(|end| Monitor::certificate_alert(end, host.calendar)));
         let failure = host.renewal_failure.clone();
         alerts.extend(failure.map(|why| Alert::RenewalFailed { why }));
+        let strangers = host.without_common_password.iter();
+        alerts.extend(strangers.map(|&server| Alert::NoCommonPassword { server }));
         self.cache_alerts(replica, now, &mut alerts);
         alerts.extend(self.fallbacks.update(replica, now, &host.connectivity));
 

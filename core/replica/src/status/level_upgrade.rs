@@ -1,10 +1,10 @@
 //! The leader raises the cluster's level, the version of its features, once every member has said
 //! that it can use the new one.
 //!
-//! A request for that waits here until the level is reached. Then it goes through the log as a
-//! request for level 2, which changes nothing.
+//! A request for that waits here until the level is reached, and its defaults are in force. Then it
+//! goes through the log as a request for level 2, which changes nothing.
 
-use super::HeldRequests;
+use super::{HeldRequests, INTERVAL};
 use crate::io::{Effects, Outcome, Request, RequestBody};
 use crate::server::Replica;
 use crate::serving::pending_requests::RequestOrigin;
@@ -21,6 +21,13 @@ fn wanted(request: &Request) -> Option<Level> {
             Raise::of(&apply.operation).map(|Raise(level)| level)
         }
         _ => None,
+    }
+}
+
+/// Turns a request for a level that is reached into one for level 2.
+fn make_harmless(request: &mut Request) {
+    if let RequestBody::Command(Command::Apply(apply)) = &mut request.body {
+        apply.operation = Raise(Level::TWO).into();
     }
 }
 
@@ -44,10 +51,10 @@ impl Replica {
         let Some(level) = wanted(&request) else {
             return Some(request);
         };
-        if level <= self.level() {
-            if let RequestBody::Command(Command::Apply(apply)) = &mut request.body {
-                apply.operation = Raise(Level::TWO).into();
-            }
+        let awaits_defaults =
+            level >= Level::ELEVEN && !self.voters_with_former_defaults().is_empty();
+        if level <= self.level() && !awaits_defaults {
+            make_harmless(&mut request);
             return Some(request);
         }
 
@@ -87,8 +94,7 @@ impl Replica {
         let until = *until;
         let lowest = waiting.iter().filter_map(wanted).min();
         let Some(level) = lowest.filter(|level| *level > self.level()) else {
-            self.status.held = HeldRequests::of(self.status.take_waiting());
-            return;
+            return self.finish_raise(now, until);
         };
 
         // An entry that the leader has proposed, and not applied yet, may raise the level already.
@@ -100,6 +106,23 @@ impl Replica {
             Some(&member) if now >= until => self.refuse_raise(member, out),
             Some(_) => {}
         }
+    }
+
+    /// Releases the waiting requests once the level's defaults are in force. Otherwise those could
+    /// overwrite a setting that the client changes next. A silent voter delays them by a round of
+    /// statuses beyond `until`.
+    fn finish_raise(&mut self, now: Instant, until: Instant) {
+        if !self.voters_with_former_defaults().is_empty() {
+            if now < until + INTERVAL {
+                let soon = now + self.shared.config.raft.heartbeat_interval;
+                self.status.next_round = self.status.next_round.min(soon);
+                return;
+            }
+            // Otherwise they would begin to wait again.
+            let waiting = self.status.raising.iter_mut().flat_map(|(_, all)| all);
+            waiting.for_each(make_harmless);
+        }
+        self.status.held = HeldRequests::of(self.status.take_waiting());
     }
 
     fn refuse_raise(&mut self, member: NodeId, out: &mut Effects) {

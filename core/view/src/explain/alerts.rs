@@ -277,10 +277,11 @@ pub(crate) fn explain(node: NodeId, alert: &Alert) -> (String, String) {
             "S3-FIFO chooses the keys to evict until the model works again. No write waits.".into(),
         ),
         // These alerts get only their general description. They never occur in a simulation, whose
-        // servers have no addresses or certificates.
+        // servers have no addresses, certificates or passwords.
         Alert::DuplicateServer { .. }
         | Alert::CertificateEndsSoon { .. }
         | Alert::CertificateEnded { .. }
+        | Alert::NoCommonPassword { .. }
         | Alert::RenewalFailed { .. } => (
             format!("{node}: {}.", alert.kind().title()),
             alert.kind().cause(),

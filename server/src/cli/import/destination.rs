@@ -5,6 +5,7 @@ use super::{Command, Key, command, now_ms, transaction};
 use crate::cli::progress::Progress;
 use crate::cli::redis_client::RedisClient;
 use anyhow::{Result, bail};
+use flotilla_cache::DATABASES;
 use flotilla_redis::Value;
 
 /// The size limit assumed if the cluster does not report one. The cluster still enforces its own.
@@ -23,6 +24,7 @@ pub struct Destination {
     client: RedisClient,
     pub value_bytes: u64,
     pub has_groups: bool,
+    databases: u64,
     evicted_before: u64,
 }
 
@@ -42,6 +44,12 @@ impl Destination {
             client,
             value_bytes: limit.unwrap_or(ASSUMED_VALUE_BYTES),
             has_groups: info.has_groups(),
+            // Level 1 has only database 0.
+            databases: if info.number("raft_level") == Some(1) {
+                1
+            } else {
+                DATABASES.into()
+            },
             evicted_before: info.number("evicted_keys").unwrap_or(0),
         })
     }
@@ -49,6 +57,23 @@ impl Destination {
     pub fn ask(&mut self, database: u64, commands: &[Command]) -> Result<Vec<Value>> {
         self.client.ask(&["SELECT", &database.to_string()])?;
         self.client.ask_all(commands)
+    }
+
+    /// Counts the keys of all databases. It asks in transactions, because those never read stale
+    /// data.
+    pub fn count_keys(&mut self) -> Result<u64> {
+        let mut keys = 0_u64;
+        for database in 0..self.databases {
+            let replies = self.ask(database, &transaction([command("DBSIZE", [])]))?;
+            if let Some(Value::Array(counts)) = replies.last()
+                && let [Value::Integer(count)] = counts[..]
+            {
+                keys += count as u64;
+            } else {
+                bail!("can't count the cluster's keys: {}", Value::Array(replies));
+            }
+        }
+        Ok(keys)
     }
 
     /// Counts the evictions since the import began. A follower may count too few, if it lags or

@@ -196,7 +196,7 @@ impl Writer {
         match self.imported.len() {
             0 => Err(error),
             keys => Err(error).context(format!(
-                "stopped after {keys} keys; it is safe to run the import again"
+                "stopped after {keys} keys; to continue, run the import again with --replace"
             )),
         }
     }
@@ -426,6 +426,10 @@ fn refusal(replies: &[Value]) -> Result<Option<&str>> {
         .strip_prefix("EXECABORT ")
         .and_then(|undone| undone.split_once(": "))
         .map_or(&error[..], |(_, cause)| cause);
+    ensure!(
+        !cause.starts_with("OOM"),
+        "the cluster is full: raise `maxmemory` or `cache.capacity_bytes`. Its reply was: {cause}"
+    );
     cause
         .strip_prefix("ERR ")
         .map(Some)

@@ -3,13 +3,13 @@
 //! | version | a connection begins with | each frame is |
 //! |---|---|---|
 //! | 2, 3 | `FLOTILLA`, version | length, body |
-//! | 4 | `FLOTILLA`, version, checksum | length, checksum, body, checksum |
+//! | 4, 5 | `FLOTILLA`, version, checksum | length, checksum, body, checksum |
 //!
 //! A body is a [`Frame`] in postcard's format. Lengths and checksums are four little-endian bytes,
 //! and each checksum is the CRC-32C of the part before it. The length has its own, because a reader
 //! would otherwise wait for bytes that never come.
 
-use super::{Frame, FrameError, Hello, MAGIC, MAX_FRAME};
+use super::{Frame, FrameError, Hello, MAGIC, MAX_FRAME, READABLE};
 use bytes::{Buf, BytesMut};
 use postcard::ser_flavors::Size;
 use std::io;
@@ -77,7 +77,7 @@ pub(super) fn decode_in(version: u8, input: &mut BytesMut) -> io::Result<Option<
 }
 
 /// Returns the bytes that a connection begins with.
-pub(crate) fn greeting(hello: Hello, version: u8) -> Vec<u8> {
+pub(super) fn greeting(hello: Hello, version: u8) -> Vec<u8> {
     let mut bytes = magic(version);
     encode_in(version, &Frame::Hello(hello), &mut bytes);
     bytes
@@ -91,22 +91,30 @@ pub(super) fn decode_version(input: &mut BytesMut) -> io::Result<Option<u8>> {
     };
     let version = found[8];
 
-    // Compare the greeting and its checksum separately with those of version 4. If just one
-    // matches, the other was corrupted. If neither does, this is another version or program.
-    let checksummed = magic(CHECKSUMMED);
-    let (expected, checksum) = checksummed.split_at(MAGIC.len());
-    match (found == expected, rest.starts_with(checksum)) {
-        (true, true) => input.advance(checksummed.len()),
-        (true, false) if rest.len() < checksum.len() => return Ok(None),
-        (true, false) | (false, true) => return Err(io::Error::other(Damaged)),
-        (false, false) if found[..8] == MAGIC[..8] => input.advance(MAGIC.len()),
-        (false, false) => {
-            return Err(io::Error::other(
-                "it is not a Flotilla server, or only one of both has `tls.dir`; \
-                 Redis clients use the port in `listen`",
-            ));
+    // Compare the greeting and its checksum separately with those of each version that has one. If
+    // just one matches, the other was corrupted. If neither does, this is another version or
+    // program.
+    for known in CHECKSUMMED..=*READABLE.end() {
+        let checksummed = magic(known);
+        let (expected, checksum) = checksummed.split_at(MAGIC.len());
+        match (found == expected, rest.starts_with(checksum)) {
+            (true, true) => {
+                input.advance(checksummed.len());
+                return Ok(Some(version));
+            }
+            (true, false) if rest.len() < checksum.len() => return Ok(None),
+            (true, false) | (false, true) => return Err(io::Error::other(Damaged)),
+            (false, false) => {}
         }
     }
+
+    if found[..8] != MAGIC[..8] {
+        return Err(io::Error::other(
+            "it is not a Flotilla server, or only one of both has `tls.dir`; \
+             Redis clients use the port in `listen`",
+        ));
+    }
+    input.advance(MAGIC.len());
     Ok(Some(version))
 }
 
@@ -153,7 +161,7 @@ fn parse(body: &[u8]) -> Result<Frame, FrameError> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::cluster::peer::{READABLE, Traffic};
+    use crate::cluster::peer::Traffic;
     use flotilla_types::{ClusterId, NodeId};
 
     const HELLO: Hello = Hello {

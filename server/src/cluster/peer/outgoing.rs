@@ -1,11 +1,14 @@
 //! Keeps a connection to another server, and says why there is none.
 
+use super::greeting::{self, UNPROVEN, too_old_for};
+use super::proof::{self, PROVEN};
 use super::{
-    DIAL_TIMEOUT, Damaged, ECHO_INTERVAL, FIRST_RELEASED, Frame, Hello, Link, READABLE, Reader,
-    SILENCE_CONNECTED, Traffic, greeting, is_refusal, report_corruption, start_writer, too_old_for,
+    DIAL_TIMEOUT, Damaged, ECHO_INTERVAL, FIRST_RELEASED, Frame, Hello, Link, Reader,
+    SILENCE_CONNECTED, Traffic, is_refusal, report_corruption, start_writer,
 };
 use crate::cluster::network::{Network, NoConnection};
 use crate::inbox::{Event, Inbox};
+use crate::security::tls;
 use flotilla_types::NodeId;
 use std::io::{self, ErrorKind};
 use std::sync::Arc;
@@ -23,6 +26,8 @@ const LONGEST_PAUSE: Duration = Duration::from_millis(250);
 const SHORT_ABSENCE: Duration = Duration::from_secs(1);
 /// How many recent reasons for failure are not logged again. One is too few: they can alternate.
 const REMEMBERED_REASONS: usize = 4;
+/// How often a server looks whether its passwords need comparing with another server's.
+const COMPARISON_PAUSE: Duration = Duration::from_secs(1);
 
 enum Failure {
     /// Settings or certificates are wrong.
@@ -35,7 +40,24 @@ enum Failure {
     Damaged,
 }
 
+impl From<io::Error> for Failure {
+    fn from(error: io::Error) -> Failure {
+        if Damaged::is_cause_of(&error) {
+            Failure::Damaged
+        } else if is_refusal(&error) {
+            Failure::Refused(error.to_string())
+        } else {
+            Failure::Unreachable(error.to_string())
+        }
+    }
+}
+
 impl Failure {
+    /// Tells whether the two servers have no password in common.
+    fn refuses_proof(&self) -> bool {
+        matches!(self, Failure::Refused(why) if why == proof::REFUSAL)
+    }
+
     /// Tells whether the other server is too old for the version that was sent. If it names another
     /// one, the greeting was corrupted, and that is no reason to give up checksums.
     fn refuses_version(&self, sent: u8) -> bool {
@@ -119,9 +141,51 @@ pub(crate) async fn connect(hello: Hello, network: Arc<Network>, inbox: Inbox) {
     }
 }
 
-/// Opens a connection in the newest version that both servers have.
+/// Checks that `to` shares a password with this server whenever this server's passwords change, and
+/// then until it does. Open connections outlast a change, so they don't show it.
+pub(crate) async fn compare_passwords(to: NodeId, network: Arc<Network>) {
+    let admission = &network.admission;
+    // This server's passwords, if the latest comparison has found nothing wrong.
+    let mut settled = Some(admission.passwords.highest_ranking());
+    loop {
+        sleep(COMPARISON_PAUSE).await;
+        let present = Some(admission.passwords.highest_ranking());
+        if present == settled && !admission.without_common_password().contains(&to) {
+            continue;
+        }
+
+        let hello = network.hello(to, Traffic::Messages);
+        settled = match open_with_proof(hello, &network).await {
+            Err(failure) if !failure.refuses_version(PROVEN) => None,
+            _ => present,
+        };
+    }
+}
+
+/// Opens a connection with proofs, and records whether it has failed for lack of a common password.
+async fn open_with_proof(hello: Hello, network: &Network) -> Result<(Link, Reader), Failure> {
+    let opened = open(hello, network, PROVEN).await;
+    let is_refused = opened.as_ref().is_err_and(Failure::refuses_proof);
+    network.admission.note_proof(hello.to, is_refused);
+    opened
+}
+
+/// Opens a connection in the newest version that both servers have. It does without a proof only
+/// where this server would accept that too.
 async fn open_newest(hello: Hello, network: &Network) -> Result<(Link, Reader), Failure> {
-    let mut version = *READABLE.end();
+    let admission = &network.admission;
+    if admission.passwords.are_set() {
+        match open_with_proof(hello, network).await {
+            Err(failure) if failure.refuses_version(PROVEN) && admission.needs_proof() => {
+                return Err(Failure::Refused(UNPROVEN.into()));
+            }
+            Err(failure) if failure.refuses_version(PROVEN) => {}
+            Err(failure) if failure.refuses_proof() && !admission.needs_proof() => {}
+            opened => return opened,
+        }
+    }
+
+    let mut version = PROVEN - 1;
     loop {
         match open(hello, network, version).await {
             Err(failure) if failure.refuses_version(version) && version > FIRST_RELEASED => {
@@ -132,9 +196,8 @@ async fn open_newest(hello: Hello, network: &Network) -> Result<(Link, Reader), 
     }
 }
 
-/// Greets the other server.
+/// Dials the other server and greets it.
 async fn open(hello: Hello, network: &Network, version: u8) -> Result<(Link, Reader), Failure> {
-    let patience = ECHO_INTERVAL * SILENCE_CONNECTED;
     let silent = |_| Failure::Unreachable("it is not responding".into());
     let dialed = timeout(DIAL_TIMEOUT, network.dial(hello.to)).await;
     let (socket, writer, address) =
@@ -146,50 +209,44 @@ async fn open(hello: Hello, network: &Network, version: u8) -> Result<(Link, Rea
                 _ => Failure::Unreachable(error.to_string()),
             })?;
 
-    let mut reader = Reader::new(socket, version);
+    let round_trips = if version >= PROVEN { 3 } else { 1 };
+    let patience = ECHO_INTERVAL * SILENCE_CONNECTED * round_trips;
+    let greeted = timeout(patience, greet(hello, network, version, socket, writer)).await;
+    let greeted = greeted.map_err(silent)?;
+
+    // Try the host's other addresses first next time, unless this one only needs an older version.
+    if let Err(failure @ (Failure::Refused(_) | Failure::Unreachable(_))) = &greeted
+        && !failure.refuses_version(version)
+    {
+        network.on_refused(hello.to, address);
+    }
+    greeted
+}
+
+/// Greets the other server, and waits until it has accepted the connection.
+async fn greet(
+    hello: Hello,
+    network: &Network,
+    version: u8,
+    socket: tls::Reader,
+    mut writer: tls::Writer,
+) -> Result<(Link, Reader), Failure> {
+    let mut reader = greeting::begin(network, hello, version, socket, &mut writer).await?;
     let mut link = start_writer(writer, version > FIRST_RELEASED, &mut reader);
-    link.buffer = greeting(hello, version);
     // Release 0.1.0 does not confirm a greeting, so there is no answer to wait for.
     if version == FIRST_RELEASED {
-        link.flush();
         return Ok((link, reader));
     }
 
     link.send(&Frame::Echo);
     link.flush();
     reader.silence = Some(SILENCE_CONNECTED);
-    let failure = match timeout(patience, read_answer(&mut reader))
-        .await
-        .map_err(silent)?
-    {
-        Ok(Some(Frame::Echo)) => return Ok((link, reader)),
-        Ok(Some(Frame::Refused(why))) => Failure::Refused(why),
-        Ok(Some(_)) => Failure::Refused("it sent a frame of the wrong kind".into()),
-        Ok(None) => Failure::Unreachable("it closed the connection".into()),
-        Err(error) if Damaged::is_cause_of(&error) => return Err(Failure::Damaged),
-        Err(error) if is_refusal(&error) => Failure::Refused(error.to_string()),
-        Err(error) => Failure::Unreachable(error.to_string()),
-    };
-
-    // Try the host's other addresses first next time, unless this one only needs an older version.
-    if !failure.refuses_version(version) {
-        network.on_refused(hello.to, address);
+    match reader.first_answer().await? {
+        Some(Frame::Echo) => Ok((link, reader)),
+        Some(Frame::Refused(why)) => Err(Failure::Refused(why)),
+        Some(_) => Err(Failure::Refused("it sent a frame of the wrong kind".into())),
+        None => Err(Failure::Unreachable("it closed the connection".into())),
     }
-    Err(failure)
-}
-
-/// Reads the answer to a greeting. An older server's refusal has no checksums and so looks
-/// corrupted. Such bytes are read again in the old format.
-async fn read_answer(reader: &mut Reader) -> io::Result<Option<Frame>> {
-    let answer = reader.next().await;
-    if answer.as_ref().is_err_and(Damaged::is_cause_of) {
-        reader.version = FIRST_RELEASED;
-        let unchecked = timeout(2 * ECHO_INTERVAL, reader.next()).await;
-        if let Ok(refusal @ Ok(Some(Frame::Refused(_)))) = unchecked {
-            return refusal;
-        }
-    }
-    answer
 }
 
 /// Forwards responses until the connection ends, and returns why it did.
@@ -201,7 +258,14 @@ async fn take_responses(to: NodeId, mut reader: Reader, inbox: &Inbox) -> Failur
             }
             Ok(Some(Frame::Echo)) => {}
             Ok(Some(Frame::Refused(why))) => return Failure::Refused(why),
-            Ok(Some(Frame::Hello(_) | Frame::Message(_) | Frame::Request(_) | Frame::Note(_))) => {
+            Ok(Some(
+                Frame::Hello(_)
+                | Frame::Message(_)
+                | Frame::Request(_)
+                | Frame::Note(_)
+                | Frame::Challenge(_)
+                | Frame::Proof(_),
+            )) => {
                 return Failure::Refused("it sent a frame of the wrong kind".into());
             }
             Err(error) if Damaged::is_cause_of(&error) => return Failure::Damaged,
@@ -223,7 +287,7 @@ mod tests {
     /// which each version seems higher by `damage`.
     fn agreed(newest: u8, damage: u8) -> io::Result<Option<u8>> {
         let other = TcpListener::bind("127.0.0.1:0")?;
-        let network = Network::new(ClusterId(1), NodeId(2), None);
+        let network = Network::new(ClusterId(1), NodeId(2), None, Default::default());
         network.set_address(NodeId(1), &other.local_addr()?.to_string());
         std::thread::spawn(move || -> io::Result<()> {
             loop {
@@ -250,7 +314,7 @@ mod tests {
 
     #[test]
     fn a_server_falls_back_one_version_at_a_time_if_the_refusal_names_its_own() -> io::Result<()> {
-        for newest in READABLE {
+        for newest in FIRST_RELEASED..PROVEN {
             assert_eq!(agreed(newest, 0)?, Some(newest));
         }
         assert_eq!(agreed(4, 8)?, None);

@@ -53,6 +53,10 @@ pub fn upgrade(old: &Path, new: &Path, old_level: u8) -> Result<()> {
         "raising the level changed the keys or their size"
     );
 
+    // The raise has turned eviction off.
+    let evict = ["CONFIG", "SET", "maxmemory-policy", "s3-fifo"];
+    ensure!(cluster.client(1)?.ask(&evict)? == ok());
+
     // The cache now gets collections of both levels, and then only those of the newest.
     restart(&mut cluster, 1, new, rng)?;
     ensure!(cluster.client(1)?.ask(&["FLUSHALL"])? == ok());

@@ -126,10 +126,10 @@ fn rolling_upgrade(old: &Path, new: &Path, old_level: u8) -> Result<()> {
     );
     for node in cluster.nodes() {
         restart(&mut cluster, &load, node, new)?;
-        for level in 2..=newest {
+        for level in old_level.max(2)..=newest {
             let reply = raise(&cluster, node, level)?;
             ensure!(
-                (reply == ok()) == (node == last || level <= old_level),
+                (reply == ok()) == (node == last || level == old_level),
                 "with {node} new servers, level {level} gets {reply:?}"
             );
             println!("n{node} runs the new program, and CONFIG SET level {level} gets {reply:?}");
