@@ -20,8 +20,13 @@ for bad in replicas=2 replica=3 clusterId=xyz maxmemory=lots maxmemoryPolicy=ran
   [[ ${said//\//.} == *"${bad%%=*}"* ]] || fail "the refusal of $bad doesn't name the value: $said"
 done
 
+for case in ,0 lru,1; do
+  said=$(helm template "${chart[@]}" --set "maxmemoryPolicy=${case%,*}")
+  [[ $(grep -c FLOTILLA_MAXMEMORY_POLICY <<<"$said") == "${case#*,}" ]] || fail "with maxmemoryPolicy=${case%,*}"
+done
+
 # 1gb needs 2,751 MiB.
-for case in 8gb,3Gi,1 1gb,3Gi,0 1GiB,2750Mi,1 1024mb,2751Mi,0 1gb,2.8G,1 1gb,3000000000,0 8gb,null,0; do
+for case in 8gb,3Gi,1 1gb,3Gi,0 1GiB,2750Mi,1 1024mb,2751Mi,0 1gb,2.8G,1 1gb,3000000000,0 8gb,null,0 0gb,3Gi,1; do
   IFS=, read -r size limit expected <<<"$case"
   said=$(helm template "${chart[@]}" --set "maxmemory=$size,resources.limits.memory=$limit")
   [[ $(grep -c WARNING <<<"$said") == "$expected" ]] || fail "$size with a limit of $limit: not $expected warnings"

@@ -17,8 +17,8 @@ replicas: 3
 clusterId: ""
 
 maxmemory: 1gb
-# Locks need noeviction.
-maxmemoryPolicy: s3-fifo
+# Empty: the server's default, with which a full cache refuses writes. s3-fifo evicts keys instead.
+maxmemoryPolicy: ""
 
 sentinel:
   # The name of the master that clients of Sentinel ask for.
@@ -44,14 +44,13 @@ storage:
 # only render the chart (`helm template`, Argo CD) would generate a new one each time: give them both.
 passwords:
   # Has the key `password`, and maybe `password_write` and `password_read`. Each may have several
-  # passwords, one in each line. Servers use a changed secret without a restart.
+  # passwords, with a line `or` between them. Servers use a changed secret without a restart.
   existingSecret: ""
   # Which of the two optional keys it has. One that is not listed has one password, which is read at the start.
   existingKeys: []
 tls:
   # Has ca.crt, tls.crt and tls.key. The certificate is for server and client use, and names
   # *.NAME-peers.NAMESPACE.svc.CLUSTERDOMAIN, localhost, 127.0.0.1 and what clients connect to.
-  # Its CA must sign nothing else: any program with one of its certificates counts as a server.
   existingSecret: ""
   # With false, passwords and data of clients cross the network in plain text.
   clients: true

@@ -7,6 +7,7 @@ compose() { docker compose --progress quiet "$@"; }
 
 cd "$deploy"
 password=$(openssl rand -hex 16)
+install -m 600 /dev/null .env
 printf 'FLOTILLA_CLUSTER=%s\nFLOTILLA_PASSWORD=%s\n' "$(openssl rand -hex 8)" "$password" >.env
 compose up --wait
 compose exec n1 flotilla status --check

@@ -16,7 +16,9 @@
 {{- with ((.Values.resources).limits).memory -}}
 {{- $clients := get ($.Values.settings | default dict) "maxmemory-clients" | default "512mb" | include "flotilla.settingBytes" -}}
 {{- $needed := add (mul 2 (include "flotilla.settingBytes" $.Values.maxmemory)) 200000000 $clients -}}
-{{- if gt $needed (include "flotilla.quantityBytes" . | int64) -}}
+{{- if eq (include "flotilla.settingBytes" $.Values.maxmemory) "0" -}}
+WARNING: With maxmemory={{ $.Values.maxmemory }}, the cache has no limit, but resources.limits.memory is {{ . }}. Set maxmemory, or all servers may be killed together when the cache grows.
+{{- else if gt $needed (include "flotilla.quantityBytes" . | int64) -}}
 WARNING: With maxmemory={{ $.Values.maxmemory }}, a server may need {{ div $needed 1048576 | add1 }}Mi, but resources.limits.memory is {{ . }}. Raise the limit or lower maxmemory, or all servers may be killed together when the cache fills.
 {{- end -}}
 {{- end -}}

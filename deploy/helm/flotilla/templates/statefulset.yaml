@@ -63,8 +63,11 @@ spec:
             - name: POD_NAME
               valueFrom: { fieldRef: { fieldPath: metadata.name } }
             {{- range $name, $value := $environment }}
+            {{- /* The server takes any value that it is given for the operator's choice. */}}
+            {{- if $value }}
             - name: FLOTILLA_{{ $name | upper | replace "." "_" | replace "-" "_" }}
               value: {{ quote $value }}
+            {{- end }}
             {{- end }}
             {{- range list "password" "password_write" "password_read" }}
             {{- /* A file is read again when it changes, but it must exist. */}}
