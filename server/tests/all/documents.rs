@@ -45,8 +45,10 @@ fn every_setting_is_documented() -> Result<()> {
             }
             [about, name] => format!("| `{}` | {about} |\n", name.trim_end_matches(" =")),
             [about, range, setting] => {
-                let (name, default) = setting.split_once(" = ").expect("it has a default");
+                let (name, default) = setting.split_once(" =").expect("it has a default");
+                let default = default.trim();
                 let default = match default.trim_matches('"') {
+                    _ if default.is_empty() => "unset",
                     "" => default,
                     unquoted => unquoted,
                 };
