@@ -43,19 +43,8 @@ jobs:
           path: target/packaged/flotilla-sim-*.tgz
           if-no-files-found: error
 
-  interface:
-    runs-on: ubuntu-latest
-    timeout-minutes: 45
-    steps:
-      - uses: actions/checkout@v5
-        with:
-          # The release is a commit of the history.
-          fetch-depth: 0
-      - run: rustup toolchain install "$RUSTUP_TOOLCHAIN" --profile minimal
-      - run: cargo xtask interface
-
   build:
-    needs: [test, interface]
+    needs: test
     strategy:
       matrix:
         include:

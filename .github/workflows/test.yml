@@ -59,19 +59,6 @@ jobs:
           cache: laptop
       - run: cargo xtask test --force
 
-  interface:
-    runs-on: ubuntu-latest
-    timeout-minutes: 45
-    steps:
-      - uses: actions/checkout@v5
-        with:
-          # The releases are commits of the history.
-          fetch-depth: 0
-      - uses: ./.github/actions/prepare
-        with:
-          cache: interface
-      - run: cargo xtask interface
-
   play:
     strategy:
       fail-fast: false

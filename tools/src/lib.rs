@@ -48,7 +48,7 @@ const USAGE_ERROR: u8 = 2;
 #[global_allocator]
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
-/// Runs the program. Both `flotilla-tools` and its former name, in `tools/sweep`, call this.
+/// Runs the program.
 #[must_use]
 pub fn main() -> ExitCode {
     let flags = Flags(Cli::command().get_matches());

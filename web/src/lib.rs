@@ -25,12 +25,6 @@ mod library;
 mod lists;
 mod memory;
 mod playground;
-#[cfg_attr(
-    all(clippy, not(test)),
-    deprecated = "working code uses the open types"
-)]
-#[allow(deprecated)]
-mod released;
 mod scenarios;
 mod stage;
 mod story;

@@ -298,7 +298,6 @@ test("`limits: 'server'` allows what the defaults refuse, and `settings` overrid
 });
 
 test('a cluster has the fingerprint of the first release that had its options', async () => {
-  // See `elected` in the output of the programs in `tests/released`.
   for (const [options, fingerprint] of [
     [{}, '9dd1cf8ad8264a91'],
     [{ clients: 3 }, '6d0026f7db68041e'],
@@ -410,17 +409,6 @@ async function outputOf(program: URL, imports: Record<string, string> = {}): Pro
     console.log = log;
   }
   return printed;
-}
-
-for (const [release, program] of [
-  ['0.8.0', 'cluster'],
-  ['0.9.0', 'clients'],
-]) {
-  test(`the program of ${release} prints the same results and fingerprints`, async () => {
-    const folder = new URL(`../../tests/released/${release}/programs/`, import.meta.url);
-    const expected = await readFile(new URL(`${program}.txt`, folder), 'utf8');
-    expect(await outputOf(new URL(`${program}.mjs`, folder))).toBe(expected);
-  });
 }
 
 const ofManual = (name: string): URL =>

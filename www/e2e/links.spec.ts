@@ -1,6 +1,6 @@
 /** Links that earlier versions made still open the same moment. Never change the recorded links. */
 import { readFile } from 'node:fs/promises';
-import { storyOfLesson } from '../src/state/lessons/released';
+import { storyOfLesson } from '../src/state/lessons/legacy';
 import { atStep, expect, open, seed, step, test, time, title } from './cluster';
 import { isAt, type Moment } from './moment';
 import { Tab } from './tab';

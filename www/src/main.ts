@@ -27,8 +27,7 @@
  *   takes the names of servers from `shown.nameOf`, and never passes a trace's text through
  *   `ui/Prose.svelte`.
  *
- * Scripts and tests reach the session as `window.flotilla`, whose names `state/session/released.ts`
- * lists.
+ * Tests reach the session as `window.flotilla`, whose members `state/session/test-access.ts` lists.
  */
 import './engine/download';
 import './engine/start';

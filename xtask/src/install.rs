@@ -137,12 +137,6 @@ pub(crate) fn nextest(sh: &Shell) -> Option<PathBuf> {
     prebuilt(sh, "cargo-nextest", "0.9.132")
 }
 
-/// Installs `cargo-semver-checks`. Each version reads the rustdoc of only a few versions of Rust.
-/// This one reads that of 1.95.
-pub(crate) fn semver_checks(sh: &Shell) -> Result<PathBuf> {
-    compile(sh, "cargo-semver-checks", "0.51.0")
-}
-
 /// Returns the program on the path, or else this version from conda-forge.
 fn prebuilt(sh: &Shell, name: &str, version: &str) -> Option<PathBuf> {
     on_path(&[name]).or_else(|| from_conda_forge(sh, &format!("{name}={version}"), name))

@@ -48,6 +48,13 @@ pub(crate) fn clippy(sh: &Shell) -> Result<()> {
     Ok(())
 }
 
+/// Runs rustdoc's lints on the public documentation.
+pub(crate) fn doc(sh: &Shell) -> Result<()> {
+    let doc = cmd!(sh, "cargo doc --locked --no-deps --workspace");
+    let doc = doc.env("RUSTDOCFLAGS", flags(sh)?.join(" "));
+    check("the documentation", doc)
+}
+
 /// Returns the compiler's flags for the installed version of Rust.
 pub(crate) fn flags(sh: &Shell) -> Result<&'static [&'static str]> {
     if is_pinned(&cmd!(sh, "rustc --version").read()?) {

@@ -7,7 +7,6 @@ mod case_collisions;
 mod comments;
 mod files;
 mod install;
-mod interface;
 mod job;
 mod lint;
 mod native;
@@ -19,7 +18,6 @@ mod progress;
 mod records;
 mod release;
 mod runner;
-mod rustdoc;
 mod seed;
 mod server_process;
 mod site;
@@ -92,10 +90,7 @@ Prepare a release:
     --lasting       Inject persistent faults, such as a hung disk
   fuzz [TARGET]   Fuzz one of the targets in fuzz/fuzz_targets [default: all]
     --seconds N     Duration per target [default: 30]
-  upgrade         Test a rolling upgrade from each earlier release under load, then run `interface`
-  interface       Check the public Rust API for breaking changes against each release since 0.2.0,
-                  and compile the programs of 0.3.0 against the current core
-    --against NAME  Check against this release only
+  upgrade         Test a rolling upgrade from each earlier release under load
   package         Build the server's crates and the npm tarball, install them outside the checkout,
                   and test them and the manual's library examples
     --only PART     Build and test only this part: server, npm, or git (the Rust git dependency)
@@ -306,10 +301,6 @@ fn run() -> Result<()> {
             Box::new(move |sh| fuzz(sh, target, seconds))
         }
         "upgrade" => Box::new(upgrade::run),
-        "interface" => {
-            let only: Option<String> = args.opt_value_from_str("--against")?;
-            Box::new(move |sh| interface::run(sh, only.as_deref()))
-        }
         "package" => {
             let only: Option<String> = args.opt_value_from_str("--only")?;
             Box::new(move |sh| {

@@ -67,13 +67,9 @@ pub(crate) const RELEASES: [Release; 10] = [
 impl Release {
     /// Unpacks its source below `target/released`, and returns a shell in that directory.
     pub(crate) fn unpack(&self, sh: &Shell) -> Result<Shell> {
-        self.unpack_in(sh, &format!("target/released/{}", self.name))
-    }
-
-    pub(crate) fn unpack_in(&self, sh: &Shell, directory: &str) -> Result<Shell> {
         let Release { name, commit, .. } = self;
         let inside = Shell::new()?;
-        inside.change_dir(sh.create_dir(directory)?);
+        inside.change_dir(sh.create_dir(format!("target/released/{name}"))?);
         let archive = inside.current_dir().join("source.tar");
         cmd!(sh, "git archive --output {archive} {commit}")
             .run()

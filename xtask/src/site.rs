@@ -156,25 +156,9 @@ fn generate_bindings(sh: &Shell, core: Core, compiled: &Path, bindgen: &Path) ->
         let names = (core == Core::Unoptimized).then_some("--keep-names");
         let generate = cmd!(sh, "{bindgen} {compiled} {directory} {names...}");
         job::run("Generating the JavaScript bindings", generate)?;
-        write_released_names(sh, &directory)?;
         mark_made_from(sh, &directory, &digest)?;
     }
     Ok(directory)
-}
-
-/// Writes the module `flotilla_search` as an alias, because programs for release 0.2.0 import the
-/// failure search and the lists from it. The site doesn't.
-fn write_released_names(sh: &Shell, directory: &Path) -> Result<()> {
-    let exports =
-        format!("export * from './{CORE}.js';\nexport {{ default }} from './{CORE}.js';\n");
-    for extension in ["js", "d.ts"] {
-        sh.write_file(
-            directory.join(format!("flotilla_search.{extension}")),
-            &exports,
-        )?;
-    }
-    let wasm = directory.join(format!("{CORE}_bg.wasm"));
-    Ok(sh.copy_file(wasm, directory.join("flotilla_search_bg.wasm"))?)
 }
 
 /// Prints the size of all WebAssembly in the built site, with gzip at level 9.

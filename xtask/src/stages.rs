@@ -10,7 +10,7 @@ use crate::plan::Plan;
 use crate::records::Inputs;
 use crate::site::{self, Core, NPM};
 use crate::system::{self, C_COMPILER, CHROMIUM, FIREFOX, GO, NODE, Need, PROTOC, PYTHON, REDIS};
-use crate::{browser, comments, files, job, lint, native, progress, runner, rustdoc, seed};
+use crate::{browser, comments, files, job, lint, native, progress, runner, seed};
 
 /// The number of the sweep's fixed seeds, which begin at 0. Each seed runs in every mode.
 const FIXED_SEEDS: u64 = 50;
@@ -63,7 +63,7 @@ pub(crate) static STAGES: [Stage; 16] = [
         about: "the links in the Rust documentation",
         inputs: Inputs::Rust,
         needs: &[&C_COMPILER],
-        run: |sh, _| rustdoc::lint(sh).map(|()| None),
+        run: |sh, _| lint::doc(sh).map(|()| None),
     },
     Stage {
         name: "page-check",

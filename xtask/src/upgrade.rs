@@ -1,10 +1,8 @@
-//! `cargo xtask upgrade`: builds each release, replaces a cluster of it, and compares the Rust
-//! interface.
+//! `cargo xtask upgrade`: builds each release, and replaces a cluster of it.
 
 use anyhow::Result;
 use xshell::{Shell, cmd};
 
-use crate::interface;
 use crate::release::RELEASES;
 
 /// Tests a rolling upgrade from each release. All servers are built with their debug assertions.
@@ -25,5 +23,5 @@ pub(crate) fn run(sh: &Shell) -> Result<()> {
         let level = release.level.to_string();
         cmd!(sh, "{upgrade} {old} {new} {level}").run()?;
     }
-    interface::run(sh, None)
+    Ok(())
 }

@@ -13,7 +13,7 @@ import Highlights from '../features/learn/Highlights.svelte';
 import Lesson from '../features/learn/Lesson.svelte';
 import Marks from '../features/learn/Marks.svelte';
 import { setPage } from '../state/context';
-import { redirectReplacedLesson } from '../state/lessons/released';
+import { redirectReplacedLesson } from '../state/lessons/legacy';
 import { hasOwnDraft } from '../state/scenario-draft';
 import { tickWhile } from '../state/session/frames.svelte';
 import { isReloaded } from '../state/share/autosave.svelte';

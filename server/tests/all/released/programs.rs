@@ -1,4 +1,4 @@
-//! Programs that were written against a release compile and run unchanged.
+//! The Rust programs of the latest release's manual compile and run unchanged.
 //!
 //! They are included, not declared as modules or examples: so rustfmt leaves them alone, and they
 //! add no program to link.
@@ -42,38 +42,8 @@ macro_rules! program {
     };
 }
 
-program!("0.1.0" one_server prints ["answer: Written"]);
-program!("0.1.0" three_servers prints ["BecameLeader"]);
-program!("0.1.0" client prints ["color is greenish", "visits is absent"]);
-program!("0.2.0" job_queue prints [
-    "producer: 2, 1, ",
-    "WRONGTYPE",
-    r#"worker: ["jobs" "resize"]"#,
-    "idler: nil",
-    r#"reader: ["crop"]"#,
-    "level 2",
-]);
-program!("0.3.0" connections prints [
-    r#"worker: ["jobs" "resize"]"#,
-    r#"consumer: [["events" [["1-1" ["job" "crop"]]]]]"#,
-    r#"listener: ["message" "news" "hello"]"#,
-    "this host keeps its keys",
-    "a later reply",
-    "subscriptions is 1",
-    "of names (cache.subscriptions)",
-    "EXECABORT command 2 failed, so Flotilla has undone the whole transaction: WRONGTYPE",
-    "producer leaves after 14 replies",
-    "listener is closed",
-    "level 3",
-]);
-
-/// The examples of the manual of 0.10.0.
-mod manual {
-    use super::PRINTED;
-
-    program!("0.10.0" simulated_cluster prints ["n1: Down", "Leader"]);
-    program!("0.10.0" three_servers prints ["BecameLeader"]);
-    program!("0.10.0" one_server prints ["answer: Written"]);
-    program!("0.10.0" redis_commands prints ["EXPIRETIME scores => 1800000060"]);
-    program!("0.10.0" replicated_sum prints ["The sums are [5050, 5050, 5050]"]);
-}
+program!("0.10.0" simulated_cluster prints ["n1: Down", "Leader"]);
+program!("0.10.0" three_servers prints ["BecameLeader"]);
+program!("0.10.0" one_server prints ["answer: Written"]);
+program!("0.10.0" redis_commands prints ["EXPIRETIME scores => 1800000060"]);
+program!("0.10.0" replicated_sum prints ["The sums are [5050, 5050, 5050]"]);

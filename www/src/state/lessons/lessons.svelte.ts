@@ -26,7 +26,7 @@ import { LessonRuns, openerOf, scenarioText } from './lesson-runs';
 import { goalKey, LessonState, type Progress } from './lesson-state';
 import { LessonPicture } from './picture.svelte';
 import type { DoneGoal, LessonPlace, Moment } from './place';
-import { storyOfLesson } from './released';
+import { storyOfLesson } from './legacy';
 import { loadProgress, mergeProgress, type SavedProgress, saveProgress } from './saved-progress';
 
 const DEFAULT_SPEED = 1 / 50;

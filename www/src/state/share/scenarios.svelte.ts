@@ -7,7 +7,7 @@ import { errorText } from '../../engine/error-text';
 import type { RunSource } from '../../engine/protocol';
 import { isExercise } from '../exercises/catalogue';
 import { exerciseText } from '../exercises/exercise-text';
-import { storyOfLesson } from '../lessons/released';
+import { storyOfLesson } from '../lessons/legacy';
 import type { Session } from '../session/session.svelte';
 import { Autosave } from './autosave.svelte';
 import example from './examples/example.jsonl?raw';
