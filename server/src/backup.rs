@@ -11,7 +11,7 @@ use bytes::Bytes;
 use flotilla_cache::{
     Cache, Collection, Config, Group, Kind, SnapshotReader, SnapshotWriter, StreamId,
 };
-use flotilla_types::internal::files::FileKind;
+use flotilla_types::file_kinds::FileKind;
 use flotilla_types::{CalendarTime, ClusterId, Index, Level};
 use std::fs::File;
 use std::io::Read;

@@ -30,10 +30,10 @@ use crate::system::clock::{Clock, calendar};
 use bytes::Bytes;
 use directory::{Folder, Head};
 use flotilla_redis::ScriptEngine;
-use flotilla_replica::internal::recording::{Begin, Step, digest, sent};
-use flotilla_replica::internal::{Effects, Input};
-use flotilla_replica::recording::{File as KeptFile, MAX_PAGE_BYTES, Note, encode, frame};
-use flotilla_replica::{CacheOverrides, Replica};
+use flotilla_replica::recording::{
+    Begin, File as KeptFile, MAX_PAGE_BYTES, Note, Step, digest, encode, frame, sent,
+};
+use flotilla_replica::{CacheOverrides, Effects, Input, Replica};
 use flotilla_storage::{Directory, Disk as _, FileInfo};
 use flotilla_types::{Duration, Instant, Level};
 use scripts::WatchedScripts;
@@ -250,7 +250,7 @@ impl FlightRecorder {
         // copy.
         frame(&mut self.buffer, |out| {
             encode(&(at, &inputs), out);
-            replica.take_step(at, inputs, effects);
+            replica.step_all(at, inputs, effects);
             encode(
                 &(self.scripts.take(&mut self.clients.notes), digest(effects)),
                 out,

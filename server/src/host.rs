@@ -27,11 +27,12 @@ use crate::observability::log;
 use crate::system::clock::{Clock, calendar};
 use admin::Admin;
 use eviction_model::ModelThread;
-use flotilla_client::Connections;
-use flotilla_client::internal::fit_response;
+use flotilla_client::{Connections, fit_response};
 use flotilla_raft::{AppendOutcome, Message};
-use flotilla_replica::internal::{Alert, Effects, Input, Inputs};
-use flotilla_replica::{DiskQueue, Envelope, OperatorCommand, Outcome, Request, Response};
+use flotilla_replica::monitoring::Alert;
+use flotilla_replica::{
+    DiskQueue, Effects, Envelope, Input, Inputs, OperatorCommand, Outcome, Request, Response,
+};
 use flotilla_types::{ClusterId, Duration, Incarnation, Instant, Level, NodeId};
 use instrumented_replica::InstrumentedReplica;
 use std::collections::BTreeMap;

@@ -8,7 +8,7 @@
 //!
 //! | modules | contents |
 //! |---|---|
-//! | `cli`, `released` | The program's subcommands, and the API of earlier releases |
+//! | `cli` | The program's subcommands |
 //! | `host` | Startup, the main loop, admin commands and the eviction model |
 //! | `observability`, `flight_recorder` | INFO, logs, metrics and alerts; the recent steps |
 //! | `clients` | Connections of Redis clients |
@@ -18,9 +18,10 @@
 //! | `security` | Passwords and TLS |
 //! | `system`, `counters`, `format` | Clocks, files and DNS; histograms; sizes and times as text |
 //!
-//! There are two exceptions. `inbox` names the types of `clients` and `cluster` that its events
-//! carry, because one enum is simpler than a channel for each sender. `record` and `settings`
-//! import from `released`, whose items keep their public paths and define the digests of `record`.
+//! There is one exception: `inbox` names the types of `clients` and `cluster` that its events
+//! carry, because one enum is simpler than a channel for each sender.
+//!
+//! The library exists for the program and its tests. None of its items is a stable API.
 
 mod backup;
 mod cli;
@@ -34,34 +35,14 @@ mod host;
 mod inbox;
 mod observability;
 pub mod record;
-// `released` keeps the interface of earlier releases for other programs. It is deprecated only
-// under Clippy, so that the lint stops this crate from using it, while those programs get no
-// warning.
-#[cfg_attr(
-    all(clippy, not(test)),
-    deprecated = "working code uses the open types"
-)]
-#[allow(deprecated)]
-mod released;
 mod security;
 pub mod settings;
 mod system;
 
-#[doc(hidden)]
 pub use cli::args::main;
-pub use cli::dev;
-#[doc(hidden)]
-pub use cli::fuzz_entry as readers;
-pub use clients::{level_one as commands, resp};
+pub use cli::fuzz_entry;
+pub use clients::{level_one, resp};
 pub use cluster::peer;
-pub use host::eviction_model as model;
-
-/// Prepares the directory of a server, and runs the server.
-pub mod serve {
-    pub use crate::host::serve::ServeError;
-    #[allow(deprecated)]
-    pub use crate::released::{init, serve, serve_with};
-}
 
 /// Returns a random number that differs between processes, and that no client can guess.
 #[must_use]

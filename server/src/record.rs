@@ -1,7 +1,7 @@
 //! Recordings of a replica: everything that it started with, and the inputs of each step with its
 //! time.
 //!
-//! The core draws on nothing else, so [`replay`] gets the same effects. After each step the file
+//! The core draws on nothing else, so [`Recording::replay`] gets the same effects. After each step the file
 //! has a digest of them, which shows whether that is so.
 //!
 //! A later release may have other effects. It still reads the whole [`Recording`], replays it up to
@@ -16,20 +16,18 @@ use crate::settings::set_core;
 use crate::system::background_writer::BackgroundWriter;
 use bytes::Bytes;
 use flotilla_raft::EventLevel;
-use flotilla_replica::internal::{Effects, Input, Setup};
-use flotilla_replica::{CacheOverrides, Config, Member, Replica, StartError};
+use flotilla_replica::legacy::effects_digest;
+use flotilla_replica::{
+    CacheOverrides, Config, Effects, Input, Member, Replica, Setup, StartError,
+};
 use flotilla_storage::{Disk, DiskError, FileInfo};
-use flotilla_types::internal::Release;
-use flotilla_types::{ClusterId, Incarnation, Instant, Mutants, NodeId};
+use flotilla_types::{ClusterId, Incarnation, Instant, Mutants, NodeId, Release};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::fs::File;
 use std::io::{self, BufWriter, Write};
 use std::path::Path;
 use std::sync::Arc;
-
-#[allow(deprecated)]
-pub use crate::released::record::replay;
 
 /// The last byte is the version of the format.
 const MAGIC: &[u8; 9] = b"FLOTREC\0\x05";
@@ -159,15 +157,7 @@ pub struct Recorder {
 
 impl Recorder {
     /// Creates a recording. Fails if the file exists: it may be an earlier recording.
-    pub fn create(path: &Path, start: &Start) -> io::Result<Recorder> {
-        Recorder::create_with(path, start, &CacheOverrides::default())
-    }
-
-    pub(crate) fn create_with(
-        path: &Path,
-        start: &Start,
-        overrides: &CacheOverrides,
-    ) -> io::Result<Recorder> {
+    pub fn create(path: &Path, start: &Start, overrides: &CacheOverrides) -> io::Result<Recorder> {
         let mut file =
             BufWriter::with_capacity(1 << 20, crate::system::files::create_private(path)?);
         file.write_all(MAGIC)?;
@@ -177,10 +167,6 @@ impl Recorder {
             &(start, env!("CARGO_PKG_VERSION"), start.config.level, named),
         )?;
         Ok(Recorder { file: Some(file) })
-    }
-
-    pub(crate) fn add_step(&mut self, at: Instant, inputs: &[Input], effects: &Effects) {
-        self.attempt(|file| write_step(file, at, inputs, effects));
     }
 
     pub fn flush(&mut self) {
@@ -256,7 +242,7 @@ fn write_step(
     inputs: &[Input],
     effects: &Effects,
 ) -> io::Result<()> {
-    let effects = digest(effects);
+    let effects = effects_digest(effects);
     write(
         file,
         &Step {
@@ -265,13 +251,6 @@ fn write_step(
             effects,
         },
     )
-}
-
-/// Returns the digest of a step's effects. It covers only the events of release 0.3.0, whichever
-/// release writes the file.
-#[allow(deprecated)]
-fn digest(effects: &Effects) -> u64 {
-    crate::released::record::digest(effects)
 }
 
 fn write(file: &mut impl Write, value: &impl Serialize) -> io::Result<()> {
@@ -284,8 +263,6 @@ fn write(file: &mut impl Write, value: &impl Serialize) -> io::Result<()> {
 
 #[derive(Debug, thiserror::Error)]
 pub enum ReplayError {
-    #[error("it is not a recording of this version")]
-    Format,
     #[error("the server does not start: {0}")]
     Start(StartError),
     #[error("step {number} at {at} has different effects than in the recording")]
@@ -362,10 +339,7 @@ impl<'a> Recording<'a> {
 
     /// Repeats the steps up to the first that has other effects. `watch` gets the effects of the
     /// start and of each step before that one. Returns the replica at the end.
-    pub(crate) fn repeat(
-        &self,
-        mut watch: impl FnMut(&mut Effects),
-    ) -> Result<Replica, ReplayError> {
+    pub fn replay(&self, mut watch: impl FnMut(&mut Effects)) -> Result<Replica, ReplayError> {
         let mut effects = Effects::default();
         let setup = Setup {
             release: Release::of_version(self.release),
@@ -378,8 +352,8 @@ impl<'a> Recording<'a> {
         for (step, number) in decode_steps(self.frames).zip(1..) {
             let step = step.expect("`read` has decoded every step");
             effects.clear();
-            let stepped = catch_panic(|| replica.take_step(step.at, step.inputs, &mut effects));
-            if stepped.is_none() || digest(&effects) != step.effects {
+            let stepped = catch_panic(|| replica.step_all(step.at, step.inputs, &mut effects));
+            if stepped.is_none() || effects_digest(&effects) != step.effects {
                 let at = step.at;
                 return Err(ReplayError::Different { number, at });
             }

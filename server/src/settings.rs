@@ -21,8 +21,6 @@ mod validation;
 pub(crate) mod values;
 pub(crate) mod warnings;
 
-#[allow(deprecated)]
-pub use crate::released::{AddedSettings, AllSettings, Settings, core_defaults, core_tables};
 pub use crate::security::passwords::Passwords;
 pub(crate) use addresses::listening;
 pub use addresses::loopback;
@@ -31,7 +29,7 @@ pub use sources::Given;
 pub(crate) use sources::{names, variables};
 use std::fmt;
 pub use table::OWN;
-pub(crate) use table::ServerSettings;
+pub use table::ServerSettings;
 pub(crate) use to_toml::described_defaults;
 pub(crate) use units::from_redis;
 pub(crate) use validation::set_core;

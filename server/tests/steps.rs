@@ -4,13 +4,9 @@
 //! What counts is the memory that a step allocates. It is the same on every machine, and everything
 //! that takes long here builds something: entries, pieces of a snapshot, parts of the store.
 
-// It uses the libraries as programs do, through their released names.
-#![allow(deprecated)]
-
 use allocation_counter::measure;
 use anyhow::{Result, ensure};
 use bytes::Bytes;
-use flotilla::settings::core_defaults;
 use flotilla_cache::{Answer, Apply, Command, Operation, Sequence, SessionId};
 use flotilla_raft::{EventLevel, Message};
 use flotilla_replica::{
@@ -165,7 +161,7 @@ impl Cluster<'_> {
 #[test]
 fn no_step_does_more_because_there_are_many_keys() -> Result<()> {
     let place = tempfile::tempdir()?;
-    let mut config = core_defaults();
+    let mut config = flotilla_replica::Config::for_servers();
     config.snapshot.entries = KEYS / TOGETHER / 2;
     config.raft.trailing_entries = 100;
     let mut cluster = Cluster {

@@ -11,8 +11,7 @@ use std::{fs, io};
 
 use flotilla_core::raft::Message;
 use flotilla_core::replica::Envelope;
-use flotilla_core::sim::internal::Scenario;
-use flotilla_core::sim::{Payload, World};
+use flotilla_core::sim::{Payload, Scenario, World};
 use flotilla_core::storage::{Disk, Record, is_snapshot_file, open_snapshot, segment_sequence};
 use flotilla_tests::FILES;
 use flotilla_tests::fuzz::{DiskImage, cache_in};
@@ -56,7 +55,7 @@ fn run(id: &str, text: &str, seeds: &mut Seeds) {
     if text.len().is_multiple_of(4) {
         keep(seeds, "scenario", id.into(), text.into());
     }
-    let mut world = World::of(Arc::new(scenario));
+    let mut world = World::new(Arc::new(scenario));
     let mut shapes = BTreeSet::new();
     for step in 0..30_000 {
         for message in world.network().in_flight() {
@@ -72,7 +71,7 @@ fn run(id: &str, text: &str, seeds: &mut Seeds) {
             let disk = world.nodes()[0].device().disk();
             keep_disk(seeds, id, disk, &mut shapes);
         }
-        if world.take_step().is_none() {
+        if world.step().is_none() {
             break;
         }
     }

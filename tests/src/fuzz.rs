@@ -2,9 +2,6 @@
 //! panics if a property fails. `fuzz/` calls them with a fuzzer's bytes, `tests/all/corpus.rs` with
 //! `fuzz/corpus/`.
 
-// It uses the libraries as programs do, through their released names.
-#![allow(deprecated)]
-
 use crate::image::{IDENTITY, Image};
 use bytes::Bytes;
 use flotilla_core::cache::{self, Cache, StampedCommand};
@@ -183,9 +180,9 @@ pub fn scenario(bytes: &[u8]) {
 
 /// Checks that writing an accepted table of logs and reading it again gives the same answers.
 pub fn logs(bytes: &[u8]) {
-    let answers = view::internal::log_answers(&String::from_utf8_lossy(bytes));
+    let answers = view::log_answers(&String::from_utf8_lossy(bytes));
     if answers.error.is_none() {
-        let mut again = view::internal::log_answers(&answers.text);
+        let mut again = view::log_answers(&answers.text);
         // Warnings are about how the table was typed, which writing it doesn't keep.
         again.warnings.clone_from(&answers.warnings);
         assert_eq!(again, answers);
@@ -201,7 +198,7 @@ pub fn recovery(bytes: &[u8]) {
     let found = surveyed.segments.len() + surveyed.snapshots.len();
     let rest = surveyed.quarantine.len() + surveyed.others.len();
     assert_eq!(found + rest, files, "every file is reported once");
-    view::inspect(&disk, true).expect("this disk can be read");
+    flotilla_core::storage::inspection::inspect(&disk, true).expect("this disk can be read");
 
     let Some(identity) = next_identity(&surveyed) else {
         return;

@@ -1,11 +1,8 @@
 //! The scenario files, a runner for them, and the fuzz targets.
 
-use flotilla_core::check::internal::Check;
-use flotilla_core::check::{self, Checker};
-use flotilla_core::sim::internal::{Scenario, Timeline};
-use flotilla_core::sim::{World, observed_expectations};
-use flotilla_core::view::internal::explain;
-use flotilla_core::view::{Explanation, Weight, record};
+use flotilla_core::check::{self, Check, Checker};
+use flotilla_core::sim::{Scenario, Timeline, World, observed_expectations};
+use flotilla_core::view::{Explanation, Weight, explain, record};
 use std::fmt::Write;
 
 pub mod fuzz;
@@ -128,7 +125,7 @@ pub fn failures(world: &World, checker: &Checker) -> Vec<String> {
     let unmet = unmet.filter(|expectation| !expectation.met);
     let unmet = unmet
         .map(|expectation| format!("expected {}, found {}", expectation.what, expectation.found));
-    let broken = check::internal::unexpected(world, checker).into_iter();
+    let broken = check::unexpected(world, checker).into_iter();
     let broken = broken.map(|rule| format!("broken: {}", rule.name()));
     unmet.chain(broken).collect()
 }
@@ -159,7 +156,10 @@ impl Run {
             record::fields(&observed_expectations(world))
         );
         for rule in Check::ALL {
-            let mut seen = checker.failed().iter().filter(|seen| seen.check == rule);
+            let mut seen = checker
+                .violations()
+                .iter()
+                .filter(|seen| seen.check == rule);
             if let Some(first) = seen.next() {
                 let rule = record::text(&rule);
                 let nodes = record::text(&first.nodes);

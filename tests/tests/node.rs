@@ -4,10 +4,8 @@
 
 #![cfg(target_arch = "wasm32")]
 
-use flotilla_core::check::failure_search::CheckedRun;
-use flotilla_core::check::internal::failure_search::Verdict;
-use flotilla_core::sim::RunMode;
-use flotilla_core::sim::internal::Scenario;
+use flotilla_core::check::failure_search::{CheckedRun, Verdict};
+use flotilla_core::sim::{RunMode, Scenario};
 use flotilla_core::types::Mutants;
 use flotilla_tests::{FILES, Run};
 use flotilla_web::Playground;
@@ -106,7 +104,7 @@ fn a_run_with_many_faults_has_the_same_history_as_in_native_code() {
 /// Runs every third mode, beginning with the mode `first`. `cargo xtask test` draws one third.
 fn assert_random_runs_pass(first: usize) {
     for (&mode, seed) in RunMode::ALL.iter().zip(0..).skip(first).step_by(3) {
-        let verdict = CheckedRun::in_mode(mode, seed, Mutants::default()).run_to_end();
+        let verdict = CheckedRun::new(mode, seed, Mutants::default()).finish();
         assert_eq!(verdict, Verdict::Passed, "{} {seed}", mode.name());
     }
 }

@@ -4,9 +4,9 @@
 use anyhow::{Context, Result, anyhow, bail, ensure};
 use flotilla_core::replica::recording::MAX_PAGE_BYTES;
 use flotilla_core::sim::bounds;
-use flotilla_core::sim::internal::LogTable;
-use flotilla_core::trace::internal::MAX_BYTES as MAX_TRACE_BYTES;
-use flotilla_core::types::internal::files::{self, FileKind};
+use flotilla_core::sim::log_table::LogTable;
+use flotilla_core::trace::MAX_BYTES as MAX_TRACE_BYTES;
+use flotilla_core::types::file_kinds::{self, FileKind};
 use std::fs::{self, File};
 use std::io::{self, Read};
 use std::path::Path;
@@ -55,7 +55,7 @@ impl Opened {
         } else {
             (Box::new(File::open(path)?), path.metadata()?.len())
         };
-        let head = files::head(&mut rest)?;
+        let head = file_kinds::head(&mut rest)?;
         Ok(Opened { head, rest, len })
     }
 
@@ -71,7 +71,7 @@ impl Opened {
             rest,
             len,
         } = self;
-        files::check_input(&bytes, kind.as_slice())?;
+        file_kinds::check_input(&bytes, kind.as_slice())?;
 
         // The parsers of these texts check their limits after decoding. UTF-16 and Windows' line
         // ends make a file up to four times as large.
@@ -112,11 +112,11 @@ pub fn read(path: &Path, input: Input) -> Result<String> {
 /// Writes a file of `kind`, unless that would replace one of another kind. `path` may be a pipe.
 pub fn write(path: &Path, kind: FileKind, content: impl AsRef<[u8]>) -> io::Result<()> {
     let head = if path.is_file() {
-        files::head(File::open(path)?)?
+        file_kinds::head(File::open(path)?)?
     } else {
         Vec::new()
     };
-    files::check_output(path, &head, kind)?;
+    file_kinds::check_output(path, &head, kind)?;
     fs::write(path, content)
 }
 

@@ -10,7 +10,7 @@ use crate::cli::{Flags, GradeArgs};
 use crate::file;
 use crate::pool;
 use anyhow::{Context, Result, ensure};
-use flotilla_core::types::internal::files::FileKind;
+use flotilla_core::types::file_kinds::FileKind;
 use marks::Teacher;
 use std::io::{self, Write};
 

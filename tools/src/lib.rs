@@ -37,7 +37,7 @@ mod verdict_counts;
 use anyhow::Context as _;
 use clap::{CommandFactory as _, FromArgMatches as _};
 use cli::{Cli, Command, Flags};
-use flotilla_core::types::internal::files::FileKind;
+use flotilla_core::types::file_kinds::FileKind;
 use std::path::Path;
 use std::process::ExitCode;
 

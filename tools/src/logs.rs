@@ -4,8 +4,8 @@ use crate::cli::LogsArgs;
 use crate::file::{self, Input};
 use crate::output::{print_lines, println, warn};
 use anyhow::{Context, Result};
-use flotilla_core::sim::internal::TypedTable;
-use flotilla_core::view::internal::table_answers;
+use flotilla_core::sim::log_table::TypedTable;
+use flotilla_core::view::table_answers;
 use serde_json::json;
 
 pub fn run(args: &LogsArgs) -> Result<bool> {

@@ -6,8 +6,7 @@ use crate::verdict_counts::VerdictCounts;
 use anstream::println;
 use anyhow::Result;
 use console::style;
-use flotilla_core::check::failure_search::CheckedRun;
-use flotilla_core::check::internal::failure_search::{Failure, Verdict};
+use flotilla_core::check::failure_search::{CheckedRun, Failure, Verdict};
 use flotilla_core::sim::Endurance;
 use flotilla_core::types::Duration;
 use indicatif::{ProgressBar, ProgressStyle};
@@ -40,7 +39,7 @@ pub fn run(args: &LongArgs) -> Result<bool> {
     let mut in_use = Vec::new();
 
     let verdict = loop {
-        let verdict = run.take_steps(STEPS_PER_UPDATE);
+        let verdict = run.run(STEPS_PER_UPDATE);
         let now = run.world().now().0;
         bar.set_position(now / SECOND);
         while (in_use.len() as u64) < now * MEASUREMENTS / total_micros {

@@ -6,11 +6,10 @@ use crate::pool::{self, Job, Problem};
 use anstream::println;
 use anyhow::Result;
 use console::style;
-use flotilla_core::check::internal::failure_search::Failure;
-use flotilla_core::sim::internal::Scenario;
-use flotilla_core::sim::{RunMode, World};
+use flotilla_core::check::failure_search::Failure;
+use flotilla_core::sim::{RunMode, Scenario, World};
 use flotilla_core::types::{KnownBug, Level, Mutants};
-use flotilla_core::view::internal::explain;
+use flotilla_core::view::explain;
 use indicatif::ProgressBar;
 use serde_json::{Value, json};
 use std::num::NonZeroUsize;
@@ -45,13 +44,13 @@ impl BugEvent {
             Problem::Failure(_) | Problem::Panic(_) => u64::MAX,
         };
         let end = scenario.end;
-        let mut world = World::of(Arc::new(scenario));
+        let mut world = World::new(Arc::new(scenario));
 
         let mut latest = None;
         let mut steps = 0;
         while steps < failing && world.next_time().is_some_and(|next| next <= end) {
             // The run may end with a panic of the core.
-            let step = panic::catch_unwind(AssertUnwindSafe(|| world.take_step()));
+            let step = panic::catch_unwind(AssertUnwindSafe(|| world.step()));
             let Ok(Some(step)) = step else {
                 break;
             };

@@ -2,10 +2,8 @@
 
 use crate::verdict_counts::VerdictCounts;
 use anyhow::{Context, Error, ensure};
-use flotilla_core::check::failure_search::{CheckedRun, Coverage};
-use flotilla_core::check::internal::failure_search::{Failure, JudgedTime, Verdict};
-use flotilla_core::sim::internal::Scenario;
-use flotilla_core::sim::{RunMode, bounds};
+use flotilla_core::check::failure_search::{CheckedRun, Coverage, Failure, JudgedTime, Verdict};
+use flotilla_core::sim::{RunMode, Scenario, bounds};
 use flotilla_core::types::{Instant, Level, Mutants};
 use indicatif::{ProgressBar, ProgressStyle};
 use std::cell::RefCell;
@@ -208,7 +206,7 @@ pub fn capture_panics() {
 
 /// Runs to the verdict. Returns the scenario too, with the actions that the faults added.
 pub fn finish(mut run: CheckedRun) -> (Outcome, Scenario) {
-    let verdict = panic::catch_unwind(AssertUnwindSafe(|| run.run_to_end()));
+    let verdict = panic::catch_unwind(AssertUnwindSafe(|| run.finish()));
     let problem = match verdict {
         Ok(Verdict::Passed) => None,
         Ok(Verdict::Failed(failure)) => Some(Problem::Failure(failure)),
@@ -223,7 +221,7 @@ pub fn finish(mut run: CheckedRun) -> (Outcome, Scenario) {
         verdicts: VerdictCounts::of(run.checker()),
         problem,
     };
-    (outcome, (**world.current_scenario()).clone())
+    (outcome, (**world.scenario()).clone())
 }
 
 /// Makes these runs until one fails. Reports the first failure in the order of `jobs`, whichever

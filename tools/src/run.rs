@@ -5,12 +5,9 @@ use crate::file::{self, Input};
 use crate::output::println;
 use crate::scenario::{missed_steps, warn};
 use anyhow::{Context, Result};
-use flotilla_core::check::internal::Check;
-use flotilla_core::check::{self, Checker};
-use flotilla_core::sim::ScenarioFile;
-use flotilla_core::sim::internal::Timeline;
-use flotilla_core::view::Weight;
-use flotilla_core::view::internal::explain;
+use flotilla_core::check::{self, Check, Checker};
+use flotilla_core::sim::{ScenarioFile, Timeline};
+use flotilla_core::view::{Weight, explain};
 
 /// Runs the scenario and prints its events. Returns false if an expectation was not met or an
 /// invariant failed.
@@ -61,11 +58,11 @@ pub fn run(args: &RunArgs) -> Result<bool> {
         let met = if expectation.met { "met" } else { "NOT MET" };
         println!("{met}: {} ({})", expectation.what, expectation.found);
     }
-    let unexpected = check::internal::unexpected(world, checker);
+    let unexpected = check::unexpected(world, checker);
     for invariant in Check::ALL {
         let seen = || {
             checker
-                .failed()
+                .violations()
                 .iter()
                 .filter(|seen| seen.check == invariant)
         };

@@ -29,7 +29,7 @@ fn refusals(file: &ScenarioFile) -> Vec<Warning> {
     let mut refusals = Vec::new();
     while world.actions_done() < file.scenario.actions.len()
         && world.next_time().is_some_and(|next| next <= file.end())
-        && let Some(step) = world.take_step()
+        && let Some(step) = world.step()
     {
         refusals.extend(file.refusal(&world, &step));
         if step.number >= MAX_STEPS {

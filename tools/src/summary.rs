@@ -7,7 +7,7 @@ use crate::scenario;
 use anyhow::{Context, Result};
 use flotilla_core::sim::Recording;
 use flotilla_core::types::Instant;
-use flotilla_core::types::internal::files::FileKind;
+use flotilla_core::types::file_kinds::FileKind;
 use flotilla_core::view::{Affected, Phrase, SentQuery, Session};
 use std::path::Path;
 

@@ -7,11 +7,9 @@ use crate::pool::{self, FailedRun, Job, Problem};
 use crate::report;
 use anstream::eprintln;
 use anyhow::{Context, Result};
-use flotilla_core::check::failure_search::{CheckedRun, Counts};
-use flotilla_core::check::internal::failure_search::Shrinking;
-use flotilla_core::sim::RunMode;
-use flotilla_core::sim::internal::Scenario;
-use flotilla_core::types::internal::files::FileKind;
+use flotilla_core::check::failure_search::{CheckedRun, Counts, Shrinking};
+use flotilla_core::sim::{RunMode, Scenario};
+use flotilla_core::types::file_kinds::FileKind;
 use flotilla_core::types::{Instant, Mutants};
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -106,14 +104,14 @@ fn shrink(args: &SweepArgs, failed: FailedRun) -> Result<ShrunkFailure> {
         ..
     } = failed;
     write(&args.out, &job, "-whole", &scenario.to_toml())?;
-    let before = Counts::count(&scenario);
+    let before = Counts::of(&scenario);
     let mode = Some(job.mode);
     if !args.json {
         eprintln!("{job} fails: {}\nShrinking it ...", problem.says());
     }
 
     let fails = |scenario: &Scenario| {
-        let (outcome, _) = pool::finish(CheckedRun::of_scenario(scenario.clone(), mode));
+        let (outcome, _) = pool::finish(CheckedRun::replay(scenario.clone(), mode));
         let same = outcome
             .problem
             .filter(|seen| seen.name() == problem.name())?;
@@ -131,7 +129,7 @@ fn shrink(args: &SweepArgs, failed: FailedRun) -> Result<ShrunkFailure> {
         None => (*scenario, 1, false),
     };
 
-    let (outcome, mut small) = pool::finish(CheckedRun::of_scenario(small, mode));
+    let (outcome, mut small) = pool::finish(CheckedRun::replay(small, mode));
     let shows = outcome
         .problem
         .as_ref()
@@ -153,7 +151,7 @@ fn shrink(args: &SweepArgs, failed: FailedRun) -> Result<ShrunkFailure> {
         job,
         problem,
         before,
-        after: Counts::count(&small),
+        after: Counts::of(&small),
         runs,
         minimal,
         file,

@@ -24,7 +24,7 @@ pub use args::TestRaftArgs;
 
 use crate::file::{self, Input};
 use anyhow::{Context, Result};
-use flotilla_core::trace::internal::Trace;
+use flotilla_core::trace::Trace;
 use std::path::Path;
 
 /// Runs the command. Returns false if a run or the trace fails.

@@ -1,8 +1,7 @@
 //! Counts the answers for which the linearizability check reached a verdict. Its search gives up
 //! when there are too many possible orders, and then claims nothing about the open answers.
 
-use flotilla_core::check::Checker;
-use flotilla_core::check::internal::Check;
+use flotilla_core::check::{Check, Checker};
 use std::fmt;
 
 /// A sweep fails if more answers in a million stay undecided.
@@ -25,7 +24,7 @@ impl VerdictCounts {
         let given_up = checker.undecided();
         // The answer at which a search gave up counts as both compared and undecided, so subtract
         // it once.
-        let answers = checker.comparisons(Check::Linearizable) + undecided - given_up;
+        let answers = checker.compared(Check::Linearizable) + undecided - given_up;
         VerdictCounts {
             answers,
             undecided,

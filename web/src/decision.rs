@@ -41,5 +41,5 @@ impl Playground {
 
 #[wasm_bindgen(js_name = quoteRule, unchecked_return_type = "QuotedLine[]")]
 pub fn quote_rule(source: &str, rule: &str, reason: &str) -> Result<JsValue, JsError> {
-    to_js(&view::internal::quote_rule(source, rule, reason))
+    to_js(&view::quote_rule(source, rule, reason))
 }

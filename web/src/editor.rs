@@ -2,7 +2,7 @@
 //! answer questions about a table of logs.
 
 use crate::{Playground, to_js};
-use flotilla_core::view::internal as view;
+use flotilla_core::view;
 use wasm_bindgen::prelude::{JsError, JsValue, wasm_bindgen};
 
 #[wasm_bindgen]

@@ -112,15 +112,14 @@ pub fn shrink_to_harm(
     #[wasm_bindgen(unchecked_param_type = "(progress: ShrinkView) => void")] report: &Function,
 ) -> Result<JsValue, JsError> {
     let failure: FailureView = serde_wasm_bindgen::from_value(failure)?;
-    let harm =
-        view::internal::shrink_to_harm(&failure, u64::from(max_runs), progress_callback(report))?;
+    let harm = view::shrink_to_harm(&failure, u64::from(max_runs), progress_callback(report))?;
     to_js(&harm)
 }
 
 /// Returns the prepared run of an injected bug, if it has one.
 #[wasm_bindgen(js_name = preparedHarm, unchecked_return_type = "HarmView | null")]
 pub fn prepared_harm(bug: &str) -> Result<JsValue, JsError> {
-    to_js(&view::internal::prepared_harm(bug))
+    to_js(&view::prepared_harm(bug))
 }
 
 /// Forwards the progress of shrinking to a function of the playground.

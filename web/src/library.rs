@@ -8,13 +8,12 @@ use wasm_bindgen::prelude::{JsError, JsValue, wasm_bindgen};
 /// The settings that give a simulated cluster the limits of a real one.
 #[wasm_bindgen(js_name = serverLimits, unchecked_return_type = "SettingChange[]")]
 pub fn server_limits() -> Result<JsValue, JsError> {
-    to_js(&view::internal::server_limits())
+    to_js(&view::server_limits())
 }
 
 #[wasm_bindgen]
 impl Playground {
     /// Like `runUntil`, but is also done as soon as the transcript of one of `clients` changes.
-    #[doc(hidden)]
     #[wasm_bindgen(js_name = runUntilReply)]
     pub fn run_until_reply(&mut self, time: f64, clients: &[u32], max_steps: u32) -> bool {
         self.make_room();
@@ -23,21 +22,18 @@ impl Playground {
     }
 
     /// Returns the line of the command that a client sent in this step, without its input.
-    #[doc(hidden)]
     #[wasm_bindgen(js_name = replyLine, unchecked_return_type = "TranscriptLine | null | undefined")]
     pub fn reply_line(&self, client: u32, step: f64) -> Result<JsValue, JsError> {
         to_js(&self.0.reply_line(client, step as u64))
     }
 
     /// Returns the newest entries of a server's log, or none while the server is down.
-    #[doc(hidden)]
     #[wasm_bindgen(js_name = logEntries, unchecked_return_type = "EntryView[]")]
     pub fn log_entries(&self, server: u32) -> Result<JsValue, JsError> {
         to_js(&self.0.log_entries(server))
     }
 
     /// Returns all keys of a server's cache with their values, or none while the server is down.
-    #[doc(hidden)]
     #[wasm_bindgen(js_name = cachedKeys, unchecked_return_type = "CachedKeyView[]")]
     pub fn cached_keys(&self, server: u32) -> Result<JsValue, JsError> {
         to_js(&self.0.cached_keys(server))

@@ -2,8 +2,7 @@
 //! and reading its state. The core's `Session` describes the methods.
 
 use crate::{memory, to_js};
-use flotilla_core::sim::Recording;
-use flotilla_core::sim::internal::{Action, Scenario};
+use flotilla_core::sim::{Action, Recording, Scenario};
 use flotilla_core::types::Instant;
 use flotilla_core::view::{
     EventFilter, HistoryQuery, Look, Session, SettingChange, SettingRefusal, Stops, WindowQuery,
@@ -298,7 +297,7 @@ impl Playground {
         #[wasm_bindgen(unchecked_param_type = "Action")] action: JsValue,
     ) -> Result<Option<String>, JsError> {
         let action: Action = serde_wasm_bindgen::from_value(action)?;
-        Ok(self.0.carry_out(action)?)
+        Ok(self.0.act(action)?)
     }
 
     /// Tells whether the open exercise forbids this action.

@@ -1,7 +1,6 @@
 //! The scenarios of the menu: files of `tests/scenarios`, included in the build.
 
-use flotilla_core::sim::ScenarioError;
-use flotilla_core::sim::internal::Scenario;
+use flotilla_core::sim::{Scenario, ScenarioError};
 use flotilla_core::view::ScenarioInfo;
 
 macro_rules! menu {

@@ -2,7 +2,7 @@
 
 use crate::playground::{instant, look};
 use crate::to_js;
-use flotilla_core::view::internal::TraceSession;
+use flotilla_core::view::TraceSession;
 use serde_wasm_bindgen::from_value;
 use wasm_bindgen::prelude::{JsError, JsValue, wasm_bindgen};
 

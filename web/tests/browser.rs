@@ -4,7 +4,7 @@
 
 #![cfg(target_arch = "wasm32")]
 
-use flotilla_core::types::internal::with_header;
+use flotilla_core::types::with_header;
 use flotilla_web::{Playground, fresh_seed, scenario_text, scenarios};
 use js_sys::{Array, Reflect};
 use std::hint::black_box;

@@ -21,7 +21,7 @@ const MAX_OPERATIONS_AT_LEVEL_TWO: u64 = 65_536;
 #[non_exhaustive]
 pub struct ClusterSettings {
     pub config: Config,
-    /// The settings of level 3 and later, for which the released `Config` has no fields.
+    /// The settings of level 3 and later, for which the stored `Config` has no fields.
     pub added: AddedConfig,
     /// Whether the capacity is [`AUTO_CAPACITY`]. `config` then has the resulting number.
     pub has_auto_capacity: bool,
@@ -96,7 +96,6 @@ pub fn level_of_list(named: &[(String, String)]) -> Level {
 }
 
 impl ClusterSettings {
-    #[doc(hidden)]
     #[must_use]
     pub fn policy(&self) -> EvictionPolicy {
         let later = self.later_policy;

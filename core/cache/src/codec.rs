@@ -2,28 +2,12 @@
 //! are stored as a special case of an older one. Only this file knows that.
 
 use crate::eviction::Parameters;
-use crate::log_command::{LogCommand, Raise, StampedCommand};
-use crate::{Apply, Configure, Founding, NamedSettings, Operation, Restarted, SessionId, Victim};
+use crate::log_command::{Command, Raise, StampedCommand};
+use crate::{NamedSettings, Operation, Restarted};
 use bytes::Bytes;
-use flotilla_types::internal::Convert;
-use flotilla_types::{Duration, Level, released};
-use serde::{Deserialize, Serialize};
-
-released! {
-    /// A command as a request or an entry encodes it.
-    #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
-    pub enum Command from LogCommand;
-    to_released {
-        LogCommand::Compare => Command::Advance,
-        LogCommand::SetParameters(new) => Command::Restarted(Box::new(Restarted::new(Vec::new(), new.named()))),
-    }
-    to_open {
-        Command::Restarted(restarted) => match Parameters::read(&restarted.agreed) {
-            Some(new) if restarted.servers.is_empty() => LogCommand::SetParameters(new),
-            _ => LogCommand::Restarted(restarted),
-        },
-    }
-}
+use flotilla_types::Level;
+use serde::{Deserialize, Deserializer};
+use std::borrow::Cow;
 
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("these {len} bytes are not a command that this version knows")]
@@ -36,41 +20,57 @@ const COMMAND_METADATA: usize = 32;
 /// The bytes to reserve for each operation besides its key and value.
 const OPERATION_METADATA: usize = 24;
 
-/// [`LogCommand::Compare`] is stored as [`Command::Advance`], followed by this byte.
+/// [`Command::Compare`] is stored as [`Command::Advance`], followed by this byte.
 const COMPARISON_TAG: u8 = b'c';
 
-/// The names under which parameters, and a level above 2, are stored as settings.
-pub(crate) const PARAMETERS_SETTING: &str = "eviction_parameters";
+/// The name under which a level above 2 is stored as a setting.
 const LEVEL_SETTING: &str = "level";
+
+impl Command {
+    /// Returns the command that stands for this one in a log entry.
+    #[must_use]
+    pub fn stored(&self) -> Cow<'_, Command> {
+        match self {
+            Command::Compare => Cow::Owned(Command::Advance),
+            Command::SetParameters(new) => {
+                let restarted = Restarted::new(Vec::new(), new.named());
+                Cow::Owned(Command::Restarted(Box::new(restarted)))
+            }
+            command => Cow::Borrowed(command),
+        }
+    }
+}
+
+/// Reads the command of a log entry, and recognizes [`Command::SetParameters`] in its stored form.
+pub(crate) fn read_command<'de, D: Deserializer<'de>>(from: D) -> Result<Command, D::Error> {
+    let command = Command::deserialize(from)?;
+    if let Command::Restarted(restarted) = &command
+        && restarted.servers.is_empty()
+        && let Some(new) = Parameters::read(&restarted.agreed)
+    {
+        return Ok(Command::SetParameters(new));
+    }
+    Ok(command)
+}
 
 impl StampedCommand {
     /// Encodes the command as the payload of a log entry, which is never empty.
     #[must_use]
     pub fn encode(&self) -> Bytes {
         let data = match &self.command {
-            LogCommand::Apply(apply) => {
+            Command::Apply(apply) => {
                 apply.operation.size() as usize + apply.operation.count() * OPERATION_METADATA
             }
             _ => 0,
         };
         let mut bytes = Vec::with_capacity(data + COMMAND_METADATA);
 
-        let written = match &self.command {
-            LogCommand::Compare | LogCommand::SetParameters(_) => {
-                let stored: Command = self
-                    .command
-                    .clone()
-                    .convert()
-                    .expect("both have a stored form");
-                postcard::to_io(&(self.time, &self.reads, stored), &mut bytes)
-            }
-            _ => postcard::to_io(self, &mut bytes),
-        };
-        written.expect("every command can be encoded");
+        let stored = (self.time, &self.reads, self.command.stored());
+        postcard::to_io(&stored, &mut bytes).expect("every command can be encoded");
 
         match &self.command {
-            LogCommand::Found(founding) => bytes.extend(founding.suffix()),
-            LogCommand::Compare => bytes.push(COMPARISON_TAG),
+            Command::Found(founding) => bytes.extend(founding.suffix()),
+            Command::Compare => bytes.push(COMPARISON_TAG),
             _ => {}
         }
         bytes.into()
@@ -87,9 +87,9 @@ impl StampedCommand {
             return Err(error);
         };
         let is_fully_read = match &mut stamped.command {
-            LogCommand::Found(founding) => founding.read_suffix(rest).is_some(),
-            command @ LogCommand::Advance if rest == [COMPARISON_TAG] => {
-                *command = LogCommand::Compare;
+            Command::Found(founding) => founding.read_suffix(rest).is_some(),
+            command @ Command::Advance if rest == [COMPARISON_TAG] => {
+                *command = Command::Compare;
                 true
             }
             _ => rest.is_empty(),
@@ -99,6 +99,9 @@ impl StampedCommand {
 }
 
 impl Parameters {
+    /// The name of the parameters in log entries and events. Clients can't set it.
+    pub const SETTING: &str = "eviction_parameters";
+
     /// Encodes the eviction parameters as one pseudo-setting.
     pub(crate) fn named(self) -> NamedSettings {
         let numbers = [
@@ -109,13 +112,13 @@ impl Parameters {
             self.prefers_small.into(),
         ];
         let value = numbers.map(|number| number.to_string()).join(" ");
-        vec![(PARAMETERS_SETTING.into(), value)]
+        vec![(Parameters::SETTING.into(), value)]
     }
 
     pub(crate) fn read(named: &NamedSettings) -> Option<Parameters> {
         let (_, value) = named
             .first()
-            .filter(|(name, _)| name == PARAMETERS_SETTING)?;
+            .filter(|(name, _)| name == Parameters::SETTING)?;
         let mut numbers = value
             .split(' ')
             .map_while(|number| number.parse::<u8>().ok());
@@ -161,7 +164,7 @@ impl Raise {
 #[cfg(test)]
 mod tests {
     use crate::eviction::Parameters;
-    use crate::log_command::{LogCommand, StampedCommand};
+    use crate::log_command::{Command, StampedCommand};
 
     #[test]
     fn later_commands_have_the_bytes_of_release_0_3_0() {
@@ -171,9 +174,9 @@ mod tests {
         ]
         .concat();
         for (command, bytes) in [
-            (LogCommand::Advance, &[0, 0, 4][..]),
-            (LogCommand::Compare, &[0, 0, 4, b'c']),
-            (LogCommand::SetParameters(Parameters::USUAL), &parameters),
+            (Command::Advance, &[0, 0, 4][..]),
+            (Command::Compare, &[0, 0, 4, b'c']),
+            (Command::SetParameters(Parameters::USUAL), &parameters),
         ] {
             let stamped = StampedCommand::without_stamp(command);
             assert_eq!(stamped.encode(), bytes);

@@ -16,9 +16,6 @@ mod groups;
 mod item;
 mod packed;
 mod records;
-#[cfg_attr(all(clippy, not(test)), deprecated = "working code uses `ItemRef`")]
-#[allow(deprecated)]
-mod released;
 mod size;
 #[cfg(test)]
 mod tests;
@@ -35,7 +32,7 @@ use bytes::Bytes;
 use core::hash::{Hash, Hasher};
 use core::ops::Range;
 use encoding::rank_in_intset;
-use flotilla_types::internal::StableHash;
+use flotilla_types::StableHash;
 use item::score_order;
 use packed::{Leaf, Limits, Packed, Slot, partition_point};
 use serde::{Deserialize, Serialize};
@@ -91,9 +88,6 @@ impl Kind {
 }
 
 /// A hash, list, set, sorted set or stream. Cloning copies at most 40 KiB.
-///
-/// Items may be packed. A method that returns `&Item` keeps an unpacked copy of them, so prefer
-/// those that return [`ItemRef`].
 #[derive(Clone, Debug)]
 pub struct Collection {
     kind: Kind,
@@ -181,7 +175,7 @@ impl Collection {
     #[inline]
     fn unpack(&mut self) {
         if let Form::Packed(packed) = &self.form {
-            self.form = Form::Trees(Trees::of(self.kind, packed.read_all()).into());
+            self.form = Form::Trees(Trees::of(self.kind, packed.iter()).into());
             self.is_dense = false;
             self.limits = Limits::NARROW;
         }
@@ -202,7 +196,7 @@ impl Collection {
             return false;
         }
         if matches!(self.form, Form::Trees(_)) {
-            let items = Vec::from_iter(self.read_all());
+            let items = Vec::from_iter(self.iter());
             let Some(packed) = Packed::of(items.iter().copied(), self.kind, limits) else {
                 return false;
             };
@@ -222,7 +216,7 @@ impl Collection {
     /// Iterates over the items with these ranks. Ranks count from 0. Hashes and sets have an order,
     /// too, which is the same on all servers.
     #[must_use]
-    pub fn read(
+    pub fn items(
         &self,
         ranks: Range<usize>,
     ) -> impl DoubleEndedIterator<Item = ItemRef<'_>> + ExactSizeIterator {
@@ -231,12 +225,12 @@ impl Collection {
     }
 
     #[must_use]
-    pub fn read_all(&self) -> impl DoubleEndedIterator<Item = ItemRef<'_>> + ExactSizeIterator {
-        self.read(0..self.len())
+    pub fn iter(&self) -> impl DoubleEndedIterator<Item = ItemRef<'_>> + ExactSizeIterator {
+        self.items(0..self.len())
     }
 
     #[must_use]
-    pub fn read_at(&self, rank: usize) -> Option<ItemRef<'_>> {
+    pub fn get(&self, rank: usize) -> Option<ItemRef<'_>> {
         let (leaf, first) = self.leaf(rank);
         leaf.slot(rank - first).map(Slot::read)
     }
@@ -250,7 +244,7 @@ impl Collection {
 
     /// Looks up an item by name. It does not work for lists.
     #[must_use]
-    pub fn read_named(&self, name: &[u8]) -> Option<ItemRef<'_>> {
+    pub fn find(&self, name: &[u8]) -> Option<ItemRef<'_>> {
         self.position(name).map(|(_, item)| item)
     }
 
@@ -301,7 +295,7 @@ impl Collection {
 
     /// Returns the items from this [cursor](ItemRef::cursor) on. An item keeps its cursor, and
     /// several may have the same one.
-    pub fn read_from(&self, cursor: u64) -> impl Iterator<Item = ItemRef<'_>> {
+    pub fn scan(&self, cursor: u64) -> impl Iterator<Item = ItemRef<'_>> {
         let items = &self.trees().items;
         let mut reordered = Vec::new();
         let mut packed_ranks = 0..0;
@@ -322,7 +316,7 @@ impl Collection {
         }
 
         // At most one of the three sources has items.
-        let packed = self.read(packed_ranks).map(|item| ItemRef {
+        let packed = self.items(packed_ranks).map(|item| ItemRef {
             order: self.kind.order(item.name),
             ..item
         });
@@ -398,7 +392,7 @@ impl Collection {
 
         if is_new {
             if self.encoding == Encoding::Intset {
-                at = rank_in_intset(item.name, self.len(), |rank| self.read_at(rank));
+                at = rank_in_intset(item.name, self.len(), |rank| self.get(rank));
             }
             self.trees_mut().insert(kind, at, item.to_item());
         } else if kind != Kind::Set {
@@ -451,7 +445,7 @@ impl Collection {
     /// Removes the item with this rank, if there is one.
     pub fn remove_at(&mut self, rank: usize) {
         if self.kind == Kind::SortedSet && matches!(self.form, Form::Trees(_)) {
-            let member = self.read_at(rank);
+            let member = self.get(rank);
             if let Some((at, _)) = member.and_then(|member| self.position(member.name)) {
                 self.remove_position(at);
             }
@@ -494,7 +488,7 @@ impl Collection {
     pub(crate) fn packed_rows(&self) -> Option<Vec<ItemRef<'_>>> {
         match &self.form {
             Form::Packed(_) if self.kind == Kind::SortedSet => Some(self.in_general_order()),
-            Form::Packed(packed) => Some(packed.read_all().collect()),
+            Form::Packed(packed) => Some(packed.iter().collect()),
             Form::Trees(_) => None,
         }
     }
@@ -546,7 +540,7 @@ impl PartialEq for Collection {
         (self.kind, self.last_id()) == (other.kind, other.last_id())
             && self.encoding == other.encoding
             && self.is_dense == other.is_dense
-            && self.read_all().eq(other.read_all())
+            && self.iter().eq(other.iter())
             && self.records(0).eq(other.records(0))
     }
 }
@@ -564,7 +558,7 @@ impl Hash for Collection {
         if self.is_dense {
             state.write(b"dense");
         }
-        for item in self.read_all() {
+        for item in self.iter() {
             state.write_u64(item.name().len() as u64);
             state.write(item.name());
             state.write(item.value());

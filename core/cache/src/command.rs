@@ -171,7 +171,6 @@ pub struct RedisCommand {
     pub no_touch: bool,
     /// Whether a server sends this read by itself, for a blocked client or as a second attempt. It
     /// then counts no hits or misses. Level 8.
-    #[doc(hidden)]
     pub is_probe: bool,
     /// The name and the arguments.
     pub words: Arc<[Bytes]>,

@@ -76,7 +76,6 @@ impl Rows {
 impl Entry {
     /// Hashes the key's value, but not when or by which entry it was written. So it can be compared
     /// between caches that have applied different logs.
-    #[doc(hidden)]
     #[must_use]
     pub fn value_digest(&self) -> u64 {
         let mut rows = Rows::default();
@@ -84,7 +83,7 @@ impl Entry {
         if let Some(collection) = self.collection() {
             let kind = collection.kind().name();
             rows.add(b'c', &[], &[kind.as_bytes(), &collection.last_id().name()]);
-            for item in collection.read(0..collection.len()) {
+            for item in collection.items(0..collection.len()) {
                 rows.add(b'i', &[], &[item.name(), item.value()]);
             }
             for record in collection.records(0) {
@@ -170,7 +169,7 @@ impl FrozenContents {
     fn read_items(&mut self, id: EntryId, first: usize, until: u64) -> Cursor {
         let collection = self.entries[id.0].collection();
         let collection = collection.expect("only a collection has items");
-        for (item, rank) in collection.read(first..collection.len()).zip(first..) {
+        for (item, rank) in collection.items(first..collection.len()).zip(first..) {
             if self.rows.work >= until {
                 return Cursor::Items(id, rank);
             }

@@ -13,9 +13,9 @@
 //! policy notes about an entry is its [`Position`], which the cache keeps in the entry itself.
 //! Start with `lru.rs`, then the other policies, then `history.rs`.
 
-mod former;
 mod ghosts;
 mod history;
+mod legacy;
 mod lru;
 mod parameters;
 mod queue;
@@ -25,8 +25,8 @@ mod snapshot;
 mod training_samples;
 mod volatile_lru;
 
-pub(super) use former::{FormerEviction, FormerKept};
 pub use history::{Features, GAPS};
+pub(super) use legacy::{FormerEviction, FormerKept};
 pub use parameters::Parameters;
 pub use shadows::Shadows;
 pub(super) use snapshot::{Cursor, Kept, Remnant};

@@ -2,10 +2,10 @@
 //! the calendar. They exist from level 2 on. This file also says which level each command needs.
 
 use super::cluster_settings::ClusterSettings;
-use super::codec::Command;
 use super::command::{Expiry, Operation};
 use super::config::{Config, level_needed};
-use super::policy::PolicyKind;
+use super::legacy::PolicyKind;
+use super::log_command::Command;
 use super::query::Query;
 use super::refusal::Refusal;
 use core::hash::{Hash, Hasher};
@@ -172,7 +172,8 @@ impl Command {
         match self {
             Command::Apply(apply) => apply.operation.level(),
             Command::Found(founding) => founding.level,
-            Command::Restarted(_) | Command::Ahead(_) => Level::TWO,
+            Command::Restarted(_) | Command::Ahead(_) | Command::SetParameters(_) => Level::TWO,
+            Command::Compare => Level::THREE,
             Command::Configure(change) if change.policy.is_some_and(PolicyKind::refuses) => {
                 Level::TWO
             }
@@ -230,8 +231,7 @@ impl Query {
 
 #[cfg(test)]
 mod tests {
-    use crate::internal::StampedCommand;
-    use crate::{Cache, Config, Founding, RestoreError};
+    use crate::{Cache, Config, Founding, RestoreError, StampedCommand};
     use flotilla_types::{CalendarTime, Index, Level};
 
     fn founding(level: Level) -> StampedCommand {
@@ -270,7 +270,7 @@ mod tests {
             (Level::TEN, 14),
             (Level::ELEVEN, 15),
         ] {
-            cache.apply_entry(Index(level.number().into()), &founding(level));
+            cache.apply(Index(level.number().into()), &founding(level));
             let snapshot = cache.snapshot();
             assert_eq!(snapshot[..2], [format, 0]);
             let restored = Cache::restore(Config::default(), &snapshot);

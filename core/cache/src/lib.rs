@@ -7,7 +7,7 @@
 //! # Where to start
 //!
 //! `log_command.rs` says what a log entry contains, and `command.rs` and `query.rs` what clients
-//! can ask. Then follow a write from `Cache::apply_entry_with` in `state.rs`:
+//! can ask. Then follow a write from `Cache::apply_with` in `state.rs`:
 //!
 //! 1. Log time advances to the entry's stamp, and some expired keys and sessions are removed.
 //! 2. `session.rs` looks up the request's number. A duplicate gets its first answer again.
@@ -43,7 +43,7 @@
 //! | Snapshots, and the digest that servers compare | `snapshot.rs`, `content_digest.rs` |
 //! | Encoding of commands | `codec.rs`, `nesting_limit.rs`, `redis_command.rs` |
 //! | A reference implementation, and injected bugs | `naive.rs`, `mutants.rs` |
-//! | The interface of earlier releases | `released.rs` |
+//! | Formats of earlier releases | `legacy.rs`, `snapshot/legacy.rs`, `eviction/legacy.rs` |
 
 mod candidate;
 mod cluster_settings;
@@ -54,6 +54,7 @@ mod config;
 mod content_digest;
 pub mod eviction;
 mod key_index;
+mod legacy;
 mod level;
 mod log_command;
 #[doc(alias = "eviction model")]
@@ -67,12 +68,6 @@ mod policy;
 mod query;
 mod redis_command;
 mod refusal;
-#[cfg_attr(
-    all(clippy, not(test)),
-    deprecated = "working code uses the open types"
-)]
-#[allow(deprecated)]
-mod released;
 mod scripts;
 mod session;
 mod snapshot;
@@ -83,43 +78,41 @@ mod text;
 mod wakeups;
 
 pub use candidate::Candidate;
-pub use cluster_settings::{AUTO_CAPACITY, ClusterSettings, MAX_CAPACITY};
-pub use codec::{Command, DecodeError};
+pub use cluster_settings::{
+    AUTO_CAPACITY, ClusterSettings, MAX_CAPACITY, known_at, later_policy, level_of_list,
+    with_policy_of,
+};
+pub use codec::DecodeError;
 pub use collection::{
-    Collection, Consumer, ConsumerId, Group, GroupMut, Item, ItemRef, Kind, Pending, StreamId,
+    Collection, Consumer, ConsumerId, Encoding, Group, GroupMut, Item, ItemRef, Kind,
+    MAX_LISTPACK_MEMBERS, MAX_PACKED_ITEMS, Pending, StreamId,
 };
 pub use command::{
     Answer, Apply, Condition, Configure, EntryId, Expiry, Operation, ReadCount, RedisCommand,
     Sequence, SessionId, TimeToLive, Victim,
 };
-pub use config::{AddedConfig, Config};
+pub use config::{
+    AddedConfig, Config, HIGHEST_TTL_MAX, level_needed, level_of_table, setting_aliases,
+};
 pub use content_digest::FrozenContents;
 pub use key_index::HashSecret;
+pub use legacy::PolicyKind;
 pub use level::{Calendar, Founding, NamedSettings, Restarted};
-pub use notification::{Notification, NotifyFlags};
-pub use policy::PolicyKind;
+pub use log_command::{Command, Raise, StampedCommand};
+pub use notification::{KeyEvent, Notification, NotifyFlags};
+pub use policy::EvictionPolicy;
 pub use query::{Description, Found, Query, VersionedValue};
 pub use refusal::Refusal;
-#[allow(deprecated)]
-pub use released::{Applied, RemovalReason, Removed, StampedCommand};
 pub use scripts::Scripts;
 pub use session::Session;
 pub use snapshot::{RestoreError, SnapshotReader, SnapshotWriter};
-pub use state::{Cache, Execution, Interpreter, Keyspace, MAX_WORK, MIN_EXCESS, Replied, Seen};
-pub use store::{DATABASES, Entry, KeyCount, key_hash};
+pub use state::{
+    Applied, Applier, Cache, Execution, Interpreter, Keyspace, Lookups, MAX_WORK, MIN_EXCESS,
+    RemovalReason, Removed, Replied, Seen,
+};
+pub use store::{
+    AccessKind, ChangedKeys, DATABASES, Deadline, Entry, KeyAccess, KeyCount, ScriptReads, key_hash,
+};
 pub use subscriptions::{Scope, SubscriptionChange, Subscriptions};
 pub use text::text;
 pub use wakeups::Notice;
-
-/// For the other crates of this workspace. It is outside the promise of compatibility.
-#[doc(hidden)]
-pub mod internal {
-    pub use crate::cluster_settings::{known_at, later_policy, level_of_list, with_policy_of};
-    pub use crate::collection::{Encoding, MAX_LISTPACK_MEMBERS, MAX_PACKED_ITEMS};
-    pub use crate::config::{HIGHEST_TTL_MAX, level_needed, level_of_table, setting_aliases};
-    pub use crate::log_command::{LogCommand, Raise, StampedCommand};
-    pub use crate::notification::KeyEvent;
-    pub use crate::policy::EvictionPolicy;
-    pub use crate::state::{Applied, Applier, Lookups, RemovalReason, Removed};
-    pub use crate::store::{AccessKind, ChangedKeys, Deadline, KeyAccess, ScriptReads};
-}

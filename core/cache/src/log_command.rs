@@ -1,59 +1,58 @@
 //! What an entry of the log contains. `codec.rs` has its bytes.
 
 use crate::eviction::Parameters;
-use crate::{Apply, Command, Configure, Founding, ReadCount, Restarted, SessionId, Victim};
-use flotilla_types::{Duration, Level, LogTime, open};
+use crate::{Apply, Configure, Founding, ReadCount, Restarted, SessionId, Victim};
+use flotilla_types::{Duration, Level, LogTime};
 use serde::{Deserialize, Serialize};
 
-open! {
-    /// What a log entry contains: a command, and what only the leader knows.
-    #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
-    pub struct StampedCommand {
-        /// Log time as the leader estimated it when it proposed the command. Log time never goes
-        /// back: the state machine keeps the later of this stamp and its own time.
-        pub time: LogTime,
-        /// Reads that did not go through the log. All servers count them, so that all evict the
-        /// same keys.
-        pub reads: Vec<ReadCount>,
-        pub command: LogCommand,
-    }
+/// What a log entry contains: a command, and what only the leader knows.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub struct StampedCommand {
+    /// Log time as the leader estimated it when it proposed the command. Log time never goes
+    /// back: the state machine keeps the later of this stamp and its own time.
+    pub time: LogTime,
+    /// Reads that did not go through the log. All servers count them, so that all evict the
+    /// same keys.
+    pub reads: Vec<ReadCount>,
+    #[serde(deserialize_with = "crate::codec::read_command")]
+    pub command: Command,
 }
 
-open! {
-    #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
-    #[serde(from = "Command")]
-    pub enum LogCommand {
-        OpenSession,
-        /// Executes an operation once, however often the client sends it.
-        Apply(Apply),
-        /// Keeps a session from expiring.
-        KeepAlive(SessionId),
-        CloseSession(SessionId),
-        /// Only advances log time, which removes what has expired.
-        Advance,
-        /// Evicts the entries that a model chose. An entry that was written since then stays.
-        Evict(Vec<Victim>),
-        Configure(Configure),
-        /// Raises the cluster to [`Founding::level`]. This command and the following ones need
-        /// level 2.
-        Found(Box<Founding>),
-        Restarted(Box<Restarted>),
-        /// Sets [`Calendar::ahead`](crate::Calendar::ahead).
-        Ahead(Duration),
-        [later]
-        /// Servers compare their [contents](crate::FrozenContents) at this entry. The cache only
-        /// advances time. Level 3.
-        Compare,
-        /// Sets the eviction parameters on all servers, if the policy [has
-        /// any](crate::Cache::parameters). Level 3.
-        SetParameters(Parameters),
-    }
+/// A command that goes through the log. Clients send the first four, and leaders add the others.
+// Variants are stored by position. Never reorder them.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub enum Command {
+    OpenSession,
+    /// Executes an operation once, however often the client sends it.
+    Apply(Apply),
+    /// Keeps a session from expiring.
+    KeepAlive(SessionId),
+    CloseSession(SessionId),
+    /// Only advances log time, which removes what has expired.
+    Advance,
+    /// Evicts the entries that a model chose. An entry that was written since then stays.
+    Evict(Vec<Victim>),
+    Configure(Configure),
+    /// Raises the cluster to [`Founding::level`]. This command and the following ones need
+    /// level 2.
+    Found(Box<Founding>),
+    Restarted(Box<Restarted>),
+    /// Sets [`Calendar::ahead`](crate::Calendar::ahead).
+    Ahead(Duration),
+    /// Servers compare their [contents](crate::FrozenContents) at this entry. The cache only
+    /// advances time. Level 3.
+    #[serde(skip_deserializing)]
+    Compare,
+    /// Sets the eviction parameters on all servers, if the policy [has
+    /// any](crate::Cache::parameters). Level 3.
+    #[serde(skip_deserializing)]
+    SetParameters(Parameters),
 }
 
 impl StampedCommand {
     /// Creates a command without a stamp: no time passes, and no reads are counted.
     #[must_use]
-    pub fn without_stamp(command: LogCommand) -> StampedCommand {
+    pub fn without_stamp(command: Command) -> StampedCommand {
         StampedCommand {
             time: LogTime::ZERO,
             reads: Vec::new(),
@@ -65,7 +64,7 @@ impl StampedCommand {
 /// A founding has no stamp, so that [`Founding::decode`] can tell it from other commands at once.
 impl From<Founding> for StampedCommand {
     fn from(founding: Founding) -> StampedCommand {
-        StampedCommand::without_stamp(LogCommand::Found(Box::new(founding)))
+        StampedCommand::without_stamp(Command::Found(Box::new(founding)))
     }
 }
 

@@ -18,7 +18,6 @@ impl Cache {
 
     /// Changes the last byte of a string, as failing memory might. Returns false if the key has
     /// none.
-    #[doc(hidden)]
     pub fn flip_bit(&mut self, key: &[u8]) -> bool {
         let Some((id, entry)) = self.state.store.find(0, key) else {
             return false;

@@ -2,15 +2,13 @@
 //! once, has no indexes, and spells out every rule where it applies. It does not choose what to
 //! evict, but is told, and checks that the room was needed.
 
-use crate::PolicyKind;
-use crate::internal::{LogCommand, RemovalReason, Removed, StampedCommand};
 use crate::session::encoded_size;
 use crate::{
-    Answer, Apply, ClusterSettings, Condition, Config, Description, Expiry, Found, Operation,
-    Query, Refusal, TimeToLive, VersionedValue,
+    Answer, Apply, ClusterSettings, Command, Condition, Config, Description, Expiry, Found,
+    Operation, PolicyKind, Query, Refusal, RemovalReason, Removed, StampedCommand, TimeToLive,
+    VersionedValue,
 };
 use bytes::Bytes;
-use flotilla_types::internal::Convert;
 use flotilla_types::{CalendarTime, Level};
 use flotilla_types::{Duration, LogTime, SmallMap};
 use std::collections::VecDeque;
@@ -67,9 +65,8 @@ enum Stop {
 }
 
 /// Tells whether a command may set an expiry in the past, which is possible from level 2 on.
-fn may_name_past(command: &LogCommand) -> bool {
-    let stored: Option<crate::Command> = command.clone().convert();
-    stored.is_none_or(|command| command.level() > Level::ONE)
+fn may_name_past(command: &Command) -> bool {
+    command.stored().level() > Level::ONE
 }
 
 impl NaiveCache {
@@ -109,8 +106,7 @@ impl NaiveCache {
     ///
     /// # Errors
     /// If that was wrong, or if the answer can't be known. Nothing can be compared from then on.
-    #[doc(hidden)]
-    pub fn apply_entry(
+    pub fn apply(
         &mut self,
         index: u64,
         stamped: &StampedCommand,
@@ -158,12 +154,12 @@ impl NaiveCache {
     fn execute_command(
         &mut self,
         index: u64,
-        command: &LogCommand,
+        command: &Command,
         evicted: &mut Evicted,
     ) -> Result<Answer, Incomparable> {
         let time = self.time;
         Ok(match command {
-            LogCommand::OpenSession => {
+            Command::OpenSession => {
                 while self.sessions.len() as u64 >= self.settings.config.sessions {
                     let silent = self
                         .sessions
@@ -181,20 +177,20 @@ impl NaiveCache {
                 self.sessions.insert(index, session);
                 Answer::SessionOpened(crate::SessionId(index))
             }
-            LogCommand::KeepAlive(session) => match self.sessions.get_mut(&session.0) {
+            Command::KeepAlive(session) => match self.sessions.get_mut(&session.0) {
                 Some(known) => {
                     known.active = (time, index);
                     Answer::SessionKept
                 }
                 None => Answer::Refused(Refusal::SessionExpired { session: *session }),
             },
-            LogCommand::CloseSession(session) => {
+            Command::CloseSession(session) => {
                 self.sessions.remove(&session.0);
                 Answer::SessionClosed
             }
-            LogCommand::Advance | LogCommand::Compare => Answer::Advanced,
-            LogCommand::Apply(apply) => return self.apply_once(index, apply, evicted),
-            LogCommand::Evict(chosen) => {
+            Command::Advance | Command::Compare => Answer::Advanced,
+            Command::Apply(apply) => return self.apply_once(index, apply, evicted),
+            Command::Evict(chosen) => {
                 let entries = evicted.len() as u64;
                 for key in evicted.drain(..) {
                     let version = self.keys.remove(&key).map(|cached| cached.version);
@@ -205,7 +201,7 @@ impl NaiveCache {
                 }
                 Answer::Evicted { entries }
             }
-            LogCommand::Configure(change) => {
+            Command::Configure(change) => {
                 if let Some(refusal) = Config::configure_refusal(change) {
                     return Ok(Answer::Refused(refusal));
                 }
@@ -223,22 +219,22 @@ impl NaiveCache {
                 }
                 Answer::Configured
             }
-            LogCommand::Found(founding) if self.calendar.is_some() => {
+            Command::Found(founding) if self.calendar.is_some() => {
                 self.level = self.level.max(founding.level);
                 Answer::Configured
             }
-            LogCommand::Found(founding) => {
+            Command::Found(founding) => {
                 self.level = founding.level;
                 self.calendar = Some((founding.epoch.0, 0));
                 let changed = self.change_settings(&founding.settings, evicted);
                 changed.map_err(|_| Incomparable::wrong(TOO_FULL))?
             }
-            LogCommand::SetParameters(_) => Answer::Configured,
-            LogCommand::Restarted(restarted) => {
+            Command::SetParameters(_) => Answer::Configured,
+            Command::Restarted(restarted) => {
                 let changed = self.change_settings(&restarted.agreed, evicted);
                 changed.map_err(|_| Incomparable::wrong(TOO_FULL))?
             }
-            LogCommand::Ahead(by) => {
+            Command::Ahead(by) => {
                 self.calendar = self.calendar.map(|(epoch, _)| (epoch, by.0));
                 Answer::Advanced
             }

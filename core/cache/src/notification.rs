@@ -8,7 +8,6 @@ use crate::Kind;
 use bytes::Bytes;
 use core::fmt;
 use core::ops::RangeInclusive;
-use flotilla_types::internal::ValueKind;
 use flotilla_types::{ConfigError, SettingKind, SettingValue};
 use serde::{Deserialize, Serialize};
 
@@ -68,7 +67,7 @@ impl SettingValue for NotifyFlags {
     type Bound = NotifyFlags;
 
     fn kind(_: &str) -> SettingKind {
-        ValueKind::String.released()
+        SettingKind::String
     }
 
     fn read(text: &str) -> Result<NotifyFlags, String> {

@@ -1,50 +1,33 @@
 //! The names of the eviction policies, and what each may evict.
 
+use crate::legacy::PolicyKind;
 use core::fmt;
-use core::ops::RangeInclusive;
-use flotilla_types::internal::Convert;
-use flotilla_types::{ConfigError, Level, SettingKind, SettingValue, open, released};
-use serde::{Deserialize, Serialize};
+use flotilla_types::Level;
+use serde::Serialize;
 use strum::{IntoStaticStr, VariantArray};
 
-open! {
-    /// An eviction policy.
-    #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, IntoStaticStr, VariantArray)]
-    #[cfg_attr(feature = "typescript", derive(tsify::Tsify))]
-    #[strum(serialize_all = "kebab-case")]
-    #[serde(rename_all = "kebab-case")]
-    pub enum EvictionPolicy {
-        /// Evicts the least recently used key.
-        Lru,
-        /// New keys start in a small queue; keys that are used again move to a main one.
-        #[serde(rename = "s3-fifo")]
-        #[strum(serialize = "s3-fifo")]
-        S3Fifo,
-        /// S3-FIFO with parameters that the leader learns, or with a model that scores keys.
-        Learned,
-        /// From level 2 on: evicts nothing, and refuses a write that doesn't fit.
-        #[serde(rename = "noeviction")]
-        #[strum(serialize = "noeviction")]
-        NoEviction,
-        /// From level 2 on: evicts the key that expires first, and none without an expiry.
-        VolatileTtl,
-        [later]
-        /// From level 4 on: evicts the least recently used key that has an expiry.
-        VolatileLru,
-    }
-}
-
-released! {
-    /// An eviction policy of levels 1 to 3, as [`Config`](crate::Config) has it. A later policy is
-    /// represented by the variant that may evict the same keys, and
-    /// [`ClusterSettings::named`](crate::ClusterSettings::named) has its real name.
-    #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
-    #[derive(IntoStaticStr, VariantArray, strum::VariantNames)]
-    #[cfg_attr(feature = "typescript", derive(tsify::Tsify))]
-    #[strum(serialize_all = "kebab-case")]
-    #[serde(rename_all = "kebab-case")]
-    pub enum PolicyKind from EvictionPolicy;
-    to_released { EvictionPolicy::VolatileLru => PolicyKind::VolatileTtl, }
+/// An eviction policy.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, IntoStaticStr, VariantArray)]
+#[cfg_attr(feature = "typescript", derive(tsify::Tsify))]
+#[strum(serialize_all = "kebab-case")]
+#[serde(rename_all = "kebab-case")]
+pub enum EvictionPolicy {
+    /// Evicts the least recently used key.
+    Lru,
+    /// New keys start in a small queue; keys that are used again move to a main one.
+    #[serde(rename = "s3-fifo")]
+    #[strum(serialize = "s3-fifo")]
+    S3Fifo,
+    /// S3-FIFO with parameters that the leader learns, or with a model that scores keys.
+    Learned,
+    /// From level 2 on: evicts nothing, and refuses a write that doesn't fit.
+    #[serde(rename = "noeviction")]
+    #[strum(serialize = "noeviction")]
+    NoEviction,
+    /// From level 2 on: evicts the key that expires first, and none without an expiry.
+    VolatileTtl,
+    /// From level 4 on: evicts the least recently used key that has an expiry.
+    VolatileLru,
 }
 
 impl EvictionPolicy {
@@ -60,7 +43,13 @@ impl EvictionPolicy {
     /// Returns the policy of levels 1 to 3 that may evict the same keys.
     #[must_use]
     pub fn nearest(self) -> PolicyKind {
-        self.convert().expect("each has one")
+        match self {
+            EvictionPolicy::Lru => PolicyKind::Lru,
+            EvictionPolicy::S3Fifo => PolicyKind::S3Fifo,
+            EvictionPolicy::Learned => PolicyKind::Learned,
+            EvictionPolicy::NoEviction => PolicyKind::NoEviction,
+            EvictionPolicy::VolatileTtl | EvictionPolicy::VolatileLru => PolicyKind::VolatileTtl,
+        }
     }
 
     /// Tells whether the policy needs level 4.
@@ -123,58 +112,5 @@ impl EvictionPolicy {
 impl fmt::Display for EvictionPolicy {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(self.name())
-    }
-}
-
-impl PolicyKind {
-    /// The policies that may evict any key.
-    pub const ALL: &[PolicyKind] = &[PolicyKind::Lru, PolicyKind::S3Fifo, PolicyKind::Learned];
-
-    /// Tells whether the policy protects some keys, and refuses a write rather than evict them.
-    #[must_use]
-    pub fn refuses(self) -> bool {
-        !PolicyKind::ALL.contains(&self)
-    }
-
-    /// Returns the policy whose queues record the uses of keys. A policy that refuses has no queues
-    /// of its own, and borrows S3-FIFO's. Level 1 can't refuse, so there S3-FIFO also evicts.
-    pub(super) fn tracked(self) -> PolicyKind {
-        if self.refuses() {
-            PolicyKind::S3Fifo
-        } else {
-            self
-        }
-    }
-
-    /// Returns the name that settings use.
-    #[must_use]
-    pub fn name(self) -> &'static str {
-        self.into()
-    }
-}
-
-impl fmt::Display for PolicyKind {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(self.name())
-    }
-}
-
-impl SettingValue for PolicyKind {
-    type Bound = u8;
-
-    fn kind(_: &str) -> SettingKind {
-        SettingKind::Choice
-    }
-
-    fn read(text: &str) -> Result<PolicyKind, String> {
-        EvictionPolicy::read(Level::THREE, text).map(EvictionPolicy::nearest)
-    }
-
-    fn check(&self, _: &str, _: RangeInclusive<u8>) -> Result<(), ConfigError> {
-        Ok(())
-    }
-
-    fn choices() -> Vec<&'static str> {
-        <PolicyKind as strum::VariantNames>::VARIANTS.into()
     }
 }

@@ -145,7 +145,6 @@ pub struct Description {
 }
 
 impl Found {
-    #[doc(hidden)]
     #[must_use]
     pub fn size(&self) -> u64 {
         let of = |cached: &VersionedValue| cached.value.len() as u64;

@@ -144,7 +144,6 @@ impl Session {
 
     /// Returns a remembered answer with the index of its entry. Snapshots don't store that index,
     /// so their answers get an upper bound: the index of the session's latest request.
-    #[doc(hidden)]
     #[must_use]
     pub fn indexed_answer(&self, sequence: Sequence) -> Option<(Index, &Answer)> {
         let Saved { answer, index } = self.answers.get(&sequence.0)?;
@@ -152,7 +151,6 @@ impl Session {
     }
 
     /// Returns that upper bound, if the answer comes from a snapshot.
-    #[doc(hidden)]
     #[must_use]
     pub fn index_bound(&self, sequence: Sequence) -> Option<Index> {
         let saved = self.answers.get(&sequence.0)?;

@@ -12,7 +12,7 @@
 //! row.
 
 mod collections;
-mod former;
+mod legacy;
 
 use super::collection::{Collection, Encoding, Kind, StreamId};
 use super::command::{EntryId, SessionId};
@@ -44,7 +44,7 @@ fn format_of(level: Level) -> u16 {
 /// Returns the level of a format, or `None` if this version does not read the format.
 fn level_of(format: u16) -> Option<Level> {
     match format {
-        former::FORMAT | ORDERED_BY_KEY => Some(Level::ONE),
+        legacy::FORMAT | ORDERED_BY_KEY => Some(Level::ONE),
         _ => Level::new(u8::try_from(format.checked_sub(ORDERED_BY_KEY)?).ok()?),
     }
 }
@@ -441,13 +441,14 @@ impl SnapshotReader {
         if self.stage != Stage::End || !self.rest.is_empty() {
             return Err(RestoreError::CutShort { rows: self.rows });
         }
-        let fits = self.cache.bytes() <= self.cache.capacity() || self.cache.policy().refuses();
+        let fits =
+            self.cache.bytes() <= self.cache.capacity() || self.cache.policy().nearest().refuses();
         let has_settings = self.cache.calendar().is_some();
         let needs_settings = self.cache.level() > Level::ONE;
         let is_policy_consistent = self.cache.state.eviction.is_consistent()
             && self.cache.parameters().is_some() == self.cache.wants_parameters()
             && self.cache.state.eviction.is_volatile_lru()
-                == (self.cache.eviction_policy() == EvictionPolicy::VolatileLru);
+                == (self.cache.policy() == EvictionPolicy::VolatileLru);
         if !fits || has_settings != needs_settings || !is_policy_consistent {
             return Err(RestoreError::Contradiction);
         }
@@ -498,7 +499,7 @@ impl SnapshotReader {
     /// Reads a row; `None` if it cannot come here.
     fn read_row(&mut self, row: &[u8]) -> Option<()> {
         let (row, rest) = match self.format {
-            former::FORMAT => former::read(row, self.keys_read())?,
+            legacy::FORMAT => legacy::read(row, self.keys_read())?,
             _ => postcard::take_from_bytes::<Row>(row).ok()?,
         };
 
@@ -694,7 +695,7 @@ pub enum RestoreError {
     /// Another version wrote the snapshot, or it is something else.
     #[error(
         "it has format {given}, and this version reads {} to {}",
-        former::FORMAT,
+        legacy::FORMAT,
         format_of(Level::NEWEST)
     )]
     Format { given: u16 },

@@ -1,6 +1,6 @@
 //! The replicated state machine: the same commands in the same order give the same state.
 //!
-//! Start at `Cache::apply_entry_with`, which applies one log entry. `apply_once` filters out
+//! Start at `Cache::apply_with`, which applies one log entry. `apply_once` filters out
 //! repeated requests, and `state/operations.rs` executes the others. The only clock is *log time*,
 //! the latest time that a leader has stamped on an applied entry.
 
@@ -11,8 +11,8 @@ use super::config::Config;
 use super::eviction::{Eviction, Features};
 use super::key_index::HashSecret;
 use super::level::Calendar;
-use super::log_command::{LogCommand, StampedCommand};
-use super::policy::{EvictionPolicy, PolicyKind};
+use super::log_command::{Command, StampedCommand};
+use super::policy::EvictionPolicy;
 use super::query::{Found, Query};
 use super::refusal::Refusal;
 use super::scripts::Scripts;
@@ -25,8 +25,7 @@ use core::cmp::Reverse;
 use core::hash::{Hash, Hasher};
 use flotilla_types::KnownBug;
 
-use flotilla_types::Level;
-use flotilla_types::{Duration, Fingerprint, Index, LogTime, Mutants, open};
+use flotilla_types::{Duration, Fingerprint, Index, Level, LogTime, Mutants};
 use serde::Serialize;
 
 /// Keys with their values, and the client sessions. Cloning is cheap: the maps share structure.
@@ -57,16 +56,14 @@ pub(super) struct State {
     pub(super) removals: Option<Removals>,
 }
 
-open! {
-    /// The result of applying one log entry.
-    #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-    pub struct Applied {
-        pub answer: Answer,
-        pub execution: Execution,
-        /// The keys that expired or were evicted.
-        pub removed: Vec<Removed>,
-        pub sessions_expired: Vec<SessionId>,
-    }
+/// The result of applying one log entry.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub struct Applied {
+    pub answer: Answer,
+    pub execution: Execution,
+    /// The keys that expired or were evicted.
+    pub removed: Vec<Removed>,
+    pub sessions_expired: Vec<SessionId>,
 }
 
 /// What a server gives the cache for one entry, and what it gets besides `Applied`.
@@ -109,26 +106,22 @@ pub enum Execution {
     Refused,
 }
 
-open! {
-    /// A key that left the cache although no client deleted it.
-    #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
-    pub struct Removed {
-        pub key: Bytes,
-        /// Bytes of key and value.
-        pub size: u64,
-        pub why: RemovalReason,
-    }
+/// A key that left the cache although no client deleted it.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
+pub struct Removed {
+    pub key: Bytes,
+    /// Bytes of key and value.
+    pub size: u64,
+    pub why: RemovalReason,
 }
 
-open! {
-    #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize)]
-    pub enum RemovalReason {
-        Expired,
-        /// A write needed room, and this policy chose the key.
-        Evicted(EvictionPolicy),
-        /// A model chose the key before room was needed.
-        EvictedByModel,
-    }
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize)]
+pub enum RemovalReason {
+    Expired,
+    /// A write needed room, and this policy chose the key.
+    Evicted(EvictionPolicy),
+    /// A model chose the key before room was needed.
+    EvictedByModel,
 }
 
 /// The most reads of one key that count in one log entry. More would teach a policy nothing.
@@ -168,14 +161,12 @@ impl Cache {
 
     /// Applies the command at `index` of the log. The result depends on the log alone, and every
     /// server refuses the same commands. It refuses Redis commands: see [`Cache::apply_with`].
-    #[doc(hidden)]
-    pub fn apply_entry(&mut self, index: Index, stamped: &StampedCommand) -> Applied {
-        self.apply_entry_with(index, stamped, &mut Applier::new(None, &mut Vec::new()))
+    pub fn apply(&mut self, index: Index, stamped: &StampedCommand) -> Applied {
+        self.apply_with(index, stamped, &mut Applier::new(None, &mut Vec::new()))
     }
 
-    /// Like `apply_entry`, but runs Redis commands with the interpreter of `applier`.
-    #[doc(hidden)]
-    pub fn apply_entry_with(
+    /// Like `apply`, but runs Redis commands with the interpreter of `applier`.
+    pub fn apply_with(
         &mut self,
         index: Index,
         stamped: &StampedCommand,
@@ -195,37 +186,37 @@ impl Cache {
 
         let now = self.state.time;
         let answer = match &stamped.command {
-            LogCommand::OpenSession => {
+            Command::OpenSession => {
                 while let Some(silent) = self.state.sessions.make_room(&self.config) {
                     out.sessions_expired.push(silent);
                 }
                 Answer::SessionOpened(self.state.sessions.open(now, index.0))
             }
-            LogCommand::KeepAlive(session) => self.keep_alive(*session, index),
-            LogCommand::CloseSession(session) => {
+            Command::KeepAlive(session) => self.keep_alive(*session, index),
+            Command::CloseSession(session) => {
                 self.state.sessions.close(*session);
                 self.state.end_subscriptions(*session, &mut out.notices);
                 Answer::SessionClosed
             }
-            LogCommand::Apply(apply) => self.apply_once(index, apply, applier, &mut out),
-            LogCommand::Advance => Answer::Advanced,
-            LogCommand::Compare => {
+            Command::Apply(apply) => self.apply_once(index, apply, applier, &mut out),
+            Command::Advance => Answer::Advanced,
+            Command::Compare => {
                 // Servers clone the contents at this entry to compare digests, so later writes
                 // copy.
                 self.expect_copies();
                 Answer::Advanced
             }
-            LogCommand::Evict(chosen) => self.evict_chosen(chosen, &mut out),
-            LogCommand::Configure(change) => self.configure(*change, &mut out),
-            LogCommand::Found(founding) => self.apply_founding(founding, &mut out),
-            LogCommand::Restarted(restarted) => self.change_settings(&restarted.agreed, &mut out),
-            LogCommand::SetParameters(new) if self.level() >= Level::THREE => {
+            Command::Evict(chosen) => self.evict_chosen(chosen, &mut out),
+            Command::Configure(change) => self.configure(*change, &mut out),
+            Command::Found(founding) => self.apply_founding(founding, &mut out),
+            Command::Restarted(restarted) => self.change_settings(&restarted.agreed, &mut out),
+            Command::SetParameters(new) if self.level() >= Level::THREE => {
                 self.state.eviction.set_parameters(*new);
                 Answer::Configured
             }
             // Below level 3 this is refused as an unknown setting, as older releases refuse it.
-            LogCommand::SetParameters(new) => self.change_settings(&new.named(), &mut out),
-            LogCommand::Ahead(by) => self.set_ahead(*by),
+            Command::SetParameters(new) => self.change_settings(&new.named(), &mut out),
+            Command::Ahead(by) => self.set_ahead(*by),
         };
 
         // Free deleted collections in proportion to the work done. Adding an item costs more than 8
@@ -531,13 +522,7 @@ impl Cache {
     }
 
     #[must_use]
-    pub fn policy(&self) -> PolicyKind {
-        self.eviction_policy().nearest()
-    }
-
-    #[doc(hidden)]
-    #[must_use]
-    pub fn eviction_policy(&self) -> EvictionPolicy {
+    pub fn policy(&self) -> EvictionPolicy {
         let refusing = self.state.limits.refusing;
         refusing.unwrap_or(self.state.eviction.kind().into())
     }
@@ -565,7 +550,6 @@ impl Cache {
     }
 
     /// Tells whether one more use of an entry could change which keys the policy evicts.
-    #[doc(hidden)]
     #[must_use]
     pub fn is_use_relevant(&self, entry: EntryId) -> bool {
         let cached = self.state.store.get(entry);
@@ -624,7 +608,6 @@ impl Cache {
         self.state.sessions.len()
     }
 
-    #[doc(hidden)]
     #[must_use]
     pub fn session(&self, id: SessionId) -> Option<&Session> {
         self.state.sessions.get(id)
@@ -649,7 +632,7 @@ impl Cache {
         let bytes = self.bytes();
         let capacity = self.state.capacity;
         assert!(
-            bytes <= capacity || self.policy().refuses(),
+            bytes <= capacity || self.policy().nearest().refuses(),
             "{bytes} bytes in a capacity of {capacity}"
         );
     }

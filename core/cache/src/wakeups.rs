@@ -41,9 +41,7 @@ pub enum Notice {
     NotificationsDropped,
     /// An entry has changed or read keys. Unlike the other notices, a server gets this one only if
     /// it asks for it.
-    #[doc(hidden)]
     Changed(Box<ChangedKeys>),
     /// This server has run scripts outside the log. It gets this notice along with `Changed`.
-    #[doc(hidden)]
     ScriptsRead(Box<ScriptReads>),
 }

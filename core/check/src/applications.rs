@@ -30,8 +30,9 @@ pub(crate) use any_scenario::ScenarioApplications;
 use super::liveness_coverage::JudgedTime;
 use discovery::{Discovery, is_sentinel_message};
 use flotilla_replica::ClientId;
-use flotilla_sim::internal::{SimEventKind, Step};
-use flotilla_sim::{Client, ConnectionEvent, Node, Place, RunMode, World, all_faults_undone};
+use flotilla_sim::{
+    Client, ConnectionEvent, Node, Place, RunMode, SimEventKind, Step, World, all_faults_undone,
+};
 use flotilla_types::{Duration, Instant, NodeId};
 use history::{Call, History, HistoryEvent, Op, Topic};
 use std::collections::{BTreeMap, BTreeSet};

@@ -8,11 +8,9 @@
 mod tests;
 mod trial;
 
-use crate::internal::Check;
-use crate::internal::failure_search::Shrinking;
-use flotilla_sim::RuleRun;
-use flotilla_sim::internal::Scenario;
-use flotilla_types::open;
+use crate::Check;
+use crate::failure_search::Shrinking;
+use flotilla_sim::{RuleRun, Scenario};
 use flotilla_types::{Instant, Mutants};
 pub use trial::{Decided, RuleFailure};
 use trial::{Outcome, Trial};
@@ -28,39 +26,34 @@ const SHRINK_RUNS: u64 = 300;
 /// failure would look like a special case.
 const FEWEST_SERVERS: u32 = 3;
 
-open! {
-    /// What the runs say about custom rules.
-    #[derive(Clone, Debug, PartialEq, Eq)]
-    pub enum RuleVerdict {
-        /// No run failed. That is no proof.
-        Survived { runs: u64 },
-        /// A check fails, or the rule demands what no server can do.
-        Refuted {
-            /// The number of runs up to the first one that failed.
-            runs: u64,
-            example: Box<Counterexample>,
-        },
-        /// No check failed, but a majority stopped committing where Raft goes on.
-        BlocksProgress {
-            runs: u64,
-            example: Box<Counterexample>,
-        },
-        [later]
-    }
+/// What the runs say about custom rules.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum RuleVerdict {
+    /// No run failed. That is no proof.
+    Survived { runs: u64 },
+    /// A check fails, or the rule demands what no server can do.
+    Refuted {
+        /// The number of runs up to the first one that failed.
+        runs: u64,
+        example: Box<Counterexample>,
+    },
+    /// No check failed, but a majority stopped committing where Raft goes on.
+    BlocksProgress {
+        runs: u64,
+        example: Box<Counterexample>,
+    },
 }
 
-open! {
-    /// The shortest run that was found, shrunk.
-    #[derive(Clone, Debug, PartialEq, Eq)]
-    #[non_exhaustive]
-    pub struct Counterexample {
-        pub scenario: Scenario,
-        pub failure: RuleFailure,
-        pub step: u64,
-        pub time: Instant,
-        /// The decision that most likely led to the failure.
-        pub decided: Option<Decided>,
-    }
+/// The shortest run that was found, shrunk.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Counterexample {
+    pub scenario: Scenario,
+    pub failure: RuleFailure,
+    pub step: u64,
+    pub time: Instant,
+    /// The decision that most likely led to the failure.
+    pub decided: Option<Decided>,
 }
 
 /// Judges the rules of `scenario` on at most `max_runs` random clusters. Nothing else of the
@@ -134,7 +127,7 @@ impl RuleTest {
         let mut run = RuleRun::new(self.runs, self.mutants);
         let mut trial = Trial::default();
         let outcome = loop {
-            let step = run.take_step();
+            let step = run.step();
             if let Some(outcome) = trial.observe(run.world(), step, run.has_all_actions()) {
                 break outcome;
             }
@@ -148,10 +141,7 @@ impl RuleTest {
                 .as_ref()
                 .is_none_or(|(_, earliest)| decided.step < earliest.step)
             {
-                self.difference = Some((
-                    Scenario::clone(run.world().current_scenario()),
-                    decided.clone(),
-                ));
+                self.difference = Some((Scenario::clone(run.world().scenario()), decided.clone()));
             }
         }
         if self.blocked.is_some() {

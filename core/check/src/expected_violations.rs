@@ -3,15 +3,15 @@
 use super::invariant_list::Check;
 use super::invariants::Checker;
 use flotilla_sim::{Expectation, World};
-use flotilla_types::internal::Release;
+use flotilla_types::Release;
 
 /// Evaluates the scenario's expectations about the cluster and the checks. The checker may be ahead
 /// of `world`, and its failures in later steps are ignored.
 #[must_use]
 pub fn expectations(world: &World, checker: &Checker) -> Vec<Expectation> {
     let mut results = flotilla_sim::expectations(world);
-    let expected = &world.current_scenario().expect.broken;
-    let past = checker.failed().iter();
+    let expected = &world.scenario().expect.broken;
+    let past = checker.violations().iter();
     let past = past.take_while(|seen| seen.step <= world.steps());
     let failed: Vec<&str> = past.map(|seen| seen.check.name()).collect();
     for name in expected {
@@ -33,13 +33,13 @@ pub fn expectations(world: &World, checker: &Checker) -> Vec<Expectation> {
 
 /// The failed checks that the scenario does not expect to fail.
 pub fn unexpected(world: &World, checker: &Checker) -> Vec<Check> {
-    let scenario = world.current_scenario();
+    let scenario = world.scenario();
     let expected = &scenario.expect.broken;
     // A file of 0.3.0 that shows a failure on purpose can't name a check that came later, so that
     // check may fail too.
     let may_lack_later =
         scenario.release == Release::V0_3 && (scenario.mutants.any() || !expected.is_empty());
-    let seen = checker.failed().iter().map(|violation| violation.check);
+    let seen = checker.violations().iter().map(|violation| violation.check);
     let seen = seen.filter(|check| !(may_lack_later && *check == Check::RepliesAreRight));
     seen.filter(|check| !expected.iter().any(|name| name == check.name()))
         .collect()

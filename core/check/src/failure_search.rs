@@ -19,9 +19,9 @@ pub(crate) mod shrink;
 mod tests;
 pub(crate) mod verdict;
 
-#[allow(deprecated)]
-pub use crate::released::search::{Failure, Shrinking, Verdict};
+pub use crate::liveness_coverage::JudgedTime;
 pub use coverage::{Coverage, CoverageMark};
-pub use run::CheckedRun;
-pub use shrink::Counts;
-pub use verdict::reasons_not_idle;
+pub use impact::{check_to_end, continue_to_harm, first_harm};
+pub use run::{CheckedRun, Verdict};
+pub use shrink::{Counts, Shrinking};
+pub use verdict::{Failure, reasons_not_idle};

@@ -5,13 +5,11 @@ use serde::Serialize;
 /// For each check: its name, a short name for narrow places, what it tests, the source of that
 /// property, and what [`Checker::compared`](crate::Checker::compared) counts.
 macro_rules! checks {
-    ($($([$later:ident])? $check:ident: $name:literal, $short:literal, $says:literal, $source:literal, $counted:literal;)+) => {
-        flotilla_types::open! {
-            /// A property that is tested at every event.
-            #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize)]
-            pub enum Check {
-                $($([$later])? #[doc = $says] #[doc = ""] #[doc = $source] $check,)+
-            }
+    ($($check:ident: $name:literal, $short:literal, $says:literal, $source:literal, $counted:literal;)+) => {
+        /// A property that is tested at every event.
+        #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize)]
+        pub enum Check {
+            $(#[doc = $says] #[doc = ""] #[doc = $source] $check,)+
         }
 
         pub const CHECKS: usize = [$($name),+].len();
@@ -133,7 +131,7 @@ checks! {
         "A server stays within its configured limits for keys, sessions, log and snapshots.",
         "docs/reference/recovery.md and docs/how/cache.md",
         "measurements of a server";
-    [later] RepliesAreRight: "Replies are right", "Replies",
+    RepliesAreRight: "Replies are right", "Replies",
         "Redis commands get the replies that a single cache would give, in an order that respects real time.",
         "Herlihy and Wing, Linearizability, TOPLAS 1990; excludes stale reads, and reads of times or random members",
         "replies to Redis commands";

@@ -22,15 +22,12 @@ use acknowledged::Acknowledged;
 use client_replies::ClientReplies;
 pub(crate) use clients::read_at;
 use clients::{answer, sent_answer};
-use flotilla_cache::Command;
-use flotilla_cache::internal::LogCommand;
-use flotilla_cache::{Execution, Sequence, SessionId};
+use flotilla_cache::{Command, Execution, Sequence, SessionId};
 use flotilla_replica::{AppliedDigest, ClientId, Request, RequestBody, StopError};
-use flotilla_sim::internal::{Cause, Observer, SimEventKind, Step};
-use flotilla_sim::{Address, ClientEvent, Payload, Place, World};
+use flotilla_sim::{
+    Address, Cause, ClientEvent, Observer, Payload, Place, SimEventKind, Step, World,
+};
 use flotilla_storage::DiskError;
-use flotilla_types::internal::Convertible;
-use flotilla_types::open;
 use flotilla_types::{
     Incarnation, Index, Instant, List, Map, NodeId, NumberMap, Position, SmallMap, SmallSet, Term,
 };
@@ -39,19 +36,17 @@ use members::Members;
 use redis_replies::Replies;
 use std::sync::Arc;
 
-open! {
-    /// A failed check.
-    #[derive(Clone, Debug, PartialEq, Eq)]
-    pub struct Violation {
-        pub check: Check,
-        /// The step after which the check failed.
-        pub step: u64,
-        pub time: Instant,
-        /// The servers involved, if known.
-        pub nodes: Vec<NodeId>,
-        /// What the check saw, with the numbers.
-        pub seen: String,
-    }
+/// A failed check.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Violation {
+    pub check: Check,
+    /// The step after which the check failed.
+    pub step: u64,
+    pub time: Instant,
+    /// The servers involved, if known.
+    pub nodes: Vec<NodeId>,
+    /// What the check saw, with the numbers.
+    pub seen: String,
 }
 
 /// Observes a run. Cloning is cheap, so that it can travel in time with the simulation.
@@ -100,7 +95,7 @@ pub struct Checker {
     pub(crate) applications: ScenarioApplications,
     /// Wrong replies to Redis commands with their steps, as many as are kept as violations.
     wrong_replies: List<(u64, Contradiction)>,
-    pub(crate) violations: Convertible<List<Violation>>,
+    pub(crate) violations: List<Violation>,
     /// The number of comparisons of each check.
     comparisons: [u64; CHECKS],
 }
@@ -277,8 +272,7 @@ impl Checker {
 
     /// Returns the violations, oldest first.
     #[must_use]
-    #[doc(hidden)]
-    pub fn failed(&self) -> &List<Violation> {
+    pub fn violations(&self) -> &List<Violation> {
         &self.violations
     }
 
@@ -291,7 +285,6 @@ impl Checker {
     /// Redis commands whose replies contradict each other, with the step that has shown it, in
     /// order of time.
     #[must_use]
-    #[doc(hidden)]
     pub fn wrong_replies(&self) -> &List<(u64, Contradiction)> {
         &self.wrong_replies
     }
@@ -332,8 +325,7 @@ impl Checker {
 
     /// How often this check has compared something. At 0, it passes but says nothing.
     #[must_use]
-    #[doc(hidden)]
-    pub fn comparisons(&self, check: Check) -> u64 {
+    pub fn compared(&self, check: Check) -> u64 {
         match check {
             Check::Linearizable => self.history.checked(),
             check => self.comparisons[check as usize],
@@ -381,25 +373,21 @@ impl Checker {
         &mut self,
         world: &World,
         node: NodeId,
-        event: &flotilla_replica::internal::Event,
+        event: &flotilla_replica::Event,
         failures: &mut Failures,
     ) {
         let exceeded = self.bounds.exceeded(world, node, event);
         failures.extend(exceeded.map(|seen| (Check::WithinBounds, vec![node], seen)));
-        if matches!(event, flotilla_replica::internal::Event::Applied { .. }) {
+        if matches!(event, flotilla_replica::Event::Applied { .. }) {
             self.count(Check::WithinBounds);
         }
 
         match event {
-            flotilla_replica::internal::Event::Raft(event) => {
-                self.on_raft(world, node, event, failures)
-            }
-            flotilla_replica::internal::Event::Started { .. } => {
-                self.on_started(world, node, failures)
-            }
-            flotilla_replica::internal::Event::Applied {
+            flotilla_replica::Event::Raft(event) => self.on_raft(world, node, event, failures),
+            flotilla_replica::Event::Started { .. } => self.on_started(world, node, failures),
+            flotilla_replica::Event::Applied {
                 index,
-                command: LogCommand::Apply(apply),
+                command: Command::Apply(apply),
                 taken,
             } => {
                 if *taken == Execution::Done {
@@ -429,10 +417,8 @@ impl Checker {
                 }
                 self.on_applied(world, node, failures);
             }
-            flotilla_replica::internal::Event::Applied { .. } => {
-                self.on_applied(world, node, failures)
-            }
-            flotilla_replica::internal::Event::SnapshotTaken { .. } => {
+            flotilla_replica::Event::Applied { .. } => self.on_applied(world, node, failures),
+            flotilla_replica::Event::SnapshotTaken { .. } => {
                 self.compare_caches(world, node, failures);
             }
             _ => {}

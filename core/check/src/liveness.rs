@@ -26,8 +26,7 @@ mod writes;
 
 use super::liveness_coverage::JudgedTime;
 use super::slow_invariants::disk_usage;
-use flotilla_sim::World;
-use flotilla_sim::internal::{Cause, Scenario, Step};
+use flotilla_sim::{Cause, Scenario, Step, World};
 use flotilla_types::{Duration, Instant};
 use health::Health;
 

@@ -1,13 +1,10 @@
 //! Scenarios that test the checker as a whole: new clusters, and checks that must fail.
 
 use super::invariants::leases::Leases;
-use crate::internal::{Check, unexpected};
-use crate::{Checker, expectations};
-use flotilla_replica::internal::Event;
-use flotilla_sim::internal::{Scenario, SimEvent, SimEventKind, Step, Timeline};
-use flotilla_sim::{Place, Status, World};
-use flotilla_types::internal::{HEADER, with_header};
-use flotilla_types::{Instant, NodeId};
+use crate::{Check, Checker, expectations, unexpected};
+use flotilla_replica::Event;
+use flotilla_sim::{Place, Scenario, SimEvent, SimEventKind, Status, Step, Timeline, World};
+use flotilla_types::{HEADER, Instant, NodeId, with_header};
 use std::sync::Arc;
 
 fn run(text: &str) -> Timeline<Checker> {
@@ -46,7 +43,7 @@ fn a_new_cluster_is_not_compared_with_the_old_one() {
         unmet, None,
         "one write failed the client that its session is over"
     );
-    let violations = timeline.observer().failed();
+    let violations = timeline.observer().violations();
     assert!(violations.is_empty(), "{violations:?}");
 }
 
@@ -75,16 +72,15 @@ fn a_leader_may_lack_entries_committed_in_later_terms() {
     let timeline = watch(text, |step| {
         let happened = step.events.iter().map(|event| &event.kind);
         terms.extend(happened.filter_map(|kind| match kind {
-            SimEventKind::Replica(Event::Raft(flotilla_raft::internal::Event::BecameLeader {
-                term,
-                ..
+            SimEventKind::Replica(Event::Raft(flotilla_raft::Event::BecameLeader {
+                term, ..
             })) => Some(term.0),
             _ => None,
         }));
     });
 
     assert_eq!(terms, [1, 3, 2]);
-    let violations = timeline.observer().failed();
+    let violations = timeline.observer().violations();
     assert!(violations.is_empty(), "{violations:?}");
 }
 
@@ -147,7 +143,7 @@ fn concurrent_requests_over_a_bad_network_pass_all_checks() {
 
     let timeline = run(text);
 
-    let violations = timeline.observer().failed();
+    let violations = timeline.observer().violations();
     assert!(violations.is_empty(), "{violations:?}");
     let all = expectations(timeline.world(), timeline.observer());
     let unmet: Vec<_> = all.iter().filter(|expectation| !expectation.met).collect();
@@ -194,7 +190,7 @@ fn a_start_from_an_uncommitted_snapshot_fails() {
     );
     let failed = |text: &str| {
         let timeline = run(text);
-        let mut violations = timeline.observer().failed().iter();
+        let mut violations = timeline.observer().violations().iter();
         let failed = violations.find(|violation| violation.check == Check::AppliedIsCommitted);
         failed.map(|failed| failed.nodes.clone())
     };
@@ -218,7 +214,7 @@ fn a_commit_before_a_majority_has_stored_the_entry_fails() {
     );
 
     let timeline = run(early);
-    let first = timeline.observer().failed().front().cloned();
+    let first = timeline.observer().violations().front().cloned();
     let first = first.expect("the check is broken");
     assert_eq!(first.check, Check::CommittedIsDurable);
     assert!(
@@ -229,8 +225,8 @@ fn a_commit_before_a_majority_has_stored_the_entry_fails() {
 
     let correct = run(&early.replace("mutants = [\"acknowledges-before-fsync\"]", ""));
     let checker = correct.observer();
-    assert!(checker.failed().is_empty());
-    assert!(checker.comparisons(Check::CommittedIsDurable) >= 2);
+    assert!(checker.violations().is_empty());
+    assert!(checker.compared(Check::CommittedIsDurable) >= 2);
 }
 
 /// Isolates a leader with a slow clock from followers with fast ones.
@@ -252,7 +248,7 @@ const STRANDED: &str = with_header!(
 fn lease_failures(text: &str) -> Vec<String> {
     let timeline = run(text);
     let mut seen = Vec::new();
-    for violation in timeline.observer().failed() {
+    for violation in timeline.observer().violations() {
         assert_eq!(violation.check, Check::LeaseExcludes);
         seen.push(violation.seen.clone());
     }
@@ -280,7 +276,7 @@ fn leases_are_ignored_when_clocks_drift_beyond_the_bound() {
     let within = STRANDED.replace("actions = [", write);
     let beyond = within.replace("clock_drift_ppm = 300000", "clock_drift_ppm = 10000");
     assert_eq!(lease_failures(&beyond), Vec::<String>::new());
-    let compared = |text: &str| run(text).observer().comparisons(Check::LeaseExcludes);
+    let compared = |text: &str| run(text).observer().compared(Check::LeaseExcludes);
     assert!(compared(&beyond) > 0, "before the clocks drift");
     assert!(compared(&beyond) < compared(&within));
 }
@@ -312,10 +308,10 @@ fn a_lease_is_not_longer_than_an_election_timeout() {
         ]"
     );
     let scenario = Scenario::parse(back).expect("well-formed");
-    let mut world = World::of(Arc::new(scenario));
+    let mut world = World::new(Arc::new(scenario));
 
     let set = loop {
-        let step = world.take_step().expect("timers never end");
+        let step = world.step().expect("timers never end");
         let of_leader = |event: &&SimEvent| {
             let leader = world.leader().map(Place::Node);
             Some(event.place) == leader && matches!(event.kind, SimEventKind::ClockSet { .. })
@@ -371,9 +367,9 @@ fn a_lease_is_checked_while_it_lasts() {
             network = {{ latency = {{ constant = \"1ms\" }} }}"
         );
         let scenario = Scenario::parse(&text).expect("well-formed");
-        let mut world = World::of(Arc::new(scenario));
+        let mut world = World::new(Arc::new(scenario));
         while world.now() < Instant(at) {
-            world.take_step().expect("timers never end");
+            world.step().expect("timers never end");
         }
         assert_eq!(world.now(), Instant(at));
         world
@@ -403,7 +399,7 @@ fn checks_count_their_comparisons() {
     let compared = |text: &str| {
         let timeline = run(text);
         let checker = timeline.observer().clone();
-        move |check: Check| checker.comparisons(check)
+        move |check: Check| checker.compared(check)
     };
 
     let idle = compared(with_header!("name = \"idle\"\nend = \"2s\"\nnodes = 3"));
@@ -468,7 +464,7 @@ fn a_read_of_an_expired_key_fails() {
     );
     let broken = |text: &str| {
         let timeline = run(text);
-        let violations = timeline.observer().failed().iter();
+        let violations = timeline.observer().violations().iter();
         violations
             .map(|violation| violation.check)
             .collect::<Vec<_>>()

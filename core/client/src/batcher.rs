@@ -20,12 +20,13 @@ pub use reads::ReadKind;
 
 use crate::{CallError, CallId, CallResult, Client, ConnectionId, Event, Output, Reply};
 use admission::{Load, WriteWindow};
-use flotilla_cache::internal::Raise;
-use flotilla_cache::{Answer, Command, Config, Found, Operation, Query, Refusal};
-use flotilla_replica::internal::ClientWrites;
+use flotilla_cache::{Answer, Command, Config, Found, Operation, Query, Raise, Refusal};
+use flotilla_replica::monitoring::ClientWrites;
 use flotilla_replica::{Consistency, Outcome, Replica, Request, RequestBody, Response};
-use flotilla_types::internal::{FormerBehavior, Release};
-use flotilla_types::{CalendarTime, Duration, Index, Instant, Level, NodeId, SmallMap, earlier};
+use flotilla_types::{
+    CalendarTime, Duration, FormerBehavior, Index, Instant, Level, NodeId, Release, SmallMap,
+    earlier,
+};
 use lane::Lane;
 use reply_budget::ReplyBudget;
 use std::collections::VecDeque;
@@ -177,7 +178,6 @@ impl<W> Calls<W> {
     }
 
     /// Selects the behavior of [`FormerBehavior::SimplerConnections`].
-    #[doc(hidden)]
     #[must_use]
     pub fn as_in_old_scenarios(mut self) -> Calls<W> {
         self.is_old_scenario = true;
@@ -187,7 +187,6 @@ impl<W> Calls<W> {
 
     /// Selects the behavior of a server of `release`. See
     /// [`ConnectionsConfig::has_reliable_links`](crate::ConnectionsConfig::has_reliable_links).
-    #[doc(hidden)]
     #[must_use]
     pub fn as_in_server(mut self, release: Release, has_reliable_links: bool) -> Calls<W> {
         self.only_leader_replies = release.has(FormerBehavior::OnlyLeaderReplies);
@@ -373,7 +372,6 @@ impl<W> Calls<W> {
         }
     }
 
-    #[doc(hidden)]
     #[must_use]
     pub fn client_writes(&self) -> ClientWrites {
         ClientWrites {

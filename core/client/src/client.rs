@@ -9,8 +9,7 @@ use super::call::{Call, CallError, CallId, CallResult, Config, Event, Output, Re
 use super::in_flight::{InFlight, Purpose};
 use flotilla_cache::{Answer, Operation, Refusal, Sequence, SessionId};
 use flotilla_replica::{Busy, ClientId, Outcome, Request, Response};
-use flotilla_types::internal::FormerBehavior;
-use flotilla_types::{Duration, Index, Instant, List, NodeId, Rng, SmallMap};
+use flotilla_types::{Duration, FormerBehavior, Index, Instant, List, NodeId, Rng, SmallMap};
 use local_reads::LocalReads;
 use reliable_transport::Connected;
 
@@ -169,7 +168,6 @@ impl Client {
     }
 
     /// Notes that the cluster has got a server with this number.
-    #[doc(hidden)]
     pub fn add_server(&mut self, server: NodeId) {
         self.servers = self.servers.max(server.0);
     }

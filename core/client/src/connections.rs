@@ -42,10 +42,11 @@ use connection::Connection;
 use flotilla_cache::{ClusterSettings, Notice, Scripts};
 use flotilla_raft::Standing;
 use flotilla_redis::{Error, Value};
-use flotilla_replica::internal::{ClientWrites, Health};
+use flotilla_replica::monitoring::{ClientWrites, Health};
 use flotilla_replica::{ClientId, Consistency, Outcome, Replica, Request, Response};
-use flotilla_types::internal::{FormerBehavior, Release};
-use flotilla_types::{CalendarTime, Duration, Index, Instant, Level, NodeId, Rng};
+use flotilla_types::{
+    CalendarTime, Duration, FormerBehavior, Index, Instant, Level, NodeId, Release, Rng,
+};
 use pause_recovery::Unread;
 use sentinel::Sentinel;
 use std::collections::{BTreeMap, BTreeSet};
@@ -73,7 +74,6 @@ pub struct ConnectionsConfig {
     pub request_timeout: Duration,
     /// The master's name, which clients of Sentinel ask for.
     pub master_name: String,
-    #[doc(hidden)]
     pub release: Release,
     /// Whether the host forwards requests over connections such as TCP's: it duplicates none, and
     /// it calls [`Connections::on_disconnected`] if it may have lost a request or an answer. Only
@@ -81,7 +81,6 @@ pub struct ConnectionsConfig {
     pub has_reliable_links: bool,
     /// Whether the host supports CLIENT TRACKING. It must then make the replica report its changed
     /// keys whenever [`Connections::advance`] leaves a client that tracks.
-    #[doc(hidden)]
     pub has_tracking: bool,
 }
 
@@ -381,14 +380,12 @@ impl<H: ConnectionHost> Connections<H> {
 
     /// Returns the answers that [`Connections::follow`] would take from this replica's session
     /// table.
-    #[doc(hidden)]
     #[must_use]
     pub fn local_answers(&self, replica: &Replica) -> Vec<Response> {
         self.shared.calls.local_answers(replica)
     }
 
     /// See [`Client::is_snapshot_reply_index`](crate::Client::is_snapshot_reply_index).
-    #[doc(hidden)]
     #[must_use]
     pub fn is_snapshot_reply_index(&self, index: Index) -> bool {
         self.shared.calls.client().is_snapshot_reply_index(index)
@@ -435,12 +432,10 @@ impl<H: ConnectionHost> Connections<H> {
 
     /// Notes whether the server has stopped applying entries. Call it after each update of
     /// `health`.
-    #[doc(hidden)]
     pub fn follow_health(&mut self, health: &Health) {
         self.applies_nothing = health.applies_nothing();
     }
 
-    #[doc(hidden)]
     #[must_use]
     pub fn client_writes(&self) -> ClientWrites {
         self.shared.calls.client_writes()
@@ -517,7 +512,6 @@ impl<H: ConnectionHost> Connections<H> {
 
     /// Pauses reads whenever the replies that the host has not [taken](Connections::take_output)
     /// exceed `bytes`.
-    #[doc(hidden)]
     pub fn set_reply_room(&mut self, bytes: u64) {
         self.shared.calls.reply_budget.set(bytes);
     }

@@ -6,8 +6,7 @@
 use bytes::Bytes;
 use flotilla_cache::{Answer, Found, Refusal};
 use flotilla_redis::{Error, Value, Version};
-use flotilla_replica::internal::encoded_size;
-use flotilla_replica::{Outcome, Response};
+use flotilla_replica::{Outcome, Response, encoded_size};
 use serde::Serialize;
 
 /// Replaces replies by errors that name `limit`, until the response has at most so many bytes.

@@ -24,9 +24,6 @@
 //! their commands into requests, `blocking.rs` ([`Waits`]) holds those that wait in a blocking
 //! command, and [`Subscribers`] those that wait for messages.
 
-// Tests apply commands in their stored form.
-#![cfg_attr(test, allow(deprecated))]
-
 mod batcher;
 mod blocking;
 mod call;
@@ -38,21 +35,14 @@ mod subscribers;
 #[cfg(test)]
 mod testing;
 
-pub use batcher::{Answered, Answers, Asked, Calls, ReadKind};
+pub use batcher::{Answered, Answers, Asked, Calls, ReadKind, may_answer_locally};
 pub use blocking::{WaitQuestion, WaitTicket, Waits};
 pub use call::{Call, CallError, CallId, CallResult, Config, Event, Output, Reply, RetryReason};
 pub use client::Client;
 pub use connections::{
     Announcement, Caller, Closing, CommandNumber, ConnectionHost, ConnectionId, ConnectionOutput,
-    ConnectionState, Connections, ConnectionsConfig, Finished, Handled, Sent, Translated,
-    transaction_undone,
+    ConnectionState, Connections, ConnectionsConfig, Finished, Handled, OVERLOADED, Sent,
+    TrackingStats, Translated, transaction_undone,
 };
+pub use large_answers::fit_response;
 pub use subscribers::{Delivery, Subscribed, SubscriberTicket, Subscribers, Subscribing};
-
-/// For the other crates of this workspace. It is outside the promise of compatibility.
-#[doc(hidden)]
-pub mod internal {
-    pub use crate::batcher::may_answer_locally;
-    pub use crate::connections::{OVERLOADED, TrackingStats};
-    pub use crate::large_answers::fit_response;
-}

@@ -17,8 +17,7 @@ use cleanup::Cleanups;
 use flotilla_cache::{Answer, Notice, Operation, Scope, SessionId};
 use flotilla_cache::{SubscriptionChange as Change, Subscriptions};
 use flotilla_redis::{Error, Value, Version};
-use flotilla_types::internal::Release;
-use flotilla_types::{Level, NodeId};
+use flotilla_types::{Level, NodeId, Release};
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 /// What a connection keeps for a subscription besides its name, roughly.

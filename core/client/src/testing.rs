@@ -2,7 +2,7 @@
 
 use crate::{Answers, Asked, Calls, Client};
 use flotilla_cache::{
-    Answer, Apply, Cache, Command, Config, Founding, Keyspace, Notice, Operation, Query,
+    Answer, Applier, Apply, Cache, Command, Config, Founding, Keyspace, Notice, Operation, Query,
     RedisCommand, Sequence, SessionId, StampedCommand,
 };
 use flotilla_redis::{Value, split_line};
@@ -73,10 +73,10 @@ impl Cluster {
         let execute = |keyspace: &mut Keyspace<'_>, command: &RedisCommand| {
             flotilla_redis::execute(keyspace, command, None)
         };
-        let cache = &mut self.cache;
-        let notices = &mut self.notices;
-        let (applied, _) = cache.apply_with_notices(self.index, &stamped, Some(&execute), notices);
-        applied.answer
+        let mut applier = Applier::new(Some(&execute), &mut self.notices);
+        self.cache
+            .apply_with(self.index, &stamped, &mut applier)
+            .answer
     }
 
     pub(crate) fn request(&self, operation: Operation) -> Command {

@@ -4,9 +4,6 @@
 //! one loses its disk, and returns as a new incarnation.
 //!
 //!     cargo run -p flotilla-raft --example replicated_sum
-// For this repository's own lint, which keeps its other code away from the released names.
-#![allow(deprecated)]
-
 use bytes::Bytes;
 use flotilla_raft::{Config, Membership, Message, Output, Payload, Persist};
 use flotilla_raft::{Raft, Restored, Snapshot, Standing};

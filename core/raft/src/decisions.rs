@@ -9,15 +9,15 @@
 //! you can skip the cases `ForcedYes` and `ForcedNo`.
 
 use crate::fault_injection::rule_hooks::Verdict;
-use crate::internal::{Event, Output};
 use crate::paper::reads::Confirming;
 use crate::rules::{
     self, Ask, Commit, Election, Follow, Install, Leading, Lease, Members, Merge, MessageTerm,
     Read, Stage, Voter,
 };
 use crate::{
-    AppendRequest, CampaignType, ChangeRefusal, CommittedConflict, Conflict, Entry, LeaseRefusal,
-    Membership, MembershipChange, Message, PreVoteRequest, Raft, Role, VoteRefusal, VoteRequest,
+    AppendRequest, CampaignType, ChangeRefusal, CommittedConflict, Conflict, Entry, Event,
+    LeaseRefusal, Membership, MembershipChange, Message, Output, PreVoteRequest, Raft, Role,
+    VoteRefusal, VoteRequest,
 };
 use flotilla_types::{Duration, Index, Instant, NodeId, Position};
 use std::sync::Arc;

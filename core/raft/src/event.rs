@@ -3,301 +3,293 @@
 //! No decision depends on an event. Hosts count and log them, and the playground turns them into
 //! explanations.
 
-use crate::internal::BugEffect;
-use crate::{Membership, RuleDecision, StickinessReason};
-use flotilla_types::open;
+use crate::{BugEffect, Membership, RuleDecision, StickinessReason};
 use flotilla_types::{Address, Duration, Incarnation, Index, KnownBug, NodeId, Position, Term};
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 
-open! {
-    /// What one server reports. Names in the past tense say what happened; `why` names the rule.
-    #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
-    pub enum Event {
-        /// Its election timer ran out, so it asks for pre-votes.
-        BecamePreCandidate {
-            /// The term that it would start an election for.
-            term: Term,
-            why: CampaignReason,
-        },
-        PreVoteGranted {
-            candidate: NodeId,
-            term: Term,
-        },
-        PreVoteRefused {
-            candidate: NodeId,
-            why: VoteRefusal,
-        },
-        PreVoteCounted {
-            from: NodeId,
-            granted: bool,
-            /// The pre-votes that were granted so far, including its own.
-            votes: u64,
-            needed: u64,
-        },
-        BecameCandidate {
-            /// The new term.
-            term: Term,
-            why: CampaignReason,
-        },
-        BecameLeader {
-            term: Term,
-            /// The servers that voted for it, including itself.
-            votes: Vec<NodeId>,
-            needed: u64,
-        },
-        BecameFollower {
-            term: Term,
-            why: FollowReason,
-        },
-        VoteGranted {
-            term: Term,
-            candidate: NodeId,
-            candidate_last: Position,
-            own_last: Position,
-        },
-        VoteRefused {
-            candidate: NodeId,
-            why: VoteRefusal,
-        },
-        VoteCounted {
-            from: NodeId,
-            granted: bool,
-            votes: u64,
-            needed: u64,
-        },
-        AppendRejected {
-            leader: NodeId,
-            why: AppendRefusal,
-        },
-        EntriesAppended {
-            /// The sender of the entries, or `None` for a leader's own.
-            leader: Option<NodeId>,
-            first: Position,
-            last: Position,
-        },
-        /// A follower removed these entries, because the leader's log has others there. They were
-        /// never committed.
-        LogTruncated {
-            first: Position,
-            last: Position,
-            /// The term of the leader's entry at `first`.
-            term: Term,
-        },
-        /// The leader goes back in its log to find where the follower's log matches.
-        FollowerProbed {
-            follower: NodeId,
-            /// The entry that the follower lacks.
-            refused: Position,
-            next: Index,
-            /// The follower's entry at that index, if its term is another.
-            conflicting: Option<Position>,
-        },
-        CommitAdvanced {
-            from: Index,
-            to: Index,
-            why: CommitReason,
-        },
-        /// A majority has stored this entry, but its term is older than the leader's (Raft paper,
-        /// section 5.4.2).
-        CommitWithheld {
-            entry: Position,
-            term: Term,
-        },
-        /// A majority confirmed that this leader still leads.
-        ReadsConfirmed {
-            reads: u64,
-            /// What a server must have applied before it answers these reads.
-            index: Index,
-            /// The voters that confirmed, including the leader.
-            by: Vec<NodeId>,
-        },
-        /// Reads wait until the leader has committed an entry of its own term. Before that it can't
-        /// know the latest commit index (dissertation, section 6.4).
-        ReadsDelayed {
-            term: Term,
-        },
-        /// The leader has dropped the entry that the follower needs next.
-        SnapshotSendStarted {
-            follower: NodeId,
-            needs: Index,
-            /// The first entry that the leader still has.
-            first: Index,
-            covers: Position,
-            bytes: u64,
-        },
-        SnapshotSendFinished {
-            follower: NodeId,
-            next: Index,
-        },
-        SnapshotReceiveStarted {
-            leader: NodeId,
-            covers: Position,
-            bytes: u64,
-            /// What the unfinished snapshot covers that this one replaces.
-            replaces: Option<Position>,
-        },
-        /// This server has committed everything that the snapshot covers.
-        SnapshotIgnored {
-            covers: Position,
-            commit: Index,
-        },
-        SnapshotInstalled {
-            covers: Position,
-            log: InstalledLog,
-        },
-        /// Entries that the new snapshot covers were dropped.
-        LogCompacted {
-            /// The first entry that remains.
-            first: Index,
-            covers: Position,
-            entries: u64,
-        },
-        /// The checksum is wrong. The leader sends the snapshot again.
-        SnapshotDamaged {
-            covers: Position,
-        },
-        LeaseRead {
-            index: Index,
-            left: Duration,
-        },
-        LeaseReadRefused {
-            why: LeaseRefusal,
-        },
-        /// A membership counts as soon as its entry is in the log, committed or not.
-        MembershipAdopted {
-            index: Index,
-            membership: Arc<Membership>,
-        },
-        /// The entry of a membership was removed, so the one before it counts again.
-        MembershipReverted {
-            /// The entry that was removed.
-            index: Index,
-            membership: Arc<Membership>,
-        },
-        MembershipCommitted {
-            index: Index,
-            membership: Arc<Membership>,
-            /// Whether this server leads.
-            leads: bool,
-        },
-        LearnerCaughtUp {
-            learner: NodeId,
-            matched: Index,
-            last: Index,
-        },
-        /// The leader refuses proposals until the transfer ends.
-        TransferStarted {
-            to: NodeId,
-        },
-        /// The successor has every entry, so the leader asked it to start an election, and gave up
-        /// its own lease.
-        SuccessorAsked {
-            to: NodeId,
-            last: Index,
-        },
-        /// The successor did not take over in time. The leader accepts proposals again.
-        TransferAborted {
-            to: NodeId,
-            /// Whether the successor was asked to start an election. If so, the leader has no lease
-            /// for the rest of its term.
-            asked: bool,
-        },
-        /// The clock jumped, or the server was suspended. Its lease ends.
-        ClockJumped {
-            jump: ClockJump,
-        },
-        StaleTermRefused {
-            from: NodeId,
-            term: Term,
-        },
-        /// The sender has a new incarnation: it may have lost data, so its vote is on hold.
-        IncarnationHeard {
-            from: Address,
-            former: Incarnation,
-        },
-        /// The message is from before its sender lost data.
-        FormerIncarnationRefused {
-            from: Address,
-            known: Incarnation,
-        },
-        /// A follower's log ends before an entry that it acknowledged, so its disk lost entries
-        /// without a trace.
-        AcknowledgedEntriesLost {
-            follower: Address,
-            matched: Index,
-            last: Index,
-        },
-        /// The voters that remain are no quorum. A leader elected now could lack committed entries.
-        TooManyVotesOnHold {
-            on_hold: Vec<NodeId>,
-            needed: u64,
-        },
-        /// A server whose vote was on hold has caught up, so its vote counts again.
-        VoteRestored {
-            address: Address,
-            matched: Index,
-            last: Index,
-        },
-        /// An injected bug made the server do something wrong.
-        KnownBug {
-            mutant: KnownBug,
-            effect: BugEffect,
-        },
-        /// A custom rule decided otherwise than Raft.
-        RuleDiffers(RuleDecision),
-        [later]
-        /// Messages wait on the link to a follower, so the leader keeps fewer bytes in flight.
-        WindowShrunk {
-            follower: NodeId,
-            bytes: u64,
-            /// How long the latest heartbeat took that was timed.
-            round_trip: Duration,
-            /// How long a heartbeat takes while nothing waits on the link.
-            shortest: Duration,
-        },
-        /// The follower has answered a heartbeat that followed `sent` bytes of a snapshot, and has
-        /// only `received`.
-        SnapshotPiecesLost {
-            follower: NodeId,
-            sent: u64,
-            received: u64,
-        },
-        /// The leader has taken a newer snapshot, and goes on sending the one that covers `covers`.
-        SnapshotSendContinues {
-            follower: NodeId,
-            covers: Position,
-            received: u64,
-            bytes: u64,
-        },
-        /// After a late timer, all waits continue where they were at the last input.
-        TimersContinued {
-            /// The time since that input.
-            skipped: Duration,
-            /// How much longer the server refuses to vote.
-            sticks_for: Duration,
-        },
-        /// The leader has given up its role unasked. It starts no election for a while, but votes.
-        SteppedDown {
-            term: Term,
-            abstains_for: Duration,
-        },
-        [since V0_7]
-        /// A snapshot contradicts the log by the time it is stored, so the server doesn't use it.
-        /// Only an injected bug or a custom rule leads to this.
-        SnapshotDiscarded {
-            covers: Position,
-        },
-        [since V0_9]
-        /// A follower has committed entries up to `matched`, but this leader's log ends at `last`.
-        /// So a majority has lost data. The leader names its last entry to that follower.
-        AcknowledgedBeyondLog {
-            follower: NodeId,
-            matched: Index,
-            last: Index,
-        },
-        [since V0_10]
-    }
+/// What one server reports. Names in the past tense say what happened; `why` names the rule.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
+pub enum Event {
+    /// Its election timer ran out, so it asks for pre-votes.
+    BecamePreCandidate {
+        /// The term that it would start an election for.
+        term: Term,
+        why: CampaignReason,
+    },
+    PreVoteGranted {
+        candidate: NodeId,
+        term: Term,
+    },
+    PreVoteRefused {
+        candidate: NodeId,
+        why: VoteRefusal,
+    },
+    PreVoteCounted {
+        from: NodeId,
+        granted: bool,
+        /// The pre-votes that were granted so far, including its own.
+        votes: u64,
+        needed: u64,
+    },
+    BecameCandidate {
+        /// The new term.
+        term: Term,
+        why: CampaignReason,
+    },
+    BecameLeader {
+        term: Term,
+        /// The servers that voted for it, including itself.
+        votes: Vec<NodeId>,
+        needed: u64,
+    },
+    BecameFollower {
+        term: Term,
+        why: FollowReason,
+    },
+    VoteGranted {
+        term: Term,
+        candidate: NodeId,
+        candidate_last: Position,
+        own_last: Position,
+    },
+    VoteRefused {
+        candidate: NodeId,
+        why: VoteRefusal,
+    },
+    VoteCounted {
+        from: NodeId,
+        granted: bool,
+        votes: u64,
+        needed: u64,
+    },
+    AppendRejected {
+        leader: NodeId,
+        why: AppendRefusal,
+    },
+    EntriesAppended {
+        /// The sender of the entries, or `None` for a leader's own.
+        leader: Option<NodeId>,
+        first: Position,
+        last: Position,
+    },
+    /// A follower removed these entries, because the leader's log has others there. They were
+    /// never committed.
+    LogTruncated {
+        first: Position,
+        last: Position,
+        /// The term of the leader's entry at `first`.
+        term: Term,
+    },
+    /// The leader goes back in its log to find where the follower's log matches.
+    FollowerProbed {
+        follower: NodeId,
+        /// The entry that the follower lacks.
+        refused: Position,
+        next: Index,
+        /// The follower's entry at that index, if its term is another.
+        conflicting: Option<Position>,
+    },
+    CommitAdvanced {
+        from: Index,
+        to: Index,
+        why: CommitReason,
+    },
+    /// A majority has stored this entry, but its term is older than the leader's (Raft paper,
+    /// section 5.4.2).
+    CommitWithheld {
+        entry: Position,
+        term: Term,
+    },
+    /// A majority confirmed that this leader still leads.
+    ReadsConfirmed {
+        reads: u64,
+        /// What a server must have applied before it answers these reads.
+        index: Index,
+        /// The voters that confirmed, including the leader.
+        by: Vec<NodeId>,
+    },
+    /// Reads wait until the leader has committed an entry of its own term. Before that it can't
+    /// know the latest commit index (dissertation, section 6.4).
+    ReadsDelayed {
+        term: Term,
+    },
+    /// The leader has dropped the entry that the follower needs next.
+    SnapshotSendStarted {
+        follower: NodeId,
+        needs: Index,
+        /// The first entry that the leader still has.
+        first: Index,
+        covers: Position,
+        bytes: u64,
+    },
+    SnapshotSendFinished {
+        follower: NodeId,
+        next: Index,
+    },
+    SnapshotReceiveStarted {
+        leader: NodeId,
+        covers: Position,
+        bytes: u64,
+        /// What the unfinished snapshot covers that this one replaces.
+        replaces: Option<Position>,
+    },
+    /// This server has committed everything that the snapshot covers.
+    SnapshotIgnored {
+        covers: Position,
+        commit: Index,
+    },
+    SnapshotInstalled {
+        covers: Position,
+        log: InstalledLog,
+    },
+    /// Entries that the new snapshot covers were dropped.
+    LogCompacted {
+        /// The first entry that remains.
+        first: Index,
+        covers: Position,
+        entries: u64,
+    },
+    /// The checksum is wrong. The leader sends the snapshot again.
+    SnapshotDamaged {
+        covers: Position,
+    },
+    LeaseRead {
+        index: Index,
+        left: Duration,
+    },
+    LeaseReadRefused {
+        why: LeaseRefusal,
+    },
+    /// A membership counts as soon as its entry is in the log, committed or not.
+    MembershipAdopted {
+        index: Index,
+        membership: Arc<Membership>,
+    },
+    /// The entry of a membership was removed, so the one before it counts again.
+    MembershipReverted {
+        /// The entry that was removed.
+        index: Index,
+        membership: Arc<Membership>,
+    },
+    MembershipCommitted {
+        index: Index,
+        membership: Arc<Membership>,
+        /// Whether this server leads.
+        leads: bool,
+    },
+    LearnerCaughtUp {
+        learner: NodeId,
+        matched: Index,
+        last: Index,
+    },
+    /// The leader refuses proposals until the transfer ends.
+    TransferStarted {
+        to: NodeId,
+    },
+    /// The successor has every entry, so the leader asked it to start an election, and gave up
+    /// its own lease.
+    SuccessorAsked {
+        to: NodeId,
+        last: Index,
+    },
+    /// The successor did not take over in time. The leader accepts proposals again.
+    TransferAborted {
+        to: NodeId,
+        /// Whether the successor was asked to start an election. If so, the leader has no lease
+        /// for the rest of its term.
+        asked: bool,
+    },
+    /// The clock jumped, or the server was suspended. Its lease ends.
+    ClockJumped {
+        jump: ClockJump,
+    },
+    StaleTermRefused {
+        from: NodeId,
+        term: Term,
+    },
+    /// The sender has a new incarnation: it may have lost data, so its vote is on hold.
+    IncarnationHeard {
+        from: Address,
+        former: Incarnation,
+    },
+    /// The message is from before its sender lost data.
+    FormerIncarnationRefused {
+        from: Address,
+        known: Incarnation,
+    },
+    /// A follower's log ends before an entry that it acknowledged, so its disk lost entries
+    /// without a trace.
+    AcknowledgedEntriesLost {
+        follower: Address,
+        matched: Index,
+        last: Index,
+    },
+    /// The voters that remain are no quorum. A leader elected now could lack committed entries.
+    TooManyVotesOnHold {
+        on_hold: Vec<NodeId>,
+        needed: u64,
+    },
+    /// A server whose vote was on hold has caught up, so its vote counts again.
+    VoteRestored {
+        address: Address,
+        matched: Index,
+        last: Index,
+    },
+    /// An injected bug made the server do something wrong.
+    KnownBug {
+        mutant: KnownBug,
+        effect: BugEffect,
+    },
+    /// A custom rule decided otherwise than Raft.
+    RuleDiffers(RuleDecision),
+    /// Messages wait on the link to a follower, so the leader keeps fewer bytes in flight.
+    WindowShrunk {
+        follower: NodeId,
+        bytes: u64,
+        /// How long the latest heartbeat took that was timed.
+        round_trip: Duration,
+        /// How long a heartbeat takes while nothing waits on the link.
+        shortest: Duration,
+    },
+    /// The follower has answered a heartbeat that followed `sent` bytes of a snapshot, and has
+    /// only `received`.
+    SnapshotPiecesLost {
+        follower: NodeId,
+        sent: u64,
+        received: u64,
+    },
+    /// The leader has taken a newer snapshot, and goes on sending the one that covers `covers`.
+    SnapshotSendContinues {
+        follower: NodeId,
+        covers: Position,
+        received: u64,
+        bytes: u64,
+    },
+    /// After a late timer, all waits continue where they were at the last input.
+    TimersContinued {
+        /// The time since that input.
+        skipped: Duration,
+        /// How much longer the server refuses to vote.
+        sticks_for: Duration,
+    },
+    /// The leader has given up its role unasked. It starts no election for a while, but votes.
+    SteppedDown {
+        term: Term,
+        abstains_for: Duration,
+    },
+    /// A snapshot contradicts the log by the time it is stored, so the server doesn't use it.
+    /// Only an injected bug or a custom rule leads to this.
+    SnapshotDiscarded {
+        covers: Position,
+    },
+    /// A follower has committed entries up to `matched`, but this leader's log ends at `last`.
+    /// So a majority has lost data. The leader names its last entry to that follower.
+    AcknowledgedBeyondLog {
+        follower: NodeId,
+        matched: Index,
+        last: Index,
+    },
 }
 
 /// Why a server starts an election.

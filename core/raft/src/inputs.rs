@@ -3,32 +3,34 @@
 //! Raft divides time into numbered **terms**, each with at most one leader. Terms tell a server
 //! that it, or another one, is out of date (Raft paper, section 5.1). Three inputs drive a server:
 //!
-//! - `handle_message` first asks [`rules::message_term`]. A higher term makes any server a
+//! - `on_message` first asks [`rules::message_term`]. A higher term makes any server a
 //!   follower, and a message with a lower one is rejected. Then `dispatch` calls the one function
 //!   for that message.
-//! - `handle_deadline` starts an election, or lets the leader send heartbeats.
-//! - `handle_durable` sends the messages that waited for the disk, and counts what is now stored.
+//! - `on_deadline` starts an election, or lets the leader send heartbeats.
+//! - `on_durable` sends the messages that waited for the disk, and counts what is now stored.
 //!
 //! Each ends with `after_input`, in which a leader sends what its followers lack. Only the
 //! `become_*` functions change the role.
 //!
 //! [`rules::message_term`]: crate::rules::message_term
 
-use crate::internal::{Event, Output};
 use crate::paper::durability::After;
 use crate::rules::MessageTerm;
 use crate::{
-    AppendOutcome, AppendResponse, Conflict, FollowReason, Message, Raft, Role, SnapshotOutcome,
-    SnapshotResponse,
+    AppendOutcome, AppendResponse, Conflict, Event, FollowReason, Message, Output, Raft, Role,
+    SnapshotOutcome, SnapshotResponse,
 };
 use flotilla_types::{Address, Instant, NodeId, earlier};
 
 impl Raft {
-    /// Handles a message from another server. The sender need not be a member. A new server knows
-    /// no members yet, and a server that lags may not know the latest ones (dissertation, section
-    /// 4.2.1).
-    #[doc(hidden)]
-    pub fn handle_message(
+    /// Handles a message from another server.
+    ///
+    /// `from` should name the sender's [`Raft::incarnation`]. A bare `NodeId` stands for the first
+    /// one, which is right only as long as that server has never lost data.
+    ///
+    /// The sender need not be a member. A new server knows no members yet, and a server that lags
+    /// may not know the latest ones (dissertation, section 4.2.1).
+    pub fn on_message(
         &mut self,
         now: Instant,
         from: impl Into<Address>,
@@ -43,7 +45,7 @@ impl Raft {
 
         // Two kinds of messages must not even change the term: those from before their sender lost
         // its data, and vote requests that would depose a working leader.
-        self.check_clock(now, out);
+        self.observe_clock(now, out);
         let is_accepted = self.record_incarnation(now, address, &message, out);
         if !is_accepted {
             return;
@@ -183,10 +185,9 @@ impl Raft {
     }
 
     /// Does what is due: starts an election, sends heartbeats, or ends waits that took too long.
-    /// Does nothing before the deadline.
-    #[doc(hidden)]
-    pub fn handle_deadline(&mut self, now: Instant, out: &mut Output) {
-        self.check_clock(now, out);
+    /// Does nothing before [`Raft::deadline`].
+    pub fn on_deadline(&mut self, now: Instant, out: &mut Output) {
+        self.observe_clock(now, out);
         if self.deadline().is_none_or(|deadline| now < deadline) {
             return self.assert_invariants();
         }
@@ -217,9 +218,8 @@ impl Raft {
 
     /// Takes the host's report that all records up to `record` are durable. [`Output::records`]
     /// says how to count them.
-    #[doc(hidden)]
-    pub fn handle_durable(&mut self, now: Instant, record: u64, out: &mut Output) {
-        self.check_clock(now, out);
+    pub fn on_durable(&mut self, now: Instant, record: u64, out: &mut Output) {
+        self.observe_clock(now, out);
 
         // Votes and acknowledgements may leave now.
         let ready: Vec<_> = self.durability.mark_durable(record).collect();
@@ -240,8 +240,7 @@ impl Raft {
 
     /// Ends a batch of inputs that began with [`Output::more_inputs`]. The leader now sends one
     /// message to each follower, instead of one for each input.
-    #[doc(hidden)]
-    pub fn finish_inputs(&mut self, now: Instant, out: &mut Output) {
+    pub fn complete(&mut self, now: Instant, out: &mut Output) {
         out.more_inputs = false;
         self.begin_read_round(now, out);
         self.after_input(now, out);

@@ -73,18 +73,21 @@
 //!
 //! # Entry points
 //!
-//! Each input has a function of the stable API, in `released.rs`. That only converts the output of
-//! the function that does the work. Flotilla's own host, the crate `flotilla-replica`, calls the
-//! latter directly, so look for its name in the source. Rustdoc hides it.
+//! | when | the host calls | in |
+//! |---|---|---|
+//! | a message arrives | [`Raft::on_message`] | `inputs.rs` |
+//! | [`Raft::deadline`] is due | [`Raft::on_deadline`] | `inputs.rs` |
+//! | records are on disk | [`Raft::on_durable`] | `inputs.rs` |
+//! | a client sends commands | [`Raft::propose`] | `paper/leader.rs` |
+//! | a client reads | [`Raft::read`] | `paper/reads.rs` |
+//! | its own snapshot is on disk | [`Raft::on_snapshot_taken`] | `paper/compaction.rs` |
+//! | a leader's snapshot is on disk | [`Raft::on_snapshot_stored`] | `paper/snapshot.rs` |
+//! | an operator changes members | [`Raft::change_membership`] | `paper/membership_change.rs` |
+//! | an operator moves leadership | [`Raft::transfer_leadership`] | `dissertation/transfer.rs` |
 //!
-//! | input | stable API | the replica calls | in |
-//! |---|---|---|---|
-//! | a message | [`Raft::on_message`] | `handle_message` | `inputs.rs` |
-//! | a timer | [`Raft::on_deadline`] | `handle_deadline` | `inputs.rs` |
-//! | a finished write | [`Raft::on_durable`] | `handle_durable` | `inputs.rs` |
-//! | the end of a batch | [`Raft::complete`] | `finish_inputs` | `inputs.rs` |
-//! | commands | [`Raft::propose`] | `propose_commands` | `paper/leader.rs` |
-//! | a read | [`Raft::read`] | `begin_read` | `paper/reads.rs` |
+//! A host needs no other input. The remaining methods of [`Raft`] report its state, or serve the
+//! optimizations of Flotilla's own host, `flotilla-replica`. Only the names that the manual and
+//! its examples use are stable between releases.
 //!
 //! # Where to start
 //!
@@ -113,13 +116,13 @@
 //! | AppendEntries, step 5 | `follower_commit` | `commit_as_follower` in `paper/commit.rs` |
 //! | RequestVote, steps 1 and 2 | `vote` | `on_vote_request` in `paper/voting.rs` |
 //! | all servers: apply | | the host: `serving/applying.rs` in the replica |
-//! | all servers: a higher term | `message_term` | `handle_message` in `inputs.rs` |
+//! | all servers: a higher term | `message_term` | `on_message` in `inputs.rs` |
 //! | followers, candidates: timeout | | `campaign` in `paper/election.rs` |
 //! | candidates: start an election | | `become_candidate` in `paper/election.rs` |
 //! | candidates: a majority of votes | `election` | `count_vote` in `paper/election.rs` |
 //! | candidates: a new leader | | `follow` in `paper/follower.rs` |
 //! | leaders: heartbeats | | `become_leader`, `heartbeat` in `paper/leader.rs` |
-//! | leaders: a client's command | | `propose_commands` in `paper/leader.rs` |
+//! | leaders: a client's command | | `propose` in `paper/leader.rs` |
 //! | leaders: respond once applied | | the host: `serving/applying.rs` in the replica |
 //! | leaders: send from nextIndex | | `replicate` in `paper/replication.rs` |
 //! | leaders: success or failure | | `on_append_response` in `paper/replication.rs` |
@@ -129,11 +132,11 @@
 //! |---|---|---|
 //! | whether a read is confirmed | `read` | `confirm_reads` in `paper/reads.rs` |
 //! | whether the lease holds | `lease` | `reads_by_lease` in `dissertation/lease.rs` |
-//! | what a snapshot replaces | `install` | `handle_snapshot_stored` in `paper/snapshot.rs` |
-//! | how the members change | `change` | `begin_change` in `paper/membership_change.rs` |
+//! | what a snapshot replaces | `install` | `on_snapshot_stored` in `paper/snapshot.rs` |
+//! | how the members change | `change` | `change_membership` in `paper/membership_change.rs` |
 //! | whether a follower must stop | `keep_committed` | `extensions/lost_commits.rs` |
 //!
-//! To follow one write, begin with `propose_commands` in `paper/leader.rs`, and go on to
+//! To follow one write, begin with `propose` in `paper/leader.rs`, and go on to
 //! `replication.rs`, `follower.rs`, `durability.rs` and `commit.rs`. A restart is [`Raft::new`]
 //! with what the disk had. If the disk has lost data, `extensions/rejoin.rs` takes over.
 //!
@@ -150,20 +153,14 @@ mod event;
 mod extensions;
 mod fault_injection;
 mod inputs;
+pub mod legacy;
 mod message;
 mod output;
 mod paper;
 pub mod quorum;
 mod raft;
-mod release;
-#[cfg_attr(
-    all(clippy, not(test)),
-    deprecated = "working code uses the open types"
-)]
-#[allow(deprecated)]
-mod released;
 #[rustfmt::skip]
-mod rules;
+pub mod rules;
 #[cfg(test)]
 mod tests;
 
@@ -171,18 +168,22 @@ pub use config::Config;
 pub use dissertation::stickiness::{Contact, LeaderStickiness, StickinessReason};
 pub use dissertation::transfer::HandOver;
 pub use event::{
-    AppendRefusal, CampaignReason, ClockJump, CommitReason, FollowReason, InstalledLog,
+    AppendRefusal, CampaignReason, ClockJump, CommitReason, Event, FollowReason, InstalledLog,
     LeaseRefusal, TransferRefusal, VoteRefusal,
 };
 pub use extensions::clock::{ClockRate, ClockReadings};
+pub use extensions::read_ahead::StoredEntries;
 pub use extensions::rejoin::MemberIncarnation;
+pub use fault_injection::bug_effect::BugEffect;
 pub use fault_injection::custom_rules::{RuleAnswer, RuleDecision, RuleQuestion};
 pub use message::{
     AppendOutcome, AppendRequest, AppendResponse, CampaignType, Conflict, Message, PreVoteRequest,
     PreVoteResponse, ReadIndexRequest, ReadIndexResponse, ReadTag, ReadVia, SnapshotOutcome,
     SnapshotRequest, SnapshotResponse, Status, TimeoutNow, VoteRequest, VoteResponse,
 };
-pub use output::{CommittedConflict, EventLevel, Persist, ReadId, ReadOutcome, ReceivedSnapshot};
+pub use output::{
+    CommittedConflict, EventLevel, Output, Persist, ReadId, ReadOutcome, ReceivedSnapshot,
+};
 pub use paper::entry::{Entry, Payload};
 pub use paper::leader::ProposeRefusal;
 pub use paper::log::{Fit, Log};
@@ -191,16 +192,3 @@ pub use paper::progress::{Inflight, Progress, ProgressState, SnapshotTransfer};
 pub use paper::role::{Candidate, Follower, Leader, PreCandidate, Role, Timer};
 pub use paper::snapshot::{IncomingSnapshot, Snapshot};
 pub use raft::{Raft, Restored};
-#[allow(deprecated)]
-pub use released::{BugEffect, Event, Output};
-
-/// Items for the other crates of this workspace. They are outside the promise of compatibility.
-#[doc(hidden)]
-pub mod internal {
-    pub use crate::event::Event;
-    pub use crate::extensions::read_ahead::StoredEntries;
-    pub use crate::fault_injection::bug_effect::BugEffect;
-    pub use crate::output::Output;
-    pub use crate::release::{ReleaseFive, ReleaseFour, ReleaseNine};
-    pub use crate::rules::{Ask, Election, Voter, election, vote};
-}

@@ -4,9 +4,7 @@
 //! them out. Every message there may leave at once: one that needs the disk appears only when its
 //! record is durable.
 
-use crate::internal::Event;
-use crate::{Entry, Message};
-use flotilla_types::open;
+use crate::{Entry, Event, Message};
 use flotilla_types::{Index, NodeId, Position, Rope, Term};
 use serde::{Deserialize, Serialize};
 
@@ -22,33 +20,31 @@ pub enum EventLevel {
     All,
 }
 
-open! {
-    /// Everything that a host must do after one input.
-    #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
-    pub struct Output {
-        /// Messages that may leave now.
-        pub messages: Vec<(NodeId, Message)>,
-        /// Records to write, in order. A host counts them from 1 over the whole run, and reports
-        /// that number to [`Raft::on_durable`](super::Raft::on_durable).
-        pub records: Vec<Persist>,
-        /// The results of reads that [`Raft::read`](super::Raft::read) has begun.
-        pub reads: Vec<(ReadId, ReadOutcome)>,
-        /// A complete snapshot from the leader. Store it, then call
-        /// [`Raft::on_snapshot_stored`](super::Raft::on_snapshot_stored).
-        pub received: Option<ReceivedSnapshot>,
-        /// Set if the host must restore its state machine from the stored snapshot that ends with
-        /// this entry.
-        pub installed: Option<Position>,
-        /// What happened and why, for logs and metrics. A host may ignore them.
-        pub events: Vec<Event>,
-        /// Which events the host wants. The host sets it.
-        pub level: EventLevel,
-        /// Set if a majority has lost data. Stop the server, and don't change its disk.
-        pub conflict: Option<CommittedConflict>,
-        /// Set by a host that has more inputs for the same moment: the leader sends nothing to its
-        /// followers until [`Raft::complete`](super::Raft::complete).
-        pub more_inputs: bool,
-    }
+/// Everything that a host must do after one input.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
+pub struct Output {
+    /// Messages that may leave now.
+    pub messages: Vec<(NodeId, Message)>,
+    /// Records to write, in order. A host counts them from 1 over the whole run, and reports
+    /// that number to [`Raft::on_durable`](super::Raft::on_durable).
+    pub records: Vec<Persist>,
+    /// The results of reads that [`Raft::read`](super::Raft::read) has begun.
+    pub reads: Vec<(ReadId, ReadOutcome)>,
+    /// A complete snapshot from the leader. Store it, then call
+    /// [`Raft::on_snapshot_stored`](super::Raft::on_snapshot_stored).
+    pub received: Option<ReceivedSnapshot>,
+    /// Set if the host must restore its state machine from the stored snapshot that ends with
+    /// this entry.
+    pub installed: Option<Position>,
+    /// What happened and why, for logs and metrics. A host may ignore them.
+    pub events: Vec<Event>,
+    /// Which events the host wants. The host sets it.
+    pub level: EventLevel,
+    /// Set if a majority has lost data. Stop the server, and don't change its disk.
+    pub conflict: Option<CommittedConflict>,
+    /// Set by a host that has more inputs for the same moment: the leader sends nothing to its
+    /// followers until [`Raft::complete`](super::Raft::complete).
+    pub more_inputs: bool,
 }
 
 impl Output {

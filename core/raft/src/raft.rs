@@ -13,9 +13,9 @@ use crate::{
     Snapshot, Standing, StickinessReason, Timer,
 };
 use bytes::Bytes;
-use flotilla_types::internal::{Release, StableHash};
 use flotilla_types::{
-    Address, Duration, Incarnation, Index, Instant, Level, Mutants, NodeId, Position, Rng, Term,
+    Address, Duration, Incarnation, Index, Instant, Level, Mutants, NodeId, Position, Release, Rng,
+    StableHash, Term,
 };
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;

@@ -1,7 +1,8 @@
 //! Tests of a few servers whose messages are delivered by hand.
 
-use crate::internal::{Event, Output};
-use crate::{Config, Entry, Membership, Message, Payload, Raft, Restored, Role, Snapshot};
+use crate::{
+    Config, Entry, Event, Membership, Message, Output, Payload, Raft, Restored, Role, Snapshot,
+};
 use bytes::Bytes;
 use flotilla_types::{Duration, Index, Instant, KnownBug, Level, Mutants, NodeId, Position, Term};
 use std::collections::VecDeque;
@@ -152,7 +153,7 @@ impl Cluster {
         work(server, now, &mut out);
         if fast {
             let newest = server.records_issued();
-            server.handle_durable(now, newest, &mut out);
+            server.on_durable(now, newest, &mut out);
         }
 
         let messages = out
@@ -173,7 +174,7 @@ impl Cluster {
     fn wake(&mut self, id: NodeId) {
         let deadline = self.server(id).deadline();
         self.now = self.now.max(deadline.expect("a voter has a deadline"));
-        self.with(id, |server, now, out| server.handle_deadline(now, out));
+        self.with(id, |server, now, out| server.on_deadline(now, out));
     }
 
     /// Delivers messages until none is in flight.
@@ -181,7 +182,7 @@ impl Cluster {
         while let Some((from, to, message)) = self.messages.pop_front() {
             if !self.isolated.contains(&from) && !self.isolated.contains(&to) {
                 self.with(to, |server, now, out| {
-                    server.handle_message(now, from, message, out)
+                    server.on_message(now, from, message, out)
                 });
             }
         }
@@ -193,7 +194,7 @@ impl Cluster {
         for (from, to, message) in all {
             if to == id {
                 self.with(to, |server, now, out| {
-                    server.handle_message(now, from, message, out)
+                    server.on_message(now, from, message, out)
                 });
             } else {
                 self.messages.push_back((from, to, message));
@@ -213,9 +214,7 @@ impl Cluster {
     fn propose(&mut self, id: NodeId, text: &'static str) {
         let command = Bytes::from_static(text.as_bytes());
         self.with(id, |server, now, out| {
-            server
-                .propose_commands(now, &[command], out)
-                .expect("it leads");
+            server.propose(now, &[command], out).expect("it leads");
         });
     }
 

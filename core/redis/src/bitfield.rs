@@ -6,8 +6,7 @@ use crate::resp::Value;
 use crate::strings::{bytes, padded_len};
 use bytes::Bytes;
 use core::ops::Range;
-use flotilla_cache::Keyspace;
-use flotilla_cache::internal::KeyEvent;
+use flotilla_cache::{KeyEvent, Keyspace};
 
 /// The work charged for reading or writing one field, bit by bit.
 const FIELD_WORK: u64 = 30;

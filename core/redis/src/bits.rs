@@ -6,8 +6,7 @@ use crate::resp::Value;
 use crate::strings::{bytes, padded_len};
 use bytes::Bytes;
 use core::ops::Range;
-use flotilla_cache::Keyspace;
-use flotilla_cache::internal::KeyEvent;
+use flotilla_cache::{KeyEvent, Keyspace};
 
 /// Checks that a bit offset fits 32 bits, as in Redis, whose values have at most 512 MiB.
 pub(crate) fn offset(given: Option<i64>) -> Result<u64, Error> {

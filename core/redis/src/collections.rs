@@ -6,8 +6,7 @@ use crate::keys::{CURSOR_BASE, ScanOptions, is_match};
 use crate::resp::Value;
 use bytes::Bytes;
 use core::ops::Range;
-use flotilla_cache::internal::MAX_PACKED_ITEMS;
-use flotilla_cache::{Collection, ItemRef, Keyspace, Kind, Refusal};
+use flotilla_cache::{Collection, ItemRef, Keyspace, Kind, MAX_PACKED_ITEMS, Refusal};
 use flotilla_types::{Level, NumberMap};
 
 /// The work charged for finding an item by its name or its rank.
@@ -97,7 +96,7 @@ pub(crate) fn find_all(
     let collection = keyspace.collection(&args[0], kind)?;
     let names = &args[1..];
     keyspace.charge(FIND_WORK * names.len() as u64)?;
-    let mut replies = names.iter().map(|name| reply(collection.read_named(name)));
+    let mut replies = names.iter().map(|name| reply(collection.find(name)));
     Ok(Value::Array(listed(keyspace, &mut replies)?))
 }
 
@@ -141,7 +140,7 @@ pub(crate) fn random_item<'a>(
     keyspace: &Keyspace<'_>,
     collection: &'a Collection,
 ) -> Option<ItemRef<'a>> {
-    collection.read_at(keyspace.random().checked_rem(collection.len() as u64)? as usize)
+    collection.get(keyspace.random().checked_rem(collection.len() as u64)? as usize)
 }
 
 /// Draws at most `count` different ranks, ascending. Each choice is as likely as any other (Floyd's
@@ -200,9 +199,7 @@ pub(crate) fn random(keyspace: &Keyspace<'_>, args: &[Bytes], kind: Kind) -> Out
     {
         ranks.reverse();
     }
-    let mut items = ranks
-        .into_iter()
-        .filter_map(|rank| collection.read_at(rank));
+    let mut items = ranks.into_iter().filter_map(|rank| collection.get(rank));
     reply(keyspace, &mut items, second)
 }
 
@@ -238,12 +235,11 @@ pub(crate) fn scan(keyspace: &Keyspace<'_>, args: &[Bytes], kind: Kind) -> Outco
     } = ScanOptions::read(keyspace, options, Some(kind))?;
 
     let is_one_page = collection.encoding().is_compact()
-        && collection.read_all().map(page_bytes).sum::<usize>() as u64
-            <= keyspace.limits().found_bytes;
+        && collection.iter().map(page_bytes).sum::<usize>() as u64 <= keyspace.limits().found_bytes;
     let items: &mut dyn Iterator<Item = ItemRef<'_>> = if is_one_page {
-        &mut collection.read_all()
+        &mut collection.iter()
     } else {
-        &mut collection.read_from(from)
+        &mut collection.scan(from)
     };
     let obeys_count = !is_one_page && collection.len() > SINGLE_PAGE_ITEMS;
     // A packed sorted set is ordered by score, so each page hashes and sorts all its members.

@@ -1,6 +1,6 @@
 //! COMMAND: the table in the forms that clients read.
 
-mod former;
+mod legacy;
 
 use crate::arguments::{Error, Outcome};
 use crate::command::{Command, Flag, Keys, Run, commands_at, find_at, named};
@@ -114,7 +114,7 @@ fn docs(level: Level, row: &Command) -> Value {
     let arguments = Some(row.arguments()).filter(|all| !all.is_empty());
     let arguments = arguments.map(|all| ("arguments", all.iter().map(argument).collect()));
     let fields = [
-        ("summary", Value::text(former::summary(level, row))),
+        ("summary", Value::text(legacy::summary(level, row))),
         ("group", Value::text(row.family.name())),
     ];
     Value::fields(fields.into_iter().chain(arguments))

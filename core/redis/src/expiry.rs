@@ -3,8 +3,7 @@
 use crate::arguments::{Error, Options, Outcome, integer, quoted};
 use crate::resp::Value;
 use bytes::Bytes;
-use flotilla_cache::internal::HIGHEST_TTL_MAX;
-use flotilla_cache::{Keyspace, Refusal};
+use flotilla_cache::{HIGHEST_TTL_MAX, Keyspace, Refusal};
 use flotilla_types::{CalendarTime, Level};
 
 /// How a command counts time. The constants have the names of SET's options.

@@ -10,7 +10,7 @@ use flotilla_cache::{ItemRef, Keyspace, Kind::Hash, Refusal};
 
 fn field<'a>(keyspace: &'a Keyspace<'_>, args: &[Bytes]) -> Result<Option<&'a [u8]>, Refusal> {
     let hash = keyspace.collection(&args[0], Hash)?;
-    Ok(hash.read_named(&args[1]).map(ItemRef::value))
+    Ok(hash.find(&args[1]).map(ItemRef::value))
 }
 
 fn set_field(
@@ -62,12 +62,12 @@ pub(crate) fn all(
     args: &[Bytes],
     part: fn(ItemRef<'_>) -> Value,
 ) -> Outcome {
-    let mut parts = keyspace.collection(&args[0], Hash)?.read_all().map(part);
+    let mut parts = keyspace.collection(&args[0], Hash)?.iter().map(part);
     Ok(Value::Array(listed(keyspace, &mut parts)?))
 }
 
 pub(crate) fn hgetall(keyspace: &Keyspace<'_>, args: &[Bytes]) -> Outcome {
-    let fields = keyspace.collection(&args[0], Hash)?.read_all();
+    let fields = keyspace.collection(&args[0], Hash)?.iter();
     let mut parts = fields.flat_map(|field| [name(field), value(field)]);
     let mut all = listed(keyspace, &mut parts)?.into_iter();
     let pairs = core::iter::from_fn(|| all.next().zip(all.next()));

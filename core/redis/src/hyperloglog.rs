@@ -9,8 +9,7 @@ mod sketch;
 use crate::arguments::{Error, Outcome};
 use crate::resp::Value;
 use bytes::Bytes;
-use flotilla_cache::internal::KeyEvent;
-use flotilla_cache::{Entry, Keyspace};
+use flotilla_cache::{Entry, KeyEvent, Keyspace};
 use sketch::{Changes, INDEX_BITS, REGISTERS, Sketch, dense};
 
 /// The bits of a hash that don't choose the register.

@@ -5,8 +5,9 @@ use crate::interpreter::check_reply_size;
 use crate::pattern::matches_with_work;
 use crate::resp::Value;
 use bytes::Bytes;
-use flotilla_cache::internal::{Encoding, KeyEvent};
-use flotilla_cache::{Collection, Entry, EntryId, Keyspace, Kind, MAX_WORK, Refusal};
+use flotilla_cache::{
+    Collection, Encoding, Entry, EntryId, KeyEvent, Keyspace, Kind, MAX_WORK, Refusal,
+};
 use flotilla_types::Level;
 
 pub(crate) fn del(keyspace: &mut Keyspace<'_>, keys: &[Bytes]) -> Outcome {

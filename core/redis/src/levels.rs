@@ -63,8 +63,7 @@ mod tests {
     use super::operation_level;
     use crate::COMMANDS;
     use crate::testing::Tester;
-    use flotilla_cache::internal::HIGHEST_TTL_MAX;
-    use flotilla_cache::{Config, Operation};
+    use flotilla_cache::{Config, HIGHEST_TTL_MAX, Operation};
     use flotilla_types::Level;
 
     #[test]

@@ -16,9 +16,6 @@
 //! such as `strings.rs`. `COMMAND`, `docs/reference/commands.md` and random commands follow from
 //! the row.
 
-// Tests apply commands in their stored form.
-#![cfg_attr(test, allow(deprecated))]
-
 mod arguments;
 mod bitfield;
 mod bits;
@@ -67,27 +64,18 @@ mod table;
 #[cfg(test)]
 mod testing;
 
-pub use arguments::{Error, Outcome, database, integer, number, quoted};
+pub use arguments::{Error, Outcome, database, integer, number, quoted, setting_value};
 pub use blocking::{Blocking, blocking};
 pub use command::{Command, Family, Flag, Run, ServerCommand, commands_at, find};
 pub use double::double_text;
 pub use flotilla_cache::MAX_WORK;
-pub use inline_parser::{join_line, split_line};
+pub use inline_parser::{is_config_set, join_line, split_line};
 pub use interpreter::{execute, expires_by, keys_of, read, read_with_scripts};
-pub use levels::{operation_level, query_level};
-pub use pattern::matches;
+pub use levels::{ALL_COMMANDS, operation_level, query_level};
+pub use pattern::{matches, matches_with_work};
 pub use resp::{Value, Version};
 pub use script_engine::{Script, ScriptContext, ScriptEngine, ScriptError, Stopped};
 pub use scripts::is_reading_script;
 pub use streams::id as stream_id;
 pub use syntax::random_word;
 pub use table::{COMMANDS, lacking_commands};
-
-/// For the other crates of this workspace. It is outside the promise of compatibility.
-#[doc(hidden)]
-pub mod internal {
-    pub use crate::arguments::setting_value;
-    pub use crate::inline_parser::is_config_set;
-    pub use crate::levels::ALL_COMMANDS;
-    pub use crate::pattern::matches_with_work;
-}

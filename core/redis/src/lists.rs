@@ -90,7 +90,7 @@ fn take(keyspace: &mut Keyspace<'_>, key: &[u8], end: End) -> Result<Option<Valu
     let mut element = None;
     keyspace.change_and_notify(key, List, 0, end.pop_event(), &mut |list| {
         let rank = end.ranks(1, list.len()).start;
-        element = list.read_at(rank).map(name);
+        element = list.get(rank).map(name);
         list.remove_at(rank);
     })?;
     Ok(element)
@@ -104,7 +104,7 @@ fn take_many(keyspace: &mut Keyspace<'_>, key: &[u8], end: End, count: u64) -> O
     let mut ranks = end.ranks(count, list.len());
     let elements = Value::Array(listed(
         keyspace,
-        &mut end.first(list.read(ranks.clone())).map(name),
+        &mut end.first(list.items(ranks.clone())).map(name),
     )?);
     remove_ranks(keyspace, key, List, end.pop_event(), &mut ranks).and(Ok(elements))
 }
@@ -148,7 +148,7 @@ pub(crate) fn lmove(keyspace: &mut Keyspace<'_>, args: &[Bytes]) -> Outcome {
     let destination = &args[1];
     let (from, to) = ends(&args[2..])?;
     let list = keyspace.collection(source, List)?;
-    let Some(element) = list.read_at(from.ranks(1, list.len()).start) else {
+    let Some(element) = list.get(from.ranks(1, list.len()).start) else {
         return Ok(Value::Nil);
     };
     let element = Bytes::copy_from_slice(element.name());
@@ -175,7 +175,7 @@ pub(crate) fn lrange(keyspace: &Keyspace<'_>, args: &[Bytes]) -> Outcome {
     let start = integer(&args[1])?;
     let stop = integer(&args[2])?;
     let list = keyspace.collection(&args[0], List)?;
-    let mut elements = list.read(ranks(start, stop, list.len())).map(name);
+    let mut elements = list.items(ranks(start, stop, list.len())).map(name);
     Ok(Value::Array(listed(keyspace, &mut elements)?))
 }
 
@@ -204,7 +204,7 @@ pub(crate) fn lindex(keyspace: &Keyspace<'_>, args: &[Bytes]) -> Outcome {
     if list.is_empty() {
         return Ok(Value::Nil);
     }
-    let element = rank(list, &args[1])?.and_then(|rank| list.read_at(rank));
+    let element = rank(list, &args[1])?.and_then(|rank| list.get(rank));
     Ok(element.map_or(Value::Nil, name))
 }
 
@@ -232,7 +232,7 @@ fn search(
 ) -> Result<Vec<usize>, Refusal> {
     let ranks = end.ranks(within, list.len());
     let mut found = Vec::new();
-    for (item, rank) in end.first(list.read(ranks.clone()).zip(ranks)) {
+    for (item, rank) in end.first(list.items(ranks.clone()).zip(ranks)) {
         keyspace.count_bytes(element.len().min(item.name().len()));
         keyspace.charge(VISIT_WORK)?;
         found.extend((item.name() == element).then_some(rank));

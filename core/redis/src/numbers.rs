@@ -4,8 +4,7 @@ use crate::arguments::{Error, Outcome, integer};
 use crate::decimal::Decimal;
 use crate::resp::Value;
 use bytes::Bytes;
-use flotilla_cache::internal::KeyEvent;
-use flotilla_cache::{Entry, Keyspace, Refusal};
+use flotilla_cache::{Entry, KeyEvent, Keyspace, Refusal};
 
 pub(crate) fn add(keyspace: &mut Keyspace<'_>, key: &[u8], by: i64) -> Outcome {
     let value = keyspace

@@ -51,7 +51,7 @@ impl Bound<'_> {
                 let mut low = 0_usize;
                 let mut high = set.len();
                 while low < high
-                    && let Some(middle) = set.read_at(low.midpoint(high))
+                    && let Some(middle) = set.get(low.midpoint(high))
                 {
                     if middle.name() < name || (is_behind && middle.name() == name) {
                         low = low.midpoint(high) + 1;
@@ -178,7 +178,7 @@ impl Query {
 pub(crate) fn range(keyspace: &Keyspace<'_>, args: &[Bytes], fixed: Option<(By, End)>) -> Outcome {
     let query = Query::read(args, fixed)?;
     let (set, ranks) = query.select(keyspace, args)?;
-    let mut members = query.from.first(set.read(ranks));
+    let mut members = query.from.first(set.items(ranks));
     reply(
         keyspace,
         &mut members,
@@ -193,7 +193,7 @@ pub(crate) fn zrangestore(keyspace: &mut Keyspace<'_>, args: &[Bytes]) -> Outcom
     }
     let (set, ranks) = query.select(keyspace, &args[1..])?;
     let mut result = keyspace.new_collection(SortedSet);
-    for member in set.read(ranks.clone()) {
+    for member in set.items(ranks.clone()) {
         keyspace.count_bytes(member.name().len());
         keyspace.charge(FIND_WORK)?;
         result.put_score(member.name(), member.score());

@@ -41,7 +41,7 @@ pub(crate) fn replicated_info(keyspace: &Keyspace<'_>, requested: &[Bytes]) -> V
         "used_memory:{}\r\nmaxmemory:{}\r\nmaxmemory_policy:{}\r\n",
         keyspace.used_memory(),
         limits.maxmemory,
-        keyspace.eviction_policy()
+        keyspace.policy()
     );
     let mut databases = String::new();
     for (number, count) in keyspace.key_counts().iter().enumerate() {

@@ -7,8 +7,7 @@ use crate::arguments::{Error, Options, Outcome, at_least, counted_keys, float, n
 use crate::collections::{FIND_WORK, reply, score};
 use crate::sets;
 use bytes::Bytes;
-use flotilla_cache::internal::Encoding;
-use flotilla_cache::{Collection, ItemRef, Keyspace, Kind, Refusal};
+use flotilla_cache::{Collection, Encoding, ItemRef, Keyspace, Kind, Refusal};
 use flotilla_types::Level;
 
 #[derive(Clone, Copy, PartialEq)]
@@ -101,7 +100,7 @@ impl<'a> Sources<'a> {
         member: ItemRef<'_>,
     ) -> Result<Option<ItemRef<'a>>, Refusal> {
         self.charge(member)?;
-        Ok(set.read_named(member.name()))
+        Ok(set.find(member.name()))
     }
 
     fn charge(&self, member: ItemRef<'_>) -> Result<(), Refusal> {
@@ -164,9 +163,9 @@ impl<'a> Sources<'a> {
 
         let mut result = self.keyspace.new_collection(self.kind);
         for (set, weight) in &self.weighted_sets {
-            for member in set.read_all() {
+            for member in set.iter() {
                 let weighted = or_zero(member.score() * weight);
-                let previous = result.read_named(member.name()).map(ItemRef::score);
+                let previous = result.find(member.name()).map(ItemRef::score);
                 let score =
                     previous.map_or(weighted, |previous| (self.aggregate)(previous, weighted));
                 self.put(&mut result, member, score)?;
@@ -178,7 +177,7 @@ impl<'a> Sources<'a> {
     fn intersection(mut self) -> Result<Collection, Refusal> {
         self.sort();
         let mut result = self.empty_like_first();
-        for member in self.first().read_all() {
+        for member in self.first().iter() {
             if let Some(score) = self.common(member)? {
                 self.put(&mut result, member, score)?;
             }
@@ -201,7 +200,7 @@ impl<'a> Sources<'a> {
         } else {
             self.keyspace.new_collection(self.kind)
         };
-        for member in self.first().read_all() {
+        for member in self.first().iter() {
             self.put(&mut result, member, member.score())?;
         }
 
@@ -212,7 +211,7 @@ impl<'a> Sources<'a> {
                 &result
             };
             // The clone is cheap, and lets the loop remove from `result` while it iterates.
-            for member in smaller.clone().read_all() {
+            for member in smaller.clone().iter() {
                 if self.find(set, member)?.is_some() {
                     result.remove(member.name());
                 }
@@ -228,11 +227,7 @@ impl<'a> Sources<'a> {
 
 /// Gives a result the most compact encoding that holds it, whatever its sources had.
 fn compacted(result: &Collection) -> Collection {
-    if result.kind() == Kind::Set
-        && result
-            .read_all()
-            .all(|member| number(member.name()).is_some())
-    {
+    if result.kind() == Kind::Set && result.iter().all(|member| number(member.name()).is_some()) {
         result.reencoded(Encoding::Intset)
     } else {
         result.reencoded(Encoding::Listpack)
@@ -282,7 +277,7 @@ pub(crate) fn sorted(keyspace: &Keyspace<'_>, args: &[Bytes], how: Combination) 
     let (sources, with_scores) = Sources::sorted(keyspace, args, how)?;
     reply(
         keyspace,
-        &mut sources.combine(how)?.read_all(),
+        &mut sources.combine(how)?.iter(),
         with_scores.then_some(score(keyspace)),
     )
 }
@@ -320,7 +315,7 @@ pub(crate) fn count_common(keyspace: &Keyspace<'_>, args: &[Bytes], kind: Kind) 
     let mut sources = sources?;
     let mut count = 0;
     sources.sort();
-    for member in sources.first().read_all() {
+    for member in sources.first().iter() {
         sources.charge(member)?;
         count += usize::from(sources.common(member)?.is_some());
         if limit > 0 && count as u64 == limit {

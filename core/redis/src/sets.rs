@@ -4,7 +4,7 @@ use crate::arguments::{Error, Outcome, at_least};
 use crate::collections::{FIND_WORK, growth, listed, name, random_ranks, remove, remove_ranks};
 use crate::resp::Value;
 use bytes::Bytes;
-use flotilla_cache::internal::Encoding;
+use flotilla_cache::Encoding;
 use flotilla_cache::{Collection, Keyspace, Kind::Set};
 use flotilla_types::Level;
 
@@ -20,12 +20,12 @@ pub(crate) fn sadd(keyspace: &mut Keyspace<'_>, args: &[Bytes]) -> Outcome {
 }
 
 pub(crate) fn members(keyspace: &Keyspace<'_>, set: &Collection) -> Outcome {
-    Ok(Value::Set(listed(keyspace, &mut set.read_all().map(name))?))
+    Ok(Value::Set(listed(keyspace, &mut set.iter().map(name))?))
 }
 
 pub(crate) fn sismember(keyspace: &Keyspace<'_>, args: &[Bytes]) -> Outcome {
     let set = keyspace.collection(&args[0], Set)?;
-    Ok(set.read_named(&args[1]).is_some().into())
+    Ok(set.find(&args[1]).is_some().into())
 }
 
 pub(crate) fn smove(keyspace: &mut Keyspace<'_>, args: &[Bytes]) -> Outcome {
@@ -37,7 +37,7 @@ pub(crate) fn smove(keyspace: &mut Keyspace<'_>, args: &[Bytes]) -> Outcome {
         // This only checks the destination's type, which Redis does if the source exists.
         keyspace.collection(destination, Set)?;
     }
-    let is_member = set.read_named(member).is_some();
+    let is_member = set.find(member).is_some();
     if !is_member || source == destination {
         return Ok(is_member.into());
     }
@@ -65,7 +65,7 @@ pub(crate) fn spop(keyspace: &mut Keyspace<'_>, args: &[Bytes]) -> Outcome {
     };
     let set = keyspace.collection(&args[0], Set)?;
     let ranks = random_ranks(keyspace, count.unwrap_or(1), set.len())?;
-    let mut popped = ranks.iter().filter_map(|rank| set.read_at(*rank)).map(name);
+    let mut popped = ranks.iter().filter_map(|rank| set.get(*rank)).map(name);
     let reply = match count {
         // Redis lists a whole set as SUNION does.
         Some(_) if set.encoding().is_compact() && ranks.len() == set.len() => {

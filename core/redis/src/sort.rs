@@ -63,7 +63,7 @@ impl<'a> Pattern<'a> {
                     keyspace
                         .collection(&key, Kind::Hash)
                         .ok()?
-                        .read_named(field)?
+                        .find(field)?
                         .value(),
                 )
             }
@@ -165,7 +165,7 @@ impl<'a> Sorting<'a> {
             };
             return Ok(self
                 .from
-                .first(collection.read(ranks))
+                .first(collection.items(ranks))
                 .map(ItemRef::name)
                 .collect());
         }
@@ -178,13 +178,13 @@ impl<'a> Sorting<'a> {
             && !may_be_stored
         {
             keyspace.charge(VISIT_WORK * (end - start) as u64)?;
-            return Ok(collection.read(start..end).map(ItemRef::name).collect());
+            return Ok(collection.items(start..end).map(ItemRef::name).collect());
         }
 
         let rounds = collection.len().max(1).ilog2() + 1;
         keyspace.charge(COMPARE_WORK * u64::from(rounds) * collection.len() as u64)?;
         let mut weighted = Vec::with_capacity(collection.len());
-        for member in collection.read_all().map(ItemRef::name) {
+        for member in collection.iter().map(ItemRef::name) {
             let text = self.by.find(keyspace, member);
             let bytes = member.len().max(text.map_or(0, <[u8]>::len));
             keyspace.count_bytes(bytes.saturating_mul(rounds as usize));

@@ -93,7 +93,7 @@ impl ZaddOptions {
 
         keyspace.change_and_notify(&args[0], SortedSet, growth, event, &mut |set| {
             for (given, member) in &pairs {
-                let before = set.read_named(member).map(ItemRef::score);
+                let before = set.find(member).map(ItemRef::score);
                 last = self.score(before, *given);
                 if let Some(score) = last.filter(|score| !score.is_nan() && Some(*score) != before)
                 {
@@ -128,7 +128,7 @@ pub(crate) fn zincrby(keyspace: &mut Keyspace<'_>, args: &[Bytes]) -> Outcome {
 
 pub(crate) fn zscore(keyspace: &Keyspace<'_>, args: &[Bytes]) -> Outcome {
     let set = keyspace.collection(&args[0], SortedSet)?;
-    Ok(set.read_named(&args[1]).map_or(Value::Nil, score(keyspace)))
+    Ok(set.find(&args[1]).map_or(Value::Nil, score(keyspace)))
 }
 
 pub(crate) fn rank(keyspace: &Keyspace<'_>, args: &[Bytes], from: End) -> Outcome {
@@ -148,9 +148,7 @@ pub(crate) fn rank(keyspace: &Keyspace<'_>, args: &[Bytes], from: End) -> Outcom
         return Ok(rank.unwrap_or(Value::Nil));
     }
     let pair = |(rank, member)| Value::Array(vec![rank, score(keyspace)(member)]);
-    Ok(rank
-        .zip(set.read_named(&args[1]))
-        .map_or(Value::NilArray, pair))
+    Ok(rank.zip(set.find(&args[1])).map_or(Value::NilArray, pair))
 }
 
 /// Pops up to `count` members, and returns each followed by its score.
@@ -162,7 +160,7 @@ fn take(
 ) -> Result<Vec<Value>, Error> {
     let set = keyspace.collection(key, SortedSet)?;
     let mut ranks = end.ranks(count, set.len());
-    let members = end.first(set.read(ranks.clone()));
+    let members = end.first(set.items(ranks.clone()));
     let score = score(keyspace);
     let taken = listed(
         keyspace,

@@ -78,7 +78,7 @@ fn entries(
     from: End,
     count: u64,
 ) -> Outcome {
-    let items = from.first(stream.read(ranks));
+    let items = from.first(stream.items(ranks));
     let mut entries = items
         .take(count.min(stream.len() as u64) as usize)
         .map(entry);
@@ -313,7 +313,7 @@ pub(crate) fn xsetid(keyspace: &mut Keyspace<'_>, args: &[Bytes]) -> Outcome {
         "current max_deleted_entry_id",
     )?;
     not_below(
-        stream.read_all().next_back().map(ItemRef::id),
+        stream.iter().next_back().map(ItemRef::id),
         "the target stream top item",
     )?;
     let added = added.unwrap_or(stream.entries_added());

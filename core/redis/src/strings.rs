@@ -4,8 +4,7 @@ use crate::arguments::{Error, Options, Outcome, index_range, integer};
 use crate::expiry::{self, Scale};
 use crate::resp::Value;
 use bytes::Bytes;
-use flotilla_cache::internal::KeyEvent;
-use flotilla_cache::{Condition, Entry, Keyspace, Refusal};
+use flotilla_cache::{Condition, Entry, KeyEvent, Keyspace, Refusal};
 
 /// Returns a key's string. A long one is shared with the cache, and not copied.
 fn value(keyspace: &Keyspace<'_>, key: &[u8]) -> Result<Option<Bytes>, Refusal> {

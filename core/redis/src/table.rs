@@ -6,7 +6,7 @@
 //! A released level never changes. A new command names the next level in its row. A row that
 //! changes leaves a copy in [`REPLACED`], and a function that changes asks
 //! [`Keyspace::level`](flotilla_cache::Keyspace::level). A summary that is reworded leaves only its
-//! former text, in `released.rs`.
+//! former text, in `command_info/legacy.rs`.
 
 use crate::blocking::{timeout_first, timeout_last};
 use crate::command::Run::{Alone, Read, Script, Sentinel, Server, Write};

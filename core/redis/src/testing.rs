@@ -4,8 +4,8 @@ use crate::{
     Script, ScriptContext, ScriptEngine, ScriptError, Value, Version, execute, split_line,
 };
 use flotilla_cache::{
-    Answer, Apply, Cache, Command, Config, Founding, Notice, Operation, RedisCommand, Sequence,
-    SessionId, StampedCommand,
+    Answer, Applier, Apply, Cache, Command, Config, Founding, Interpreter, Notice, Operation,
+    RedisCommand, Sequence, SessionId, StampedCommand,
 };
 use flotilla_types::{CalendarTime, Duration, Index, Level, LogTime};
 
@@ -74,7 +74,7 @@ impl Tester {
         let mut founding = Founding::new(1, CalendarTime(1_000_000_000), self.cache.config());
         founding.level = level;
         self.index += 1;
-        self.cache.apply(Index(self.index), &founding.stamped());
+        self.cache.apply(Index(self.index), &founding.into());
     }
 
     pub(crate) fn apply(&mut self, operation: Operation) -> Answer {
@@ -92,12 +92,13 @@ impl Tester {
         };
 
         self.notices.clear();
-        let (applied, work) = self.cache.apply_with_notices(
-            Index(self.index),
-            &stamped,
-            Some(&|keyspace, command| execute(keyspace, command, Some(&Calls))),
-            &mut self.notices,
-        );
+        let interpreter: Interpreter<'_> =
+            &|keyspace, command| execute(keyspace, command, Some(&Calls));
+        let mut applier = Applier::new(Some(interpreter), &mut self.notices);
+        let applied = self
+            .cache
+            .apply_with(Index(self.index), &stamped, &mut applier);
+        let work = applier.work;
         self.work = work;
         applied.answer
     }

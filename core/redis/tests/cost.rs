@@ -5,7 +5,7 @@
 //! that it allocates, and its work, which counts the keys, items and bytes that it visits. It is a
 //! program of its own with one test, because the allocator counts for all threads.
 
-#[allow(dead_code, deprecated)]
+#[allow(dead_code)]
 #[path = "../src/testing.rs"]
 mod testing;
 

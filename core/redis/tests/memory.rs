@@ -3,9 +3,9 @@
 //! It is a program of its own with one test, because the allocator counts for all threads.
 
 use cap::Cap;
-use flotilla_cache::internal::{Applier, LogCommand, StampedCommand};
 use flotilla_cache::{
-    Answer, Apply, Cache, Config, Founding, Operation, RedisCommand, Sequence, SessionId,
+    Answer, Applier, Apply, Cache, Command, Config, Founding, Operation, RedisCommand, Sequence,
+    SessionId, StampedCommand,
 };
 use flotilla_redis::{execute, split_line};
 use flotilla_types::{CalendarTime, Index, Level, LogTime, Rng};
@@ -75,12 +75,12 @@ impl Measured {
             index: 0,
             before,
         };
-        measured.apply(LogCommand::Found(founding.into()));
-        measured.apply(LogCommand::OpenSession);
+        measured.apply(Command::Found(founding.into()));
+        measured.apply(Command::OpenSession);
         measured
     }
 
-    fn apply(&mut self, command: LogCommand) -> Answer {
+    fn apply(&mut self, command: Command) -> Answer {
         self.index += 1;
         let stamped = StampedCommand {
             time: LogTime::ZERO,
@@ -94,7 +94,7 @@ impl Measured {
         );
         let applied = self
             .cache
-            .apply_entry_with(Index(self.index), &stamped, &mut applier);
+            .apply_with(Index(self.index), &stamped, &mut applier);
         applied.answer
     }
 
@@ -106,7 +106,7 @@ impl Measured {
         for line in lines.split(';') {
             let sequence = Sequence(self.index);
             let words = split_line(line.as_bytes()).unwrap_or_default();
-            let answer = self.apply(LogCommand::Apply(Apply {
+            let answer = self.apply(Command::Apply(Apply {
                 session: SessionId(2),
                 sequence,
                 acknowledged: sequence,

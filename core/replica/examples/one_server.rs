@@ -1,8 +1,6 @@
 //! The smallest host: one server on a real disk, with the machine's clock and one client.
 //!
 //!     cargo run -p flotilla-replica --example one_server
-// For this repository's own lint, which keeps its other code away from the released names.
-#![allow(deprecated)]
 #![allow(
     clippy::disallowed_methods,
     clippy::disallowed_types,

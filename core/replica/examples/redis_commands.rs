@@ -1,9 +1,6 @@
 //! One server at the newest level, with a client that sends Redis commands.
 //!
 //!     cargo run -p flotilla-replica --example redis_commands
-// For this repository's own lint, which keeps its other code away from the released names.
-#![allow(deprecated)]
-
 use flotilla_cache::{Answer, Apply, Command, Operation, RedisCommand, Sequence};
 use flotilla_redis::{Value, split_line};
 use flotilla_replica::{

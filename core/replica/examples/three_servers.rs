@@ -1,9 +1,6 @@
 //! Three servers in one process: a message is a function call, and time is a number.
 //!
 //!     cargo run -p flotilla-replica --example three_servers
-// For this repository's own lint, which keeps its other code away from the released names.
-#![allow(deprecated)]
-
 use flotilla_replica::{Config, Effects, Event, Input, Member, Replica};
 use flotilla_storage::Directory;
 use flotilla_types::{ClusterId, Duration, Incarnation, Instant, Mutants, NodeId};

@@ -49,7 +49,6 @@ impl Bootstrap {
     /// some members. An empty server can't know that, so the operator must hear of it while the
     /// data is there.
     #[must_use]
-    #[doc(hidden)]
     pub fn unsafe_list_alert(server: NodeId, listed: u32, members: &[NodeId]) -> Option<Alert> {
         let unlisted = Vec::from_iter(members.iter().copied().filter(|node| node.0 > listed));
         if unlisted.is_empty() {

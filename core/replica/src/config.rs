@@ -9,9 +9,9 @@ use crate::monitoring::AlertsConfig;
 use crate::time::LogTimeConfig;
 use cache_overrides::CacheOverrides;
 use flotilla_redis::ScriptEngine;
-use flotilla_types::internal::{FormerBehavior, Release};
 use flotilla_types::{
-    ClusterId, ConfigError, Duration, Incarnation, Level, Mutants, NodeId, Settings, settings,
+    ClusterId, ConfigError, Duration, FormerBehavior, Incarnation, Level, Mutants, NodeId, Release,
+    Settings, settings,
 };
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
@@ -112,7 +112,6 @@ impl Config {
     }
 
     /// Returns the defaults that real servers of `release` had.
-    #[doc(hidden)]
     #[must_use]
     pub fn for_servers_of(release: Release) -> Config {
         let mut config = Config::for_servers();

@@ -238,7 +238,7 @@ impl ConsistencyCheck {
         let is_covered = newest.is_some_and(|snapshot| snapshot.covers.index >= index);
         if is_covered {
             self.results.snapshot_wanted = None;
-            shared.raft.drop_covered_entries(now, &mut shared.output);
+            shared.raft.drop_trailing_entries(now, &mut shared.output);
         }
         !is_covered
     }

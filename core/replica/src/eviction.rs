@@ -20,8 +20,7 @@ pub(crate) use read_digest::ReadDigest;
 use crate::shared::Shared;
 use bytes::Bytes;
 use flotilla_cache::eviction::Shadows;
-use flotilla_cache::internal::LogCommand;
-use flotilla_cache::{EntryId, Query, ReadCount};
+use flotilla_cache::{Command, EntryId, Query, ReadCount};
 use flotilla_types::{Instant, Level};
 use flush::MAX_FLUSH_KEYS;
 
@@ -168,10 +167,10 @@ impl Eviction {
         &mut self,
         shared: &Shared,
         now: Instant,
-        command: &LogCommand,
+        command: &Command,
     ) -> Vec<ReadCount> {
         let mut keys = shared.config.digest.keys_per_entry as usize;
-        if let LogCommand::Apply(apply) = command
+        if let Command::Apply(apply) = command
             && shared.level() >= Level::THREE
             && shared.cache.bytes_to_free(HALF_PPM) > 0
         {
@@ -183,7 +182,7 @@ impl Eviction {
 
         // Any entry can be a flush, so a write that evicts many keys comes after all known reads.
         if shared.leads_in().is_some() && self.can_afford_flush(shared, now) {
-            let is_advance = matches!(command, LogCommand::Advance);
+            let is_advance = matches!(command, Command::Advance);
             return self.flush(now, if is_advance { 0 } else { keys });
         }
         self.read_digest.take(keys)

@@ -16,58 +16,58 @@ use core::any::Any;
 use event::Event;
 use flotilla_cache::Configure;
 use flotilla_raft::{MembershipChange, Message};
-use flotilla_storage::{Disk, DiskError, DiskOp, EntryRange};
-use flotilla_types::open;
+use flotilla_storage::{Disk, DiskError, DiskOp, EntryRange, is_snapshot_file};
 use flotilla_types::{CalendarTime, ClusterId, Incarnation, Index, NodeId};
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 
-open! {
-    #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
-    #[serde(remote = "Self")]
-    pub enum Input {
-        Message(Envelope),
-        Request(Request),
-        /// This write and all earlier ones of its queue are durable.
-        Durable(WriteId),
-        /// A write has failed. Part of it may be on the disk.
-        WriteFailed {
-            write: WriteId,
-            error: DiskError,
-        },
-        /// The time that [`Replica::deadline`](crate::Replica::deadline) returned has come.
-        Deadline,
-        Operator(OperatorCommand),
-        /// The model service answered, or is unreachable.
-        Model(ModelResponse),
-        ReadFailed(ReadError),
-        /// What the machine's calendar clock shows now. At level 2, a host passes it in at the
-        /// start and whenever the clock was set, as [`Inputs`](crate::internal::Inputs) does, or
-        /// else never.
-        Calendar(CalendarTime),
-        [later]
-        /// The progress of another server, from
-        /// [`Health::take_inputs`](crate::internal::Health::take_inputs).
-        PeerProgress {
-            from: NodeId,
-            progress: PeerProgress,
-        },
-        /// The host of another server says that its loop is too busy to answer.
-        PeerBusy {
-            from: NodeId,
-        },
-        /// The disk of this server or of another one is almost full. It comes from
-        /// [`Health::take_inputs`](crate::internal::Health::take_inputs) for as long as that lasts.
-        LowDiskSpace,
-        /// The host could not read a piece of this server's snapshot. The leader then writes a new
-        /// one.
-        #[serde(skip)]
-        SnapshotUnreadable {
-            /// The last entry that the snapshot covers.
-            covers: Index,
-            error: DiskError,
-        },
-    }
+/// Something that has happened to a server. The host passes it to
+/// [`Replica::step`](crate::Replica::step).
+// Recordings store the variants by position. Never reorder them.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[serde(remote = "Self")]
+pub enum Input {
+    Message(Envelope),
+    Request(Request),
+    /// This write and all earlier ones of its queue are durable.
+    Durable(WriteId),
+    /// A write has failed. Part of it may be on the disk.
+    WriteFailed {
+        write: WriteId,
+        error: DiskError,
+    },
+    /// The time that [`Replica::deadline`](crate::Replica::deadline) returned has come.
+    Deadline,
+    Operator(OperatorCommand),
+    /// The model service answered, or is unreachable.
+    Model(ModelResponse),
+    /// The host could not read the entries of an [`EntryRead`], or a piece of a snapshot.
+    ReadFailed(ReadError),
+    /// What the machine's calendar clock shows now. At level 2, a host passes it in at the
+    /// start and whenever the clock was set, as [`Inputs`](crate::Inputs) does, or
+    /// else never.
+    Calendar(CalendarTime),
+    /// The progress of another server, from
+    /// [`Health::take_inputs`](crate::monitoring::Health::take_inputs).
+    PeerProgress {
+        from: NodeId,
+        progress: PeerProgress,
+    },
+    /// The host of another server says that its loop is too busy to answer.
+    PeerBusy {
+        from: NodeId,
+    },
+    /// The disk of this server or of another one is almost full. It comes from
+    /// [`Health::take_inputs`](crate::monitoring::Health::take_inputs) for as long as that lasts.
+    LowDiskSpace,
+    /// The host could not read a piece of this server's snapshot. The leader then writes a new
+    /// one.
+    #[serde(skip)]
+    SnapshotUnreadable {
+        /// The last entry that the snapshot covers.
+        covers: Index,
+        error: DiskError,
+    },
 }
 
 /// A command of a person to one server. Its result is an event.
@@ -87,26 +87,24 @@ pub enum OperatorCommand {
     ConfigureCache(Configure),
 }
 
-open! {
-    /// What the host must do, in this order. The host clears it afterwards.
-    #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
-    pub struct Effects {
-        /// Messages to other servers. The network may lose, delay, duplicate and reorder them.
-        pub messages: Vec<Envelope>,
-        /// Messages whose entries the host reads from the disk before it sends them.
-        pub reads: Vec<EntryRead>,
-        /// Writes to the disk. The host executes them and reports each as [`Input::Durable`] or
-        /// [`Input::WriteFailed`].
-        pub writes: Vec<Write>,
-        pub answers: Vec<Response>,
-        /// Questions for the model service. The host reports an answer as [`Input::Model`]. It may
-        /// be late or never come.
-        pub questions: Vec<ModelRequest>,
-        pub events: Vec<Event>,
-        /// State that the host drops where that delays nothing: freeing a large one may take as
-        /// long as thousands of requests.
-        pub discarded: Vec<Discarded>,
-    }
+/// What the host must do, in this order. The host clears it afterwards.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
+pub struct Effects {
+    /// Messages to other servers. The network may lose, delay, duplicate and reorder them.
+    pub messages: Vec<Envelope>,
+    /// Messages whose entries the host reads from the disk before it sends them.
+    pub reads: Vec<EntryRead>,
+    /// Writes to the disk. The host executes them and reports each as [`Input::Durable`] or
+    /// [`Input::WriteFailed`].
+    pub writes: Vec<Write>,
+    pub answers: Vec<Response>,
+    /// Questions for the model service. The host reports an answer as [`Input::Model`]. It may
+    /// be late or never come.
+    pub questions: Vec<ModelRequest>,
+    pub events: Vec<Event>,
+    /// State that the host drops where that delays nothing: freeing a large one may take as
+    /// long as thousands of requests.
+    pub discarded: Vec<Discarded>,
 }
 
 /// State that a server no longer needs.
@@ -219,10 +217,20 @@ pub struct EntryRead {
 #[error("can't read the log from entry {first} on: {error}")]
 pub struct ReadError {
     /// The first entry of the message. In
-    /// [`Input::ReadFailed`](crate::internal::Input::ReadFailed), a host may also report a piece of
+    /// [`Input::ReadFailed`](crate::Input::ReadFailed), a host may also report a piece of
     /// a snapshot, with the last entry that the snapshot covers. The leader then writes a new one.
     pub first: Index,
     pub error: DiskError,
+}
+
+impl ReadError {
+    /// Tells whether the file that could not be read is a snapshot, and not a part of the log.
+    pub(crate) fn is_of_snapshot(&self) -> bool {
+        let (DiskError::NotFound { file }
+        | DiskError::Full { file }
+        | DiskError::Failed { file, .. }) = &self.error;
+        is_snapshot_file(file)
+    }
 }
 
 impl EntryRead {

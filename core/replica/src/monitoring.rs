@@ -21,7 +21,6 @@ pub(crate) mod readiness;
 mod round_trips;
 mod stalled_writes;
 
-pub(crate) use alert_table::NEARLY_FULL_PERCENT;
 pub use alert_table::{Alert, AlertKey, AlertKind, DiskUsage, QuorumCount, Severity};
 pub use cache_bound::CacheBound;
 pub use config::AlertsConfig;
@@ -37,9 +36,8 @@ pub use round_trips::{RoundTrips, Times};
 
 use crate::io::Consistency;
 use crate::shared::Shared;
-use flotilla_cache::internal::{RemovalReason, Removed};
-use flotilla_raft::internal::Event;
-use flotilla_raft::{ClockJump, LeaseRefusal, Raft};
+use flotilla_cache::{RemovalReason, Removed};
+use flotilla_raft::{ClockJump, Event, LeaseRefusal, Raft};
 use flotilla_types::{Index, Instant, NodeId, SmallMap};
 use serde::{Deserialize, Serialize};
 

@@ -14,12 +14,11 @@ mod checkpoint;
 mod codec;
 mod format;
 mod notes;
-pub(crate) mod records;
+mod records;
 mod scripts;
 
-#[allow(deprecated)]
-pub use crate::released::recording::{Begin, Record, Step, Timed, digest, sent};
 pub use notes::{Note, words_digest};
+pub use records::{Begin, Record, Step, Timed, digest, sent};
 pub use scripts::{RecordedScripts, ScriptRun};
 
 use crate::{Envelope, StartError};

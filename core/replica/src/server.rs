@@ -1,4 +1,4 @@
-//! One step of a server. `take_step` hands each input to the part that it concerns, and
+//! One step of a server. `step_all` hands each input to the part that it concerns, and
 //! `process_output` then carries out what consensus asks for, in this order:
 //!
 //! 1. It queues the records for the log, and sends the messages. A message need not wait here,
@@ -48,13 +48,11 @@ use crate::serving::wakeups::Notices;
 use crate::shared::Shared;
 use crate::status::Statuses;
 use crate::time::Time;
-use flotilla_cache::internal::LogCommand;
-use flotilla_raft::internal::Output;
-use flotilla_raft::{Message, ReadOutcome};
+use flotilla_cache::Command;
+use flotilla_raft::{Message, Output, ReadOutcome};
 use flotilla_redis::ScriptEngine;
 use flotilla_storage::{DiskError, Quarantine, Record};
-use flotilla_types::internal::FormerBehavior;
-use flotilla_types::{Address, CalendarTime, Instant, KnownBug, earlier};
+use flotilla_types::{Address, CalendarTime, FormerBehavior, Instant, KnownBug, earlier};
 use std::iter::Peekable;
 use std::sync::Arc;
 
@@ -94,10 +92,14 @@ pub struct Replica {
 }
 
 impl Replica {
-    /// Handles inputs that wait at the same time. The requests among them share one message to each
-    /// follower and one write to the log. [`Replica::step_all`] is its stable form.
-    #[doc(hidden)]
-    pub fn take_step(
+    /// Handles one input at `now`, and adds to `out` what the host must do.
+    pub fn step(&mut self, now: Instant, input: Input, out: &mut Effects) {
+        self.step_all(now, [input], out);
+    }
+
+    /// Like [`Replica::step`], for inputs that wait at the same time. The requests among them share
+    /// one message to each follower and one write to the log.
+    pub fn step_all(
         &mut self,
         now: Instant,
         inputs: impl IntoIterator<Item = Input>,
@@ -119,7 +121,7 @@ impl Replica {
         while !self.shared.has_stopped()
             && let Some(first) = inputs.next()
         {
-            let has_clock_jumped = self.shared.raft.check_clock(now, &mut self.shared.output);
+            let has_clock_jumped = self.shared.raft.observe_clock(now, &mut self.shared.output);
             if has_clock_jumped {
                 self.time.on_clock_jump(&self.shared, now, calendar_before);
                 self.forget_time();
@@ -152,7 +154,7 @@ impl Replica {
         }
 
         if self.shared.output.more_inputs {
-            self.shared.raft.finish_inputs(now, &mut self.shared.output);
+            self.shared.raft.complete(now, &mut self.shared.output);
         }
     }
 
@@ -164,16 +166,19 @@ impl Replica {
             Input::Request(request) => self.on_request(now, request, out),
             Input::Durable(write) => self.on_durable(now, write, out),
             Input::WriteFailed { write: _, error } => self.fail(error, out),
-            Input::Deadline => shared.raft.handle_deadline(now, &mut shared.output),
+            Input::Deadline => shared.raft.on_deadline(now, &mut shared.output),
             Input::Operator(command) => self.on_operator(now, command, out),
             Input::Model(response) => self.on_model(now, response, out),
             Input::SnapshotUnreadable { covers, error: _ } => {
                 self.snapshots.on_unreadable(shared, covers)
             }
+            Input::ReadFailed(failed) if failed.is_of_snapshot() => {
+                self.snapshots.on_unreadable(shared, failed.first)
+            }
             Input::ReadFailed(failed) => self.snapshots.on_read_failed(shared, now, failed, out),
             Input::Calendar(time) => self.on_calendar(now, time),
             Input::PeerProgress { from, progress } => self.on_peer_progress(from, progress),
-            Input::PeerBusy { from } => shared.raft.handle_busy_peer(now, from, &mut shared.output),
+            Input::PeerBusy { from } => shared.raft.on_busy_peer(now, from, &mut shared.output),
             Input::LowDiskSpace => self.eviction.suspend_flushes(shared, now),
         }
     }
@@ -222,7 +227,7 @@ impl Replica {
         self.eviction.ask_model_if_due(&self.shared, now, out);
         let needs_entry = self.snapshots.replace_refused(&mut self.shared, out);
         if needs_entry {
-            self.propose_own(now, LogCommand::Advance);
+            self.propose_own(now, Command::Advance);
         }
     }
 
@@ -230,7 +235,7 @@ impl Replica {
     fn advance_time_if_due(&mut self, now: Instant) {
         let due = self.time.advance_at(&self.shared, now);
         if due.is_some_and(|at| at <= now) {
-            let at = self.propose_entry(now, LogCommand::Advance).ok();
+            let at = self.propose_entry(now, Command::Advance).ok();
             self.time.advance_proposed(&self.shared, now, at);
         }
     }
@@ -434,7 +439,7 @@ impl Replica {
                 self.compare_then_append(now, from, name, request, out)
             }
             message if message.is_status() => self.on_status(now, from, message, out),
-            message => raft.handle_message(now, from, message, output),
+            message => raft.on_message(now, from, message, output),
         }
     }
 
@@ -449,7 +454,7 @@ impl Replica {
         let victims = self.eviction.on_model(&self.shared, now, response, out);
         // If the leader cannot propose now, the policy's own rule evicts.
         if !victims.is_empty()
-            && let Ok(at) = self.propose_entry(now, LogCommand::Evict(victims))
+            && let Ok(at) = self.propose_entry(now, Command::Evict(victims))
         {
             self.eviction.proposed(at);
         }
@@ -464,11 +469,13 @@ impl Replica {
             }
             _ if shared.shutdown.is_some() => Some(OperatorRefusal::ShuttingDown),
             OperatorCommand::TransferLeadership { to } => {
-                let started = shared.raft.begin_transfer(now, to, &mut shared.output);
+                let started = shared.raft.transfer_leadership(now, to, &mut shared.output);
                 started.err().map(OperatorRefusal::Transfer)
             }
             OperatorCommand::ChangeMembership(change) => {
-                let begun = shared.raft.begin_change(now, change, &mut shared.output);
+                let begun = shared
+                    .raft
+                    .change_membership(now, change, &mut shared.output);
                 begun.err().map(OperatorRefusal::Change)
             }
             OperatorCommand::ShutDown => {
@@ -497,7 +504,7 @@ impl Replica {
                 self.snapshots.on_log_durable(shared, out);
                 shared
                     .raft
-                    .handle_durable(now, durable.last_record, &mut shared.output);
+                    .on_durable(now, durable.last_record, &mut shared.output);
             }
             DiskQueue::Snapshot => self.snapshots.on_written(shared, now, write.number, out),
         }

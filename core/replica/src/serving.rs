@@ -11,11 +11,9 @@ use crate::io::event::{Event, OperatorRefusal, ReadObstacle};
 use crate::io::{Busy, Consistency, Effects, Outcome, Request, RequestBody, Staleness};
 use crate::leadership::stall_detector::Work;
 use crate::server::Replica;
-use flotilla_cache::internal::{LogCommand, StampedCommand};
-use flotilla_cache::{Command, Configure, Found, Query, Refusal};
+use flotilla_cache::{Command, Configure, Found, Query, Refusal, StampedCommand};
 use flotilla_raft::{EventLevel, ProposeRefusal, ReadVia, Role};
-use flotilla_types::internal::FormerBehavior;
-use flotilla_types::{Index, Instant, Level, LogTime, Position};
+use flotilla_types::{FormerBehavior, Index, Instant, Level, LogTime, Position};
 use pending_requests::RequestOrigin;
 
 /// After so many bytes of replies, confirmed reads wait for the next step. The host counts and
@@ -68,7 +66,7 @@ impl Replica {
                 let read = self.reads.insert(origin, query);
                 self.shared
                     .raft
-                    .begin_read(now, read, via, &mut self.shared.output);
+                    .read(now, read, via, &mut self.shared.output);
             }
         }
     }
@@ -116,11 +114,11 @@ impl Replica {
             return out.answers.push(origin.response(refused));
         }
 
-        let stamped = self.stamped(now, command.into());
+        let stamped = self.stamped(now, command);
         match self
             .shared
             .raft
-            .propose_commands(now, &[stamped.encode()], &mut self.shared.output)
+            .propose(now, &[stamped.encode()], &mut self.shared.output)
         {
             Ok(at) => {
                 self.report_copy_if_mutant(origin, at.index, out);
@@ -165,7 +163,7 @@ impl Replica {
     }
 
     /// Adds the log time and the digest of reads, which only the leader knows.
-    pub(super) fn stamped(&mut self, now: Instant, command: LogCommand) -> StampedCommand {
+    pub(super) fn stamped(&mut self, now: Instant, command: Command) -> StampedCommand {
         StampedCommand {
             time: self.time.stamp_time(&self.shared, now),
             reads: self.eviction.take_reads_for(&self.shared, now, &command),
@@ -177,13 +175,11 @@ impl Replica {
     pub(super) fn propose_entry(
         &mut self,
         now: Instant,
-        command: LogCommand,
+        command: Command,
     ) -> Result<Position, ProposeRefusal> {
         let commands = [self.stamped(now, command).encode()];
         let shared = &mut self.shared;
-        shared
-            .raft
-            .propose_commands(now, &commands, &mut shared.output)
+        shared.raft.propose(now, &commands, &mut shared.output)
     }
 
     /// Proposes a new configuration of the cache. It takes effect once the entry is applied.
@@ -198,7 +194,7 @@ impl Replica {
             return Err(OperatorRefusal::Configure(refusal));
         }
 
-        let proposed = self.propose_entry(now, LogCommand::Configure(change));
+        let proposed = self.propose_entry(now, Command::Configure(change));
         proposed.map(|_| ()).map_err(OperatorRefusal::Propose)
     }
 

@@ -13,10 +13,8 @@ use crate::persistence::log_queue::LogQueue;
 use crate::server::shutdown::Shutdown;
 use crate::serving::pending_requests::RequestOrigin;
 use flotilla_cache::Cache;
-use flotilla_raft::internal::Output;
-use flotilla_raft::{EventLevel, Raft, Role};
-use flotilla_types::internal::Release;
-use flotilla_types::{Incarnation, Instant, KnownBug, Position, Term};
+use flotilla_raft::{EventLevel, Output, Raft, Role};
+use flotilla_types::{Incarnation, Instant, KnownBug, Position, Release, Term};
 use std::sync::Arc;
 
 #[derive(Clone, Debug)]

@@ -17,7 +17,7 @@ pub(crate) use follower::FollowerTime;
 pub(crate) use log_clock::LogClock;
 
 use crate::shared::Shared;
-use flotilla_cache::internal::{LogCommand, StampedCommand};
+use flotilla_cache::{Command, StampedCommand};
 use flotilla_types::{CalendarTime, Duration, Instant, LogTime, NodeId, SmallMap, settings};
 
 settings! {
@@ -115,7 +115,7 @@ impl Time {
         stamped: &StampedCommand,
         now: Instant,
     ) {
-        if let LogCommand::Found(_) = stamped.command {
+        if let Command::Found(_) = stamped.command {
             // A founding has no time. From here on, an estimate from level 1 could only be ahead of
             // the calendar, so fall back to the time of the last applied entry.
             if self.calendar.is_some() && shared.bootstrap_state.is_none() {

@@ -20,10 +20,8 @@ use super::world::World;
 use super::world::step::{ActionRefusal, DuplicationReason, LossReason, Place, SimEventKind};
 use flotilla_cache::Configure;
 use flotilla_raft::MembershipChange;
-use flotilla_replica::internal::Input;
-use flotilla_replica::{ClientId, OperatorCommand};
-use flotilla_types::internal::StableHash;
-use flotilla_types::{Duration, NodeId};
+use flotilla_replica::{ClientId, Input, OperatorCommand};
+use flotilla_types::{Duration, NodeId, StableHash};
 use std::sync::Arc;
 
 pub(super) fn act(world: &mut World, action: &Action) {
@@ -161,7 +159,7 @@ pub(super) fn act(world: &mut World, action: &Action) {
         Action::Ask { client, operation } => {
             let mut sent = operation.clone();
             if let Operation::SetSetting { name, value } = &mut sent {
-                *value = sent_value(world.current_scenario().release, name, value);
+                *value = sent_value(world.scenario().release, name, value);
             }
             world.enqueue(*client, [sent]);
         }
@@ -302,7 +300,7 @@ impl World {
     fn start_workload(&mut self, workload: &Workload) {
         // The start time is part of the seed, so a later workload draws other numbers.
         let began = self.now();
-        let seed = self.current_scenario().seed;
+        let seed = self.scenario().seed;
         for client in self.clients_named(workload.client) {
             let stream = StableHash::of(seed)
                 .text("workload")

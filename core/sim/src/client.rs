@@ -12,7 +12,7 @@ use super::scenario::{Operation, Workload};
 use crate::Node;
 use flotilla_cache::SessionId;
 use flotilla_client::{CallError, CallId, CallResult};
-use flotilla_replica::internal::ClientWrites;
+use flotilla_replica::monitoring::ClientWrites;
 use flotilla_replica::{ClientId, Request, Response};
 use flotilla_types::{
     ConfigError, Duration, Index, Instant, List, NodeId, Rng, Settings, SmallMap, earlier, settings,
@@ -591,7 +591,6 @@ impl Client {
     }
 
     /// Tells whether the action `rest_client` holds back its requests.
-    #[doc(hidden)]
     #[must_use]
     pub fn is_resting(&self) -> bool {
         self.deferred.is_some()

@@ -28,10 +28,9 @@ use crate::world::step::ActionRefusal;
 use bytes::Bytes;
 use flotilla_cache::Notice;
 use flotilla_client::ConnectionState;
-use flotilla_replica::internal::ClientWrites;
+use flotilla_replica::monitoring::ClientWrites;
 use flotilla_replica::{ClientId, Response};
-use flotilla_types::internal::{FormerBehavior, StableHash};
-use flotilla_types::{Duration, Index, Instant, NodeId, Rng, SmallMap, open};
+use flotilla_types::{Duration, FormerBehavior, Index, Instant, NodeId, Rng, SmallMap, StableHash};
 use serde::Serialize;
 use std::sync::Arc;
 
@@ -57,38 +56,35 @@ impl ConnectionEvent {
     }
 }
 
-open! {
-    #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
-    #[non_exhaustive]
-    pub enum Traffic {
-        Opened {
-            server: NodeId,
-            has_stale_reads: bool,
-        },
-        /// The words of one command.
-        Sent(Vec<Bytes>),
-        /// The reply to the oldest unanswered command, in RESP2.
-        Reply(Bytes),
-        /// A message for a subscriber, in RESP2.
-        Message(Bytes),
-        /// The client has closed its sending side.
-        InputEnded,
-        Closed(ClosedBy),
-        /// The server has stood still for this time, and then found the end of the input. The next
-        /// write gets an error, and so do all later commands.
-        LateWriteRefused {
-            stood: Duration,
-        },
-        /// Like `Opened`, for the server's port that is only a Sentinel.
-        OpenedSentinel {
-            server: NodeId,
-        },
-        /// The server has no leader, so a reply to SENTINEL names this member as the master.
-        SubstituteNamed {
-            member: NodeId,
-        },
-        [since V0_10]
-    }
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
+#[non_exhaustive]
+pub enum Traffic {
+    Opened {
+        server: NodeId,
+        has_stale_reads: bool,
+    },
+    /// The words of one command.
+    Sent(Vec<Bytes>),
+    /// The reply to the oldest unanswered command, in RESP2.
+    Reply(Bytes),
+    /// A message for a subscriber, in RESP2.
+    Message(Bytes),
+    /// The client has closed its sending side.
+    InputEnded,
+    Closed(ClosedBy),
+    /// The server has stood still for this time, and then found the end of the input. The next
+    /// write gets an error, and so do all later commands.
+    LateWriteRefused {
+        stood: Duration,
+    },
+    /// Like `Opened`, for the server's port that is only a Sentinel.
+    OpenedSentinel {
+        server: NodeId,
+    },
+    /// The server has no leader, so a reply to SENTINEL names this member as the master.
+    SubstituteNamed {
+        member: NodeId,
+    },
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize)]
@@ -114,7 +110,6 @@ impl World {
 
     /// Tells whether the client's recent replies that a server took from a snapshot have this
     /// index. It is only an upper bound for their entries.
-    #[doc(hidden)]
     #[must_use]
     pub fn is_snapshot_reply_index(&self, client: ClientId, index: Index) -> bool {
         let connections = self.connections.get(&client);
@@ -144,8 +139,8 @@ impl World {
 
     pub(crate) fn act_on_connection(&mut self, client: ClientId, action: &Action) {
         let now = self.now();
-        let release = self.current_scenario().release;
-        let seed = self.current_scenario().seed;
+        let release = self.scenario().release;
+        let seed = self.scenario().seed;
         let stream = StableHash::of(seed).text("connections").number(client.0);
         let rng = Rng::new(stream.finish());
         let has_reliable_links = self.has_reliable_links();
@@ -164,8 +159,8 @@ impl World {
         let connections = self.connections.get(&client)?;
         // `ClientConnections` recognizes its requests by their high numbers. With
         // `clients.connections`, the client's own requests have such numbers too, so exclude those.
-        let is_from_proxied_client = self.current_scenario().clients.connections > 0
-            && !connections.has_open_request(request);
+        let is_from_proxied_client =
+            self.scenario().clients.connections > 0 && !connections.has_open_request(request);
         if is_from_proxied_client {
             return None;
         }
@@ -193,7 +188,7 @@ impl World {
     }
 
     fn has_reliable_links(&self) -> bool {
-        Behavior::of(self.current_scenario()).has_reliable_links
+        Behavior::of(self.scenario()).has_reliable_links
     }
 
     /// Returns the client for which a server forwards this request or gets this answer, if the
@@ -204,7 +199,7 @@ impl World {
             Payload::Response(response) => (response.client, response.id),
             Payload::Peer(_) | Payload::Question(_) | Payload::Advice(_) => return None,
         };
-        let are_clients_proxied = self.current_scenario().clients.connections > 0
+        let are_clients_proxied = self.scenario().clients.connections > 0
             && !self.has(FormerBehavior::SimplerConnections)
             && !self.is_replay();
         let is_forwarded = are_clients_proxied || self.server_of_request(client, request).is_some();

@@ -25,7 +25,7 @@ pub struct Expectation {
 /// Checks everything that the scenario of this world expects.
 #[must_use]
 pub fn expectations(world: &World) -> Vec<Expectation> {
-    check_expect(&world.current_scenario().expect, world)
+    check_expect(&world.scenario().expect, world)
 }
 
 /// Checks other expectations against the same world.
@@ -186,7 +186,7 @@ impl Results {
     fn check_alerts(&mut self, expect: &Expect, world: &World) {
         for kind in &expect.alerts {
             let is_raised = |node: &Node| {
-                let mut alerts = node.raised_alerts().iter();
+                let mut alerts = node.alerts().iter();
                 alerts.any(|raised| raised.alert.key().kind.name() == kind)
             };
             let raised = running(world).filter(|(node, _)| is_raised(node));

@@ -21,7 +21,7 @@ pub use error::TableError;
 pub use reachability::{Leadership, Unplayable};
 pub use text::{Assumption, TypedTable};
 
-use flotilla_raft::internal::{Ask, Election, Voter, election, vote};
+use flotilla_raft::rules::{Ask, Election, Voter, election, vote};
 use flotilla_raft::{LeaderStickiness, Membership, StickinessReason};
 use flotilla_types::{Index, Instant, NodeId, Position, Term};
 

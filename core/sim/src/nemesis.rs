@@ -31,7 +31,6 @@ mod targeted_faults;
 
 pub(crate) use commands::random_line;
 pub use endurance::Endurance;
-pub(crate) use mode::named as mode_named;
 pub use mode::{FaultKind, RunMode};
 pub use rule_run::RuleRun;
 
@@ -41,8 +40,9 @@ use super::world::World;
 use super::world::step::Step;
 use episodes::Episodes;
 use flotilla_raft::{AppendOutcome, Message};
-use flotilla_types::internal::{Release, StableHash};
-use flotilla_types::{Duration, Instant, Level, Mutants, NodeId, Rng, SmallMap, SmallSet};
+use flotilla_types::{
+    Duration, Instant, Level, Mutants, NodeId, Release, Rng, SmallMap, SmallSet, StableHash,
+};
 use own_settings::Mixture;
 use std::sync::Arc;
 
@@ -127,13 +127,12 @@ impl FaultyRun {
     /// Draws a run from the seed. All servers have the injected bugs `mutants`. Most seeds give a
     /// cluster of the newest level.
     #[must_use]
-    pub fn in_mode(mode: RunMode, seed: u64, mutants: Mutants) -> FaultyRun {
+    pub fn new(mode: RunMode, seed: u64, mutants: Mutants) -> FaultyRun {
         FaultyRun::at_level(mode, seed, mode.level_of(seed), mutants)
     }
 
-    /// Like `in_mode`, with a given level. `level` is the highest that the cluster reaches, and at
+    /// Like `new`, with a given level. `level` is the highest that the cluster reaches, and at
     /// least 2. At 2, some clusters begin at level 1.
-    #[doc(hidden)]
     #[must_use]
     pub fn at_level(mode: RunMode, seed: u64, level: Level, mutants: Mutants) -> FaultyRun {
         let stream = StableHash::default().text("nemesis").text(mode.name());
@@ -152,19 +151,18 @@ impl FaultyRun {
 
         scenario.mutants = mutants;
         FaultyRun {
-            world: World::of(Arc::new(scenario)),
+            world: World::new(Arc::new(scenario)),
             nemesis,
             discards_at: None,
         }
     }
 
     /// Makes the servers behave as in an earlier release. The run must not have begun.
-    #[doc(hidden)]
     #[must_use]
     pub fn as_in(mut self, release: Release) -> FaultyRun {
-        let mut scenario = Scenario::clone(self.world.current_scenario());
+        let mut scenario = Scenario::clone(self.world.scenario());
         scenario.release = release;
-        self.world = World::of(Arc::new(scenario));
+        self.world = World::new(Arc::new(scenario));
         self
     }
 
@@ -185,7 +183,7 @@ impl FaultyRun {
             ..Nemesis::idle_until(ends, rng.clone())
         };
         FaultyRun {
-            world: World::of(Arc::new(endurance.scenario(&mut rng))),
+            world: World::new(Arc::new(endurance.scenario(&mut rng))),
             nemesis,
             discards_at: Some(DISCARD_EVERY),
         }
@@ -193,8 +191,7 @@ impl FaultyRun {
 
     /// Takes the next step, after the nemesis has added its actions. `None` if nothing is left to
     /// happen.
-    #[doc(hidden)]
-    pub fn take_step(&mut self) -> Option<Step> {
+    pub fn step(&mut self) -> Option<Step> {
         let step = loop {
             let next_action_at = self.nemesis.next_action_at();
             if let Some(step) = self.world.step_before(next_action_at) {
@@ -225,7 +222,6 @@ impl FaultyRun {
 
     /// Draws other faults from now on, a different series for each `variant`. They come often, and
     /// include crashes and isolated leaders, which Raft survives in every mode.
-    #[doc(hidden)]
     pub fn vary_faults(&mut self, variant: u64) {
         let nemesis = &mut self.nemesis;
         nemesis.rng = Rng::new(variant);
@@ -272,7 +268,7 @@ impl FaultyRun {
     pub fn is_over(&self) -> bool {
         let world = &self.world;
         self.nemesis.next_action_at().is_none()
-            && world.actions_done() == world.current_scenario().actions.len()
+            && world.actions_done() == world.scenario().actions.len()
     }
 }
 
@@ -553,7 +549,7 @@ impl Nemesis {
 /// then must the cluster become idle.
 #[must_use]
 pub fn all_faults_undone(world: &World) -> bool {
-    let actions = world.current_scenario().actions.iter();
+    let actions = world.scenario().actions.iter();
     let mut impaired: SmallSet<NodeId> = actions
         .filter_map(|timed| match timed.action {
             Action::Corrupt { node, .. }
@@ -566,7 +562,7 @@ pub fn all_faults_undone(world: &World) -> bool {
         })
         .collect();
 
-    let may_stay_down = !world.current_scenario().expect.equal;
+    let may_stay_down = !world.scenario().expect.equal;
     let mut left = faults::undo_everything(world);
     left.retain(|action| match action {
         Action::Restart { node } if may_stay_down => {

@@ -19,11 +19,13 @@ pub use limits::{LinkLimits, Route, Sites};
 pub use stalls::STALL_LASTS;
 pub use usage::LinkUsage;
 
-use flotilla_replica::internal::{SLOW_MESSAGE, encoded_size, has_room_behind};
-use flotilla_replica::{ClientId, Envelope, ModelRequest, ModelResponse, Request, Response};
-use flotilla_types::internal::StableHash;
+use flotilla_replica::{
+    ClientId, Envelope, ModelRequest, ModelResponse, Request, Response, SLOW_MESSAGE, encoded_size,
+    has_room_behind,
+};
 use flotilla_types::{
-    ConfigError, Duration, Instant, NodeId, NumberMap, Rng, Settings, SmallMap, SmallSet, settings,
+    ConfigError, Duration, Instant, NodeId, NumberMap, Rng, Settings, SmallMap, SmallSet,
+    StableHash, settings,
 };
 use latency::Latency;
 use limits::Limits;
@@ -242,14 +244,12 @@ impl Network {
     }
 
     /// Returns a link's limits. Those that it lacks come from the connection between its sites.
-    #[doc(hidden)]
     #[must_use]
     pub fn limits(&self, from: NodeId, to: NodeId) -> LinkLimits {
         self.limits.of(from, to).0
     }
 
     /// Returns the current sites, which actions may have changed.
-    #[doc(hidden)]
     #[must_use]
     pub fn sites(&self) -> &Sites {
         &self.limits.sites
@@ -260,7 +260,6 @@ impl Network {
     }
 
     /// Returns the directions that have limits of their own.
-    #[doc(hidden)]
     #[must_use]
     pub fn limited_routes(&self) -> &SmallMap<Route, LinkLimits> {
         &self.limits.routes
@@ -268,7 +267,6 @@ impl Network {
 
     /// Returns the usage of a route's busiest queue. It is `None` unless the bandwidth is limited,
     /// and was used since the limits last changed.
-    #[doc(hidden)]
     #[must_use]
     pub fn usage(&self, route: &Route, now: Instant) -> Option<LinkUsage> {
         self.queues.usage(route, now)

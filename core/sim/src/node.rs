@@ -18,11 +18,9 @@ use super::scenario::{Keep, Scenario};
 use alerts::{Alerts, RaisedAlert};
 use clock::Clock;
 use flotilla_raft::CommittedConflict;
-use flotilla_replica::internal::Inputs;
-use flotilla_replica::{Replica, StartError, StopError};
+use flotilla_replica::{Inputs, Replica, StartError, StopError};
 use flotilla_storage::{DiskError, Finding};
-use flotilla_types::internal::StableHash;
-use flotilla_types::{Incarnation, Index, Instant, NodeId, Rng};
+use flotilla_types::{Incarnation, Index, Instant, NodeId, Rng, StableHash};
 use input_queue::InputQueue;
 use start::LastStart;
 use std::sync::Arc;
@@ -265,14 +263,12 @@ impl Node {
     /// Returns the CPU throttle, if any. [`InputQueue::is_paused`] says whether the server is
     /// paused now.
     #[must_use]
-    #[doc(hidden)]
     pub fn throttle(&self) -> Option<Throttle> {
         self.throttle
     }
 
     /// Tells whether the action `time_out` is waiting to take effect.
     #[must_use]
-    #[doc(hidden)]
     pub fn is_timeout_ordered(&self) -> bool {
         self.is_timeout_ordered && self.replica().is_some()
     }
@@ -309,8 +305,7 @@ impl Node {
 
     /// Returns the alerts that are raised now, oldest first. Empty while the server does not run.
     #[must_use]
-    #[doc(hidden)]
-    pub fn raised_alerts(&self) -> &[RaisedAlert] {
+    pub fn alerts(&self) -> &[RaisedAlert] {
         self.alerts.raised()
     }
 

@@ -22,10 +22,10 @@ use crate::scenario::Scenario;
 use crate::world::step::{Cause, LossReason, Place, SimEventKind};
 use crate::world::{Due, World};
 use clients::OpenRequests;
-use flotilla_replica::internal::recording::{Begin, Record, Step, Timed, digest};
-use flotilla_replica::internal::{Effects, Input};
-use flotilla_replica::recording::{BeginError, Note, RecordedScripts, ScriptRun, message_key};
-use flotilla_replica::{DiskQueue, Write};
+use flotilla_replica::recording::{
+    Begin, BeginError, Note, Record, RecordedScripts, ScriptRun, Step, Timed, digest, message_key,
+};
+use flotilla_replica::{DiskQueue, Effects, Input, Write};
 use flotilla_storage::Identity;
 use flotilla_types::{Duration, Instant, NodeId};
 use std::sync::Arc;
@@ -100,9 +100,8 @@ impl World {
     /// Creates the cluster at time 0 of a recording. `scenario` is [`Recording::scenario`], maybe
     /// with actions, and with other settings for the time after the first one.
     #[must_use]
-    #[doc(hidden)]
-    pub fn of_recording(scenario: Arc<Scenario>, recording: Arc<Recording>) -> World {
-        let mut world = World::of(scenario);
+    pub fn recorded(scenario: Arc<Scenario>, recording: Arc<Recording>) -> World {
+        let mut world = World::new(scenario);
         world.queue.clear();
         world
             .nodes
@@ -128,7 +127,7 @@ impl World {
                 .events
                 .pop()
                 .filter(|last| matches!(last.kind, SimEventKind::ReplayDiffers { .. }));
-            if let Some(crate::internal::SimEvent {
+            if let Some(crate::SimEvent {
                 place: Place::Node(node),
                 kind,
             }) = last

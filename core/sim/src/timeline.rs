@@ -103,7 +103,7 @@ impl<O: Observer> Replay<O> {
 
 impl<O: Observer> Moment<O> {
     fn step(&mut self) -> Option<Step> {
-        let step = self.world.take_step()?;
+        let step = self.world.step()?;
         self.observer.observe(&self.world, &step);
         self.replay_cost += replay_cost(&step);
         Some(step)
@@ -129,13 +129,13 @@ const NEARBY: u64 = 48;
 impl<O: Observer> Timeline<O> {
     #[must_use]
     pub fn new(scenario: Scenario, observer: O) -> Timeline<O> {
-        Timeline::of(World::of(Arc::new(scenario)), observer)
+        Timeline::of(World::new(Arc::new(scenario)), observer)
     }
 
     /// Creates a timeline from a world that has taken no step yet.
     #[must_use]
     pub fn of(world: World, observer: O) -> Timeline<O> {
-        let opened = world.current_scenario().actions.len() as u32;
+        let opened = world.scenario().actions.len() as u32;
         let present = Moment {
             world,
             observer,
@@ -230,7 +230,7 @@ impl<O: Observer> Timeline<O> {
     fn last_possible(&self) -> Instant {
         let world = self.world();
         match world.recording() {
-            Some(recording) if world.current_scenario().actions.is_empty() => recording.end(),
+            Some(recording) if world.scenario().actions.is_empty() => recording.end(),
             _ => Instant::ZERO + bounds::END,
         }
     }
@@ -338,7 +338,7 @@ impl<O: Observer> Timeline<O> {
         let mut moment = self.nearest(number).clone();
         moment
             .world
-            .set_scenario(Arc::clone(self.world().current_scenario()));
+            .set_scenario(Arc::clone(self.world().scenario()));
         moment.world.set_recording(self.world().recording());
         moment
     }
@@ -434,7 +434,7 @@ impl<O: Observer> Timeline<O> {
     /// # Errors
     /// If the action is impossible, or the scenario has too many actions.
     pub fn act(&mut self, action: Action) -> Result<Step, ConfigError> {
-        let mut scenario = Scenario::clone(self.world().current_scenario());
+        let mut scenario = Scenario::clone(self.world().scenario());
         let done = self.world().actions_done();
         let future = scenario.actions.split_off(done);
         let kept = self.ids[done..].iter().copied().zip(future);
@@ -482,7 +482,6 @@ impl<O: Observer> Timeline<O> {
     ///
     /// # Errors
     /// A number is repeated, or names no action.
-    #[doc(hidden)]
     pub fn restore_by_hand(&mut self, numbers: &[usize]) -> Result<(), ConfigError> {
         let count = self.ids.len();
         let scripted = count.saturating_sub(numbers.len()) as u32;
@@ -509,7 +508,7 @@ impl<O: Observer> Timeline<O> {
     #[must_use]
     pub fn branch(&self) -> Branch {
         Branch {
-            scenario: Arc::clone(self.world().current_scenario()),
+            scenario: Arc::clone(self.world().scenario()),
             ids: self.ids.clone(),
             last_opened: self.last_opened,
         }
@@ -562,7 +561,7 @@ impl<O: Observer> Timeline<O> {
     /// Returns the last explored step that both branches share, and the last time at which they
     /// surely agree.
     fn shared_with(&self, branch: &Branch) -> (u64, Instant) {
-        let branch_point = branch_point(self.world().current_scenario(), &branch.scenario);
+        let branch_point = branch_point(self.world().scenario(), &branch.scenario);
         let last = Instant(branch_point.map_or(0, |time| time.0.saturating_sub(1)));
         (self.step_at(last), last)
     }

@@ -1,6 +1,6 @@
 //! The world: servers with their disks, the network, the clients, and the order of all events.
 //!
-//! This is a discrete-event simulation: [`World::take_step`] handles the earliest event that is
+//! This is a discrete-event simulation: [`World::step`] handles the earliest event that is
 //! due. Nothing happens between steps, so skipping simulated time costs nothing. All randomness
 //! comes from the scenario's seed. Each link, disk, client and server has a random stream of its
 //! own. `step.rs` declares the events that a step reports.
@@ -30,8 +30,9 @@ use super::scenario::{Scenario, TimedAction};
 use cardinality::DistinctCounter;
 use flotilla_cache::Execution;
 use flotilla_replica::{ClientId, DiskQueue, Replica};
-use flotilla_types::internal::{Convertible, FormerBehavior, StableHash};
-use flotilla_types::{ClusterId, Duration, Fingerprint, Instant, NodeId, Rng, SmallMap};
+use flotilla_types::{
+    ClusterId, Duration, Fingerprint, FormerBehavior, Instant, NodeId, Rng, SmallMap, StableHash,
+};
 use hit_history::{HitCount, HitHistory};
 use std::hash::Hasher;
 use std::sync::Arc;
@@ -41,7 +42,7 @@ use step::{Cause, Place, SimEvent, SimEventKind, Step};
 /// original does.
 #[derive(Clone, Debug)]
 pub struct World {
-    pub(super) scenario: Convertible<Arc<Scenario>>,
+    pub(super) scenario: Arc<Scenario>,
     pub(super) config: Arc<flotilla_replica::Config>,
     now: Instant,
     steps: u64,
@@ -109,8 +110,7 @@ impl World {
     /// Creates a world in which all servers are about to start, with empty disks or the scenario's
     /// logs.
     #[must_use]
-    #[doc(hidden)]
-    pub fn of(scenario: Arc<Scenario>) -> World {
+    pub fn new(scenario: Arc<Scenario>) -> World {
         let seed = scenario.seed;
         let stream = |purpose: &str, id: u32| {
             Rng::new(StableHash::of(seed).text(purpose).number(id).finish())
@@ -157,19 +157,18 @@ impl World {
             hides_bugs: false,
             events: Vec::new(),
             playback: None,
-            scenario: Convertible::new(scenario),
+            scenario,
         };
         world.prepare_boot();
         world
     }
 
     /// Handles the earliest event that is due. `None` if nothing is left to happen.
-    #[doc(hidden)]
-    pub fn take_step(&mut self) -> Option<Step> {
+    pub fn step(&mut self) -> Option<Step> {
         self.step_before(None)
     }
 
-    /// Like `take_step`, but returns `None` if the next event is at or after `limit`.
+    /// Like `step_all`, but returns `None` if the next event is at or after `limit`.
     pub(super) fn step_before(&mut self, limit: Option<Instant>) -> Option<Step> {
         let (time, next) = self.next()?;
         if limit.is_some_and(|limit| limit <= time) {
@@ -203,8 +202,7 @@ impl World {
 
         // The fingerprint covers hidden events too, so that hiding them does not change it.
         if self.has(FormerBehavior::FingerprintOfReleasedEvents) {
-            #[allow(deprecated)]
-            crate::released::add_to_fingerprint(&step, &mut self.fingerprint);
+            crate::legacy::hash_as_in_0_3(&step, &mut self.fingerprint);
         } else {
             step.add_to_fingerprint(self.scenario.release, &mut self.fingerprint);
         }
@@ -363,9 +361,9 @@ impl World {
     }
 
     /// Updates the counters that a scenario's expectations refer to.
-    pub(super) fn count_event(&mut self, id: NodeId, event: &flotilla_replica::internal::Event) {
-        use flotilla_raft::internal::Event::{BecameLeader, LeaseRead, SnapshotInstalled};
-        use flotilla_replica::internal::Event::{Applied, Raft};
+    pub(super) fn count_event(&mut self, id: NodeId, event: &flotilla_replica::Event) {
+        use flotilla_raft::Event::{BecameLeader, LeaseRead, SnapshotInstalled};
+        use flotilla_replica::Event::{Applied, Raft};
 
         match event {
             Raft(BecameLeader { term, .. }) => self.leader_terms.insert(self.recreations, term.0),
@@ -435,8 +433,7 @@ impl World {
 /// Read access.
 impl World {
     #[must_use]
-    #[doc(hidden)]
-    pub fn current_scenario(&self) -> &Arc<Scenario> {
+    pub fn scenario(&self) -> &Arc<Scenario> {
         &self.scenario
     }
 
@@ -451,16 +448,16 @@ impl World {
         {
             *self = World {
                 hides_bugs: self.hides_bugs,
-                ..World::of(scenario)
+                ..World::new(scenario)
             };
         } else {
-            *self.scenario = scenario;
+            self.scenario = scenario;
         }
     }
 
     /// Adds an action behind those of its time. That time must not have passed.
     pub(super) fn add_action(&mut self, action: TimedAction) {
-        let actions = &mut Arc::make_mut(&mut *self.scenario).actions;
+        let actions = &mut Arc::make_mut(&mut self.scenario).actions;
         let later = actions[self.next_action..]
             .iter()
             .rev()
@@ -471,7 +468,7 @@ impl World {
     /// Discards the actions that are done. The future of the run does not change.
     pub(super) fn discard_past(&mut self) {
         let done = std::mem::take(&mut self.next_action);
-        Arc::make_mut(&mut *self.scenario).actions.drain(..done);
+        Arc::make_mut(&mut self.scenario).actions.drain(..done);
     }
 
     #[must_use]
@@ -554,14 +551,12 @@ impl World {
     }
 
     /// Returns the largest value of a setting, among the scenario and the running servers.
-    #[doc(hidden)]
     pub fn largest<T: Ord>(&self, setting: impl Fn(&flotilla_replica::Config) -> T) -> T {
         let running = self.nodes.iter().filter_map(Node::replica);
         let own = running.map(|replica| setting(replica.config()));
         own.fold(setting(&self.config), T::max)
     }
 
-    #[doc(hidden)]
     #[must_use]
     pub fn longest_election_timeout(&self) -> Duration {
         self.largest(|config| config.raft.election_timeout_max)

@@ -5,10 +5,8 @@
 
 use flotilla_client::ConnectionsConfig;
 use flotilla_replica::{ClientId, Config};
-use flotilla_sim::internal::{Action, Bandwidth, Scenario, TimedAction};
-use flotilla_sim::{Traffic, World};
-use flotilla_types::internal::{HEADER, Release};
-use flotilla_types::{Duration, Instant, NodeId, Rng};
+use flotilla_sim::{Action, Bandwidth, Scenario, TimedAction, Traffic, World};
+use flotilla_types::{Duration, HEADER, Instant, NodeId, Release, Rng};
 use std::collections::{BTreeMap, VecDeque};
 use std::ops::Range;
 
@@ -117,11 +115,11 @@ impl Load {
         scenario.release = release;
         scenario.server.level = release.highest_level();
         let end = scenario.end;
-        let mut world = World::of(scenario.into());
+        let mut world = World::new(scenario.into());
 
         let mut outcome = Outcome::default();
         let mut open = BTreeMap::<u32, VecDeque<Instant>>::new();
-        while let Some(step) = world.take_step().filter(|step| step.time < end) {
+        while let Some(step) = world.step().filter(|step| step.time < end) {
             for event in step.traffic() {
                 let sent = open.entry(event.connection).or_default();
                 let replies = if event.connection <= CHEAP_CONNECTIONS {

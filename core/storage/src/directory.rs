@@ -142,7 +142,6 @@ impl Directory {
 
     /// Makes this handle write zeros ahead of the records in new segments, so that syncs are
     /// quicker. Such files are longer than the listing says.
-    #[doc(hidden)]
     #[must_use]
     pub fn with_zeros_ahead(mut self) -> Directory {
         self.writes_zeros_ahead = true;

@@ -32,7 +32,7 @@ mod disk;
 mod entry_range;
 mod explanation;
 pub mod inspection;
-mod promise_marker;
+pub mod promise_marker;
 mod quarantine;
 mod record;
 mod recover;
@@ -63,25 +63,15 @@ pub use record::{
 pub use recover::{Completeness, Recovered, recover};
 pub use recovery_markers::{note_divergence, supersede};
 pub use report::{AsideReason, Fault, Finding, RecoveryError, Report};
+pub use rules::{Owner, file_owner};
 pub use scan::{Ending, Survey, SurveyedSegment, SurveyedSnapshot, survey};
-pub use snapshot::FOOTER_BYTES as SNAPSHOT_FOOTER_BYTES;
 pub use snapshot::{
-    SnapshotError, SnapshotFile, SnapshotFileWriter, is_snapshot_file, load as load_snapshot,
-    open as open_snapshot, read_piece as read_snapshot_piece, save as save_snapshot,
+    FOOTER_BYTES as SNAPSHOT_FOOTER_BYTES, SnapshotError, SnapshotFile, SnapshotFileWriter,
+    is_snapshot_file, load as load_snapshot, open as open_snapshot,
+    read_piece as read_snapshot_piece, save as save_snapshot,
 };
-pub use streaming_recovery::recover_in_parts;
+pub use streaming_recovery::{recover_as, recover_in_parts};
 pub use wal::{Segment, Wal, segment_file, segment_sequence};
-
-/// Items for the other crates of this workspace. They are outside the promise of compatibility.
-#[doc(hidden)]
-pub mod internal {
-    pub use crate::rules::{Owner, file_owner};
-    pub use crate::streaming_recovery::recover_as;
-
-    pub mod promise_marker {
-        pub use crate::promise_marker::{find, replace};
-    }
-}
 
 #[cfg(all(feature = "directory", target_arch = "wasm32"))]
 compile_error!("the feature `directory` needs a file system, and wasm has none");

@@ -27,8 +27,7 @@ use super::streaming_recovery::Unloading;
 use super::unquarantine::Unquarantine;
 use super::wal::{LogState, Wal, segment_file};
 use assemble::{Assembled, State, assemble, used};
-use flotilla_types::internal::{FormerBehavior, Release};
-use flotilla_types::{Incarnation, Index, SmallMap, Term};
+use flotilla_types::{FormerBehavior, Incarnation, Index, Release, SmallMap, Term};
 use serde::Serialize;
 use snapshots::Snapshots;
 

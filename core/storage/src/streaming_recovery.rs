@@ -8,8 +8,7 @@ use super::replay::LogPart;
 use super::report::RecoveryError;
 use super::unquarantine::Unquarantine;
 use bytes::Bytes;
-use flotilla_types::Index;
-use flotilla_types::internal::Release;
+use flotilla_types::{Index, Release};
 
 /// Drops the payloads of committed entries while segments are read.
 pub(super) struct Unloading<'a> {

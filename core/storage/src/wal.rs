@@ -280,7 +280,6 @@ impl Wal {
     ///
     /// The new segment's header has the whole state, and lists no older segment. So after a crash,
     /// recovery finds either the old log, or the new one and files that it quarantines itself.
-    #[doc(hidden)]
     pub fn begin_anew(
         &mut self,
         snapshot: SnapshotMark,
@@ -403,7 +402,6 @@ impl Wal {
 
     /// Returns the first and the last entry of the stretch of a segment that [`Wal::find`] reads
     /// for `index`, and the size of that stretch in bytes.
-    #[doc(hidden)]
     #[must_use]
     pub fn stretch(&self, index: Index) -> Option<(Index, Index, u64)> {
         let range = self.find(index)?;

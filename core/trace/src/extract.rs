@@ -7,7 +7,7 @@ use crate::answer::{RUNNER_FIELDS, SHARED_FIELDS};
 use crate::json::{Object, shorten};
 use crate::line::FaultKind;
 use crate::read::{FAULT_FIELDS, INPUTS, STEP_FIELDS, VERDICT_FIELDS};
-use flotilla_types::internal::similar;
+use flotilla_types::similar;
 use serde_json::Deserializer;
 
 /// How many opening braces of a line are tried. Each may cost a pass over the line.

@@ -1,7 +1,7 @@
 //! Reads the fields of a JSON object, with errors that name the field and what would be right.
 
 use crate::warning::Warnings;
-use flotilla_types::internal::similar;
+use flotilla_types::similar;
 use serde::de::{MapAccess, Visitor};
 use serde::{Deserialize, Deserializer, Serialize};
 use serde_json::value::RawValue;

@@ -30,23 +30,19 @@ mod trace;
 mod warning;
 mod write;
 
-/// Items for the other crates of this workspace. It is outside the promise of compatibility.
-#[doc(hidden)]
-pub mod internal {
-    pub use crate::answer::{Advice, Answer, Network};
-    pub use crate::caption::time;
-    pub use crate::check_list::{Check, Field, Fields};
-    pub use crate::checker::{Checker, Violation};
-    pub use crate::coverage::Coverage;
-    pub use crate::failure::{EXITS, Failure, HANGS, NEVER_STOPS, StoryStep};
-    pub use crate::json::{Json, shorten};
-    pub use crate::line::{
-        Applied, Change, Command, Entry, Event, Fault, FaultKind, Header, Input, Line, Role, Sent,
-        Step, Verdict,
-    };
-    pub use crate::read::{MAX_BYTES, MAX_LINES, MAX_SERVERS, ReadError};
-    pub use crate::rules::Rule;
-    pub use crate::state::{Log, Server};
-    pub use crate::trace::{Message, Trace};
-    pub use crate::warning::{Warning, Warnings};
-}
+pub use answer::{Advice, Answer, Network};
+pub use caption::time;
+pub use check_list::{Check, Field, Fields};
+pub use checker::{Checker, Violation};
+pub use coverage::Coverage;
+pub use failure::{EXITS, Failure, HANGS, NEVER_STOPS, StoryStep};
+pub use json::{Json, shorten};
+pub use line::{
+    Applied, Change, Command, Entry, Event, Fault, FaultKind, Header, Input, Line, Role, Sent,
+    Step, Verdict,
+};
+pub use read::{MAX_BYTES, MAX_LINES, MAX_SERVERS, ReadError};
+pub use rules::Rule;
+pub use state::{Log, Server};
+pub use trace::{Message, Trace};
+pub use warning::{Warning, Warnings};

@@ -6,7 +6,7 @@ mod input_mistakes;
 mod manual_links;
 mod reading;
 
-use crate::internal::Trace;
+use crate::Trace;
 
 const HEADER: &str = r#"{"raft_trace":1,"nodes":["n1","n2","n3"]}"#;
 

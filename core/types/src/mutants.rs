@@ -22,15 +22,13 @@ pub enum Subject {
 /// Declares `KnownBug`. A row has the bug's subject, its name in scenario files, what a server does
 /// wrong, and a source.
 macro_rules! known_bugs {
-    ($($([$later:ident])? $bug:ident: $subject:ident, $name:literal, $description:literal, $source:literal;)+) => {
-        crate::open! {
-            #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize)]
-            #[serde(rename_all = "kebab-case")]
-            #[non_exhaustive]
-            #[doc(alias = "injected bug")]
-            pub enum KnownBug {
-                $($([$later])? #[doc = $description] $bug,)+
-            }
+    ($($bug:ident: $subject:ident, $name:literal, $description:literal, $source:literal;)+) => {
+        #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize)]
+        #[serde(rename_all = "kebab-case")]
+        #[non_exhaustive]
+        #[doc(alias = "injected bug")]
+        pub enum KnownBug {
+            $(#[doc = $description] $bug,)+
         }
 
         impl KnownBug {
@@ -185,7 +183,6 @@ known_bugs! {
     AnswerToEarlierRun: Reads, "answer-to-earlier-run",
         "A follower mistakes the leader's reply to a read from before its restart for the reply to a new read.",
         "etcd/raft, documentation of ReadIndex: the context of each read must be unique";
-    [later]
     CommandRunsTwice: Cache, "command-runs-twice",
         "A server executes the Redis commands of a retried request again, instead of resending the original reply.",
         "Dissertation, section 6.3: linearizable semantics";

@@ -12,7 +12,6 @@ use core::fmt;
 pub const HEADER: &str = crate::with_header!();
 
 /// Puts the line [`HEADER`] before the literal text of a scenario.
-#[doc(hidden)]
 #[macro_export]
 macro_rules! with_header {
     ($($text:literal)?) => {

@@ -4,7 +4,6 @@
 //! [`settings`] declares a table of them. Rules that tie several fields together are in the table's
 //! own `validate`.
 
-use super::internal::Convert;
 use super::{ConfigError, Duration, check_range};
 use core::fmt::Display;
 use core::ops::RangeInclusive;
@@ -30,48 +29,22 @@ pub struct Setting {
     pub choices: Vec<&'static str>,
 }
 
-crate::open! {
-    /// The kind of a setting's value.
-    #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-    pub enum ValueKind {
-        Duration,
-        /// A distribution of durations.
-        Latency,
-        Bytes,
-        /// A share, in millionths.
-        Ppm,
-        Count,
-        Switch,
-        Choice,
-        [later]
-        /// A case-sensitive string. The setting's unit describes its format.
-        String,
-    }
-}
-
-crate::released! {
-    #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
-    #[cfg_attr(feature = "typescript", derive(tsify::Tsify))]
-    #[serde(rename_all = "camelCase")]
-    pub enum SettingKind from ValueKind;
-}
-
-impl ValueKind {
-    /// Returns the kind of a setting. The released [`Setting`] can't grow, so it represents a
-    /// string as a choice without choices.
-    #[must_use]
-    pub fn of(setting: &Setting) -> ValueKind {
-        match setting.kind {
-            SettingKind::Choice if setting.choices.is_empty() => ValueKind::String,
-            kind => kind.into(),
-        }
-    }
-
-    /// Returns the kind that represents this one in a [`Setting`].
-    #[must_use]
-    pub fn released(self) -> SettingKind {
-        self.convert().unwrap_or(SettingKind::Choice)
-    }
+/// The kind of a setting's value.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[cfg_attr(feature = "typescript", derive(tsify::Tsify))]
+#[serde(rename_all = "camelCase")]
+pub enum SettingKind {
+    Duration,
+    /// A distribution of durations.
+    Latency,
+    Bytes,
+    /// A share, in millionths.
+    Ppm,
+    Count,
+    Switch,
+    Choice,
+    /// A case-sensitive string. The setting's unit describes its format.
+    String,
 }
 
 impl Setting {

@@ -112,7 +112,6 @@ pub struct Duration(pub u64);
 impl Duration {
     pub const ZERO: Duration = Duration(0);
 
-    #[doc(hidden)]
     #[must_use]
     pub const fn times(self, factor: u64) -> Duration {
         Duration(self.0.saturating_mul(factor))

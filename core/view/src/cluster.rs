@@ -5,7 +5,7 @@ pub(crate) mod catch_up;
 pub(crate) mod connectivity;
 pub(crate) mod key;
 
-use flotilla_cache::internal::{LogCommand, StampedCommand};
+use flotilla_cache::{Command, StampedCommand};
 use flotilla_raft::{Entry, Payload};
 use flotilla_sim::World;
 use flotilla_types::ClusterId;
@@ -17,7 +17,7 @@ pub(crate) fn short_name(cluster: ClusterId) -> String {
 }
 
 /// Decodes an entry's command. None for the entries of Raft itself.
-pub(crate) fn command_of(entry: &Entry) -> Option<LogCommand> {
+pub(crate) fn command_of(entry: &Entry) -> Option<Command> {
     let Payload::Command(bytes) = &entry.payload else {
         return None;
     };
@@ -34,7 +34,7 @@ pub(crate) fn snapshot_index(name: &str) -> Option<(u64, u64)> {
 /// Runs `world` until just before step `number`. Returns `None` if the run ends earlier.
 pub(crate) fn replay_to_before(mut world: World, number: u64) -> Option<World> {
     while world.steps() + 1 < number {
-        world.take_step()?;
+        world.step()?;
     }
     Some(world)
 }

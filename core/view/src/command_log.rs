@@ -8,12 +8,10 @@
 pub(crate) mod commands;
 mod records;
 
-use flotilla_cache::internal::LogCommand;
-use flotilla_cache::{Sequence, SessionId};
-use flotilla_raft::internal::Event as RaftEvent;
-use flotilla_replica::internal::Event;
-use flotilla_sim::internal::{SimEventKind, Step};
-use flotilla_sim::{Place, World};
+use flotilla_cache::{Command, Sequence, SessionId};
+use flotilla_raft::Event as RaftEvent;
+use flotilla_replica::Event;
+use flotilla_sim::{Place, SimEventKind, Step, World};
 use flotilla_types::{Index, Instant, NodeId, SmallMap};
 pub(crate) use records::{Reader, Record, What};
 
@@ -116,7 +114,7 @@ impl CommandLog {
                 index,
                 by_snapshot: command.is_none(),
                 request: match command {
-                    Some(LogCommand::Apply(apply)) => Some((apply.session, apply.sequence)),
+                    Some(Command::Apply(apply)) => Some((apply.session, apply.sequence)),
                     _ => None,
                 },
             };

@@ -18,10 +18,8 @@ pub use quote::quote_rule;
 
 use crate::model::DecisionView;
 use events::Server;
-use flotilla_replica::internal::{BugEffect, Event};
-use flotilla_replica::{OperatorRefusal, StartError};
-use flotilla_sim::internal::{SimEventKind, Step};
-use flotilla_sim::{Place, World};
+use flotilla_replica::{BugEffect, Event, OperatorRefusal, StartError};
+use flotilla_sim::{Place, SimEventKind, Step, World};
 use flotilla_storage::cases::Case;
 use flotilla_types::{KnownBug, NodeId};
 use reasons::Reason;
@@ -58,7 +56,7 @@ pub(crate) fn of_event(world: &World, step: &Step, at: usize) -> Option<Decision
             id,
             raft: node.replica()?.raft(),
             now: node.clock().at(step.time),
-            mutants: &world.current_scenario().mutants,
+            mutants: &world.scenario().mutants,
             next: step.events.get(at + 1).and_then(|next| match &next.kind {
                 SimEventKind::Replica(Event::Raft(next)) => Some(next),
                 _ => None,

@@ -6,12 +6,9 @@ pub(crate) mod markers;
 
 use crate::explain::{Explanation, actions, explain};
 use crate::model::{EventView, ViolationView, Weight};
-use flotilla_raft::CommitReason;
-use flotilla_raft::internal::Event as RaftEvent;
-use flotilla_replica::ClientId;
-use flotilla_replica::internal::Event as ReplicaEvent;
-use flotilla_sim::Place;
-use flotilla_sim::internal::{Action, Cause, SimEvent, SimEventKind, Step};
+use flotilla_raft::{CommitReason, Event as RaftEvent};
+use flotilla_replica::{ClientId, Event as ReplicaEvent};
+use flotilla_sim::{Action, Cause, Place, SimEvent, SimEventKind, Step};
 use flotilla_types::{Index, Instant};
 
 /// An event's id is its step times this, plus its index in the step.
@@ -35,7 +32,7 @@ pub(crate) fn views(step: &Step) -> impl Iterator<Item = EventView> + '_ {
     Recorded::all(step).map(|event| event.view())
 }
 
-pub(crate) fn violation(violation: &flotilla_check::internal::Violation) -> ViolationView {
+pub(crate) fn violation(violation: &flotilla_check::Violation) -> ViolationView {
     ViolationView {
         step: violation.step,
         time: violation.time.0,

@@ -34,11 +34,9 @@ pub(crate) use faults::disk_part;
 
 use crate::model::{Rule, Weight};
 use flotilla_cache::Execution;
-use flotilla_raft::CommitReason;
-use flotilla_raft::internal::Event as RaftEvent;
-use flotilla_replica::internal::Event as ReplicaEvent;
-use flotilla_sim::ClientEvent;
-use flotilla_sim::internal::{SimEvent, SimEventKind};
+use flotilla_raft::{CommitReason, Event as RaftEvent};
+use flotilla_replica::Event as ReplicaEvent;
+use flotilla_sim::{ClientEvent, SimEvent, SimEventKind};
 use flotilla_types::words::tenths;
 pub(crate) use flotilla_types::words::{count, ends, entries, entry, list, number, sentence};
 use flotilla_types::{Duration, Index, Instant};

@@ -45,8 +45,8 @@ pub use cache::{
 };
 pub use causes::{CauseView, CommitView, ExportView, ReasonKind, ReasonView, VoterView, WhyView};
 pub use checks::{
-    CheckInfo, CheckStanding, CheckState, CommandView, ContradictionView, FateView, HistoryQuery,
-    HistoryView, KeyView, LabeledHistory, OperationView, RequestLabel,
+    CheckInfo, CheckStanding, CheckState, ContradictionView, FateView, HistoryQuery, HistoryView,
+    KeyView, LabeledHistory, OperationView, RequestLabel,
 };
 pub use compare::{
     CompareField, CompareQuestion, CompareReport, CompareSetup, CompareSubject, MeasureLine,

@@ -9,8 +9,7 @@ pub(crate) mod open_requests;
 use crate::frame::series::Series;
 use crate::frame::stage::Recent;
 use caption_context::Context;
-use flotilla_sim::World;
-use flotilla_sim::internal::{Observer, Step};
+use flotilla_sim::{Observer, Step, World};
 use open_causes::OpenCauses;
 use open_requests::OpenRequests;
 

@@ -2,17 +2,13 @@
 //! `n1 candidate term=2 why=no-leader(waited=282880us)`.
 
 use crate::explain::explain;
-use flotilla_replica::internal::Event;
-use flotilla_sim::internal::{SimEvent, SimEventKind};
-use flotilla_types::internal::compact_text;
+use flotilla_replica::Event;
+use flotilla_sim::{SimEvent, SimEventKind};
+use flotilla_types::compact_text;
 use serde::Serialize;
-
-#[allow(deprecated)]
-pub use crate::released::event;
 
 /// Formats an event as its place, its kind and its fields.
 #[must_use]
-#[doc(hidden)]
 pub fn line(sim_event: &SimEvent) -> String {
     let fields = match &sim_event.kind {
         SimEventKind::Replica(Event::Raft(event)) => fields(event),
@@ -41,10 +37,10 @@ pub fn text(of: &(impl Serialize + ?Sized)) -> String {
 mod tests {
     use flotilla_cache::SessionId;
     use flotilla_raft::{CampaignReason, CommitReason, VoteRefusal};
-    use flotilla_replica::ClientId;
-    use flotilla_replica::internal::Event;
-    use flotilla_sim::internal::{SimEvent, SimEventKind};
-    use flotilla_sim::{ClientEvent, LostData, MessageId, Operation, Place};
+    use flotilla_replica::{ClientId, Event};
+    use flotilla_sim::{
+        ClientEvent, LostData, MessageId, Operation, Place, SimEvent, SimEventKind,
+    };
     use flotilla_types::{Address, Duration, Incarnation, Index, Instant, NodeId, Position, Term};
     use std::sync::Arc;
 
@@ -58,14 +54,14 @@ mod tests {
 
         let table = [
             (
-                raft(flotilla_raft::internal::Event::BecameCandidate {
+                raft(flotilla_raft::Event::BecameCandidate {
                     term: Term(2),
                     why: CampaignReason::NoLeader { waited },
                 }),
                 "n1 candidate term=2 why=no-leader(waited=150ms)",
             ),
             (
-                raft(flotilla_raft::internal::Event::BecameLeader {
+                raft(flotilla_raft::Event::BecameLeader {
                     term: Term(2),
                     votes: vec![NodeId(1), NodeId(3)],
                     needed: 2,
@@ -73,7 +69,7 @@ mod tests {
                 "n1 leader term=2 votes=(n1 n3) needed=2",
             ),
             (
-                raft(flotilla_raft::internal::Event::VoteRefused {
+                raft(flotilla_raft::Event::VoteRefused {
                     candidate: NodeId(2),
                     why: VoteRefusal::LogBehind {
                         candidate_last: at(1, 3),
@@ -83,7 +79,7 @@ mod tests {
                 "n1 vote-refused candidate=n2 why=log-behind(candidate-last=3@t1 own-last=13@t2)",
             ),
             (
-                raft(flotilla_raft::internal::Event::CommitAdvanced {
+                raft(flotilla_raft::Event::CommitAdvanced {
                     from: Index(3),
                     to: Index(4),
                     why: CommitReason::Quorum {
@@ -95,7 +91,7 @@ mod tests {
                 "n1 committed from=3 to=4 why=quorum(matched=(n1:4 n2:4) needed=2)",
             ),
             (
-                raft(flotilla_raft::internal::Event::FormerIncarnationRefused {
+                raft(flotilla_raft::Event::FormerIncarnationRefused {
                     from: Address::from(NodeId(2)),
                     known: Incarnation(3),
                 }),

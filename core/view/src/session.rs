@@ -17,7 +17,6 @@
 
 use crate::analysis::causes;
 use crate::analysis::diagram::{Diagram, WindowQuery};
-use crate::command_log::CommandLog;
 use crate::events::{Recorded, split_event_id, views};
 use crate::explain::question::question;
 use crate::frame::logs::Logs;
@@ -29,9 +28,10 @@ use crate::model::{
 use crate::observer::RunObserver;
 use crate::scenario::{save_as_test, settings};
 use crate::walkthrough::Walkthrough;
-use flotilla_sim::internal::editing::Comments;
-use flotilla_sim::internal::{Action, Scenario, Step, Timeline};
-use flotilla_sim::{MessageId, ScenarioError, ScenarioFile, World};
+use flotilla_sim::editing::Comments;
+use flotilla_sim::{
+    Action, MessageId, Scenario, ScenarioError, ScenarioFile, Step, Timeline, World,
+};
 use flotilla_types::{ConfigError, Index, Instant};
 use std::sync::Arc;
 
@@ -66,7 +66,6 @@ mod walkthrough;
 use branch_diff::BranchDiff;
 use branches::{Branches, name_for};
 use checked_run::CheckedRun;
-pub(crate) use commands::redis_keys;
 pub use commands::sends_command;
 use event_log::EventLog;
 use exercise::OpenExercise;
@@ -110,9 +109,8 @@ pub struct Session {
 
 impl Session {
     #[must_use]
-    #[doc(hidden)]
-    pub fn of(scenario: Scenario) -> Session {
-        Session::of_world(World::of(Arc::new(scenario)))
+    pub fn new(scenario: Scenario) -> Session {
+        Session::of_world(World::new(Arc::new(scenario)))
     }
 
     /// Restarts the run with `scenario`, and keeps an open recording, exercise or story.
@@ -123,10 +121,9 @@ impl Session {
         let changes = self.changes + 1;
 
         *self = match self.timeline.world().recording() {
-            Some(recording) => Session::of_world(World::of_recording(
-                Arc::new(scenario),
-                Arc::clone(recording),
-            )),
+            Some(recording) => {
+                Session::of_world(World::recorded(Arc::new(scenario), Arc::clone(recording)))
+            }
             None => Session::with_exercise(scenario, self.exercise.take()),
         };
 
@@ -193,7 +190,7 @@ impl Session {
     /// The seed is not below 2^53.
     pub fn reseed(&mut self, seed: u64) -> Result<(), ConfigError> {
         self.check_not_fixed("the seed")?;
-        let mut scenario = Scenario::clone(self.timeline.world().current_scenario());
+        let mut scenario = Scenario::clone(self.timeline.world().scenario());
         scenario.seed = seed;
         scenario.validate()?;
         self.restart(scenario);
@@ -207,7 +204,7 @@ impl Session {
     /// The first setting that is unknown or out of range. The run then stays as it is.
     pub fn configure(&mut self, changes: &[SettingChange]) -> Result<(), ConfigError> {
         self.check_not_fixed("the setting")?;
-        let former = self.timeline.world().current_scenario();
+        let former = self.timeline.world().scenario();
         let scenario = settings::changed(former, changes)?;
         let name = settings::branch_name(&settings::differences(former, &scenario));
         self.branch_with_settings(scenario, &name);
@@ -284,8 +281,7 @@ impl Session {
     ///
     /// # Errors
     /// The action names something that does not exist.
-    #[doc(hidden)]
-    pub fn carry_out(&mut self, action: Action) -> Result<Option<String>, ConfigError> {
+    pub fn act(&mut self, action: Action) -> Result<Option<String>, ConfigError> {
         self.check_allowed(self.timeline.cursor(), &action)?;
         let shown_step = self.timeline.world().steps();
         let former = self.timeline.has_future().then(|| self.current_branch());
@@ -297,6 +293,11 @@ impl Session {
             self.branches.start(former, step.time, &name_for(&step));
             name
         }))
+    }
+
+    #[cfg(test)]
+    pub(crate) fn timeline(&self) -> &Timeline<RunObserver> {
+        &self.timeline
     }
 
     /// Forgets events after `step`, because history differs from there on.
@@ -312,14 +313,6 @@ impl Session {
     fn record(&mut self, step: &Step) {
         self.log.record(self.timeline.world(), step);
         self.frame_diff.add_events(step);
-    }
-
-    pub(crate) fn timeline(&self) -> &Timeline<RunObserver> {
-        &self.timeline
-    }
-
-    pub(crate) fn command_log(&self) -> &CommandLog {
-        &self.log.command_log
     }
 
     /// Returns the metrics over time, until the moment shown.
@@ -451,14 +444,13 @@ impl Session {
 
     /// Returns the run as a scenario file for the editor. Unlike `toml`, it writes the story as
     /// belonging to this run, even if the reader has changed the run since.
-    #[doc(hidden)]
     #[must_use]
     pub fn text(&self) -> String {
         self.toml_with(&self.own_story_toml())
     }
 
     fn toml_with(&self, tables: &str) -> String {
-        let written = self.timeline.world().current_scenario().to_toml() + tables;
+        let written = self.timeline.world().scenario().to_toml() + tables;
         self.comments.added_to(&written)
     }
 
@@ -467,15 +459,12 @@ impl Session {
     /// # Errors
     /// The end is too far away for a test.
     pub fn as_test(&self) -> Result<SavedTest, ConfigError> {
-        save_as_test::as_test(
-            self.timeline.world().current_scenario(),
-            self.timeline.cursor(),
-        )
+        save_as_test::as_test(self.timeline.world().scenario(), self.timeline.cursor())
     }
 
     #[must_use]
     pub fn scenario(&self) -> ScenarioView {
-        let scenario = self.timeline.world().current_scenario();
+        let scenario = self.timeline.world().scenario();
         let mutants = if self.exercise.as_ref().is_some_and(OpenExercise::hides_bug) {
             Vec::new()
         } else {

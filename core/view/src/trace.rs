@@ -26,7 +26,7 @@ use crate::model::{
     EventView, LogsView, ScenarioView, SearchResult, StageView, Weight, WhyView, WindowView,
 };
 use crate::session::{EventFilter, Look, Stops};
-use flotilla_trace::internal::{ReadError, Trace};
+use flotilla_trace::{ReadError, Trace};
 use flotilla_types::Instant;
 use network::Network;
 use run::Run;

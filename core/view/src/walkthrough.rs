@@ -43,10 +43,8 @@ use crate::model::StoryStepView;
 use crate::observer::RunObserver;
 use crate::observer::open_requests::OpenRequests;
 use fact::Interest;
-use flotilla_check::Checker;
-use flotilla_check::internal::Violation;
-use flotilla_sim::World;
-use flotilla_sim::internal::{Action, Observer, Replay};
+use flotilla_check::{Checker, Violation};
+use flotilla_sim::{Action, Observer, Replay, World};
 use flotilla_types::{Duration, Instant};
 use keys::WatchedKeys;
 use messages::WatchedMessages;
@@ -64,7 +62,7 @@ const MAX_REQUESTS: usize = 8;
 /// Returns the time in which a cluster reacts to a fault. A leader takes up to two election
 /// timeouts to notice that it has lost its majority.
 pub(crate) fn reaction_time(world: &World) -> Duration {
-    Duration(3 * world.current_scenario().server.raft.election_timeout_max.0)
+    Duration(3 * world.scenario().server.raft.election_timeout_max.0)
 }
 
 /// Which requests and keys get steps.
@@ -196,7 +194,7 @@ impl StepSelector {
     /// Tells whether the next moment may be that of an action.
     fn is_action_due(&self) -> bool {
         let world = self.world();
-        let next = world.current_scenario().actions.get(world.actions_done());
+        let next = world.scenario().actions.get(world.actions_done());
         next.is_some_and(|timed| Some(timed.at) <= world.next_time())
     }
 
@@ -313,7 +311,7 @@ fn failed_checks(checker: &mut Checker, moment: &Moment) -> Vec<StepDraft> {
 /// entry.
 fn first_failures(checker: &Checker) -> impl Iterator<Item = &Violation> {
     let mut seen = Vec::new();
-    checker.failed().iter().filter(move |violation| {
+    checker.violations().iter().filter(move |violation| {
         let is_first = !seen.contains(&violation.check);
         if is_first {
             seen.push(violation.check);

@@ -13,7 +13,7 @@ use anyhow::{Context, Result, anyhow, bail, ensure};
 use flotilla_cache::Config;
 use flotilla_redis::Value;
 use flotilla_replica::Bootstrap;
-use flotilla_types::internal::files::FileKind;
+use flotilla_types::file_kinds::FileKind;
 use flotilla_types::{CalendarTime, ClusterId, Index, NodeId};
 use std::collections::BTreeSet;
 use std::io::Write as _;

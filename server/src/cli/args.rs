@@ -19,7 +19,7 @@ use clap::{Args, CommandFactory as _, FromArgMatches as _, Parser, Subcommand};
 use clap_complete::Shell;
 use flotilla_replica::recording::{RecordingError, header};
 use flotilla_storage::inspection::InspectError;
-use flotilla_types::internal::files::FileKind;
+use flotilla_types::file_kinds::FileKind;
 use flotilla_types::{Duration, terminal};
 use std::error::Error;
 use std::fs;
@@ -437,7 +437,7 @@ fn run(command: Command, verbose: u8) -> Result<()> {
             };
             let stop = stop_on_signal(false)?;
             let runtime = crate::runtime()?;
-            runtime.block_on(dev::run_with_page(&options, page, verbose, stop))?;
+            runtime.block_on(dev::run(&options, page, verbose, stop))?;
         }
         Command::Serve {
             from,
@@ -582,7 +582,7 @@ fn replay(file: &Path) -> Result<()> {
     let recording = Recording::read(&bytes).map_err(|error| in_file(&error))?;
     let steps = recording.steps();
     let release = recording.release();
-    let replica = recording.repeat(|_| {}).map_err(|error| {
+    let replica = recording.replay(|_| {}).map_err(|error| {
         let own = env!("CARGO_PKG_VERSION");
         let error = in_file(&error);
         anyhow!("{error}. Release {release} recorded its {steps} steps, and this is {own}")

@@ -12,7 +12,7 @@ use crate::system::clock::calendar;
 use crate::system::dns::{self, SLOW_LOOKUP, host_of};
 use crate::system::files::has_data;
 use anyhow::{Context as _, Error, Result, ensure};
-use flotilla_replica::internal::Monitor;
+use flotilla_replica::monitoring::Monitor;
 use flotilla_storage::{DirectoryReader, Finding, Identity, RecoveryError, recover_in_parts};
 use flotilla_types::Incarnation;
 use flotilla_types::terminal::one_line;

@@ -18,7 +18,7 @@ use crate::random;
 use crate::settings::{Given, ServerSettings, SettingsError, variables};
 use crate::system::files::{has_data as is_used, replace};
 use flotilla_storage::{Directory, DirectoryError, DirectoryReader};
-use flotilla_types::internal::files::FileKind;
+use flotilla_types::file_kinds::FileKind;
 use flotilla_types::{ClusterId, Level};
 use std::io;
 use std::net::{Ipv4Addr, SocketAddr};
@@ -190,11 +190,7 @@ fn count(options: &Options, existing: Option<&ServerSettings>) -> Result<u16, De
 }
 
 /// Runs the cluster until `stop` becomes true.
-pub async fn run(options: &Options, stop: watch::Receiver<bool>) -> Result<(), DevError> {
-    run_with_page(options, Page::built_in(), 0, stop).await
-}
-
-pub(super) async fn run_with_page(
+pub(super) async fn run(
     options: &Options,
     page: Option<Page>,
     verbose: u8,

@@ -18,7 +18,7 @@ use anyhow::{Context, Result, anyhow};
 use bytes::Bytes;
 use clap::Args;
 use flotilla_cache::Config;
-use flotilla_types::internal::files::FileKind;
+use flotilla_types::file_kinds::FileKind;
 use flotilla_types::{Duration, LogTime};
 use std::io::Write;
 use std::path::PathBuf;

@@ -1,5 +1,4 @@
-//! The program's readers of files, for the fuzz targets in `tests/src/fuzz`. They are no part of
-//! the released interface.
+//! The program's readers of files, for the fuzz targets in `tests/src/fuzz`.
 
 use super::export::{self, Trailers, Version};
 use super::import::{Found, rdb};

@@ -19,7 +19,7 @@ use bytes::Bytes;
 use clap::Args;
 use destination::Destination;
 use flotilla_cache::StreamId;
-use flotilla_types::internal::files::FileKind;
+use flotilla_types::file_kinds::FileKind;
 use flotilla_types::words::count_in_digits;
 use slots::Slots;
 use source::Certificates;

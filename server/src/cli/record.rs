@@ -16,15 +16,12 @@ use anyhow::{Context, Result, anyhow, bail, ensure};
 use bytes::Bytes;
 use flotilla_raft::EventLevel;
 use flotilla_redis::Value;
-use flotilla_replica::internal::Effects;
-use flotilla_replica::internal::recording::digest;
-use flotilla_replica::internal::recording::{Begin, Record, Timed};
 use flotilla_replica::recording::{
-    self, Header, RecordedScripts, RecordingError, decode, frame_at,
+    self, Begin, Header, Record, RecordedScripts, RecordingError, Timed, decode, digest, frame_at,
 };
-use flotilla_replica::{Config, Replica};
+use flotilla_replica::{Config, Effects, Replica};
 use flotilla_storage::DirectoryReader;
-use flotilla_types::internal::files::FileKind;
+use flotilla_types::file_kinds::FileKind;
 use flotilla_types::terminal::one_line;
 use flotilla_types::{CalendarTime, Duration, NodeId};
 use std::collections::BTreeMap;

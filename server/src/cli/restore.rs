@@ -12,12 +12,10 @@ use crate::system::clock::Clock;
 use crate::system::files::{Unfinished, check_output, has_data};
 use anyhow::{Context, Result, bail, ensure};
 use clap::Args;
-use flotilla_cache::internal::{LogCommand, RemovalReason, StampedCommand, known_at};
-use flotilla_cache::{Cache, Restarted};
-use flotilla_replica::internal::{Effects, Event};
-use flotilla_replica::restore_disk;
+use flotilla_cache::{Cache, Command, RemovalReason, Restarted, StampedCommand, known_at};
+use flotilla_replica::{Effects, Event, restore_disk};
 use flotilla_storage::DirectoryReader;
-use flotilla_types::internal::files::FileKind;
+use flotilla_types::file_kinds::FileKind;
 use flotilla_types::terminal::one_line;
 use flotilla_types::words::sentence;
 use flotilla_types::{ClusterId, Index, Level};
@@ -102,8 +100,8 @@ fn apply_chosen_settings(
         return Ok(());
     }
 
-    let command = LogCommand::Restarted(Restarted::new(Vec::new(), changes).into());
-    let applied = cache.apply_entry(entry, &StampedCommand::without_stamp(command));
+    let command = Command::Restarted(Restarted::new(Vec::new(), changes).into());
+    let applied = cache.apply(entry, &StampedCommand::without_stamp(command));
     let removed = applied.removed.iter();
     let evicted = removed
         .filter(|key| key.why != RemovalReason::Expired)

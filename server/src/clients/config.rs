@@ -6,12 +6,12 @@ use crate::settings::client_timeouts::Timeouts;
 use crate::settings::{from_redis, names, no_limit, policies, redis_names};
 use crate::system::lock;
 use bytes::Bytes;
-use flotilla_cache::internal::{EvictionPolicy, setting_aliases};
-use flotilla_cache::{ClusterSettings, Config, DATABASES, NamedSettings, Operation};
+use flotilla_cache::{
+    ClusterSettings, Config, DATABASES, EvictionPolicy, NamedSettings, Operation, setting_aliases,
+};
 use flotilla_client::{Caller, Handled};
-use flotilla_redis::internal::setting_value;
-use flotilla_redis::{Error, Value, integer, matches, quoted};
-use flotilla_types::internal::units::rounded_to_zero;
+use flotilla_redis::{Error, Value, integer, matches, quoted, setting_value};
+use flotilla_types::units::rounded_to_zero;
 use flotilla_types::{ConfigError, Level};
 use std::sync::LazyLock;
 use tracing::{info, warn};
@@ -198,7 +198,7 @@ fn raise(level: &str, settings: usize, reached: Level) -> Result<Operation, Erro
         return Err(Error::new(ConfigError::new(LEVEL, level, accepted)));
     };
     match settings {
-        1 => Ok(flotilla_cache::internal::Raise(level).into()),
+        1 => Ok(flotilla_cache::Raise(level).into()),
         _ => Err(Error::new(format_args!(
             "set `{LEVEL}` alone, before other settings"
         ))),

@@ -1,7 +1,7 @@
 //! How far the followers that are behind have come, as their leader sees it.
 
 use crate::format::size;
-use flotilla_replica::{FollowerMetrics, Metrics};
+use flotilla_replica::monitoring::{FollowerMetrics, Metrics};
 use flotilla_types::{Duration, Index, Instant, NodeId};
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, VecDeque};

@@ -26,8 +26,9 @@ use crate::inbox::{Event, Inbox};
 use crate::security::tls::{self, Caller};
 use crate::system::{accept, lock};
 use bytes::BytesMut;
-use flotilla_replica::internal::{SLOW_MESSAGE, encoded_size, has_room_behind};
-use flotilla_replica::{Envelope, Outcome, Request, Response};
+use flotilla_replica::{
+    Envelope, Outcome, Request, Response, SLOW_MESSAGE, encoded_size, has_room_behind,
+};
 use flotilla_types::{ClusterId, NodeId};
 pub(crate) use framing::encode_in;
 use framing::{Damaged, decode_in};
@@ -462,8 +463,7 @@ async fn receive(
 mod tests {
     use super::{Frame, Link, MAX_BEFORE_SMALL_ANSWER, MAX_FRAME, Outcome, Response, decode};
     use flotilla_cache::Answer;
-    use flotilla_replica::ClientId;
-    use flotilla_replica::internal::MAX_UNSENT;
+    use flotilla_replica::{ClientId, MAX_UNSENT};
     use flotilla_types::Index;
     use std::sync::Arc;
 

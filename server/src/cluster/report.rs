@@ -5,7 +5,7 @@ use super::catch_up::CatchUp;
 use crate::settings::limits::Limits;
 use flotilla_raft::Standing;
 use flotilla_replica::PeerReport;
-use flotilla_replica::internal::{HealthReport, Times};
+use flotilla_replica::monitoring::{HealthReport, Times};
 use flotilla_types::{ClusterId, Index, Level};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;

@@ -7,9 +7,8 @@
 mod unwritten;
 
 use bytes::Bytes;
-use flotilla_replica::internal::Input;
-use flotilla_replica::internal::recording::Record;
-use flotilla_replica::recording::{Header, MAGIC, encode, frame, message_key};
+use flotilla_replica::Input;
+use flotilla_replica::recording::{Header, MAGIC, Record, encode, frame, message_key};
 use flotilla_types::{CalendarTime, Duration, Instant, NodeId};
 use std::collections::{BTreeMap, HashMap, VecDeque};
 
@@ -384,8 +383,7 @@ pub fn beginning(header: &Header) -> Vec<u8> {
 mod tests {
     use super::*;
     use flotilla_raft::{Message, TimeoutNow};
-    use flotilla_replica::internal::recording::{Step, Timed};
-    use flotilla_replica::recording::{decode, frame_at};
+    use flotilla_replica::recording::{Step, Timed, decode, frame_at};
     use flotilla_replica::{DiskQueue, Envelope, WriteId};
     use flotilla_types::{ClusterId, Incarnation, Term};
 

@@ -5,8 +5,7 @@ use super::directory::{FORMAT, Folder, Head, name, split};
 use super::merge::Merger;
 use anyhow::{Context, Result, ensure};
 use bytes::Bytes;
-use flotilla_replica::internal::recording::{Begin, Record, Step};
-use flotilla_replica::recording::{File, RecordingError, decode, frame_at};
+use flotilla_replica::recording::{Begin, File, Record, RecordingError, Step, decode, frame_at};
 use flotilla_types::{CalendarTime, Instant, NodeId};
 use std::collections::BTreeMap;
 

@@ -21,8 +21,10 @@ use crate::settings::limits::LimitsLog;
 use crate::system::clock::calendar;
 use flotilla_raft::Standing;
 use flotilla_redis::{Error, Value};
-use flotilla_replica::internal::{Alert, Duplicates, Event, Input, Monitor, RoundTrips};
-use flotilla_replica::{Founders, HostFacts, NotReady, PeerReport, Readiness, Replica, StopError};
+use flotilla_replica::monitoring::{Alert, Duplicates, HostFacts, Monitor, RoundTrips};
+use flotilla_replica::{
+    Event, Founders, Input, NotReady, PeerReport, Readiness, Replica, StopError,
+};
 use flotilla_types::{Index, Instant, Level, NodeId};
 use std::collections::BTreeMap;
 use std::io;

@@ -7,8 +7,7 @@ use crate::inbox::ReplyHandle;
 use crate::observability::advice::NO_MAJORITY;
 use flotilla_raft::MembershipChange;
 use flotilla_redis::{Error, Value};
-use flotilla_replica::OperatorCommand;
-use flotilla_replica::internal::Input;
+use flotilla_replica::{Input, OperatorCommand};
 use flotilla_types::{Duration, Instant, Level, NodeId};
 use std::collections::BTreeMap;
 

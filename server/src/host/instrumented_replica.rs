@@ -7,8 +7,7 @@ use crate::record::{QueuedRecorder, Start};
 use crate::system::background_writer::Mark;
 use crate::system::clock::{Clock, calendar, cpu_time};
 use flotilla_cache::Notice;
-use flotilla_replica::internal::{Effects, Inputs};
-use flotilla_replica::{CacheOverrides, Replica, StartError};
+use flotilla_replica::{CacheOverrides, Effects, Inputs, Replica, StartError};
 use flotilla_storage::Disk;
 use flotilla_types::{Duration, Instant};
 use std::time;
@@ -99,7 +98,7 @@ impl InstrumentedReplica {
         let copy = self.recorder.as_ref().map(|_| inputs.clone());
         match &mut self.flight_recorder {
             Some(recorder) => recorder.step(&mut self.replica, now, inputs, &mut self.effects),
-            None => self.replica.take_step(now, inputs, &mut self.effects),
+            None => self.replica.step_all(now, inputs, &mut self.effects),
         }
         if let (Some(recorder), Some(inputs)) = (&mut self.recorder, copy) {
             recorder.add_step(now, &inputs, &self.effects);

@@ -31,7 +31,7 @@ use crate::system::files::has_data;
 use flotilla_cache::HashSecret;
 use flotilla_client::{Connections, ConnectionsConfig};
 use flotilla_raft::EventLevel;
-use flotilla_replica::internal::{Alert, Monitor};
+use flotilla_replica::monitoring::{Alert, Monitor};
 use flotilla_replica::{Config, Founders, Replica, StartError};
 use flotilla_storage::{Directory, DirectoryError, DiskError, DiskOp, Identity, RecoveryError};
 use flotilla_types::{ClusterId, Incarnation, Level, NodeId, Rng};
@@ -273,8 +273,8 @@ async fn run(
         None => None,
         Some(path) => {
             start.add_files(&disk)?;
-            let recorder = Recorder::create_with(path, &start, &settings.cache)
-                .and_then(QueuedRecorder::start);
+            let recorder =
+                Recorder::create(path, &start, &settings.cache).and_then(QueuedRecorder::start);
             let path = path.into();
             Some(recorder.map_err(|error| match error.kind() {
                 io::ErrorKind::AlreadyExists => ServeError::Recorded { path },

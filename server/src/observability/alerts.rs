@@ -2,8 +2,8 @@
 
 use crate::cluster::report::AlertReport;
 use crate::format::{date, size, span};
-use flotilla_replica::internal::{Alert, AlertKind, LeaseObstacle};
-use flotilla_replica::{Replica, Severity};
+use flotilla_replica::Replica;
+use flotilla_replica::monitoring::{Alert, AlertKind, LeaseObstacle, Severity};
 use flotilla_types::Duration;
 use flotilla_types::words::{count, list};
 use tracing::{error, field, info, warn};

@@ -9,7 +9,8 @@ use crate::system::clock::calendar;
 use bytes::Bytes;
 use flotilla_raft::Role;
 use flotilla_redis::{COMMANDS, Value};
-use flotilla_replica::{CacheBound, Replica};
+use flotilla_replica::Replica;
+use flotilla_replica::monitoring::CacheBound;
 use flotilla_types::Instant;
 use std::fmt::{Display, Write as _};
 
@@ -153,7 +154,7 @@ fn memory(info: &mut Info<'_>) {
     info.add("used_memory_scripts", cache.scripts().bytes());
     info.add("number_of_cached_scripts", cache.scripts().count());
     info.add_bytes("maxmemory", cache.config().maxmemory);
-    info.add("maxmemory_policy", cache.eviction_policy());
+    info.add("maxmemory_policy", cache.policy());
     let bound = CacheBound::of(cache);
     info.add_bytes("memory_bound", bound.bytes);
     info.add("memory_bound_setting", bound.setting);

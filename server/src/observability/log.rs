@@ -5,10 +5,8 @@
 
 use super::{advice, recovery};
 use flotilla_client::Event as ClientEvent;
-use flotilla_raft::FollowReason;
-use flotilla_raft::internal::Event as RaftEvent;
-use flotilla_replica::Replica;
-use flotilla_replica::internal::Event;
+use flotilla_raft::{Event as RaftEvent, FollowReason};
+use flotilla_replica::{Event, Replica};
 use flotilla_storage::Finding;
 use flotilla_types::{ClusterId, Duration, NodeId};
 use std::fmt::Debug;

@@ -1,9 +1,9 @@
 //! What a server measures about its own work.
 
 use crate::counters::Histogram;
-use flotilla_client::internal::TrackingStats;
-use flotilla_replica::KeyStats;
-use flotilla_replica::internal::Event;
+use flotilla_client::TrackingStats;
+use flotilla_replica::Event;
+use flotilla_replica::monitoring::KeyStats;
 use flotilla_types::{Duration, Instant};
 
 #[derive(Debug, Default)]

@@ -6,7 +6,7 @@ use crate::format::date;
 use crate::system::clock::calendar;
 use crate::system::files::{Unfinished, check_output};
 use anyhow::{Context, Error, Result, anyhow, ensure};
-use flotilla_types::internal::files::FileKind;
+use flotilla_types::file_kinds::FileKind;
 use rcgen::{
     BasicConstraints, CertificateParams, DnType, ExtendedKeyUsagePurpose, IsCa, Issuer, KeyPair,
     KeyUsagePurpose, date_time_ymd,

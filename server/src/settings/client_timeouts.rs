@@ -13,7 +13,7 @@ const MAX_KEEPALIVE: u32 = 32_767;
 
 /// The two timeouts, in seconds. 0 turns one off.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) struct Timeouts {
+pub struct Timeouts {
     idle: u32,
     keepalive: u32,
 }

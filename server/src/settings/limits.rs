@@ -3,9 +3,9 @@
 
 use super::{ServerSettings, policies};
 use crate::format::size;
-use flotilla_cache::Cache;
-use flotilla_cache::internal::EvictionPolicy;
-use flotilla_replica::{CacheBound, Replica};
+use flotilla_cache::{Cache, EvictionPolicy};
+use flotilla_replica::Replica;
+use flotilla_replica::monitoring::CacheBound;
 use flotilla_types::{Index, Level};
 use serde::{Deserialize, Serialize};
 use std::{fmt, io};
@@ -43,9 +43,9 @@ impl Limits {
             } else {
                 0
             },
-            policy: cache.eviction_policy().to_string(),
+            policy: cache.policy().to_string(),
             evicts_by_default: cache.level() < Level::ELEVEN
-                && cache.eviction_policy() == EvictionPolicy::S3Fifo
+                && cache.policy() == EvictionPolicy::S3Fifo
                 && policy_name.is_none(),
         }
     }
@@ -116,7 +116,7 @@ impl LimitsLog {
                 warn!(event = "cache-limit-warning", "{warning}");
             }
             let name = self.policy_name.as_ref();
-            let running = replica.cache().eviction_policy();
+            let running = replica.cache().policy();
             if let Some(text) = name.and_then(|name| policies::substitution(name, running)) {
                 warn!(event = "policy-substituted", "{text}");
             }

@@ -2,11 +2,9 @@
 //! replicated behavior that all servers have agreed on.
 
 use super::{Given, ServerSettings, SettingsError, no_limit};
-use flotilla_cache::internal::EvictionPolicy;
-use flotilla_cache::{AUTO_CAPACITY, AddedConfig, ClusterSettings, NamedSettings};
+use flotilla_cache::{AUTO_CAPACITY, AddedConfig, ClusterSettings, EvictionPolicy, NamedSettings};
 use flotilla_replica::{CacheOverrides, Config};
-use flotilla_types::internal::units;
-use flotilla_types::{ConfigError, Level, Setting, Settings};
+use flotilla_types::{ConfigError, Level, Setting, Settings, units};
 
 const POLICY: &str = "cache.policy";
 

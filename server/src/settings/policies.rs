@@ -1,6 +1,6 @@
 //! What each eviction policy does, and what runs in the place of one that a cluster lacks.
 
-use flotilla_cache::internal::EvictionPolicy;
+use flotilla_cache::EvictionPolicy;
 use flotilla_types::Level;
 
 /// Describes what a policy does in a full cache.

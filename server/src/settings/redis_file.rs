@@ -1,7 +1,7 @@
 //! Recognizes a `redis.conf` that was given as a file of settings, and says what it means here.
 
 use super::{Given, names, redis_names};
-use flotilla_cache::internal::setting_aliases;
+use flotilla_cache::setting_aliases;
 use std::collections::BTreeMap;
 
 /// Lists the settings that carry over, by their names in Redis and here, with the `max*` limits

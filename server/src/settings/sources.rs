@@ -2,10 +2,9 @@
 
 use super::{OWN, SettingsError, described_tables, from_redis, redis_file, redis_names, values};
 use crate::system::files;
-use flotilla_types::ConfigError;
-use flotilla_types::internal::cause_of_syntax_error;
-use flotilla_types::internal::files::FileKind;
-use flotilla_types::internal::units::rounded_to_zero;
+use flotilla_types::file_kinds::FileKind;
+use flotilla_types::units::rounded_to_zero;
+use flotilla_types::{ConfigError, cause_of_syntax_error};
 use std::collections::BTreeMap;
 use std::fmt;
 use std::path::{Path, PathBuf};

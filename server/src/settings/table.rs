@@ -25,7 +25,7 @@ macro_rules! server_settings {
     ) => {
         /// What a server needs to start.
         #[derive(Clone, Debug, PartialEq, Eq)]
-        pub(crate) struct ServerSettings {
+        pub struct ServerSettings {
             $($(#[$doc])* pub $checked: $checked_type,)*
             $($(#[doc = $about] pub $field: $type,)?)*
         }

@@ -1,7 +1,7 @@
 //! Writes settings as TOML.
 
 use super::{OWN, ServerSettings, described_tables};
-use flotilla_types::internal::ValueKind;
+use flotilla_types::SettingKind;
 
 impl ServerSettings {
     /// Formats the settings that every server needs, as a file.
@@ -33,10 +33,10 @@ pub(crate) fn described_defaults() -> String {
     for (table, about, settings) in described_tables() {
         text += &format!("# {about}\n[{table}]\n\n");
         for setting in settings {
-            let range = match ValueKind::of(&setting) {
-                ValueKind::String => setting.unit.into(),
-                ValueKind::Switch => "true or false".into(),
-                ValueKind::Choice => setting.choices.join(", "),
+            let range = match setting.kind {
+                SettingKind::String => setting.unit.into(),
+                SettingKind::Switch => "true or false".into(),
+                SettingKind::Choice => setting.choices.join(", "),
                 _ => format!("{} to {} {}", setting.low, setting.high, setting.unit),
             };
             text += &format!("# {}\n# {}\n", setting.about, range.trim_end());

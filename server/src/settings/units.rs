@@ -1,10 +1,9 @@
 //! Settings as people type them, and as Redis names them.
 
 use super::described_tables;
-use flotilla_cache::internal::setting_aliases;
-use flotilla_types::internal::ValueKind;
-use flotilla_types::internal::units::{share, size, time};
-use flotilla_types::{Duration, SettingValue};
+use flotilla_cache::setting_aliases;
+use flotilla_types::units::{share, size, time};
+use flotilla_types::{Duration, SettingKind, SettingValue};
 use std::collections::BTreeMap;
 use std::sync::LazyLock;
 
@@ -14,10 +13,10 @@ static ALIASES: LazyLock<BTreeMap<&str, String>> = LazyLock::new(|| {
     BTreeMap::from_iter(all.map(|(alias, name)| (alias, format!("cache.{name}"))))
 });
 
-static KINDS: LazyLock<BTreeMap<String, ValueKind>> = LazyLock::new(|| {
+static KINDS: LazyLock<BTreeMap<String, SettingKind>> = LazyLock::new(|| {
     let tables = described_tables().map(|(table, _, all)| {
         all.into_iter()
-            .map(move |setting| (format!("{table}.{}", setting.name), ValueKind::of(&setting)))
+            .map(move |setting| (format!("{table}.{}", setting.name), setting.kind))
     });
     tables.into_iter().flatten().collect()
 });
@@ -27,11 +26,11 @@ static KINDS: LazyLock<BTreeMap<String, ValueKind>> = LazyLock::new(|| {
 pub(crate) fn from_redis(name: &str, text: String) -> (&str, String) {
     let own = ALIASES.get(name).map_or(name, String::as_str);
     let text = match KINDS.get(own) {
-        Some(ValueKind::Bytes) => size(&text).map_or(text, |bytes| bytes.to_string()),
-        Some(ValueKind::Ppm) => share(&text).map_or(text, |ppm| ppm.to_string()),
-        Some(ValueKind::Count) if own.ends_with("_percent") => text.trim_end_matches('%').into(),
-        Some(ValueKind::Duration) => duration(&text),
-        Some(ValueKind::Choice | ValueKind::Switch) => text.trim().to_ascii_lowercase(),
+        Some(SettingKind::Bytes) => size(&text).map_or(text, |bytes| bytes.to_string()),
+        Some(SettingKind::Ppm) => share(&text).map_or(text, |ppm| ppm.to_string()),
+        Some(SettingKind::Count) if own.ends_with("_percent") => text.trim_end_matches('%').into(),
+        Some(SettingKind::Duration) => duration(&text),
+        Some(SettingKind::Choice | SettingKind::Switch) => text.trim().to_ascii_lowercase(),
         _ => text,
     };
     (own, text)

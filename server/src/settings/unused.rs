@@ -2,8 +2,7 @@
 
 use super::{Given, ServerSettings};
 use crate::security::passwords::Right;
-use flotilla_cache::PolicyKind;
-use flotilla_cache::internal::level_needed;
+use flotilla_cache::{PolicyKind, level_needed};
 use flotilla_replica::{Config, Consistency};
 use flotilla_types::{Level, Settings as _};
 

@@ -7,13 +7,12 @@ use super::{Given, OWN, ServerSettings, SettingsError, names, redis_names};
 use crate::security::passwords::{Accepted, Passwords, Right};
 use crate::system::files::has_data;
 use flotilla_replica::Config;
-use flotilla_types::internal::{misplaced, units};
-use flotilla_types::{ConfigError, Level, NodeId};
+use flotilla_types::{ConfigError, Level, NodeId, misplaced, units};
 use std::fs;
 use std::path::PathBuf;
 
 impl Given {
-    pub(crate) fn check(mut self) -> Result<ServerSettings, SettingsError> {
+    pub fn check(mut self) -> Result<ServerSettings, SettingsError> {
         let whole = self.clone();
         let policy_name = self.policy_name();
         let chosen_in_cache = self.chosen_in_cache();

@@ -2,7 +2,7 @@
 
 use super::units;
 use flotilla_replica::Consistency;
-use flotilla_types::internal::units::size;
+use flotilla_types::units::size;
 use flotilla_types::{ClusterId, Duration, Level};
 use hyper::Uri;
 use std::net::IpAddr;

@@ -2,7 +2,7 @@
 
 use anyhow::{Context, Result, ensure};
 use flotilla_replica::Bootstrap;
-use flotilla_types::internal::files::{self, FileKind};
+use flotilla_types::file_kinds::{self, FileKind};
 use std::fs::{self, File, OpenOptions};
 use std::io::{self, Read as _, Write as _};
 use std::path::{Path, PathBuf};
@@ -59,7 +59,7 @@ pub fn read_text(path: &Path) -> io::Result<String> {
 /// once.
 fn head(path: &Path) -> io::Result<Vec<u8>> {
     if path.is_file() {
-        files::head(File::open(path)?)
+        file_kinds::head(File::open(path)?)
     } else {
         Ok(Vec::new())
     }
@@ -72,7 +72,7 @@ pub fn kind_of(path: &Path) -> Option<FileKind> {
 
 /// Refuses to read a file of another kind, and names the right command for it.
 pub fn check_input(path: &Path, wanted: &[FileKind]) -> io::Result<()> {
-    files::check_input(&head(path)?, wanted)
+    file_kinds::check_input(&head(path)?, wanted)
 }
 
 /// Refuses a path to which a command must not write a file of `kind`.
@@ -89,7 +89,7 @@ pub fn check_output(path: &Path, kind: FileKind) -> Result<()> {
         "{}: it is not a regular file. Choose another path",
         context()
     );
-    files::check_output(path, &head, kind).with_context(context)
+    file_kinds::check_output(path, &head, kind).with_context(context)
 }
 
 /// Creates a new file that only its owner can read.

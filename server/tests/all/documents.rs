@@ -9,8 +9,7 @@ use crate::common::{output, program, servers};
 use crate::monitoring::get;
 use anyhow::Result;
 use flotilla_soak::cluster::{free_ports, wait_for};
-use flotilla_types::SettingKind;
-use flotilla_types::internal::units;
+use flotilla_types::{SettingKind, units};
 use generated::check;
 
 #[test]

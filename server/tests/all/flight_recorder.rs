@@ -5,8 +5,7 @@ use crate::common::{
     write,
 };
 use anyhow::{Context, Result};
-use flotilla_core::sim::Recording;
-use flotilla_core::sim::internal::Action;
+use flotilla_core::sim::{Action, Recording};
 use flotilla_core::types::{Instant, NodeId};
 use flotilla_core::view::{Frame, NodeStatus, Session};
 use flotilla_soak::cluster::{Cluster, wait_for};
@@ -135,18 +134,21 @@ fn it_stays_within_its_size_and_replays_from_checkpoints_with_scripts_snapshots_
     }
     let count = |session: &Session, node| {
         session
-            .cache_entries(node)
+            .cache_rows(node)
             .into_iter()
+            .map(|row| row.entry)
             .find(|entry| entry.key == "count")
             .map(|entry| entry.value)
     };
     assert_eq!(count(&session, 1), Some(ask(&cluster, 1, "GET count")?));
-    assert_eq!(session.commands_on("last1", 9).len(), 1);
+    let mut query = flotilla_core::view::SentQuery::default();
+    (query.text, query.limit) = ("last1".into(), 9);
+    assert_eq!(session.sent(&query).rows.len(), 1);
 
     // A simulated restart applies the scripts of the log again.
     for node in [1, 2, 3].map(NodeId) {
-        session.carry_out(Action::Kill { node })?;
-        session.carry_out(Action::Restart { node })?;
+        session.act(Action::Kill { node })?;
+        session.act(Action::Restart { node })?;
     }
     session.seek(Instant(frame.time + 2_000_000), u64::MAX);
     assert_eq!(session.frame().violations, []);

@@ -28,7 +28,7 @@ fn serve(dir: &Path, port: u16, peer_port: u16) -> Command {
 fn a_server_says_what_to_do_if_a_newer_version_wrote_its_log() -> Result<()> {
     let founding = Founding::new(1, CalendarTime(0), &Default::default());
     let of_next_level = [
-        &founding.stamped().encode()[..],
+        &flotilla_cache::StampedCommand::from(founding).encode()[..],
         &[Level::NEWEST.number() + 1],
     ];
     stops_before("a command of a newer version".into())?;

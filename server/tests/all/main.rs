@@ -3,8 +3,6 @@
 //! that need Redis, Python or Node.js.
 //!
 //! `cargo test -p flotilla --test all killed` runs one module.
-// It uses the libraries as programs do, through their released names.
-#![allow(deprecated)]
 #![cfg(unix)]
 
 mod backup;

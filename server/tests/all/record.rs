@@ -2,7 +2,7 @@
 
 use crate::released::released;
 use anyhow::{Context, Result, ensure};
-use flotilla::record::{ReadError, Recorder, Recording, ReplayError, replay};
+use flotilla::record::{ReadError, Recorder, Recording, ReplayError};
 use flotilla_soak::client::Reply;
 use flotilla_soak::cluster::{Cluster, wait_for};
 use flotilla_storage::{Directory, Disk};
@@ -112,7 +112,9 @@ fn a_recording_repeats_every_output() -> Result<()> {
     let mut disk = Directory::open(&again)?;
     let mut messages = 0;
     let mut answers = 0;
-    let (replica, steps) = replay(&recording, |effects| {
+    let read = Recording::read(&recording)?;
+    let steps = read.steps();
+    let replica = read.replay(|effects| {
         let mut ops = effects.writes.iter().flat_map(|write| &write.ops);
         let written = ops.try_for_each(|op| op.execute(&mut disk));
         written.expect("the server could write this");
@@ -137,11 +139,12 @@ fn a_recording_repeats_every_output() -> Result<()> {
     // The digest of the last effects is at the end.
     let mut changed = recording.clone();
     *changed.last_mut().expect("it has bytes") ^= 1;
-    let found = replay(&changed, |_| {}).err();
+    let found = Recording::read(&changed)?.replay(|_| {}).err();
     ensure!(matches!(found, Some(ReplayError::Different { number, .. }) if number == steps));
     // A server that was killed leaves an unfinished step.
-    let (_, left) = replay(&recording[..recording.len() - 1], |_| {})?;
-    assert_eq!(left, steps - 1);
+    let cut = Recording::read(&recording[..recording.len() - 1])?;
+    cut.replay(|_| {})?;
+    assert_eq!(cut.steps(), steps - 1);
     Ok(())
 }
 
@@ -185,7 +188,7 @@ fn after_a_difference_the_release_that_recorded_is_named() -> Result<()> {
     // Later releases write their name at the end of the first frame.
     let place = tempfile::tempdir()?;
     let file = place.path().join("recording");
-    Recorder::create(&file, Recording::read(&first)?.start())?.flush();
+    Recorder::create(&file, Recording::read(&first)?.start(), &Default::default())?.flush();
     let written = fs::read(&file)?;
     let own = env!("CARGO_PKG_VERSION");
     let mut places = written.windows(own.len());

@@ -97,7 +97,7 @@ fn every_setting_gets_its_value() -> Result<()> {
 fn settings_of(path: &Path) -> Result<()> {
     let mut given = Given::default();
     given.read(path)?;
-    let all = given.all_settings()?;
+    let all = given.check()?;
     assert_eq!(all.reads, Consistency::Lease);
     assert_eq!(all.request_timeout, Duration::secs(30));
 

@@ -2,8 +2,7 @@
 //! disks without delay.
 
 use bytes::Bytes;
-use flotilla_core::raft::internal::Output;
-use flotilla_core::raft::{Config, EventLevel, Membership, Message, Raft, Restored, Role};
+use flotilla_core::raft::{Config, EventLevel, Membership, Message, Output, Raft, Restored, Role};
 use flotilla_core::types::{Index, Instant, Level, NodeId};
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -63,7 +62,7 @@ impl Cluster {
     fn elect(&mut self) {
         let deadline = self.servers[0].deadline();
         self.now = deadline.expect("a voter waits for a leader");
-        self.servers[0].handle_deadline(self.now, &mut self.out);
+        self.servers[0].on_deadline(self.now, &mut self.out);
         self.settle(0);
         self.deliver();
         assert!(
@@ -75,7 +74,7 @@ impl Cluster {
     fn propose(&mut self, payload: &Bytes, count: u64) {
         let payloads = vec![payload.clone(); count as usize];
         self.servers[0]
-            .propose_commands(self.now, &payloads, &mut self.out)
+            .propose(self.now, &payloads, &mut self.out)
             .expect("it leads");
         self.settle(0);
     }
@@ -83,7 +82,7 @@ impl Cluster {
     fn deliver(&mut self) {
         while let Some((from, to, message)) = self.in_flight.pop_front() {
             let index = to.0 as usize - 1;
-            self.servers[index].handle_message(self.now, from, message, &mut self.out);
+            self.servers[index].on_message(self.now, from, message, &mut self.out);
             self.settle(index);
         }
     }
@@ -93,7 +92,7 @@ impl Cluster {
         let server = &mut self.servers[index];
         if !self.out.records.is_empty() {
             self.out.records.clear();
-            server.handle_durable(self.now, server.records_issued(), &mut self.out);
+            server.on_durable(self.now, server.records_issued(), &mut self.out);
             self.out.records.clear();
         }
         let from = server.id();

@@ -4,14 +4,17 @@
 
 use bytes::Bytes;
 use flotilla_core::cache::{Apply, Command, Operation, Query, Sequence, SessionId};
-use flotilla_core::replica::internal::{Effects, Input, Setup};
 use flotilla_core::replica::{
-    ClientId, Config, Consistency, Member, Outcome, Replica, Request, RequestBody,
+    ClientId, Config, Consistency, Effects, Input, Member, Outcome, Replica, Request, RequestBody,
+    Setup,
 };
-use flotilla_core::sim::internal::{Action, Scenario, SimEventKind, TimedAction, Timeline};
-use flotilla_core::sim::{Address, ClientEvent, Latency, ReadPath, SimDisk};
-use flotilla_core::types::internal::with_header;
-use flotilla_core::types::{ClusterId, Duration, Incarnation, Instant, Level, Mutants, NodeId};
+use flotilla_core::sim::{
+    Action, Address, ClientEvent, Latency, ReadPath, Scenario, SimDisk, SimEventKind, TimedAction,
+    Timeline,
+};
+use flotilla_core::types::{
+    ClusterId, Duration, Incarnation, Instant, Level, Mutants, NodeId, with_header,
+};
 use std::collections::VecDeque;
 use std::sync::Arc;
 
@@ -283,7 +286,7 @@ impl Cluster {
         let mut inputs = VecDeque::from([(index, input)]);
         let mut out = Effects::default();
         while let Some((index, input)) = inputs.pop_front() {
-            self.servers[index].take_step(self.now, [input], &mut out);
+            self.servers[index].step_all(self.now, [input], &mut out);
             for write in out.writes.drain(..) {
                 inputs.push_back((index, Input::Durable(write.id)));
             }

@@ -1,9 +1,8 @@
 //! Steps of the simulation per second, with invariants and captions as in the playground: native,
 //! and in Node.js if the playground's WebAssembly has been built.
 
-use flotilla_core::sim::internal::Scenario;
-use flotilla_core::types::internal::HEADER;
-use flotilla_core::types::{Duration, Instant};
+use flotilla_core::sim::Scenario;
+use flotilla_core::types::{Duration, HEADER, Instant};
 use flotilla_core::view::Session;
 use std::path::Path;
 use std::process::Command;
@@ -65,7 +64,7 @@ fn scenario(seconds: u64) -> String {
 fn run(text: &str, seconds: u64) -> (f64, u64) {
     let scenario = Scenario::parse(text).expect("well-formed");
     let start = std::time::Instant::now();
-    let mut session = Session::of(scenario);
+    let mut session = Session::new(scenario);
     session.run_until(Instant::ZERO + Duration::secs(seconds), u64::MAX);
     let elapsed = start.elapsed().as_secs_f64();
     let steps = session.frame().step;

@@ -2,7 +2,7 @@
 //! so each target puts the right ones in.
 
 use bytes::Bytes;
-use flotilla::readers;
+use flotilla::fuzz_entry;
 use flotilla_core::cache::{Cache, Config};
 use flotilla_core::replica::recording::{MAGIC, Record, Timed, decode, encode, frame};
 use flotilla_core::sim::Recording;
@@ -15,8 +15,8 @@ const MAX_ZEROS: u64 = 1 << 12;
 pub fn rdb(bytes: &[u8]) {
     // A checksum of 0 is not compared.
     let file = [&bytes[..bytes.len().saturating_sub(8)], &[0; 8]].concat();
-    if readers::rdb(&file).is_ok() {
-        assert!(readers::rdb(&file[..file.len() - 1]).is_err());
+    if fuzz_entry::rdb(&file).is_ok() {
+        assert!(fuzz_entry::rdb(&file[..file.len() - 1]).is_err());
     }
 }
 
@@ -24,7 +24,7 @@ pub fn rdb(bytes: &[u8]) {
 /// whose export can be read.
 pub fn backup(bytes: &[u8]) {
     let content = &bytes[..bytes.len().saturating_sub(4)];
-    let Ok(saved) = readers::backup(&[content, &crc32c::crc32c(content).to_le_bytes()].concat())
+    let Ok(saved) = fuzz_entry::backup(&[content, &crc32c::crc32c(content).to_le_bytes()].concat())
     else {
         return;
     };
@@ -34,8 +34,8 @@ pub fn backup(bytes: &[u8]) {
     }
     let again = Cache::restore(Config::default(), &saved.cache.snapshot());
     assert_eq!(again.map(|cache| cache.digest()), Ok(saved.cache.digest()));
-    if let Ok((file, keys)) = readers::export(&saved) {
-        assert_eq!(readers::rdb(&file).expect("it was just written"), keys);
+    if let Ok((file, keys)) = fuzz_entry::export(&saved) {
+        assert_eq!(fuzz_entry::rdb(&file).expect("it was just written"), keys);
     }
 }
 
@@ -43,7 +43,7 @@ pub fn backup(bytes: &[u8]) {
 /// program does, ends with a result or an error.
 pub fn recording(bytes: &[u8]) {
     let Some(mut frames) = bytes.strip_prefix(MAGIC) else {
-        let _ = flotilla::record::replay(bytes, |_| {});
+        let _ = flotilla::record::Recording::read(bytes).map(|read| read.replay(|_| {}));
         return;
     };
     let mut file = MAGIC.to_vec();
@@ -56,7 +56,7 @@ pub fn recording(bytes: &[u8]) {
             None => out.extend(content),
         });
     }
-    let _ = readers::replay(&file);
+    let _ = fuzz_entry::replay(&file);
     let _ = Recording::open_live(&Bytes::from(file)).map(|recording| recording.scenario());
 }
 

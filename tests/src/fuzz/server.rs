@@ -1,7 +1,7 @@
 //! Fuzz targets for what the native server reads from its connections.
 
 use bytes::{Bytes, BytesMut};
-use flotilla::commands::{Task, translate};
+use flotilla::level_one::{Task, translate};
 use flotilla::peer::{Frame, FrameError, Hello, Traffic, decode, encode};
 use flotilla::resp::{Parser, ProtocolError, Reply, Version};
 use flotilla_core::cache::{
@@ -39,7 +39,7 @@ fn run(commands: &[Command]) {
     let mut cache = Cache::new(Config::default());
     let mut founding = Founding::new(1, CalendarTime(1 << 50), &Config::default());
     founding.level = Level::NEWEST;
-    cache.apply(Index(1), &founding.stamped());
+    cache.apply(Index(1), &founding.into());
     cache.apply(
         Index(2),
         &StampedCommand::without_stamp(cache::Command::OpenSession),
@@ -54,10 +54,13 @@ fn run(commands: &[Command]) {
             acknowledged: sequence,
             operation,
         });
-        let (applied, _) = cache.apply_with(
+        let applied = cache.apply_with(
             Index(index),
             &StampedCommand::without_stamp(apply),
-            Some(&|keyspace, command| execute(keyspace, command, None)),
+            &mut cache::Applier::new(
+                Some(&|keyspace, command| execute(keyspace, command, None)),
+                &mut Vec::new(),
+            ),
         );
         if let Answer::Reply(reply) = applied.answer {
             let mut rest = &reply[..];

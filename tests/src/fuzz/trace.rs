@@ -1,8 +1,7 @@
 //! The fuzz target for the trace of a user's own Raft, which the page opens from a link.
 
-use flotilla_core::trace::internal::Trace;
-use flotilla_core::view::internal::TraceSession;
-use flotilla_core::view::{Look, WindowQuery};
+use flotilla_core::trace::Trace;
+use flotilla_core::view::{Look, TraceSession, WindowQuery};
 
 /// Checks that no text makes the reader, the checks, a sentence or a view panic, and a trace reads
 /// back what it writes.

@@ -5,10 +5,9 @@
 //! may be founded, and it must keep all that it has acknowledged.
 
 use flotilla_core::cache::{Answer, Command, SessionId};
-use flotilla_core::replica::internal::{Effects, Input, Setup};
 use flotilla_core::replica::{
-    Bootstrap, ClientId, Config, Envelope, Founders, Member, Outcome, PeerReport, Replica, Request,
-    RequestBody, WriteId,
+    Bootstrap, ClientId, Config, Effects, Envelope, Founders, Input, Member, Outcome, PeerReport,
+    Replica, Request, RequestBody, Setup, WriteId,
 };
 use flotilla_core::sim::{SimDisk, Survivors};
 use flotilla_core::storage::{self, Disk, DiskOp, Identity};
@@ -357,7 +356,7 @@ impl Cluster<'_> {
         let Process::Serves(replica) = &mut self.server(id).process else {
             return;
         };
-        replica.take_step(now, [input], &mut effects);
+        replica.step_all(now, [input], &mut effects);
         assert_eq!(replica.failure(), None, "seed {seed}: {id} stops");
 
         let founding = replica.founding();

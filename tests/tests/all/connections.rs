@@ -12,12 +12,9 @@ mod sentinel;
 mod tracking;
 
 use flotilla_core::cache::PolicyKind;
-use flotilla_core::replica::Config;
-use flotilla_core::replica::internal::Event;
-use flotilla_core::sim::internal::{Scenario, SimEventKind};
-use flotilla_core::sim::{ClosedBy, Place, Traffic, World};
-use flotilla_core::types::internal::HEADER;
-use flotilla_core::types::{Duration, Instant, Level, NodeId};
+use flotilla_core::replica::{Config, Event};
+use flotilla_core::sim::{ClosedBy, Place, Scenario, SimEventKind, Traffic, World};
+use flotilla_core::types::{Duration, HEADER, Instant, Level, NodeId};
 use std::sync::Arc;
 
 struct Run {
@@ -73,11 +70,11 @@ fn run_changed(actions: &[String], change: impl Fn(&mut Scenario)) -> Run {
     change(&mut scenario);
 
     let end = scenario.end;
-    let mut world = World::of(Arc::new(scenario));
+    let mut world = World::new(Arc::new(scenario));
     let mut traffic = Vec::new();
     let mut operations = 0;
     let mut snapshots = 0;
-    while let Some(step) = world.take_step().filter(|step| step.time < end) {
+    while let Some(step) = world.step().filter(|step| step.time < end) {
         let events = step.traffic();
         traffic.extend(events.map(|event| (step.time, event.client.0, event.traffic.clone())));
         for event in step
@@ -90,7 +87,7 @@ fn run_changed(actions: &[String], change: impl Fn(&mut Scenario)) -> Run {
                 SimEventKind::Replica(Event::SnapshotTaken { .. })
             ));
             if let SimEventKind::Replica(Event::Applied {
-                command: flotilla_core::cache::internal::LogCommand::Apply(apply),
+                command: flotilla_core::cache::Command::Apply(apply),
                 ..
             }) = &event.kind
             {

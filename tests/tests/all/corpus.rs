@@ -1,12 +1,11 @@
 //! Runs the fuzz targets on their stored seeds and findings, on stable Rust.
 
 use bytes::Bytes;
-use flotilla::readers;
+use flotilla::fuzz_entry;
 use flotilla_core::raft::Message;
 use flotilla_core::redis::{ScriptContext, ScriptEngine, Stopped, Value, Version};
-use flotilla_core::replica::internal::Input;
-use flotilla_core::replica::internal::recording::{Record, Timed};
-use flotilla_core::replica::recording::{decode, encode, frame, frame_at, header};
+use flotilla_core::replica::Input;
+use flotilla_core::replica::recording::{Record, Timed, decode, encode, frame, frame_at, header};
 use flotilla_core::storage::Disk;
 use flotilla_core::types::{Fingerprint, Term};
 use flotilla_lua::Lua;
@@ -117,7 +116,7 @@ fn input(name: &str) -> Vec<u8> {
 #[test]
 fn a_backup_whose_consumer_has_an_entry_that_is_not_pending_is_refused() {
     let mut file = input("backup/level-3");
-    readers::backup(&file).expect("it is sound");
+    fuzz_entry::backup(&file).expect("it is sound");
 
     // The id 3-0 stands last in the list of its consumer.
     let id = (3_u128 << 64).to_be_bytes();
@@ -129,7 +128,7 @@ fn a_backup_whose_consumer_has_an_entry_that_is_not_pending_is_refused() {
     file.truncate(file.len() - 4);
     file.extend(crc32c::crc32c(&file).to_le_bytes());
 
-    let error = readers::backup(&file)
+    let error = fuzz_entry::backup(&file)
         .err()
         .expect("it is refused")
         .to_string();
@@ -139,7 +138,7 @@ fn a_backup_whose_consumer_has_an_entry_that_is_not_pending_is_refused() {
 #[test]
 fn a_recorded_step_that_raft_rules_out_is_a_difference() {
     let file = input("recording/three-servers");
-    readers::replay(&file).expect("it is sound");
+    fuzz_entry::replay(&file).expect("it is sound");
 
     let (_, mut offset) = header(&file).expect("it was replayed");
     let mut changed = file[..offset].to_vec();
@@ -152,7 +151,7 @@ fn a_recorded_step_that_raft_rules_out_is_a_difference() {
         offset = next;
     }
 
-    let error = readers::replay(&changed)
+    let error = fuzz_entry::replay(&changed)
         .expect_err("it differs")
         .to_string();
     assert!(error.contains("with a message from"), "{error}");

@@ -1,12 +1,10 @@
 //! Real replicas start from tables of logs, and do what the answers about those tables say.
 
-use flotilla_core::check::Checker;
-use flotilla_core::check::internal::Check;
-use flotilla_core::sim::internal::{LogTable, Observer, Scenario};
-use flotilla_core::sim::{Node, ScenarioFile, World};
-use flotilla_core::types::internal::HEADER;
-use flotilla_core::types::{Instant, NodeId, Rng, Term};
-use flotilla_core::view::internal::log_answers;
+use flotilla_core::check::{Check, Checker};
+use flotilla_core::sim::log_table::LogTable;
+use flotilla_core::sim::{Node, Observer, Scenario, ScenarioFile, World};
+use flotilla_core::types::{HEADER, Instant, NodeId, Rng, Term};
+use flotilla_core::view::log_answers;
 use std::sync::Arc;
 
 const FIGURE_8_C: &str = "1 2 4 / 1 2 / 1 2 / 1 / 1 3";
@@ -22,19 +20,19 @@ fn action(ms: u64, verb: &str, node: u64) -> String {
 
 /// Returns the world at a time, and the checks that have failed until then.
 fn run(scenario: Scenario, ms: u64) -> (World, Vec<Check>) {
-    let mut world = World::of(Arc::new(scenario));
+    let mut world = World::new(Arc::new(scenario));
     let mut checker = Checker::default();
     while world
         .next_time()
         .is_some_and(|time| time <= Instant(ms * 1_000))
     {
-        let step = world.take_step().expect("it is due");
+        let step = world.step().expect("it is due");
         checker.observe(&world, &step);
     }
     (
         world,
         checker
-            .failed()
+            .violations()
             .iter()
             .map(|failure| failure.check)
             .collect(),
@@ -202,7 +200,7 @@ fn the_cluster_has_its_level_and_serves_clients() {
         .iter()
         .map(|node| node.replica().expect("it runs"))
     {
-        assert_eq!(replica.level(), world.current_scenario().server.level);
+        assert_eq!(replica.level(), world.scenario().server.level);
         assert_eq!(replica.cache().len(), 1);
     }
 }

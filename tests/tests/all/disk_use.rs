@@ -1,9 +1,6 @@
 //! Tests that a server's disk use stays within the bound of its settings, however many writes there
 //! are.
 
-// It uses the libraries as programs do, through their released names.
-#![allow(deprecated)]
-
 use bytes::Bytes;
 use flotilla_core::cache::{Apply, Command, Operation, Sequence, SessionId, StampedCommand};
 use flotilla_core::replica::{

@@ -4,16 +4,16 @@
 mod generated;
 
 use flotilla_core::cache::AddedConfig;
-use flotilla_core::check::internal::Check;
+use flotilla_core::check::Check;
 use flotilla_core::redis::{COMMANDS, Command, Family, Run, commands_at, lacking_commands};
 use flotilla_core::replica::Config;
-use flotilla_core::replica::internal::AlertKind;
-use flotilla_core::sim::internal::{Action, Scenario, editing};
-use flotilla_core::sim::{FieldKind, RunMode};
+use flotilla_core::replica::monitoring::AlertKind;
+use flotilla_core::sim::{Action, FieldKind, RunMode, Scenario, editing};
 use flotilla_core::storage::cases::{self, Outcome, Row};
 use flotilla_core::trace;
-use flotilla_core::types::internal::{Release, ValueKind, units};
-use flotilla_core::types::{KnownBug, Level, RuleKind, Setting, SettingKind, Settings};
+use flotilla_core::types::{
+    KnownBug, Level, Release, RuleKind, Setting, SettingKind, Settings, units,
+};
 use generated::check;
 
 /// Formats a Markdown table. `head` and each row have their cells between ` | `.
@@ -142,11 +142,11 @@ fn name_and_default(setting: &Setting) -> String {
 
 fn setting_row(setting: &Setting) -> String {
     let typed = |plain: &str| typed(setting, plain);
-    let accepted = match ValueKind::of(setting) {
-        ValueKind::Switch => "`true`, `false`".into(),
-        ValueKind::String => setting.unit.into(),
-        ValueKind::Choice => format!("`{}`", setting.choices.join("`, `")),
-        ValueKind::Bytes => format!("{} to {}", typed(&setting.low), typed(&setting.high)),
+    let accepted = match setting.kind {
+        SettingKind::Switch => "`true`, `false`".into(),
+        SettingKind::String => setting.unit.into(),
+        SettingKind::Choice => format!("`{}`", setting.choices.join("`, `")),
+        SettingKind::Bytes => format!("{} to {}", typed(&setting.low), typed(&setting.high)),
         _ => format!("{} to {} {}", setting.low, setting.high, setting.unit),
     };
     format!(
@@ -315,7 +315,7 @@ fn every_check_known_bug_and_mode_is_documented() {
 
 #[test]
 fn every_check_of_a_trace_is_documented() {
-    let rows = trace::internal::Check::ALL.map(|invariant| {
+    let rows = trace::Check::ALL.map(|invariant| {
         let needs = Vec::from_iter(invariant.needs().iter().map(|field| field.name()));
         format!(
             "`{}` | `{}` | {}",
@@ -330,8 +330,7 @@ fn every_check_of_a_trace_is_documented() {
 
 #[test]
 fn every_alert_is_documented() {
-    #[allow(deprecated)]
-    let defaults = flotilla::settings::core_defaults().named();
+    let defaults = flotilla_core::replica::Config::for_servers().named();
     let row = |kind: &AlertKind| {
         let with_default = |cause: String, (name, value): &(String, String)| {
             cause.replace(&format!("`{name}`"), &format!("`{name}` ({value})"))

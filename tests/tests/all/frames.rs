@@ -4,9 +4,6 @@
 //! If they change, a server of another version would misread them. So a change needs a new version
 //! in `flotilla::peer::READABLE`, unless it only adds lines.
 
-// It uses the libraries as programs do, through their released names.
-#![allow(deprecated)]
-
 use expect_test::expect_file;
 use flotilla::peer::{Frame, Hello, MAGIC, READABLE, Traffic, decode, encode};
 use flotilla_core::cache::{

@@ -7,15 +7,15 @@ use flate2::read::DeflateDecoder;
 use flotilla_core::cache::eviction::Parameters;
 use flotilla_core::raft::{self, CommittedConflict, Membership};
 use flotilla_core::replica::{self, ClientId, StartError, StopError};
-use flotilla_core::sim::internal::{DiskPart, Scenario, SimEvent, SimEventKind};
 use flotilla_core::sim::{
-    Address, ConnectionEvent, Expect, LossReason, MessageId, MessageKind, Place, Traffic, World,
+    Address, ConnectionEvent, DiskPart, Expect, LossReason, MessageId, MessageKind, Place,
+    Scenario, SimEvent, SimEventKind, Traffic, World,
 };
 use flotilla_core::storage::DiskError;
-use flotilla_core::types::internal::{Release, with_header};
-use flotilla_core::types::{ClusterId, Duration, Index, Instant, Level, NodeId, Position, Term};
-use flotilla_core::view::internal::explain;
-use flotilla_core::view::{CAPTION_WORDS, Explanation, Session};
+use flotilla_core::types::{
+    ClusterId, Duration, Index, Instant, Level, NodeId, Position, Release, Term, with_header,
+};
+use flotilla_core::view::{CAPTION_WORDS, Explanation, Session, explain};
 use flotilla_tests::{FILES, Run};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -122,17 +122,17 @@ fn open_link(link: &serde_json::Value) -> Option<(String, World)> {
         .split_once('&')?;
     let packed = URL_SAFE_NO_PAD.decode(packed).ok()?;
     let toml = std::io::read_to_string(DeflateDecoder::new(&*packed)).ok()?;
-    let mut world = World::of(Arc::new(Scenario::parse(&toml).ok()?));
+    let mut world = World::new(Arc::new(Scenario::parse(&toml).ok()?));
     while world.steps() < link["step"].as_u64()? {
-        world.take_step()?;
+        world.step()?;
     }
     Some((link["what"].as_str()?.into(), world))
 }
 
 /// Events that occur in no scenario.
 fn rare() -> Vec<SimEvent> {
-    use raft::internal::Event as Raft;
-    use replica::internal::Event as Replica;
+    use raft::Event as Raft;
+    use replica::Event as Replica;
     let first = NodeId(1);
     let second = NodeId(2);
     let covers = Position::new(Term(2), Index(13));
@@ -230,7 +230,7 @@ fn rare() -> Vec<SimEvent> {
             used: "s3-fifo".into(),
         }),
         SimEventKind::Replica(Replica::ComparisonBegan {
-            why: replica::internal::ComparisonReason::SnapshotRestored,
+            why: replica::ComparisonReason::SnapshotRestored,
         }),
         SimEventKind::Replica(Replica::ContentsRead { index: Index(13) }),
         SimEventKind::Replica(Replica::ComparisonGivenUp { index: Index(13) }),
@@ -254,7 +254,7 @@ fn rare() -> Vec<SimEvent> {
                 waiting: vec![second],
             },
         },
-        SimEventKind::Replica(Replica::Raft(raft::internal::Event::WindowShrunk {
+        SimEventKind::Replica(Replica::Raft(raft::Event::WindowShrunk {
             follower: second,
             bytes: 32 << 10,
             round_trip: Duration::millis(400),
@@ -266,22 +266,18 @@ fn rare() -> Vec<SimEvent> {
             to: Address::Node(second),
             unsent: 33 << 20,
         },
-        SimEventKind::Replica(Replica::Raft(raft::internal::Event::SnapshotPiecesLost {
+        SimEventKind::Replica(Replica::Raft(raft::Event::SnapshotPiecesLost {
             follower: second,
             sent: 16_384,
             received: 4_096,
         })),
-        SimEventKind::Replica(Replica::Raft(
-            raft::internal::Event::SnapshotSendContinues {
-                follower: second,
-                covers,
-                received: 4_096,
-                bytes: 16_384,
-            },
-        )),
-        SimEventKind::Replica(Replica::Raft(raft::internal::Event::SnapshotDiscarded {
+        SimEventKind::Replica(Replica::Raft(raft::Event::SnapshotSendContinues {
+            follower: second,
             covers,
+            received: 4_096,
+            bytes: 16_384,
         })),
+        SimEventKind::Replica(Replica::Raft(raft::Event::SnapshotDiscarded { covers })),
         SimEventKind::Connection(ConnectionEvent::new(ClientId(1), 1, Traffic::InputEnded)),
         SimEventKind::Connection(ConnectionEvent::new(
             ClientId(1),
@@ -303,10 +299,10 @@ fn rare() -> Vec<SimEvent> {
         SimEventKind::Connection(ConnectionEvent::new(
             ClientId(1),
             1,
-            Traffic::Reply(format!("-{}\r\n", flotilla_core::client::internal::OVERLOADED).into()),
+            Traffic::Reply(format!("-{}\r\n", flotilla_core::client::OVERLOADED).into()),
         )),
         SimEventKind::DiskLimited {
-            bandwidth: Some(flotilla_core::sim::internal::Bandwidth(8_000_000)),
+            bandwidth: Some(flotilla_core::sim::Bandwidth(8_000_000)),
         },
         SimEventKind::RecordingBegins,
         SimEventKind::NotRecorded,
@@ -365,33 +361,33 @@ fn rare() -> Vec<SimEvent> {
             bytes: Some(1_000),
         },
         SimEventKind::StalledConnectionClosed { to: second },
-        SimEventKind::Replica(replica::internal::Event::DisksProbed {
+        SimEventKind::Replica(replica::Event::DisksProbed {
             index: Index(13),
             waited: Duration::secs(2),
         }),
-        SimEventKind::Replica(replica::internal::Event::OwnDiskStalled {
+        SimEventKind::Replica(replica::Event::OwnDiskStalled {
             index: Index(13),
             own: Duration::millis(2_020),
             others: Duration::millis(20),
         }),
         SimEventKind::AlertRaised {
-            alert: replica::internal::Alert::DiskStalled {
+            alert: replica::monitoring::Alert::DiskStalled {
                 lasting: Duration::secs(2),
             },
         },
-        SimEventKind::Replica(replica::internal::Event::MakesWayFor {
+        SimEventKind::Replica(replica::Event::MakesWayFor {
             follower: second,
             waited: Duration::secs(3),
         }),
         SimEventKind::AlertRaised {
-            alert: replica::internal::Alert::NoProgress {
-                work: replica::internal::Work::Committing,
+            alert: replica::monitoring::Alert::NoProgress {
+                work: replica::Work::Committing,
                 lasting: Duration::secs(5),
-                cause: Some(replica::internal::StallCause::Disks(vec![second])),
+                cause: Some(replica::monitoring::StallCause::Disks(vec![second])),
             },
         },
         SimEventKind::AlertRaised {
-            alert: replica::internal::Alert::TooFar {
+            alert: replica::monitoring::Alert::TooFar {
                 server: second,
                 round_trip: Duration::millis(240),
                 timeout: Duration::millis(200),
@@ -399,19 +395,19 @@ fn rare() -> Vec<SimEvent> {
             },
         },
         SimEventKind::AlertRaised {
-            alert: replica::internal::Alert::WritesStalled {
+            alert: replica::monitoring::Alert::WritesStalled {
                 lasting: Duration::secs(10),
             },
         },
         SimEventKind::AlertRaised {
-            alert: replica::internal::Alert::WritesShed {
+            alert: replica::monitoring::Alert::WritesShed {
                 lasting: Duration::secs(5),
             },
         },
         SimEventKind::AlertRaised {
-            alert: replica::internal::Alert::LeaseIneffective {
+            alert: replica::monitoring::Alert::LeaseIneffective {
                 lasting: Duration::secs(5),
-                cause: replica::internal::LeaseObstacle::Distance {
+                cause: replica::monitoring::LeaseObstacle::Distance {
                     round_trip: Duration::millis(60),
                     lease: Duration::millis(48),
                     advised: Duration::millis(200),
@@ -419,7 +415,7 @@ fn rare() -> Vec<SimEvent> {
             },
         },
         SimEventKind::AlertRaised {
-            alert: replica::internal::Alert::ModelUnavailable {
+            alert: replica::monitoring::Alert::ModelUnavailable {
                 lasting: Duration::secs(5),
             },
         },

@@ -5,7 +5,7 @@ mod restore;
 mod returning;
 mod running;
 
-use flotilla_core::replica::internal::{Comparison, DiskHistory, Doubt};
+use flotilla_core::replica::{Comparison, DiskHistory, Doubt};
 use flotilla_core::sim::World;
 use flotilla_core::types::NodeId;
 use restore::{Disk, Keys, Restore, Start, histories, rescued_keys};

@@ -1,7 +1,7 @@
 //! The scenarios of the page's lessons can be read, elect a leader, and pass all checks without any
 //! action.
 
-use flotilla_core::sim::internal::Scenario;
+use flotilla_core::sim::Scenario;
 use flotilla_core::types::Instant;
 use flotilla_tests::Run;
 

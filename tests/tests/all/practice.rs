@@ -1,9 +1,8 @@
 //! In each failure from practice, what its text names as the remedy prevents the failure.
 
-use flotilla_core::sim::internal::Scenario;
-use flotilla_core::sim::{Traffic, World};
+use flotilla_core::sim::{Scenario, Traffic, World};
 use flotilla_core::types::{Instant, Mutants};
-use flotilla_core::view::internal::explain;
+use flotilla_core::view::explain;
 use flotilla_tests::FILES;
 use std::sync::Arc;
 
@@ -16,9 +15,9 @@ fn scenario(id: &str) -> Scenario {
 fn run(scenario: Scenario) -> (u64, Vec<String>) {
     let end = scenario.end;
     let mut answers = Vec::new();
-    let mut world = World::of(Arc::new(scenario));
+    let mut world = World::new(Arc::new(scenario));
     while world.now() < end
-        && let Some(step) = world.take_step()
+        && let Some(step) = world.step()
     {
         let told = step.events.iter().map(explain);
         answers.extend(
@@ -81,8 +80,8 @@ fn with_a_long_timeout_slow_disks_elect_a_leader() {
 #[test]
 fn without_the_retries_an_overloaded_cluster_fills_its_links_with_useful_work() {
     let successes = |scenario| {
-        let mut world = World::of(Arc::new(scenario));
-        let steps = std::iter::from_fn(|| world.take_step().filter(|step| step.time.0 < 9_000_000));
+        let mut world = World::new(Arc::new(scenario));
+        let steps = std::iter::from_fn(|| world.step().filter(|step| step.time.0 < 9_000_000));
         let traffic = steps.flat_map(|step| Vec::from_iter(step.traffic().cloned()));
         traffic.filter(|event| matches!(&event.traffic, Traffic::Reply(reply) if reply.starts_with(b"*2\r\n+OK"))).count()
     };

@@ -4,11 +4,9 @@
 mod contents;
 
 use flotilla_core::check::Checker;
-use flotilla_core::replica::internal::Effects;
-use flotilla_core::replica::internal::recording::{Record, Timed};
-use flotilla_core::replica::recording::{RecordedScripts, decode, frame_at, header};
-use flotilla_core::sim::internal::{Observer, Scenario};
-use flotilla_core::sim::{Expect, SimDisk, World};
+use flotilla_core::replica::Effects;
+use flotilla_core::replica::recording::{Record, RecordedScripts, Timed, decode, frame_at, header};
+use flotilla_core::sim::{Expect, Observer, Scenario, SimDisk, World};
 use flotilla_core::types::Instant;
 use flotilla_core::view::Session;
 use flotilla_tests::failures;
@@ -47,11 +45,11 @@ fn every_scenario_does_what_it_expects_and_has_the_same_fingerprint() {
             Scenario::parse(&read(name)).unwrap_or_else(|error| panic!("{name}: {error}"));
         assert_ne!(scenario.expect, Expect::default(), "{name} expects nothing");
         let end = scenario.end;
-        let mut world = World::of(scenario.into());
+        let mut world = World::new(scenario.into());
         let mut checker = Checker::default();
 
         while world.next_time().is_some_and(|time| time <= end) {
-            let step = world.take_step().expect("it is due");
+            let step = world.step().expect("it is due");
             checker.observe(&world, &step);
         }
 
@@ -126,60 +124,3 @@ fn every_checkpoint_is_decoded_and_encoded_to_the_same_bytes() {
         assert!(checkpoints > 0, "{version} has no checkpoint");
     }
 }
-
-/// Clippy then finds every use of a released name.
-#[test]
-fn released_modules_are_deprecated_for_working_code() {
-    let root = std::path::Path::new(env!("CARGO_MANIFEST_DIR")).join("..");
-    let mut folders =
-        Vec::from(["core", "server/src", "tools/src", "web/src"].map(|path| root.join(path)));
-    let mut exceptions = Vec::new();
-
-    while let Some(path) = folders.pop() {
-        let name = path.file_stem().expect("it has a name");
-        if ["released", "examples", "target"]
-            .iter()
-            .any(|skipped| name == *skipped)
-        {
-            continue;
-        }
-        if path.is_dir() {
-            folders.extend(
-                fs::read_dir(&path)
-                    .expect("a folder")
-                    .map(|entry| entry.expect("a file").path()),
-            );
-            continue;
-        }
-
-        let text = fs::read_to_string(&path).unwrap_or_default();
-        let words = String::from_iter(text.split_whitespace());
-        let after = words.split_once(DEPRECATED).unwrap_or_default().1;
-        let note = after.split_once(")]").unwrap_or_default().0;
-        let marked = format!("{DEPRECATED}{note})]#[allow(deprecated)]modreleased;");
-        assert_eq!(
-            words.contains("modreleased;"),
-            words.contains(&marked),
-            "{}",
-            path.display()
-        );
-
-        let rest = words
-            .replace(&marked, "")
-            .replace("#[allow(deprecated)]pubuse", "");
-        if rest
-            .replace("cfg_attr(test,allow(deprecated))", "")
-            .contains("(deprecated")
-        {
-            exceptions.push(name.to_string_lossy().into_owned());
-        }
-    }
-
-    exceptions.sort();
-    // The digests of `--record`, and the fingerprints of old runs, are those of the released
-    // events. `tls` allows a name of another library.
-    assert_eq!(exceptions, ["record", "tls", "world"]);
-}
-
-/// The attribute that deprecates a module, without whitespace and up to its note.
-const DEPRECATED: &str = "#[cfg_attr(all(clippy,not(test)),deprecated=";

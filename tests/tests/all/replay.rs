@@ -1,7 +1,6 @@
 //! A recorded incident of level 2: it replays, and no change to it goes unnoticed.
 
-use flotilla_core::replica::internal::recording::{Record, Timed};
-use flotilla_core::replica::recording::{decode, encode, frame, frame_at, header};
+use flotilla_core::replica::recording::{Record, Timed, decode, encode, frame, frame_at, header};
 use flotilla_core::sim::Recording;
 use flotilla_core::types::{Instant, NodeId};
 use flotilla_core::view::{Frame, MarkerKind, Session};

@@ -3,10 +3,8 @@
 
 use flotilla_core::raft::quorum::majority;
 use flotilla_core::replica::{PeerReport, Readiness};
-use flotilla_core::sim::internal::{Action, Scenario, Timeline};
-use flotilla_core::sim::{Node, World};
-use flotilla_core::types::internal::HEADER;
-use flotilla_core::types::{Duration, Instant, NodeId, Rng};
+use flotilla_core::sim::{Action, Node, Scenario, Timeline, World};
+use flotilla_core::types::{Duration, HEADER, Instant, NodeId, Rng};
 
 /// How often the operator looks.
 const POLL: Duration = Duration::millis(5);

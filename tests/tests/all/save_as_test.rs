@@ -1,7 +1,6 @@
 //! A run that was saved as a test in the page passes here too.
 
-use flotilla_core::sim::Expect;
-use flotilla_core::sim::internal::Scenario;
+use flotilla_core::sim::{Expect, Scenario};
 use flotilla_core::types::Instant;
 use flotilla_core::view::Session;
 use flotilla_tests::{FILES, File, Run};
@@ -19,7 +18,7 @@ fn a_run_saved_as_a_test_passes_and_has_the_same_history() {
         let mut scenario = file.scenario();
         let end = scenario.end;
         scenario.expect = Expect::default();
-        let saved = Session::of(scenario).as_test();
+        let saved = Session::new(scenario).as_test();
         let saved = saved.unwrap_or_else(|error| panic!("{id}: {error}"));
         assert!(saved.fails.is_empty(), "{id}: {:?}", saved.fails);
         let scenario = Scenario::parse(&saved.toml).expect("what is written can be read");
@@ -34,7 +33,7 @@ fn a_run_saved_as_a_test_passes_and_has_the_same_history() {
 /// The saved file doesn't depend on the moment shown, until the end of the scenario.
 #[test]
 fn saving_gives_the_same_file_at_every_moment() {
-    let mut session = Session::of(file("leader-crash").scenario());
+    let mut session = Session::new(file("leader-crash").scenario());
     let first = session.as_test().expect("short").toml;
     session.run_until(Instant(3_000_000), u64::MAX);
     assert_eq!(session.as_test().expect("short").toml, first);

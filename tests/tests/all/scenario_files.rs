@@ -1,11 +1,9 @@
 //! Tests that everything in a scenario file has an effect, or is reported with its line.
 
 use expect_test::expect;
-use flotilla_core::sim::ScenarioFile;
-use flotilla_core::sim::internal::Action;
+use flotilla_core::sim::{Action, ScenarioFile};
 use flotilla_core::types::{Level, Rng};
-use flotilla_core::view::Session;
-use flotilla_core::view::internal::{check_text, text_with_step};
+use flotilla_core::view::{Session, check_text, text_with_step};
 use std::fs;
 use std::path::Path;
 use toml::de::{DeTable, DeValue};
@@ -245,7 +243,7 @@ fn a_client_may_give_a_setting_with_a_unit_from_release_0_5_on() {
         let limits = [4, 5].map(|level| {
             let file = open(&text(level, action));
             let mut world = file.world();
-            while world.now() < file.end() && world.take_step().is_some() {}
+            while world.now() < file.end() && world.step().is_some() {}
             world.nodes()[0]
                 .replica()
                 .expect("it runs")
@@ -264,7 +262,7 @@ fn an_edited_policy_replaces_volatile_lru_from_release_0_5_on() {
     let policies = [4, 5].map(|level| {
         let file = open(&text(level, edit).replace("nodes = 3", "nodes = 1"));
         let mut world = file.world();
-        while world.now() < file.end() && world.take_step().is_some() {}
+        while world.now() < file.end() && world.step().is_some() {}
         let server = world.nodes()[0].replica().expect("it runs");
         server.cache().settings().policy().name()
     });

@@ -5,10 +5,8 @@ use crate::cli::GradeArgs;
 use crate::file::{self, Input};
 use crate::scenario::warn;
 use anyhow::{Context, Result, anyhow, bail, ensure};
-use flotilla_core::check::Checker;
-use flotilla_core::check::internal::{RuleFailure, RuleVerdict, test_rules};
-use flotilla_core::sim::internal::{Observer, Scenario, own_actions};
-use flotilla_core::sim::{Exercise, ScenarioFile, Warning, World};
+use flotilla_core::check::{Checker, RuleFailure, RuleVerdict, test_rules};
+use flotilla_core::sim::{Exercise, Observer, Scenario, ScenarioFile, Warning, World, own_actions};
 use flotilla_core::types::{Mutants, RuleKind, Rules};
 use flotilla_core::view::goals;
 use std::panic::{self, AssertUnwindSafe};
@@ -152,7 +150,7 @@ impl Teacher {
             Part::Bug => {
                 let named = match answer.bug.as_str() {
                     "" => Err(anyhow!("names no bug")),
-                    bug if Some(bug) == task.bug_to_find(&self.scenario) => Ok(()),
+                    bug if Some(bug) == task.hidden_bug(&self.scenario) => Ok(()),
                     bug => Err(anyhow!("names the bug {bug}")),
                 };
                 passes(named, &mut row.notes)
@@ -271,13 +269,13 @@ impl Teacher {
         let mut refusals = Vec::new();
         let end = scenario.end;
         let max = self.max_steps;
-        let mut world = World::of(Arc::new(scenario));
+        let mut world = World::new(Arc::new(scenario));
         let mut checker = Checker::default();
         while world.next_time().is_some_and(|next| next <= end) {
             if world.steps() >= max {
                 bail!("the run takes more than {max} steps (--max-steps)");
             }
-            if let Some(step) = world.take_step() {
+            if let Some(step) = world.step() {
                 checker.observe(&world, &step);
                 refusals.extend(file.refusal(&world, &step));
             }
@@ -292,7 +290,7 @@ fn parse(text: &str) -> Result<(ScenarioFile, Exercise)> {
     // Drop an error's causes, which repeat its text.
     let plain = |error| anyhow!("{error}");
     let file = ScenarioFile::parse_to_run(text).map_err(plain)?;
-    let exercise = Exercise::read_from(text, &file.scenario).map_err(plain)?;
+    let exercise = Exercise::parse(text, &file.scenario).map_err(plain)?;
     let exercise = exercise.context("it is a scenario without `[exercise]`")?;
     Ok((file, exercise))
 }

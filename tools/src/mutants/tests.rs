@@ -5,9 +5,8 @@ use super::{SEEDS, jobs, search};
 use crate::pool::{self, Job, Problem};
 use anyhow::Result;
 use expect_test::expect_file;
-use flotilla_core::check::failure_search::CheckedRun;
-use flotilla_core::check::internal::failure_search::Failure;
-use flotilla_core::sim::internal::Scenario;
+use flotilla_core::check::failure_search::{CheckedRun, Failure};
+use flotilla_core::sim::Scenario;
 use flotilla_core::types::{KnownBug, Level, Mutants};
 use indicatif::ProgressBar;
 use std::fmt::Write;
@@ -46,11 +45,8 @@ fn is_caught_by_scenario(bug: KnownBug) -> Result<bool> {
         mutants: Mutants::default(),
         ..scenario.clone()
     };
-    let [with, without] = [scenario, sound].map(|scenario| {
-        pool::finish(CheckedRun::of_scenario(scenario, None))
-            .0
-            .problem
-    });
+    let [with, without] = [scenario, sound]
+        .map(|scenario| pool::finish(CheckedRun::replay(scenario, None)).0.problem);
 
     assert!(
         is_violation(with.as_ref()) && !is_violation(without.as_ref()),

@@ -3,8 +3,8 @@
 use super::plan::fault_kinds;
 use super::starter::Starter;
 use clap::Args;
-use flotilla_core::trace::internal::{Check, FaultKind};
-use flotilla_core::types::internal::similar;
+use flotilla_core::trace::{Check, FaultKind};
+use flotilla_core::types::similar;
 use std::ffi::OsString;
 use std::num::NonZeroUsize;
 use std::path::PathBuf;

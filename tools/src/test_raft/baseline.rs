@@ -7,9 +7,7 @@ use super::report;
 use super::run::{Run, Setup, Traits};
 use super::workers::Workers;
 use anyhow::{Result, bail, ensure};
-use flotilla_core::trace::internal::{
-    Advice, Check, Event, FaultKind, Field, HANGS, Line, Network,
-};
+use flotilla_core::trace::{Advice, Check, Event, FaultKind, Field, HANGS, Line, Network};
 
 const BASELINE_RUNS: u64 = 5;
 /// The shortest unit. A server may start an election at once, but faults must outlast its timeouts.

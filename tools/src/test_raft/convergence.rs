@@ -6,7 +6,7 @@
 //! a unit is the time that the program needs to apply its first command without faults.
 
 use super::plan::{MAX_UNIT, Plan};
-use flotilla_core::trace::internal::{Applied, Check, Role, Server, Step, Verdict};
+use flotilla_core::trace::{Applied, Check, Role, Server, Step, Verdict};
 use flotilla_core::types::{Index, Term};
 use std::collections::BTreeSet;
 

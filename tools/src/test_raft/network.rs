@@ -4,7 +4,7 @@
 //! message.
 
 use super::plan::{Plan, Trigger, rng_for};
-use flotilla_core::trace::internal::{FaultKind, MAX_SERVERS, Network as Expected};
+use flotilla_core::trace::{FaultKind, MAX_SERVERS, Network as Expected};
 use flotilla_core::types::Rng;
 
 const MAX_LATENCY: u64 = 10;

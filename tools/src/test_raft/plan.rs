@@ -6,7 +6,7 @@
 //! when shrinking removes an earlier action, and after the program is changed.
 
 use anyhow::{Result, ensure};
-use flotilla_core::trace::internal::{FaultKind, Field, Fields, MAX_SERVERS};
+use flotilla_core::trace::{FaultKind, Field, Fields, MAX_SERVERS};
 use flotilla_core::types::Rng;
 use serde::{Deserialize, Deserializer, Serialize, Serializer, de};
 use std::sync::LazyLock;

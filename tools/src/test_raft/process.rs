@@ -3,7 +3,7 @@
 
 use super::process_tree::ProcessTree;
 use anyhow::{Context, Result, anyhow, bail};
-use flotilla_core::trace::internal::{Answer, shorten};
+use flotilla_core::trace::{Answer, shorten};
 use std::collections::VecDeque;
 use std::ffi::{OsStr, OsString};
 use std::io::{BufRead, BufReader, ErrorKind, PipeReader, Write};

@@ -9,7 +9,7 @@ use super::convergence::{Convergence, End};
 use super::network::Network;
 use super::plan::{Action, Kind, Plan, Trigger};
 use anyhow::Result;
-use flotilla_core::trace::internal::{
+use flotilla_core::trace::{
     self as trace, Advice, Check, Checker, Coverage, Fields, Json, Line, Warnings,
 };
 use flotilla_core::types::{Index, Instant};

@@ -12,7 +12,7 @@ use super::shrink::shrink;
 use super::workers::Workers;
 use crate::file::{self, Input};
 use anyhow::{Context, Result, bail};
-use flotilla_core::trace::internal::{HANGS, Trace};
+use flotilla_core::trace::{HANGS, Trace};
 use std::path::Path;
 use std::sync::atomic::{AtomicU64, Ordering::SeqCst};
 use std::time::{Duration, Instant};

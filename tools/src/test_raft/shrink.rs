@@ -3,7 +3,7 @@
 use super::plan::{Action, Kind, Plan, Trigger, fault_kinds};
 use super::run::{Run, Setup};
 use super::workers::Workers;
-use flotilla_core::trace::internal::FaultKind;
+use flotilla_core::trace::FaultKind;
 use indicatif::ProgressBar;
 use std::time::{Duration, Instant};
 

@@ -83,7 +83,7 @@ impl<'a> Workers<'a> {
 /// which on macOS is only 256.
 #[cfg(unix)]
 fn jobs_that_fit(jobs: usize) -> usize {
-    use flotilla_core::trace::internal::MAX_SERVERS;
+    use flotilla_core::trace::MAX_SERVERS;
     use rustix::process::{Resource, getrlimit, setrlimit};
     /// Three pipes for each server, and the directories that a job reads or removes.
     const FILES_PER_JOB: u64 = 3 * MAX_SERVERS as u64 + 5;

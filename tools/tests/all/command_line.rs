@@ -1,6 +1,6 @@
 //! What all commands share: help, warnings, and how they print text from a file.
 
-use flotilla_core::types::internal::with_header;
+use flotilla_core::types::with_header;
 use std::fs;
 use std::path::Path;
 use std::process::Command;

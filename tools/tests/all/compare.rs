@@ -1,7 +1,7 @@
 //! `compare` prints a comparison of a scenario, or of a recording's incident.
 
 use expect_test::expect;
-use flotilla_core::types::internal::with_header;
+use flotilla_core::types::with_header;
 use std::path::Path;
 use std::process::Command;
 

@@ -8,8 +8,7 @@ use std::time::SystemTime;
 
 use bytes::Bytes;
 use flotilla_core::storage::{
-    Config, Directory, DirectoryReader, Disk, DiskOp, HardState, Identity, LogEntry, Record,
-    recover, save_snapshot,
+    Config, Directory, Disk, DiskOp, HardState, Identity, LogEntry, Record, recover, save_snapshot,
 };
 use flotilla_core::types::{ClusterId, Incarnation, Index, NodeId, Position, Term};
 use serde_json::Value;
@@ -180,21 +179,6 @@ fn json_has_the_same_content() {
     assert_eq!(checks.len(), segments.len() + snapshots.len());
     assert_eq!(snapshots.len(), 2);
     assert_eq!(segments.last().expect("there is one")["last"], 20);
-}
-
-#[test]
-fn the_released_types_of_view_have_the_same_content() {
-    let place = data();
-    flip(&file(place.path(), "snapshot-", ".snap"), 3);
-    fs::write(place.path().join("notes.txt"), "mine").expect("room");
-    let (_, output) = inspect(place.path(), &["--json", "--verify"]);
-    let mut printed: Value = serde_json::from_slice(&output.stdout).expect("it is JSON");
-    let fields = printed.as_object_mut().expect("an object");
-    fields.retain(|name, _| !["directory", "inUseBy", "sound"].contains(&name.as_str()));
-    let disk = DirectoryReader::open(place.path()).expect("it is there");
-    #[allow(deprecated)]
-    let released = flotilla_core::view::inspect(&disk, true).expect("it can be read");
-    assert_eq!(serde_json::json!(released), printed);
 }
 
 #[test]

@@ -1,7 +1,7 @@
 //! The tools that open a scenario name what never happens in it.
 
 use expect_test::expect;
-use flotilla_core::types::internal::with_header;
+use flotilla_core::types::with_header;
 use std::process::Command;
 
 const FILE: &str = with_header!(

@@ -1,12 +1,9 @@
 //! `summary` prints incidents with their commands, and an estimate follows a recording's settings.
 
 use expect_test::expect;
-use flotilla_core::replica::internal::recording::{Record, Timed};
-use flotilla_core::replica::recording::{decode, encode, frame, frame_at, header};
-use flotilla_core::sim::internal::SimEventKind;
-use flotilla_core::sim::{ClientEvent, Recording, World};
-use flotilla_core::types::Instant;
-use flotilla_core::types::internal::with_header;
+use flotilla_core::replica::recording::{Record, Timed, decode, encode, frame, frame_at, header};
+use flotilla_core::sim::{ClientEvent, Recording, SimEventKind, World};
+use flotilla_core::types::{Instant, with_header};
 use flotilla_core::view::{Session, SettingChange};
 use std::fs;
 use std::path::Path;
@@ -142,10 +139,10 @@ fn the_reads_of_a_server_for_blocking_commands_are_not_shown_as_those_of_a_clien
     let file = fs::read(EXAMPLE).expect("it is there");
     assert!(file.windows(6).any(|window| window == b"EXISTS"));
     let recording = Recording::open(&file.into()).expect("it opens");
-    let mut world = World::of_recording(Arc::new(recording.to_scenario()), Arc::new(recording));
+    let mut world = World::recorded(Arc::new(recording.scenario()), Arc::new(recording));
 
     let mut asked = String::new();
-    while let Some(step) = world.take_step() {
+    while let Some(step) = world.step() {
         for event in &step.events {
             if let SimEventKind::Client(ClientEvent::Invoked(operation)) = &event.kind {
                 asked += &operation.to_string();

@@ -1,10 +1,8 @@
 //! `cargo xtask sweep` fails when it should.
 
-use flotilla_core::check::failure_search::CheckedRun;
-use flotilla_core::check::internal::failure_search::Verdict;
-use flotilla_core::sim::RunMode;
-use flotilla_core::sim::internal::Scenario;
-use flotilla_core::types::internal::Release;
+use flotilla_core::check::failure_search::{CheckedRun, Verdict};
+use flotilla_core::sim::{RunMode, Scenario};
+use flotilla_core::types::Release;
 use std::fs;
 use std::process::Command;
 
@@ -59,7 +57,7 @@ fn every_scenario_that_has_once_failed_passes() -> anyhow::Result<()> {
         let mode = RunMode::named(mode).map_err(anyhow::Error::msg)?;
 
         let scenario = Scenario::parse(&fs::read_to_string(file.path())?)?;
-        let verdict = CheckedRun::of_scenario(scenario, Some(mode)).run_to_end();
+        let verdict = CheckedRun::replay(scenario, Some(mode)).finish();
         assert_eq!(verdict, Verdict::Passed, "{name}");
     }
     Ok(())
@@ -72,7 +70,7 @@ fn a_transfer_for_a_stall_that_has_ended_is_found_in_release_0_6() -> anyhow::Re
     scenario.release = Release::V0_6;
     scenario.server.level = Release::V0_6.highest_level();
 
-    let verdict = CheckedRun::of_scenario(scenario, Some(RunMode::Minority)).run_to_end();
+    let verdict = CheckedRun::replay(scenario, Some(RunMode::Minority)).finish();
     let is_found = matches!(&verdict, Verdict::Failed(failure) if failure.name() == "Elections");
     assert!(is_found, "{verdict:?}");
     Ok(())

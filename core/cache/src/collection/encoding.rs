@@ -60,7 +60,6 @@ fn integer(member: &[u8]) -> Option<i64> {
 
 impl Collection {
     /// Creates an empty collection. The encoding must be one that its kind can have.
-    #[doc(hidden)]
     #[must_use]
     pub fn with_encoding(kind: Kind, encoding: Encoding) -> Collection {
         Collection {
@@ -69,7 +68,6 @@ impl Collection {
         }
     }
 
-    #[doc(hidden)]
     #[must_use]
     pub fn encoding(&self) -> Encoding {
         self.encoding
@@ -77,19 +75,16 @@ impl Collection {
 
     /// Returns the result of adding the items, in order, to an empty collection with this encoding.
     /// It takes bounded time, because a large collection would end up unchanged.
-    #[doc(hidden)]
     #[must_use]
     pub fn reencoded(&self, encoding: Encoding) -> Collection {
         if self.len() > MAX_COMPACT_ITEMS
-            || !self
-                .read_all()
-                .all(|item| is_short(item.name(), item.value()))
+            || !self.iter().all(|item| is_short(item.name(), item.value()))
         {
             return self.clone();
         }
 
         let mut copy = Collection::with_encoding(self.kind, encoding);
-        for item in self.read_all() {
+        for item in self.iter() {
             copy.put(item.name(), item.value());
         }
         copy.changes = self.changes;
@@ -157,7 +152,7 @@ impl Collection {
 
     /// Lists the items as [`Trees::items`] has them in the general encoding.
     pub(super) fn in_general_order(&self) -> Vec<ItemRef<'_>> {
-        let mut items = Vec::from_iter(self.read_all());
+        let mut items = Vec::from_iter(self.iter());
         if !self.kind.is_sequence() {
             for item in &mut items {
                 item.order = self.kind.order(item.name);

@@ -1,7 +1,7 @@
 //! Compares the packed form with the general one, across the limits of packing.
 
 use super::packed::Limits;
-use super::{Collection, Encoding, Form, Item, ItemRef, Kind};
+use super::{Collection, Encoding, Form, ItemRef, Kind};
 use crate::{Cache, Config, FrozenContents, Keyspace};
 use flotilla_types::{Fingerprint, Level, Rng};
 
@@ -42,17 +42,17 @@ fn change(collection: &mut Collection, limit: Limit, adds_ppm: u32, mut rng: Rng
 fn is_small(collection: &Collection) -> bool {
     collection.len() <= 512
         && collection.bytes() <= 32_768
-        && collection.read_all().all(|item| item.len() <= 255)
+        && collection.iter().all(|item| item.len() <= 255)
 }
 
 fn assert_same_reads(one: &Collection, general: &Collection, name: &[u8]) {
     let cursor = one.kind.order(name);
     assert_eq!(one, general);
     assert_eq!(Fingerprint::of(one), Fingerprint::of(general));
-    assert!(one.read(3..200).rev().eq(general.read(3..200).rev()));
-    assert!(one.read_from(cursor).eq(general.read_from(cursor)));
-    let cursors = one.read_from(0).map(ItemRef::cursor);
-    assert!(cursors.eq(general.scan(0).map(Item::cursor)));
+    assert!(one.items(3..200).rev().eq(general.items(3..200).rev()));
+    assert!(one.scan(cursor).eq(general.scan(cursor)));
+    let cursors = one.scan(0).map(ItemRef::cursor);
+    assert!(cursors.eq(general.scan(0).map(|item| item.cursor())));
     if one.kind == Kind::SortedSet {
         assert_eq!(one.rank(name), general.rank(name));
         for (score, or_equal) in SCORES.into_iter().zip([false, true].into_iter().cycle()) {
@@ -62,16 +62,6 @@ fn assert_same_reads(one: &Collection, general: &Collection, name: &[u8]) {
             );
         }
     }
-
-    // The released methods leave a copy, which later changes must not find.
-    assert!(one.iter().eq(general.iter()));
-    assert!(
-        one.scan(cursor)
-            .map(Item::read)
-            .eq(general.read_from(cursor))
-    );
-    assert_eq!(one.get(2).map(Item::read), general.read_at(2));
-    assert_eq!(one.find(name).map(Item::read), general.read_named(name));
 }
 
 /// Lists an empty collection of each kind and initial encoding, with each limit.
@@ -118,7 +108,7 @@ fn a_packed_collection_behaves_like_the_general_form() {
             let name = change(&mut one, limit, adds_ppm, draws);
 
             assert_eq!((one.size(), one.changes), (general.size(), general.changes));
-            assert_eq!(one.read_named(&name), general.read_named(&name));
+            assert_eq!(one.find(&name), general.find(&name));
             if step % 70 == 0 {
                 assert_same_reads(&one, &general, &name);
                 let [one, general] = [&one, &general].map(cache_with);
@@ -175,7 +165,7 @@ fn the_dense_mark_follows_the_items_through_rollbacks_and_snapshots() {
             }
 
             let Some(one) = stored(&cache) else { break };
-            assert!(one.read_all().eq(general.read_all()));
+            assert!(one.iter().eq(general.iter()));
             let dense_size = 80 + general.bytes() + 8 * general.len() as u64;
             let size = if was_always_small {
                 dense_size

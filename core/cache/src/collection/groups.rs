@@ -119,7 +119,7 @@ impl<'a> Group<'a> {
     #[must_use]
     pub fn undelivered(self) -> impl ExactSizeIterator<Item = ItemRef<'a>> {
         let stream = self.stream;
-        stream.read(stream.up_to_id(self.last_delivered)..stream.len())
+        stream.items(stream.up_to_id(self.last_delivered)..stream.len())
     }
 
     /// Lists the consumers in the order of their names.

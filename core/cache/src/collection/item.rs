@@ -183,7 +183,7 @@ impl<'a> ItemRef<'a> {
         postcard::from_bytes(self.value).unwrap_or_default()
     }
 
-    /// Returns the cursor of an item that [`Collection::read_from`](super::Collection::read_from)
+    /// Returns the cursor of an item that [`Collection::scan`](super::Collection::scan)
     /// has listed, from which it finds this item again. For other items, it is unspecified.
     #[must_use]
     pub fn cursor(self) -> u64 {

@@ -12,11 +12,9 @@
 //! Sort keys are not stored, because they can be computed from the data.
 
 use super::item::score_order;
-use super::trees::Trees;
 use super::{Item, ItemRef, Kind, StreamId};
 use core::ops::Range;
 use ecow::EcoVec;
-use std::sync::OnceLock;
 
 /// The limits of packing, which bound the time of a search and a copy. Together with
 /// [`MAX_ITEM_BYTES`], they also decide what is [dense](super::size), so they change only with the
@@ -56,16 +54,13 @@ pub(super) struct Packed {
     lengths_end: u16,
     len: u16,
     kind: Kind,
-    /// An unpacked copy, made only for the [released](super::released) methods.
-    unpacked: OnceLock<Box<Trees>>,
 }
 
-/// Leaves out the unpacked copy.
+/// Keeps the spare capacity.
 impl Clone for Packed {
     fn clone(&self) -> Packed {
         Packed {
             bytes: copy_with_capacity(&self.bytes, self.bytes.capacity()),
-            unpacked: OnceLock::new(),
             ..*self
         }
     }
@@ -79,7 +74,6 @@ impl Packed {
             lengths_end: 0,
             len: 0,
             kind,
-            unpacked: OnceLock::new(),
         }
     }
 
@@ -171,7 +165,7 @@ impl Packed {
         item
     }
 
-    pub(super) fn read_all(&self) -> impl Iterator<Item = ItemRef<'_>> {
+    pub(super) fn iter(&self) -> impl Iterator<Item = ItemRef<'_>> {
         (0..self.len()).map(|rank| self.read(rank))
     }
 
@@ -285,12 +279,11 @@ impl Packed {
         )
     }
 
-    /// Records the number of items and their bytes after a change, which outdates an unpacked copy.
+    /// Records the number of items and their bytes after a change.
     fn set_counts(&mut self, len: usize, data_bytes: usize) {
         self.len = len as u16;
         self.data_end = data_bytes as u16;
         self.lengths_end = (data_bytes + len * lengths_per_item(self.kind)) as u16;
-        self.unpacked.take();
     }
 
     /// Fills an item's place in each column. Its data begins at `start`.
@@ -324,13 +317,7 @@ impl Packed {
     }
 
     pub(super) fn unpack(&self) -> EcoVec<Item> {
-        self.read_all().map(ItemRef::to_item).collect()
-    }
-
-    /// Returns an unpacked copy, which then stays in memory until the next change.
-    pub(super) fn unpacked_copy(&self) -> &Trees {
-        self.unpacked
-            .get_or_init(|| Trees::of(self.kind, self.read_all()).into())
+        self.iter().map(ItemRef::to_item).collect()
     }
 }
 
@@ -437,14 +424,11 @@ impl<'a> Slot<'a> {
         }
     }
 
-    /// Returns the item itself. If it is packed, this keeps an unpacked copy of its leaf.
+    /// Returns an item of a tree that is never packed.
     pub(super) fn item(self) -> &'a Item {
         match self {
             Slot::Item(item) => item,
-            Slot::Packed(packed, at) => {
-                let slot = packed.unpacked_copy().items.slot(at);
-                slot.expect("the copy has the same items").item()
-            }
+            Slot::Packed(..) => unreachable!("only the items of lists and streams are packed"),
         }
     }
 }

@@ -39,7 +39,7 @@ fn a_list_agrees_with_a_vector_and_leaves_its_clones_alone() {
         assert!(list.iter().map(|item| item.name()).eq(&naive));
         let backwards = list.iter().rev().map(|item| item.name());
         assert!(backwards.eq(naive.iter().rev()));
-        assert!(list.read_all().map(|item| item.name()).eq(&naive));
+        assert!(list.iter().map(|item| item.name()).eq(&naive));
         assert_eq!(list.size(), 192 + 60 * naive.len() as u64);
     }
 }

@@ -5,7 +5,7 @@ use super::packed::{Leaf, Limits, Packed, Slot, slots};
 use super::{Item, ItemRef, Kind};
 use core::ops::Range;
 use ecow::EcoVec;
-use flotilla_types::internal::remove_and_shrink;
+use flotilla_types::remove_and_shrink;
 use std::sync::Arc;
 
 /// A node is split when it has this many items or children. With its header, a leaf then takes

@@ -270,7 +270,6 @@ impl Cache {
     /// Notes that a clone now has the long strings, so the next partial write of each copies it,
     /// and counts that as [written](Cache::memory_written). Counting the copies that really happen
     /// would not be deterministic, because a replay holds other clones.
-    #[doc(hidden)]
     pub fn expect_copies(&mut self) {
         self.state.store.patched = Set::new();
     }

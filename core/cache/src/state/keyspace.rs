@@ -25,8 +25,7 @@ use crate::{
 };
 use bytes::Bytes;
 use core::cell::{Cell, RefCell};
-use flotilla_types::internal::StableHash;
-use flotilla_types::{CalendarTime, Index, Level, LogTime};
+use flotilla_types::{CalendarTime, Index, Level, LogTime, StableHash};
 
 /// The most work of a command, a transaction or a script. A unit is about one instruction of Lua,
 /// or 10 ns. From level 3 on, it is the default of [`AddedConfig::work_units`]. Charges change only
@@ -72,7 +71,6 @@ pub struct Keyspace<'a> {
     /// Set during [`Keyspace::with_read_keys`].
     read_keys: Option<ReadKeys>,
     /// Whether a script is calling the present command.
-    #[doc(hidden)]
     pub is_in_script: bool,
 }
 
@@ -92,10 +90,8 @@ pub struct Replied {
     pub used: Vec<EntryId>,
     pub misses: u64,
     /// The hits and misses as Redis counts them.
-    #[doc(hidden)]
     pub lookups: Lookups,
     /// Whether the commands together have taken more work than a transaction may.
-    #[doc(hidden)]
     pub exceeds_work: bool,
     /// `lookups` without those of the last command.
     earlier_lookups: Lookups,
@@ -103,7 +99,6 @@ pub struct Replied {
 
 impl Replied {
     /// Drops the last reply. Its hits and misses count when the command is repeated.
-    #[doc(hidden)]
     pub fn withhold_last_reply(&mut self) {
         self.replies.pop();
         self.lookups = self.earlier_lookups;
@@ -157,9 +152,8 @@ impl<'a> Keyspace<'a> {
         &self.state().limits.added
     }
 
-    #[doc(hidden)]
     #[must_use]
-    pub fn eviction_policy(&self) -> EvictionPolicy {
+    pub fn policy(&self) -> EvictionPolicy {
         self.state().settings(self.config).policy()
     }
 
@@ -276,7 +270,6 @@ impl<'a> Keyspace<'a> {
 
     /// Looks up a key for the condition of a write. From level 4 on it counts as a use, as in
     /// Redis, so a lock that others ask for is not evicted.
-    #[doc(hidden)]
     #[must_use]
     pub fn before_write(&self, key: &[u8]) -> Option<&Entry> {
         if self.level() >= Level::FOUR {

@@ -53,7 +53,7 @@ impl Cache {
         let is_volatile_lru = policy == EvictionPolicy::VolatileLru;
         // `noeviction` and `volatile-ttl`, which refuse writes when full, record uses in the queues
         // of S3-FIFO. So a change among these three needs no new queues.
-        let keeps_queues = (nearest.refuses() || self.policy().refuses())
+        let keeps_queues = (nearest.refuses() || self.policy().nearest().refuses())
             && nearest.tracked() == self.state.eviction.kind()
             && !self.state.eviction.is_volatile_lru();
 
@@ -137,7 +137,7 @@ impl Cache {
             Ok(settings) => settings,
             Err(refusal) => return Answer::Refused(refusal),
         };
-        let policy = Some(settings.policy()).filter(|policy| *policy != self.eviction_policy());
+        let policy = Some(settings.policy()).filter(|policy| *policy != self.policy());
         self.config = settings.config;
         self.state.limits.added = settings.added;
         let capacity = Some(self.config.capacity_bytes)

@@ -7,8 +7,7 @@
 use super::State;
 use crate::EntryId;
 use crate::store::Entry;
-use flotilla_types::NumberMap;
-use flotilla_types::internal::StableHash;
+use flotilla_types::{NumberMap, StableHash};
 use serde::{Deserialize, Serialize};
 
 /// How many removed keys are remembered. If more keys came and went since WATCH, an absent key

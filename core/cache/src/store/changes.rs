@@ -4,7 +4,7 @@
 //! server, and affects no result, work or digest. A rollback removes its part of it.
 
 use super::{Entry, Store};
-use crate::log_command::LogCommand;
+use crate::log_command::Command;
 use crate::{Cache, EntryId, Sequence, SessionId};
 use bytes::Bytes;
 use flotilla_types::{Index, LogTime};
@@ -203,10 +203,9 @@ impl Store {
 impl Cache {
     /// Begins to collect the accesses of this command. Call [`Cache::take_changes`] as soon as it
     /// is applied.
-    #[doc(hidden)]
-    pub fn collect_changes(&mut self, index: Index, command: &LogCommand) {
+    pub fn collect_changes(&mut self, index: Index, command: &Command) {
         let request = match command {
-            LogCommand::Apply(apply) => Some((apply.session, apply.sequence)),
+            Command::Apply(apply) => Some((apply.session, apply.sequence)),
             _ => None,
         };
         self.state.store.changes = Some(Box::new(ChangedKeys {
@@ -221,7 +220,6 @@ impl Cache {
 
     /// Ends the collection. Returns `None` if there was none, or if the entry has neither executed
     /// a request nor changed a key.
-    #[doc(hidden)]
     pub fn take_changes(&mut self) -> Option<Box<ChangedKeys>> {
         let changes = self.state.store.changes.take();
         changes.filter(|changes| changes.has_changes() || changes.executed().is_some())
@@ -229,7 +227,6 @@ impl Cache {
 
     /// Lists the keys whose deadlines follow `after`, in order. It includes expired keys that are
     /// not removed yet.
-    #[doc(hidden)]
     pub fn deadlines_after(&self, after: Deadline) -> impl Iterator<Item = (Deadline, &[u8])> {
         let store = &self.state.store;
         let later = store

@@ -7,10 +7,9 @@
 use super::discovery::is_sentinel_message;
 use super::history::{HistoryEvent, Topic};
 use super::{Applications, progress};
-use flotilla_cache::internal::RemovalReason;
-use flotilla_replica::internal::Event;
-use flotilla_sim::World;
-use flotilla_sim::internal::{Action, Cause, SimEventKind, Step};
+use flotilla_cache::RemovalReason;
+use flotilla_replica::Event;
+use flotilla_sim::{Action, Cause, SimEventKind, Step, World};
 use flotilla_types::Level;
 use std::sync::Arc;
 
@@ -58,7 +57,7 @@ impl ScenarioApplications {
             return None;
         }
         // Below level 3, a full cache may stop a script between two writes.
-        let is_too_old = world.current_scenario().server.level < Level::THREE;
+        let is_too_old = world.scenario().server.level < Level::THREE;
         self.events += step.traffic().count();
         let goes_on = if is_too_old || self.events > MAX_EVENTS || disturbs(step) {
             Ok(false)

@@ -6,10 +6,8 @@ use super::timers_wrong_until;
 use bytes::Bytes;
 use flotilla_raft::Standing;
 use flotilla_replica::ClientId;
-use flotilla_sim::internal::Step;
-use flotilla_sim::{ClosedBy, ConnectionEvent, Traffic, World};
-use flotilla_types::internal::FormerBehavior;
-use flotilla_types::{Duration, Instant, NodeId};
+use flotilla_sim::{ClosedBy, ConnectionEvent, Step, Traffic, World};
+use flotilla_types::{Duration, FormerBehavior, Instant, NodeId};
 use std::collections::{BTreeMap, VecDeque};
 
 /// How soon a server must name a new leader. This and the following times are those of
@@ -105,7 +103,7 @@ impl Discovery {
 
     pub(crate) fn observe(&mut self, world: &World, step: &Step) -> Option<String> {
         let now = world.now();
-        let release = world.current_scenario().release;
+        let release = world.scenario().release;
         let names_substitutes = !release.has(FormerBehavior::NamesNoMaster);
         for node in world.nodes() {
             let server = self.servers.entry(node.id()).or_default();

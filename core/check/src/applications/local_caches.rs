@@ -8,11 +8,9 @@
 
 use super::CheckResult;
 use super::history::{Call, History, HistoryEvent, Op, Reply, Topic};
-use flotilla_cache::Operation;
-use flotilla_cache::internal::LogCommand;
-use flotilla_replica::ClientId;
-use flotilla_replica::internal::Event;
-use flotilla_sim::internal::{SimEvent, SimEventKind, Step};
+use flotilla_cache::{Command, Operation};
+use flotilla_replica::{ClientId, Event};
+use flotilla_sim::{SimEvent, SimEventKind, Step};
 use flotilla_types::Instant;
 use std::collections::BTreeMap;
 
@@ -59,7 +57,7 @@ impl LocalCaches {
     /// Notes whether a server has applied a flush in this step.
     pub(super) fn observe_servers(&mut self, step: &Step) {
         let is_flush = |event: &SimEvent| {
-            matches!(&event.kind, SimEventKind::Replica(Event::Applied { command: LogCommand::Apply(apply), .. })
+            matches!(&event.kind, SimEventKind::Replica(Event::Applied { command: Command::Apply(apply), .. })
                 if flushes(&apply.operation))
         };
         self.has_flushed |= !self.by_connection.is_empty() && step.events.iter().any(is_flush);

@@ -5,10 +5,8 @@ use super::{Applications, JudgedTime};
 use crate::failure_search::CheckedRun;
 use flotilla_redis::split_line;
 use flotilla_replica::ClientId;
-use flotilla_sim::internal::Scenario;
-use flotilla_sim::{ConnectionEvent, RunMode, Traffic, World};
-use flotilla_types::internal::HEADER;
-use flotilla_types::{Duration, Instant, Mutants, NodeId};
+use flotilla_sim::{ConnectionEvent, RunMode, Scenario, Traffic, World};
+use flotilla_types::{Duration, HEADER, Instant, Mutants, NodeId};
 use std::collections::BTreeSet;
 
 /// Each part is `wait`, or a client with a command (`1 GET k`), its reply (`> :1`) or both, or with
@@ -142,8 +140,8 @@ fn each_check_tells_a_wrong_history_from_a_right_one() {
 fn random_runs_complete_operations_for_every_check() {
     let mut missing = Vec::from(PREFIXES.map(|(_, topic)| topic));
     for seed in 0..20 {
-        let mut run = CheckedRun::in_mode(RunMode::ShippedCalm, seed, Mutants::default());
-        assert_eq!(run.take_steps(2_000), None);
+        let mut run = CheckedRun::new(RunMode::ShippedCalm, seed, Mutants::default());
+        assert_eq!(run.run(2_000), None);
         let history = &run
             .applications
             .as_ref()
@@ -162,10 +160,10 @@ fn an_invariant_without_its_subject_judges_no_time() {
              actions = [{{ at = '1s', do = 'run_application', client = 1, application = '{application}', \
              duration = '1s', connections = 4 }}]"
         );
-        let mut world = World::of(Scenario::parse(&text).expect("well-formed").into());
+        let mut world = World::new(Scenario::parse(&text).expect("well-formed").into());
         let mut checks = Applications::of(Some(RunMode::ShippedCalm)).expect("it has applications");
         let mut time = JudgedTime::default();
-        while let Some(step) = world.take_step().filter(|step| step.time.0 < 2_000_000) {
+        while let Some(step) = world.step().filter(|step| step.time.0 < 2_000_000) {
             assert_eq!(checks.observe(step.time, step.traffic(), |_| true), Ok(()));
             checks.count_judged_time(&world, Duration::millis(1), &mut time);
         }

@@ -1,12 +1,9 @@
 use super::{Counterexample, RuleFailure, RuleTest, RuleVerdict, test_rules};
 use crate::Checker;
-use flotilla_raft::RuleAnswer;
-use flotilla_raft::internal::Event as RaftEvent;
-use flotilla_replica::internal::Event;
-use flotilla_sim::internal::{Observer, Scenario, SimEventKind};
-use flotilla_sim::{FaultyRun, RuleRun, RunMode, World};
-use flotilla_types::RuleKind;
-use flotilla_types::internal::with_header;
+use flotilla_raft::{Event as RaftEvent, RuleAnswer};
+use flotilla_replica::Event;
+use flotilla_sim::{FaultyRun, Observer, RuleRun, RunMode, Scenario, SimEventKind, World};
+use flotilla_types::{RuleKind, with_header};
 use std::sync::Arc;
 
 /// The page tries 1,000 runs. Every wrong rule here fails within far fewer.
@@ -124,13 +121,13 @@ fn assert_repeats(example: &Counterexample) {
     let said_yes = decided.decision.answer != RuleAnswer::No;
     assert_eq!(rule.holds(&decided.decision.values), said_yes);
 
-    let mut world = World::of(Arc::new(scenario));
+    let mut world = World::new(Arc::new(scenario));
     let mut checker = Checker::default();
     let expected = SimEventKind::Replica(Event::Raft(RaftEvent::RuleDiffers(
         decided.decision.clone(),
     )));
     while world.steps() < example.step {
-        let step = world.take_step().expect("the run goes on");
+        let step = world.step().expect("the run goes on");
         checker.observe(&world, &step);
         if step.number == decided.step {
             assert!(step.events.iter().any(|event| event.kind == expected));
@@ -138,7 +135,7 @@ fn assert_repeats(example: &Counterexample) {
     }
 
     if let RuleFailure::CheckFailed(violation) = &example.failure {
-        assert_eq!(checker.failed().front(), Some(violation));
+        assert_eq!(checker.violations().front(), Some(violation));
     }
 }
 
@@ -216,7 +213,7 @@ fn the_rules_of_raft_as_expressions_give_the_run_of_raft() {
     let fingerprint = |seed, mutants| {
         let mut run = RuleRun::new(seed, mutants);
         while !run.has_all_actions() {
-            run.take_step();
+            run.step();
         }
         run.world().fingerprint()
     };
@@ -237,15 +234,15 @@ fn no_wrong_rule_makes_a_server_panic() {
 
     let mut failed = 0;
     for (rules, seed) in wrong.chain(vec![all_true; 3]).zip(0..) {
-        let mut run = FaultyRun::in_mode(RunMode::Storm, seed, with_rules(&rules).mutants);
+        let mut run = FaultyRun::new(RunMode::Storm, seed, with_rules(&rules).mutants);
         let mut checker = Checker::default();
         while !run.is_over()
             && run.world().steps() < 8_000
-            && let Some(step) = run.take_step()
+            && let Some(step) = run.step()
         {
             checker.observe(run.world(), &step);
         }
-        failed += u64::from(!checker.failed().is_empty());
+        failed += u64::from(!checker.violations().is_empty());
     }
 
     assert!(failed >= 3, "only {failed} runs went on after a failure");

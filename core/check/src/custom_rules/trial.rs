@@ -1,14 +1,10 @@
 //! Judges one run in which custom rules replace Raft's.
 
 use super::Counterexample;
-use crate::Checker;
-use crate::internal::Violation;
-use flotilla_raft::internal::Event as RaftEvent;
-use flotilla_raft::{RuleAnswer, RuleDecision, RuleQuestion};
-use flotilla_replica::internal::Event;
-use flotilla_sim::internal::{Observer, Scenario, SimEventKind, Step};
-use flotilla_sim::{Place, World};
-use flotilla_types::open;
+use crate::{Checker, Violation};
+use flotilla_raft::{Event as RaftEvent, RuleAnswer, RuleDecision, RuleQuestion};
+use flotilla_replica::Event;
+use flotilla_sim::{Observer, Place, Scenario, SimEventKind, Step, World};
 use flotilla_types::{Duration, Index, Instant, NodeId};
 use std::sync::Arc;
 
@@ -19,20 +15,17 @@ const PROGRESS_TIMEOUT: Duration = Duration::secs(5);
 /// rejects makes ever more messages.
 const MAX_STEPS: u64 = 15_000;
 
-open! {
-    /// What went wrong in a run with custom rules.
-    #[derive(Clone, Debug, PartialEq, Eq)]
-    pub enum RuleFailure {
-        CheckFailed(Violation),
-        /// The rule demands what no server can do. The decision says what.
-        Impossible,
-        /// The cluster does not commit everything, although it does with the rules of Raft.
-        NoProgress {
-            /// What is missing, in a sentence.
-            seen: String,
-        },
-        [later]
-    }
+/// What went wrong in a run with custom rules.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum RuleFailure {
+    CheckFailed(Violation),
+    /// The rule demands what no server can do. The decision says what.
+    Impossible,
+    /// The cluster does not commit everything, although it does with the rules of Raft.
+    NoProgress {
+        /// What is missing, in a sentence.
+        seen: String,
+    },
 }
 
 impl RuleFailure {
@@ -74,10 +67,10 @@ pub(super) struct Trial {
 
 impl Trial {
     pub(super) fn replay(scenario: Scenario) -> Outcome {
-        let mut world = World::of(Arc::new(scenario));
+        let mut world = World::new(Arc::new(scenario));
         let mut trial = Trial::default();
         loop {
-            let step = world.take_step();
+            let step = world.step();
             if let Some(outcome) = trial.observe(&world, step, true) {
                 return outcome;
             }
@@ -96,7 +89,7 @@ impl Trial {
         step: Option<Step>,
         has_all_actions: bool,
     ) -> Option<Outcome> {
-        let actions = &world.current_scenario().actions;
+        let actions = &world.scenario().actions;
         let is_over = has_all_actions && world.actions_done() == actions.len();
         let last_action = actions.last().map_or(Instant::ZERO, |timed| timed.at);
         if let Some(step) = &step {
@@ -105,7 +98,7 @@ impl Trial {
             if is_impossible {
                 return Some(self.failed(world, RuleFailure::Impossible));
             }
-            if let Some(violation) = self.checker.failed().front() {
+            if let Some(violation) = self.checker.violations().front() {
                 return Some(self.failed(world, RuleFailure::CheckFailed(violation.clone())));
             }
         }
@@ -162,7 +155,7 @@ impl Trial {
             RuleFailure::NoProgress { .. } => (&self.refused, &self.granted),
             RuleFailure::CheckFailed(_) | RuleFailure::Impossible => (&self.granted, &self.refused),
         };
-        let mut scenario = Scenario::clone(world.current_scenario());
+        let mut scenario = Scenario::clone(world.scenario());
         scenario.end = scenario.end.max(world.now());
         Outcome::Failed(Box::new(Counterexample {
             scenario,

@@ -13,17 +13,14 @@
 //! a cluster, invalid input, former formats, the repair of a server that loses acknowledged entries
 //! under one leader, and what only large or long runs reach. Other tests must cover these.
 
-use flotilla_cache::internal::{LogCommand, RemovalReason};
-use flotilla_cache::{Answer, Execution, Kind, Refusal};
-use flotilla_cache::{Apply, Operation};
+use flotilla_cache::{Answer, Apply, Command, Execution, Kind, Operation, Refusal, RemovalReason};
 use flotilla_raft::Message;
 use flotilla_redis::{Family, Run};
-use flotilla_replica::StopError;
-use flotilla_replica::internal::{AlertKind, Event};
-use flotilla_sim::internal::{Observer, SimEvent, SimEventKind, Step};
+use flotilla_replica::monitoring::AlertKind;
+use flotilla_replica::{Event, StopError};
 use flotilla_sim::{
-    Answered, Client, ClientEvent, LossReason, MessageId, OperationResult, Payload, Place,
-    ReadPath, RetryReason, World,
+    Answered, Client, ClientEvent, LossReason, MessageId, Observer, OperationResult, Payload,
+    Place, ReadPath, RetryReason, SimEvent, SimEventKind, Step, World,
 };
 use flotilla_storage::cases::Case;
 use flotilla_types::Index;
@@ -171,7 +168,6 @@ impl Coverage {
 
     /// Returns how often each alert was raised. Leaves out those that a correct simulated server
     /// can't have: it has no addresses, certificates or passwords, and applies entries in no time.
-    #[doc(hidden)]
     pub fn alerts(&self) -> impl Iterator<Item = (AlertKind, u64)> + '_ {
         use AlertKind::{
             ApplyStalled, CertificateEnded, CertificateEndsSoon, DuplicateServer, NoCommonPassword,
@@ -217,8 +213,7 @@ impl Observer for Coverage {
                     {
                         self.count_one(CoverageMark::SnapshotDuringChange);
                     }
-                    if let Event::Raft(flotilla_raft::internal::Event::SnapshotInstalled { .. }) =
-                        event
+                    if let Event::Raft(flotilla_raft::Event::SnapshotInstalled { .. }) = event
                         && let Place::Node(node) = place
                     {
                         self.on_installed(world, *node);
@@ -365,7 +360,7 @@ impl Coverage {
             } => self.count_one(CoverageMark::DuplicateAnswered),
             Event::Applied {
                 command:
-                    LogCommand::Apply(Apply {
+                    Command::Apply(Apply {
                         operation: Operation::Series(_),
                         ..
                     }),
@@ -395,8 +390,8 @@ impl Coverage {
         }
     }
 
-    fn on_raft(&mut self, event: &flotilla_raft::internal::Event) {
-        use flotilla_raft::internal::Event as E;
+    fn on_raft(&mut self, event: &flotilla_raft::Event) {
+        use flotilla_raft::Event as E;
         let mark = match event {
             E::BecameLeader { .. } => CoverageMark::LeaderElected,
             E::BecamePreCandidate {

@@ -5,10 +5,8 @@
 //! but doesn't show a learner why the rule matters. Only the playground's checks run here, so the
 //! playground can show whatever is found.
 
-use crate::Checker;
-use crate::internal::{Check, Violation};
-use flotilla_sim::internal::{Observer, Scenario};
-use flotilla_sim::{FaultyRun, World};
+use crate::{Check, Checker, Violation};
+use flotilla_sim::{FaultyRun, Observer, Scenario, World};
 use flotilla_types::{Duration, Instant};
 use std::sync::Arc;
 
@@ -34,7 +32,7 @@ pub fn continue_to_harm(mut run: FaultyRun, failed_at: Instant) -> Option<Scenar
         follow(&mut run, &mut checker, failed_at + MAX_TIME, MAX_STEPS);
 
         let end = first_harm(&checker)?.time;
-        let mut scenario = Scenario::clone(run.world().current_scenario());
+        let mut scenario = Scenario::clone(run.world().scenario());
         scenario.actions.retain(|timed| timed.at <= end);
         scenario.end = end + Duration::millis(100);
         Some(scenario)
@@ -45,7 +43,7 @@ pub fn continue_to_harm(mut run: FaultyRun, failed_at: Instant) -> Option<Scenar
 fn follow(run: &mut FaultyRun, checker: &mut Checker, until: Instant, max_steps: u64) {
     for _ in 0..max_steps {
         let goes_on = run.world().now() < until && first_harm(checker).is_none();
-        let Some(step) = goes_on.then(|| run.take_step()).flatten() else {
+        let Some(step) = goes_on.then(|| run.step()).flatten() else {
             return;
         };
         checker.observe(run.world(), &step);
@@ -55,10 +53,10 @@ fn follow(run: &mut FaultyRun, checker: &mut Checker, until: Instant, max_steps:
 /// Runs a scenario to its end, whichever checks fail.
 #[must_use]
 pub fn check_to_end(scenario: &Scenario) -> Checker {
-    let mut world = World::of(Arc::new(scenario.clone()));
+    let mut world = World::new(Arc::new(scenario.clone()));
     let mut checker = Checker::default();
     while world.next_time().is_some_and(|next| next <= scenario.end)
-        && let Some(step) = world.take_step()
+        && let Some(step) = world.step()
     {
         checker.observe(&world, &step);
     }
@@ -68,7 +66,7 @@ pub fn check_to_end(scenario: &Scenario) -> Checker {
 /// Returns the first broken guarantee or wrong answer that a checker has seen.
 #[must_use]
 pub fn first_harm(checker: &Checker) -> Option<&Violation> {
-    checker.failed().iter().find(|seen| is_harm(seen.check))
+    checker.violations().iter().find(|seen| is_harm(seen.check))
 }
 
 fn is_harm(check: Check) -> bool {

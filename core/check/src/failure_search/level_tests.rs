@@ -4,11 +4,9 @@
 use super::run::{CheckedRun, Verdict};
 use crate::slow_invariants::disk_usage;
 use flotilla_replica::StopError;
-use flotilla_sim::internal::{Scenario, SimEventKind};
-use flotilla_sim::{Failure, Place, Status, World};
+use flotilla_sim::{Failure, Place, Scenario, SimEventKind, Status, World};
 use flotilla_storage::{Disk, is_snapshot_file};
-use flotilla_types::internal::{HEADER, Release};
-use flotilla_types::{Level, NodeId};
+use flotilla_types::{HEADER, Level, NodeId, Release};
 use std::sync::Arc;
 
 fn scenario(level: u8, actions: &str) -> Scenario {
@@ -22,9 +20,9 @@ fn scenario(level: u8, actions: &str) -> Scenario {
 /// Runs the scenario to its end, without checks.
 fn end(level: u8, actions: &str) -> World {
     let scenario = Arc::new(scenario(level, actions));
-    let mut world = World::of(Arc::clone(&scenario));
+    let mut world = World::new(Arc::clone(&scenario));
     while world.next_time().is_some_and(|next| next < scenario.end) {
-        world.take_step();
+        world.step();
     }
     world
 }
@@ -59,7 +57,7 @@ const RAISE: &str = "{ at = '10s', do = 'raise_level', client = 1 },";
 #[test]
 fn another_setting_of_one_server_changes_no_result() {
     let actions = other_capacity(2, 1_024) + WRITES;
-    let verdict = |level| CheckedRun::of_scenario(scenario(level, &actions), None).run_to_end();
+    let verdict = |level| CheckedRun::replay(scenario(level, &actions), None).finish();
     assert!(matches!(verdict(1), Verdict::Failed(_)));
     assert_eq!(verdict(NEWEST), Verdict::Passed);
 }
@@ -195,10 +193,10 @@ fn under_load(tables: &str, actions: &str) -> (World, bool) {
         {{ at = '5s', do = 'workload', for = '20s', rate = 40, keys = 40, value_least = 200, value_most = 200, reads_percent = 0 }}]\n{tables}"
     );
     let scenario = Arc::new(Scenario::parse(&text).unwrap_or_else(|error| panic!("{error}")));
-    let mut world = World::of(Arc::clone(&scenario));
+    let mut world = World::new(Arc::clone(&scenario));
     let mut is_too_large = false;
     while world.next_time().is_some_and(|next| next < scenario.end) {
-        world.take_step();
+        world.step();
         is_too_large |= world.steps().is_multiple_of(50)
             && world
                 .nodes()
@@ -252,9 +250,9 @@ fn quiet(level: u8, actions: &str) -> Scenario {
 /// to its disk.
 fn quiet_end(level: u8, actions: &str) -> (World, usize) {
     let scenario = Arc::new(quiet(level, actions));
-    let mut world = World::of(Arc::clone(&scenario));
+    let mut world = World::new(Arc::clone(&scenario));
     let mut writes = 0;
-    while let Some(step) = world.take_step().filter(|step| step.time < scenario.end) {
+    while let Some(step) = world.step().filter(|step| step.time < scenario.end) {
         let of_first = step.events.iter();
         writes += of_first
             .filter(|event| event.place == Place::Node(NodeId(1)))
@@ -303,7 +301,7 @@ fn a_follower_that_was_paused_answers_by_the_present_time() {
         { at = '3s', do = 'pause', node = 2 }, { at = '4100ms', do = 'cut', from = 1, to = 2 },
         { at = '7s', do = 'heal' }, { at = '7s', do = 'resume', node = 2 },
         { at = '7050ms', do = 'redis', client = 1, command = 'PTTL k', node = 2, path = 'quorum' },";
-    let verdict = CheckedRun::of_scenario(quiet(NEWEST, actions), None).run_to_end();
+    let verdict = CheckedRun::replay(quiet(NEWEST, actions), None).finish();
     assert_eq!(verdict, Verdict::Passed);
 }
 
@@ -322,13 +320,10 @@ fn volatile_lru_holds_where_it_is_asked_for_at_level_4() {
         let scenario = Scenario::parse(&text).unwrap_or_else(|error| panic!("{error}"));
         assert_eq!(Scenario::parse(&scenario.to_toml()).as_ref(), Ok(&scenario));
 
-        let mut world = World::of(Arc::new(scenario));
-        while world
-            .take_step()
-            .is_some_and(|step| step.time.0 < 9_000_000)
-        {}
+        let mut world = World::new(Arc::new(scenario));
+        while world.step().is_some_and(|step| step.time.0 < 9_000_000) {}
         let cache = world.node(NodeId(3)).replica().unwrap().cache();
-        (cache.level().number(), cache.eviction_policy().name())
+        (cache.level().number(), cache.policy().name())
     };
     let raise = (1, "level 4");
     let ask = (2, "cache.policy volatile-lru");

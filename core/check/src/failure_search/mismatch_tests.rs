@@ -2,13 +2,10 @@
 //! and what servers do now.
 
 use super::run::{CheckedRun, Verdict};
-use flotilla_replica::StopError;
-use flotilla_replica::internal::Event;
-use flotilla_sim::internal::{Scenario, SimEventKind};
-use flotilla_sim::{FaultyRun, Place, RunMode, World};
+use flotilla_replica::{Event, StopError};
+use flotilla_sim::{FaultyRun, Place, RunMode, Scenario, SimEventKind, World};
 use flotilla_storage::Disk;
-use flotilla_types::internal::{HEADER, Release};
-use flotilla_types::{Duration, Instant, Level, Mutants, NodeId};
+use flotilla_types::{Duration, HEADER, Instant, Level, Mutants, NodeId, Release};
 use std::sync::Arc;
 
 fn scenario(nodes: u32, settings: &str, actions: &str) -> Scenario {
@@ -33,7 +30,7 @@ fn at_level_8(mut scenario: Scenario) -> Scenario {
 
 /// Returns what a check has seen, or nothing if all have passed.
 fn failure(scenario: Scenario, mode: RunMode) -> String {
-    match CheckedRun::of_scenario(scenario, Some(mode)).run_to_end() {
+    match CheckedRun::replay(scenario, Some(mode)).finish() {
         Verdict::Passed => String::new(),
         Verdict::Failed(failure) => failure.to_string(),
     }
@@ -41,10 +38,10 @@ fn failure(scenario: Scenario, mode: RunMode) -> String {
 
 /// Runs a scenario for a while, and returns its events with their places and times.
 fn run(scenario: Scenario, until: Duration) -> (World, Vec<(Instant, Place, SimEventKind)>) {
-    let mut world = World::of(Arc::new(scenario));
+    let mut world = World::new(Arc::new(scenario));
     let mut events = Vec::new();
     while world.next_time().is_some_and(|next| next.0 < until.0) {
-        let step = world.take_step().expect("it has a time");
+        let step = world.step().expect("it has a time");
         let time = step.time;
         events.extend(step.events.into_iter().map(|it| (time, it.place, it.kind)));
     }
@@ -278,8 +275,8 @@ fn a_shorter_promise_is_stored_only_in_a_later_term() {
 fn is_found_in_release_0_8(mode: RunMode, words: &str) -> bool {
     (0..300).any(|seed| {
         let mut run = FaultyRun::at_level(mode, seed, Level::NINE, Mutants::default());
-        while !run.is_over() && run.take_step().is_some() {}
-        let scenario = (**run.world().current_scenario()).clone();
+        while !run.is_over() && run.step().is_some() {}
+        let scenario = (**run.world().scenario()).clone();
         failure(as_in_release_0_8(scenario), mode).contains(words)
     })
 }

@@ -22,10 +22,10 @@ use crate::slow_invariants::reference_model::ReferenceModel;
 use crate::slow_invariants::rejoin::RejoinChecker;
 use crate::slow_invariants::snapshots::Snapshots;
 use crate::slow_invariants::terms_and_votes::TermsAndVotes;
-use flotilla_replica::internal::Event;
-use flotilla_sim::internal::{Observer, Scenario, SimEventKind, Step};
-use flotilla_sim::{Endurance, FaultyRun, Place, RunMode, World};
-use flotilla_types::open;
+use flotilla_replica::Event;
+use flotilla_sim::{
+    Endurance, FaultyRun, Observer, Place, RunMode, Scenario, SimEventKind, Step, World,
+};
 use flotilla_types::{Duration, Instant, Level, Mutants, Rng};
 use std::sync::Arc;
 
@@ -74,25 +74,21 @@ enum Run {
     Plain(Box<World>),
 }
 
-open! {
-    #[derive(Clone, Debug, PartialEq, Eq)]
-    pub enum Verdict {
-        /// All checks passed, and the cluster became idle.
-        Passed,
-        Failed(Failure),
-        [later]
-    }
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Verdict {
+    /// All checks passed, and the cluster became idle.
+    Passed,
+    Failed(Failure),
 }
 
 impl CheckedRun {
     /// The run of a mode and a seed, with injected bugs.
     #[must_use]
-    pub fn in_mode(mode: RunMode, seed: u64, mutants: Mutants) -> CheckedRun {
+    pub fn new(mode: RunMode, seed: u64, mutants: Mutants) -> CheckedRun {
         CheckedRun::at_level(mode, seed, mode.level_of(seed), mutants)
     }
 
     /// See [`FaultyRun::at_level`].
-    #[doc(hidden)]
     #[must_use]
     pub fn at_level(mode: RunMode, seed: u64, level: Level, mutants: Mutants) -> CheckedRun {
         CheckedRun::faulty(FaultyRun::at_level(mode, seed, level, mutants), mode)
@@ -110,15 +106,13 @@ impl CheckedRun {
     /// Runs a scenario, usually one that a search has found. The cluster has the time between the
     /// last action and the end to become idle. The mode determines which checks may fail.
     #[must_use]
-    #[doc(hidden)]
-    pub fn of_scenario(scenario: Scenario, mode: Option<RunMode>) -> CheckedRun {
+    pub fn replay(scenario: Scenario, mode: Option<RunMode>) -> CheckedRun {
         let last = scenario.actions.last().map(|timed| timed.at);
-        let run = Run::Plain(Box::new(World::of(Arc::new(scenario))));
+        let run = Run::Plain(Box::new(World::new(Arc::new(scenario))));
         CheckedRun::of(run, mode, last.unwrap_or(Instant::ZERO))
     }
 
     /// Checks a run that was drawn in `mode`, and has not begun.
-    #[doc(hidden)]
     #[must_use]
     pub fn faulty(run: FaultyRun, mode: RunMode) -> CheckedRun {
         let ends = run.ends();
@@ -130,10 +124,10 @@ impl CheckedRun {
         CheckedRun {
             applications: Applications::of(mode),
             clocks: ClockJumps::default(),
-            reference: ReferenceModel::of(run.world().current_scenario()),
+            reference: ReferenceModel::of(run.world().scenario()),
             liveness: mode
                 .filter(|mode| mode.has_lasting_faults())
-                .map(|_| Box::new(LivenessChecker::of(run.world().current_scenario()))),
+                .map(|_| Box::new(LivenessChecker::of(run.world().scenario()))),
             run,
             mode,
             checker: Checker::without_applications(),
@@ -159,8 +153,7 @@ impl CheckedRun {
     }
 
     /// Runs at most `max_steps` steps; `None` if there is no verdict yet.
-    #[doc(hidden)]
-    pub fn take_steps(&mut self, max_steps: u64) -> Option<Verdict> {
+    pub fn run(&mut self, max_steps: u64) -> Option<Verdict> {
         for _ in 0..max_steps {
             if let Some(verdict) = self.step() {
                 return Some(verdict);
@@ -169,8 +162,7 @@ impl CheckedRun {
         None
     }
 
-    #[doc(hidden)]
-    pub fn run_to_end(&mut self) -> Verdict {
+    pub fn finish(&mut self) -> Verdict {
         loop {
             if let Some(verdict) = self.step() {
                 return verdict;
@@ -218,7 +210,7 @@ impl CheckedRun {
         }
 
         let survivable = self.mode.is_none_or(RunMode::is_survivable);
-        let end = self.world().current_scenario().end;
+        let end = self.world().scenario().end;
         let over = self.idle_test_at >= end || self.run.next_time().is_none();
         let demanded = (survivable && self.must_become_idle()) || unnoticed.is_some();
         why.extend(unnoticed);
@@ -291,7 +283,7 @@ impl CheckedRun {
             }
         }
 
-        let mut violations = self.checker.failed().iter();
+        let mut violations = self.checker.violations().iter();
         match violations.find(|seen| !verdict::is_allowed(self.mode, seen.check)) {
             Some(violation) => Some(Failure::CheckFailed(violation.clone())),
             None => self.slow_checks(step).map(wrong),
@@ -371,7 +363,7 @@ impl CheckedRun {
 
     /// Whether all events before the next test have happened.
     fn is_idle_test_due(&self) -> bool {
-        let test_at = self.idle_test_at.min(self.world().current_scenario().end);
+        let test_at = self.idle_test_at.min(self.world().scenario().end);
         self.run.next_time().is_none_or(|next| next > test_at)
     }
 
@@ -388,7 +380,7 @@ impl CheckedRun {
     fn are_faults_over(&self) -> bool {
         match &self.run {
             Run::FaultyRun(faulty) => faulty.is_over(),
-            Run::Plain(world) => world.actions_done() == world.current_scenario().actions.len(),
+            Run::Plain(world) => world.actions_done() == world.scenario().actions.len(),
         }
     }
 
@@ -403,7 +395,6 @@ impl CheckedRun {
     }
 
     #[must_use]
-    #[doc(hidden)]
     pub fn judged_time(&self) -> JudgedTime {
         let mut time = self.judged_time.clone();
         time.set_run_length(self.counted_until.since(Instant::ZERO));
@@ -426,8 +417,8 @@ impl Run {
 
     fn step(&mut self) -> Option<Step> {
         match self {
-            Run::FaultyRun(faulty) => faulty.take_step(),
-            Run::Plain(world) => world.take_step(),
+            Run::FaultyRun(faulty) => faulty.step(),
+            Run::Plain(world) => world.step(),
         }
     }
 

@@ -5,8 +5,7 @@
 //! IEEE TSE 2002): it tries to remove large parts first, then smaller ones, then each action alone
 //! until all are needed.
 
-use flotilla_sim::internal::{Action, Scenario, TimedAction};
-use flotilla_sim::{Operation, Workload};
+use flotilla_sim::{Action, Operation, Scenario, TimedAction, Workload};
 use flotilla_types::{Instant, NodeId};
 
 /// The size of a scenario.
@@ -19,8 +18,7 @@ pub struct Counts {
 
 impl Counts {
     #[must_use]
-    #[doc(hidden)]
-    pub fn count(scenario: &Scenario) -> Counts {
+    pub fn of(scenario: &Scenario) -> Counts {
         Counts {
             actions: scenario.actions.len(),
             nodes: scenario.nodes,

@@ -2,12 +2,11 @@ use super::run::{CheckedRun, IDLE_TEST_INTERVAL, Verdict};
 use super::shrink::Shrinking;
 use super::*;
 use flotilla_cache::PolicyKind;
-use flotilla_replica::ClientId;
-use flotilla_replica::internal::Event;
-use flotilla_sim::internal::{Action, TimedAction};
-use flotilla_sim::internal::{Scenario, SimEventKind};
-use flotilla_sim::{ClientEvent, Operation};
-use flotilla_sim::{Endurance, FaultyRun, RunMode, World};
+use flotilla_replica::{ClientId, Event};
+use flotilla_sim::{
+    Action, ClientEvent, Endurance, FaultyRun, Operation, RunMode, Scenario, SimEventKind,
+    TimedAction, World,
+};
 use flotilla_types::{Duration, Instant, Level, Mutants, Rng};
 use proptest::prelude::*;
 use std::collections::BTreeSet;
@@ -16,16 +15,15 @@ use std::sync::Arc;
 #[test]
 fn the_learned_policy_changes_its_parameters_in_runs_with_and_without_faults() {
     for mode in [RunMode::Shipped, RunMode::ShippedCalm] {
-        let runs = (0..50).map(|seed| FaultyRun::in_mode(mode, seed, Mutants::default()));
-        let mut learning = runs.filter(|run| {
-            run.world().current_scenario().server.cache.policy == PolicyKind::Learned
-        });
+        let runs = (0..50).map(|seed| FaultyRun::new(mode, seed, Mutants::default()));
+        let mut learning =
+            runs.filter(|run| run.world().scenario().server.cache.policy == PolicyKind::Learned);
         let is_change = |kind: &SimEventKind| {
             matches!(kind, SimEventKind::Replica(Event::ParametersChanged { .. }))
         };
         let changes = |mut run: FaultyRun| {
             let ends = run.ends();
-            let mut steps = std::iter::from_fn(|| run.take_step().filter(|step| step.time < ends));
+            let mut steps = std::iter::from_fn(|| run.step().filter(|step| step.time < ends));
             steps.any(|step| step.events.iter().any(|event| is_change(&event.kind)))
         };
         assert!(learning.any(changes), "{mode:?}");
@@ -34,17 +32,17 @@ fn the_learned_policy_changes_its_parameters_in_runs_with_and_without_faults() {
 
 #[test]
 fn leaders_flush_reads_in_runs_with_faults() {
-    let runs = (0..200).map(|seed| FaultyRun::in_mode(RunMode::Shipped, seed, Mutants::default()));
+    let runs = (0..200).map(|seed| FaultyRun::new(RunMode::Shipped, seed, Mutants::default()));
     // Runs with the learned policy have an application that fills the cache.
     let mut small = runs.filter(|run| {
-        let server = &run.world().current_scenario().server;
+        let server = &run.world().scenario().server;
         server.digest.keys_waiting < 10 && server.cache.policy == PolicyKind::Learned
     });
     let is_flush =
         |kind: &SimEventKind| matches!(kind, SimEventKind::Replica(Event::ReadsFlushed { .. }));
     assert!(small.any(|mut run| {
         let ends = run.ends();
-        let mut steps = std::iter::from_fn(|| run.take_step().filter(|step| step.time < ends));
+        let mut steps = std::iter::from_fn(|| run.step().filter(|step| step.time < ends));
         steps.any(|step| step.events.iter().any(|event| is_flush(&event.kind)))
     }));
 }
@@ -55,9 +53,9 @@ fn every_mode_begins_at_the_newest_level_or_rises_to_it_for_most_seeds() {
     let seeds = 60 * usize::from(Level::NEWEST.number() - 2);
     for &mode in RunMode::ALL {
         let level = |seed| {
-            FaultyRun::in_mode(mode, seed, Mutants::default())
+            FaultyRun::new(mode, seed, Mutants::default())
                 .world()
-                .current_scenario()
+                .scenario()
                 .server
                 .level
         };
@@ -95,9 +93,9 @@ fn the_mode_upgrade_rises_from_each_level_and_runs_the_new_commands() {
     let mut seen = BTreeSet::new();
     let mode = RunMode::Upgrade;
     for seed in 0..100 {
-        let mut run = FaultyRun::in_mode(mode, seed, Mutants::default());
-        let began = run.world().current_scenario().server.level;
-        while let Some(step) = run.take_step().filter(|step| step.time < run.ends()) {
+        let mut run = FaultyRun::new(mode, seed, Mutants::default());
+        let began = run.world().scenario().server.level;
+        while let Some(step) = run.step().filter(|step| step.time < run.ends()) {
             for event in &step.events {
                 let what = match &event.kind {
                     SimEventKind::Replica(Event::LevelReached { level, .. })
@@ -130,7 +128,7 @@ fn the_mode_upgrade_rises_from_each_level_and_runs_the_new_commands() {
 #[test]
 fn in_one_stored_run_every_test_for_an_idle_cluster_meets_a_keep_alive() {
     let run = CheckedRun::at_level(RunMode::Calm, 77_000_471, Level::TWO, Mutants::default());
-    let keep_alive = run.world().current_scenario().clients.keep_alive;
+    let keep_alive = run.world().scenario().clients.keep_alive;
     assert_eq!(IDLE_TEST_INTERVAL.0 % keep_alive.0, 0);
 }
 
@@ -142,8 +140,8 @@ fn a_cluster_that_lost_half_of_its_disks_need_not_become_idle() {
         scenario.server.level = Level::NEWEST;
         scenario.end = Instant(20_000_000);
         scenario.expect.leader = true;
-        let mut world = World::of(Arc::new(scenario.clone()));
-        while world.now() < Instant(1_000_000) && world.take_step().is_some() {}
+        let mut world = World::new(Arc::new(scenario.clone()));
+        while world.now() < Instant(1_000_000) && world.step().is_some() {}
         let node = world.leader().expect("elected by now");
         let wiped = [
             (1_000_000, Action::crash(node)),
@@ -155,8 +153,8 @@ fn a_cluster_that_lost_half_of_its_disks_need_not_become_idle() {
             action,
         };
         scenario.actions = wiped.map(timed).to_vec();
-        let mut run = CheckedRun::of_scenario(scenario, Some(RunMode::StorageTrouble));
-        assert_eq!(run.run_to_end(), Verdict::Passed, "{nodes}");
+        let mut run = CheckedRun::replay(scenario, Some(RunMode::StorageTrouble));
+        assert_eq!(run.finish(), Verdict::Passed, "{nodes}");
         let why = reasons_not_idle(run.world());
         assert_eq!(why.is_empty(), nodes == 3, "{why:?}");
     }
@@ -175,7 +173,7 @@ fn a_long_run_uses_constant_memory_and_becomes_idle() {
     };
     let endure = || {
         let mut run = CheckedRun::enduring(&endurance);
-        assert_eq!(run.run_to_end(), Verdict::Passed);
+        assert_eq!(run.finish(), Verdict::Passed);
         run
     };
 
@@ -188,7 +186,7 @@ fn a_long_run_uses_constant_memory_and_becomes_idle() {
         .map(|client| client.answers().all)
         .sum();
     assert!(answered > 1_000, "{answered}");
-    assert!(world.current_scenario().actions.len() < 100);
+    assert!(world.scenario().actions.len() < 100);
     for mark in [
         CoverageMark::LeaderElected,
         CoverageMark::MessageCut,

@@ -1,41 +1,38 @@
 //! What counts as a failure, and why a cluster is not idle.
 
-use crate::internal::{Check, Violation};
+use crate::{Check, Violation};
 use core::fmt;
 use flotilla_raft::Role;
 use flotilla_replica::Replica;
-use flotilla_replica::internal::Alert;
-use flotilla_sim::internal::{SimEventKind, Step};
-use flotilla_sim::{ClientEvent, Node, RetryReason, RunMode, Status, World, expectations};
-use flotilla_types::open;
+use flotilla_replica::monitoring::Alert;
+use flotilla_sim::{
+    ClientEvent, Node, RetryReason, RunMode, SimEventKind, Status, Step, World, expectations,
+};
 use flotilla_types::{Duration, Instant, LogTime};
 
 /// The time within which the leader writes an entry that removes what has expired, and all members
 /// apply it.
 const EXPIRY_WITHIN: Duration = Duration::secs(1);
 
-open! {
-    #[derive(Clone, Debug, PartialEq, Eq)]
-    pub enum Failure {
-        CheckFailed(Violation),
-        /// The cluster did not become idle in time after the last fault.
-        NotIdle {
-            /// When the run stopped waiting.
-            at: Instant,
-            why: Vec<String>,
-        },
-        /// The run has taken too many steps.
-        TooManySteps {
-            steps: u64,
-        },
-        /// One of the failure search's own checks failed.
-        Wrong {
-            name: &'static str,
-            at: Instant,
-            seen: String,
-        },
-        [later]
-    }
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Failure {
+    CheckFailed(Violation),
+    /// The cluster did not become idle in time after the last fault.
+    NotIdle {
+        /// When the run stopped waiting.
+        at: Instant,
+        why: Vec<String>,
+    },
+    /// The run has taken too many steps.
+    TooManySteps {
+        steps: u64,
+    },
+    /// One of the failure search's own checks failed.
+    Wrong {
+        name: &'static str,
+        at: Instant,
+        seen: String,
+    },
 }
 
 impl Failure {
@@ -205,7 +202,7 @@ fn unfinished(world: &World, node: &Node) -> Vec<String> {
         why.push("an expired key or session is still there".into());
     }
 
-    let alerts = node.raised_alerts().iter().map(|raised| &raised.alert);
+    let alerts = node.alerts().iter().map(|raised| &raised.alert);
     let alerts = alerts.filter(|alert| !is_justified(world, alert));
     why.extend(alerts.map(|alert| format!("the alert {} lasts", alert.key().kind.name())));
     why.into_iter()

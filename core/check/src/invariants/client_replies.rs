@@ -3,9 +3,9 @@
 
 use flotilla_cache::{Answer, Refusal};
 use flotilla_replica::{ClientId, Outcome, Response};
-use flotilla_sim::internal::{SimEvent, SimEventKind, Step};
 use flotilla_sim::{
-    Address, Answered, Client, ClientEvent, OperationResult, Payload, Place, World,
+    Address, Answered, Client, ClientEvent, OperationResult, Payload, Place, SimEvent,
+    SimEventKind, Step, World,
 };
 use flotilla_types::{NumberMap, SmallMap};
 
@@ -41,9 +41,7 @@ impl ClientReplies {
         // Skip runs in which clients go through a server, because one answer may then end several
         // operations or none.
         let has_connected = |client: &Client| world.has_connected(client.id());
-        if world.current_scenario().clients.connections > 0
-            || world.clients().iter().any(has_connected)
-        {
+        if world.scenario().clients.connections > 0 || world.clients().iter().any(has_connected) {
             return (0, None);
         }
 
@@ -157,7 +155,7 @@ fn is_outcome_unknown(result: &OperationResult) -> bool {
 }
 
 fn given_up_early(world: &World, client: ClientId, answered: &Answered) -> Option<String> {
-    let deadline = world.current_scenario().clients.deadline;
+    let deadline = world.scenario().clients.deadline;
     let waited = answered.answered_at.since(answered.invoked_at);
     let early = matches!(answered.result, OperationResult::GivenUp { .. }) && waited < deadline;
     if early {
@@ -186,10 +184,8 @@ fn forgotten(client: ClientId, answered: &Answered) -> Option<String> {
 mod tests {
     use super::ClientReplies;
     use flotilla_cache::Refusal;
-    use flotilla_sim::internal::{Scenario, SimEventKind, Step};
-    use flotilla_sim::{ClientEvent, OperationResult, World};
-    use flotilla_types::Duration;
-    use flotilla_types::internal::with_header;
+    use flotilla_sim::{ClientEvent, OperationResult, Scenario, SimEventKind, Step, World};
+    use flotilla_types::{Duration, with_header};
     use std::sync::Arc;
 
     const WRITES: &str = with_header!(
@@ -202,11 +198,11 @@ mod tests {
     /// What is wrong if the client reports these events, and how many answers were compared.
     fn observe(change: impl Fn(&mut Step)) -> (u64, Vec<String>) {
         let scenario = Scenario::parse(WRITES).expect("well-formed");
-        let mut world = World::of(Arc::new(scenario));
+        let mut world = World::new(Arc::new(scenario));
         let mut replies = ClientReplies::default();
         let mut compared = 0;
         let mut wrong = Vec::new();
-        while let Some(mut step) = world.take_step().filter(|step| step.time.0 < 4_000_000) {
+        while let Some(mut step) = world.step().filter(|step| step.time.0 < 4_000_000) {
             change(&mut step);
             let (count, seen) = replies.observe(&world, &step);
             compared += count;

@@ -7,8 +7,9 @@ use crate::invariant_list::Check;
 use crate::linearizability::{Contradiction, Sent};
 use flotilla_cache::Answer;
 use flotilla_replica::{ClientId, Outcome, Response};
-use flotilla_sim::internal::{SimEventKind, Step};
-use flotilla_sim::{Address, Answered, OperationResult, Payload, Place, ReadPath, World};
+use flotilla_sim::{
+    Address, Answered, OperationResult, Payload, Place, ReadPath, SimEventKind, Step, World,
+};
 use flotilla_types::{Index, Instant, NodeId};
 use std::sync::Arc;
 

@@ -1,8 +1,7 @@
 //! Checks that no other leader is elected while a lease lasts, and that no lease lasts longer than
 //! the promises it relies on. Lease reads rely on this.
 
-use flotilla_sim::World;
-use flotilla_sim::internal::SimEventKind;
+use flotilla_sim::{SimEventKind, World};
 use flotilla_types::{NodeId, SmallSet, Term};
 
 #[derive(Clone, Debug, Default)]
@@ -35,7 +34,7 @@ impl Leases {
         if matches!(event, SimEventKind::ClockSet { .. }) {
             self.unaware.insert(node);
         }
-        let bound = world.current_scenario().server.raft.clock_drift_ppm;
+        let bound = world.scenario().server.raft.clock_drift_ppm;
         self.clock_beyond_bound |= match event {
             SimEventKind::ClockDrifts { ppm } => ppm.unsigned_abs() > bound,
             // Before there is a leader, there is no lease.

@@ -82,10 +82,8 @@ impl Members {
 mod tests {
     use super::Members;
     use flotilla_raft::Membership;
-    use flotilla_sim::World;
-    use flotilla_sim::internal::Scenario;
-    use flotilla_types::internal::with_header;
-    use flotilla_types::{Index, Instant, NodeId, Position, Term};
+    use flotilla_sim::{Scenario, World};
+    use flotilla_types::{Index, Instant, NodeId, Position, Term, with_header};
     use std::sync::Arc;
 
     const SHRINKING: &str = with_header!(
@@ -104,9 +102,9 @@ mod tests {
     #[test]
     fn a_server_must_use_the_latest_committed_membership() {
         let scenario = Scenario::parse(SHRINKING).expect("well-formed");
-        let mut world = World::of(Arc::new(scenario));
+        let mut world = World::new(Arc::new(scenario));
         while world
-            .take_step()
+            .step()
             .is_some_and(|step| step.time < Instant(5_000_000))
         {}
         let raft = world.node(NodeId(1)).replica().expect("it runs").raft();

@@ -6,8 +6,7 @@ use super::{Checker, Committed, Failures};
 use crate::invariant_list::Check;
 use flotilla_raft::{AppendOutcome, Entry, Fit, InstalledLog, Message, Role};
 use flotilla_replica::Replica;
-use flotilla_sim::internal::{SimEventKind, Step};
-use flotilla_sim::{MessageId, Node, Payload, Place, World};
+use flotilla_sim::{MessageId, Node, Payload, Place, SimEventKind, Step, World};
 use flotilla_types::{Fingerprint, Incarnation, Index, Level, NodeId, Position, Term};
 
 impl Checker {
@@ -15,15 +14,15 @@ impl Checker {
         &mut self,
         world: &World,
         node: NodeId,
-        event: &flotilla_raft::internal::Event,
+        event: &flotilla_raft::Event,
         failures: &mut Failures,
     ) {
         match event {
-            flotilla_raft::internal::Event::BecameLeader { term, .. } => {
+            flotilla_raft::Event::BecameLeader { term, .. } => {
                 self.on_leader(world, node, *term, failures);
             }
             // The server's own vote, which counts once it is stored.
-            flotilla_raft::internal::Event::VoteCounted {
+            flotilla_raft::Event::VoteCounted {
                 from,
                 granted: true,
                 ..
@@ -34,8 +33,7 @@ impl Checker {
                 let has_counted = |replica: &&Replica| match replica.raft().role() {
                     Role::Candidate(candidate) => candidate.votes.contains(&(node, true)),
                     role => {
-                        matches!(role, Role::Leader(_))
-                            || world.current_scenario().network.gather.0 == 0
+                        matches!(role, Role::Leader(_)) || world.scenario().network.gather.0 == 0
                     }
                 };
                 if let Some(replica) = world.node(node).replica().filter(has_counted) {
@@ -43,10 +41,10 @@ impl Checker {
                     self.on_vote(node, raft.incarnation(), raft.term(), node, failures);
                 }
             }
-            flotilla_raft::internal::Event::EntriesAppended { first, last, .. } => {
+            flotilla_raft::Event::EntriesAppended { first, last, .. } => {
                 self.on_appended(world, node, first.index, last.index, failures);
             }
-            flotilla_raft::internal::Event::SnapshotInstalled { covers, log } => {
+            flotilla_raft::Event::SnapshotInstalled { covers, log } => {
                 match log {
                     InstalledLog::SuffixKept { last } => {
                         self.on_appended(world, node, covers.index.next(), *last, failures);
@@ -56,14 +54,14 @@ impl Checker {
                 self.compare_caches(world, node, failures);
                 self.compare_members(world, node, failures);
             }
-            flotilla_raft::internal::Event::ClockJumped { .. } => self.leases.on_noticed(node),
-            flotilla_raft::internal::Event::MembershipAdopted { index, membership } => {
+            flotilla_raft::Event::ClockJumped { .. } => self.leases.on_noticed(node),
+            flotilla_raft::Event::MembershipAdopted { index, membership } => {
                 if let Some(replica) = world.node(node).replica() {
                     self.members.on_adopted(replica.raft(), *index, membership);
                 }
                 self.compare_members(world, node, failures);
             }
-            flotilla_raft::internal::Event::LogTruncated { first, last, .. } => {
+            flotilla_raft::Event::LogTruncated { first, last, .. } => {
                 self.compare_members(world, node, failures);
                 self.stored.on_truncated(node, first.index);
                 self.count(Check::LeaderAppendOnly);
@@ -73,7 +71,7 @@ impl Checker {
                     failures.push((Check::LeaderAppendOnly, vec![node], seen));
                 }
             }
-            flotilla_raft::internal::Event::CommitAdvanced { from, to, why } => {
+            flotilla_raft::Event::CommitAdvanced { from, to, why } => {
                 self.on_commit(world, node, *from, *to, failures);
                 if let flotilla_raft::CommitReason::Quorum { .. } = why {
                     self.count(Check::CommittedIsDurable);
@@ -298,7 +296,7 @@ impl Checker {
         let index = replica.applied().index;
         let digest = replica.cache().digest();
         // Before its first entry, a cache has the settings of its server, so caches may differ.
-        if index == Index::ZERO && world.current_scenario().server.level > Level::ONE {
+        if index == Index::ZERO && world.scenario().server.level > Level::ONE {
             return;
         }
         let recorded = &mut self.facts(index).cache;
@@ -349,8 +347,8 @@ fn is_leader(world: &World, node: NodeId) -> bool {
 /// Tells whether `node` has acted in this step, or any server has become the leader.
 fn may_affect_lease(step: &Step, node: NodeId) -> bool {
     step.events.iter().any(|event| match &event.kind {
-        SimEventKind::Replica(flotilla_replica::internal::Event::Raft(
-            flotilla_raft::internal::Event::BecameLeader { .. },
+        SimEventKind::Replica(flotilla_replica::Event::Raft(
+            flotilla_raft::Event::BecameLeader { .. },
         )) => true,
         SimEventKind::Replica(_) => event.place == Place::Node(node),
         _ => false,

@@ -21,8 +21,9 @@ use crate::linearizability::{Contradiction, Record};
 use contradiction::Wrong;
 use flotilla_cache::{Answer, Refusal};
 use flotilla_replica::ClientId;
-use flotilla_sim::internal::{SimEventKind, Step};
-use flotilla_sim::{Answered, ClientEvent, Operation, OperationResult, Place, ReadPath, World};
+use flotilla_sim::{
+    Answered, ClientEvent, Operation, OperationResult, Place, ReadPath, SimEventKind, Step, World,
+};
 use flotilla_types::{Duration, Fingerprint, Index, Instant, SmallMap};
 use single_cache::SingleCache;
 use std::sync::Arc;

@@ -2,8 +2,7 @@
 
 use flotilla_cache::Cache;
 use flotilla_raft::{ProgressState, Role};
-use flotilla_replica::Replica;
-use flotilla_replica::internal::Event;
+use flotilla_replica::{Event, Replica};
 use flotilla_sim::{SimDisk, World};
 use flotilla_storage::is_snapshot_file;
 use flotilla_types::{Index, NodeId, SmallMap};
@@ -50,7 +49,7 @@ impl Bounds {
     pub(super) fn after_step(&mut self, world: &World) {
         // A step has several inputs only if servers gather them. With one input, the state after
         // the step suffices, so nothing is remembered.
-        if world.current_scenario().network.gather.0 > 0 {
+        if world.scenario().network.gather.0 > 0 {
             for node in world.nodes() {
                 match node.replica().and_then(lowest_match) {
                     Some(index) => self.lowest_matches.insert(node.id(), index),
@@ -91,7 +90,7 @@ fn measures(
     };
     match event {
         Event::Applied { .. } => state(replica.cache()).into(),
-        Event::Raft(flotilla_raft::internal::Event::LogCompacted { .. }) => {
+        Event::Raft(flotilla_raft::Event::LogCompacted { .. }) => {
             log(replica, match_before).into_iter().collect()
         }
         Event::SnapshotTaken { .. } => disk(replica, server.device().disk()).into(),
@@ -105,7 +104,7 @@ fn state(cache: &Cache) -> [Measure; 2] {
         amount: cache.bytes(),
         what: "bytes of keys and values",
         // A cache that never evicts keeps its keys when its capacity is lowered.
-        max: if cache.policy().refuses() {
+        max: if cache.policy().nearest().refuses() {
             u64::MAX
         } else {
             cache.capacity()
@@ -159,11 +158,9 @@ fn disk(replica: &Replica, disk: &SimDisk) -> [Measure; 2] {
 #[cfg(test)]
 mod tests {
     use super::{MAX_SNAPSHOTS, Measure, measures};
-    use flotilla_replica::internal::Event;
-    use flotilla_sim::internal::{Scenario, SimEventKind};
-    use flotilla_sim::{Place, World};
-    use flotilla_types::internal::{Release, with_header};
-    use flotilla_types::{Duration, Instant, NodeId};
+    use flotilla_replica::Event;
+    use flotilla_sim::{Place, Scenario, SimEventKind, World};
+    use flotilla_types::{Duration, Instant, NodeId, Release, with_header};
     use std::sync::Arc;
 
     #[test]
@@ -196,8 +193,8 @@ mod tests {
     fn each(text: &str, mut see: impl FnMut(&World, NodeId, &Event, &[Measure])) {
         let scenario = Scenario::parse(text).expect("well-formed");
         let end = Instant::ZERO + Duration::secs(4);
-        let mut world = World::of(Arc::new(scenario));
-        while let Some(step) = world.take_step().filter(|step| step.time < end) {
+        let mut world = World::new(Arc::new(scenario));
+        while let Some(step) = world.step().filter(|step| step.time < end) {
             for event in &step.events {
                 if let (Place::Node(node), SimEventKind::Replica(event)) =
                     (event.place, &event.kind)
@@ -253,9 +250,7 @@ mod tests {
                     bytes = bytes.max(keys.amount);
                     sessions = sessions.max(open.amount);
                 }
-                Event::Raft(flotilla_raft::internal::Event::LogCompacted {
-                    first, covers, ..
-                }) => {
+                Event::Raft(flotilla_raft::Event::LogCompacted { first, covers, .. }) => {
                     let left = covers.index.0 - first.0 + 1;
                     let [log] = found else { panic!("{found:?}") };
                     assert_eq!((log.amount, log.max), (left, 2));

@@ -1,21 +1,19 @@
 //! Tests each check with made-up events: those that must fail it, and similar ones that must not.
 
 use super::{Checker, Committed, MAX_FACTS, MAX_VIOLATIONS};
-use crate::internal::Check;
+use crate::Check;
 use bytes::Bytes;
-use flotilla_cache::internal::LogCommand;
-use flotilla_cache::{Answer, Apply, Execution, Operation as CacheOperation, Sequence, SessionId};
+use flotilla_cache::{
+    Answer, Apply, Command, Execution, Operation as CacheOperation, Sequence, SessionId,
+};
 use flotilla_raft::{CommitReason, InstalledLog, Message};
-use flotilla_replica::internal::Event;
-use flotilla_replica::{AppliedDigest, ClientId, StopError};
-use flotilla_sim::internal::{Cause, Observer, Scenario, SimEvent, SimEventKind, Step};
+use flotilla_replica::{AppliedDigest, ClientId, Event, StopError};
 use flotilla_sim::{
-    Address, Answered, ClientEvent, MessageId, MessageKind, Operation, OperationResult, Payload,
-    Place, ReadPath, World,
+    Address, Answered, Cause, ClientEvent, MessageId, MessageKind, Observer, Operation,
+    OperationResult, Payload, Place, ReadPath, Scenario, SimEvent, SimEventKind, Step, World,
 };
 use flotilla_storage::DiskError;
-use flotilla_types::internal::with_header;
-use flotilla_types::{ClusterId, Duration, Index, Instant, NodeId, Position, Term};
+use flotilla_types::{ClusterId, Duration, Index, Instant, NodeId, Position, Term, with_header};
 use std::sync::Arc;
 
 const ONE_WRITE: &str = with_header!(
@@ -28,9 +26,9 @@ const ONE_WRITE: &str = with_header!(
 /// The simulation after the first step that satisfies the condition.
 fn world_when(text: &str, is_meant: impl Fn(&World, &Step) -> bool) -> World {
     let scenario = Scenario::parse(text).expect("well-formed");
-    let mut world = World::of(Arc::new(scenario));
+    let mut world = World::new(Arc::new(scenario));
     loop {
-        let step = world.take_step().expect("timers never end");
+        let step = world.step().expect("timers never end");
         assert!(step.time < Instant(3_000_000), "it never happens");
         if is_meant(&world, &step) {
             return world;
@@ -97,12 +95,7 @@ fn show(checker: &mut Checker, world: &World, node: NodeId, what: SimEventKind) 
     show_at(checker, world, world.now(), events);
 }
 
-fn show_raft(
-    checker: &mut Checker,
-    world: &World,
-    node: NodeId,
-    event: flotilla_raft::internal::Event,
-) {
+fn show_raft(checker: &mut Checker, world: &World, node: NodeId, event: flotilla_raft::Event) {
     show(
         checker,
         world,
@@ -112,14 +105,14 @@ fn show_raft(
 }
 
 fn failed_checks(checker: &Checker) -> Vec<Check> {
-    let violations = checker.failed().iter();
+    let violations = checker.violations().iter();
     violations.map(|violation| violation.check).collect()
 }
 
-fn leads(term: Term) -> flotilla_raft::internal::Event {
+fn leads(term: Term) -> flotilla_raft::Event {
     let votes = Vec::new();
     let needed = 2;
-    flotilla_raft::internal::Event::BecameLeader {
+    flotilla_raft::Event::BecameLeader {
         term,
         votes,
         needed,
@@ -127,19 +120,19 @@ fn leads(term: Term) -> flotilla_raft::internal::Event {
 }
 
 /// The server learns from `leader` that this index is committed.
-fn learns_commit(leader: NodeId, from: Index, to: Index) -> flotilla_raft::internal::Event {
+fn learns_commit(leader: NodeId, from: Index, to: Index) -> flotilla_raft::Event {
     let commit = to;
     let why = CommitReason::LeaderCommit { leader, commit };
-    flotilla_raft::internal::Event::CommitAdvanced { from, to, why }
+    flotilla_raft::Event::CommitAdvanced { from, to, why }
 }
 
-fn commits(from: Index, to: Index) -> flotilla_raft::internal::Event {
+fn commits(from: Index, to: Index) -> flotilla_raft::Event {
     let why = CommitReason::Quorum {
         matched: Vec::new(),
         needed: 2,
         needed_of_old: None,
     };
-    flotilla_raft::internal::Event::CommitAdvanced { from, to, why }
+    flotilla_raft::Event::CommitAdvanced { from, to, why }
 }
 
 /// A checker that ignores leases, because a clock was set.
@@ -165,8 +158,8 @@ fn two_leaders_of_one_term_fail() {
     assert_eq!(failed_checks(&checker), []);
     show_raft(&mut checker, &world, other, leads(term));
     assert_eq!(failed_checks(&checker), [Check::ElectionSafety]);
-    assert_eq!(checker.failed()[0].nodes, [leader, other]);
-    assert_eq!(checker.comparisons(Check::ElectionSafety), 4);
+    assert_eq!(checker.violations()[0].nodes, [leader, other]);
+    assert_eq!(checker.compared(Check::ElectionSafety), 4);
 }
 
 /// A vote in flight.
@@ -199,9 +192,9 @@ fn a_vote(world: &World, step: &Step) -> Option<(NodeId, MessageId, NodeId)> {
 #[test]
 fn a_second_vote_in_a_term_fails_unless_it_repeats_the_first() {
     let scenario = Scenario::parse(ONE_WRITE).expect("well-formed");
-    let mut world = World::of(Arc::new(scenario));
+    let mut world = World::new(Arc::new(scenario));
     let (voter, message, candidate) = loop {
-        let step = world.take_step().expect("timers never end");
+        let step = world.step().expect("timers never end");
         if let Some(vote) = a_vote(&world, &step) {
             break vote;
         }
@@ -211,7 +204,7 @@ fn a_second_vote_in_a_term_fails_unless_it_repeats_the_first() {
         kind: MessageKind::VoteResponse,
         to: Address::Node(candidate),
     };
-    let counted = |from| flotilla_raft::internal::Event::VoteCounted {
+    let counted = |from| flotilla_raft::Event::VoteCounted {
         from,
         granted: true,
         votes: 1,
@@ -224,16 +217,16 @@ fn a_second_vote_in_a_term_fails_unless_it_repeats_the_first() {
     let mut checker = Checker::default();
     show(&mut checker, &world, voter, sent_to(candidate));
     show(&mut checker, &world, voter, sent_to(candidate));
-    assert_eq!(checker.comparisons(Check::OneVotePerTerm), 2);
+    assert_eq!(checker.compared(Check::OneVotePerTerm), 2);
     // Counting another server's vote gives no vote.
     show_raft(&mut checker, &world, voter, counted(third));
-    assert_eq!(checker.comparisons(Check::OneVotePerTerm), 2);
+    assert_eq!(checker.compared(Check::OneVotePerTerm), 2);
     assert_eq!(failed_checks(&checker), []);
 
     let mut for_another = checker.clone();
     show(&mut for_another, &world, voter, sent_to(third));
     assert_eq!(failed_checks(&for_another), [Check::OneVotePerTerm]);
-    assert_eq!(for_another.failed()[0].nodes, [voter]);
+    assert_eq!(for_another.violations()[0].nodes, [voter]);
 
     show_raft(&mut checker, &world, voter, counted(voter));
     assert_eq!(
@@ -248,7 +241,7 @@ fn only_a_leader_fails_when_it_truncates_its_log() {
     let world = applied_world(ONE_WRITE);
     let leader = world.leader().expect("it has written");
     let last = log_end(&world, leader);
-    let cut = || flotilla_raft::internal::Event::LogTruncated {
+    let cut = || flotilla_raft::Event::LogTruncated {
         first: last,
         last,
         term: last.term,
@@ -262,7 +255,7 @@ fn only_a_leader_fails_when_it_truncates_its_log() {
 
     show_raft(&mut checker, &world, leader, cut());
     assert_eq!(failed_checks(&checker), [Check::LeaderAppendOnly]);
-    assert_eq!(checker.comparisons(Check::LeaderAppendOnly), 3);
+    assert_eq!(checker.compared(Check::LeaderAppendOnly), 3);
 }
 
 /// Two clusters write different values, but their logs have the same terms.
@@ -274,27 +267,24 @@ fn logs_with_different_entries_at_one_position_fail() {
     let last = log_end(&one, node);
     assert_eq!(log_end(&other, node), last);
     let first = Position::new(last.term, Index(1));
-    let appended = || flotilla_raft::internal::Event::EntriesAppended {
+    let appended = || flotilla_raft::Event::EntriesAppended {
         leader: Some(NodeId(2)),
         first,
         last,
     };
     // Entries that stay after a snapshot are compared like new ones.
-    let kept = || flotilla_raft::internal::Event::SnapshotInstalled {
+    let kept = || flotilla_raft::Event::SnapshotInstalled {
         covers: first,
         log: InstalledLog::SuffixKept { last: last.index },
     };
     let mut checker = Checker::default();
 
     show_raft(&mut checker, &one, NodeId(1), appended());
-    assert_eq!(checker.comparisons(Check::LogMatching), 0);
+    assert_eq!(checker.compared(Check::LogMatching), 0);
     show_raft(&mut checker, &one, NodeId(2), appended());
-    assert_eq!(checker.comparisons(Check::LogMatching), last.index.0);
+    assert_eq!(checker.compared(Check::LogMatching), last.index.0);
     show_raft(&mut checker, &one, NodeId(3), kept());
-    assert_eq!(
-        checker.comparisons(Check::LogMatching),
-        2 * last.index.0 - 1
-    );
+    assert_eq!(checker.compared(Check::LogMatching), 2 * last.index.0 - 1);
     assert_eq!(failed_checks(&checker), []);
 
     // The caches are compared after a snapshot, too.
@@ -303,7 +293,7 @@ fn logs_with_different_entries_at_one_position_fail() {
         let mut checker = checker.clone();
         show_raft(&mut checker, &other, node, event);
         assert_eq!(failed_checks(&checker), failed);
-        assert_eq!(checker.failed()[0].nodes, [node]);
+        assert_eq!(checker.violations()[0].nodes, [node]);
     }
 }
 
@@ -320,15 +310,15 @@ fn a_leader_that_lacks_a_committed_entry_fails() {
     show_raft(&mut checker, &world, leader, committed);
 
     show_raft(&mut checker, &world, other, leads(term));
-    assert_eq!(checker.comparisons(Check::LeaderCompleteness), 0);
+    assert_eq!(checker.compared(Check::LeaderCompleteness), 0);
 
     show_raft(&mut checker, &world, leader, leads(Term(term.0 + 1)));
-    assert_eq!(checker.comparisons(Check::LeaderCompleteness), 1);
+    assert_eq!(checker.compared(Check::LeaderCompleteness), 1);
     assert_eq!(failed_checks(&checker), []);
 
     show_raft(&mut checker, &world, other, leads(Term(term.0 + 2)));
     assert_eq!(failed_checks(&checker), [Check::LeaderCompleteness]);
-    assert_eq!(checker.failed()[0].nodes, [other]);
+    assert_eq!(checker.violations()[0].nodes, [other]);
 }
 
 #[test]
@@ -369,7 +359,7 @@ fn a_commit_that_no_majority_has_stored_fails_unless_disks_were_damaged() {
             "{harm:?}: {:?}",
             failed_checks(&checker)
         );
-        assert_eq!(checker.comparisons(Check::CommittedIsDurable), 1);
+        assert_eq!(checker.compared(Check::CommittedIsDurable), 1);
     }
 }
 
@@ -391,7 +381,7 @@ fn a_commit_index_that_goes_back_fails() {
     assert_eq!(show(other, Index(commit.0 - 1)), []);
     let back = Index(commit.0 - 1);
     assert_eq!(show(node, back), [Check::CommitMonotonic]);
-    assert_eq!(checker.comparisons(Check::CommitMonotonic), 4);
+    assert_eq!(checker.compared(Check::CommitMonotonic), 4);
 }
 
 #[test]
@@ -405,7 +395,7 @@ fn different_entries_committed_or_applied_at_one_index_fail() {
         let committed = learns_commit(leader, Index::ZERO, commit);
         show_raft(&mut checker, &world, node, committed);
     }
-    assert_eq!(checker.comparisons(Check::StateMachineSafety), commit.0);
+    assert_eq!(checker.compared(Check::StateMachineSafety), commit.0);
     assert_eq!(failed_checks(&checker), []);
 
     let term = Term(99);
@@ -417,7 +407,7 @@ fn different_entries_committed_or_applied_at_one_index_fail() {
     assert_eq!(failed_checks(&checker), [Check::StateMachineSafety]);
 }
 
-fn applied(index: Index, command: LogCommand, taken: Execution) -> SimEventKind {
+fn applied(index: Index, command: Command, taken: Execution) -> SimEventKind {
     SimEventKind::Replica(Event::Applied {
         index,
         command,
@@ -432,7 +422,7 @@ fn states_that_differ_after_an_entry_fail() {
     let replica = world.node(NodeId(1)).replica().expect("it runs");
     let index = replica.applied().index;
     let digest = replica.applied_digest();
-    let advance = || applied(index, LogCommand::Advance, Execution::Done);
+    let advance = || applied(index, Command::Advance, Execution::Done);
     let entries = digest.entries;
     let effects = digest.effects;
 
@@ -457,13 +447,13 @@ fn states_that_differ_after_an_entry_fail() {
         checker.facts(index).applied = Some(before);
         show(&mut checker, &world, NodeId(1), advance());
         assert_eq!(failed_checks(&checker), Vec::from_iter(check));
-        assert_eq!(checker.comparisons(Check::ReplicasAgree), 1);
+        assert_eq!(checker.compared(Check::ReplicasAgree), 1);
     }
 
     let mut checker = Checker::default();
     show(&mut checker, &world, NodeId(1), advance());
     show(&mut checker, &world, NodeId(2), advance());
-    assert_eq!(checker.comparisons(Check::ReplicasAgree), 1, "the second");
+    assert_eq!(checker.compared(Check::ReplicasAgree), 1, "the second");
 }
 
 #[test]
@@ -478,7 +468,7 @@ fn a_request_applied_at_two_indexes_fails() {
                 key: Bytes::from_static(b"k"),
             },
         };
-        applied(Index(index), LogCommand::Apply(apply), taken)
+        applied(Index(index), Command::Apply(apply), taken)
     };
     let mut checker = Checker::default();
 
@@ -491,7 +481,7 @@ fn a_request_applied_at_two_indexes_fails() {
     let next = request(52, 2, Execution::Done);
     show(&mut checker, &world, NodeId(1), next);
     assert_eq!(failed_checks(&checker), []);
-    assert_eq!(checker.comparisons(Check::ExactlyOnce), 1);
+    assert_eq!(checker.compared(Check::ExactlyOnce), 1);
 
     let twice = request(53, 1, Execution::Done);
     show(&mut checker, &world, NodeId(1), twice);
@@ -508,7 +498,7 @@ fn a_start_from_a_committed_snapshot_passes() {
     let started = SimEventKind::Replica(Event::Started { last, commit });
     show(&mut checker, &world, NodeId(1), started);
     assert_eq!(failed_checks(&checker), []);
-    assert_eq!(checker.comparisons(Check::AppliedIsCommitted), 1);
+    assert_eq!(checker.compared(Check::AppliedIsCommitted), 1);
 }
 
 #[test]
@@ -538,7 +528,7 @@ fn a_missing_file_fails_unless_a_fault_removed_it() {
 
         show(&mut checker, &world, other, stopped());
         assert_eq!(failed_checks(&checker), [Check::KnowsItsFiles]);
-        assert_eq!(checker.failed()[0].nodes, [other]);
+        assert_eq!(checker.violations()[0].nodes, [other]);
     }
 }
 
@@ -619,11 +609,11 @@ fn an_answer_before_the_commit_fails() {
     asks(&mut checker, &world, put("b"), written(6));
     assert_eq!(failed_checks(&checker), [Check::AcknowledgedIsCommitted]);
     assert_eq!(
-        checker.failed()[0].nodes,
+        checker.violations()[0].nodes,
         [NodeId(2)],
         "the server that answered"
     );
-    assert_eq!(checker.comparisons(Check::AcknowledgedIsCommitted), 2);
+    assert_eq!(checker.compared(Check::AcknowledgedIsCommitted), 2);
 }
 
 /// Both reads begin in one step, so both must see writes acknowledged before it, but no later ones.
@@ -633,7 +623,7 @@ fn concurrent_reads_see_writes_acknowledged_before_they_began() {
     let mut checker = Checker::default();
     asks(&mut checker, &world, get("a"), found(None, 0));
     assert_eq!(
-        checker.comparisons(Check::FreshReads),
+        checker.compared(Check::FreshReads),
         0,
         "nothing was written"
     );
@@ -650,7 +640,7 @@ fn concurrent_reads_see_writes_acknowledged_before_they_began() {
         assert_eq!(failed_checks(&checker), []);
         let second = ends(get("b"), at(0), found(None, second));
         show_at(&mut checker, &world, at(2), vec![second]);
-        assert_eq!(checker.comparisons(Check::FreshReads), 2);
+        assert_eq!(checker.compared(Check::FreshReads), 2);
         assert!(checker.invoked.is_empty(), "no operation is open");
         failed_checks(&checker)
     };
@@ -667,7 +657,7 @@ fn at_most_100_violations_and_contradictions_are_kept() {
     let mut checker = Checker::default();
 
     for n in 0..MAX_VIOLATIONS + 10 {
-        assert_eq!(checker.failed().len(), n.min(MAX_VIOLATIONS));
+        assert_eq!(checker.violations().len(), n.min(MAX_VIOLATIONS));
         assert_eq!(checker.contradictions().len(), n.min(MAX_VIOLATIONS));
         let never_written = format!("k{n}");
         let found = found(Some("something"), 0);
@@ -677,7 +667,7 @@ fn at_most_100_violations_and_contradictions_are_kept() {
     let all = failed_checks(&checker);
     assert_eq!(all, [Check::Linearizable; MAX_VIOLATIONS]);
     assert_eq!(
-        checker.comparisons(Check::Linearizable),
+        checker.compared(Check::Linearizable),
         MAX_VIOLATIONS as u64 + 10
     );
 }
@@ -769,7 +759,7 @@ fn a_new_cluster_clears_facts_but_keeps_violations() {
     assert_eq!(checker.record().iter().count(), 1);
     assert!(checker.expiry_bounds.environment().clocks_set);
     assert!(checker.corrupted.contains(&other));
-    assert_eq!(checker.comparisons(Check::ElectionSafety), 1);
+    assert_eq!(checker.compared(Check::ElectionSafety), 1);
 
     show_raft(&mut checker, &world, other, leads(term));
     let stopped = SimEventKind::Stopped {

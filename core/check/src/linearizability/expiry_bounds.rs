@@ -2,11 +2,10 @@
 //! and the capacity of caches.
 
 use super::model::Environment;
-use flotilla_cache::internal::{LogCommand, RemovalReason};
+use flotilla_cache::{Command, RemovalReason};
 use flotilla_raft::CommitReason;
-use flotilla_replica::internal::Event;
-use flotilla_sim::internal::{SimEvent, SimEventKind};
-use flotilla_sim::{ClientEvent, Operation, Place, World};
+use flotilla_replica::Event;
+use flotilla_sim::{ClientEvent, Operation, Place, SimEvent, SimEventKind, World};
 use flotilla_types::{Instant, Map, NodeId};
 use std::sync::Arc;
 
@@ -45,18 +44,16 @@ impl ExpiryBounds {
     /// Tracks since when the leader knows log time, the cluster's clock for expiry. A leader knows
     /// the times of all earlier entries once it has committed an entry. After a jump of its clock,
     /// its log time stood still for a while.
-    fn on_raft(&mut self, now: Instant, node: NodeId, event: &flotilla_raft::internal::Event) {
+    fn on_raft(&mut self, now: Instant, node: NodeId, event: &flotilla_raft::Event) {
         match (event, &mut self.leader) {
-            (flotilla_raft::internal::Event::BecameLeader { .. }, leader) => {
-                *leader = Some((node, None))
-            }
-            (flotilla_raft::internal::Event::ClockJumped { .. }, Some((leader, since)))
+            (flotilla_raft::Event::BecameLeader { .. }, leader) => *leader = Some((node, None)),
+            (flotilla_raft::Event::ClockJumped { .. }, Some((leader, since)))
                 if *leader == node =>
             {
                 *since = None;
             }
             (
-                flotilla_raft::internal::Event::CommitAdvanced {
+                flotilla_raft::Event::CommitAdvanced {
                     why: CommitReason::Quorum { .. },
                     ..
                 },
@@ -112,7 +109,7 @@ impl ExpiryBounds {
                 self.on_capacity(capacity);
             }
             SimEventKind::Replica(Event::Applied {
-                command: LogCommand::Configure(change),
+                command: Command::Configure(change),
                 ..
             }) => self.on_capacity(change.capacity),
             _ => {}
@@ -182,15 +179,11 @@ fn has_maxmemory(world: &World) -> bool {
 #[cfg(test)]
 mod tests {
     use super::ExpiryBounds;
-    use flotilla_cache::internal::LogCommand;
-    use flotilla_cache::{Configure, Execution};
+    use flotilla_cache::{Command, Configure, Execution};
     use flotilla_raft::{ClockJump, CommitReason};
-    use flotilla_replica::ClientId;
-    use flotilla_replica::internal::Event;
-    use flotilla_sim::internal::{Scenario, SimEvent, SimEventKind};
-    use flotilla_sim::{ClientEvent, Operation, Place, World};
-    use flotilla_types::internal::HEADER;
-    use flotilla_types::{Duration, Index, Instant, NodeId, Term};
+    use flotilla_replica::{ClientId, Event};
+    use flotilla_sim::{ClientEvent, Operation, Place, Scenario, SimEvent, SimEventKind, World};
+    use flotilla_types::{Duration, HEADER, Index, Instant, NodeId, Term};
     use std::sync::Arc;
 
     /// Three running servers with this capacity.
@@ -200,9 +193,9 @@ mod tests {
              cache = {{ capacity_bytes = {capacity} }}"
         );
         let scenario = Scenario::parse(&text).expect("well-formed");
-        let mut world = World::of(Arc::new(scenario));
+        let mut world = World::new(Arc::new(scenario));
         while world.nodes().iter().any(|node| node.replica().is_none()) {
-            world.take_step().expect("they are switched on");
+            world.step().expect("they are switched on");
         }
         world
     }
@@ -257,7 +250,7 @@ mod tests {
         let configure = |capacity| {
             SimEventKind::Replica(Event::Applied {
                 index: Index(9),
-                command: LogCommand::Configure(Configure {
+                command: Command::Configure(Configure {
                     policy: None,
                     capacity,
                 }),
@@ -291,7 +284,7 @@ mod tests {
         see(&mut bounds, &world, SimEventKind::ClockSet { from, to });
         assert!(!bounds.environment().clocks_set, "there is no leader yet");
 
-        let leads = flotilla_raft::internal::Event::BecameLeader {
+        let leads = flotilla_raft::Event::BecameLeader {
             term: Term(1),
             votes: Vec::new(),
             needed: 2,
@@ -310,12 +303,12 @@ mod tests {
         let world = world(1_024);
         let mut bounds = ExpiryBounds::default();
         let now = world.now();
-        let leads = flotilla_raft::internal::Event::BecameLeader {
+        let leads = flotilla_raft::Event::BecameLeader {
             term: Term(1),
             votes: Vec::new(),
             needed: 2,
         };
-        let commits = flotilla_raft::internal::Event::CommitAdvanced {
+        let commits = flotilla_raft::Event::CommitAdvanced {
             from: Index(0),
             to: Index(1),
             why: CommitReason::Quorum {
@@ -331,7 +324,7 @@ mod tests {
             (commits.clone(), None),
             (leads.clone(), None),
             (commits.clone(), Some(now)),
-            (flotilla_raft::internal::Event::ClockJumped { jump }, None),
+            (flotilla_raft::Event::ClockJumped { jump }, None),
             (commits, Some(now)),
             (leads, None),
         ] {

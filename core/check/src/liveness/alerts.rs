@@ -3,10 +3,11 @@
 
 use super::health::{Health, Link, are_majority, has_vote, memberships, runs_freely, times};
 use flotilla_raft::{Message, Role};
-use flotilla_replica::internal::{Alert, AlertKey, AlertKind};
+use flotilla_replica::monitoring::{Alert, AlertKey, AlertKind};
 use flotilla_replica::{DiskQueue, Replica};
-use flotilla_sim::internal::{DiskPart, SimEventKind, Step};
-use flotilla_sim::{MessageId, MessageKind, Node, Payload, Place, World};
+use flotilla_sim::{
+    DiskPart, MessageId, MessageKind, Node, Payload, Place, SimEventKind, Step, World,
+};
 use flotilla_types::{Duration, Incarnation, Instant, NodeId, SmallMap, SmallSet, Term};
 
 /// How long a false alert may stay, because its server may not yet have handled the input that ends
@@ -85,7 +86,7 @@ impl Alerts {
             let Some(replica) = node.replica() else {
                 continue;
             };
-            for raised in node.raised_alerts() {
+            for raised in node.alerts() {
                 if let Some(truth) = self.contradiction(world, health, replica, &raised.alert) {
                     let key = (node.id(), raised.alert.key());
                     let since = self.false_since.get(&key).copied().unwrap_or(now);
@@ -197,7 +198,7 @@ impl Alerts {
                     self.stood_still.extend([node])
                 }
                 (Place::Node(node), SimEventKind::Throttled { stands, .. }) => {
-                    let raft = &world.current_scenario().server.raft;
+                    let raft = &world.scenario().server.raft;
                     if *stands >= raft.election_timeout_max + raft.clock_jump_bound {
                         self.throttled.insert(node, now)
                     } else {
@@ -238,7 +239,7 @@ impl Alerts {
 
     fn follow_lags(&mut self, world: &World) {
         let now = world.now();
-        let limits = &world.current_scenario().server.alerts;
+        let limits = &world.scenario().server.alerts;
         let raft = |node| world.node(node).replica().map(Replica::raft);
         let since = |follower| {
             let leader = world.leader()?;
@@ -265,7 +266,7 @@ impl Alerts {
 
     fn follow_hindrances(&mut self, world: &World, health: &Health) {
         let now = world.now();
-        let raft = &world.current_scenario().server.raft;
+        let raft = &world.scenario().server.raft;
         let ids = || world.nodes().iter().map(Node::id);
         let since = |id| {
             let leader = health.leader?;
@@ -300,7 +301,7 @@ impl Alerts {
     ) -> Option<&'static str> {
         let id = replica.id();
         let raft = replica.raft();
-        let config = &world.current_scenario().server;
+        let config = &world.scenario().server;
         let [committed, newest] = memberships(world)?;
         let hears = |other, within: Duration| {
             self.replicated
@@ -433,7 +434,7 @@ impl Alerts {
         let since =
             running().map(|node| Some(node.last_start()?.at.max(*self.throttled.get(&node.id())?)));
         let since = since.collect::<Option<Vec<Instant>>>()?.into_iter().max()?;
-        let mut raised = running().flat_map(Node::raised_alerts);
+        let mut raised = running().flat_map(Node::alerts);
         if world.now() > since + THROTTLING_LASTS
             && !raised.any(|raised| raised.alert.key().kind == AlertKind::ClockJumped)
         {
@@ -458,7 +459,7 @@ impl Alerts {
         }
 
         let has = |kind| {
-            node.raised_alerts()
+            node.alerts()
                 .iter()
                 .any(|raised| raised.alert.kind() == kind)
         };
@@ -471,7 +472,7 @@ impl Alerts {
                 && !link(id, *other).is_lossy
         });
 
-        let timeout = world.current_scenario().server.raft.election_timeout_max;
+        let timeout = world.scenario().server.raft.election_timeout_max;
         let far = others
             .iter()
             .find(|other| link(id, **other).delay > timeout);
@@ -510,10 +511,10 @@ impl Alerts {
     fn missing(&self, world: &World, node: &Node) -> Option<String> {
         let id = node.id();
         let raft = node.replica()?.raft();
-        let config = &world.current_scenario().server;
+        let config = &world.scenario().server;
         let Tenure { leads, since } = *self.roles.get(&id)?;
         let lacks = |kind, follower| {
-            let mut raised = node.raised_alerts().iter().map(|raised| raised.alert.key());
+            let mut raised = node.alerts().iter().map(|raised| raised.alert.key());
             !raised.any(|key| key == AlertKey { kind, follower } || key.kind == AlertKind::Removed)
         };
         let has_lasted =
@@ -600,7 +601,7 @@ impl Alerts {
 /// Tells whether a server may be of no use to a majority. This relies on alerts, but those are
 /// checked too.
 fn is_impaired(node: &Node) -> bool {
-    let has_alert = node.raised_alerts().iter().any(|raised| {
+    let has_alert = node.alerts().iter().any(|raised| {
         matches!(
             raised.alert.kind(),
             AlertKind::NoProgress | AlertKind::NoLeader | AlertKind::DiskStalled

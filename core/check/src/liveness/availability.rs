@@ -11,8 +11,7 @@
 
 use super::health::{Health, Link, times};
 use flotilla_replica::ClientId;
-use flotilla_sim::internal::{SimEventKind, Step};
-use flotilla_sim::{ClientEvent, Place, World};
+use flotilla_sim::{ClientEvent, Place, SimEventKind, Step, World};
 use flotilla_types::{Duration, Instant, NodeId, SmallMap, Term};
 
 /// A leader whose disk hangs transfers leadership within this time.
@@ -159,7 +158,7 @@ fn exchange(world: &World, health: &Health) -> Duration {
 /// takes three exchanges: to the leader, for the previous append, and for its own. The client may
 /// also back off once, and wait for a heartbeat.
 fn answer_time(world: &World, health: &Health) -> Duration {
-    let scenario = world.current_scenario();
+    let scenario = world.scenario();
     times(6, exchange(world, health))
         + scenario.clients.backoff_max
         + scenario.server.raft.election_timeout_max
@@ -168,7 +167,7 @@ fn answer_time(world: &World, health: &Health) -> Duration {
 /// Returns the time allowed after a fault of the leader: the majority elects a leader, and a client
 /// asks each faulty server in vain, and one more.
 fn recovery_time(world: &World, health: &Health) -> Duration {
-    let scenario = world.current_scenario();
+    let scenario = world.scenario();
     let hangs = health
         .leader
         .is_some_and(|(leader, _)| world.node(leader).device().hangs());

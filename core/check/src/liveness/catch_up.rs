@@ -5,11 +5,9 @@
 //! it needs one snapshot after the other.
 
 use super::health::{Health, Link, times};
-use flotilla_raft::Raft;
-use flotilla_raft::internal::Event as RaftEvent;
-use flotilla_replica::internal::Event;
-use flotilla_sim::World;
-use flotilla_sim::internal::{SimEventKind, Step};
+use flotilla_raft::{Event as RaftEvent, Raft};
+use flotilla_replica::Event;
+use flotilla_sim::{SimEventKind, Step, World};
 use flotilla_types::{Duration, Index, Instant, NodeId, SmallMap, Term};
 
 /// What an entry needs in a message besides its payload, at most.
@@ -179,7 +177,7 @@ fn transfer_time(
     bytes: u64,
 ) -> Duration {
     let link = Link::round_trip(world, leader, node);
-    let server = &world.current_scenario().server;
+    let server = &world.scenario().server;
     let raft = &server.raft;
     // A distant follower gets more appends at once: the usual number for each eighth of an election
     // timeout in its round trip.

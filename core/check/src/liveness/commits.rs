@@ -84,8 +84,8 @@ impl CommitTimer {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use flotilla_sim::internal::Scenario;
-    use flotilla_types::internal::with_header;
+    use flotilla_sim::Scenario;
+    use flotilla_types::with_header;
 
     /// A wiped server is not looked at until it knows the feature level again. Over a slow link,
     /// that takes longer than `STORED_WITHIN`, and it then has the same commit index as before.
@@ -99,13 +99,13 @@ mod tests {
             { at = '1150ms', do = 'set_link', from = 1, to = 3, latency = '600ms' },
             { at = '1200ms', do = 'restart', node = 3 }]"
         );
-        let mut world = World::of(Scenario::parse(text).expect("well-formed").into());
+        let mut world = World::new(Scenario::parse(text).expect("well-formed").into());
         let mut health = Health::default();
         let mut commits = Commits::default();
 
         let mut timers = SmallMap::new();
         while world.now() < Instant(6_000_000) && timers.len() < 2 {
-            let step = world.take_step().expect("timers never end");
+            let step = world.step().expect("timers never end");
             health.observe(&world, &step);
             health.look(&world);
             assert_eq!(commits.look(&world, &health), None);

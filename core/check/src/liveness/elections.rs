@@ -4,8 +4,7 @@
 use super::availability::TRANSFERS_WITHIN;
 use super::health::{Health, Link, are_majority, runs_freely, times};
 use flotilla_raft::Role;
-use flotilla_sim::internal::DiskPart;
-use flotilla_sim::{Latency, Node, World};
+use flotilla_sim::{DiskPart, Latency, Node, World};
 use flotilla_types::{Duration, Instant, NodeId, SmallMap, SmallSet, Term};
 
 /// How many election timeouts of running time a majority gets to elect a leader. Throttled servers
@@ -168,7 +167,7 @@ impl Elections {
 
         // A leader waits three election timeouts before it hands over, and distant servers have
         // long ones. So allow at least twice that time.
-        let timeout = world.current_scenario().server.raft.election_timeout_max;
+        let timeout = world.scenario().server.raft.election_timeout_max;
         let allowed = TRANSFERS_WITHIN.max(times(6, timeout)) + TRANSFER_ELECTION_TIME;
         if world.now() > since.max(health.acted_at) + allowed {
             return Some(format!(
@@ -223,7 +222,7 @@ fn can_elect(world: &World, health: &Health, node: &Node) -> bool {
         return health.well.contains_key(&node.id());
     };
 
-    let raft = &world.current_scenario().server.raft;
+    let raft = &world.scenario().server.raft;
     let is_paused = node.input_queue().is_paused() && !node.input_queue().is_paused_by_throttle();
     node.replica().is_some()
         && !node.device().hangs_anywhere()
@@ -233,7 +232,7 @@ fn can_elect(world: &World, health: &Health, node: &Node) -> bool {
 
 /// Returns how long a server may need to elect a leader, including its throttling pauses.
 fn election_time(world: &World, health: &Health, node: &Node) -> Duration {
-    let timeout = world.current_scenario().server.raft.election_timeout_max;
+    let timeout = world.scenario().server.raft.election_timeout_max;
     let running = times(ELECTION_TIMEOUTS, timeout + health.longest_sync(node.id()));
     match node.throttle() {
         Some(throttle) => {
@@ -246,7 +245,7 @@ fn election_time(world: &World, health: &Health, node: &Node) -> Duration {
 /// Tells whether a server that has led `since` then has had time to settle. Before that, messages
 /// of the election before, or of a transfer, may still arrive and depose it.
 fn has_settled(world: &World, health: &Health, since: Instant) -> bool {
-    let raft = &world.current_scenario().server.raft;
+    let raft = &world.scenario().server.raft;
     let settling = times(2, raft.election_timeout_max + raft.transfer_timeout);
     since.max(health.majority_since).max(health.ordered_at) + settling < world.now()
 }
@@ -254,7 +253,7 @@ fn has_settled(world: &World, health: &Health, since: Instant) -> bool {
 /// Whether this server is in the healthy majority, and no other one has a faster disk by more than
 /// an election timeout.
 fn may_stay(world: &World, health: &Health, leader: NodeId) -> bool {
-    let scenario = world.current_scenario();
+    let scenario = world.scenario();
     let own = health.longest_sync(leader);
     let is_even = matches!(scenario.disk.sync_latency, Latency::Constant(_))
         && world

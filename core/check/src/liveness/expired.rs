@@ -5,8 +5,9 @@
 use super::health::{Link, times};
 use bytes::Bytes;
 use flotilla_cache::{Answer, Found, Seen};
-use flotilla_sim::internal::{SimEventKind, Step};
-use flotilla_sim::{Answered, ClientEvent, Node, Operation, OperationResult, World};
+use flotilla_sim::{
+    Answered, ClientEvent, Node, Operation, OperationResult, SimEventKind, Step, World,
+};
 use flotilla_types::{Duration, Instant, NodeId};
 
 const DATABASE: u32 = 3;
@@ -51,7 +52,7 @@ impl Expired {
 /// its leader.
 fn tolerance(world: &World) -> Duration {
     let delay = Link::of(world, NodeId(1), NodeId(2)).delay;
-    world.current_scenario().server.log_time.resolution + times(2, delay)
+    world.scenario().server.log_time.resolution + times(2, delay)
 }
 
 fn time_to_live(operation: &Operation) -> Option<Duration> {

@@ -5,8 +5,9 @@
 //! heartbeat behind the largest entry is answered within `election_timeout_min`.
 
 use flotilla_raft::Membership;
-use flotilla_sim::internal::{Action, Bandwidth, Cause, DiskPart, Scenario, Step};
-use flotilla_sim::{Address, Application, Latency, Node, World};
+use flotilla_sim::{
+    Action, Address, Application, Bandwidth, Cause, DiskPart, Latency, Node, Scenario, Step, World,
+};
 use flotilla_types::{Duration, Instant, NodeId, SmallMap, SmallSet, Term};
 use std::sync::Arc;
 
@@ -74,7 +75,7 @@ pub(super) struct Link {
 
 impl Link {
     pub(super) fn of(world: &World, from: NodeId, to: NodeId) -> Link {
-        let scenario = world.current_scenario();
+        let scenario = world.scenario();
         let limits = world.network().limits(from, to);
         let sites = scenario
             .sites
@@ -197,12 +198,10 @@ impl Health {
         let now = step.time;
         if let Cause::Action(action) = &step.cause {
             match &**action {
-                Action::Workload(workload) => {
-                    self.add_load(world.current_scenario(), workload.value_most)
-                }
+                Action::Workload(workload) => self.add_load(world.scenario(), workload.value_most),
                 Action::RunApplication { connections, .. } => {
                     let bytes = u64::from(*connections) * Application::BULK_BYTES;
-                    self.add_load(world.current_scenario(), bytes);
+                    self.add_load(world.scenario(), bytes);
                 }
                 Action::Ask { .. }
                 | Action::Send { .. }
@@ -254,7 +253,7 @@ impl Health {
 
         // The order may still wait among the leader's inputs, so keep watching for a transfer until
         // its timeout.
-        if now <= self.ordered_at + world.current_scenario().server.raft.transfer_timeout {
+        if now <= self.ordered_at + world.scenario().server.raft.transfer_timeout {
             self.transfer = Some(transfer);
         }
     }
@@ -273,7 +272,7 @@ impl Health {
                 .map(Node::id),
         );
         update(&mut self.well, &well, now);
-        let usual = longest(&world.current_scenario().disk.sync_latency);
+        let usual = longest(&world.scenario().disk.sync_latency);
         for node in world.nodes() {
             let device = node.device();
             let writing = device
@@ -336,7 +335,7 @@ impl Health {
     /// election timeout.
     pub(super) fn are_close(&self, world: &World, one: NodeId, other: NodeId) -> bool {
         let link = Link::round_trip(world, one, other);
-        let raft = &world.current_scenario().server.raft;
+        let raft = &world.scenario().server.raft;
         let answered = raft.heartbeat_interval + link.time_for(self.largest_entry) + link.delay;
         !link.is_cut && !link.is_lossy && answered < raft.election_timeout_min
     }

@@ -2,8 +2,7 @@
 //! up meanwhile.
 
 use flotilla_replica::ClientId;
-use flotilla_sim::internal::{SimEventKind, Step};
-use flotilla_sim::{Place, Traffic, World};
+use flotilla_sim::{Place, SimEventKind, Step, Traffic, World};
 use flotilla_types::{Duration, Instant, NodeId, SmallMap};
 use std::collections::VecDeque;
 

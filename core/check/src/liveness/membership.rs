@@ -2,9 +2,8 @@
 //! the operator has asked for, and no order merges with an unfinished one.
 
 use flotilla_raft::Membership;
-use flotilla_replica::internal::Event;
-use flotilla_sim::World;
-use flotilla_sim::internal::{SimEventKind, Step};
+use flotilla_replica::Event;
+use flotilla_sim::{SimEventKind, Step, World};
 use flotilla_types::words::list;
 use flotilla_types::{Duration, Instant, NodeId, Term};
 use std::sync::Arc;

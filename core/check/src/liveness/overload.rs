@@ -2,11 +2,10 @@
 //! outcome. It follows the applications that overload a cluster, until a fault interferes.
 
 use super::health::are_majority;
-use flotilla_replica::ClientId;
-use flotilla_replica::internal::encoded_size;
-use flotilla_sim::internal::{Action, Cause, SimEventKind, Step};
+use flotilla_replica::{ClientId, encoded_size};
 use flotilla_sim::{
-    Application, ClientEvent, ConnectionEvent, Node, Payload, RetryReason, Traffic, World,
+    Action, Application, Cause, ClientEvent, ConnectionEvent, Node, Payload, RetryReason,
+    SimEventKind, Step, Traffic, World,
 };
 use flotilla_types::{Duration, Index, Instant, SmallSet};
 

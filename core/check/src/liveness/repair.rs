@@ -2,11 +2,9 @@
 //! it. The run's end shows that it was repaired. Its answers may be wrong meanwhile, so the other
 //! checks are off from then on.
 
-use flotilla_cache::internal::LogCommand;
-use flotilla_cache::{Apply, Operation, Query};
-use flotilla_replica::internal::Event;
-use flotilla_sim::internal::{SimEventKind, Step};
-use flotilla_sim::{Place, World};
+use flotilla_cache::{Apply, Command, Operation, Query};
+use flotilla_replica::Event;
+use flotilla_sim::{Place, SimEventKind, Step, World};
 use flotilla_types::{Duration, Instant, NodeId};
 
 /// How soon the server must notice. The leader compares digests once a second, and takes a snapshot
@@ -40,7 +38,7 @@ impl Repair {
                     match event {
                         Event::Applied {
                             command:
-                                LogCommand::Apply(Apply {
+                                Command::Apply(Apply {
                                     operation: Operation::Read(Query::Get { key: read }),
                                     ..
                                 }),

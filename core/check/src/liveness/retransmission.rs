@@ -2,8 +2,7 @@
 //! losses apart.
 
 use flotilla_raft::Message;
-use flotilla_sim::internal::{SimEventKind, Step};
-use flotilla_sim::{Address, LossReason, Payload, Place, World};
+use flotilla_sim::{Address, LossReason, Payload, Place, SimEventKind, Step, World};
 use flotilla_types::{Index, NodeId, Position, SmallMap, Term};
 use std::collections::BTreeSet;
 use std::ops::Range;
@@ -74,7 +73,7 @@ impl RetransmissionChecker {
     }
 
     fn excuse(&mut self, world: &World, link: (NodeId, NodeId), why: LossReason) {
-        let raft = &world.current_scenario().server.raft;
+        let raft = &world.scenario().server.raft;
         let account = self.0.get_or_default(link);
         match why {
             LossReason::Network | LossReason::ByHand => {

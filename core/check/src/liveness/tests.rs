@@ -1,18 +1,16 @@
 use super::LivenessChecker;
 use crate::failure_search::run::{CheckedRun, Verdict};
-use flotilla_replica::internal::Event;
-use flotilla_sim::internal::{Scenario, SimEventKind};
-use flotilla_sim::{FaultyRun, RunMode, World};
-use flotilla_types::internal::{HEADER, Release};
-use flotilla_types::{Instant, Mutants};
+use flotilla_replica::Event;
+use flotilla_sim::{FaultyRun, RunMode, Scenario, SimEventKind, World};
+use flotilla_types::{HEADER, Instant, Mutants, Release};
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
 /// The first failure of the check with this name. The others don't end the run.
 fn failure(scenario: Scenario, name: &str, until: Instant) -> Option<String> {
     let mut liveness = LivenessChecker::of(&scenario);
-    let mut world = World::of(Arc::new(scenario));
-    while let Some(step) = world.take_step().filter(|step| step.time < until) {
+    let mut world = World::new(Arc::new(scenario));
+    while let Some(step) = world.step().filter(|step| step.time < until) {
         if let Some((_, seen)) = liveness
             .observe(&world, &step)
             .filter(|(failed, _)| *failed == name)
@@ -35,9 +33,9 @@ fn assert_found_in(release: Release, mode: RunMode, name: &str, words: &str) {
 }
 
 fn is_found(release: Release, mode: RunMode, seed: u64, name: &str, words: &str) -> bool {
-    let mut run = FaultyRun::in_mode(mode, seed, Mutants::default());
-    while run.world().now() < run.ends() && run.take_step().is_some() {}
-    let mut scenario = (**run.world().current_scenario()).clone();
+    let mut run = FaultyRun::new(mode, seed, Mutants::default());
+    while run.world().now() < run.ends() && run.step().is_some() {}
+    let mut scenario = (**run.world().scenario()).clone();
     scenario.release = release;
     failure(scenario, name, run.ends()).is_some_and(|seen| seen.contains(words))
 }
@@ -150,8 +148,8 @@ fn time_without_a_healthy_majority_is_not_judged() {
             "{WORKLOAD}, {{ at = '{at}', do = 'pause', node = 2 }},
             {{ at = '{at}', do = 'pause', node = 3 }}"
         );
-        let mut run = CheckedRun::of_scenario(led_by_n1(&actions, ""), Some(RunMode::Minority));
-        assert_eq!(run.run_to_end(), Verdict::Passed);
+        let mut run = CheckedRun::replay(led_by_n1(&actions, ""), Some(RunMode::Minority));
+        assert_eq!(run.finish(), Verdict::Passed);
         let time = run.judged_time();
         let service = time.percentages().find(|(name, _)| *name == "Service");
         service.expect("the mode has it").1
@@ -168,8 +166,8 @@ fn judged_percentages(actions: &str) -> BTreeMap<&'static str, f64> {
     scenario.end = Instant(21_000_000);
     scenario.clients.connections = 0;
 
-    let mut run = CheckedRun::of_scenario(scenario, Some(RunMode::Minority));
-    assert_eq!(run.run_to_end(), Verdict::Passed);
+    let mut run = CheckedRun::replay(scenario, Some(RunMode::Minority));
+    assert_eq!(run.finish(), Verdict::Passed);
     run.judged_time().percentages().collect()
 }
 
@@ -251,9 +249,9 @@ fn a_cluster_without_a_healthy_majority_owes_nothing() {
             clients = {{ count = 3, connections = 1 }}"
         );
         let scenario = Scenario::parse(&text).expect("well-formed");
-        let mut run = CheckedRun::of_scenario(scenario, Some(RunMode::Minority));
+        let mut run = CheckedRun::replay(scenario, Some(RunMode::Minority));
 
-        assert_eq!(run.run_to_end(), Verdict::Passed, "{one}");
+        assert_eq!(run.finish(), Verdict::Passed, "{one}");
         let waits = |client: &flotilla_sim::Client| client.queued() > 10;
         assert!(run.world().clients().iter().all(waits), "{one}");
     }
@@ -262,9 +260,9 @@ fn a_cluster_without_a_healthy_majority_owes_nothing() {
 /// If runs never reached these two safeguards, their checks would pass even without them.
 #[test]
 fn runs_repair_an_altered_cache_and_give_up_a_half_stored_snapshot() {
-    let mut run = FaultyRun::in_mode(RunMode::Safeguards, 0, Mutants::default());
+    let mut run = FaultyRun::new(RunMode::Safeguards, 0, Mutants::default());
     let ends = run.ends() + flotilla_types::Duration::secs(5);
-    let steps = std::iter::from_fn(|| run.take_step().filter(|step| step.time < ends));
+    let steps = std::iter::from_fn(|| run.step().filter(|step| step.time < ends));
     let mut events = steps.flat_map(|step| step.events);
     assert!(
         events.any(|event| matches!(event.kind, SimEventKind::Replica(Event::Diverged { .. })))
@@ -274,9 +272,9 @@ fn runs_repair_an_altered_cache_and_give_up_a_half_stored_snapshot() {
 }
 
 fn abandons_snapshot(seed: u64) -> bool {
-    let mut run = FaultyRun::in_mode(RunMode::SlowLinks, seed, Mutants::default());
+    let mut run = FaultyRun::new(RunMode::SlowLinks, seed, Mutants::default());
     let mut had = [false; 5];
-    while run.world().now() < run.ends() && run.take_step().is_some() {
+    while run.world().now() < run.ends() && run.step().is_some() {
         for (node, had) in run.world().nodes().iter().zip(&mut had) {
             let mut names = node.device().disk().files().map(|file| file.info.name);
             let has = names.any(|name| name.starts_with("snapshot-"));

@@ -4,9 +4,9 @@
 //! It judges the application `bulk`, by its commands and their replies. An error is no answer here.
 
 use super::health::{Health, runs_freely};
-use flotilla_replica::{ClientId, Severity};
-use flotilla_sim::internal::Step;
-use flotilla_sim::{Node, Traffic, World};
+use flotilla_replica::ClientId;
+use flotilla_replica::monitoring::Severity;
+use flotilla_sim::{Node, Step, Traffic, World};
 use flotilla_types::{Duration, Instant, NodeId, SmallMap, SmallSet};
 
 const SERVES_WITHIN: Duration = Duration::secs(10);
@@ -182,7 +182,7 @@ impl Writes {
             runs_freely(world.node(*node)) && outage.since >= health.acted_at
         });
 
-        let mut raised = world.nodes().iter().flat_map(Node::raised_alerts);
+        let mut raised = world.nodes().iter().flat_map(Node::alerts);
         let is_critical = raised.any(|raised| raised.alert.kind().severity() == Severity::Critical);
         world.nodes().iter().map(Node::id).find_map(|id| {
             if !self.waits(id, |_| true) {

@@ -1,9 +1,8 @@
 //! Remembers whose clock was set. Such a server can't know how long it has waited until it notices,
 //! and it may never notice a small change.
 
-use flotilla_replica::internal::Event;
-use flotilla_sim::Place;
-use flotilla_sim::internal::{SimEventKind, Step};
+use flotilla_replica::Event;
+use flotilla_sim::{Place, SimEventKind, Step};
 use flotilla_types::{NodeId, SmallSet};
 
 #[derive(Clone, Debug, Default)]
@@ -22,7 +21,7 @@ impl ClockJumps {
                     Place::Node(node),
                     SimEventKind::Replica(
                         Event::Started { .. }
-                        | Event::Raft(flotilla_raft::internal::Event::ClockJumped { .. }),
+                        | Event::Raft(flotilla_raft::Event::ClockJumped { .. }),
                     ),
                 ) => {
                     self.set.remove(&node);
@@ -41,8 +40,7 @@ impl ClockJumps {
 #[cfg(test)]
 mod tests {
     use super::ClockJumps;
-    use flotilla_sim::World;
-    use flotilla_sim::internal::{Action, Scenario, TimedAction};
+    use flotilla_sim::{Action, Scenario, TimedAction, World};
     use flotilla_types::{Duration, Instant, Level, NodeId};
     use std::sync::Arc;
 
@@ -59,11 +57,11 @@ mod tests {
         scenario.server.level = Level::NEWEST;
         scenario.end = Instant(2_000_000);
         scenario.actions = vec![TimedAction { at, action }];
-        let mut world = World::of(Arc::new(scenario));
+        let mut world = World::new(Arc::new(scenario));
         let mut clocks = ClockJumps::default();
 
         let mut unknown = 0;
-        while let Some(step) = world.take_step().filter(|step| step.time.0 < 2_000_000) {
+        while let Some(step) = world.step().filter(|step| step.time.0 < 2_000_000) {
             clocks.observe(&step);
             unknown += u64::from(!clocks.is_trusted(node));
             assert!(clocks.is_trusted(NodeId(2)));

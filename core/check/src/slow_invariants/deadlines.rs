@@ -15,13 +15,11 @@
 use super::clock_jumps::ClockJumps;
 use crate::liveness_coverage::JudgedTime;
 use flotilla_cache::{Answer, Command, Refusal};
-use flotilla_raft::internal::Event as RaftEvent;
-use flotilla_raft::{Message, Role};
-use flotilla_replica::internal::Event;
-use flotilla_replica::{ClientId, Outcome, Replica, Request, RequestBody};
-use flotilla_sim::internal::{SimEvent, SimEventKind, Step};
+use flotilla_raft::{Event as RaftEvent, Message, Role};
+use flotilla_replica::{ClientId, Event, Outcome, Replica, Request, RequestBody};
 use flotilla_sim::{
-    Address, Client, ClientEvent, MessageId, MessageKind, Node, Payload, Place, World,
+    Address, Client, ClientEvent, MessageId, MessageKind, Node, Payload, Place, SimEvent,
+    SimEventKind, Step, World,
 };
 use flotilla_types::{Duration, Index, Instant, NodeId, SmallMap};
 use std::ops::RangeInclusive;
@@ -198,7 +196,7 @@ impl DeadlineChecker {
         if let Place::Node(server) = to {
             self.unanswered.insert((server, request), now);
         } else if let Place::Client(client) = to {
-            let deadline = world.current_scenario().clients.deadline;
+            let deadline = world.scenario().clients.deadline;
             let timers = self.clients.get_or_default(client);
             timers.on_reply(now, request.number, deadline);
         }
@@ -238,7 +236,7 @@ impl DeadlineChecker {
     fn missed_heartbeat(&mut self, world: &World, leader: &Replica) -> Option<String> {
         let id = leader.id();
         let now = world.now();
-        let limit = world.current_scenario().server.raft.election_timeout_max;
+        let limit = world.scenario().server.raft.election_timeout_max;
 
         for member in leader.raft().membership().members() {
             if member == id {
@@ -324,7 +322,7 @@ impl ClientTimers {
     }
 
     fn missed_deadline(&self, world: &World, client: &Client) -> Option<String> {
-        let deadline = world.current_scenario().clients.deadline;
+        let deadline = world.scenario().clients.deadline;
         let (&oldest, _) = self.open_operations.first()?;
         if !is_overdue(world, oldest + deadline) {
             return None;
@@ -337,7 +335,7 @@ impl ClientTimers {
     }
 
     fn missed_retry(&self, world: &World, client: &Client) -> Option<String> {
-        let config = &world.current_scenario().clients;
+        let config = &world.scenario().clients;
         let sent_at = self.last_request_at;
         let due = sent_at + config.timeout + config.backoff_max;
         if client.in_flight() == 0 || !is_overdue(world, due) {
@@ -354,7 +352,7 @@ impl ClientTimers {
             return None;
         }
 
-        let interval = world.current_scenario().clients.keep_alive;
+        let interval = world.scenario().clients.keep_alive;
         let renewed_at = self.renewed_at?;
         let due = self.last_reply_at.max(renewed_at + interval);
         if !is_overdue(world, due) {
@@ -371,7 +369,7 @@ impl ClientTimers {
     /// Drops the requests that are past their deadline, as the client does. That restarts the
     /// keep-alive interval.
     fn give_up_overdue_renewals(&mut self, world: &World) {
-        let deadline = world.current_scenario().clients.deadline;
+        let deadline = world.scenario().clients.deadline;
         let count_before = self.pending_renewals.len();
         self.pending_renewals
             .retain(|_, first_sent| !is_overdue(world, *first_sent + deadline));
@@ -444,10 +442,8 @@ mod tests {
     use super::{ClientTimers, DeadlineChecker, RequestId};
     use crate::slow_invariants::clock_jumps::ClockJumps;
     use flotilla_replica::ClientId;
-    use flotilla_sim::World;
-    use flotilla_sim::internal::Scenario;
-    use flotilla_types::Instant;
-    use flotilla_types::internal::with_header;
+    use flotilla_sim::{Scenario, World};
+    use flotilla_types::{Instant, with_header};
     use std::sync::Arc;
 
     const WRITES: &str = with_header!(
@@ -461,12 +457,9 @@ mod tests {
     /// Who is late if `change` spoils what is known after each step.
     fn observe(change: impl Fn(&World, &mut DeadlineChecker)) -> Option<String> {
         let scenario = Scenario::parse(WRITES).expect("well-formed");
-        let mut world = World::of(Arc::new(scenario));
+        let mut world = World::new(Arc::new(scenario));
         let mut deadlines = DeadlineChecker::default();
-        while let Some(step) = world
-            .take_step()
-            .filter(|step| step.time < Instant(5_000_000))
-        {
+        while let Some(step) = world.step().filter(|step| step.time < Instant(5_000_000)) {
             let who = deadlines.observe(&world, &step, &ClockJumps::default());
             if who.is_some() {
                 return who;

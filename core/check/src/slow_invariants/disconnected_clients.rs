@@ -5,8 +5,7 @@
 use bytes::Bytes;
 use flotilla_cache::{Command, Operation};
 use flotilla_replica::{ClientId, RequestBody};
-use flotilla_sim::internal::{Action, SimEventKind, Step};
-use flotilla_sim::{ClosedBy, IDLE_WITHIN, Payload, Traffic, World};
+use flotilla_sim::{Action, ClosedBy, IDLE_WITHIN, Payload, SimEventKind, Step, Traffic, World};
 use std::collections::{BTreeMap, BTreeSet};
 
 #[derive(Clone, Debug, Default)]
@@ -27,7 +26,7 @@ fn own_key(words: &[Bytes]) -> Option<&Bytes> {
 /// which they may rightly stay until a session expires: those with short sessions, changing members
 /// or lost data.
 pub(crate) fn left_subscriptions(world: &World) -> Option<String> {
-    let scenario = world.current_scenario();
+    let scenario = world.scenario();
     let cache = world.node(world.leader()?).replica()?.cache();
     let mut actions = scenario.actions.iter();
     if cache.config().session_timeout < IDLE_WITHIN

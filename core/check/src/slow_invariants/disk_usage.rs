@@ -1,9 +1,8 @@
 //! Checks that the log in a server's data directory stays within its bound from feature level 2 on,
 //! and that no half-written snapshot is left behind.
 
-use flotilla_replica::internal::Event;
-use flotilla_sim::internal::{SimEventKind, Step};
-use flotilla_sim::{Node, Place, World};
+use flotilla_replica::Event;
+use flotilla_sim::{Node, Place, SimEventKind, Step, World};
 use flotilla_types::{Level, NodeId};
 
 /// An upper bound for the size of a request's entry in a run without faults.
@@ -16,7 +15,7 @@ pub(crate) fn observe(
     entry_bytes: u64,
     is_bounded: impl Fn(NodeId) -> bool,
 ) -> Option<String> {
-    let is_paced = world.current_scenario().server.level > Level::ONE;
+    let is_paced = world.scenario().server.level > Level::ONE;
     if !is_paced {
         return None;
     }
@@ -37,7 +36,7 @@ pub(crate) fn observe(
 /// third newest snapshot, hence the factor 3.
 pub(crate) fn too_large(world: &World, node: &Node, entry_bytes: u64) -> Option<String> {
     let replica = node.replica()?;
-    let scenario = world.current_scenario();
+    let scenario = world.scenario();
     let files = node.device().disk().files().map(|file| file.info);
     let log: u64 = files
         .filter(|file| flotilla_storage::segment_sequence(&file.name).is_some())

@@ -2,11 +2,9 @@
 //! expire neither early nor late. From level 3 on, that also holds for the time by which a follower
 //! answers reads.
 
-use flotilla_cache::internal::LogCommand;
-use flotilla_replica::Replica;
-use flotilla_replica::internal::Event;
-use flotilla_sim::internal::{SimEventKind, Step};
-use flotilla_sim::{Place, World};
+use flotilla_cache::Command;
+use flotilla_replica::{Event, Replica};
+use flotilla_sim::{Place, SimEventKind, Step, World};
 use flotilla_types::{Duration, Index, Instant, Level, NodeId, SmallMap, SmallSet};
 
 #[derive(Clone, Debug, Default)]
@@ -32,7 +30,7 @@ const READING_LIFETIME: Duration = Duration::millis(3_100);
 impl Expiry {
     /// Returns which entry or read has a wrong time.
     pub(crate) fn observe(&mut self, world: &World, step: &Step) -> Option<String> {
-        let bound = world.current_scenario().server.raft.clock_drift_ppm;
+        let bound = world.scenario().server.raft.clock_drift_ppm;
         for event in &step.events {
             match (event.place, &event.kind) {
                 (Place::Node(node), SimEventKind::CalendarSet { offset: 1.. }) => {
@@ -51,14 +49,11 @@ impl Expiry {
                 }
                 (
                     _,
-                    SimEventKind::Replica(Event::Raft(
-                        flotilla_raft::internal::Event::BecameLeader { .. },
-                    )),
+                    SimEventKind::Replica(Event::Raft(flotilla_raft::Event::BecameLeader {
+                        ..
+                    })),
                 ) => {
-                    let first = world
-                        .current_scenario()
-                        .voters
-                        .unwrap_or(world.current_scenario().nodes);
+                    let first = world.scenario().voters.unwrap_or(world.scenario().nodes);
                     if !self.had_leader {
                         self.had_leader = true;
                         self.fewest_voters = first as usize;
@@ -66,9 +61,10 @@ impl Expiry {
                 }
                 (
                     _,
-                    SimEventKind::Replica(Event::Raft(
-                        flotilla_raft::internal::Event::MembershipAdopted { membership, .. },
-                    )),
+                    SimEventKind::Replica(Event::Raft(flotilla_raft::Event::MembershipAdopted {
+                        membership,
+                        ..
+                    })),
                 ) => {
                     self.fewest_voters = self.fewest_voters.min(membership.voters.len());
                 }
@@ -141,7 +137,7 @@ impl Expiry {
             let time = Instant((epoch + Duration(stamped.time.0)).0);
             let is_early = time > world.now() + tolerance && !may_be_early;
             let is_late = time + tolerance < world.now() && self.behind.is_empty();
-            let is_request = matches!(stamped.command, LogCommand::Apply(_));
+            let is_request = matches!(stamped.command, Command::Apply(_));
             // An epoch above 0 was read from a calendar after a start at level 1. If any calendar
             // was wrong, the epoch may be too, and the times can't be compared.
             let is_shifted = epoch.0 > 0 && !(self.ahead.is_empty() && self.behind.is_empty());

@@ -1,10 +1,10 @@
 //! Checks the alerts about lasting fallbacks against the replies and events of the run. A steady
 //! fallback must raise its alert, a brief one must not, and the alert must end after the fallback.
 
-use flotilla_raft::internal::Event as RaftEvent;
-use flotilla_replica::internal::{AlertKind, Event};
-use flotilla_sim::internal::{SimEvent, SimEventKind, Step};
-use flotilla_sim::{Place, Traffic, World};
+use flotilla_raft::Event as RaftEvent;
+use flotilla_replica::Event;
+use flotilla_replica::monitoring::AlertKind;
+use flotilla_sim::{Place, SimEvent, SimEventKind, Step, Traffic, World};
 use flotilla_types::{Duration, Instant, NodeId, SmallMap};
 
 /// A fallback that has recurred for less than this is brief. A longer gap separates two episodes.
@@ -164,13 +164,13 @@ fn is_observable(world: &World, kind: AlertKind) -> bool {
     match kind {
         AlertKind::LeaseIneffective | AlertKind::ModelUnavailable => true,
         // Only Redis clients are told why a write was refused.
-        AlertKind::WritesShed => world.current_scenario().clients.connections == 0,
+        AlertKind::WritesShed => world.scenario().clients.connections == 0,
         _ => false,
     }
 }
 
 fn has_alert(world: &World, node: NodeId, kind: AlertKind) -> bool {
-    let mut raised = world.node(node).raised_alerts().iter();
+    let mut raised = world.node(node).alerts().iter();
     raised.any(|raised| raised.alert.kind() == kind)
 }
 
@@ -178,8 +178,8 @@ fn has_alert(world: &World, node: NodeId, kind: AlertKind) -> bool {
 mod tests {
     use super::{Event, Fallbacks, RaftEvent, SimEventKind, World};
     use flotilla_raft::LeaseRefusal;
-    use flotilla_sim::internal::Scenario;
-    use flotilla_types::internal::HEADER;
+    use flotilla_sim::Scenario;
+    use flotilla_types::HEADER;
 
     /// Runs lease reads, and shows them to the check as refused until `refused_until` seconds,
     /// whatever happened. Returns its first complaint.
@@ -192,11 +192,11 @@ mod tests {
             actions = [{{ at = '1s', do = 'workload', rate = 3, gaps = 'constant', keys = 1, \
                 reads_percent = 100, path = 'lease' }}]"
         );
-        let mut world = World::of(Scenario::parse(&text).expect("well-formed").into());
+        let mut world = World::new(Scenario::parse(&text).expect("well-formed").into());
         let mut check = Fallbacks::default();
 
         loop {
-            let mut step = world.take_step().filter(|step| step.time.0 < 22_000_000)?;
+            let mut step = world.step().filter(|step| step.time.0 < 22_000_000)?;
             for event in &mut step.events {
                 if let SimEventKind::Replica(Event::Raft(read @ RaftEvent::LeaseRead { .. })) =
                     &mut event.kind

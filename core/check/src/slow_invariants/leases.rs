@@ -4,8 +4,7 @@
 
 use super::clock_jumps::ClockJumps;
 use flotilla_raft::{Message, Raft, Role};
-use flotilla_sim::internal::{SimEventKind, Step};
-use flotilla_sim::{Address, Node, Payload, Place, World};
+use flotilla_sim::{Address, Node, Payload, Place, SimEventKind, Step, World};
 use flotilla_types::{NodeId, SmallSet, Term};
 
 #[derive(Clone, Debug, Default)]
@@ -89,8 +88,7 @@ fn would_vote(world: &World, node: &Node, raft: &Raft) -> bool {
 mod tests {
     use super::Leases;
     use crate::slow_invariants::clock_jumps::ClockJumps;
-    use flotilla_sim::World;
-    use flotilla_sim::internal::{Action, Scenario, TimedAction};
+    use flotilla_sim::{Action, Scenario, TimedAction, World};
     use flotilla_types::{Instant, Level, NodeId, Term};
     use std::sync::Arc;
 
@@ -107,10 +105,10 @@ mod tests {
             action,
         };
         scenario.actions = actions.into_iter().map(timed).collect();
-        let mut world = World::of(Arc::new(scenario));
+        let mut world = World::new(Arc::new(scenario));
         let mut leases = Leases::default();
         leases.gave_up.extend(gave_up);
-        while let Some(step) = world.take_step().filter(|step| step.time.0 < 2_000_000) {
+        while let Some(step) = world.step().filter(|step| step.time.0 < 2_000_000) {
             let wrong = leases.observe(&world, &step, &ClockJumps::default());
             if wrong.is_some() {
                 return (wrong, world);

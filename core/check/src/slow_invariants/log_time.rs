@@ -3,14 +3,11 @@
 //! expire early or late, and no follower may return an expired key. Log time is the cluster's clock
 //! for expiry, and this model holds only at feature level 1.
 
-use flotilla_cache::internal::StampedCommand;
-use flotilla_cache::{Found, VersionedValue};
+use flotilla_cache::{Found, StampedCommand, VersionedValue};
 use flotilla_raft::Entry;
 use flotilla_raft::{Payload as EntryPayload, Role};
-use flotilla_replica::internal::Event;
-use flotilla_replica::{Outcome, Replica};
-use flotilla_sim::internal::{Action, Cause, SimEvent, SimEventKind, Step};
-use flotilla_sim::{Address, Payload, Place, World};
+use flotilla_replica::{Event, Outcome, Replica};
+use flotilla_sim::{Action, Address, Cause, Payload, Place, SimEvent, SimEventKind, Step, World};
 use flotilla_types::Level;
 use flotilla_types::{Index, Instant, LogTime, NodeId, SmallMap};
 
@@ -62,10 +59,10 @@ impl LogTimes {
                 // If a step batches inputs and changes the role, it is unknown in which role the
                 // server applied an entry. So stop checking that server.
                 SimEventKind::Replica(Event::Raft(
-                    flotilla_raft::internal::Event::BecameLeader { .. }
-                    | flotilla_raft::internal::Event::BecameFollower { .. }
-                    | flotilla_raft::internal::Event::SteppedDown { .. },
-                )) if world.current_scenario().network.gather.0 > 0 => {
+                    flotilla_raft::Event::BecameLeader { .. }
+                    | flotilla_raft::Event::BecameFollower { .. }
+                    | flotilla_raft::Event::SteppedDown { .. },
+                )) if world.scenario().network.gather.0 > 0 => {
                     self.servers.remove(&node);
                 }
                 SimEventKind::Replica(Event::Applied { index, .. }) => {
@@ -198,9 +195,7 @@ fn active_server(world: &World, step: &Step) -> Option<NodeId> {
 fn is_clock_jump(kind: &SimEventKind) -> bool {
     matches!(
         kind,
-        SimEventKind::Replica(Event::Raft(
-            flotilla_raft::internal::Event::ClockJumped { .. }
-        ))
+        SimEventKind::Replica(Event::Raft(flotilla_raft::Event::ClockJumped { .. }))
     )
 }
 
@@ -232,8 +227,7 @@ fn values(found: &Found) -> impl Iterator<Item = &VersionedValue> {
 #[cfg(test)]
 mod tests {
     use super::LogTimes;
-    use flotilla_sim::World;
-    use flotilla_sim::internal::Scenario;
+    use flotilla_sim::{Scenario, World};
     use flotilla_types::{Duration, Instant, LogTime};
     use std::sync::Arc;
 
@@ -253,14 +247,11 @@ mod tests {
     /// What contradicts the model if it is ahead by `more` from this time on.
     fn observe(from: u64, more: u64) -> Option<String> {
         let scenario = Scenario::parse(EXPIRING).expect("well-formed");
-        let mut world = World::of(Arc::new(scenario));
+        let mut world = World::new(Arc::new(scenario));
         let mut times = LogTimes::default();
         let mut spoiled = false;
 
-        while let Some(step) = world
-            .take_step()
-            .filter(|step| step.time < Instant(4_000_000))
-        {
+        while let Some(step) = world.step().filter(|step| step.time < Instant(4_000_000)) {
             if step.time.0 >= from && !spoiled {
                 spoiled = true;
                 for model in times.servers.values_mut() {

@@ -2,10 +2,8 @@
 //! still has committed entries keeps them, and does not follow a leader that lacks them.
 //! From level 9 on, it doesn't answer a single read for such a leader.
 
-use flotilla_replica::internal::Event;
-use flotilla_replica::{AppliedDigest, Replica};
-use flotilla_sim::internal::{SimEventKind, Step};
-use flotilla_sim::{Place, World};
+use flotilla_replica::{AppliedDigest, Event, Replica};
+use flotilla_sim::{Place, SimEventKind, Step, World};
 use flotilla_types::{Duration, Fingerprint, Index, Instant, Level, List, NodeId, SmallMap};
 
 /// A digest of each applied entry, from the first on.
@@ -44,9 +42,9 @@ impl DataLossChecker {
                     self.is_majority_wrong = true
                 }
                 SimEventKind::Started { .. } => drop(self.applied.remove(&node)),
-                SimEventKind::Replica(Event::Raft(
-                    flotilla_raft::internal::Event::SnapshotInstalled { .. },
-                )) => {
+                SimEventKind::Replica(Event::Raft(flotilla_raft::Event::SnapshotInstalled {
+                    ..
+                })) => {
                     wrong = wrong.or(self.on_installed(world, node));
                 }
                 SimEventKind::Replica(Event::ReadServed {

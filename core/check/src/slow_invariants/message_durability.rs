@@ -6,10 +6,8 @@
 use super::recoverability::{covered, recovered};
 use crate::Checker;
 use flotilla_raft::{AppendOutcome, Fit, Message, Role, SnapshotOutcome};
-use flotilla_replica::Envelope;
-use flotilla_replica::internal::Event;
-use flotilla_sim::internal::{SimEventKind, Step};
-use flotilla_sim::{Address, Payload, Place, RunMode, Survivors, World};
+use flotilla_replica::{Envelope, Event};
+use flotilla_sim::{Address, Payload, Place, RunMode, SimEventKind, Step, Survivors, World};
 use flotilla_storage::Recovered;
 use flotilla_types::{NodeId, Position, SmallMap, SmallSet, Term};
 
@@ -64,8 +62,8 @@ impl DurabilityChecker {
                 SimEventKind::Replica(
                     Event::Started { .. }
                     | Event::Raft(
-                        flotilla_raft::internal::Event::LogTruncated { .. }
-                        | flotilla_raft::internal::Event::SnapshotInstalled { .. },
+                        flotilla_raft::Event::LogTruncated { .. }
+                        | flotilla_raft::Event::SnapshotInstalled { .. },
                     ),
                 ) => {
                     self.verified.remove(&node);
@@ -245,10 +243,8 @@ fn unknown_to_leader(world: &World, leader: NodeId, promise: Promise) -> Option<
 mod tests {
     use super::{DurabilityChecker, Promise};
     use crate::Checker;
-    use flotilla_sim::World;
-    use flotilla_sim::internal::Scenario;
-    use flotilla_types::internal::with_header;
-    use flotilla_types::{Index, Instant, NodeId, Position, Term};
+    use flotilla_sim::{Scenario, World};
+    use flotilla_types::{Index, Instant, NodeId, Position, Term, with_header};
     use std::sync::Arc;
 
     const WRITES: &str = with_header!(
@@ -261,12 +257,9 @@ mod tests {
     #[test]
     fn servers_keep_what_they_say() {
         let scenario = Scenario::parse(WRITES).expect("well-formed");
-        let mut world = World::of(Arc::new(scenario));
+        let mut world = World::new(Arc::new(scenario));
         let mut durability = DurabilityChecker::default();
-        while let Some(step) = world
-            .take_step()
-            .filter(|step| step.time < Instant(3_000_000))
-        {
+        while let Some(step) = world.step().filter(|step| step.time < Instant(3_000_000)) {
             let broken = durability.observe(&world, &step, &Checker::default());
             assert_eq!(broken, None);
         }

@@ -4,8 +4,7 @@
 
 use crate::invariants::read_at;
 use flotilla_replica::ClientId;
-use flotilla_sim::internal::{SimEventKind, Step};
-use flotilla_sim::{ClientEvent, Place, World};
+use flotilla_sim::{ClientEvent, Place, SimEventKind, Step, World};
 use flotilla_types::{Index, Instant, SmallMap};
 
 #[derive(Clone, Debug, Default)]
@@ -55,10 +54,8 @@ impl Reads {
 #[cfg(test)]
 mod tests {
     use super::Reads;
-    use flotilla_sim::World;
-    use flotilla_sim::internal::Scenario;
-    use flotilla_types::internal::with_header;
-    use flotilla_types::{Index, Instant};
+    use flotilla_sim::{Scenario, World};
+    use flotilla_types::{Index, Instant, with_header};
     use std::sync::Arc;
 
     const READS: &str = with_header!(
@@ -75,12 +72,9 @@ mod tests {
     /// Which read is outdated if so many more entries were committed before each.
     fn observe(more: u64) -> Option<String> {
         let scenario = Scenario::parse(READS).expect("well-formed");
-        let mut world = World::of(Arc::new(scenario));
+        let mut world = World::new(Arc::new(scenario));
         let mut reads = Reads::default();
-        while let Some(step) = world
-            .take_step()
-            .filter(|step| step.time < Instant(3_000_000))
-        {
+        while let Some(step) = world.step().filter(|step| step.time < Instant(3_000_000)) {
             let outdated = reads.observe(&world, &step);
             if outdated.is_some() {
                 return outdated;

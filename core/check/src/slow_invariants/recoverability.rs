@@ -4,9 +4,8 @@
 
 use crate::Checker;
 use flotilla_raft::Raft;
-use flotilla_replica::internal::Event;
-use flotilla_sim::internal::{SimEventKind, Step};
-use flotilla_sim::{Place, SimDisk, Survivors, World};
+use flotilla_replica::Event;
+use flotilla_sim::{Place, SimDisk, SimEventKind, Step, Survivors, World};
 use flotilla_storage::{Completeness, Identity, Recovered, recover, survey};
 use flotilla_types::{Incarnation, NodeId, Position, SmallSet};
 
@@ -31,9 +30,7 @@ impl RecoverabilityChecker {
                 return None;
             };
             match event {
-                Event::Raft(flotilla_raft::internal::Event::SnapshotInstalled {
-                    covers, ..
-                }) => {
+                Event::Raft(flotilla_raft::Event::SnapshotInstalled { covers, .. }) => {
                     self.installed.insert((node, *covers));
                     None
                 }
@@ -125,10 +122,8 @@ pub(super) fn covered(found: &Recovered) -> Position {
 mod tests {
     use super::RecoverabilityChecker;
     use crate::Checker;
-    use flotilla_sim::World;
-    use flotilla_sim::internal::{Action, Scenario, TimedAction};
-    use flotilla_types::internal::with_header;
-    use flotilla_types::{Instant, NodeId};
+    use flotilla_sim::{Action, Scenario, TimedAction, World};
+    use flotilla_types::{Instant, NodeId, with_header};
     use std::sync::Arc;
 
     const SNAPSHOTS: &str = with_header!(
@@ -157,12 +152,12 @@ mod tests {
         };
         scenario.actions.splice(1..1, damaged.map(flip));
 
-        let mut world = World::of(Arc::new(scenario));
+        let mut world = World::new(Arc::new(scenario));
         let mut recoverability = RecoverabilityChecker::default();
         let mut lacks = None;
         let mut kept = Vec::new();
 
-        while let Some(step) = world.take_step().filter(|step| step.time.0 < 5_000_000) {
+        while let Some(step) = world.step().filter(|step| step.time.0 < 5_000_000) {
             if step.time.0 < 4_000_000 {
                 let replica = world.node(NodeId(1)).replica().expect("it runs");
                 let snapshots = replica.wal().snapshots();

@@ -3,16 +3,11 @@
 
 use super::scan_pages;
 use bytes::Bytes;
-use flotilla_cache::Answer;
-use flotilla_cache::Query;
-use flotilla_cache::internal::{Removed, StampedCommand};
 use flotilla_cache::naive::{Incomparable, NaiveCache};
+use flotilla_cache::{Answer, Query, Removed, StampedCommand};
 use flotilla_raft::Payload;
-use flotilla_replica::Outcome;
-use flotilla_replica::internal::Event;
-use flotilla_replica::{ClientId, Request, RequestBody, Response};
-use flotilla_sim::internal::{Scenario, SimEventKind, Step};
-use flotilla_sim::{Address, Payload as Sent, Place, World};
+use flotilla_replica::{ClientId, Event, Outcome, Request, RequestBody, Response};
+use flotilla_sim::{Address, Payload as Sent, Place, Scenario, SimEventKind, Step, World};
 use flotilla_types::{Index, NodeId, SmallMap};
 
 #[derive(Clone, Debug)]
@@ -49,7 +44,7 @@ impl ReferenceModel {
         for (position, event) in step.events.iter().enumerate() {
             match (event.place, &event.kind) {
                 (_, SimEventKind::ClusterRecreated { .. }) => {
-                    *self = ReferenceModel::of(world.current_scenario());
+                    *self = ReferenceModel::of(world.scenario());
                 }
                 (Place::Node(node), SimEventKind::Replica(Event::Applied { index, .. }))
                     if self.is_comparable && *index > self.applied =>
@@ -141,7 +136,7 @@ impl ReferenceModel {
 
         let stamped = StampedCommand::decode(bytes).ok()?;
         self.applied = index;
-        match self.naive.apply_entry(index.0, &stamped, removed) {
+        match self.naive.apply(index.0, &stamped, removed) {
             Ok(answer) => {
                 self.answers.insert(index, answer);
                 if self.answers.len() > MAX_REMEMBERED {
@@ -216,10 +211,8 @@ impl ReferenceModel {
 mod tests {
     use super::ReferenceModel;
     use flotilla_cache::{Answer, Command, NamedSettings, Restarted};
-    use flotilla_sim::World;
-    use flotilla_sim::internal::Scenario;
-    use flotilla_types::Instant;
-    use flotilla_types::internal::with_header;
+    use flotilla_sim::{Scenario, World};
+    use flotilla_types::{Instant, with_header};
     use std::sync::Arc;
 
     const APPENDS: &str = with_header!(
@@ -237,15 +230,13 @@ mod tests {
         let scenario = Scenario::parse(APPENDS).expect("well-formed");
         let mut reference = ReferenceModel::of(&scenario);
         let end = Instant(4_000_000);
-        let mut world = World::of(Arc::new(scenario));
+        let mut world = World::new(Arc::new(scenario));
         let change = Command::Restarted(Restarted::new(Vec::new(), settings).into());
         let mut change = Some(super::StampedCommand::without_stamp(change.into()));
 
-        while let Some(step) = world.take_step().filter(|step| step.time < end) {
+        while let Some(step) = world.step().filter(|step| step.time < end) {
             if let Some(change) = change.take_if(|_| reference.applied.0 > 0) {
-                let answer = reference
-                    .naive
-                    .apply_entry(reference.applied.0, &change, &[]);
+                let answer = reference.naive.apply(reference.applied.0, &change, &[]);
                 assert_eq!(answer, Ok(Answer::Configured));
             }
             if let Some(differs) = reference.observe(&world, &step) {

@@ -2,9 +2,8 @@
 //! caught up. After a restart, it uses no answer to a read that it began before.
 
 use flotilla_raft::{Message, ReadTag, Role};
-use flotilla_replica::internal::Event;
-use flotilla_sim::internal::{SimEventKind, Step};
-use flotilla_sim::{MessageId, Payload, Place, World};
+use flotilla_replica::Event;
+use flotilla_sim::{MessageId, Payload, Place, SimEventKind, Step, World};
 use flotilla_types::{Address, Duration, Incarnation, Index, Instant, NodeId, SmallMap};
 
 /// By how many round trips a server may lag when its vote is restored. The leader remembers whether
@@ -57,9 +56,11 @@ impl RejoinChecker {
                 }
                 (
                     _,
-                    SimEventKind::Replica(Event::Raft(
-                        flotilla_raft::internal::Event::VoteRestored { address, last, .. },
-                    )),
+                    SimEventKind::Replica(Event::Raft(flotilla_raft::Event::VoteRestored {
+                        address,
+                        last,
+                        ..
+                    })),
                 ) => {
                     wrong = wrong.or(self.lacks_entries(world, *address, *last));
                 }
@@ -70,7 +71,7 @@ impl RejoinChecker {
         // Among other inputs, another one may have ended the read.
         if let [(node, Some(run))] = arrived[..]
             && run < world.node(node).runs()
-            && world.current_scenario().network.gather.0 == 0
+            && world.scenario().network.gather.0 == 0
             && waiting_reads(world, node).is_some_and(|now| Some(&now) < self.waiting.get(&node))
         {
             wrong = Some(format!(

@@ -7,12 +7,11 @@
 
 use super::log_time::command;
 use crate::Checker;
-use flotilla_cache::internal::{LogCommand, StampedCommand};
-use flotilla_cache::{Cache, Config, Keyspace, RedisCommand, SnapshotReader};
-use flotilla_replica::Replica;
-use flotilla_replica::internal::Event;
-use flotilla_sim::internal::{SimEventKind, Step};
-use flotilla_sim::{CallList, Node, Place, World};
+use flotilla_cache::{
+    Cache, Command, Config, Keyspace, RedisCommand, SnapshotReader, StampedCommand,
+};
+use flotilla_replica::{Event, Replica};
+use flotilla_sim::{CallList, Node, Place, SimEventKind, Step, World};
 use flotilla_storage::{Disk, open_snapshot};
 use flotilla_types::{Index, Level, NodeId, Position, SmallMap};
 
@@ -54,7 +53,7 @@ impl Snapshots {
                     let replica = world.node(node).replica()?;
                     // Skip runs with injected bugs below level 3. Their seeds are there to test
                     // other checks, so this one must not fail first.
-                    if replica.level() >= Level::THREE || !world.current_scenario().mutants.any() {
+                    if replica.level() >= Level::THREE || !world.scenario().mutants.any() {
                         let source = Source::of(replica, covers.index)?;
                         self.sources.insert((node, *covers), source);
                     }
@@ -110,7 +109,7 @@ impl Source {
             || self
                 .later
                 .iter()
-                .any(|(_, stamped)| matches!(stamped.command, LogCommand::Found(_)));
+                .any(|(_, stamped)| matches!(stamped.command, Command::Found(_)));
         // From level 2 on, the settings must come from the snapshot.
         let mut reader = SnapshotReader::new(if first_level {
             self.cache.config().clone()
@@ -126,10 +125,10 @@ impl Source {
             flotilla_redis::execute(keyspace, command, Some(&CallList))
         };
         for (index, stamped) in &self.later {
-            cache.apply_entry_with(
+            cache.apply_with(
                 *index,
                 stamped,
-                &mut flotilla_cache::internal::Applier::new(Some(&interpreter), &mut Vec::new()),
+                &mut flotilla_cache::Applier::new(Some(&interpreter), &mut Vec::new()),
             );
         }
         Ok(cache)
@@ -171,15 +170,10 @@ fn difference(source: &Cache, restored: &Cache) -> Option<String> {
 mod tests {
     use super::{Snapshots, Source};
     use crate::Checker;
-    use crate::failure_search::CheckedRun;
-    use crate::internal::failure_search::Verdict;
-    use flotilla_cache::internal::LogCommand;
-    use flotilla_cache::internal::StampedCommand;
-    use flotilla_cache::{Apply, Operation, Sequence};
-    use flotilla_sim::World;
-    use flotilla_sim::internal::Scenario;
-    use flotilla_types::internal::HEADER;
-    use flotilla_types::{Index, Instant};
+    use crate::failure_search::{CheckedRun, Verdict};
+    use flotilla_cache::{Apply, Command, Operation, Sequence, StampedCommand};
+    use flotilla_sim::{Scenario, World};
+    use flotilla_types::{HEADER, Index, Instant};
     use std::sync::Arc;
 
     fn scenario(more: &str) -> Scenario {
@@ -196,13 +190,10 @@ mod tests {
 
     /// What differs if `change` spoils the source.
     fn observe(change: impl Fn(&mut Source)) -> Option<String> {
-        let mut world = World::of(Arc::new(scenario("")));
+        let mut world = World::new(Arc::new(scenario("")));
         let mut snapshots = Snapshots::default();
         let mut is_spoiled = false;
-        while let Some(step) = world
-            .take_step()
-            .filter(|step| step.time < Instant(4_000_000))
-        {
+        while let Some(step) = world.step().filter(|step| step.time < Instant(4_000_000)) {
             let differs = snapshots.observe(&world, &step, &Checker::default());
             if differs.is_some() {
                 return differs;
@@ -220,13 +211,13 @@ mod tests {
     /// Lets the source apply one more entry, and returns it.
     fn apply(source: &mut Source, operation: Operation) -> (Index, StampedCommand) {
         let (session, _) = source.cache.sessions().next().expect("the client has one");
-        let stamped = StampedCommand::without_stamp(LogCommand::Apply(Apply {
+        let stamped = StampedCommand::without_stamp(Command::Apply(Apply {
             session,
             sequence: Sequence(5),
             acknowledged: Sequence(5),
             operation,
         }));
-        source.cache.apply_entry(Index(99), &stamped);
+        source.cache.apply(Index(99), &stamped);
         (Index(99), stamped)
     }
 
@@ -256,7 +247,7 @@ mod tests {
 
     #[test]
     fn a_snapshot_without_sessions_fails_a_run_in_which_no_server_needs_it() {
-        let verdict = |more| CheckedRun::of_scenario(scenario(more), None).run_to_end();
+        let verdict = |more| CheckedRun::replay(scenario(more), None).finish();
         assert_eq!(verdict(""), Verdict::Passed);
         let Verdict::Failed(failure) = verdict("mutants = ['snapshot-without-sessions']") else {
             panic!("nothing has noticed it");

@@ -3,8 +3,7 @@
 //! for no other server (dissertation, section 4.2.3). Leases rely on that.
 
 use flotilla_raft::{CampaignType, Message};
-use flotilla_sim::internal::{SimEventKind, Step};
-use flotilla_sim::{MessageId, Payload, Place, World};
+use flotilla_sim::{MessageId, Payload, Place, SimEventKind, Step, World};
 use flotilla_types::{Duration, Incarnation, Instant, NodeId, SmallMap, SmallSet, Term};
 
 #[derive(Clone, Debug, Default)]
@@ -51,8 +50,8 @@ impl Purpose {
 /// Tells whether Raft handles the message in the step in which it arrives. Consensus never sees a
 /// status, and pieces of a snapshot may wait for the disk.
 fn is_handled_at_once(world: &World, message: &Message) -> bool {
-    let may_wait = world.current_scenario().disk.snapshots_in_files
-        && matches!(message, Message::SnapshotRequest(_));
+    let may_wait =
+        world.scenario().disk.snapshots_in_files && matches!(message, Message::SnapshotRequest(_));
     !message.is_status() && !may_wait
 }
 
@@ -98,16 +97,16 @@ impl TermsAndVotes {
                 }
                 (
                     _,
-                    SimEventKind::Replica(flotilla_replica::internal::Event::Raft(
-                        flotilla_raft::internal::Event::VoteGranted { candidate, .. }
-                        | flotilla_raft::internal::Event::PreVoteGranted { candidate, .. },
+                    SimEventKind::Replica(flotilla_replica::Event::Raft(
+                        flotilla_raft::Event::VoteGranted { candidate, .. }
+                        | flotilla_raft::Event::PreVoteGranted { candidate, .. },
                     )),
                 ) => voted = Some(*candidate),
                 _ => {}
             }
         }
 
-        if world.current_scenario().network.gather > Duration::ZERO {
+        if world.scenario().network.gather > Duration::ZERO {
             // Of several messages in one step, it is not known which one a vote answers.
             voted = None;
         }
@@ -186,10 +185,8 @@ impl TermsAndVotes {
 #[cfg(test)]
 mod tests {
     use super::TermsAndVotes;
-    use flotilla_sim::World;
-    use flotilla_sim::internal::Scenario;
-    use flotilla_types::internal::with_header;
-    use flotilla_types::{Instant, Term};
+    use flotilla_sim::{Scenario, World};
+    use flotilla_types::{Instant, Term, with_header};
     use std::sync::Arc;
 
     const CUT_OFF: &str = with_header!(
@@ -205,12 +202,9 @@ mod tests {
     /// What is wrong if `change` spoils what is known after each step.
     fn observe(change: impl Fn(&mut TermsAndVotes, Instant)) -> Option<String> {
         let scenario = Scenario::parse(CUT_OFF).expect("well-formed");
-        let mut world = World::of(Arc::new(scenario));
+        let mut world = World::new(Arc::new(scenario));
         let mut terms = TermsAndVotes::default();
-        while let Some(step) = world
-            .take_step()
-            .filter(|step| step.time < Instant(3_000_000))
-        {
+        while let Some(step) = world.step().filter(|step| step.time < Instant(3_000_000)) {
             let wrong = terms.observe(&world, &step);
             if wrong.is_some() {
                 return wrong;

@@ -23,8 +23,7 @@ use super::cost::{Costs, Flow};
 use super::lane::{Lane, LaneEstimator, SendState};
 use crate::{CallId, Event, RetryReason};
 use flotilla_cache::Answer;
-use flotilla_types::internal::{FormerBehavior, Release};
-use flotilla_types::{Duration, Instant, SmallMap};
+use flotilla_types::{Duration, FormerBehavior, Instant, Release, SmallMap};
 
 /// The window's first size, which takes a quarter of a second at 1 Mbit/s.
 pub(super) const FIRST_BYTES: u64 = 32 << 10;

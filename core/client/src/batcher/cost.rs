@@ -9,8 +9,7 @@ use crate::ConnectionId;
 use bytes::Bytes;
 use flotilla_cache::{Answer, Operation};
 use flotilla_redis::{Family, Flag, find};
-use flotilla_types::internal::{FormerBehavior, Release, StableHash};
-use flotilla_types::{Duration, Instant};
+use flotilla_types::{Duration, FormerBehavior, Instant, Release, StableHash};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The largest reply of a cheap operation.

@@ -5,8 +5,7 @@ use super::writes::{bytes_of, ping};
 use super::{Calls, InFlight, Lane, Load, MAX_SERIES_BYTES, Writers};
 use crate::Call;
 use flotilla_cache::Operation;
-use flotilla_redis::internal::ALL_COMMANDS;
-use flotilla_redis::operation_level;
+use flotilla_redis::{ALL_COMMANDS, operation_level};
 use flotilla_types::{Instant, Level};
 
 /// The writes that will share one log entry.

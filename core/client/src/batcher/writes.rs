@@ -11,8 +11,10 @@ use super::{
     Question, Writers, answers,
 };
 use crate::{Call, CallError, CallResult, Event, Reply};
-use flotilla_cache::internal::{later_policy, with_policy_of};
-use flotilla_cache::{Answer, Found, Operation, Query, RedisCommand, Refusal, Sequence, SessionId};
+use flotilla_cache::{
+    Answer, Found, Operation, Query, RedisCommand, Refusal, Sequence, SessionId, later_policy,
+    with_policy_of,
+};
 use flotilla_replica::Consistency;
 use flotilla_types::{Duration, Index, Instant, Level};
 use std::collections::VecDeque;
@@ -445,8 +447,7 @@ mod tests {
     use crate::{Asked, Calls};
     use flotilla_cache::{Answer, Command, Operation, SessionId};
     use flotilla_replica::{Outcome, RequestBody, Response};
-    use flotilla_types::internal::Release;
-    use flotilla_types::{CalendarTime, Index, Instant, NodeId};
+    use flotilla_types::{CalendarTime, Index, Instant, NodeId, Release};
 
     fn put(bytes: usize) -> Operation {
         Operation::Put {

@@ -88,7 +88,7 @@ impl Queue {
             // A wait whose group is gone counts as ready too, so that its attempt gets the error
             // and ends it.
             (_, Some(_)) => key.elements(cache).is_none_or(|count| count > self.claimed),
-            (Kind::Stream, None) => key.collection(cache)?.read_all().next_back()?.id() > *seen,
+            (Kind::Stream, None) => key.collection(cache)?.iter().next_back()?.id() > *seen,
             _ => key.elements(cache)? > self.claimed,
         };
         is_ready.then_some(*number)

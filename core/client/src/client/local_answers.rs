@@ -67,7 +67,6 @@ impl Client {
 
     /// Tells whether recent replies with this index were taken from a snapshot. The index is then
     /// only an upper bound for their entries, which a check of the replies must know.
-    #[doc(hidden)]
     #[must_use]
     pub fn is_snapshot_reply_index(&self, index: Index) -> bool {
         self.snapshot_reply_indexes.contains(&index)

@@ -5,8 +5,7 @@ use super::Client;
 use crate::call::CallId;
 use crate::in_flight::{InFlight, Purpose};
 use flotilla_replica::{ClientId, Replica};
-use flotilla_types::internal::FormerBehavior;
-use flotilla_types::{Duration, Index, Instant, NodeId};
+use flotilla_types::{Duration, FormerBehavior, Index, Instant, NodeId};
 
 #[derive(Clone, Copy, Debug)]
 pub(super) struct LocalReads {

@@ -9,8 +9,7 @@ use super::{Client, Waiting};
 use crate::call::{Call, CallId, Output};
 use crate::in_flight::{InFlight, Purpose};
 use flotilla_cache::{Sequence, SessionId};
-use flotilla_types::internal::{FormerBehavior, Release};
-use flotilla_types::{Duration, Instant, NodeId, SmallMap};
+use flotilla_types::{Duration, FormerBehavior, Instant, NodeId, Release, SmallMap};
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Connected {

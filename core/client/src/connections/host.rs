@@ -35,7 +35,6 @@ pub trait ConnectionHost {
 
     /// Tells whether the client can tell messages from replies even in RESP2, as a simulated one
     /// can.
-    #[doc(hidden)]
     fn separates_messages(&self) -> bool {
         false
     }
@@ -75,13 +74,10 @@ pub struct Caller {
     /// The host sets this to close the connection after this command.
     pub closes: bool,
     /// The cluster's level, as far as this server knows it.
-    #[doc(hidden)]
     pub level: Level,
     /// The level that this server has applied. The cluster's is at least as high.
-    #[doc(hidden)]
     pub applied_level: Level,
     /// The cluster's settings, as this server has applied them.
-    #[doc(hidden)]
     pub settings: ClusterSettings,
 }
 
@@ -162,10 +158,8 @@ pub struct ConnectionOutput {
     pub closing: Option<Closing>,
     /// Set if a write was just refused because the client hung up while this process was paused.
     /// The value is the length of the pause.
-    #[doc(hidden)]
     pub late_write: Option<Duration>,
     /// SENTINEL has just named this member as the master, because this server has no leader.
-    #[doc(hidden)]
     pub substitute: Option<NodeId>,
 }
 
@@ -203,13 +197,10 @@ pub struct ConnectionState {
     /// Whether CLIENT TRACKING is on.
     pub is_tracking: bool,
     /// Whether it tracks with BCAST.
-    #[doc(hidden)]
     pub is_broadcast: bool,
     /// The connection that gets its invalidations.
-    #[doc(hidden)]
     pub redirect: Option<ConnectionId>,
     /// Whether an invalidation has found that connection closed.
-    #[doc(hidden)]
     pub is_redirect_broken: bool,
     /// The number of its subscriptions, indexed by `Scope`.
     pub subscriptions: [usize; 3],

@@ -84,7 +84,6 @@ impl<H: ConnectionHost> Connections<H> {
     ///
     /// Returns whether that was long. Then the host accepts the connections that wait at its port,
     /// and reads [these sockets](Connections::take_sockets_to_read).
-    #[doc(hidden)]
     pub fn on_standstill(&mut self, stood: Duration) -> bool {
         if stood < LONG_PAUSE {
             return false;
@@ -104,19 +103,16 @@ impl<H: ConnectionHost> Connections<H> {
     }
 
     /// Reports that the host has opened all connections that came during the process pause.
-    #[doc(hidden)]
     pub fn on_backlog_accepted(&mut self) {
         self.shared.unread.backlogs = self.shared.unread.backlogs.saturating_sub(1);
     }
 
     /// Takes the connections whose sockets must be read. The host reads each until it is empty or
     /// has [ended](Connections::end_input), and then calls [`Connections::on_socket_read`].
-    #[doc(hidden)]
     pub fn take_sockets_to_read(&mut self) -> Vec<ConnectionId> {
         std::mem::take(&mut self.shared.unread.requests)
     }
 
-    #[doc(hidden)]
     pub fn on_socket_read(&mut self, id: ConnectionId) {
         self.change(id, |connection, shared| match connection.lateness {
             Lateness::Unread(1) => {

@@ -7,8 +7,7 @@ use super::pending_command::{PendingCommand, Purpose, plain, unfinished_move};
 use super::{Shared, Waiter};
 use crate::{Answers, Asked, CallError, ReadKind};
 use bytes::Bytes;
-use flotilla_cache::internal::Raise;
-use flotilla_cache::{Answer, Found, Operation, Query, Refusal};
+use flotilla_cache::{Answer, Found, Operation, Query, Raise, Refusal};
 use flotilla_redis::{Error, Value};
 use flotilla_types::{Duration, Index, Level};
 

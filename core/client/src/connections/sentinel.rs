@@ -26,8 +26,7 @@ use bytes::Bytes;
 use flotilla_raft::Standing;
 use flotilla_redis::{Error, Outcome, Value};
 use flotilla_replica::Replica;
-use flotilla_types::internal::{FormerBehavior, Release};
-use flotilla_types::{Instant, NodeId, Term};
+use flotilla_types::{FormerBehavior, Instant, NodeId, Release, Term};
 use std::collections::BTreeMap;
 use substitute::Substitutes;
 
@@ -408,7 +407,6 @@ impl<H: ConnectionHost> Connections<H> {
     }
 
     /// Returns the value of `master0` in INFO. `None` while this server has no leader.
-    #[doc(hidden)]
     #[must_use]
     pub fn describe_master(&self) -> Option<String> {
         let sentinel = &self.shared.sentinel;

@@ -35,10 +35,8 @@ use super::{Closing, ConnectionHost, ConnectionId, Connections, ConnectionsConfi
 use crate::Asked;
 use broadcast::{Batch, Prefixes};
 use expiry::Expiry;
-use flotilla_cache::internal::{AccessKind, ChangedKeys};
-use flotilla_cache::{Notice, Query, RedisCommand};
-use flotilla_types::internal::FormerBehavior;
-use flotilla_types::{Index, Instant};
+use flotilla_cache::{AccessKind, ChangedKeys, Notice, Query, RedisCommand};
+use flotilla_types::{FormerBehavior, Index, Instant};
 use freshness::Freshness;
 use messages::Invalidation;
 use questions::{Held, Own};
@@ -116,7 +114,6 @@ fn probe() -> Asked {
 const EVERY_ENTRY: Index = Index(u64::MAX);
 
 impl<H: ConnectionHost> Connections<H> {
-    #[doc(hidden)]
     #[must_use]
     pub fn tracking_stats(&self) -> TrackingStats {
         let tracking = &self.shared.tracking;

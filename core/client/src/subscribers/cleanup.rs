@@ -4,8 +4,7 @@
 use super::{Change, SubscriberTicket, Subscribers};
 use crate::Answers;
 use flotilla_cache::{SessionId, Subscriptions};
-use flotilla_types::NodeId;
-use flotilla_types::internal::FormerBehavior;
+use flotilla_types::{FormerBehavior, NodeId};
 use std::collections::{BTreeSet, VecDeque};
 
 #[derive(Clone, Debug, Default)]

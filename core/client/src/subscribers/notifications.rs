@@ -7,7 +7,7 @@
 use super::{Subscriber, Subscribers};
 use bytes::Bytes;
 use flotilla_cache::{MAX_WORK, Notification, Scope};
-use flotilla_redis::internal::matches_with_work;
+use flotilla_redis::matches_with_work;
 use std::collections::BTreeSet;
 
 /// The work for each pattern that is tried, besides the matching.

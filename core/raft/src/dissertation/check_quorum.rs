@@ -3,8 +3,7 @@
 //! In the paper, a leader that is cut off keeps its role until it sees a higher term. That is safe,
 //! because it can commit nothing. But its clients wait in vain, while the others have a new leader.
 
-use crate::internal::Output;
-use crate::{FollowReason, Progress, Raft, Role};
+use crate::{FollowReason, Output, Progress, Raft, Role};
 use flotilla_types::{Instant, NodeId};
 
 impl Raft {

@@ -10,8 +10,7 @@
 //! all servers, unless the host uses `extensions/promises.rs`.
 
 use crate::extensions::promises::Promises;
-use crate::internal::{Event, Output};
-use crate::{Leader, Raft, Role, rules};
+use crate::{Event, Leader, Output, Raft, Role, rules};
 use flotilla_types::{Index, Instant, NodeId};
 use serde::{Deserialize, Serialize};
 use std::collections::VecDeque;

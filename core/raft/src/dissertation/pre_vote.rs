@@ -7,13 +7,12 @@
 //! A pre-vote is judged and counted by the same rules as a vote, but it binds no server.
 
 use crate::decisions::PreVote;
-use crate::internal::{Event, Output};
 use crate::paper::durability::After;
 use crate::paper::election::granted_by;
 use crate::rules::Election;
 use crate::{
-    CampaignReason, CampaignType, Message, PreCandidate, PreVoteRequest, PreVoteResponse, Raft,
-    Role,
+    CampaignReason, CampaignType, Event, Message, Output, PreCandidate, PreVoteRequest,
+    PreVoteResponse, Raft, Role,
 };
 use flotilla_types::{Instant, Level, NodeId};
 use std::sync::Arc;

@@ -44,7 +44,6 @@ pub enum Contact {
 impl Raft {
     /// Returns until when this server refuses candidates because it sticks to a leader. Returns
     /// `None` if it leads, or if the settings or an injected bug turn that rule off.
-    #[doc(hidden)]
     #[must_use]
     pub fn sticks_until(&self) -> Option<Instant> {
         if !self.stickiness_applies() {

@@ -6,8 +6,7 @@
 //! candidate. So a leader that has sent it has no lease for the rest of its term, whether the
 //! transfer succeeds or not.
 
-use crate::internal::{Event, Output};
-use crate::{Message, Raft, Role, TimeoutNow, TransferRefusal};
+use crate::{Event, Message, Output, Raft, Role, TimeoutNow, TransferRefusal};
 use flotilla_types::{Duration, Instant, NodeId};
 use serde::{Deserialize, Serialize};
 
@@ -23,8 +22,7 @@ pub struct HandOver {
 
 impl Raft {
     /// Starts to transfer leadership to `to`, or to the voter with the most complete log.
-    #[doc(hidden)]
-    pub fn begin_transfer(
+    pub fn transfer_leadership(
         &mut self,
         now: Instant,
         to: Option<NodeId>,
@@ -117,7 +115,6 @@ impl Raft {
     }
 
     /// Restarts the time for a transfer that still waits for entries to be committed.
-    #[doc(hidden)]
     pub fn prolong_transfer(&mut self, now: Instant) {
         if let Role::Leader(leader) = &mut self.role
             && let Some(hand_over) = &mut leader.hand_over

@@ -8,15 +8,13 @@
 //! This only postpones timeouts, which Raft's safety doesn't depend on. The notice acknowledges no
 //! round, so it confirms no read and extends no lease.
 
-use crate::internal::Output;
-use crate::{Raft, Role};
+use crate::{Output, Raft, Role};
 use flotilla_types::{Instant, NodeId};
 
 impl Raft {
     /// Restarts the timeout, if any, with which this server waits for `peer`.
-    #[doc(hidden)]
-    pub fn handle_busy_peer(&mut self, now: Instant, peer: NodeId, out: &mut Output) {
-        self.check_clock(now, out);
+    pub fn on_busy_peer(&mut self, now: Instant, peer: NodeId, out: &mut Output) {
+        self.observe_clock(now, out);
 
         let is_voter = self.membership().is_voter(peer);
         let awaits_peer = match &mut self.role {

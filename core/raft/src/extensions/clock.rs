@@ -5,8 +5,7 @@
 //! `pause_aware_timers.rs` says what becomes of the timers. A jump back by less than the time since
 //! the last input can't be noticed here, so hosts use a monotonic clock.
 
-use crate::internal::{Event, Output};
-use crate::{AppendResponse, ClockJump, Progress, Raft, Role};
+use crate::{AppendResponse, ClockJump, Event, Output, Progress, Raft, Role};
 use flotilla_types::{Duration, Instant, NodeId};
 use serde::{Deserialize, Serialize};
 
@@ -127,8 +126,7 @@ impl Raft {
 
     /// Notes the time of an input, and corrects the timers if the clock has jumped. Returns whether
     /// it has.
-    #[doc(hidden)]
-    pub fn check_clock(&mut self, now: Instant, out: &mut Output) -> bool {
+    pub fn observe_clock(&mut self, now: Instant, out: &mut Output) -> bool {
         let bound = self.config.clock_jump_bound;
         let jump = if now < self.latest {
             Some(ClockJump::Back {

@@ -9,10 +9,8 @@
 //! other messages.
 
 use crate::extensions::window::{TimedHeartbeat, Window};
-use crate::internal::{Event, Output};
-use crate::{AppendRequest, Progress, ProgressState, Raft, Snapshot};
-use flotilla_types::internal::FormerBehavior;
-use flotilla_types::{Duration, Index, Instant, Level, NodeId, Position};
+use crate::{AppendRequest, Event, Output, Progress, ProgressState, Raft, Snapshot};
+use flotilla_types::{Duration, FormerBehavior, Index, Instant, Level, NodeId, Position};
 use serde::{Deserialize, Serialize};
 
 /// The most that [`Raft::usual_append_bytes`] returns.
@@ -119,7 +117,6 @@ impl Raft {
 
     /// Returns the size of an append on a link that isn't known to be fast. Only a window allows
     /// more, up to `append_bytes`. A write counts as large if it exceeds this size.
-    #[doc(hidden)]
     #[must_use]
     pub fn usual_append_bytes(&self) -> u64 {
         if self.release.has(FormerBehavior::OneAppendSize) {
@@ -213,7 +210,6 @@ impl Raft {
 
     /// Whether a heartbeat would wait too long behind entries. A host should then also send
     /// [`Raft::repeatable_heartbeat`] over another connection.
-    #[doc(hidden)]
     #[must_use]
     pub fn is_heartbeat_delayed(&self, node: NodeId) -> bool {
         let (Some(follower), Some(link)) = (self.streaming(node), self.flow.links.get(node)) else {
@@ -227,7 +223,6 @@ impl Raft {
     /// A heartbeat that may overtake all others, because it names only an entry and a round that
     /// the follower has acknowledged. It keeps the follower from starting an election, and extends
     /// no lease.
-    #[doc(hidden)]
     #[must_use]
     pub fn repeatable_heartbeat(&self, node: NodeId) -> Option<AppendRequest> {
         let follower = self.streaming(node)?;

@@ -8,12 +8,10 @@
 //! the leader has, heartbeats would name only the entries that both logs share. So after such an
 //! acknowledgement, the leader names its last entry instead.
 
-use crate::internal::{Event, Output};
 use crate::rules::{self, Committed, Lost};
-use crate::{AppendRequest, CommittedConflict, ProgressState, Raft};
+use crate::{AppendRequest, CommittedConflict, Event, Output, ProgressState, Raft};
 use core::iter;
-use flotilla_types::internal::FormerBehavior;
-use flotilla_types::{Index, NodeId, Position, Term};
+use flotilla_types::{FormerBehavior, Index, NodeId, Position, Term};
 
 impl Raft {
     /// Returns the first entry in a leader's append that contradicts a committed one.
@@ -36,7 +34,6 @@ impl Raft {
     /// Compares one entry of the leader of this term with the committed entries. `term_there` is
     /// the term of this server's entry at that index, which a host may remember longer than the
     /// log.
-    #[doc(hidden)]
     #[must_use]
     pub fn conflict_with(
         &self,

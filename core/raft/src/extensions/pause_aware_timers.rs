@@ -7,10 +7,8 @@
 //! A throttled server may never run for a whole election timeout at once. So after a late timer it
 //! sets short ones for a while: each that is on time adds to the count.
 
-use crate::internal::{Event, Output};
-use crate::{ClockJump, LeaderStickiness, Raft, Role, StickinessReason};
-use flotilla_types::internal::FormerBehavior;
-use flotilla_types::{Duration, Instant, KnownBug};
+use crate::{ClockJump, Event, LeaderStickiness, Output, Raft, Role, StickinessReason};
+use flotilla_types::{Duration, FormerBehavior, Instant, KnownBug};
 
 /// How many short timers fit into `election_timeout_min`. With each pause, the server fails to
 /// count at most one of them as running time.
@@ -18,7 +16,6 @@ const SHORT_TIMERS: u64 = 16;
 
 impl Raft {
     /// Whether waits continue after this jump. Otherwise they begin again.
-    #[doc(hidden)]
     #[must_use]
     pub fn continues_waits_after(&self, jump: ClockJump) -> bool {
         matches!(jump, ClockJump::Forward { .. })

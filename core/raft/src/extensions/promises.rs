@@ -13,8 +13,7 @@
 use crate::dissertation::lease::Lease;
 use crate::paper::durability::After;
 use crate::{Config, Leader, Raft, Role};
-use flotilla_types::internal::FormerBehavior;
-use flotilla_types::{Duration, Index, Instant, NodeId, Term};
+use flotilla_types::{Duration, FormerBehavior, Index, Instant, NodeId, Term};
 use serde::{Deserialize, Serialize};
 
 const MILLION: u64 = 1_000_000;
@@ -42,7 +41,6 @@ pub(crate) struct EarlierPromise {
 
 impl Config {
     /// Returns the promise of these settings, in true time: the server's clock may be fast.
-    #[doc(hidden)]
     #[must_use]
     pub fn promise(&self) -> Duration {
         if !self.check_quorum {
@@ -83,13 +81,11 @@ impl Promises {
 /// The leader.
 impl Raft {
     /// Sets whether a lease counts only the promises that [`Raft::record_promise`] has recorded.
-    #[doc(hidden)]
     pub fn count_promises(&mut self, counts: bool) {
         self.counts_promises = counts;
     }
 
     /// Records what a voter has promised for this leader's term.
-    #[doc(hidden)]
     pub fn record_promise(&mut self, voter: NodeId, promise: Duration) {
         if let Role::Leader(leader) = &mut self.role {
             let promises = &mut leader.lease.promises;
@@ -138,7 +134,6 @@ impl Raft {
 
     /// Returns the length of a lease if the voters' promises make it shorter than the leader's own
     /// settings would.
-    #[doc(hidden)]
     #[must_use]
     pub fn shortened_lease(&self) -> Option<Duration> {
         let promised =
@@ -181,14 +176,12 @@ impl Raft {
 impl Raft {
     /// Tells whether this server may make a promise for `term`. After a restart, it keeps promises
     /// only up to the term on its disk.
-    #[doc(hidden)]
     #[must_use]
     pub fn may_promise_for(&self, term: Term) -> bool {
         term == self.term && self.durability.has_stored(After::HardState)
     }
 
     /// Makes a server that has just started keep a promise of its earlier runs.
-    #[doc(hidden)]
     pub fn keep_promise(&mut self, promise: Duration) {
         if promise > self.config.promise() {
             let wait = self.config.wait_for(promise);
@@ -202,7 +195,6 @@ impl Raft {
 
     /// Returns how long a promise of an earlier run makes this server wait, if that still binds it.
     /// It does until a later term has begun, and the promise has run out.
-    #[doc(hidden)]
     #[must_use]
     pub fn earlier_promise(&self) -> Option<Duration> {
         let promise = self.earlier_promise?;
@@ -225,7 +217,6 @@ impl Raft {
     }
 
     /// Returns until when this server neither votes nor campaigns, unless its leader asks for that.
-    #[doc(hidden)]
     #[must_use]
     pub fn promised_until(&self) -> Option<Instant> {
         let by_settings = self.config.check_quorum.then_some(self.stickiness.until);

@@ -5,8 +5,7 @@
 //! that can tell the sizes calls `read_ahead`, which fills the follower's window.
 
 use crate::extensions::flow_control::Link;
-use crate::internal::Output;
-use crate::{AppendRequest, Message, Progress, ProgressState, Raft};
+use crate::{AppendRequest, Message, Output, Progress, ProgressState, Raft};
 use flotilla_types::Index;
 
 /// How many appends from the disk may be in flight for each one from memory. A host reads fewer
@@ -23,14 +22,12 @@ pub struct StoredEntries {
 
 impl Raft {
     /// Announces that the host will call [`Raft::read_ahead`] after each input.
-    #[doc(hidden)]
     pub fn expect_read_ahead(&mut self) {
         self.flow.reads_ahead = self.flow_policy().helps_to_catch_up();
     }
 
     /// Sends entries that are only on the disk, as far as each window allows. `locate` says where
     /// an entry is.
-    #[doc(hidden)]
     pub fn read_ahead(&mut self, locate: &dyn Fn(Index) -> StoredEntries, out: &mut Output) {
         let first = self.log.first();
         let disk_only = self.log.disk_only();

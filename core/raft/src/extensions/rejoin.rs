@@ -14,10 +14,8 @@
 //! Safety needs each rule here, unless its comment says otherwise: without it, a model in
 //! `tests/tests/all/explore` finds two leaders of one term, or one that lacks a committed entry.
 
-use crate::internal::{Event, Output};
-use crate::{Conflict, Membership, Message, Progress, Raft, Role};
-use flotilla_types::internal::FormerBehavior;
-use flotilla_types::{Address, Incarnation, Instant, KnownBug, NodeId};
+use crate::{Conflict, Event, Membership, Message, Output, Progress, Raft, Role};
+use flotilla_types::{Address, FormerBehavior, Incarnation, Instant, KnownBug, NodeId};
 use serde::{Deserialize, Serialize};
 
 /// A member whose incarnation is not its first.
@@ -166,7 +164,6 @@ impl Raft {
 
     /// Like `too_many_votes_on_hold`, but `has_vote` names servers that are known to have their
     /// votes. A log that lags lacks the entries that restored them.
-    #[doc(hidden)]
     #[must_use]
     pub fn too_many_votes_on_hold_besides(&self, has_vote: &dyn Fn(NodeId) -> bool) -> bool {
         let mut on_hold = self.votes_on_hold();

@@ -4,8 +4,7 @@
 //! Only the host can tell. The former leader then **abstains**: it starts no election for a while,
 //! so that another server wins.
 
-use crate::internal::{Event, Output};
-use crate::{Raft, Role};
+use crate::{Event, Output, Raft, Role};
 use flotilla_types::{Duration, Instant};
 
 /// For how many of the longest election timeouts a leader that has stepped down starts no election.
@@ -16,7 +15,6 @@ impl Raft {
     /// it campaigns again, because its log may be the only one that can win.
     ///
     /// Its lease ends at once. Its followers still refuse to vote for the usual election timeout.
-    #[doc(hidden)]
     pub fn step_down(&mut self, now: Instant, out: &mut Output) {
         if let Role::Leader(_) = self.role {
             let term = self.term;

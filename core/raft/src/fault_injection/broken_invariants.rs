@@ -5,9 +5,8 @@
 //! such a run as far as it can, so that the invariants show the harm. This file has the cases in
 //! which it can't. Without a deviation, none of them applies, and the handlers' assertions hold.
 
-use crate::internal::{Event, Output};
 use crate::rules::{self, Install, Merge};
-use crate::{CommittedConflict, Raft};
+use crate::{CommittedConflict, Event, Output, Raft};
 use flotilla_types::{NodeId, Position};
 
 impl Raft {

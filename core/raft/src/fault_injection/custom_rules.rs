@@ -5,9 +5,8 @@
 //! [`RuleDecision`] only if they differ. So a right rule gives the run of Raft itself, event for
 //! event.
 
-use crate::internal::{Event, Output};
 use crate::rules::{self, Ask, Commit, MessageTerm, Voter};
-use crate::{AppendRefusal, AppendRequest, Raft, Role, VoteRefusal};
+use crate::{AppendRefusal, AppendRequest, Event, Output, Raft, Role, VoteRefusal};
 use flotilla_types::{Index, NodeId, RuleKind, Term};
 use serde::Serialize;
 

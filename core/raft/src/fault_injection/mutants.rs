@@ -6,13 +6,12 @@
 //! nothing. A bug reports what it did wrong as a `BugEffect`.
 
 use crate::decisions::judge;
-use crate::internal::{BugEffect, Event, Output};
 use crate::paper::reads::Reader;
 use crate::quorum::majority;
 use crate::rules::{self, Ask, Commit, Leading, Voter};
 use crate::{
-    AppendOutcome, AppendRefusal, AppendResponse, ClockJump, Entry, Membership, Message, Progress,
-    Raft, Role, StickinessReason, VoteRefusal,
+    AppendOutcome, AppendRefusal, AppendResponse, BugEffect, ClockJump, Entry, Event, Membership,
+    Message, Output, Progress, Raft, Role, StickinessReason, VoteRefusal,
 };
 use flotilla_types::{Duration, Index, Instant, KnownBug, Mutants, NodeId, Position, Term};
 

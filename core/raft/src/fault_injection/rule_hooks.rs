@@ -3,11 +3,11 @@
 //! For the rule `x`, the function `deviate_x` gets Raft's answer, and returns it unchanged unless
 //! an injected bug or a custom rule is on. If both are, the custom rule has the last word.
 
-use crate::internal::{BugEffect, Event, Output};
 use crate::quorum::majority;
 use crate::rules::{self, Ask, Commit, Election, Follow, Lease, Merge, MessageTerm, Read, Voter};
 use crate::{
-    AppendRefusal, AppendRequest, Entry, LeaseRefusal, Membership, Message, Raft, VoteRefusal,
+    AppendRefusal, AppendRequest, BugEffect, Entry, Event, LeaseRefusal, Membership, Message,
+    Output, Raft, VoteRefusal,
 };
 use flotilla_types::{Duration, Index, Instant, KnownBug, NodeId};
 use std::sync::Arc;

@@ -14,10 +14,9 @@
 //! [`rules::leader_commit`]: crate::rules::leader_commit
 //! [`rules::follower_commit`]: crate::rules::follower_commit
 
-use crate::internal::{Event, Output};
 use crate::quorum::majority;
 use crate::rules::{Commit, Follow};
-use crate::{CommitReason, EventLevel, Raft, Role};
+use crate::{CommitReason, Event, EventLevel, Output, Raft, Role};
 use flotilla_types::{Index, Instant, NodeId, Position};
 
 impl Raft {

@@ -1,17 +1,15 @@
 //! How a server drops the entries that its own snapshot covers (Raft paper, section 7).
 //!
 //! A log can't grow for ever. So each server's host saves the state machine now and then, and calls
-//! `handle_snapshot_taken`. A few covered entries stay in the log for followers that are only a
+//! `on_snapshot_taken`. A few covered entries stay in the log for followers that are only a
 //! little behind: the **trailing** entries.
 
-use crate::internal::{Event, Output};
-use crate::{Persist, Raft, Snapshot};
+use crate::{Event, Output, Persist, Raft, Snapshot};
 use flotilla_types::{Index, Instant, Position};
 
 impl Raft {
     /// Drops the entries that a snapshot covers which the host has just taken and stored.
-    #[doc(hidden)]
-    pub fn handle_snapshot_taken(&mut self, snapshot: Snapshot, out: &mut Output) {
+    pub fn on_snapshot_taken(&mut self, snapshot: Snapshot, out: &mut Output) {
         let covers = snapshot.covers;
         let newest = self
             .snapshot
@@ -50,8 +48,7 @@ impl Raft {
 
     /// Drops the entries that the newest snapshot covers. A follower that lacks one gets the
     /// snapshot.
-    #[doc(hidden)]
-    pub fn drop_covered_entries(&mut self, now: Instant, out: &mut Output) {
+    pub fn drop_trailing_entries(&mut self, now: Instant, out: &mut Output) {
         if let Some(covers) = self.snapshot.as_ref().map(|snapshot| snapshot.covers) {
             self.compact_log(covers.index, covers, out);
             self.replicate(now, out);

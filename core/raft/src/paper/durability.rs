@@ -8,10 +8,8 @@
 //! A leader's appends don't wait for its own disk, so disk and network work at the same time. It
 //! only must not count its own copy before that is stored (dissertation, section 10.2.1).
 
-use crate::internal::Output;
-use crate::{Message, Persist, Raft};
-use flotilla_types::internal::FormerBehavior;
-use flotilla_types::{Index, NodeId};
+use crate::{Message, Output, Persist, Raft};
+use flotilla_types::{FormerBehavior, Index, NodeId};
 use serde::{Deserialize, Serialize};
 use std::collections::VecDeque;
 

@@ -11,11 +11,11 @@
 //!
 //! [`rules::election`]: crate::rules::election
 
-use crate::internal::{Event, Output};
 use crate::paper::durability::After;
 use crate::rules::Election;
 use crate::{
-    CampaignReason, CampaignType, Candidate, Message, Raft, Role, Timer, VoteRequest, VoteResponse,
+    CampaignReason, CampaignType, Candidate, Event, Message, Output, Raft, Role, Timer,
+    VoteRequest, VoteResponse,
 };
 use flotilla_types::{Instant, NodeId};
 use std::sync::Arc;

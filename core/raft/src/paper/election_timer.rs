@@ -58,7 +58,6 @@ impl Raft {
     /// Returns the first moment at which a shortened timer may start an election, or `None` while a
     /// vote is being stored. A candidate votes for itself, and leases rest on its promise not to
     /// vote while it sticks to its leader.
-    #[doc(hidden)]
     #[must_use]
     pub fn earliest_election(&self) -> Option<Instant> {
         let promised = self.promised_until();

@@ -3,20 +3,19 @@
 //! `on_append` is the receiver of AppendEntries in figure 2. Each of its steps has a rule in
 //! `rules.rs`:
 //!
-//! - Step 1: `message_term` finds an append of an older term, which `handle_message` rejects.
+//! - Step 1: `message_term` finds an append of an older term, which `on_message` rejects.
 //! - Step 2: `append` checks that this log has the entry before the new ones. By induction, both
 //!   logs are then equal up to there.
 //! - Steps 3 and 4: `merge` finds the first entry that is new, and says whether it replaces others.
 //! - Step 5: `follower_commit` raises the commit index.
 
 use crate::decisions::Append;
-use crate::internal::{Event, Output};
 use crate::paper::durability::After;
 use crate::paper::reads::ForwardedReads;
 use crate::rules::Merge;
 use crate::{
-    AppendOutcome, AppendRequest, AppendResponse, Entry, FollowReason, Follower, LeaderStickiness,
-    Message, Persist, Raft, Role, StickinessReason,
+    AppendOutcome, AppendRequest, AppendResponse, Entry, Event, FollowReason, Follower,
+    LeaderStickiness, Message, Output, Persist, Raft, Role, StickinessReason,
 };
 use flotilla_types::{Index, Instant, NodeId, Position, Term};
 

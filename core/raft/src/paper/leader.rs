@@ -1,7 +1,7 @@
 //! How a leader begins its term and takes commands (Raft paper, sections 5.2 and 5.3).
 //!
 //! A leader only ever appends to its log. `become_leader` begins with an empty entry, and
-//! `propose_commands` adds those of clients. `replication.rs` copies them to the followers, and
+//! `propose` adds those of clients. `replication.rs` copies them to the followers, and
 //! `commit.rs` says when they are safe.
 //!
 //! `heartbeat` keeps the followers from starting an election. Each heartbeat begins a
@@ -10,10 +10,9 @@
 
 use crate::dissertation::lease::Lease;
 use crate::extensions::flow_control::Links;
-use crate::internal::{Event, Output};
 use crate::paper::reads::LeaderReads;
 use crate::rules::Leading;
-use crate::{Entry, Leader, Payload, Persist, Progress, Raft, Role};
+use crate::{Entry, Event, Leader, Output, Payload, Persist, Progress, Raft, Role};
 use bytes::Bytes;
 use flotilla_types::{Index, Instant, NodeId, Position};
 use serde::Serialize;
@@ -87,14 +86,13 @@ impl Raft {
 
     /// Appends all commands to the log, or none. They are committed later, or replaced by another
     /// leader's entries. Returns the position of the last one.
-    #[doc(hidden)]
-    pub fn propose_commands(
+    pub fn propose(
         &mut self,
         now: Instant,
         commands: &[Bytes],
         out: &mut Output,
     ) -> Result<Position, ProposeRefusal> {
-        self.check_clock(now, out);
+        self.observe_clock(now, out);
         let limit = self.config.uncommitted_bytes;
         let Role::Leader(leader) = &mut self.role else {
             return Err(ProposeRefusal::NotLeader);

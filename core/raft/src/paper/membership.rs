@@ -184,7 +184,6 @@ impl Membership {
     }
 
     /// The learners that must catch up before the next stage.
-    #[doc(hidden)]
     pub fn learners_to_promote(&self) -> impl Iterator<Item = NodeId> + '_ {
         let wanted = self
             .wanted

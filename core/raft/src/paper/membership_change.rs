@@ -5,25 +5,23 @@
 //! stages, which `membership.rs` describes, and the quorums of two neighboring stages always share
 //! a server.
 //!
-//! `begin_change` asks [`rules::change`] for the first stage. `advance_membership_change` asks it
+//! `change_membership` asks [`rules::change`] for the first stage. `advance_membership_change` asks it
 //! again after every input, and appends the next stage when the rule allows it. That needs only the
 //! log, so a new leader finishes a change.
 //!
 //! [`rules::change`]: crate::rules::change
 
-use crate::internal::{Event, Output};
 use crate::rules::Stage;
 use crate::{
-    ChangeRefusal, FollowReason, Membership, MembershipChange, Message, Payload, Progress,
-    ProgressState, Raft, Role, TimeoutNow,
+    ChangeRefusal, Event, FollowReason, Membership, MembershipChange, Message, Output, Payload,
+    Progress, ProgressState, Raft, Role, TimeoutNow,
 };
 use flotilla_types::{Instant, NodeId};
 use std::sync::Arc;
 
 impl Raft {
     /// Starts a change of the membership. The leader takes the later stages by itself.
-    #[doc(hidden)]
-    pub fn begin_change(
+    pub fn change_membership(
         &mut self,
         now: Instant,
         change: MembershipChange,

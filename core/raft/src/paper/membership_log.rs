@@ -3,8 +3,7 @@
 //! A membership counts as soon as its entry is appended, committed or not. If a new leader replaces
 //! that entry, the membership before it counts again. So a server keeps all that its log has.
 
-use crate::internal::{Event, Output};
-use crate::{Log, Membership, Payload, Raft, Role};
+use crate::{Event, Log, Membership, Output, Payload, Raft, Role};
 use flotilla_types::{Index, NodeId};
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;

@@ -8,15 +8,14 @@
 //! a round share the next one. A follower asks its leader for the index and then reads its own
 //! state. A leader with a lease needs no round.
 //!
-//! A read goes through `begin_read`, `begin_read_round` and `confirm_reads`.
+//! A read goes through `read`, `begin_read_round` and `confirm_reads`.
 
-use crate::internal::{Event, Output};
 use crate::rules::{self, Read};
 use crate::{
-    Message, Raft, ReadId, ReadIndexRequest, ReadIndexResponse, ReadOutcome, ReadTag, ReadVia, Role,
+    Event, Message, Output, Raft, ReadId, ReadIndexRequest, ReadIndexResponse, ReadOutcome,
+    ReadTag, ReadVia, Role,
 };
-use flotilla_types::internal::FormerBehavior;
-use flotilla_types::{Duration, Index, Instant, Level, NodeId};
+use flotilla_types::{Duration, FormerBehavior, Index, Instant, Level, NodeId};
 use serde::{Deserialize, Serialize};
 
 /// Who waits for a read: the leader's own host, or a follower.
@@ -77,9 +76,8 @@ impl ForwardedReads {
 impl Raft {
     /// Finds the index that must be applied before this read is answered. [`Output::reads`] has the
     /// result, now or later.
-    #[doc(hidden)]
-    pub fn begin_read(&mut self, now: Instant, read: ReadId, via: ReadVia, out: &mut Output) {
-        self.check_clock(now, out);
+    pub fn read(&mut self, now: Instant, read: ReadId, via: ReadVia, out: &mut Output) {
+        self.observe_clock(now, out);
         let term = self.term;
         if self.bug_reading_alone(out) {
             return out.reads.push((read, ReadOutcome::At(self.commit)));

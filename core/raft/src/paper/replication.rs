@@ -14,10 +14,9 @@
 //! lost. Start with `replicate` for what leaves, and with `on_append_response` for what comes back.
 
 use crate::extensions::flow_control::Link;
-use crate::internal::{Event, Output};
 use crate::{
-    AppendOutcome, AppendRequest, AppendResponse, Conflict, Message, Progress, ProgressState, Raft,
-    Role,
+    AppendOutcome, AppendRequest, AppendResponse, Conflict, Event, Message, Output, Progress,
+    ProgressState, Raft, Role,
 };
 use flotilla_types::{Index, Instant, NodeId, Position};
 
@@ -27,7 +26,7 @@ impl Raft {
         let Role::Leader(leader) = &self.role else {
             return;
         };
-        // In a batch of inputs, `finish_inputs` sends all entries together.
+        // In a batch of inputs, `complete` sends all entries together.
         if out.more_inputs {
             return;
         }
@@ -193,8 +192,7 @@ impl Raft {
 
     /// Tells followers the commit index before the next heartbeat, except those that `is_told`
     /// names. Does nothing unless this server leads.
-    #[doc(hidden)]
-    pub fn send_commit(&self, is_told: &dyn Fn(NodeId) -> bool, out: &mut Output) {
+    pub fn announce_commit(&self, is_told: &dyn Fn(NodeId) -> bool, out: &mut Output) {
         let Role::Leader(leader) = &self.role else {
             return;
         };

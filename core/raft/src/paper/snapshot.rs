@@ -5,18 +5,17 @@
 //!
 //! 1. `on_snapshot` collects the pieces, and gives the whole to the host if its checksum is right.
 //! 2. The host stores it. Meanwhile the log may grow.
-//! 3. `handle_snapshot_stored` asks [`rules::install`] what stays of the log, and answers the
+//! 3. `on_snapshot_stored` asks [`rules::install`] what stays of the log, and answers the
 //!    leader.
 //!
 //! [`rules::install`]: crate::rules::install
 
-use crate::internal::{Event, Output};
 use crate::paper::durability::After;
 use crate::paper::membership_log::Memberships;
 use crate::rules::Install;
 use crate::{
-    CommitReason, InstalledLog, Log, Membership, Message, Persist, Raft, ReceivedSnapshot,
-    SnapshotOutcome, SnapshotRequest, SnapshotResponse,
+    CommitReason, Event, InstalledLog, Log, Membership, Message, Output, Persist, Raft,
+    ReceivedSnapshot, SnapshotOutcome, SnapshotRequest, SnapshotResponse,
 };
 use flotilla_types::{Index, Instant, NodeId, Position, Rope};
 use serde::{Deserialize, Serialize};
@@ -173,9 +172,8 @@ impl Raft {
 
     /// Installs a received snapshot that the host has stored. It replaces the beginning of the log,
     /// unless all of that is committed here by now.
-    #[doc(hidden)]
-    pub fn handle_snapshot_stored(&mut self, now: Instant, snapshot: Snapshot, out: &mut Output) {
-        self.check_clock(now, out);
+    pub fn on_snapshot_stored(&mut self, now: Instant, snapshot: Snapshot, out: &mut Output) {
+        self.observe_clock(now, out);
         let covers = snapshot.covers;
         let leader = self.leader();
         self.incoming = None;

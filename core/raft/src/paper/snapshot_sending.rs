@@ -11,13 +11,11 @@
 //! leader's disk exceed its bound.
 
 use crate::extensions::flow_control::Link;
-use crate::internal::{Event, Output};
 use crate::{
-    Leader, Message, Progress, ProgressState, Raft, Snapshot, SnapshotOutcome, SnapshotRequest,
-    SnapshotResponse, SnapshotTransfer,
+    Event, Leader, Message, Output, Progress, ProgressState, Raft, Snapshot, SnapshotOutcome,
+    SnapshotRequest, SnapshotResponse, SnapshotTransfer,
 };
-use flotilla_types::internal::FormerBehavior;
-use flotilla_types::{Duration, Index, Instant, KnownBug, NodeId, Position};
+use flotilla_types::{Duration, FormerBehavior, Index, Instant, KnownBug, NodeId, Position};
 
 impl Raft {
     /// Begins to send a snapshot, because the leader has dropped the entries that the follower
@@ -146,7 +144,6 @@ impl Raft {
 
     /// Stops sending the snapshot before the newest, if it ends before `index`. Its followers get
     /// the newest one.
-    #[doc(hidden)]
     pub fn drop_snapshot_before(&mut self, index: Index) {
         self.flow
             .previous_snapshot
@@ -286,7 +283,6 @@ impl Raft {
 
     /// Returns how many bytes of the snapshot a follower must have when it answers `round`, unless
     /// pieces were lost. Returns `None` if the leader repeats pieces by a timer instead.
-    #[doc(hidden)]
     #[must_use]
     pub fn snapshot_bytes_due(&self, node: NodeId, round: u64) -> Option<u64> {
         if self.restarts_snapshots() {

@@ -10,14 +10,13 @@
 //! vote does, so its answer leaves only when the disk has stored it.
 
 use crate::decisions::Vote;
-use crate::internal::Output;
 use crate::paper::durability::After;
-use crate::{Message, Raft, VoteRequest, VoteResponse};
+use crate::{Message, Output, Raft, VoteRequest, VoteResponse};
 use flotilla_types::{Instant, NodeId};
 
 impl Raft {
     /// Grants or refuses a vote: the receiver of RequestVote in figure 2. If the request has a
-    /// higher term, `handle_message` has adopted it.
+    /// higher term, `on_message` has adopted it.
     pub(crate) fn on_vote_request(
         &mut self,
         now: Instant,

@@ -17,8 +17,8 @@ fn wait(cluster: &mut Cluster, waiting: NodeId, busy: NodeId) {
     for _ in 0..100 {
         cluster.now = cluster.now + Duration::millis(10);
         cluster.with(waiting, |server, now, out| {
-            server.handle_busy_peer(now, busy, out);
-            server.handle_deadline(now, out);
+            server.on_busy_peer(now, busy, out);
+            server.on_deadline(now, out);
         });
     }
 }
@@ -50,9 +50,9 @@ fn a_candidate_and_its_voter_wait_for_each_other() {
     wait(&mut cluster, N1, voter);
 
     cluster.with(voter, |server, now, out| {
-        server.check_clock(now, out);
+        server.observe_clock(now, out);
         server.stickiness.until = now;
-        server.handle_message(now, N1, request, out);
+        server.on_message(now, N1, request, out);
     });
     wait(&mut cluster, voter, N1);
 

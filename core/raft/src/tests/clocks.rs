@@ -1,8 +1,9 @@
 //! Clocks that jump, or run fast or slow.
 
 use super::{Cluster, N1, N2, N3, at, default_config, paper_config, snapshot};
-use crate::internal::Event;
-use crate::{ClockRate, Config, Message, ReadId, ReadOutcome, ReadVia, Role, SnapshotRequest};
+use crate::{
+    ClockRate, Config, Event, Message, ReadId, ReadOutcome, ReadVia, Role, SnapshotRequest,
+};
 use bytes::Bytes;
 use flotilla_types::{Duration, NodeId};
 
@@ -118,7 +119,7 @@ fn a_clock_jump_does_not_count_for_the_transfer_timeout() {
     let mut cluster = leading(default_config());
     cluster.isolated = vec![N2];
     cluster.with(N1, |server, now, out| {
-        let to = server.begin_transfer(now, Some(N2), out);
+        let to = server.transfer_leadership(now, Some(N2), out);
         assert_eq!(to, Ok(N2));
     });
     cluster.now = cluster.now + JUMP;
@@ -136,16 +137,14 @@ fn a_clock_jump_does_not_delay_a_snapshot() {
     cluster.isolated = vec![N3];
     cluster.elect(N1);
     let taken = snapshot(at(1, 1), Bytes::from_static(b"state"));
-    cluster.with(N1, |server, _, out| {
-        server.handle_snapshot_taken(taken, out)
-    });
+    cluster.with(N1, |server, _, out| server.on_snapshot_taken(taken, out));
     heartbeat(&mut cluster, 1);
     cluster.wake(N1);
     cluster.messages.clear();
 
     cluster.now = cluster.now - Duration::millis(40);
     let now = cluster.now;
-    cluster.with(N1, |server, _, out| server.handle_deadline(now, out));
+    cluster.with(N1, |server, _, out| server.on_deadline(now, out));
 
     assert!(jumped(&cluster, N1));
     assert!(
@@ -158,7 +157,7 @@ fn a_clock_jump_does_not_delay_a_snapshot() {
 fn a_clock_jump_does_not_count_for_the_timeout_of_a_read() {
     let mut cluster = leading(default_config());
     cluster.with(N3, |server, now, out| {
-        server.begin_read(now, ReadId(1), ReadVia::Quorum, out);
+        server.read(now, ReadId(1), ReadVia::Quorum, out);
     });
     // The request is lost.
     cluster.messages.clear();

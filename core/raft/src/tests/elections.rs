@@ -1,11 +1,10 @@
 //! Votes and pre-votes: which ones a server gives, and which ones count.
 
 use super::{Cluster, N1, N2, N3, at, default_config, paper_config, start};
-use crate::internal::{Event, Output};
 use crate::{
-    CampaignReason, CampaignType, Config, Membership, Message, Persist, PreVoteRequest,
-    PreVoteResponse, ReadId, ReadOutcome, ReadVia, Restored, Role, TimeoutNow, VoteRefusal,
-    VoteRequest, VoteResponse,
+    CampaignReason, CampaignType, Config, Event, Membership, Message, Output, Persist,
+    PreVoteRequest, PreVoteResponse, ReadId, ReadOutcome, ReadVia, Restored, Role, TimeoutNow,
+    VoteRefusal, VoteRequest, VoteResponse,
 };
 use flotilla_types::{Duration, Index, Instant, Level, NodeId, Position, Term};
 use std::sync::Arc;
@@ -20,7 +19,7 @@ fn vote_request(term: u64) -> Message {
 
 fn receive(cluster: &mut Cluster, to: NodeId, from: NodeId, message: Message) {
     cluster.with(to, |server, now, out| {
-        server.handle_message(now, from, message, out);
+        server.on_message(now, from, message, out);
     });
 }
 
@@ -135,12 +134,12 @@ fn a_single_server_leads_once_its_vote_is_durable_however_long_that_takes() {
     cluster.wake(N1);
     for _ in 0..1_000 {
         cluster.now = cluster.now + Duration::millis(1);
-        cluster.with(N1, |server, now, out| server.handle_deadline(now, out));
+        cluster.with(N1, |server, now, out| server.on_deadline(now, out));
     }
     assert!(matches!(cluster.server(N1).role(), Role::Candidate(_)));
     assert_eq!(cluster.server(N1).election_timer(), None);
     assert_eq!(cluster.server(N1).deadline(), None);
-    cluster.with(N1, |server, now, out| server.handle_durable(now, 1, out));
+    cluster.with(N1, |server, now, out| server.on_durable(now, 1, out));
     assert!(matches!(cluster.server(N1).role(), Role::Leader(_)));
     assert_eq!(cluster.server(N1).term(), Term(1));
 }
@@ -156,9 +155,7 @@ fn a_durable_vote_of_an_earlier_term_is_not_the_vote_of_the_candidate() {
     assert_eq!(cluster.server(N1).term(), Term(3));
     let own = |event: &Event| matches!(event, Event::VoteCounted { from: N1, .. });
     for (record, counts) in [(1, false), (2, false), (3, true)] {
-        cluster.with(N1, |server, now, out| {
-            server.handle_durable(now, record, out)
-        });
+        cluster.with(N1, |server, now, out| server.on_durable(now, record, out));
         assert_eq!(cluster.events(N1).iter().any(own), counts, "{record}");
     }
 }
@@ -168,9 +165,7 @@ fn a_candidate_counts_its_own_vote_once() {
     let mut cluster = Cluster::new(&[&[], &[], &[]]);
     cluster.wake(N1);
     let newest = cluster.server(N1).records_issued();
-    cluster.with(N1, |server, now, out| {
-        server.handle_durable(now, newest, out)
-    });
+    cluster.with(N1, |server, now, out| server.on_durable(now, newest, out));
     let own = |event: &&Event| matches!(event, Event::VoteCounted { from: N1, .. });
     assert_eq!(cluster.events(N1).iter().filter(own).count(), 1);
 }
@@ -297,7 +292,7 @@ fn a_tie_is_only_with_a_voter_whose_answer_is_missing() {
         granted: true,
     };
     cluster.with(N1, |server, now, out| {
-        server.handle_message(now, N2, Message::PreVoteResponse(answer), out);
+        server.on_message(now, N2, Message::PreVoteResponse(answer), out);
     });
 
     let now = cluster.now;
@@ -341,7 +336,7 @@ fn a_vote_goes_only_to_a_log_that_is_at_least_as_up_to_date() {
         };
         let message = Message::VoteRequest(request);
         cluster.with(N1, |server, now, out| {
-            server.handle_message(now, N2, message, out)
+            server.on_message(now, N2, message, out)
         });
         let (_, _, answer) = cluster.messages.pop_front().expect("an answer");
         let Message::VoteResponse(answer) = answer else {
@@ -361,7 +356,7 @@ fn a_server_votes_once_per_term() {
             campaign: CampaignType::Election,
         });
         cluster.with(N1, |server, now, out| {
-            server.handle_message(now, from, message, out)
+            server.on_message(now, from, message, out)
         });
         let Some((_, _, Message::VoteResponse(answer))) = cluster.messages.pop_front() else {
             panic!("an answer");
@@ -390,7 +385,7 @@ fn a_vote_leaves_only_when_it_is_durable() {
     });
 
     cluster.with(N1, |server, now, out| {
-        server.handle_message(now, N2, message, out)
+        server.on_message(now, N2, message, out)
     });
     assert!(cluster.messages.is_empty());
     let vote = Persist::HardState {
@@ -401,16 +396,14 @@ fn a_vote_leaves_only_when_it_is_durable() {
 
     let newest = cluster.server(N1).records_issued();
     cluster.with(N1, |server, now, out| {
-        server.handle_durable(now, newest - 1, out)
+        server.on_durable(now, newest - 1, out)
     });
     assert!(
         cluster.messages.is_empty(),
         "the new term alone is not the vote"
     );
 
-    cluster.with(N1, |server, now, out| {
-        server.handle_durable(now, newest, out)
-    });
+    cluster.with(N1, |server, now, out| server.on_durable(now, newest, out));
     assert_eq!(cluster.messages.len(), 1);
 }
 
@@ -420,7 +413,7 @@ fn a_candidate_asks_for_votes_only_when_its_own_is_durable() {
     cluster.fast_disks = false;
     cluster.wake(N1);
     assert!(cluster.messages.is_empty());
-    cluster.with(N1, |server, now, out| server.handle_durable(now, 1, out));
+    cluster.with(N1, |server, now, out| server.on_durable(now, 1, out));
     assert_eq!(cluster.messages.len(), 2);
 }
 
@@ -431,7 +424,7 @@ fn a_single_server_elects_itself_and_commits_alone() {
     cluster.propose(N1, "alone");
     assert_eq!(cluster.server(N1).commit(), Index(2));
     cluster.with(N1, |server, now, out| {
-        server.begin_read(now, ReadId(1), ReadVia::Quorum, out)
+        server.read(now, ReadId(1), ReadVia::Quorum, out)
     });
     assert_eq!(
         cluster.output(N1).reads,

@@ -1,8 +1,10 @@
 //! How much a leader sends, and what it does about slow links.
 
 use super::{Cluster, N1, N2, N3, N4, N5, at, default_config, paper_config};
-use crate::internal::{Event, StoredEntries};
-use crate::{AppendOutcome, AppendRequest, AppendResponse, Config, FollowReason, Message};
+use crate::{
+    AppendOutcome, AppendRequest, AppendResponse, Config, Event, FollowReason, Message,
+    StoredEntries,
+};
 use bytes::Bytes;
 use flotilla_types::{Duration, Index, Level, NodeId, Term};
 use std::ops::RangeInclusive;
@@ -50,9 +52,7 @@ fn appends_stay_within_the_window_except_at_level_one() {
         cluster.server(N1).set_level(level);
         let commands = vec![Bytes::from(vec![0; 16 << 10]); 12];
         cluster.with(N1, |server, now, out| {
-            server
-                .propose_commands(now, &commands, out)
-                .expect("it leads");
+            server.propose(now, &commands, out).expect("it leads");
         });
         let appends = take_appends(&mut cluster);
         let sent = Vec::from_iter(appends.iter().map(|append| append.entries.len()));
@@ -145,7 +145,7 @@ fn reads_go_on_through_what_was_stored_when_they_began() {
             clock: now,
             outcome: AppendOutcome::Accepted { matched: Index(4) },
         };
-        server.handle_message(now, N3, Message::AppendResponse(response), out);
+        server.on_message(now, N3, Message::AppendResponse(response), out);
     });
     assert_eq!(read_ahead(&mut cluster, 1), [7..=8, 9..=11]);
 }

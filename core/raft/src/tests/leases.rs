@@ -2,17 +2,17 @@
 
 use super::{Cluster, N1, N2, N3, N4, N5, default_config, start};
 use crate::dissertation::lease::Lease;
-use crate::internal::Event;
 use crate::{
-    CampaignType, ClockJump, Config, Contact, FollowReason, LeaseRefusal, Membership, Message,
-    ReadId, ReadOutcome, ReadVia, Restored, Role, StickinessReason, VoteRefusal, VoteRequest,
+    CampaignType, ClockJump, Config, Contact, Event, FollowReason, LeaseRefusal, Membership,
+    Message, ReadId, ReadOutcome, ReadVia, Restored, Role, StickinessReason, VoteRefusal,
+    VoteRequest,
 };
 use flotilla_types::{Duration, Index, Instant, NodeId, Position, Term};
 use std::sync::Arc;
 
 fn lease_read(cluster: &mut Cluster, read: u64) {
     cluster.with(N1, |server, now, out| {
-        server.begin_read(now, ReadId(read), ReadVia::Lease, out);
+        server.read(now, ReadId(read), ReadVia::Lease, out);
     });
 }
 
@@ -35,7 +35,7 @@ fn asked_for_vote(cluster: &mut Cluster, voter: NodeId, campaign: CampaignType) 
         campaign,
     });
     cluster.with(voter, |server, now, out| {
-        server.handle_message(now, N3, request, out);
+        server.on_message(now, N3, request, out);
     });
 }
 
@@ -92,7 +92,7 @@ fn a_follower_names_its_leader_only_while_it_hears_from_it() {
     cluster.now = cluster.now + default_config().election_timeout_max + Duration::micros(1);
     for (node, named) in [(N1, Some(N1)), (N2, None)] {
         cluster.with(node, |server, now, out| {
-            server.begin_read(now, ReadId(1), ReadVia::Lease, out);
+            server.read(now, ReadId(1), ReadVia::Lease, out);
         });
         assert_eq!(cluster.server(node).leader(), Some(N1));
         assert_eq!(cluster.server(node).recent_leader(), named, "{node}");
@@ -115,7 +115,7 @@ fn there_is_no_lease_without_check_quorum_or_after_a_transfer() {
     let mut cluster = leased();
     assert!(cluster.server(N1).lease_until().is_some());
     cluster.with(N1, |server, now, out| {
-        let to = server.begin_transfer(now, Some(N2), out);
+        let to = server.transfer_leadership(now, Some(N2), out);
         assert_eq!(to, Ok(N2));
     });
     assert_eq!(cluster.server(N1).lease_until(), None);
@@ -188,7 +188,7 @@ fn a_new_leader_has_no_lease_before_its_first_commit() {
     while !matches!(cluster.server(N1).role(), Role::Leader(_)) {
         let (from, to, message) = cluster.messages.pop_front().expect("an election");
         cluster.with(to, |server, now, out| {
-            server.handle_message(now, from, message, out)
+            server.on_message(now, from, message, out)
         });
     }
 
@@ -411,7 +411,9 @@ fn a_server_that_asks_for_pre_votes_does_not_disturb_the_leader() {
 fn the_last_contact_is_with_the_later_of_a_leader_and_a_majority() {
     let mut cluster = leased();
     cluster.with(N1, |server, now, out| {
-        server.begin_transfer(now, Some(N2), out).expect("it leads");
+        server
+            .transfer_leadership(now, Some(N2), out)
+            .expect("it leads");
     });
     cluster.deliver();
     cluster.wake(N2);

@@ -1,11 +1,10 @@
 //! Changes of the membership, stage by stage.
 
 use super::{Cluster, N1, N2, N3, N4, at, default_config, snapshot, start};
-use crate::internal::{BugEffect, Event, Output};
 use crate::paper::membership_log::Memberships;
 use crate::{
-    ChangeRefusal, FollowReason, Membership, MembershipChange, ReadId, ReadVia, Restored, Role,
-    Snapshot, Standing,
+    BugEffect, ChangeRefusal, Event, FollowReason, Membership, MembershipChange, Output, ReadId,
+    ReadVia, Restored, Role, Snapshot, Standing,
 };
 use bytes::Bytes;
 use flotilla_types::{Index, KnownBug, NodeId, Term};
@@ -36,7 +35,7 @@ pub(super) fn with_new_server() -> Cluster {
 pub(super) fn change(cluster: &mut Cluster, change: MembershipChange) -> Result<(), ChangeRefusal> {
     let mut outcome = Ok(());
     cluster.with(N1, |server, now, out| {
-        outcome = server.begin_change(now, change, out)
+        outcome = server.change_membership(now, change, out)
     });
     outcome
 }
@@ -100,7 +99,7 @@ fn a_read_is_answered_if_the_leader_becomes_the_only_voter() {
     assert_eq!(change(&mut cluster, wanted(&[N1], &[])), Ok(()));
     cluster.deliver_to(N2);
     cluster.with(N1, |server, now, out| {
-        server.begin_read(now, ReadId(1), ReadVia::Quorum, out);
+        server.read(now, ReadId(1), ReadVia::Quorum, out);
     });
     assert_eq!(cluster.output(N1).reads, []);
     cluster.isolated = vec![N2];
@@ -128,7 +127,7 @@ fn a_change_needs_a_commit_of_the_leaders_own_term() {
     while !matches!(cluster.server(N1).role(), Role::Leader(_)) {
         let (from, to, message) = cluster.messages.pop_front().expect("an election");
         cluster.with(to, |server, now, out| {
-            server.handle_message(now, from, message, out)
+            server.on_message(now, from, message, out)
         });
     }
     let refused = change(&mut cluster, wanted(&[N1, N2], &[]));
@@ -231,7 +230,7 @@ fn a_removed_server_may_still_have_to_lead_the_change() {
     // The leader's disk stores the joint membership and nothing after it.
     let (from, to, joint) = cluster.messages.pop_front().expect("the joint stage");
     cluster.with(to, |server, now, out| {
-        server.handle_message(now, from, joint, out)
+        server.on_message(now, from, joint, out)
     });
     cluster.deliver_to(N1);
 
@@ -276,7 +275,7 @@ fn an_installed_snapshot_replaces_the_membership() {
     let members = Arc::new(Membership::of_voters(&[N1, N4]));
     let stored = Snapshot::new(at(1, 9), Arc::clone(&members), Bytes::from_static(b"state"));
     cluster.with(N4, |server, now, out| {
-        server.handle_snapshot_stored(now, stored, out)
+        server.on_snapshot_stored(now, stored, out)
     });
 
     assert_eq!(*cluster.server(N4).membership(), members);
@@ -289,9 +288,7 @@ fn an_installed_snapshot_replaces_the_membership() {
 
     // The log drops its entries, but the last membership stays.
     let taken = snapshot(at(1, 1), Bytes::new());
-    cluster.with(N1, |server, _, out| {
-        server.handle_snapshot_taken(taken, out)
-    });
+    cluster.with(N1, |server, _, out| server.on_snapshot_taken(taken, out));
     assert_eq!(cluster.server(N1).membership().voters, [N1, N2, N3]);
 }
 
@@ -347,7 +344,7 @@ fn a_compacted_log_has_the_memberships_that_a_restart_finds() {
         let mut server = cluster.server(N1).clone();
         let members = Arc::clone(server.membership_at(Index(covered)));
         let taken = Snapshot::new(at(1, covered), Arc::clone(&members), Bytes::new());
-        server.handle_snapshot_taken(taken, &mut Output::default());
+        server.on_snapshot_taken(taken, &mut Output::default());
         let found = Memberships::from_log(members, server.log());
         assert_eq!(server.memberships, found, "compacted to {covered}");
     }
@@ -433,7 +430,7 @@ fn the_leader_forgets_no_server_before_its_removal_is_committed() {
     while cluster.server(N1).membership().is_joint() {
         let (from, to, message) = cluster.messages.pop_front().expect("the joint stage");
         cluster.with(to, |server, now, out| {
-            server.handle_message(now, from, message, out)
+            server.on_message(now, from, message, out)
         });
     }
 

@@ -4,8 +4,7 @@ use super::membership::{change, wanted, with_new_server};
 use super::rejoin::{heartbeat, leading, start_empty};
 use super::{Cluster, N1, N2, N3, N4, default_config};
 use crate::Role;
-use flotilla_types::internal::Release;
-use flotilla_types::{Duration, Incarnation, KnownBug, NodeId};
+use flotilla_types::{Duration, Incarnation, KnownBug, NodeId, Release};
 
 /// A promise that is longer than the leader needs, and one that is shorter.
 const LONG: Duration = Duration::secs(4);

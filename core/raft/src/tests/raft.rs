@@ -10,7 +10,7 @@ use std::sync::Arc;
 fn a_broken_invariant_panics_with_its_numbers() {
     let mut cluster = Cluster::new(&[&[], &[], &[]]);
     cluster.server(N1).commit = Index(9);
-    cluster.with(N1, |server, now, out| server.handle_deadline(now, out));
+    cluster.with(N1, |server, now, out| server.on_deadline(now, out));
 }
 
 /// After a process was killed, the disk returns writes that a power failure would still take.
@@ -33,7 +33,7 @@ fn restored_data_is_unsynced_until_the_first_record_is_durable() {
             (unsynced, proven)
         );
         if unsynced {
-            cluster.with(N1, |server, now, out| server.handle_durable(now, 1, out));
+            cluster.with(N1, |server, now, out| server.on_durable(now, 1, out));
         }
         let server = cluster.server(N1);
         assert_eq!(
@@ -51,7 +51,7 @@ fn a_read_that_times_out_starts_no_election() {
     cluster.deliver();
 
     cluster.with(N3, |server, now, out| {
-        server.begin_read(now, ReadId(1), ReadVia::Quorum, out);
+        server.read(now, ReadId(1), ReadVia::Quorum, out);
     });
     cluster.messages.clear();
 

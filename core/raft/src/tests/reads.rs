@@ -1,13 +1,12 @@
 //! Reads that a quorum confirms.
 
 use super::{Cluster, N1, N2, N3, paper_config};
-use crate::internal::Event;
-use crate::{Message, ReadId, ReadIndexResponse, ReadOutcome, ReadTag, ReadVia, Role};
+use crate::{Event, Message, ReadId, ReadIndexResponse, ReadOutcome, ReadTag, ReadVia, Role};
 use flotilla_types::{Address, Duration, Incarnation, Index, Level, NodeId, Term};
 
 fn read(cluster: &mut Cluster, node: NodeId, read: u64) {
     cluster.with(node, |server, now, out| {
-        server.begin_read(now, ReadId(read), ReadVia::Quorum, out);
+        server.read(now, ReadId(read), ReadVia::Quorum, out);
     });
 }
 
@@ -66,7 +65,7 @@ fn a_voter_on_hold_confirms_no_read() {
             let node = *from;
             let message = message.clone();
             cluster.with(N1, |server, now, out| {
-                server.handle_message(now, Address { node, incarnation }, message, out);
+                server.on_message(now, Address { node, incarnation }, message, out);
             });
         }
         let outcome = (ReadId(1), ReadOutcome::At(Index(1)));
@@ -86,11 +85,11 @@ fn a_read_waits_for_a_majority_to_confirm_the_leader() {
     let mut cluster = Cluster::new(&[&[], &[], &[]]);
     cluster.elect(N1);
     cluster.with(N1, |server, now, out| {
-        server.begin_read(now, ReadId(1), ReadVia::Quorum, out)
+        server.read(now, ReadId(1), ReadVia::Quorum, out)
     });
     assert!(cluster.output(N1).reads.is_empty());
     cluster.with(N1, |server, now, out| {
-        server.begin_read(now, ReadId(2), ReadVia::Quorum, out)
+        server.read(now, ReadId(2), ReadVia::Quorum, out)
     });
     cluster.deliver();
     let both = [1, 2].map(|read| (ReadId(read), ReadOutcome::At(Index(1))));
@@ -103,7 +102,7 @@ fn a_leader_in_the_minority_answers_no_read() {
     cluster.elect(N1);
     cluster.isolated = vec![N1];
     cluster.with(N1, |server, now, out| {
-        server.begin_read(now, ReadId(1), ReadVia::Quorum, out)
+        server.read(now, ReadId(1), ReadVia::Quorum, out)
     });
     cluster.deliver();
     cluster.elect(N2);
@@ -121,12 +120,12 @@ fn a_read_waits_for_the_first_commit_of_the_term() {
     while !matches!(cluster.server(N1).role(), Role::Leader(_)) {
         let (from, to, message) = cluster.messages.pop_front().expect("an election");
         cluster.with(to, |server, now, out| {
-            server.handle_message(now, from, message, out)
+            server.on_message(now, from, message, out)
         });
     }
 
     cluster.with(N1, |server, now, out| {
-        server.begin_read(now, ReadId(1), ReadVia::Quorum, out)
+        server.read(now, ReadId(1), ReadVia::Quorum, out)
     });
     assert!(
         cluster
@@ -149,7 +148,7 @@ fn a_follower_reads_at_the_index_that_its_leader_names() {
     cluster.wake(N1);
     cluster.deliver();
     cluster.with(N3, |server, now, out| {
-        server.begin_read(now, ReadId(9), ReadVia::Quorum, out)
+        server.read(now, ReadId(9), ReadVia::Quorum, out)
     });
     cluster.deliver();
     assert_eq!(
@@ -163,7 +162,7 @@ fn a_read_is_confirmed_by_its_own_round_even_if_a_heartbeat_follows() {
     let mut cluster = Cluster::new(&[&[], &[], &[]]);
     cluster.elect(N1);
     cluster.with(N1, |server, now, out| {
-        server.begin_read(now, ReadId(1), ReadVia::Quorum, out);
+        server.read(now, ReadId(1), ReadVia::Quorum, out);
     });
     let of_the_read: Vec<_> = cluster.messages.drain(..).collect();
     cluster.wake(N1);
@@ -186,7 +185,7 @@ fn commit_after_read_index(cluster: &mut Cluster, index: u64) -> u64 {
             },
             index: Some(Index(index)),
         };
-        server.handle_message(now, N1, Message::ReadIndexResponse(response), out);
+        server.on_message(now, N1, Message::ReadIndexResponse(response), out);
     });
     cluster.server(N2).commit().0
 }

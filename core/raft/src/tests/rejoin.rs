@@ -1,11 +1,10 @@
 //! Voters that return after they lost data.
 
 use super::{Cluster, N1, N2, N3, N4, at, default_config, start};
-use crate::internal::{Event, Output};
 use crate::{
-    AppendOutcome, AppendResponse, CampaignType, Conflict, MemberIncarnation, Membership,
-    MembershipChange, Message, PreVoteRequest, PreVoteResponse, Progress, Restored, Role, Standing,
-    VoteRefusal, VoteRequest, VoteResponse,
+    AppendOutcome, AppendResponse, CampaignType, Conflict, Event, MemberIncarnation, Membership,
+    MembershipChange, Message, Output, PreVoteRequest, PreVoteResponse, Progress, Restored, Role,
+    Standing, VoteRefusal, VoteRequest, VoteResponse,
 };
 use flotilla_types::{Address, Incarnation, Index, Instant, NodeId, Term};
 use std::sync::Arc;
@@ -32,7 +31,7 @@ fn deliver(cluster: &mut Cluster) {
         if !cluster.isolated.contains(&from) && !cluster.isolated.contains(&to) {
             let sender = address(from, cluster.server(from).incarnation());
             cluster.with(to, |server, now, out| {
-                server.handle_message(now, sender, message, out);
+                server.on_message(now, sender, message, out);
             });
         }
     }
@@ -64,7 +63,7 @@ fn hear(cluster: &mut Cluster, node: NodeId, from: Address) {
         granted: false,
     });
     cluster.with(node, |server, now, out| {
-        server.handle_message(now, from, message, out);
+        server.on_message(now, from, message, out);
     });
 }
 
@@ -107,7 +106,7 @@ fn a_server_that_lost_data_neither_votes_nor_starts_elections() {
     cluster.now = cluster.now + default_config().election_timeout_min;
     for request in requests {
         cluster.with(N3, |server, now, out| {
-            server.handle_message(now, N2, request, out);
+            server.on_message(now, N2, request, out);
         });
     }
 
@@ -206,7 +205,7 @@ fn a_vote_on_hold_elects_no_leader() {
         let vote = Message::VoteResponse(VoteResponse { term, granted });
         let voter = address(N3, incarnation);
         cluster.with(N1, |server, now, out| {
-            server.handle_message(now, voter, vote, out);
+            server.on_message(now, voter, vote, out);
         });
         let leads = matches!(cluster.server(N1).role(), Role::Leader(_));
         assert_eq!(leads, elected, "{voter}");
@@ -302,7 +301,7 @@ fn a_rejection_older_than_the_acknowledgement_shows_no_loss() {
         };
         let message = Message::AppendResponse(response);
         cluster.with(N1, |server, now, out| {
-            server.handle_message(now, N2, message, out);
+            server.on_message(now, N2, message, out);
         });
     };
 
@@ -362,7 +361,7 @@ fn a_new_voter_gets_its_vote_under_its_present_incarnation() {
                 voters: vec![N1, N2, N3, N4],
                 learners: vec![],
             };
-            assert_eq!(server.begin_change(now, change, out), Ok(()));
+            assert_eq!(server.change_membership(now, change, out), Ok(()));
         });
         heartbeat(&mut cluster, 4);
 
@@ -384,7 +383,7 @@ fn the_leader_forgets_a_removed_server_that_lost_its_data() {
             voters: vec![N1, N2],
             learners: vec![],
         };
-        assert_eq!(server.begin_change(now, change, out), Ok(()));
+        assert_eq!(server.change_membership(now, change, out), Ok(()));
     });
     deliver(&mut cluster);
 

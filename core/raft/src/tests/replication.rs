@@ -1,14 +1,12 @@
 //! How logs become equal, and when an entry is committed.
 
 use super::{Cluster, N1, N2, N3, at, entries, paper_config, snapshot, start};
-use crate::internal::{BugEffect, Event};
 use crate::{
-    AppendOutcome, AppendRequest, AppendResponse, CommittedConflict, Config, Membership, Message,
-    Raft, Restored, Role,
+    AppendOutcome, AppendRequest, AppendResponse, BugEffect, CommittedConflict, Config, Event,
+    Membership, Message, Raft, Restored, Role,
 };
 use bytes::Bytes;
-use flotilla_types::internal::Release;
-use flotilla_types::{Index, Instant, KnownBug, NodeId, Term};
+use flotilla_types::{Index, Instant, KnownBug, NodeId, Release, Term};
 use std::sync::Arc;
 
 #[test]
@@ -23,7 +21,7 @@ fn a_leader_reports_an_acknowledgement_beyond_its_log_and_does_not_count_it() {
             clock: now,
             outcome: AppendOutcome::Accepted { matched: Index(9) },
         };
-        server.handle_message(now, N2, Message::AppendResponse(response), out);
+        server.on_message(now, N2, Message::AppendResponse(response), out);
     });
 
     let server = cluster.server(N1);
@@ -95,9 +93,9 @@ fn a_late_append_of_a_deposed_leader_stops_no_server() {
         };
 
         cluster.with(N3, |server, now, out| {
-            server.handle_message(now, N1, append(4, at(2, 9)), out);
+            server.on_message(now, N1, append(4, at(2, 9)), out);
             let from = if term == 4 { N1 } else { N2 };
-            server.handle_message(now, from, append(term, previous), out);
+            server.on_message(now, from, append(term, previous), out);
         });
 
         let has_stopped = cluster.output(N3).conflict.is_some();
@@ -176,9 +174,7 @@ fn an_entry_is_committed_once_it_is_durable_on_a_majority_of_disks() {
     );
 
     let newest = cluster.server(N2).records_issued();
-    cluster.with(N2, |server, now, out| {
-        server.handle_durable(now, newest, out)
-    });
+    cluster.with(N2, |server, now, out| server.on_durable(now, newest, out));
     cluster.deliver();
     assert_eq!(
         cluster.server(N1).commit(),
@@ -187,9 +183,7 @@ fn an_entry_is_committed_once_it_is_durable_on_a_majority_of_disks() {
     );
 
     let newest = cluster.server(N1).records_issued();
-    cluster.with(N1, |server, now, out| {
-        server.handle_durable(now, newest, out)
-    });
+    cluster.with(N1, |server, now, out| server.on_durable(now, newest, out));
     assert_eq!(cluster.server(N1).commit(), Index(2));
 }
 
@@ -248,7 +242,7 @@ fn with_an_older_entry_on_a_majority(mut cluster: Cluster) -> Cluster {
     while !matches!(cluster.server(N1).role(), Role::Leader(_)) {
         let (from, to, message) = cluster.messages.pop_front().expect("an election");
         cluster.with(to, |server, now, out| {
-            server.handle_message(now, from, message, out)
+            server.on_message(now, from, message, out)
         });
     }
     // The entry of its own term is lost on the way; the heartbeat finds index 2 on both.
@@ -256,11 +250,11 @@ fn with_an_older_entry_on_a_majority(mut cluster: Cluster) -> Cluster {
     cluster.wake(N1);
     let (from, to, heartbeat) = cluster.messages.pop_front().expect("a heartbeat");
     cluster.with(to, |server, now, out| {
-        server.handle_message(now, from, heartbeat, out)
+        server.on_message(now, from, heartbeat, out)
     });
     let (from, to, response) = cluster.messages.pop_back().expect("its answer");
     cluster.with(to, |server, now, out| {
-        server.handle_message(now, from, response, out)
+        server.on_message(now, from, response, out)
     });
     cluster
 }
@@ -294,9 +288,7 @@ fn an_old_append_removes_no_newer_entries() {
     cluster.propose(N1, "b");
     cluster.deliver();
     assert_eq!(cluster.terms(N2), [1, 1, 1]);
-    cluster.with(N2, |server, now, out| {
-        server.handle_message(now, N1, old, out)
-    });
+    cluster.with(N2, |server, now, out| server.on_message(now, N1, old, out));
     assert_eq!(cluster.terms(N2), [1, 1, 1]);
 }
 
@@ -384,7 +376,7 @@ fn an_append_before_the_base_skips_entries_that_the_snapshot_covers() {
     let mut cluster = Cluster::new(&[&[], &[], &[]]);
     let stored = snapshot(at(1, 3), Bytes::new());
     cluster.with(N1, |server, now, out| {
-        server.handle_snapshot_stored(now, stored, out)
+        server.on_snapshot_stored(now, stored, out)
     });
 
     let request = AppendRequest {
@@ -397,7 +389,7 @@ fn an_append_before_the_base_skips_entries_that_the_snapshot_covers() {
     };
     let message = Message::AppendRequest(request);
     cluster.with(N1, |server, now, out| {
-        server.handle_message(now, N2, message, out)
+        server.on_message(now, N2, message, out)
     });
 
     let server = cluster.server(N1);
@@ -437,14 +429,12 @@ fn the_known_bug_that_answers_a_new_leader_for_an_old_one_says_so() {
         };
         let request = Message::AppendRequest(request);
         cluster.with(N2, |server, now, out| {
-            server.handle_message(now, leader, request, out)
+            server.on_message(now, leader, request, out)
         });
     }
 
     let newest = cluster.server(N2).records_issued();
-    cluster.with(N2, |server, now, out| {
-        server.handle_durable(now, newest, out)
-    });
+    cluster.with(N2, |server, now, out| server.on_durable(now, newest, out));
 
     let leader = N3;
     let term = Term(1);
@@ -493,9 +483,9 @@ fn entries_that_are_only_on_the_disk_leave_in_one_message_at_a_time() {
         }
         cluster.with(to, |server, now, out| {
             if to == N1 {
-                server.handle_message(now, from, message.clone(), out);
+                server.on_message(now, from, message.clone(), out);
             }
-            server.handle_message(now, from, message, out)
+            server.on_message(now, from, message, out)
         });
     }
 

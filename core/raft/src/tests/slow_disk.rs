@@ -27,7 +27,7 @@ fn answers(cluster: &mut Cluster, term: Term, previous: Position) -> (Vec<Append
         round,
     });
     cluster.with(N2, |server, now, out| {
-        server.handle_message(now, N1, heartbeat, out)
+        server.on_message(now, N1, heartbeat, out)
     });
 
     let sent = cluster.messages.drain(..).map(|(_, to, message)| {

@@ -1,14 +1,12 @@
 //! Snapshots between servers, and the entries that they replace.
 
 use super::{Cluster, N1, N2, N3, N4, N5, at, paper_config, snapshot};
-use crate::internal::Event;
 use crate::{
-    Config, InstalledLog, Message, ProgressState, Role, SnapshotOutcome, SnapshotRequest,
+    Config, Event, InstalledLog, Message, ProgressState, Role, SnapshotOutcome, SnapshotRequest,
     SnapshotResponse, SnapshotTransfer,
 };
 use bytes::Bytes;
-use flotilla_types::internal::Release;
-use flotilla_types::{Duration, Index, Instant, Position, Rope, Term};
+use flotilla_types::{Duration, Index, Instant, Position, Release, Rope, Term};
 use std::sync::Arc;
 
 /// A bandwidth that is high enough that no piece waits.
@@ -43,9 +41,7 @@ fn sending(bytes: usize, snapshot_bytes_per_second: u64) -> Cluster {
 
 fn take_snapshot(cluster: &mut Cluster, covers: Position, bytes: usize) {
     let taken = snapshot(covers, Bytes::from(vec![7; bytes]));
-    cluster.with(N1, |server, _, out| {
-        server.handle_snapshot_taken(taken, out)
-    });
+    cluster.with(N1, |server, _, out| server.on_snapshot_taken(taken, out));
 }
 
 /// The offset and length of each piece in flight.
@@ -79,7 +75,7 @@ fn each_answer_lets_the_next_piece_leave() {
     cluster.deliver_to(N3);
     let (from, to, answer) = cluster.messages.pop_front().expect("four answers");
     cluster.with(to, |server, now, out| {
-        server.handle_message(now, from, answer, out);
+        server.on_message(now, from, answer, out);
     });
     assert_eq!(pieces(&cluster), [(4_096, 904)], "the last one is shorter");
     cluster.deliver();
@@ -263,7 +259,7 @@ fn answers_about_an_older_snapshot_do_not_count_for_a_newer_one() {
     cluster.messages.clear();
     for (from, to, answer) in answers {
         cluster.with(to, |server, now, out| {
-            server.handle_message(now, from, answer, out);
+            server.on_message(now, from, answer, out);
         });
     }
     assert_eq!(transfer(&mut cluster).acknowledged, 0);
@@ -284,7 +280,7 @@ fn a_leader_reports_a_snapshot_answer_beyond_its_own_log_and_does_not_count_it()
         };
 
         cluster.with(N1, |server, now, out| {
-            server.handle_message(now, N3, Message::SnapshotResponse(response), out);
+            server.on_message(now, N3, Message::SnapshotResponse(response), out);
         });
 
         let finished = |event: &Event| matches!(event, Event::SnapshotSendFinished { .. });
@@ -318,7 +314,7 @@ fn whole() -> (u64, u32) {
 /// Returns how many bytes the follower reports.
 fn receive(cluster: &mut Cluster, message: Message) -> u64 {
     cluster.with(N3, |server, now, out| {
-        server.handle_message(now, N1, message, out);
+        server.on_message(now, N1, message, out);
     });
     match cluster.messages.pop_back() {
         Some((N3, N1, Message::SnapshotResponse(response))) => match response.outcome {
@@ -387,7 +383,7 @@ fn a_follower_reports_an_installed_snapshot_to_the_leader() {
     let mut cluster = receiving();
     let stored = snapshot(at(1, 6), Bytes::from_static(WHOLE));
     cluster.with(N3, |server, now, out| {
-        server.handle_snapshot_stored(now, stored, out);
+        server.on_snapshot_stored(now, stored, out);
     });
     let matched = Index(6);
     let response = SnapshotResponse {
@@ -440,9 +436,7 @@ fn a_lost_piece_of_a_snapshot_is_sent_again() {
 
     let data = Bytes::from(vec![7; 10_000]);
     let taken = snapshot(at(1, 6), data.clone());
-    cluster.with(N1, |server, _, out| {
-        server.handle_snapshot_taken(taken, out)
-    });
+    cluster.with(N1, |server, _, out| server.on_snapshot_taken(taken, out));
     assert_eq!(cluster.server(N1).log().first(), Index(7));
 
     cluster.isolated.clear();
@@ -456,7 +450,7 @@ fn a_lost_piece_of_a_snapshot_is_sent_again() {
                 continue;
             }
             cluster.with(to, |server, now, out| {
-                server.handle_message(now, from, message, out)
+                server.on_message(now, from, message, out)
             });
         }
     }
@@ -471,7 +465,7 @@ fn a_lost_piece_of_a_snapshot_is_sent_again() {
 
     let stored = snapshot(received.covers, data);
     cluster.with(N3, |server, now, out| {
-        server.handle_snapshot_stored(now, stored, out)
+        server.on_snapshot_stored(now, stored, out)
     });
     cluster.deliver();
     cluster.wake(N1);
@@ -518,7 +512,7 @@ fn an_installed_snapshot_keeps_later_entries_only_if_the_log_matches() {
         let mut cluster = Cluster::new(&[log, &[], &[]]);
         let stored = snapshot(covers, Bytes::new());
         cluster.with(N1, |server, now, out| {
-            server.handle_snapshot_stored(now, stored, out)
+            server.on_snapshot_stored(now, stored, out)
         });
 
         let installed = Event::SnapshotInstalled {
@@ -539,7 +533,7 @@ fn a_snapshot_replaces_a_log_whose_matching_entry_is_foreign() {
     let mut cluster = Cluster::new(&[&[1, 1, 1, 1], &[], &[]]);
     cluster.with(N1, |server, now, out| {
         server.set_foreign_from(Some(Index(2)));
-        server.handle_snapshot_stored(now, snapshot(at(1, 2), Bytes::new()), out)
+        server.on_snapshot_stored(now, snapshot(at(1, 2), Bytes::new()), out)
     });
     assert_eq!(cluster.server(N1).log().last(), at(1, 2));
 }
@@ -557,7 +551,7 @@ fn the_window_grows_only_for_a_snapshot_that_does_not_fit_into_it() {
         let mut cluster = sending(kib << 10, UNBOUNDED);
         cluster.with(N1, |server, now, out| {
             Arc::make_mut(&mut server.config).snapshot_chunk_bytes = 64 << 10;
-            server.finish_inputs(now, out);
+            server.complete(now, out);
         });
 
         cluster.wake(N1);
@@ -581,7 +575,7 @@ fn a_follower_that_has_installed_an_older_snapshot_still_gets_the_present_one() 
             covers: at(1, 3),
             outcome: SnapshotOutcome::Installed { matched: Index(3) },
         };
-        server.handle_message(now, N3, Message::SnapshotResponse(response), out);
+        server.on_message(now, N3, Message::SnapshotResponse(response), out);
     });
 
     assert_eq!(

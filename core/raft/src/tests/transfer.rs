@@ -1,10 +1,9 @@
 //! Transfers of leadership, and limits on what a leader accepts.
 
 use super::{Cluster, N1, N2, N3, default_config, paper_config, start};
-use crate::internal::{Event, Output};
 use crate::{
-    Config, LeaseRefusal, Message, ProposeRefusal, ReadId, ReadVia, Restored, Role, TimeoutNow,
-    TransferRefusal,
+    Config, Event, LeaseRefusal, Message, Output, ProposeRefusal, ReadId, ReadVia, Restored, Role,
+    TimeoutNow, TransferRefusal,
 };
 use bytes::Bytes;
 use flotilla_types::{NodeId, Term};
@@ -21,7 +20,7 @@ fn leading() -> Cluster {
 fn hand_over(cluster: &mut Cluster, to: Option<NodeId>) -> Result<NodeId, TransferRefusal> {
     let mut begun = Err(TransferRefusal::NotLeader);
     cluster.with(N1, |server, now, out| {
-        begun = server.begin_transfer(now, to, out)
+        begun = server.transfer_leadership(now, to, out)
     });
     begun
 }
@@ -37,7 +36,7 @@ fn propose(cluster: &mut Cluster, bytes: usize) -> Result<(), ProposeRefusal> {
     let mut outcome = Ok(());
     let command = Bytes::from(vec![0; bytes]);
     cluster.with(N1, |server, now, out| {
-        outcome = server.propose_commands(now, &[command], out).map(|_| ());
+        outcome = server.propose(now, &[command], out).map(|_| ());
     });
     outcome
 }
@@ -105,7 +104,7 @@ fn a_failed_transfer_still_ends_the_lease() {
     cluster.deliver();
 
     cluster.with(N1, |server, now, out| {
-        server.begin_read(now, ReadId(1), ReadVia::Lease, out);
+        server.read(now, ReadId(1), ReadVia::Lease, out);
     });
     let why = LeaseRefusal::GivenUp;
     assert!(
@@ -230,9 +229,7 @@ fn a_successor_waits_until_every_entry_is_committed() {
     cluster.deliver();
     let durable = |cluster: &mut Cluster, node| {
         let newest = cluster.server(node).records_issued();
-        cluster.with(node, |server, now, out| {
-            server.handle_durable(now, newest, out)
-        });
+        cluster.with(node, |server, now, out| server.on_durable(now, newest, out));
         cluster.deliver();
     };
 
@@ -265,7 +262,7 @@ fn a_non_member_ignores_the_request_to_take_over() {
 
     let request = Message::TimeoutNow(TimeoutNow { term: Term(1) });
     cluster.with(NodeId(4), |server, now, out| {
-        server.handle_message(now, N1, request, out);
+        server.on_message(now, N1, request, out);
     });
 
     let server = cluster.server(NodeId(4));

@@ -2,10 +2,9 @@
 
 use super::format;
 use bytes::Bytes;
-use flotilla_raft::internal::{Event, Output};
 use flotilla_raft::{
-    CommittedConflict, Config, Entry, Membership, Message, Payload, Persist, Raft, ReadId,
-    ReadOutcome, Restored, Snapshot,
+    CommittedConflict, Config, Entry, Event, Membership, Message, Output, Payload, Persist, Raft,
+    ReadId, ReadOutcome, Restored, Snapshot,
 };
 use flotilla_types::{Address, Incarnation, Index, Instant, Level, NodeId, Position, Rope, Term};
 use std::collections::{BTreeMap, BTreeSet};
@@ -230,7 +229,7 @@ impl Cluster {
         self.lines.push(Line::Stored(id, covers));
         let now = self.now;
         self.machine(id).durable.files.push(snapshot.clone());
-        self.server(id).handle_snapshot_stored(now, snapshot, out);
+        self.server(id).on_snapshot_stored(now, snapshot, out);
     }
 
     /// Finds the snapshot with these bytes where it was taken, because its membership is not in the
@@ -267,7 +266,7 @@ impl Cluster {
         machine.durable_records += count as u64;
         let durable_records = machine.durable_records;
         if count > 0 {
-            self.server(id).handle_durable(now, durable_records, out);
+            self.server(id).on_durable(now, durable_records, out);
         }
     }
 
@@ -310,9 +309,7 @@ impl Cluster {
         let data = Bytes::from(format!("{}|{state}", numbers(&membership.voters)));
         let snapshot = Snapshot::new(covers, membership, data);
         self.machine(id).durable.files.push(snapshot.clone());
-        self.with(id, |server, _, out| {
-            server.handle_snapshot_taken(snapshot, out)
-        });
+        self.with(id, |server, _, out| server.on_snapshot_taken(snapshot, out));
     }
 
     /// Cuts all links between these servers and the others.
@@ -359,7 +356,7 @@ impl Cluster {
             return false;
         }
         self.with(to, |server, now, out| {
-            server.handle_message(now, from, message, out)
+            server.on_message(now, from, message, out)
         });
         true
     }

@@ -5,8 +5,7 @@ use flotilla_raft::{
     AppendOutcome, CampaignType, Entry, Message, Payload, Progress, ProgressState, Raft,
     ReadOutcome, ReadVia, Role, SnapshotOutcome,
 };
-use flotilla_types::NodeId;
-use flotilla_types::internal::compact_text;
+use flotilla_types::{NodeId, compact_text};
 
 pub fn line(line: &Line) -> String {
     match line {

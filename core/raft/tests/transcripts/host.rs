@@ -23,17 +23,19 @@ pub fn act(cluster: &mut Cluster, verb: &str, args: &mut Args) -> Outcome {
     match verb {
         "batch" => cluster.machine(id).batches = true,
         "finish" => {
-            cluster.with(id, |server, now, out| server.finish_inputs(now, out));
+            cluster.with(id, |server, now, out| server.complete(now, out));
             cluster.machine(id).batches = false;
         }
         "announce" => {
             let told = nodes(&args.take("except").unwrap_or_default())?;
             let is_told = |node| told.contains(&node);
-            cluster.with(id, |server, _, out| server.send_commit(&is_told, out));
+            cluster.with(id, |server, _, out| server.announce_commit(&is_told, out));
         }
         "step-down" => cluster.with(id, |server, now, out| server.step_down(now, out)),
         "prolong" => cluster.server(id).prolong_transfer(now),
-        "compact" => cluster.with(id, |server, now, out| server.drop_covered_entries(now, out)),
+        "compact" => cluster.with(id, |server, now, out| {
+            server.drop_trailing_entries(now, out)
+        }),
         "found" => cluster.server(id).set_founding_command(args.word()?.into()),
         "foreign" => {
             let from = args.take("from").map(|text| text.parse()).transpose()?;

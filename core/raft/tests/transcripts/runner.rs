@@ -31,8 +31,7 @@ use super::cluster::{Cluster, Sent};
 use super::{format, host};
 use bytes::Bytes;
 use flotilla_raft::{Config, MembershipChange, Message, ProposeRefusal, Raft, ReadVia, Role};
-use flotilla_types::internal::compact_text;
-use flotilla_types::{Duration, Index, Instant, NodeId, Settings};
+use flotilla_types::{Duration, Index, Instant, NodeId, Settings, compact_text};
 use goldenscript::{Argument, Command, Context};
 use serde::Serialize;
 use std::error::Error;
@@ -206,7 +205,7 @@ fn time(cluster: &mut Cluster, verb: &str, args: &mut Args) -> Outcome {
                 .deadline()
                 .ok_or("it waits for nothing")?;
             cluster.now = cluster.now.max(due);
-            cluster.with(id, |server, now, out| server.handle_deadline(now, out));
+            cluster.with(id, |server, now, out| server.on_deadline(now, out));
         }
         "tick" => {
             let span: Duration = args.word()?.parse()?;
@@ -251,7 +250,7 @@ fn wake_next(cluster: &mut Cluster, until: Instant) -> bool {
     let due = next_deadline(cluster).filter(|(due, _)| *due <= until);
     cluster.now = due.map_or(until, |(due, _)| cluster.now.max(due));
     if let Some((_, id)) = due {
-        cluster.with(id, |server, now, out| server.handle_deadline(now, out));
+        cluster.with(id, |server, now, out| server.on_deadline(now, out));
     }
     due.is_some()
 }
@@ -273,9 +272,7 @@ fn ask(cluster: &mut Cluster, verb: &str, args: &mut Args) -> Outcome {
                 let large = Bytes::from(vec![b'x'; kib.parse::<usize>()? << 10]);
                 commands.resize(count.parse()?, large);
             }
-            let taken = cluster.with(id, |server, now, out| {
-                server.propose_commands(now, &commands, out)
-            });
+            let taken = cluster.with(id, |server, now, out| server.propose(now, &commands, out));
             return Ok(match taken {
                 Ok(_) => String::new(),
                 Err(ProposeRefusal::NotLeader) => format!("{id} does not lead\n"),
@@ -294,9 +291,7 @@ fn ask(cluster: &mut Cluster, verb: &str, args: &mut Args) -> Outcome {
                 ReadVia::Quorum
             };
             let read = cluster.next_read(id);
-            cluster.with(id, |server, now, out| {
-                server.begin_read(now, read, via, out)
-            });
+            cluster.with(id, |server, now, out| server.read(now, read, via, out));
         }
         "snapshot" => cluster.snapshot(id),
         "transfer" => {
@@ -305,7 +300,9 @@ fn ask(cluster: &mut Cluster, verb: &str, args: &mut Args) -> Outcome {
             } else {
                 Some(args.node()?)
             };
-            let begun = cluster.with(id, |server, now, out| server.begin_transfer(now, to, out));
+            let begun = cluster.with(id, |server, now, out| {
+                server.transfer_leadership(now, to, out)
+            });
             return Ok(refusal(id, begun.err()));
         }
         _ => {
@@ -313,7 +310,9 @@ fn ask(cluster: &mut Cluster, verb: &str, args: &mut Args) -> Outcome {
             let voters = list(args.take("voters"))?;
             let learners = list(args.take("learners"))?;
             let change = MembershipChange { voters, learners };
-            let begun = cluster.with(id, |server, now, out| server.begin_change(now, change, out));
+            let begun = cluster.with(id, |server, now, out| {
+                server.change_membership(now, change, out)
+            });
             return Ok(refusal(id, begun.err()));
         }
     }

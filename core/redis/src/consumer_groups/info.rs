@@ -206,16 +206,14 @@ fn stream_info(keyspace: &Keyspace<'_>, stream: &Collection, options: &[Bytes]) 
     match full_count(options)? {
         None => fields.extend([
             ("groups", stream.groups().len().into()),
-            ("first-entry", stream.read_at(0).map_or(Value::Nil, entry)),
+            ("first-entry", stream.get(0).map_or(Value::Nil, entry)),
             (
                 "last-entry",
-                stream.read_all().next_back().map_or(Value::Nil, entry),
+                stream.iter().next_back().map_or(Value::Nil, entry),
             ),
         ]),
         Some(count) => {
-            let entries = array_of(keyspace, stream.read_all().take(count), |item| {
-                Ok(entry(item))
-            })?;
+            let entries = array_of(keyspace, stream.iter().take(count), |item| Ok(entry(item)))?;
             let groups = array_of(keyspace, stream.groups(), |group| {
                 full_group(keyspace, stream, group, count)
             })?;

@@ -15,7 +15,7 @@ pub(super) struct History {
 impl History {
     pub(super) fn of(stream: &Collection) -> History {
         History {
-            first: stream.read_at(0).map_or(StreamId::MIN, ItemRef::id),
+            first: stream.get(0).map_or(StreamId::MIN, ItemRef::id),
             last: stream.last_id(),
             len: stream.len() as u64,
             added: stream.entries_added(),

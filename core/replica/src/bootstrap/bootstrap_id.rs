@@ -10,15 +10,14 @@ use super::history_name::{BINDS, HistoryName};
 use crate::config::Setup;
 use crate::config::cache_overrides::CacheOverrides;
 use crate::io::error::StopError;
-use flotilla_types::internal::{FormerBehavior, StableHash};
+use flotilla_types::{FormerBehavior, StableHash};
 
 use crate::config::replicated_settings::marked;
 use crate::consistency_check::term_history::TermHistory;
 use crate::io::{Effects, Envelope};
 use crate::server::Replica;
 use crate::shared::Shared;
-use flotilla_cache::internal::known_at;
-use flotilla_cache::{Cache, Config, Founding, NamedSettings};
+use flotilla_cache::{Cache, Config, Founding, NamedSettings, known_at};
 use flotilla_raft::{CommittedConflict, Entry, Message, Payload, Persist};
 use flotilla_types::{CalendarTime, ClusterId, Index, Level, NodeId, Position};
 use serde::{Deserialize, Serialize};

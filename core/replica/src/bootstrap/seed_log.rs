@@ -4,7 +4,7 @@ use super::bootstrap_id::given_founding;
 use crate::config::Setup;
 use crate::leadership::promise::first_marker;
 use crate::persistence::codec;
-use flotilla_cache::internal::StampedCommand;
+use flotilla_cache::StampedCommand;
 use flotilla_raft::{Entry, Payload};
 use flotilla_storage::{Disk, HardState, Identity, Record, RecoveryError, recover};
 use flotilla_types::{Index, Level, Position, Term};

@@ -4,8 +4,10 @@
 //! from there keeps its limits, so other defaults hold only in one that was bootstrapped at level 3
 //! or later. Level 11 changes some defaults in every cluster.
 
-use flotilla_cache::internal::{HIGHEST_TTL_MAX, later_policy, level_of_list};
-use flotilla_cache::{AUTO_CAPACITY, ClusterSettings, Config, NamedSettings, PolicyKind};
+use flotilla_cache::{
+    AUTO_CAPACITY, ClusterSettings, Config, HIGHEST_TTL_MAX, NamedSettings, PolicyKind,
+    later_policy, level_of_list,
+};
 use flotilla_types::Level;
 use std::slice;
 

@@ -16,10 +16,10 @@ use crate::bootstrap::bootstrap_id::BootstrapState;
 use crate::io::Effects;
 use crate::io::event::Event;
 use crate::server::Replica;
-use flotilla_cache::internal::{
-    EvictionPolicy, LogCommand, known_at, level_of_list, level_of_table, with_policy_of,
+use flotilla_cache::{
+    AddedConfig, Command, EvictionPolicy, NamedSettings, Restarted, known_at, level_of_list,
+    level_of_table, with_policy_of,
 };
-use flotilla_cache::{AddedConfig, NamedSettings, Restarted};
 use flotilla_types::{Instant, Level, NodeId};
 
 /// The name of the pair with which a server's list of settings begins from level 4 on. Its value is
@@ -147,7 +147,7 @@ impl Replica {
         let used = self.shared.cache.settings().named();
         let changes = bootstrap_state.and_then(|state| state.changes(reported, &voters, &used));
         if let Some(restarted) = changes {
-            self.propose_own(now, LogCommand::Restarted(Box::new(restarted)));
+            self.propose_own(now, Command::Restarted(Box::new(restarted)));
         }
     }
 
@@ -211,8 +211,7 @@ impl Replica {
 #[cfg(test)]
 mod tests {
     use super::{BootstrapState, marked};
-    use flotilla_cache::internal::known_at;
-    use flotilla_cache::{ClusterSettings, Config, Founding, NamedSettings};
+    use flotilla_cache::{ClusterSettings, Config, Founding, NamedSettings, known_at};
     use flotilla_types::{CalendarTime, Index, Level, NodeId};
 
     /// The one server starts with each of these levels and policies. Returns the policies that the

@@ -3,8 +3,7 @@
 //! From level 2 on, they cover the bytes that files and messages have, so that every release and
 //! every target gets the same ones.
 
-use flotilla_cache::Cache;
-use flotilla_cache::internal::Applied;
+use flotilla_cache::{Applied, Cache};
 use flotilla_raft::{Entry, Payload};
 use flotilla_types::{Fingerprint, Level};
 use serde::{Deserialize, Serialize};
@@ -73,8 +72,7 @@ fn chain(before: u64, bytes: &[u8]) -> u64 {
 #[cfg(test)]
 mod tests {
     use super::AppliedDigest;
-    use flotilla_cache::internal::StampedCommand;
-    use flotilla_cache::{Cache, Command, Config};
+    use flotilla_cache::{Cache, Command, Config, StampedCommand};
     use flotilla_raft::{Entry, Payload};
     use flotilla_types::{Index, Level, Position, Term};
 
@@ -83,7 +81,7 @@ mod tests {
     fn the_digests_of_level_2_never_change() {
         let mut cache = Cache::new(Config::default());
         let mut digest = AppliedDigest::of_founding(7, &cache);
-        let command = StampedCommand::without_stamp(Command::OpenSession.into());
+        let command = StampedCommand::without_stamp(Command::OpenSession);
 
         for (payload, index) in [Payload::Noop, Payload::Command(command.encode())]
             .into_iter()
@@ -92,7 +90,7 @@ mod tests {
             let position = Position::new(Term(1), Index(index));
             digest.add_entry(&Entry { position, payload }, Level::TWO);
         }
-        digest.add_effects(&cache.apply_entry(Index(3), &command), Level::TWO);
+        digest.add_effects(&cache.apply(Index(3), &command), Level::TWO);
 
         assert_eq!(
             (digest.entries, digest.effects),

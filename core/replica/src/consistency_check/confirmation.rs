@@ -17,8 +17,7 @@ use crate::io::Effects;
 use crate::io::error::StopError;
 use crate::io::event::Event;
 use crate::shared::Shared;
-use flotilla_types::internal::FormerBehavior;
-use flotilla_types::{Duration, Index, Instant, Level, NodeId, Term};
+use flotilla_types::{Duration, FormerBehavior, Index, Instant, Level, NodeId, Term};
 use serde::{Deserialize, Serialize};
 
 /// The [work](flotilla_cache::MAX_WORK) from which a step counts as long: about 10 ms.

@@ -21,8 +21,7 @@ use crate::io::event::Event;
 use crate::server::Replica;
 use crate::shared::Shared;
 use flotilla_raft::{AppendRequest, Message, Persist};
-use flotilla_types::internal::FormerBehavior;
-use flotilla_types::{Address, Index, Instant, Level, Position};
+use flotilla_types::{Address, FormerBehavior, Index, Instant, Level, Position};
 
 /// What an append shows about the entries that Raft takes to be equal in both logs.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -61,7 +60,7 @@ impl Replica {
         let message = Message::AppendRequest(request);
         shared
             .raft
-            .handle_message(now, from, message, &mut shared.output);
+            .on_message(now, from, message, &mut shared.output);
 
         let mut records = shared.output.records[earlier_records..].iter();
         if let Some(Persist::Entry(first)) = records.find(|it| matches!(it, Persist::Entry(_))) {

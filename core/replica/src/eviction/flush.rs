@@ -13,10 +13,9 @@ use crate::io::event::Event;
 use crate::io::peer_report::PeerReport;
 use crate::server::Replica;
 use crate::shared::Shared;
-use flotilla_cache::internal::{EvictionPolicy, LogCommand};
+use flotilla_cache::{Command, EvictionPolicy};
 use flotilla_raft::EventLevel;
-use flotilla_types::internal::FormerBehavior;
-use flotilla_types::{Duration, Instant, Level};
+use flotilla_types::{Duration, FormerBehavior, Instant, Level};
 use serde::{Deserialize, Serialize};
 
 /// A cache is nearly full if less than this share of a limit is free.
@@ -37,7 +36,7 @@ const PAUSE_PER_KEY: Duration = Duration::micros(2);
 pub(super) fn is_enabled(shared: &Shared) -> bool {
     let config = &shared.config.digest;
     let ignores_use = matches!(
-        shared.cache.eviction_policy(),
+        shared.cache.policy(),
         EvictionPolicy::NoEviction | EvictionPolicy::VolatileTtl
     );
     !shared.release.has(FormerBehavior::ReadsWaitForWrites)
@@ -99,7 +98,7 @@ impl Replica {
         }
 
         let buffered = self.eviction.read_digest.len();
-        let is_proposed = self.propose_own(now, LogCommand::Advance);
+        let is_proposed = self.propose_own(now, Command::Advance);
         if is_proposed && self.shared.event_level() == EventLevel::All {
             out.events.push(Event::ReadsFlushed {
                 index: self.status.proposed,

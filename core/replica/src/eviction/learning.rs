@@ -9,8 +9,9 @@ use crate::io::Effects;
 use crate::io::event::Event;
 use crate::shared::Shared;
 use flotilla_cache::eviction::{Parameters, Shadows};
-use flotilla_cache::internal::{Applied, LogCommand, RemovalReason};
-use flotilla_cache::{Cache, Execution, Operation, ReadCount, key_hash};
+use flotilla_cache::{
+    Applied, Cache, Command, Execution, Operation, ReadCount, RemovalReason, key_hash,
+};
 use flotilla_redis::{Run, find};
 
 /// The most reads of one key that are passed on at once. Further reads in a row are hits in every
@@ -38,12 +39,11 @@ impl Eviction {
     pub(crate) fn learn_from_entry(
         &mut self,
         shared: &Shared,
-        command: &LogCommand,
+        command: &Command,
         applied: &Applied,
         out: &mut Effects,
     ) {
-        if let (LogCommand::SetParameters(_), Some(parameters)) =
-            (command, shared.cache.parameters())
+        if let (Command::SetParameters(_), Some(parameters)) = (command, shared.cache.parameters())
         {
             out.events.push(Event::ParametersChanged { parameters });
         }
@@ -62,7 +62,7 @@ impl Eviction {
                 shadows.remove(key_hash(&removed.key));
             }
         }
-        if let (LogCommand::Apply(apply), Execution::Done) = (command, applied.execution) {
+        if let (Command::Apply(apply), Execution::Done) = (command, applied.execution) {
             learn_from_operation(shadows, cache, &apply.operation);
         }
     }

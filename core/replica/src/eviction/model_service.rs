@@ -14,7 +14,7 @@ use crate::io::{Effects, ModelError, ModelRequest, ModelResponse, Scored};
 use crate::shared::Shared;
 use bytes::Bytes;
 use flotilla_cache::eviction::{Feedback, Sample};
-use flotilla_cache::{Candidate, EntryId, PolicyKind, Victim, key_hash};
+use flotilla_cache::{Candidate, EntryId, EvictionPolicy, Victim, key_hash};
 use flotilla_raft::Role;
 use flotilla_types::{Duration, Index, Instant, List, Position, SmallMap, Term, settings};
 use serde::{Deserialize, Serialize};
@@ -397,7 +397,7 @@ impl Eviction {
 
 /// Whether the model service needs to know which keys are used.
 fn learns(shared: &Shared) -> bool {
-    shared.cache.policy() == PolicyKind::Learned && shared.cache.parameters().is_none()
+    shared.cache.policy() == EvictionPolicy::Learned && shared.cache.parameters().is_none()
 }
 
 /// How many bytes are missing from the reserve.

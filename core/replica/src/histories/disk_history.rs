@@ -6,7 +6,7 @@ use crate::consistency_check::term_history::TermHistory;
 use crate::io::error::StartError;
 use crate::persistence::codec;
 use crate::persistence::snapshots::read_head;
-use flotilla_cache::internal::{LogCommand, StampedCommand};
+use flotilla_cache::{Command, StampedCommand};
 use flotilla_raft::{Entry, Membership, Payload};
 use flotilla_storage::{Config, Disk, Identity, recover};
 use flotilla_types::{Address, Incarnation, Index, Level, LogTime, NodeId, Position, Term};
@@ -106,7 +106,7 @@ impl DiskHistory {
             Payload::Membership(membership) => self.membership = Membership::clone(membership),
             Payload::Command(bytes) => {
                 if let Ok(stamped) = StampedCommand::decode(bytes)
-                    && matches!(stamped.command, LogCommand::Apply(_))
+                    && matches!(stamped.command, Command::Apply(_))
                 {
                     self.last_write = Some(stamped.time);
                 }

@@ -2,8 +2,7 @@
 
 use flotilla_cache::{Answer, Command, Found, Operation, Query, Refusal};
 use flotilla_raft::Contact;
-use flotilla_redis::internal::ALL_COMMANDS;
-use flotilla_redis::{operation_level, query_level};
+use flotilla_redis::{ALL_COMMANDS, operation_level, query_level};
 use flotilla_types::{Index, Level, NodeId};
 use serde::{Deserialize, Serialize};
 

@@ -5,300 +5,291 @@ use super::{Busy, ClientId, ReadError, Staleness};
 use crate::eviction::AnswerFlaw;
 use crate::leadership::stall_detector::Work;
 use flotilla_cache::eviction::Parameters;
-use flotilla_cache::internal::{LogCommand, Removed};
-use flotilla_cache::{Execution, Refusal, SessionId};
-use flotilla_raft::internal::Event as RaftEvent;
+use flotilla_cache::{Command, Execution, Refusal, Removed, SessionId};
+use flotilla_raft::Event as RaftEvent;
 use flotilla_storage::{DiskError, Finding};
-use flotilla_types::open;
 use flotilla_types::{ClusterId, Duration, Incarnation, Index, KnownBug, Level, NodeId, Position};
 use serde::Serialize;
 
-open! {
-    #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
-    pub enum Event {
-        Raft(RaftEvent),
-        Recovery(Finding),
-        Started {
-            last: Position,
-            commit: Index,
-        },
-        Applied {
-            index: Index,
-            command: LogCommand,
-            taken: Execution,
-        },
-        /// A newer version wrote the command. The server stops before it.
-        UnknownCommand {
-            index: Index,
-        },
-        ReadServed {
-            client: ClientId,
-            index: Index,
-            staleness: Option<Staleness>,
-        },
-        /// The server asked the client to wait and send the request again.
-        AnsweredBusy {
-            client: ClientId,
-            why: Busy,
-        },
-        OperatorRefused {
-            why: OperatorRefusal,
-        },
-        /// An operator shuts the server down. It accepts no more requests.
-        ShutdownStarted {
-            /// The next leader, if this server leads.
-            successor: Option<NodeId>,
-        },
-        /// All requests are answered and all data is durable: the server has shut down.
-        ShutDown,
-        /// Only the leader can handle the request.
-        RequestRedirected {
-            client: ClientId,
-            leader: Option<NodeId>,
-        },
-        /// The server no longer leads, so it cannot know whether these requests will succeed.
-        RequestsAbandoned {
-            requests: u64,
-        },
-        /// The server begins to write a snapshot.
-        SnapshotTaken {
-            /// The last entry that the snapshot covers.
-            covers: Position,
-            bytes: u64,
-            why: SnapshotReason,
-        },
-        /// The snapshot and the record that names it are durable.
-        SnapshotDurable {
-            /// The last entry that the snapshot covers.
-            covers: Position,
-        },
-        /// The server removed files that recovery had quarantined, because they were too large
-        /// together.
-        QuarantineTrimmed {
-            files: u64,
-            bytes: u64,
-        },
-        /// The message is for another cluster or another server.
-        ForeignMessageRefused {
-            from: NodeId,
-            /// The cluster that the message names.
-            cluster: ClusterId,
-        },
-        /// After a failed write the server cannot know what is durable, so it stops.
-        DiskFailed {
-            error: DiskError,
-        },
-        /// The cache cannot read a snapshot from a leader.
-        RestoreFailed {
-            /// The last entry that the snapshot covers.
-            covers: Position,
-            error: String,
-        },
-        /// The cluster continues without this incarnation: the disk is an old copy or has lost
-        /// data. The server stops, and the host starts it again.
-        Superseded {
-            /// The lowest incarnation that the cluster still accepts.
-            by: Incarnation,
-        },
-        /// An injected bug: the server starts from a snapshot without checking its owner.
-        ForeignSnapshotTrusted {
-            mutant: KnownBug,
-            /// The last entry that the snapshot covers.
-            covers: Position,
-            /// The cluster that the snapshot belongs to.
-            cluster: ClusterId,
-        },
-        /// While it applied an entry, the cache evicted keys or found them expired.
-        KeysRemoved {
-            index: Index,
-            removed: Vec<Removed>,
-        },
-        /// These clients were silent for too long.
-        SessionsExpired {
-            sessions: Vec<SessionId>,
-        },
-        /// The cache is nearly full, so the leader asks the model service which keys to evict.
-        ModelAsked {
-            /// The number of the question.
-            request: u64,
-            /// The number of keys in the question.
-            candidates: u64,
-            bytes: u64,
-        },
-        ModelAnswered {
-            /// The number of the question.
-            request: u64,
-            after: Duration,
-            /// The number of keys to evict.
-            chosen: u64,
-            bytes: u64,
-        },
-        /// The leader ignores the answer, and the cache evicts by its own rule.
-        ModelAnswerUnusable {
-            /// The number of the question.
-            request: u64,
-            flaw: AnswerFlaw,
-        },
-        /// After too many unusable answers, the leader stops asking for a while.
-        ModelPaused {
-            /// The number of unusable answers in a row.
-            failures: u32,
-            pause: Duration,
-        },
-        /// After a pause, the model service gave a usable answer.
-        ModelUsableAgain,
-        /// A leader's snapshot arrived, which covers more than this server's unfinished one.
-        SnapshotAbandoned {
-            /// The last entry that the snapshot covers.
-            covers: Position,
-        },
-        /// The leader contradicts entries that are committed here. The server stops and leaves its
-        /// disk unchanged.
-        CommittedConflict {
-            error: flotilla_raft::CommittedConflict,
-        },
-        /// An injected bug made the server do something wrong.
-        KnownBug {
-            mutant: KnownBug,
-            effect: BugEffect,
-        },
-        /// A follower lacks entries that are corrupt on the leader's disk.
-        EntriesUnreadable(ReadError),
-        /// The server stops and leaves its disk unchanged.
-        Stopped(StopError),
-        /// The server has applied the entry that bootstraps the cluster, or raises its level.
-        LevelReached {
-            level: Level,
-            index: Index,
-        },
-        /// The server has applied an entry that changes a setting of the cache.
-        SettingChanged {
-            name: String,
-            value: String,
-        },
-        /// The server was started with another value than the cluster's, and uses the cluster's.
-        SettingDiffers {
-            name: String,
-            own: String,
-            used: String,
-        },
-        /// The leader finds no majority of calendar clocks that agree, so keys may expire late.
-        CalendarsDisagree,
-        /// Calendar clocks went back. Lifetimes still run down, but downtime counts only beyond
-        /// this.
-        LogTimeAhead {
-            by: Duration,
-        },
-        /// The leader tells a server that its digest is not that of a majority.
-        ServerDiffers {
-            server: NodeId,
-            index: Index,
-        },
-        /// The same entries had other results on this server than on a majority. It quarantines its
-        /// data.
-        Diverged {
-            index: Index,
-        },
-        [later]
-        /// The server has applied an entry with other parameters for the learned policy.
-        ParametersChanged {
-            parameters: Parameters,
-        },
-        /// The leader proposes an entry at which all servers compare their contents.
-        ComparisonBegan {
-            why: ComparisonReason,
-        },
-        /// The server has computed the digest of its contents at the entry that began a comparison.
-        ContentsRead {
-            index: Index,
-        },
-        /// Writes have replaced too much of the contents that the server was reading.
-        ComparisonGivenUp {
-            index: Index,
-        },
-        /// The leader has equal digests from these servers, which are a majority, and no other one.
-        ContentsAgree {
-            index: Index,
-            servers: Vec<NodeId>,
-        },
-        /// The leader tells a server that its contents are not those of a majority.
-        ContentsDiffer {
-            server: NodeId,
-            index: Index,
-        },
-        /// The leader's disk has stored nothing of the log for `waited`. The leader appends an
-        /// entry as a probe, to see how fast the other disks are.
-        DisksProbed {
-            index: Index,
-            waited: Duration,
-        },
-        /// A majority has stored the probe much sooner than the leader's disk ends one write. The
-        /// leader transfers leadership.
-        OwnDiskStalled {
-            index: Index,
-            own: Duration,
-            others: Duration,
-        },
-        /// The server has just stood still, so it does not follow this leader's request to take
-        /// over.
-        LateTransferIgnored {
-            leader: NodeId,
-        },
-        /// The leader's work has made no progress, although the other voters could serve. It
-        /// transfers leadership or steps down.
-        MakesWay {
-            work: Work,
-            waited: Duration,
-        },
-        /// A follower that answers and stores makes no progress under this leader, so another one
-        /// gets a try.
-        MakesWayFor {
-            follower: NodeId,
-            waited: Duration,
-        },
-        [since V0_7]
-        /// Follows the `RequestRedirected` of a read, and says why this server can't answer it.
-        ReadDeclined {
-            client: ClientId,
-            why: ReadObstacle,
-        },
-        [since V0_8]
-        /// The cache is nearly full, so the leader appends an entry only to replicate recent reads.
-        ReadsFlushed {
-            index: Index,
-            keys: u64,
-        },
-        [since V0_9]
-        /// The leader has the same entries up to `index`, so this returning follower may answer
-        /// from its own state.
-        HistoryConfirmed {
-            leader: NodeId,
-            index: Index,
-        },
-        /// A returning follower has applied entries up to `index` that this leader lacks.
-        HistoryRefuted {
-            follower: NodeId,
-            index: Index,
-        },
-        [since V0_10]
-        /// The leader has another entry at `index`, with the same term as this server's. That one
-        /// isn't committed here, so it will be replaced.
-        TermReused {
-            leader: NodeId,
-            index: Index,
-        },
-        /// A leader's snapshot is too many terms ahead to show whether it has the entries up to
-        /// `commit`, so their files are kept under these names.
-        HistoryQuarantined {
-            commit: Index,
-            files: Vec<String>,
-        },
-        /// Another server has stopped, because its leader lacks its committed entry at `index`.
-        ConflictReported {
-            server: NodeId,
-            index: Index,
-        },
-    }
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
+pub enum Event {
+    Raft(RaftEvent),
+    Recovery(Finding),
+    Started {
+        last: Position,
+        commit: Index,
+    },
+    Applied {
+        index: Index,
+        command: Command,
+        taken: Execution,
+    },
+    /// A newer version wrote the command. The server stops before it.
+    UnknownCommand {
+        index: Index,
+    },
+    ReadServed {
+        client: ClientId,
+        index: Index,
+        staleness: Option<Staleness>,
+    },
+    /// The server asked the client to wait and send the request again.
+    AnsweredBusy {
+        client: ClientId,
+        why: Busy,
+    },
+    OperatorRefused {
+        why: OperatorRefusal,
+    },
+    /// An operator shuts the server down. It accepts no more requests.
+    ShutdownStarted {
+        /// The next leader, if this server leads.
+        successor: Option<NodeId>,
+    },
+    /// All requests are answered and all data is durable: the server has shut down.
+    ShutDown,
+    /// Only the leader can handle the request.
+    RequestRedirected {
+        client: ClientId,
+        leader: Option<NodeId>,
+    },
+    /// The server no longer leads, so it cannot know whether these requests will succeed.
+    RequestsAbandoned {
+        requests: u64,
+    },
+    /// The server begins to write a snapshot.
+    SnapshotTaken {
+        /// The last entry that the snapshot covers.
+        covers: Position,
+        bytes: u64,
+        why: SnapshotReason,
+    },
+    /// The snapshot and the record that names it are durable.
+    SnapshotDurable {
+        /// The last entry that the snapshot covers.
+        covers: Position,
+    },
+    /// The server removed files that recovery had quarantined, because they were too large
+    /// together.
+    QuarantineTrimmed {
+        files: u64,
+        bytes: u64,
+    },
+    /// The message is for another cluster or another server.
+    ForeignMessageRefused {
+        from: NodeId,
+        /// The cluster that the message names.
+        cluster: ClusterId,
+    },
+    /// After a failed write the server cannot know what is durable, so it stops.
+    DiskFailed {
+        error: DiskError,
+    },
+    /// The cache cannot read a snapshot from a leader.
+    RestoreFailed {
+        /// The last entry that the snapshot covers.
+        covers: Position,
+        error: String,
+    },
+    /// The cluster continues without this incarnation: the disk is an old copy or has lost
+    /// data. The server stops, and the host starts it again.
+    Superseded {
+        /// The lowest incarnation that the cluster still accepts.
+        by: Incarnation,
+    },
+    /// An injected bug: the server starts from a snapshot without checking its owner.
+    ForeignSnapshotTrusted {
+        mutant: KnownBug,
+        /// The last entry that the snapshot covers.
+        covers: Position,
+        /// The cluster that the snapshot belongs to.
+        cluster: ClusterId,
+    },
+    /// While it applied an entry, the cache evicted keys or found them expired.
+    KeysRemoved {
+        index: Index,
+        removed: Vec<Removed>,
+    },
+    /// These clients were silent for too long.
+    SessionsExpired {
+        sessions: Vec<SessionId>,
+    },
+    /// The cache is nearly full, so the leader asks the model service which keys to evict.
+    ModelAsked {
+        /// The number of the question.
+        request: u64,
+        /// The number of keys in the question.
+        candidates: u64,
+        bytes: u64,
+    },
+    ModelAnswered {
+        /// The number of the question.
+        request: u64,
+        after: Duration,
+        /// The number of keys to evict.
+        chosen: u64,
+        bytes: u64,
+    },
+    /// The leader ignores the answer, and the cache evicts by its own rule.
+    ModelAnswerUnusable {
+        /// The number of the question.
+        request: u64,
+        flaw: AnswerFlaw,
+    },
+    /// After too many unusable answers, the leader stops asking for a while.
+    ModelPaused {
+        /// The number of unusable answers in a row.
+        failures: u32,
+        pause: Duration,
+    },
+    /// After a pause, the model service gave a usable answer.
+    ModelUsableAgain,
+    /// A leader's snapshot arrived, which covers more than this server's unfinished one.
+    SnapshotAbandoned {
+        /// The last entry that the snapshot covers.
+        covers: Position,
+    },
+    /// The leader contradicts entries that are committed here. The server stops and leaves its
+    /// disk unchanged.
+    CommittedConflict {
+        error: flotilla_raft::CommittedConflict,
+    },
+    /// An injected bug made the server do something wrong.
+    KnownBug {
+        mutant: KnownBug,
+        effect: BugEffect,
+    },
+    /// A follower lacks entries that are corrupt on the leader's disk.
+    EntriesUnreadable(ReadError),
+    /// The server stops and leaves its disk unchanged.
+    Stopped(StopError),
+    /// The server has applied the entry that bootstraps the cluster, or raises its level.
+    LevelReached {
+        level: Level,
+        index: Index,
+    },
+    /// The server has applied an entry that changes a setting of the cache.
+    SettingChanged {
+        name: String,
+        value: String,
+    },
+    /// The server was started with another value than the cluster's, and uses the cluster's.
+    SettingDiffers {
+        name: String,
+        own: String,
+        used: String,
+    },
+    /// The leader finds no majority of calendar clocks that agree, so keys may expire late.
+    CalendarsDisagree,
+    /// Calendar clocks went back. Lifetimes still run down, but downtime counts only beyond
+    /// this.
+    LogTimeAhead {
+        by: Duration,
+    },
+    /// The leader tells a server that its digest is not that of a majority.
+    ServerDiffers {
+        server: NodeId,
+        index: Index,
+    },
+    /// The same entries had other results on this server than on a majority. It quarantines its
+    /// data.
+    Diverged {
+        index: Index,
+    },
+    /// The server has applied an entry with other parameters for the learned policy.
+    ParametersChanged {
+        parameters: Parameters,
+    },
+    /// The leader proposes an entry at which all servers compare their contents.
+    ComparisonBegan {
+        why: ComparisonReason,
+    },
+    /// The server has computed the digest of its contents at the entry that began a comparison.
+    ContentsRead {
+        index: Index,
+    },
+    /// Writes have replaced too much of the contents that the server was reading.
+    ComparisonGivenUp {
+        index: Index,
+    },
+    /// The leader has equal digests from these servers, which are a majority, and no other one.
+    ContentsAgree {
+        index: Index,
+        servers: Vec<NodeId>,
+    },
+    /// The leader tells a server that its contents are not those of a majority.
+    ContentsDiffer {
+        server: NodeId,
+        index: Index,
+    },
+    /// The leader's disk has stored nothing of the log for `waited`. The leader appends an
+    /// entry as a probe, to see how fast the other disks are.
+    DisksProbed {
+        index: Index,
+        waited: Duration,
+    },
+    /// A majority has stored the probe much sooner than the leader's disk ends one write. The
+    /// leader transfers leadership.
+    OwnDiskStalled {
+        index: Index,
+        own: Duration,
+        others: Duration,
+    },
+    /// The server has just stood still, so it does not follow this leader's request to take
+    /// over.
+    LateTransferIgnored {
+        leader: NodeId,
+    },
+    /// The leader's work has made no progress, although the other voters could serve. It
+    /// transfers leadership or steps down.
+    MakesWay {
+        work: Work,
+        waited: Duration,
+    },
+    /// A follower that answers and stores makes no progress under this leader, so another one
+    /// gets a try.
+    MakesWayFor {
+        follower: NodeId,
+        waited: Duration,
+    },
+    /// Follows the `RequestRedirected` of a read, and says why this server can't answer it.
+    ReadDeclined {
+        client: ClientId,
+        why: ReadObstacle,
+    },
+    /// The cache is nearly full, so the leader appends an entry only to replicate recent reads.
+    ReadsFlushed {
+        index: Index,
+        keys: u64,
+    },
+    /// The leader has the same entries up to `index`, so this returning follower may answer
+    /// from its own state.
+    HistoryConfirmed {
+        leader: NodeId,
+        index: Index,
+    },
+    /// A returning follower has applied entries up to `index` that this leader lacks.
+    HistoryRefuted {
+        follower: NodeId,
+        index: Index,
+    },
+    /// The leader has another entry at `index`, with the same term as this server's. That one
+    /// isn't committed here, so it will be replaced.
+    TermReused {
+        leader: NodeId,
+        index: Index,
+    },
+    /// A leader's snapshot is too many terms ahead to show whether it has the entries up to
+    /// `commit`, so their files are kept under these names.
+    HistoryQuarantined {
+        commit: Index,
+        files: Vec<String>,
+    },
+    /// Another server has stopped, because its leader lacks its committed entry at `index`.
+    ConflictReported {
+        server: NodeId,
+        index: Index,
+    },
 }
 
 /// Why a server that doesn't lead sends a linearizable read to the leader.
@@ -314,64 +305,61 @@ pub enum ReadObstacle {
     Unconfirmed,
 }
 
-open! {
-    /// What a server did wrong because of an injected bug, beside those of consensus
-    /// ([`flotilla_raft::BugEffect`]).
-    #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
-    pub enum BugEffect {
-        /// Its disk lost data, and it continues as the same incarnation.
-        LostDataIgnored,
-        AppliedUncommitted {
-            index: Index,
-        },
-        AppliedAgain {
-            index: Index,
-        },
-        /// It forgot its answer to a request that changed nothing.
-        AnswerForgotten {
-            index: Index,
-        },
-        /// It answered a read before it had applied this entry.
-        ReadBeforeApplied {
-            index: Index,
-        },
-        /// It applied an entry at the time of its own clock, instead of the time in the entry.
-        AppliedAtOwnTime {
-            index: Index,
-        },
-        /// Eviction depends on a read that only this server knows.
-        ReadCountedAlone,
-        ExpiredKeyServed,
-        /// The snapshot's keys and values were not installed.
-        OldStateKept {
-            covers: Position,
-        },
-        SessionsLeftOut {
-            covers: Position,
-        },
-        SnapshotNotSynced,
-        [later]
-        CommandsRunAgain {
-            index: Index,
-        },
-        /// A command of the transaction in this entry failed, and the writes before it stay.
-        TransactionKept {
-            index: Index,
-        },
-        /// A transaction ran although a watched key had changed.
-        WatchIgnored {
-            index: Index,
-        },
-        StalledDiskIgnored,
-        /// This entry has a request that an earlier one has too, and that one is not committed yet.
-        CopyAppended {
-            index: Index,
-        },
-        /// This entry has changed keys, and the clients that track them are not told.
-        InvalidationSkipped {
-            index: Index,
-        },
-    }
+/// What a server did wrong because of an injected bug, beside those of consensus
+/// ([`flotilla_raft::BugEffect`]).
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
+pub enum BugEffect {
+    /// Its disk lost data, and it continues as the same incarnation.
+    LostDataIgnored,
+    AppliedUncommitted {
+        index: Index,
+    },
+    AppliedAgain {
+        index: Index,
+    },
+    /// It forgot its answer to a request that changed nothing.
+    AnswerForgotten {
+        index: Index,
+    },
+    /// It answered a read before it had applied this entry.
+    ReadBeforeApplied {
+        index: Index,
+    },
+    /// It applied an entry at the time of its own clock, instead of the time in the entry.
+    AppliedAtOwnTime {
+        index: Index,
+    },
+    /// Eviction depends on a read that only this server knows.
+    ReadCountedAlone,
+    ExpiredKeyServed,
+    /// The snapshot's keys and values were not installed.
+    OldStateKept {
+        covers: Position,
+    },
+    SessionsLeftOut {
+        covers: Position,
+    },
+    SnapshotNotSynced,
+    CommandsRunAgain {
+        index: Index,
+    },
+    /// A command of the transaction in this entry failed, and the writes before it stay.
+    TransactionKept {
+        index: Index,
+    },
+    /// A transaction ran although a watched key had changed.
+    WatchIgnored {
+        index: Index,
+    },
+    StalledDiskIgnored,
+    /// This entry has a request that an earlier one has too, and that one is not committed yet.
+    CopyAppended {
+        index: Index,
+    },
+    /// This entry has changed keys, and the clients that track them are not told.
+    InvalidationSkipped {
+        index: Index,
+    },
 }
 
 /// Why a server refuses an operator's command.

@@ -3,8 +3,7 @@
 use super::{Envelope, Input};
 use crate::server::Replica;
 use flotilla_raft::Message;
-use flotilla_types::internal::FormerBehavior;
-use flotilla_types::{CalendarTime, Instant};
+use flotilla_types::{CalendarTime, FormerBehavior, Instant};
 use std::collections::VecDeque;
 
 /// How far the calendar clock may move from the monotonic one before the replica is told of it

@@ -5,7 +5,7 @@ use flotilla_types::{ClusterId, Duration, Index};
 
 /// The part of another server's report on which [`Bootstrap`](crate::Bootstrap),
 /// [`Founders`](crate::Founders), [`Readiness`](crate::Readiness) and
-/// [`Monitor`](crate::internal::Monitor) decide. The default is that of a server that bootstraps.
+/// [`Monitor`](crate::monitoring::Monitor) decide. The default is that of a server that bootstraps.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct PeerReport {
@@ -25,7 +25,6 @@ pub struct PeerReport {
     pub has_vote: bool,
     /// Whether it is a voter that may have lost data. A learner, or a server that is still
     /// bootstrapping, has neither this nor `has_vote`.
-    #[doc(hidden)]
     pub is_vote_on_hold: bool,
 }
 

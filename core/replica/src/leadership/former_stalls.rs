@@ -9,9 +9,8 @@ use super::disk_stall::{DiskStall, STALL, WriteTime};
 use crate::io::Effects;
 use crate::io::event::{BugEffect, Event};
 use crate::server::Replica;
-use flotilla_cache::internal::LogCommand;
-use flotilla_types::internal::FormerBehavior;
-use flotilla_types::{Duration, Index, Instant, KnownBug};
+use flotilla_cache::Command;
+use flotilla_types::{Duration, FormerBehavior, Index, Instant, KnownBug};
 use serde::{Deserialize, Serialize};
 
 /// Disks count as equally slow unless one takes this many times as long.
@@ -79,7 +78,9 @@ impl Replica {
         if self.disk_stall.former.is_slower {
             // Try in every step, so that a transfer that timed out begins again before new writes
             // are accepted. The refusal while one is in progress is harmless.
-            let _ = shared.raft.begin_transfer(now, None, &mut shared.output);
+            let _ = shared
+                .raft
+                .transfer_leadership(now, None, &mut shared.output);
             return;
         }
 
@@ -112,7 +113,7 @@ impl Replica {
             return;
         }
 
-        if let Ok(at) = self.propose_entry(now, LogCommand::Advance) {
+        if let Ok(at) = self.propose_entry(now, Command::Advance) {
             let index = at.index;
             let is_committed = false;
             self.disk_stall.former.probe = Some(Probe {

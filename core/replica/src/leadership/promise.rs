@@ -5,12 +5,10 @@
 
 use crate::server::Replica;
 use crate::shared::Shared;
-use flotilla_cache::internal::{LogCommand, Raise, StampedCommand};
+use flotilla_cache::{Command, Raise, StampedCommand};
 use flotilla_raft::{Config, Entry, Payload};
-use flotilla_storage::internal::promise_marker;
-use flotilla_storage::{Disk, DiskOp};
-use flotilla_types::internal::FormerBehavior;
-use flotilla_types::{Duration, Index, Level, NodeId, Term};
+use flotilla_storage::{Disk, DiskOp, promise_marker};
+use flotilla_types::{Duration, FormerBehavior, Index, Level, NodeId, Term};
 use serde::{Deserialize, Serialize};
 
 /// What a disk at level 9 names if it has no marker: the promise of 150 ms with 1% of drift. So a
@@ -86,7 +84,6 @@ impl Replica {
     }
 
     /// Records what a voter has promised this leader, as its status does.
-    #[doc(hidden)]
     pub fn record_promise(&mut self, voter: NodeId, promise: Duration) {
         self.shared.raft.record_promise(voter, promise);
     }
@@ -117,8 +114,8 @@ fn begins_level_nine(entry: &Entry) -> bool {
         return false;
     };
     let level = match StampedCommand::decode(bytes).map(|stamped| stamped.command) {
-        Ok(LogCommand::Found(founding)) => Some(founding.level),
-        Ok(LogCommand::Apply(apply)) => Raise::of(&apply.operation).map(|Raise(level)| level),
+        Ok(Command::Found(founding)) => Some(founding.level),
+        Ok(Command::Apply(apply)) => Raise::of(&apply.operation).map(|Raise(level)| level),
         _ => None,
     };
     level >= Some(Level::NINE)

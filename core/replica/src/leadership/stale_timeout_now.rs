@@ -5,10 +5,8 @@
 //! leadership repeats its request with each heartbeat.
 
 use crate::server::Replica;
-use flotilla_raft::ClockJump;
-use flotilla_raft::internal::Event;
-use flotilla_types::Instant;
-use flotilla_types::internal::FormerBehavior;
+use flotilla_raft::{ClockJump, Event};
+use flotilla_types::{FormerBehavior, Instant};
 
 impl Replica {
     /// Whether the messages that arrive now may have waited during a standstill.

@@ -10,8 +10,9 @@ use crate::io::Effects;
 use crate::io::event::{BugEffect, Event};
 use crate::server::Replica;
 use flotilla_raft::{AppendOutcome, Leader, Message, Progress, ProgressState, Role};
-use flotilla_types::internal::FormerBehavior;
-use flotilla_types::{Duration, Fingerprint, Index, Instant, KnownBug, NodeId, SmallMap, Term};
+use flotilla_types::{
+    Duration, Fingerprint, FormerBehavior, Index, Instant, KnownBug, NodeId, SmallMap, Term,
+};
 use serde::{Deserialize, Serialize};
 
 /// How long a leader's work may stall before it makes way. With the election that follows, it fits
@@ -513,7 +514,7 @@ impl Replica {
         let _ = self
             .shared
             .raft
-            .begin_transfer(now, to, &mut self.shared.output);
+            .transfer_leadership(now, to, &mut self.shared.output);
     }
 
     /// Returns a follower whose reported stall is worth trying another leader. Its cooldown starts.

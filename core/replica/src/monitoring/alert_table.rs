@@ -7,12 +7,12 @@ use super::stalled_writes::STALLED_WRITES_SECONDS;
 use crate::leadership::disk_stall::STALL;
 use crate::leadership::stall_detector::Work;
 use flotilla_raft::{ClockJump, ClockRate};
-use flotilla_types::{CalendarTime, Duration, Incarnation, Index, NodeId, open};
+use flotilla_types::{CalendarTime, Duration, Incarnation, Index, NodeId};
 use serde::Serialize;
 
 pub(super) const CERTIFICATE_DAYS: u64 = 30;
 pub(super) const EVICTION_MINUTES: u64 = 60;
-pub(crate) const NEARLY_FULL_PERCENT: u64 = 90;
+pub(super) const NEARLY_FULL_PERCENT: u64 = 90;
 const STALL_SECONDS: u64 = STALL.0 / 1_000_000;
 
 /// Declares the alerts. For each alert: its numbers, its name, its severity, its title in the page,
@@ -20,22 +20,17 @@ const STALL_SECONDS: u64 = STALL.0 / 1_000_000;
 macro_rules! alerts {
     ($($alert:ident $({ $($fields:tt)* })? $(($inner:ty))?:
         $name:literal, $severity:ident, $title:literal, $cause:literal, $advice:literal;
-        $([$($mark:ident)+])?
     )+) => {
-        open! {
-            /// A problem that a person should look at, with the numbers that decided. `limit` is
-            /// the configured threshold.
-            #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
-            pub enum Alert {
-                $(#[doc = $title] $alert $({ $($fields)* })? $(($inner))?, $([$($mark)+])?)+
-            }
+        /// A problem that a person should look at, with the numbers that decided. `limit` is
+        /// the configured threshold.
+        #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
+        pub enum Alert {
+            $(#[doc = $title] $alert $({ $($fields)* })? $(($inner))?,)+
         }
 
-        open! {
-            #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize)]
-            pub enum AlertKind {
-                $($alert, $([$($mark)+])?)+
-            }
+        #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize)]
+        pub enum AlertKind {
+            $($alert,)+
         }
 
         impl Alert {
@@ -160,7 +155,6 @@ alerts! {
         "Stop all servers, and copy every data directory. If the lost data can't be brought \
          back, [rescue](../operate/backup.md#rescue) the most complete directory, or [restore a \
          backup](../operate/backup.md).";
-    [later]
     Removed:
         "removed", Warning, "removed",
         "This server was removed from the cluster.",
@@ -233,14 +227,12 @@ alerts! {
         "duplicate-server", Critical, "two servers with one number",
         "Two running servers have the same `node`.",
         "Stop the duplicate server. Otherwise the same member could vote twice.";
-    [since V0_6]
     WritesStalled { lasting: Duration }:
         "writes-stalled", Critical, "no write succeeds",
         "Writes are pending on this server, and none has succeeded for {STALLED_WRITES_SECONDS} \
          seconds. The server may still be ready if data is being transferred.",
         "Resolve any other alert first. Otherwise a link is probably too slow for a large value. \
          If only the leader's links are slow, use `flotilla transfer`.";
-    [since V0_8]
     WritesShed { lasting: Duration }:
         "writes-shed", Warning, "writes refused",
         "This server has been [shedding writes](../use/README.md#overload-and-backpressure) for \
@@ -263,14 +255,12 @@ alerts! {
          raises this alert.",
         "Check the service at `model.url`, or raise `model.deadline` if the model is slow. To do \
          without it, set `cache.model_scores` to false.";
-    [since V0_10]
     HistoryConflict { server: NodeId, index: Index }:
         "history-conflict", Critical, "conflicting histories",
         "A member has stopped, because its leader lacks an entry that it has committed. Servers \
          were probably started from old copies of their disks. Either side may be the right one.",
         "Don't replace that server or empty its directory, whatever other alerts advise. Stop all \
          servers, and [choose one history](../operate/troubleshooting.md#conflicting-histories).";
-    [since V0_11]
     NoCommonPassword { server: NodeId }:
         "no-common-password", Critical, "no common password",
         "This server and another one share no [highest-ranking \
@@ -281,14 +271,12 @@ alerts! {
          or raise the feature level.";
 }
 
-open! {
-    /// Two alerts of a server with the same key are the same alert, whatever their numbers.
-    #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize)]
-    pub struct AlertKey {
-        pub kind: AlertKind,
-        /// The other server that it is about.
-        pub follower: Option<NodeId>,
-    }
+/// Two alerts of a server with the same key are the same alert, whatever their numbers.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize)]
+pub struct AlertKey {
+    pub kind: AlertKind,
+    /// The other server that it is about.
+    pub follower: Option<NodeId>,
 }
 
 impl Alert {

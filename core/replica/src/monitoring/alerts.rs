@@ -5,8 +5,7 @@ use super::alert_table::{Alert, DiskUsage, QuorumCount};
 use super::{Impaired, Monitoring};
 use crate::shared::Shared;
 use flotilla_raft::{Leader, Membership, Progress, Role, Standing};
-use flotilla_types::internal::FormerBehavior;
-use flotilla_types::{Duration, Instant, NodeId};
+use flotilla_types::{Duration, FormerBehavior, Instant, NodeId};
 
 impl Monitoring {
     /// Returns the alerts that hold now. `answered` says when a follower was last heard.

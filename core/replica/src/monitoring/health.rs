@@ -15,9 +15,8 @@ use crate::leadership::stall_detector::{PeerProgress, SLOW_WRITE, Work};
 use crate::server::Replica;
 use core::fmt;
 use flotilla_raft::Standing;
-use flotilla_types::internal::FormerBehavior;
 use flotilla_types::words::list;
-use flotilla_types::{Duration, Fingerprint, Index, Instant, NodeId};
+use flotilla_types::{Duration, Fingerprint, FormerBehavior, Index, Instant, NodeId};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 

@@ -51,7 +51,6 @@ macro_rules! metrics {
         };)*
 
         /// The metrics with their names for Prometheus.
-        #[doc(hidden)]
         pub const $list: &[(&str, Metric<$of>)] = &[$(($exported, $id)),*];
     };
 }

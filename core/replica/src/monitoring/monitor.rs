@@ -1,4 +1,4 @@
-//! Decides which alerts a server has. [`Replica::present_alerts`] sees only the present state of
+//! Decides which alerts a server has. [`Replica::alerts`] sees only the present state of
 //! one replica. This adds what came before, what the other servers report, and what only the host
 //! knows.
 
@@ -11,10 +11,9 @@ use super::health::{Connectivity, Health};
 use crate::bootstrap::Bootstrap;
 use crate::io::peer_report::PeerReport;
 use crate::server::Replica;
-use flotilla_cache::PolicyKind;
+use flotilla_cache::EvictionPolicy;
 use flotilla_raft::{ClockJump, Progress, Role};
-use flotilla_types::internal::FormerBehavior;
-use flotilla_types::{CalendarTime, Duration, Index, Instant, Level, NodeId};
+use flotilla_types::{CalendarTime, Duration, FormerBehavior, Index, Instant, Level, NodeId};
 use std::collections::BTreeMap;
 use std::ops::Range;
 
@@ -32,10 +31,8 @@ pub struct HostFacts {
     pub bootstraps_with: Option<u32>,
     /// See [`Readiness::is_removed`](crate::Readiness::is_removed).
     pub is_removed: bool,
-    #[doc(hidden)]
     pub connectivity: Connectivity,
     /// The servers that report from two addresses.
-    #[doc(hidden)]
     pub duplicates: Vec<(NodeId, [String; 2])>,
 }
 
@@ -130,7 +127,6 @@ impl Monitor {
     }
 
     /// Returns the members that a conflict of histories had stopped at the last update.
-    #[doc(hidden)]
     pub fn stopped_by_conflict(&self) -> impl Iterator<Item = NodeId> {
         let conflicts = self.of_kind(AlertKind::HistoryConflict);
         conflicts.filter_map(|alert| alert.key().follower)
@@ -198,7 +194,7 @@ impl Monitor {
         None
     }
 
-    /// Returns [`Replica::present_alerts`], corrected for starts, for pauses, and by the reports of
+    /// Returns [`Replica::alerts`], corrected for starts, for pauses, and by the reports of
     /// others.
     pub fn replica_alerts(
         &mut self,
@@ -403,7 +399,7 @@ impl Monitor {
             Some(_) => NEARLY_FULL_PERCENT - 5,
             None => NEARLY_FULL_PERCENT,
         };
-        let refuses = cache.level() > Level::ONE && cache.policy() == PolicyKind::NoEviction;
+        let refuses = cache.level() > Level::ONE && cache.policy() == EvictionPolicy::NoEviction;
         let bound = CacheBound::of(cache);
         if refuses && bound.percent() >= threshold {
             alerts.push(Alert::CacheNearlyFull(bound));

@@ -105,7 +105,6 @@ impl Readiness {
 
     /// Excuses what the server has missed during a long command: the leader's heartbeats until it
     /// has read them, and the leader's entries until it has had time to catch up.
-    #[doc(hidden)]
     pub fn on_long_step(&mut self, began: Instant, ended: Instant) {
         self.long_step = Some(LongStep { began, ended });
         // Allow twice the missed reports: they are still queued, and each lowers the slack by one.
@@ -115,7 +114,6 @@ impl Readiness {
 
     /// Returns the moment for which the server's health is judged. Just after a long step, that is
     /// its beginning, because the messages that have come since are not handled yet.
-    #[doc(hidden)]
     #[must_use]
     pub fn judged_at(&self, now: Instant) -> Instant {
         match self.long_step {
@@ -198,9 +196,8 @@ impl Readiness {
 #[cfg(test)]
 mod tests {
     use super::{CATCH_UP_REPORTS, NotReady, PeerReport, Readiness};
-    use crate::internal::Input;
     use crate::testing::bench::{CLUSTER, TestBench};
-    use crate::{Envelope, OperatorCommand};
+    use crate::{Envelope, Input, OperatorCommand};
     use flotilla_raft::{AppendRequest, Entry, Message, Payload};
     use flotilla_types::{Duration, Incarnation, Index, NodeId, Position, Term};
 

@@ -177,8 +177,7 @@ mod tests {
     use super::{CacheDecoder, SnapshotEncoder, SnapshotHead, entry, record, snapshot_head};
     use crate::AppliedDigest;
     use bytes::Bytes;
-    use flotilla_cache::internal::StampedCommand;
-    use flotilla_cache::{Cache, Command};
+    use flotilla_cache::{Cache, Command, StampedCommand};
     use flotilla_raft::{Entry, Membership, MembershipChange, Payload, Persist};
     use flotilla_storage::Record;
     use flotilla_types::{ClusterId, Index, NodeId, Position, Rope, Term};
@@ -221,9 +220,9 @@ mod tests {
     fn a_snapshot_reads_back_at_every_piece_size() {
         let config = flotilla_cache::Config::default();
         let mut cache = Cache::new(config.clone());
-        cache.apply_entry(
+        cache.apply(
             Index(7),
-            &StampedCommand::without_stamp(Command::OpenSession.into()),
+            &StampedCommand::without_stamp(Command::OpenSession),
         );
         let head = SnapshotHead {
             bootstrap_state: None,

@@ -9,8 +9,7 @@ use crate::io::error::StartError;
 use crate::server::Replica;
 use flotilla_raft::{EventLevel, Payload};
 use flotilla_storage::{Disk, DiskError, Identity, LogEntry, Recovered, RecoveryError};
-use flotilla_types::internal::Release;
-use flotilla_types::{Index, Instant, Level};
+use flotilla_types::{Index, Instant, Level, Release};
 
 /// Recovers the disk, and leaves out the payloads of committed commands if the log is long. Also
 /// returns the last entry that may lack its payload.
@@ -42,7 +41,7 @@ pub(crate) fn recover(
         })
     };
     let limit = (bytes, &is_needed as &dyn Fn(&LogEntry) -> bool);
-    flotilla_storage::internal::recover_as(disk, identity, &config.storage, release, limit)
+    flotilla_storage::recover_as(disk, identity, &config.storage, release, limit)
         .map_err(StartError::Recovery)
 }
 

@@ -25,8 +25,7 @@ use crate::shared::Shared;
 use backpressure::{RECORD_BYTES, entries_interval, snapshot_interval, work_interval};
 use flotilla_raft::{Entry, Membership};
 use flotilla_storage::{Identity, SnapshotMark};
-use flotilla_types::internal::FormerBehavior;
-use flotilla_types::{Index, Instant, KnownBug, Level, Position};
+use flotilla_types::{FormerBehavior, Index, Instant, KnownBug, Level, Position};
 use queue::SnapshotJob;
 use std::sync::Arc;
 
@@ -145,7 +144,7 @@ impl Snapshots {
 
         out.events.push(Event::EntriesUnreadable(failed));
         if first <= self.taken_at {
-            shared.raft.drop_covered_entries(now, &mut shared.output);
+            shared.raft.drop_trailing_entries(now, &mut shared.output);
         } else {
             self.take(shared, SnapshotReason::EntriesUnreadable, out);
         }
@@ -233,7 +232,7 @@ impl Snapshots {
         match saved.restored {
             None => shared
                 .raft
-                .handle_snapshot_taken(saved.snapshot, &mut shared.output),
+                .on_snapshot_taken(saved.snapshot, &mut shared.output),
             Some(state) => self.on_received_durable(shared, now, saved.snapshot, state, out),
         }
     }

@@ -18,9 +18,8 @@ use crate::time::Time;
 use crate::{Config, DiskQueue, Member, Replica, WriteId, time};
 use bytes::Bytes;
 use flotilla_cache::{Cache, SnapshotWriter};
-use flotilla_raft::internal::Output;
-use flotilla_types::internal::Release;
-use flotilla_types::{Level, Mutants};
+use flotilla_raft::Output;
+use flotilla_types::{Level, Mutants, Release};
 use std::iter;
 use std::sync::Arc;
 
@@ -393,9 +392,8 @@ impl Replica {
 
 #[cfg(test)]
 mod tests {
-    use crate::Replica;
-    use crate::internal::{Event, Input};
     use crate::testing::bench::TestBench;
+    use crate::{Event, Input, Replica};
     use flotilla_types::Duration;
 
     #[test]

@@ -8,7 +8,6 @@ use super::ScriptRun;
 use super::records::{Record, Step};
 use crate::io::{Input, ReadError};
 use bytes::Bytes;
-use flotilla_storage::{DiskError, is_snapshot_file};
 use flotilla_types::Instant;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
@@ -62,23 +61,6 @@ impl<'de> Deserialize<'de> for Record {
     }
 }
 
-impl Input {
-    /// Tells an unreadable snapshot from a failed read of the log, by the name of the file.
-    pub(crate) fn of_stored_read_error(failed: ReadError) -> Input {
-        let (DiskError::NotFound { file }
-        | DiskError::Full { file }
-        | DiskError::Failed { file, .. }) = &failed.error;
-        if is_snapshot_file(file) {
-            Input::SnapshotUnreadable {
-                covers: failed.first,
-                error: failed.error,
-            }
-        } else {
-            Input::ReadFailed(failed)
-        }
-    }
-}
-
 impl Serialize for Input {
     fn serialize<S: Serializer>(&self, to: S) -> Result<S::Ok, S::Error> {
         match self {
@@ -95,7 +77,10 @@ impl Serialize for Input {
 impl<'de> Deserialize<'de> for Input {
     fn deserialize<D: Deserializer<'de>>(from: D) -> Result<Input, D::Error> {
         Ok(match Input::deserialize(from)? {
-            Input::ReadFailed(failed) => Input::of_stored_read_error(failed),
+            Input::ReadFailed(failed) if failed.is_of_snapshot() => Input::SnapshotUnreadable {
+                covers: failed.first,
+                error: failed.error,
+            },
             input => input,
         })
     }
@@ -114,21 +99,18 @@ mod tests {
         let error = DiskError::NotFound {
             file: "snapshot-00000007-1.snap".into(),
         };
-        let stored = crate::Input::ReadFailed(ReadError {
+        let stored = Input::ReadFailed(ReadError {
             first: covers,
             error: error.clone(),
         });
         let input = Input::SnapshotUnreadable { covers, error };
 
         let mut bytes = Vec::new();
-        let mut released = Vec::new();
+        let mut stored_bytes = Vec::new();
         encode(&input, &mut bytes);
-        encode(&stored, &mut released);
+        encode(&stored, &mut stored_bytes);
 
-        assert_eq!(bytes, released);
-        assert_eq!(
-            (decode(&bytes), stored.into()),
-            (Some(input.clone()), input)
-        );
+        assert_eq!(bytes, stored_bytes);
+        assert_eq!(decode(&bytes), Some(input));
     }
 }

@@ -9,12 +9,12 @@ use crate::eviction::{FlushBudget, ModelClient, ReadDigest};
 use crate::leadership::disk_stall::DiskStall;
 use crate::leadership::promise::StoredPromise;
 use crate::leadership::stall_detector::StallDetector;
-use crate::monitoring::Observations;
+use crate::monitoring::{KeyStats, Observations};
 use crate::persistence::log_queue::LogQueue;
 use crate::persistence::snapshots::{Backpressure, Refusals, SnapshotQueue};
 use crate::serving::pending_requests::{Proposals, Reads};
 use crate::time::{FollowerTime, LogClock, Reading, TimeAdvance};
-use crate::{AppliedDigest, KeyStats, Request};
+use crate::{AppliedDigest, Request};
 use flotilla_cache::NamedSettings;
 use flotilla_cache::eviction::Shadows;
 use flotilla_raft::Raft;
@@ -68,14 +68,14 @@ pub(super) struct LevelThree {
 /// What release 0.4.0 adds, at every level. It follows the parts above.
 #[derive(Default, Serialize, Deserialize)]
 pub(super) struct ReleaseFour {
-    pub(super) raft: flotilla_raft::internal::ReleaseFour,
+    pub(super) raft: flotilla_raft::legacy::ReleaseFour,
     pub(super) disk_stall: DiskStall,
 }
 
 /// What release 0.5.0 adds. It follows [`ReleaseFour`].
 #[derive(Default, Serialize, Deserialize)]
 pub(super) struct ReleaseFive {
-    pub(super) raft: flotilla_raft::internal::ReleaseFive,
+    pub(super) raft: flotilla_raft::legacy::ReleaseFive,
     pub(super) stalls: StallDetector,
     pub(super) heard_slowly: Vec<NodeId>,
 }
@@ -89,7 +89,7 @@ pub(super) struct ReleaseEight {
 /// What release 0.9.0 adds. It follows [`ReleaseEight`].
 #[derive(Default, Serialize, Deserialize)]
 pub(super) struct ReleaseNine {
-    pub(super) raft: flotilla_raft::internal::ReleaseNine,
+    pub(super) raft: flotilla_raft::legacy::ReleaseNine,
     pub(super) promise: StoredPromise,
     pub(super) confirmation: Confirmation,
 }

@@ -1,90 +1,81 @@
 //! The records of a recording, and how a replica repeats them.
 
 use super::{BeginError, File, RecordedScripts, ScriptRun, encode, message_key};
-use crate::internal::{Effects, Input, Setup};
-use crate::{CacheOverrides, Config, Member, Replica};
+use crate::{CacheOverrides, Config, Effects, Input, Member, Replica, Setup};
 use bytes::Bytes;
 use flotilla_storage::Disk;
-use flotilla_types::internal::Release;
-use flotilla_types::{ClusterId, Fingerprint, Incarnation, Instant, Level, Mutants, NodeId, open};
+use flotilla_types::{
+    ClusterId, Fingerprint, Incarnation, Instant, Level, Mutants, NodeId, Release,
+};
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 
-open! {
-    /// A record, with its server and its time.
-    #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-    pub struct Timed {
-        /// The time on the recording's common clock. Servers make their checkpoints at different
-        /// times. All that happened before the last of them has time 0.
-        pub time: Instant,
-        pub node: NodeId,
-        /// For each of [`Step::sent`], the microseconds until it arrived. `None` if no recorded
-        /// step got it.
-        pub delays: Vec<Option<u64>>,
-        pub record: Record,
-    }
+/// A record, with its server and its time.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Timed {
+    /// The time on the recording's common clock. Servers make their checkpoints at different
+    /// times. All that happened before the last of them has time 0.
+    pub time: Instant,
+    pub node: NodeId,
+    /// For each of [`Step::sent`], the microseconds until it arrived. `None` if no recorded
+    /// step got it.
+    pub delays: Vec<Option<u64>>,
+    pub record: Record,
 }
 
-open! {
-    #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-    #[serde(remote = "Self")]
-    pub enum Record {
-        Step(Step),
-        Begin(Box<Begin>),
-        /// The process has ended, unless the replica had stopped itself.
-        Killed,
-        /// What the server did from here on was not recorded.
-        Missing,
-        Paused,
-        Resumed,
-        End,
-        [later]
-        /// One [encoded](encode) [`Note`](super::Note) after the other. Level 3.
-        #[serde(skip)]
-        Notes {
-            /// The time by the server's own clock.
-            at: Instant,
-            encoded: Bytes,
-        },
-    }
-}
-
-open! {
-    /// One call of [`Replica::take_step`].
-    #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-    pub struct Step {
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(remote = "Self")]
+pub enum Record {
+    Step(Step),
+    Begin(Box<Begin>),
+    /// The process has ended, unless the replica had stopped itself.
+    Killed,
+    /// What the server did from here on was not recorded.
+    Missing,
+    Paused,
+    Resumed,
+    End,
+    /// One [encoded](encode) [`Note`](super::Note) after the other. Level 3.
+    #[serde(skip)]
+    Notes {
         /// The time by the server's own clock.
-        pub at: Instant,
-        pub inputs: Vec<Input>,
-        pub scripts: Vec<ScriptRun>,
-        /// See [`digest`](crate::internal::recording::digest).
-        pub digest: u32,
-        /// The receivers and [keys](crate::recording::message_key) of its messages, after
-        /// [`Effects::merge_acknowledgements`].
-        pub sent: Vec<(NodeId, u32)>,
-    }
+        at: Instant,
+        encoded: Bytes,
+    },
 }
 
-open! {
-    /// All that is needed to continue with the next step of a server.
-    #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-    pub struct Begin {
-        /// The release that the server runs.
-        pub release: String,
-        /// See [`Config::named`] and [`CacheOverrides::named`].
-        pub settings: Vec<(String, String)>,
-        pub level: Level,
-        pub cluster: ClusterId,
-        pub node: NodeId,
-        pub incarnation: Incarnation,
-        pub voters: Vec<NodeId>,
-        pub seed: u64,
-        /// See [`Replica::checkpoint`]. `None` if the server starts from its files.
-        pub checkpoint: Option<Bytes>,
-        /// The start itself, without inputs. Of a checkpoint, only the time counts.
-        pub step: Step,
-        pub files: Vec<File>,
-    }
+/// One call of [`Replica::step_all`].
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Step {
+    /// The time by the server's own clock.
+    pub at: Instant,
+    pub inputs: Vec<Input>,
+    pub scripts: Vec<ScriptRun>,
+    /// See [`digest`](crate::recording::digest).
+    pub digest: u32,
+    /// The receivers and [keys](crate::recording::message_key) of its messages, after
+    /// [`Effects::merge_acknowledgements`].
+    pub sent: Vec<(NodeId, u32)>,
+}
+
+/// All that is needed to continue with the next step of a server.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Begin {
+    /// The release that the server runs.
+    pub release: String,
+    /// See [`Config::named`] and [`CacheOverrides::named`].
+    pub settings: Vec<(String, String)>,
+    pub level: Level,
+    pub cluster: ClusterId,
+    pub node: NodeId,
+    pub incarnation: Incarnation,
+    pub voters: Vec<NodeId>,
+    pub seed: u64,
+    /// See [`Replica::checkpoint`]. `None` if the server starts from its files.
+    pub checkpoint: Option<Bytes>,
+    /// The start itself, without inputs. Of a checkpoint, only the time counts.
+    pub step: Step,
+    pub files: Vec<File>,
 }
 
 /// Returns a hash of all that leaves the replica. Events don't count, because a replay builds more
@@ -215,7 +206,6 @@ impl Begin {
 impl Replica {
     /// Does again what a recorded server did. `scripts` has those of the step. Returns whether the
     /// effects are the recorded ones.
-    #[doc(hidden)]
     pub fn repeat_step(
         &mut self,
         step: &Step,
@@ -225,7 +215,7 @@ impl Replica {
         if !step.scripts.is_empty() {
             self.use_scripts(scripts);
         }
-        self.take_step(step.at, step.inputs.clone(), out);
+        self.step_all(step.at, step.inputs.clone(), out);
         digest(out) == step.digest
     }
 

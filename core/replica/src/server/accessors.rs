@@ -78,7 +78,6 @@ impl Replica {
     }
 
     /// The highest read index that a read waits for, if it is not applied yet.
-    #[doc(hidden)]
     #[must_use]
     pub fn awaited_read_index(&self) -> Option<Index> {
         self.reads
@@ -87,7 +86,6 @@ impl Replica {
     }
 
     /// The units of work of the commands that the latest step has applied.
-    #[doc(hidden)]
     #[must_use]
     pub fn step_work(&self) -> u64 {
         self.shared.step_work
@@ -178,11 +176,10 @@ impl Replica {
     }
 
     /// All alerts at `now` by this server's clock. Empty after it has stopped. Only the host knows
-    /// how full the disk is. [`Monitor`](crate::internal::Monitor) has further alerts, and fewer
+    /// how full the disk is. [`Monitor`](crate::monitoring::Monitor) has further alerts, and fewer
     /// false ones.
     #[must_use]
-    #[doc(hidden)]
-    pub fn present_alerts(&self, now: Instant, disk: Option<DiskUsage>) -> Vec<Alert> {
+    pub fn alerts(&self, now: Instant, disk: Option<DiskUsage>) -> Vec<Alert> {
         let heard_at = |progress: &Progress| progress.heard_at;
         self.alerts_by(now, disk, &heard_at, &Impaired::default())
     }
@@ -242,21 +239,18 @@ impl Replica {
         self.monitoring.key_stats()
     }
 
-    #[doc(hidden)]
     #[must_use]
     pub fn read_counts(&self) -> ReadCounts {
         self.monitoring.read_counts()
     }
 
     /// Corrupts a value, for simulations only: see [`Cache::flip_bit`].
-    #[doc(hidden)]
     pub fn flip_bit(&mut self, key: &[u8]) -> bool {
         self.shared.cache.flip_bit(key)
     }
 
     /// Tells whether the server may answer from its own state. A follower may not until its history
     /// has matched that of its present leader.
-    #[doc(hidden)]
     #[must_use]
     pub fn is_confirmed(&self) -> bool {
         self.confirmation.is_confirmed(&self.shared)

@@ -8,8 +8,9 @@ use crate::persistence::codec;
 use crate::persistence::snapshots::{RestoredSnapshot, restore};
 use crate::serving::pending_requests::RequestOrigin;
 use crate::shared::Shared;
-use flotilla_cache::internal::{Applied, LogCommand, StampedCommand};
-use flotilla_cache::{Answer, Cache, Execution, Operation, Query};
+use flotilla_cache::{
+    Answer, Applied, Cache, Command, Execution, Operation, Query, StampedCommand,
+};
 use flotilla_raft::Role;
 use flotilla_storage::{Disk, DiskOp, is_snapshot_file};
 use flotilla_types::{Index, Instant, KnownBug, Rope};
@@ -159,7 +160,7 @@ impl Replica {
         }
 
         let mutant = KnownBug::DuplicateAppliedTwice;
-        if let LogCommand::Apply(apply) = &stamped.command
+        if let Command::Apply(apply) = &stamped.command
             && self.shared.has_mutant(mutant)
             && self
                 .shared
@@ -171,7 +172,7 @@ impl Replica {
         }
 
         let mutant = KnownBug::CommandRunsTwice;
-        if let LogCommand::Apply(apply) = &stamped.command
+        if let Command::Apply(apply) = &stamped.command
             && self.shared.has_mutant(mutant)
             && has_redis_commands(&apply.operation)
             && self
@@ -205,7 +206,7 @@ impl Replica {
     pub(crate) fn forget_if_mutant(
         &mut self,
         index: Index,
-        command: &LogCommand,
+        command: &Command,
         applied: &Applied,
         out: &mut Effects,
     ) {
@@ -214,7 +215,7 @@ impl Replica {
             applied.answer,
             Answer::NotSwapped { .. } | Answer::BatchNotDone { .. } | Answer::Refused(_)
         );
-        if let LogCommand::Apply(apply) = command
+        if let Command::Apply(apply) = command
             && refused
             && applied.execution == Execution::Done
             && self.shared.has_mutant(mutant)

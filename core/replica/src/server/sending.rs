@@ -5,8 +5,7 @@ use super::Replica;
 use crate::bootstrap::history_name::HistoryName;
 use crate::io::{Effects, EntryRead, Envelope};
 use crate::shared::Shared;
-use flotilla_raft::Message;
-use flotilla_raft::internal::StoredEntries;
+use flotilla_raft::{Message, StoredEntries};
 use flotilla_types::{Duration, NodeId};
 use postcard::ser_flavors::Size;
 use serde::Serialize;
@@ -89,7 +88,6 @@ impl Replica {
     }
 
     /// See [`Raft::repeatable_heartbeat`](flotilla_raft::Raft::repeatable_heartbeat).
-    #[doc(hidden)]
     #[must_use]
     pub fn repeatable_heartbeat(&self, to: NodeId) -> Option<Envelope> {
         let heartbeat = self.shared.raft.repeatable_heartbeat(to)?;

@@ -43,7 +43,7 @@ impl Replica {
         let transfer = self
             .shared
             .raft
-            .begin_transfer(now, None, &mut self.shared.output);
+            .transfer_leadership(now, None, &mut self.shared.output);
         let successor = transfer.ok().or_else(|| self.shared.raft.handing_over_to());
         self.shared.shutdown = Some(Shutdown {
             until: Some(now + self.shared.config.raft.transfer_timeout),

@@ -2,7 +2,7 @@
 
 use super::{Replica, mutants};
 use crate::bootstrap::bootstrap_id::{FoundingEntry, Foundings};
-use crate::config::{Config, Setup};
+use crate::config::{Config, Member, Setup};
 use crate::consistency_check::ConsistencyCheck;
 use crate::consistency_check::applied_digest::AppliedDigest;
 use crate::consistency_check::confirmation::Confirmation;
@@ -23,21 +23,35 @@ use crate::serving::wakeups::Notices;
 use crate::shared::Shared;
 use crate::status::Statuses;
 use crate::time::Time;
-use flotilla_cache::Cache;
-use flotilla_cache::internal::StampedCommand;
-use flotilla_raft::internal::Output;
-use flotilla_raft::{EventLevel, Log, Membership, Raft, Restored, Snapshot};
+use flotilla_cache::{Cache, StampedCommand};
+use flotilla_raft::{EventLevel, Log, Membership, Output, Raft, Restored, Snapshot};
 use flotilla_storage::{Disk, Quarantine, Recovered};
-use flotilla_types::internal::{FormerBehavior, Release};
-use flotilla_types::{CalendarTime, Incarnation, Instant, KnownBug, Level, Position};
+use flotilla_types::{
+    CalendarTime, FormerBehavior, Incarnation, Instant, KnownBug, Level, Position, Release,
+};
 use std::sync::Arc;
 
 impl Replica {
-    /// Starts a server from its disk, which may be empty.
+    /// Starts a server from its disk, which may be empty. `seed` determines its election timeouts,
+    /// so it should differ between servers and between starts. The host must execute the effects,
+    /// as after a step.
     ///
     /// # Errors
     /// The server must not start with this disk. Nothing was changed.
-    #[doc(hidden)]
+    pub fn start(
+        config: Arc<Config>,
+        member: Member,
+        seed: u64,
+        disk: &dyn Disk,
+        (now, out): (Instant, &mut Effects),
+    ) -> Result<Replica, StartError> {
+        Replica::start_from(Setup::new(config, member, seed), disk, now, out)
+    }
+
+    /// Like [`Replica::start`], with the further options of [`Setup`], such as a script engine.
+    ///
+    /// # Errors
+    /// The server must not start with this disk. Nothing was changed.
     pub fn start_from(
         setup: Setup,
         disk: &dyn Disk,

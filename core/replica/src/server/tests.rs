@@ -1,11 +1,14 @@
 //! How much one step does, and what a server does with commands that it can't apply.
 
-use crate::internal::{Effects, Event, Input};
 use crate::testing::bench::{CLUSTER, TestBench};
-use crate::{ClientId, Consistency, Envelope, Outcome, Request, RequestBody, StopError};
+use crate::{
+    ClientId, Consistency, Effects, Envelope, Event, Input, Outcome, Request, RequestBody,
+    StopError,
+};
 use bytes::Bytes;
-use flotilla_cache::internal::StampedCommand;
-use flotilla_cache::{Apply, Command, Operation, Query, Refusal, Sequence, SessionId};
+use flotilla_cache::{
+    Apply, Command, Operation, Query, Refusal, Sequence, SessionId, StampedCommand,
+};
 use flotilla_raft::{AppendRequest, Entry, Message, Payload};
 use flotilla_types::{Duration, Incarnation, Index, NodeId, Position, Term};
 
@@ -28,7 +31,7 @@ fn leader(change: impl FnOnce(&mut crate::Config)) -> TestBench {
 
 fn step(bench: &mut TestBench, inputs: impl IntoIterator<Item = Input>) -> Effects {
     let mut effects = Effects::default();
-    bench.replica.take_step(bench.now, inputs, &mut effects);
+    bench.replica.step_all(bench.now, inputs, &mut effects);
     effects
 }
 
@@ -98,7 +101,7 @@ fn a_step_applies_a_limited_part_and_asks_for_the_next_one_at_once() {
 #[test]
 fn a_server_stops_before_a_command_that_it_does_not_know() {
     let mut bench = TestBench::new(3, |_| {});
-    let known = StampedCommand::without_stamp(Command::OpenSession.into()).encode();
+    let known = StampedCommand::without_stamp(Command::OpenSession).encode();
     let mut unknown = known.to_vec();
     // The last byte is the kind of the command.
     *unknown.last_mut().expect("a command is not empty") = 100;

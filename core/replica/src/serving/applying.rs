@@ -8,8 +8,10 @@ use crate::io::error::StopError;
 use crate::io::event::Event;
 use crate::io::{Effects, Outcome};
 use crate::server::{Replica, mutants};
-use flotilla_cache::internal::{Applied, Applier, LogCommand, Lookups, Removed, StampedCommand};
-use flotilla_cache::{Keyspace, NamedSettings, Notice, Operation, RedisCommand, SessionId};
+use flotilla_cache::{
+    Applied, Applier, Command, Keyspace, Lookups, NamedSettings, Notice, Operation, RedisCommand,
+    Removed, SessionId, StampedCommand,
+};
 use flotilla_raft::{Entry, EventLevel, Payload};
 use flotilla_types::{Index, Instant, Level, Position};
 use std::sync::Arc;
@@ -97,7 +99,7 @@ impl Replica {
         out: &mut Effects,
     ) -> usize {
         let operations = match &stamped.command {
-            LogCommand::Apply(apply) => apply.operation.count(),
+            Command::Apply(apply) => apply.operation.count(),
             _ => 1,
         };
         self.observe_command(now, &stamped);
@@ -153,10 +155,7 @@ impl Replica {
         if self.notices.are_changes_wanted {
             self.shared.cache.collect_changes(index, &stamped.command);
         }
-        let applied = self
-            .shared
-            .cache
-            .apply_entry_with(index, stamped, &mut applier);
+        let applied = self.shared.cache.apply_with(index, stamped, &mut applier);
 
         out.events
             .extend(applier.bug.map(|bug| mutants::of_cache(bug, index)));
@@ -174,7 +173,7 @@ impl Replica {
     /// Shows a command's time and keys to the clock and the eviction model, before it runs.
     fn observe_command(&mut self, now: Instant, stamped: &StampedCommand) {
         self.time.observe_stamp(&self.shared, stamped, now);
-        if let LogCommand::Apply(apply) = &stamped.command {
+        if let Command::Apply(apply) = &stamped.command {
             self.eviction
                 .record_requested_keys(&self.shared, || requested_keys(&apply.operation));
         }
@@ -185,7 +184,7 @@ impl Replica {
         &mut self,
         index: Index,
         level: Level,
-        command: &LogCommand,
+        command: &Command,
         applied: &Applied,
         work: u64,
         out: &mut Effects,
@@ -199,7 +198,7 @@ impl Replica {
         self.eviction
             .learn_from_entry(&self.shared, command, applied, out);
         self.consistency.bound_frozen_contents(&self.shared, out);
-        if *command == LogCommand::Compare && level >= Level::THREE {
+        if *command == Command::Compare && level >= Level::THREE {
             self.consistency.freeze_contents(&self.shared, out);
         }
     }
@@ -226,17 +225,15 @@ impl Replica {
     }
 
     /// Applies the part of a command that concerns the servers, and not the cache.
-    fn apply_beside_cache(&mut self, index: Index, command: &LogCommand, out: &mut Effects) {
+    fn apply_beside_cache(&mut self, index: Index, command: &Command, out: &mut Effects) {
         match (command, &mut self.shared.bootstrap_state) {
-            (LogCommand::Found(founding), None) => {
+            (Command::Found(founding), None) => {
                 self.shared.bootstrap_state = Some(Arc::new(BootstrapState::new(index, founding)));
                 self.shared.digest = AppliedDigest::of_founding(founding.id, &self.shared.cache);
                 self.time.set_clock_rate(&self.shared);
             }
-            (LogCommand::Restarted(restarted), Some(state)) => {
-                Arc::make_mut(state).apply(restarted)
-            }
-            (LogCommand::Ahead(by), _) => out.events.push(Event::LogTimeAhead { by: *by }),
+            (Command::Restarted(restarted), Some(state)) => Arc::make_mut(state).apply(restarted),
+            (Command::Ahead(by), _) => out.events.push(Event::LogTimeAhead { by: *by }),
             _ => {}
         }
     }
@@ -275,9 +272,9 @@ impl Replica {
     }
 }
 
-fn changes_settings(command: &LogCommand) -> bool {
+fn changes_settings(command: &Command) -> bool {
     match command {
-        LogCommand::Apply(apply) => matches!(apply.operation, Operation::Configure(_)),
-        command => matches!(command, LogCommand::Restarted(_)),
+        Command::Apply(apply) => matches!(apply.operation, Operation::Configure(_)),
+        command => matches!(command, Command::Restarted(_)),
     }
 }

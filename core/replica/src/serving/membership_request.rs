@@ -7,9 +7,8 @@ use crate::monitoring::{Health, Impaired};
 use crate::server::Replica;
 use flotilla_raft::quorum::Voters;
 use flotilla_raft::{MembershipChange, Role};
-use flotilla_types::internal::FormerBehavior;
 use flotilla_types::words::list;
-use flotilla_types::{Instant, Level, NodeId};
+use flotilla_types::{FormerBehavior, Instant, Level, NodeId};
 use serde::Serialize;
 
 /// The servers to add and to remove, with what the host knows about them.
@@ -27,7 +26,6 @@ pub struct MemberOrder {
     /// The servers to add whose release lacks the cluster's level. They would stop at its first
     /// entry.
     pub too_old: Vec<NodeId>,
-    #[doc(hidden)]
     pub impaired: Impaired,
 }
 
@@ -80,7 +78,6 @@ impl Replica {
 
     /// Completes an operator's order with what the host knows. `highest_level` is what a server's
     /// release can use, if this one has a recent report from it.
-    #[doc(hidden)]
     #[must_use]
     pub fn member_order(
         &self,
@@ -204,7 +201,7 @@ impl Replica {
 #[cfg(test)]
 mod tests {
     use super::{MemberOrder, OrderRefusal};
-    use crate::internal::Input;
+    use crate::Input;
     use crate::testing::bench::TestBench;
     use flotilla_types::words::list;
     use flotilla_types::{CalendarTime, Duration, Level, NodeId};

@@ -1,8 +1,7 @@
 //! Requests that wait for an answer.
 
 use crate::io::{ClientId, Outcome, Request, Response};
-use flotilla_cache::internal::StampedCommand;
-use flotilla_cache::{Command, Query};
+use flotilla_cache::{Command, Query, StampedCommand};
 use flotilla_raft::ReadId;
 use flotilla_types::{Index, Map, NumberMap, Term};
 use serde::{Deserialize, Serialize};

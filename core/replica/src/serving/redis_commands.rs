@@ -3,11 +3,9 @@
 use super::pending_requests::RequestOrigin;
 use crate::server::Replica;
 use bytes::Bytes;
-use flotilla_cache::internal::ScriptReads;
-use flotilla_cache::{Found, Keyspace, Notice, Operation, RedisCommand, Replied};
+use flotilla_cache::{Found, Keyspace, Notice, Operation, RedisCommand, Replied, ScriptReads};
 use flotilla_redis::{Run, find, keys_of, read_with_scripts};
-use flotilla_types::internal::{FormerBehavior, StableHash};
-use flotilla_types::{Instant, Level, LogTime};
+use flotilla_types::{FormerBehavior, Instant, Level, LogTime, StableHash};
 use std::cell::{Cell, RefCell};
 use std::collections::BTreeMap;
 
@@ -30,7 +28,7 @@ fn is_script(command: &RedisCommand) -> bool {
 /// Tells whether these replies would be wrong for a transaction, which has one limit on work for
 /// all its commands.
 ///
-/// A query doesn't say whether it is a transaction, and the released [`Found`] has no case for too
+/// A query doesn't say whether it is a transaction, and the stored [`Found`] has no case for too
 /// much work. It can only end early. A transaction is then repeated in the log, and gets its error
 /// there. Of separate commands, the last one is asked again.
 fn may_hide_too_much_work(replied: &Replied) -> bool {

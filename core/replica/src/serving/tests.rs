@@ -1,6 +1,5 @@
-use crate::internal::Input;
 use crate::testing::bench::TestBench;
-use crate::{ClientId, Consistency, Outcome, Request, RequestBody, Response};
+use crate::{ClientId, Consistency, Input, Outcome, Request, RequestBody, Response};
 use flotilla_cache::{Answer, Apply, Command, Operation, Query, Sequence, SessionId};
 use flotilla_types::{CalendarTime, Duration};
 

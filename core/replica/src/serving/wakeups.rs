@@ -42,12 +42,10 @@ impl Replica {
     }
 
     /// Sets whether the notices include the keys that each entry changes and reads.
-    #[doc(hidden)]
     pub fn report_changed_keys(&mut self, are_wanted: bool) {
         self.notices.are_changes_wanted = are_wanted;
     }
 
-    #[doc(hidden)]
     #[must_use]
     pub fn reports_changed_keys(&self) -> bool {
         self.notices.are_changes_wanted
@@ -76,7 +74,7 @@ impl Replica {
         };
         self.shared
             .raft
-            .send_commit(&is_told, &mut self.shared.output);
+            .announce_commit(&is_told, &mut self.shared.output);
         self.send(out);
     }
 }

@@ -9,8 +9,7 @@ use crate::io::{Effects, Outcome, Request, RequestBody};
 use crate::server::Replica;
 use crate::serving::pending_requests::RequestOrigin;
 use bytes::Bytes;
-use flotilla_cache::internal::{LogCommand, Raise, StampedCommand};
-use flotilla_cache::{Command, Refusal, Restarted};
+use flotilla_cache::{Command, Raise, Refusal, Restarted, StampedCommand};
 use flotilla_raft::Role;
 use flotilla_types::{CalendarTime, Duration, Instant, Level, NodeId};
 
@@ -157,10 +156,10 @@ impl Replica {
             None => self.leave_level_one(now, level),
         };
 
-        if let Ok(position) =
-            self.shared
-                .raft
-                .propose_commands(now, &commands, &mut self.shared.output)
+        if let Ok(position) = self
+            .shared
+            .raft
+            .propose(now, &commands, &mut self.shared.output)
         {
             self.status.proposed = position.index;
             if self.level() == Level::ONE {
@@ -195,7 +194,7 @@ impl Replica {
         if !servers.is_empty() {
             let restarted = Restarted::new(servers, Vec::new());
             commands.push(
-                self.stamped(now, LogCommand::Restarted(Box::new(restarted)))
+                self.stamped(now, Command::Restarted(Box::new(restarted)))
                     .encode(),
             );
         }

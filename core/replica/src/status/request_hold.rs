@@ -4,8 +4,7 @@
 use crate::io::{Consistency, Effects, Request, RequestBody};
 use crate::server::Replica;
 use crate::serving::pending_requests::{MAX_HELD, MAX_HELD_BYTES, RequestOrigin, command_size};
-use flotilla_types::internal::FormerBehavior;
-use flotilla_types::{Instant, Level};
+use flotilla_types::{FormerBehavior, Instant, Level};
 
 /// The requests that wait, oldest first.
 #[derive(Clone, Debug, Default)]

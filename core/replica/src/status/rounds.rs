@@ -10,10 +10,9 @@ use crate::io::Effects;
 use crate::io::event::Event;
 use crate::server::Replica;
 use crate::time::{Reading, Source};
-use flotilla_cache::internal::LogCommand;
+use flotilla_cache::Command;
 use flotilla_raft::{Message, Role};
-use flotilla_types::internal::FormerBehavior;
-use flotilla_types::{Instant, Level, NodeId};
+use flotilla_types::{FormerBehavior, Instant, Level, NodeId};
 use std::sync::Arc;
 
 impl Replica {
@@ -126,7 +125,7 @@ impl Replica {
             }
             if self.status.proposed <= self.shared.applied.index
                 && let Some(why) = self.consistency.reason_to_compare(&self.shared, now)
-                && self.propose_own(now, LogCommand::Compare)
+                && self.propose_own(now, Command::Compare)
             {
                 out.events.push(Event::ComparisonBegan { why });
             }
@@ -134,7 +133,7 @@ impl Replica {
         if self.status.proposed <= self.shared.applied.index
             && let Some(chosen) = self.eviction.new_parameters(&self.shared)
         {
-            self.propose_own(now, LogCommand::SetParameters(chosen));
+            self.propose_own(now, Command::SetParameters(chosen));
         }
 
         // Serve the requests that have waited for the time.
@@ -229,7 +228,7 @@ impl Replica {
 
     /// Proposes an entry on the leader's own behalf. Returns false if consensus refuses it. The
     /// next round then finds the same reason again.
-    pub(crate) fn propose_own(&mut self, now: Instant, command: LogCommand) -> bool {
+    pub(crate) fn propose_own(&mut self, now: Instant, command: Command) -> bool {
         self.propose_entry(now, command)
             .map(|position| self.status.proposed = position.index)
             .is_ok()

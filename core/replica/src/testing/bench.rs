@@ -1,10 +1,9 @@
 //! A test bench for one server. Its disk stores writes at once, and simulated peers answer its
 //! messages.
 
-use crate::internal::Setup;
-use crate::internal::{Effects, Input};
 use crate::{
-    ClientId, Config, DiskQueue, Envelope, Member, Replica, Request, RequestBody, WriteId,
+    ClientId, Config, DiskQueue, Effects, Envelope, Input, Member, Replica, Request, RequestBody,
+    Setup, WriteId,
 };
 use bytes::Bytes;
 use flotilla_cache::Command;
@@ -109,7 +108,7 @@ impl TestBench {
         let mut inputs = vec![input];
         while let Some(input) = inputs.pop() {
             let mut effects = Effects::default();
-            self.replica.take_step(self.now, [input], &mut effects);
+            self.replica.step_all(self.now, [input], &mut effects);
             self.output.answers.extend(effects.answers);
             self.output.events.extend(effects.events);
             self.output.questions.extend(effects.questions);

@@ -1,12 +1,10 @@
 //! Real replicas, for tests that reach into one of them. Messages and writes take no time.
 
 use super::bench::CLUSTER;
-use crate::internal::Setup;
-use crate::internal::recording::digest;
-use crate::internal::{Effects, Event, Input, Inputs};
+use crate::recording::digest;
 use crate::{
-    ClientId, Config, Consistency, Envelope, Member, OperatorCommand, Outcome, Replica, Request,
-    RequestBody,
+    ClientId, Config, Consistency, Effects, Envelope, Event, Input, Inputs, Member,
+    OperatorCommand, Outcome, Replica, Request, RequestBody, Setup,
 };
 use bytes::Bytes;
 use flotilla_cache::{Answer, Apply, Command, Operation, Query, RedisCommand, Sequence, SessionId};
@@ -314,9 +312,9 @@ impl TestCluster {
         let inputs = server.inputs.take(replica, now, calendar);
         let mut out = Effects::default();
         let mut again = Effects::default();
-        replica.take_step(now, inputs.clone(), &mut out);
+        replica.step_all(now, inputs.clone(), &mut out);
         if let Some(replay) = &mut server.replay {
-            replay.take_step(now, inputs, &mut again);
+            replay.step_all(now, inputs, &mut again);
             assert_eq!(digest(&again), digest(&out), "{again:?}\n{out:?}");
             assert_eq!(replay.deadline(), replica.deadline());
         }

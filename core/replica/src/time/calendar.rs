@@ -14,9 +14,8 @@ use super::Time;
 use crate::io::Effects;
 use crate::io::event::Event;
 use crate::shared::Shared;
-use flotilla_cache::internal::LogCommand;
-use flotilla_types::internal::FormerBehavior;
-use flotilla_types::{CalendarTime, Duration, Index, Instant, LogTime, NodeId};
+use flotilla_cache::Command;
+use flotilla_types::{CalendarTime, Duration, FormerBehavior, Index, Instant, LogTime, NodeId};
 use serde::{Deserialize, Serialize};
 use smallvec::SmallVec;
 
@@ -191,7 +190,7 @@ impl Time {
         shared: &Shared,
         now: Instant,
         out: &mut Effects,
-    ) -> Option<LogCommand> {
+    ) -> Option<Command> {
         let (time, in_log) = self
             .majority_calendar(shared, now)
             .zip(shared.cache.calendar())?;
@@ -208,6 +207,6 @@ impl Time {
             Duration::ZERO
         };
         let has_changed = ahead.0.abs_diff(in_log.ahead.0) > SKEW_TOLERANCE.0;
-        has_changed.then_some(LogCommand::Ahead(ahead))
+        has_changed.then_some(Command::Ahead(ahead))
     }
 }

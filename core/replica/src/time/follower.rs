@@ -16,8 +16,7 @@ use super::Time;
 use super::log_clock::LogClock;
 use crate::shared::Shared;
 use crate::status::ANSWER_LASTS;
-use flotilla_types::internal::FormerBehavior;
-use flotilla_types::{CalendarTime, Duration, Instant, Level, LogTime};
+use flotilla_types::{CalendarTime, Duration, FormerBehavior, Instant, Level, LogTime};
 use serde::{Deserialize, Serialize};
 
 // Checkpoints store its fields by position.

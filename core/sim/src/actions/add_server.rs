@@ -35,7 +35,7 @@ impl World {
             self.change_limits(|limits| limits.set_site(site, &nodes));
         }
 
-        let node = Node::of(self.current_scenario(), id);
+        let node = Node::of(self.scenario(), id);
         self.nodes.push(node);
         for client in &mut self.clients {
             client.add_server(id);

@@ -7,9 +7,8 @@
 use crate::node::Node;
 use crate::world::World;
 use crate::world::step::{ActionRefusal, Place, SimEventKind};
-use flotilla_raft::Role;
-use flotilla_raft::internal::Event as RaftEvent;
-use flotilla_replica::internal::{Event, Input};
+use flotilla_raft::{Event as RaftEvent, Role};
+use flotilla_replica::{Event, Input};
 use flotilla_types::{Duration, Instant, NodeId};
 
 /// After timers were held, an election may take so many of the longest election timeouts.
@@ -32,7 +31,6 @@ struct RunningTimer {
 
 impl World {
     /// Whether an election timer runs out only by the action `time_out`.
-    #[doc(hidden)]
     #[must_use]
     pub fn are_timers_held(&self) -> bool {
         self.timers == Timers::Held
@@ -114,7 +112,7 @@ impl World {
     pub(crate) fn spread_timers(&mut self) {
         let mut running = self.running_timers();
         running.sort_by_key(|timer| (timer.fires_at, timer.node));
-        let raft = &self.current_scenario().server.raft;
+        let raft = &self.scenario().server.raft;
         let min = raft.election_timeout_min;
         let max = raft.election_timeout_max;
         let newest = running.iter().map(|timer| timer.set_at).max();

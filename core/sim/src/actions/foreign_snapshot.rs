@@ -6,8 +6,7 @@ use crate::world::World;
 use crate::world::step::{Place, SimEventKind};
 use flotilla_replica::ClientId;
 use flotilla_storage::{Disk, Identity, open_snapshot, save_snapshot};
-use flotilla_types::internal::FormerBehavior;
-use flotilla_types::{Index, Instant, NodeId, Position};
+use flotilla_types::{FormerBehavior, Index, Instant, NodeId, Position};
 use std::sync::Arc;
 
 /// How many entries the snapshot is ahead of every server.
@@ -33,7 +32,7 @@ impl World {
         if self.has(FormerBehavior::ForeignKeysUnrelated) {
             return None;
         }
-        let done = self.current_scenario().actions[..self.actions_done()].iter();
+        let done = self.scenario().actions[..self.actions_done()].iter();
         let (key, own_value) = done.rev().find_map(|timed| timed.action.as_set())?;
         let value = if own_value == "goat" { "yak" } else { "goat" };
         Some(TimedAction {
@@ -58,10 +57,10 @@ impl World {
 
         let mut scenario = Scenario::parse(OTHER_CLUSTER).expect("it is a valid scenario");
         // The cluster's id derives from the seed, so the other cluster needs a different seed.
-        scenario.seed = self.current_scenario().seed ^ 1;
+        scenario.seed = self.scenario().seed ^ 1;
         scenario.actions.splice(1..1, self.rival_write());
         let end = scenario.end;
-        let mut other = World::of(Arc::new(scenario));
+        let mut other = World::new(Arc::new(scenario));
         while other.step_before(Some(end)).is_some() {}
 
         let theirs = other.nodes[0].device.disk();

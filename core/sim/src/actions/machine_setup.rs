@@ -4,10 +4,11 @@
 use crate::scenario::{set_cache_setting, set_own_setting};
 use crate::world::World;
 use crate::world::step::{ActionRefusal, Place, SimEventKind};
-use flotilla_cache::internal::later_policy;
+use flotilla_cache::later_policy;
 use flotilla_replica::{CacheOverrides, Config};
-use flotilla_types::internal::FormerBehavior;
-use flotilla_types::{CalendarTime, ClusterId, Duration, Instant, NodeId, Settings};
+use flotilla_types::{
+    CalendarTime, ClusterId, Duration, FormerBehavior, Instant, NodeId, Settings,
+};
 use std::sync::Arc;
 
 /// How a machine differs from the others.
@@ -64,7 +65,7 @@ impl World {
     /// Edits a setting in `[cache]`, and tells whether that has worked.
     fn edit_cache_setting(&mut self, id: NodeId, name: &str, value: &str) -> bool {
         let shared = Arc::clone(&self.config);
-        let overrides = Arc::new(self.current_scenario().overrides.clone());
+        let overrides = Arc::new(self.scenario().overrides.clone());
         // In the former behavior, an edit changes only `config`, so a policy in `overrides` stays
         // in force.
         let policy_stays = self.has(FormerBehavior::LaterPolicyStays)

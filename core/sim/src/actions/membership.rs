@@ -2,8 +2,7 @@
 
 use crate::world::World;
 use crate::world::step::{ActionRefusal, Place, SimEventKind};
-use flotilla_replica::OperatorCommand;
-use flotilla_replica::internal::Input;
+use flotilla_replica::{Input, OperatorCommand};
 use flotilla_types::{Level, NodeId};
 
 impl World {

@@ -98,7 +98,6 @@ impl Action {
 impl World {
     /// Adds a valid action to the scenario of a running world, at `at` or else now. That scenario
     /// still repeats the run.
-    #[doc(hidden)]
     pub fn plan_action(&mut self, TimedAction { at, action }: TimedAction) {
         let at = at.max(self.now());
         self.add_action(TimedAction { at, action });

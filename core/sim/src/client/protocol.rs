@@ -8,10 +8,11 @@ use flotilla_cache::Answer;
 use flotilla_client::{
     Answered, Asked, Call, CallError, CallId, Calls, Client, Event, Output, Reply,
 };
-use flotilla_replica::internal::ClientWrites;
+use flotilla_replica::monitoring::ClientWrites;
 use flotilla_replica::{ClientId, Consistency, Response};
-use flotilla_types::internal::{FormerBehavior, Release};
-use flotilla_types::{CalendarTime, Instant, KnownBug, NodeId, Rng, SmallMap, earlier};
+use flotilla_types::{
+    CalendarTime, FormerBehavior, Instant, KnownBug, NodeId, Release, Rng, SmallMap, earlier,
+};
 
 #[derive(Clone, Debug)]
 pub(super) enum Protocol {

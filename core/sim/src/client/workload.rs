@@ -1,8 +1,7 @@
 //! A running workload: the next request, and when it is sent.
 
 use crate::scenario::{Distribution, Gaps, Operation, Workload};
-use flotilla_types::internal::StableHash;
-use flotilla_types::{Duration, Instant, Rng};
+use flotilla_types::{Duration, Instant, Rng, StableHash};
 use std::sync::Arc;
 
 /// The generator of one client's requests. Cloning is cheap.

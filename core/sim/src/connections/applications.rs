@@ -28,8 +28,7 @@ pub(crate) use wakeups::WAITERS;
 use crate::scenario::{Action, Application};
 use flotilla_redis::Value;
 use flotilla_replica::ClientId;
-use flotilla_types::internal::{FormerBehavior, Release};
-use flotilla_types::{Duration, Instant, Rng};
+use flotilla_types::{Duration, FormerBehavior, Instant, Release, Rng};
 use local_cache::LocalCache;
 
 /// How often a program tries its last reads.

@@ -15,10 +15,11 @@ use flotilla_client::{
     ConnectionsConfig, Event, Sent,
 };
 use flotilla_redis::split_line;
-use flotilla_replica::internal::ClientWrites;
+use flotilla_replica::monitoring::ClientWrites;
 use flotilla_replica::{ClientId, Consistency, PeerReport, Response};
-use flotilla_types::internal::{FormerBehavior, Release};
-use flotilla_types::{Duration, Index, Instant, NodeId, Rng, SmallMap, SmallSet};
+use flotilla_types::{
+    Duration, FormerBehavior, Index, Instant, NodeId, Release, Rng, SmallMap, SmallSet,
+};
 
 /// [`Connections`] numbers its requests from here on, and a client that asks by itself from 1.
 const FIRST_REQUEST: u64 = 1 << 32;

@@ -2,13 +2,10 @@
 
 use crate::scenario::sent_value;
 use bytes::Bytes;
-use flotilla_cache::internal::{level_needed, setting_aliases};
-use flotilla_cache::{NamedSettings, Operation};
+use flotilla_cache::{NamedSettings, Operation, level_needed, setting_aliases};
 use flotilla_client::{Caller, ConnectionHost, Handled};
-use flotilla_redis::internal::setting_value;
-use flotilla_redis::{Error, ServerCommand, Value, matches, quoted};
-use flotilla_types::Level;
-use flotilla_types::internal::{FormerBehavior, Release};
+use flotilla_redis::{Error, ServerCommand, Value, matches, quoted, setting_value};
+use flotilla_types::{FormerBehavior, Level, Release};
 
 /// The host of a simulated connection. It supports CONFIG GET and CONFIG SET for the level and the
 /// cache's settings.
@@ -45,7 +42,7 @@ fn change(name: &str, value: &str, release: Release) -> Result<Operation, Error>
 
     let level = value.parse().ok().and_then(Level::new);
     match level.filter(|level| name == LEVEL && (Level::TWO..=highest_level).contains(level)) {
-        Some(level) => Ok(flotilla_cache::internal::Raise(level).into()),
+        Some(level) => Ok(flotilla_cache::Raise(level).into()),
         None => Err(Error::new(format_args!(
             "a simulated server can set `{LEVEL}` to a number from 2 to {highest_level}, and the settings that `CONFIG GET {TABLE}*` lists"
         ))),

@@ -116,7 +116,6 @@ impl Device {
         self.slowness = factor;
     }
 
-    #[doc(hidden)]
     #[must_use]
     pub fn bandwidth(&self) -> Option<Bandwidth> {
         self.bandwidth
@@ -138,20 +137,17 @@ impl Device {
     }
 
     /// Tells whether this part hangs, by itself or because all syncs do.
-    #[doc(hidden)]
     #[must_use]
     pub fn hangs_in(&self, part: DiskPart) -> bool {
         self.hanging_parts.contains(&part) || (self.hangs && part != DiskPart::Reads)
     }
 
     /// Returns the parts that were made to hang individually.
-    #[doc(hidden)]
     #[must_use]
     pub fn hanging_parts(&self) -> &SmallSet<DiskPart> {
         &self.hanging_parts
     }
 
-    #[doc(hidden)]
     #[must_use]
     pub fn hangs_anywhere(&self) -> bool {
         self.hangs || !self.hanging_parts.is_empty()

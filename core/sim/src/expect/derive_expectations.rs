@@ -53,11 +53,11 @@ pub fn observed_expectations(world: &World) -> Expect {
         expect.snapshot_installed = installed.map(|node| node.id()).collect();
     });
     try_out(&|expect| {
-        let all = running(world).flat_map(|(node, _)| node.raised_alerts());
+        let all = running(world).flat_map(|(node, _)| node.alerts());
         let kinds: SmallSet<&str> = all.map(|raised| raised.alert.key().kind.name()).collect();
         expect.alerts = kinds.into_iter().map(String::from).collect();
     });
-    let mut actions = world.current_scenario().actions.iter();
+    let mut actions = world.scenario().actions.iter();
     if actions.any(|timed| matches!(timed.action, Action::ChangeMembership { .. })) {
         try_out(&|expect| {
             let leader = leader(world);

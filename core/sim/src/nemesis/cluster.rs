@@ -4,8 +4,7 @@ use super::mode::{FaultKind, RunMode};
 use super::{commands, pick, production, requests};
 use crate::network::latency::Latency;
 use crate::scenario::{Action, Distribution, Expect, ReadPath, Scenario, TimedAction, Workload};
-use flotilla_cache::PolicyKind;
-use flotilla_cache::internal::EvictionPolicy;
+use flotilla_cache::{EvictionPolicy, PolicyKind};
 use flotilla_types::{Duration, Instant, Level, NodeId, Rng};
 
 /// The setup of a random run. `victims` are the servers whose disks may lose durable data.

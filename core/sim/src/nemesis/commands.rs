@@ -44,7 +44,7 @@ struct Rows {
 }
 
 pub(super) fn draw(world: &World, level: Level, rng: &mut Rng) -> Option<Action> {
-    let has_types = level > Level::TWO || world.current_scenario().seed % 32 == 15;
+    let has_types = level > Level::TWO || world.scenario().seed % 32 == 15;
     let rows = Rows { level, has_types };
     let operation = if rng.chance(100_000) {
         Operation::Batch {

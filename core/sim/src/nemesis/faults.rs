@@ -157,12 +157,7 @@ pub(super) fn draw(
         }
         FaultKind::IsolateSlowLeader => {
             let leader = world.leader()?;
-            let bound = world
-                .current_scenario()
-                .server
-                .raft
-                .clock_drift_ppm
-                .min(900_000) as i64;
+            let bound = world.scenario().server.raft.clock_drift_ppm.min(900_000) as i64;
             let drifts = |ppm: i64| {
                 let ppm_of = move |node| if node == leader { -ppm } else { ppm };
                 let drift = move |node| Action::DriftClock {
@@ -504,7 +499,7 @@ fn keep(rng: &mut Rng) -> Keep {
 
 /// Draws a drift of up to `times` the bound that leases rely on.
 fn drift(world: &World, rng: &mut Rng, times: u64) -> Option<Fault> {
-    let bound = world.current_scenario().server.raft.clock_drift_ppm * times;
+    let bound = world.scenario().server.raft.clock_drift_ppm * times;
     let node = pick(rng, &ids(world, |_| true))?;
     let ppm = rng.between(bound / 2, bound.min(900_000)) as i64;
     // The worst case is a slow leader with fast followers.
@@ -623,7 +618,7 @@ pub(super) fn undo_everything(world: &World) -> Vec<Action> {
         if disk.failing_syncs() > 0 {
             actions.push(Action::FailSyncs { node: id, count: 0 });
         }
-        if disk.capacity() != world.current_scenario().disk.capacity_bytes {
+        if disk.capacity() != world.scenario().disk.capacity_bytes {
             actions.push(Action::ResizeDisk {
                 node: id,
                 bytes: None,

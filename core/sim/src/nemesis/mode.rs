@@ -1,112 +1,109 @@
 //! The modes of the nemesis (the injector of random faults), and the faults of each.
 
-use flotilla_types::{Level, open};
+use flotilla_types::Level;
 use strum::VariantArray;
 
-open! {
-    /// A fault that the nemesis can inject.
-    #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, VariantArray)]
-    pub enum FaultKind {
-        Crash,
-        CrashLeader,
-        Kill,
-        ShutDown,
-        Partition,
-        OneWay,
-        IsolateLeader,
-        Drop,
-        DropSnapshotResponse,
-        /// A follower restarts while the answer to one of its reads is in flight.
-        RestartReader,
-        Delay,
-        Duplicate,
-        SlowDisk,
-        FailSyncs,
-        FullDisk,
-        DamageDisk,
-        Wipe,
-        /// A clock drifts within the bound that leases rely on.
-        Drift,
-        /// A clock drifts beyond the bound that leases rely on.
-        DriftBeyond,
-        /// A clock jumps by so much that the server notices it, so leases stay safe.
-        Jump,
-        /// Like `Jump`, at the leader while a client waits for a lease read.
-        JumpDuringRead,
-        /// A clock jumps by so little that the server may not notice it.
-        SmallJump,
-        Snapshot,
-        /// The leader takes a snapshot while it sends an older one.
-        NewerSnapshot,
-        /// A server takes a snapshot during a change of members.
-        SnapshotDuringChange,
-        Transfer,
-        Membership,
-        /// Isolates a leader that changes the members, before another server knows.
-        IsolateDuringChange,
-        Configure,
-        /// The service that advises the learned eviction policy misbehaves for a while.
-        Model,
-        /// Crashes a server that has just voted for a candidate, or is about to.
-        CrashVoter,
-        /// Crashes a leader before it has committed an entry of its own term.
-        CrashNewLeader,
-        /// Cuts the links to a leader while another server starts an election or takes over.
-        IsolateOldLeader,
-        /// Partitions the network during a change of members.
-        PartitionChange,
-        /// No server hears the leader, and the leader hears only one server.
-        MuteLeader,
-        /// Restarts a voter while a candidate asks it to vote against its leader, and isolates the
-        /// leader.
-        RestartVoter,
-        /// Isolates the leader and slows its clock, while all other clocks run fast, within the
-        /// bound.
-        IsolateSlowLeader,
-        /// Delays a follower's answer, and mutes the leader meanwhile.
-        LateAnswer,
-        /// Like `LateAnswer`, for a leader that is about to be replaced.
-        LateAnswerToOldLeader,
-        /// Isolates one leader after the other, each before another server has its newest entry.
-        /// The leader before it returns meanwhile.
-        AlternateLeaders,
-        /// Isolates a leader once a majority has stored entries of an earlier leader, but no other
-        /// server has one of its own term (Raft paper, figure 8).
-        IsolateFigure8Leader,
-        /// Pauses a server: half of the time the leader, otherwise any.
-        Pause,
-        SlowServer,
-        /// Pauses a client until its session has expired.
-        PauseClient,
-        /// A client writes to a key that has expired and is still there.
-        WriteToExpired,
-        /// One server's calendar clock is wrong for a while.
-        WrongCalendar,
-        /// All calendar clocks are ahead for a while, so log time gets ahead of them.
-        AllCalendarsAhead,
-        RaiseLevel,
-        /// A client changes a setting.
-        SetSetting,
-        /// One server or all of them restart with another setting.
-        EditSetting,
-        /// Some servers restart with a wrong cluster id, and later with the right one.
-        MistypeCluster,
-        /// All servers but one get `init` again.
-        InitAgain,
-        /// A server gets an old copy of its disk while the leader is down and another one lags.
-        OldCopy,
-        /// Delays the end of a snapshot until the follower has got further.
-        LateSnapshot,
-        /// A follower takes a snapshot just before it has the whole one of the leader.
-        SnapshotDuringTransfer,
-        [later]
-        /// A server times out early. Half of the time, it no longer hears its leader.
-        TimeOut,
-        /// A server restarts with other timeouts and limits.
-        Reconfigure,
-        /// A majority returns from old copies of its disks, and the other servers come later.
-        OldVolumes,
-    }
+/// A fault that the nemesis can inject.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, VariantArray)]
+pub enum FaultKind {
+    Crash,
+    CrashLeader,
+    Kill,
+    ShutDown,
+    Partition,
+    OneWay,
+    IsolateLeader,
+    Drop,
+    DropSnapshotResponse,
+    /// A follower restarts while the answer to one of its reads is in flight.
+    RestartReader,
+    Delay,
+    Duplicate,
+    SlowDisk,
+    FailSyncs,
+    FullDisk,
+    DamageDisk,
+    Wipe,
+    /// A clock drifts within the bound that leases rely on.
+    Drift,
+    /// A clock drifts beyond the bound that leases rely on.
+    DriftBeyond,
+    /// A clock jumps by so much that the server notices it, so leases stay safe.
+    Jump,
+    /// Like `Jump`, at the leader while a client waits for a lease read.
+    JumpDuringRead,
+    /// A clock jumps by so little that the server may not notice it.
+    SmallJump,
+    Snapshot,
+    /// The leader takes a snapshot while it sends an older one.
+    NewerSnapshot,
+    /// A server takes a snapshot during a change of members.
+    SnapshotDuringChange,
+    Transfer,
+    Membership,
+    /// Isolates a leader that changes the members, before another server knows.
+    IsolateDuringChange,
+    Configure,
+    /// The service that advises the learned eviction policy misbehaves for a while.
+    Model,
+    /// Crashes a server that has just voted for a candidate, or is about to.
+    CrashVoter,
+    /// Crashes a leader before it has committed an entry of its own term.
+    CrashNewLeader,
+    /// Cuts the links to a leader while another server starts an election or takes over.
+    IsolateOldLeader,
+    /// Partitions the network during a change of members.
+    PartitionChange,
+    /// No server hears the leader, and the leader hears only one server.
+    MuteLeader,
+    /// Restarts a voter while a candidate asks it to vote against its leader, and isolates the
+    /// leader.
+    RestartVoter,
+    /// Isolates the leader and slows its clock, while all other clocks run fast, within the
+    /// bound.
+    IsolateSlowLeader,
+    /// Delays a follower's answer, and mutes the leader meanwhile.
+    LateAnswer,
+    /// Like `LateAnswer`, for a leader that is about to be replaced.
+    LateAnswerToOldLeader,
+    /// Isolates one leader after the other, each before another server has its newest entry.
+    /// The leader before it returns meanwhile.
+    AlternateLeaders,
+    /// Isolates a leader once a majority has stored entries of an earlier leader, but no other
+    /// server has one of its own term (Raft paper, figure 8).
+    IsolateFigure8Leader,
+    /// Pauses a server: half of the time the leader, otherwise any.
+    Pause,
+    SlowServer,
+    /// Pauses a client until its session has expired.
+    PauseClient,
+    /// A client writes to a key that has expired and is still there.
+    WriteToExpired,
+    /// One server's calendar clock is wrong for a while.
+    WrongCalendar,
+    /// All calendar clocks are ahead for a while, so log time gets ahead of them.
+    AllCalendarsAhead,
+    RaiseLevel,
+    /// A client changes a setting.
+    SetSetting,
+    /// One server or all of them restart with another setting.
+    EditSetting,
+    /// Some servers restart with a wrong cluster id, and later with the right one.
+    MistypeCluster,
+    /// All servers but one get `init` again.
+    InitAgain,
+    /// A server gets an old copy of its disk while the leader is down and another one lags.
+    OldCopy,
+    /// Delays the end of a snapshot until the follower has got further.
+    LateSnapshot,
+    /// A follower takes a snapshot just before it has the whole one of the leader.
+    SnapshotDuringTransfer,
+    /// A server times out early. Half of the time, it no longer hears its leader.
+    TimeOut,
+    /// A server restarts with other timeouts and limits.
+    Reconfigure,
+    /// A majority returns from old copies of its disks, and the other servers come later.
+    OldVolumes,
 }
 
 impl FaultKind {
@@ -367,7 +364,6 @@ impl RunMode {
     }
 
     /// Tells whether some of its clients are Redis applications, which check themselves.
-    #[doc(hidden)]
     #[must_use]
     pub fn runs_applications(self) -> bool {
         self.is_shipped()
@@ -378,7 +374,6 @@ impl RunMode {
     }
 
     /// Tells whether its faults last, and the cluster must make progress meanwhile.
-    #[doc(hidden)]
     #[must_use]
     pub fn has_lasting_faults(self) -> bool {
         matches!(
@@ -395,7 +390,6 @@ impl RunMode {
 
     /// Returns the highest level of the runs with this seed. Two of three seeds have the newest,
     /// and the others have the levels from 2 on in turn. `Swarm` always has the newest.
-    #[doc(hidden)]
     #[must_use]
     pub fn level_of(self, seed: u64) -> Level {
         let older = Vec::from_iter((2..Level::NEWEST.number()).filter_map(Level::new));

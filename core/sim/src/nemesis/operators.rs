@@ -3,10 +3,8 @@
 
 use super::faults::{Fault, without_undo};
 use super::{FaultKind, pick, random_subset, requests};
-use crate::internal::Action;
-use crate::{Node, Operation, World};
-use flotilla_cache::PolicyKind;
-use flotilla_cache::internal::EvictionPolicy;
+use crate::{Action, Node, Operation, World};
+use flotilla_cache::{EvictionPolicy, PolicyKind};
 use flotilla_types::{Duration, Level, NodeId, Rng};
 
 const OLD_COPY: &str = "old";
@@ -33,7 +31,7 @@ pub(super) fn raise(world: &World, highest: Level, rng: &mut Rng) -> Option<Faul
 /// (`model_scores`), if the cluster has that policy and level 3.
 fn toggle_model_scores(world: &World) -> Option<(String, String)> {
     let cache = world.node(world.leader()?).replica()?.cache();
-    let can_switch = cache.policy() == PolicyKind::Learned && cache.level() >= Level::THREE;
+    let can_switch = cache.policy() == EvictionPolicy::Learned && cache.level() >= Level::THREE;
     if !can_switch {
         return None;
     }
@@ -45,12 +43,8 @@ fn toggle_model_scores(world: &World) -> Option<(String, String)> {
 /// refused.
 fn volatile_lru(world: &World) -> Option<(String, String)> {
     let wanted = EvictionPolicy::VolatileLru;
-    let initial_policy = world.current_scenario().server.cache.policy;
-    let current_policy = world
-        .node(world.leader()?)
-        .replica()?
-        .cache()
-        .eviction_policy();
+    let initial_policy = world.scenario().server.cache.policy;
+    let current_policy = world.node(world.leader()?).replica()?.cache().policy();
     if initial_policy != wanted.nearest() || current_policy == wanted {
         return None;
     }
@@ -61,12 +55,12 @@ fn volatile_lru(world: &World) -> Option<(String, String)> {
 pub(super) fn draw(kind: FaultKind, world: &World, rng: &mut Rng) -> Option<Fault> {
     let servers: Vec<NodeId> = world.nodes().iter().map(Node::id).collect();
     // At level 1, nothing protects a cluster from some of these mistakes.
-    let is_level_two = world.current_scenario().server.level >= Level::TWO;
+    let is_level_two = world.scenario().server.level >= Level::TWO;
 
     match kind {
         FaultKind::WrongCalendar => {
             // It is always the same server, so that wrong calendars stay a minority.
-            let node = servers[world.current_scenario().seed as usize % servers.len()];
+            let node = servers[world.scenario().seed as usize % servers.len()];
             let by = Some(Duration::millis(50 << rng.below(12)));
             let (ahead, behind) = if rng.chance(600_000) {
                 (by, None)
@@ -259,7 +253,7 @@ fn old_copy(world: &World, servers: &[NodeId]) -> Option<Fault> {
 /// Puts old disks back under a majority. The first call copies the disks, and later ones restore
 /// the copies. The other servers crash or are cut off, and return to the new leader.
 fn old_volumes(world: &World, servers: &[NodeId], rng: &mut Rng) -> Option<Fault> {
-    let seed = world.current_scenario().seed;
+    let seed = world.scenario().seed;
     let mut rotated = servers.to_vec();
     rotated.rotate_left(seed as usize % servers.len());
     let (majority, others) = rotated.split_at(servers.len() / 2 + 1);

@@ -33,7 +33,7 @@ impl Mixture {
         let running = world.nodes().iter().filter(|node| node.replica().is_some());
         let node = pick(rng, &Vec::from_iter(running.map(Node::id)))?;
 
-        let mut actions = self.edits(world.current_scenario(), node, rng);
+        let mut actions = self.edits(world.scenario(), node, rng);
         actions.push(Action::crash(node));
         let mut undo = vec![Action::Restart { node }];
         if rng.chance(500_000) {

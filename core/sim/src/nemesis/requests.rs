@@ -53,7 +53,7 @@ pub(super) fn client_without_queue(world: &World, rng: &mut Rng) -> Option<Clien
 /// Makes a client only read, for longer than its session lasts without a keep-alive.
 pub(super) fn long_read(world: &World, rng: &mut Rng) -> Option<Action> {
     // Each lost message costs a timeout, so the reads could outlast the run.
-    if world.current_scenario().network.loss_ppm > OCCASIONAL_LOSS_PPM {
+    if world.scenario().network.loss_ppm > OCCASIONAL_LOSS_PPM {
         return None;
     }
     Some(Action::Read {
@@ -234,7 +234,7 @@ fn is_typed_key(key: &[u8]) -> bool {
 }
 
 fn is_result_small(world: &World) -> bool {
-    world.current_scenario().server.cache.found_bytes == SMALL_RESULT
+    world.scenario().server.cache.found_bytes == SMALL_RESULT
 }
 
 /// Draws a batch whose reads together may exceed the limit for results.

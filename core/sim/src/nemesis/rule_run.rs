@@ -11,12 +11,9 @@ use crate::network::Address;
 use crate::scenario::{Action, Operation, Scenario, TimedAction};
 use crate::world::World;
 use crate::world::step::{Place, SimEventKind, Step};
-use flotilla_raft::internal::Event as RaftEvent;
-use flotilla_raft::{RuleAnswer, RuleDecision, RuleQuestion};
-use flotilla_replica::ClientId;
-use flotilla_replica::internal::Event;
-use flotilla_types::internal::StableHash;
-use flotilla_types::{Duration, Instant, Level, Mutants, NodeId, Rng};
+use flotilla_raft::{Event as RaftEvent, RuleAnswer, RuleDecision, RuleQuestion};
+use flotilla_replica::{ClientId, Event};
+use flotilla_types::{Duration, Instant, Level, Mutants, NodeId, Rng, StableHash};
 use std::sync::Arc;
 
 /// A world with random faults. They end with one last write, while a majority runs and no link is
@@ -71,7 +68,7 @@ impl RuleRun {
         }
 
         RuleRun {
-            world: World::of(Arc::new(scenario)),
+            world: World::new(Arc::new(scenario)),
             ends: Some(Instant::ZERO + Duration::millis(rng.between(1_000, 3_500))),
             next_fault: Instant::ZERO + Duration::millis(rng.between(1, 900)),
             next_write: Instant::ZERO + Duration::millis(rng.between(200, 900)),
@@ -96,8 +93,7 @@ impl RuleRun {
 
     /// Takes the next step, with the actions that are due before it. `None` if nothing is left to
     /// happen.
-    #[doc(hidden)]
-    pub fn take_step(&mut self) -> Option<Step> {
+    pub fn step(&mut self) -> Option<Step> {
         loop {
             let due = self
                 .ends

@@ -3,9 +3,9 @@ use crate::ScenarioFile;
 use crate::scenario::Operation;
 
 fn run(mode: RunMode, seed: u64) -> FaultyRun {
-    let mut run = FaultyRun::in_mode(mode, seed, Mutants::default());
+    let mut run = FaultyRun::new(mode, seed, Mutants::default());
     let until = run.ends() + RESTART_AGAIN_AFTER + Duration::secs(1);
-    while run.world().now() < until && run.take_step().is_some() {}
+    while run.world().now() < until && run.step().is_some() {}
     run
 }
 
@@ -16,15 +16,15 @@ fn a_run_with_a_nemesis_replays_from_its_file() {
     for &mode in RunMode::ALL {
         for seed in 0..4 {
             let run = run(mode, seed);
-            let text = run.world().current_scenario().to_toml();
+            let text = run.world().scenario().to_toml();
             let explain = |error| format!("{mode:?} {seed}: {error}\n{text}");
             let read = ScenarioFile::parse(&text)
                 .map_err(explain)
                 .expect("accepted")
                 .scenario;
-            assert_eq!(read, **run.world().current_scenario(), "{mode:?} {seed}");
-            let mut again = World::of(Arc::new(read));
-            while again.steps() < run.world().steps() && again.take_step().is_some() {}
+            assert_eq!(read, **run.world().scenario(), "{mode:?} {seed}");
+            let mut again = World::new(Arc::new(read));
+            while again.steps() < run.world().steps() && again.step().is_some() {}
             let fingerprint = run.world().fingerprint();
             assert_eq!(again.fingerprint(), fingerprint, "{mode:?} {seed}");
         }
@@ -51,17 +51,17 @@ fn all_faults_are_undone_at_the_end() {
 /// The leaders that a nemesis with only this fault isolates, and whether each was a leader of
 /// figure 8.
 fn cut_off(kind: FaultKind, seed: u64) -> Vec<(NodeId, bool)> {
-    let mut run = FaultyRun::in_mode(RunMode::FlakyNetwork, seed, Mutants::default());
+    let mut run = FaultyRun::new(RunMode::FlakyNetwork, seed, Mutants::default());
     run.nemesis.kinds = vec![kind];
     let mut all = Vec::new();
     while run.world().now() < run.ends() {
-        let known = run.world().current_scenario().actions.len();
+        let known = run.world().scenario().actions.len();
         let before = targeted_faults::figure_8_leader(run.world());
-        if run.take_step().is_none() {
+        if run.step().is_none() {
             break;
         }
         let after = targeted_faults::figure_8_leader(run.world());
-        for pair in run.world().current_scenario().actions[known..].windows(2) {
+        for pair in run.world().scenario().actions[known..].windows(2) {
             if let [Action::Heal {}, Action::Isolate { node }] = [&pair[0].action, &pair[1].action]
             {
                 all.push((*node, [before, after].contains(&Some(*node))));
@@ -100,10 +100,10 @@ fn figure_8_leaders_are_common() {
 #[test]
 fn clients_write_to_keys_that_have_expired() {
     let writes = |seed| {
-        let mut run = FaultyRun::in_mode(RunMode::FlakyNetwork, seed, Mutants::default());
+        let mut run = FaultyRun::new(RunMode::FlakyNetwork, seed, Mutants::default());
         run.nemesis.kinds = vec![FaultKind::WriteToExpired];
-        while run.world().now() < run.ends() && run.take_step().is_some() {}
-        let actions = run.world().current_scenario().actions.iter();
+        while run.world().now() < run.ends() && run.step().is_some() {}
+        let actions = run.world().scenario().actions.iter();
         actions
             .filter(|timed| writes_expiring_key(&timed.action))
             .count()
@@ -131,7 +131,7 @@ fn writes_expiring_key(action: &Action) -> bool {
 fn each_seed_has_some_kinds_of_faults() {
     let drawn: Vec<Vec<FaultKind>> = (0..60)
         .map(|seed| {
-            FaultyRun::in_mode(RunMode::Storm, seed, Mutants::default())
+            FaultyRun::new(RunMode::Storm, seed, Mutants::default())
                 .nemesis
                 .kinds
         })

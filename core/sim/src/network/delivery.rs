@@ -6,7 +6,7 @@ use crate::node::input_queue::WaitingInput;
 use crate::scenario::LinkChange;
 use crate::world::step::{ActionRefusal, DuplicationReason, LossReason, Place, SimEventKind};
 use crate::world::{Due, World};
-use flotilla_replica::internal::Input;
+use flotilla_replica::Input;
 use flotilla_types::{Duration, Instant, NodeId};
 use std::hash::Hash;
 use std::sync::Arc;
@@ -192,7 +192,6 @@ impl World {
     }
 
     /// Returns why a message would be lost if it arrived now, or `None` if it would be received.
-    #[doc(hidden)]
     #[must_use]
     pub fn loss_reason(&self, message: &InFlight) -> Option<LossReason> {
         let receiver = match message.to {

@@ -50,7 +50,6 @@ struct Stall {
 
 impl Network {
     /// Returns the largest message that passes between these servers, in bytes.
-    #[doc(hidden)]
     #[must_use]
     pub fn message_limit(&self, one: NodeId, other: NodeId) -> Option<u64> {
         let scopes = Scope::covering(one, other);
@@ -76,7 +75,6 @@ impl Network {
     }
 
     /// Returns the lowest limit that was set for this server, or for one of its links.
-    #[doc(hidden)]
     #[must_use]
     pub fn message_limit_at(&self, node: NodeId) -> Option<u64> {
         let limits = self
@@ -88,7 +86,6 @@ impl Network {
     }
 
     /// Tells whether the messages of consensus are stuck in this direction.
-    #[doc(hidden)]
     #[must_use]
     pub fn is_stalled(&self, from: NodeId, to: NodeId, now: Instant) -> bool {
         let stall = self.stalls.stalled.get(&(from, to, Carries::Messages));

@@ -11,10 +11,11 @@ use crate::network::Address;
 use crate::world::World;
 use crate::world::step::{Place, SimEventKind};
 use flotilla_raft::Standing;
-use flotilla_replica::internal::{Alert, AlertKind, Health, HealthReport, Monitor};
-use flotilla_replica::{DiskUsage, HostFacts, NotReady, PeerReport, Readiness, Replica};
-use flotilla_types::internal::{Convertible, FormerBehavior};
-use flotilla_types::{Instant, Level, NodeId, open};
+use flotilla_replica::monitoring::{
+    Alert, AlertKind, DiskUsage, Health, HealthReport, HostFacts, Monitor,
+};
+use flotilla_replica::{NotReady, PeerReport, Readiness, Replica};
+use flotilla_types::{FormerBehavior, Instant, Level, NodeId};
 
 /// Returns how full a disk is, unless it has no limit.
 fn usage_of(disk: &SimDisk) -> Option<DiskUsage> {
@@ -28,7 +29,7 @@ fn usage_of(disk: &SimDisk) -> Option<DiskUsage> {
 /// The alerts of one server, and the state from which they are computed.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Alerts {
-    raised: Convertible<Vec<RaisedAlert>>,
+    raised: Vec<RaisedAlert>,
     monitor: Monitor,
     /// Whether the server has been checked since it started.
     has_begun: bool,
@@ -43,13 +44,11 @@ pub(crate) struct Alerts {
     due: Option<Instant>,
 }
 
-open! {
-    #[derive(Clone, Debug, PartialEq, Eq)]
-    pub struct RaisedAlert {
-        /// The alert, with the numbers that it had when it was raised.
-        pub alert: Alert,
-        pub at: Instant,
-    }
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct RaisedAlert {
+    /// The alert, with the numbers that it had when it was raised.
+    pub alert: Alert,
+    pub at: Instant,
 }
 
 pub(crate) struct Report {
@@ -64,7 +63,7 @@ impl Alerts {
         self.stale = true;
     }
 
-    pub(crate) fn raised(&self) -> &Convertible<Vec<RaisedAlert>> {
+    pub(crate) fn raised(&self) -> &[RaisedAlert] {
         &self.raised
     }
 
@@ -184,7 +183,7 @@ impl World {
                     .map(|due| node.clock.when(due));
                 let usage = usage_of(node.device.disk());
                 alerts.of_replica = if is_uncorrected && replica.level() < Level::THREE {
-                    replica.present_alerts(clock_now, usage)
+                    replica.alerts(clock_now, usage)
                 } else {
                     alerts.monitor.replica_alerts(replica, clock_now, usage)
                 };
@@ -215,7 +214,6 @@ impl World {
 
     /// Returns why a server is not ready, or `None` if it is ready or down.
     #[must_use]
-    #[doc(hidden)]
     pub fn not_ready(&self, id: NodeId) -> Option<NotReady> {
         let node = self.node(id);
         let now = node.clock.at(self.now());
@@ -243,7 +241,7 @@ impl World {
             let link_latency = self.network.limits(from, to).latency;
             link_latency
                 .as_ref()
-                .unwrap_or(&self.current_scenario().network.latency)
+                .unwrap_or(&self.scenario().network.latency)
                 .shortest()
         };
 
@@ -270,7 +268,7 @@ impl World {
     /// Returns the number of founding servers, if this is one and the cluster bootstraps. See
     /// [`PeerReport::bootstraps_with`].
     fn bootstraps_with(&self, id: NodeId) -> Option<u32> {
-        let scenario = self.current_scenario();
+        let scenario = self.scenario();
         let initial_voters = scenario.voters.unwrap_or(scenario.nodes);
         (scenario.bootstrap && id.0 <= initial_voters).then_some(initial_voters)
     }

@@ -8,11 +8,9 @@ use crate::world::step::{Cause, LossReason, Place, SimEventKind};
 use crate::world::{Due, World};
 use bytes::Bytes;
 use flotilla_raft::{Message, SnapshotRequest};
-use flotilla_replica::internal::{Effects, Input};
-use flotilla_replica::{Envelope, Replica};
+use flotilla_replica::{Effects, Envelope, Input, Replica};
 use flotilla_storage::{Disk, read_snapshot_piece};
-use flotilla_types::internal::FormerBehavior;
-use flotilla_types::{Duration, Incarnation, NodeId};
+use flotilla_types::{Duration, FormerBehavior, Incarnation, NodeId};
 use std::sync::Arc;
 
 impl World {
@@ -105,7 +103,7 @@ impl World {
         let mut effects = Effects::default();
         let replica = Arc::make_mut(replica);
         let inputs = node.inputs.take(replica, now, calendar);
-        replica.take_step(now, inputs, &mut effects);
+        replica.step_all(now, inputs, &mut effects);
         if let Some(span) = time_for_work(replica) {
             node.input_queue.keep_busy(time, span);
         }

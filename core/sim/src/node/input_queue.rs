@@ -13,7 +13,7 @@
 //! one step.
 
 use crate::network::InFlight;
-use flotilla_replica::internal::Input;
+use flotilla_replica::Input;
 use flotilla_types::{Duration, Instant, List};
 
 /// How long an input takes a slow server, times its factor. With factor 1 it takes no time.

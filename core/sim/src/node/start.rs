@@ -6,12 +6,11 @@ use crate::disk::SimDisk;
 use crate::log_table::LogTable;
 use crate::world::step::{Place, SimEventKind};
 use crate::world::{Due, World};
-use flotilla_replica::internal::{Effects, Event, Inputs};
-use flotilla_replica::internal::{Setup, write_given_log};
-use flotilla_replica::{Member, Replica, StartError};
+use flotilla_replica::{
+    Effects, Event, Inputs, Member, Replica, Setup, StartError, write_given_log,
+};
 use flotilla_storage::Identity;
-use flotilla_types::internal::StableHash;
-use flotilla_types::{ClusterId, Index, Instant, NodeId, Position};
+use flotilla_types::{ClusterId, Index, Instant, NodeId, Position, StableHash};
 use std::sync::Arc;
 
 /// The inputs and outcome of a server's latest start. Recovery is a pure function: given `disk` and
@@ -36,7 +35,7 @@ pub struct LastStart {
 impl World {
     /// Prepares the first start. With given logs, the disks get them and the timers are held.
     pub(crate) fn prepare_boot(&mut self) {
-        let table = self.current_scenario().logs.clone();
+        let table = self.scenario().logs.clone();
         for index in 0..self.nodes.len() {
             let id = self.nodes[index].id;
             if let Some(table) = &table {
@@ -63,22 +62,18 @@ impl World {
     }
 
     /// Returns the logs with which the present cluster began, if its scenario gives any.
-    #[doc(hidden)]
     #[must_use]
     pub fn given_logs(&self) -> Option<&LogTable> {
         if self.recreations > 0 {
             return None;
         }
-        self.current_scenario().logs.as_deref()
+        self.scenario().logs.as_deref()
     }
 
     /// Returns what a server is told at its next start.
     fn next_setup(&self, id: NodeId) -> Setup {
         let cluster = self.node(id).setup.cluster(self.cluster());
-        let initial_voters = self
-            .current_scenario()
-            .voters
-            .unwrap_or(self.current_scenario().nodes);
+        let initial_voters = self.scenario().voters.unwrap_or(self.scenario().nodes);
         // Servers that are not among the first voters learn the members from the leader.
         let known_voters = if id.0 <= initial_voters {
             initial_voters
@@ -91,12 +86,12 @@ impl World {
             node: id,
             incarnation: self.node(id).next_incarnation(),
             voters,
-            mutants: self.current_scenario().mutants,
-            snapshots_in_files: self.current_scenario().disk.snapshots_in_files,
+            mutants: self.scenario().mutants,
+            snapshots_in_files: self.scenario().disk.snapshots_in_files,
         };
 
         let node = self.node(id);
-        let scenario = self.current_scenario();
+        let scenario = self.scenario();
         let config = Arc::clone(node.setup.config.as_ref().unwrap_or(&self.config));
         let edited = node.setup.overrides.as_deref();
         let seed = StableHash::of(scenario.seed)

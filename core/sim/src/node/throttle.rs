@@ -5,9 +5,8 @@
 
 use crate::world::step::{ActionRefusal, Place, SimEventKind};
 use crate::world::{Due, World};
-use flotilla_raft::ClockJump;
-use flotilla_raft::internal::Event as RaftEvent;
-use flotilla_replica::internal::Event;
+use flotilla_raft::{ClockJump, Event as RaftEvent};
+use flotilla_replica::Event;
 use flotilla_types::{Duration, Instant, NodeId};
 
 /// A cycle in which the process runs for `runs`, and is then paused for `stands`.

@@ -4,12 +4,11 @@
 use crate::network::latency::Latency;
 use crate::scenario::{Scenario, bounds};
 use bytes::Bytes;
-use flotilla_replica::internal::recording::{Record, Timed};
 use flotilla_replica::recording::{
-    Header, MAX_PAGE_BYTES, MAX_PAGE_SERVERS, RecordingError, decode, frame_at, header,
+    Header, MAX_PAGE_BYTES, MAX_PAGE_SERVERS, Record, RecordingError, Timed, decode, frame_at,
+    header,
 };
-use flotilla_types::internal::Release;
-use flotilla_types::{Duration, Instant, List, NodeId, SmallMap};
+use flotilla_types::{Duration, Instant, List, NodeId, Release, SmallMap};
 use std::sync::Arc;
 
 /// The recorded inputs of a real cluster's servers. Cloning is cheap.
@@ -207,8 +206,7 @@ impl Recording {
 
     /// Returns the scenario with which a simulation continues the recording.
     #[must_use]
-    #[doc(hidden)]
-    pub fn to_scenario(&self) -> Scenario {
+    pub fn scenario(&self) -> Scenario {
         let scenario = self
             .scenario
             .as_deref()

@@ -118,14 +118,12 @@ impl Rerun {
     }
 
     /// Adds a fault, or its end.
-    #[doc(hidden)]
     pub fn add_action(&mut self, at: Instant, action: Action) {
         self.faults.push((at, action));
     }
 
     /// Sets what the cache has before the first command: `lines` write some keys, and one more key
     /// takes the rest of `memory`.
-    #[doc(hidden)]
     pub fn fill(&mut self, lines: Vec<String>, memory: u64) {
         self.content = lines;
         self.memory = memory;
@@ -134,14 +132,12 @@ impl Rerun {
     /// Plays the commands and faults. Returns `None` if the cluster elects no leader, or does not
     /// finish.
     #[must_use]
-    #[doc(hidden)]
     pub fn simulate(&self, scenario: Scenario, leader: NodeId) -> Option<RerunResult> {
         self.observe(scenario, leader, &mut |_, _| ()).1
     }
 
     /// Like `simulate`, but reports each step after the first election and the filling of the
     /// cache. The scenario of the returned world repeats the run.
-    #[doc(hidden)]
     pub fn observe(
         &self,
         mut scenario: Scenario,
@@ -153,7 +149,7 @@ impl Rerun {
         let clients = sockets.values().map(|(client, _)| client.0);
         scenario.clients.count = clients.fold(scenario.nodes, u32::max);
         scenario.clients.connections = 0;
-        let mut world = World::of(Arc::new(scenario));
+        let mut world = World::new(Arc::new(scenario));
         let result = self.play(&mut world, leader, &sockets, observe_step);
         (world, result)
     }
@@ -298,7 +294,7 @@ fn send_and_wait(
 }
 
 fn next_step(world: &mut World) -> Option<Step> {
-    world.take_step().filter(|step| step.number < MAX_STEPS)
+    world.step().filter(|step| step.number < MAX_STEPS)
 }
 
 /// Returns the connections on which commands have ended in this step.

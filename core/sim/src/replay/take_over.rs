@@ -7,8 +7,7 @@ use crate::world::step::{Place, SimEventKind};
 use crate::world::{Due, World};
 use flotilla_redis::ScriptEngine;
 use flotilla_replica::DiskQueue;
-use flotilla_types::internal::FormerBehavior;
-use flotilla_types::{Level, NodeId};
+use flotilla_types::{FormerBehavior, Level, NodeId};
 use std::sync::Arc;
 
 impl World {
@@ -21,7 +20,7 @@ impl World {
         self.playback().state = State::SimulatedSince(now);
 
         let config = Arc::clone(&self.config);
-        let mutants = self.current_scenario().mutants;
+        let mutants = self.scenario().mutants;
         let playback = self.playback();
         let scripts = playback.scripts.clone();
         let began = playback.recording.header().began;
@@ -66,7 +65,6 @@ impl World {
     /// Returns the script engine for a starting server. With a recording, it replays the recorded
     /// scripts in the server's log.
     #[must_use]
-    #[doc(hidden)]
     pub fn scripts(&self) -> Option<Arc<dyn ScriptEngine>> {
         match &self.playback {
             Some(playback) => playback.scripts.engine(),

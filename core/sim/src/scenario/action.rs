@@ -14,17 +14,15 @@ use crate::network::{Bandwidth, MessageId};
 use flotilla_cache::PolicyKind;
 use flotilla_client::ConnectionsConfig;
 use flotilla_replica::ClientId;
-use flotilla_types::{Duration, Instant, NodeId, open};
+use flotilla_types::{Duration, Instant, NodeId};
 use serde::{Deserialize, Deserializer, Serialize, Serializer, de};
 use std::sync::LazyLock;
 use strum::{IntoStaticStr, VariantArray, VariantNames};
 
-open! {
-    #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-    pub struct TimedAction {
-        pub at: Instant,
-        pub action: Action,
-    }
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub struct TimedAction {
+    pub at: Instant,
+    pub action: Action,
 }
 
 described! {
@@ -232,7 +230,6 @@ described! {
         /// Switches from replaying a real cluster's recording to simulating it, as any action does.
         /// It has no other effect.
         Simulate {},
-        [later]
         /// Gives the link between two servers its own delay, bandwidth and loss. Omitted values
         /// come from the connection between their sites, or else from `[network]`.
         SetLink {
@@ -476,7 +473,6 @@ impl Action {
     }
 
     /// Returns the key and the value, if this action is one plain `SET`.
-    #[doc(hidden)]
     #[must_use]
     pub fn as_set(&self) -> Option<(String, String)> {
         match self {

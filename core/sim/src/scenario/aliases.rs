@@ -6,10 +6,11 @@ use super::schema::{FieldError, Row};
 use super::syntax::SyntaxError;
 use super::value::{Table, Value};
 use crate::network::latency::Latency;
-use flotilla_cache::internal::EvictionPolicy;
-use flotilla_cache::{AddedConfig, ClusterSettings};
-use flotilla_types::internal::{FormerBehavior, Release, ValueKind, misplaced, units};
-use flotilla_types::{ConfigError, Level, Setting, SettingKind, SettingValue, Settings};
+use flotilla_cache::{AddedConfig, ClusterSettings, EvictionPolicy};
+use flotilla_types::{
+    ConfigError, FormerBehavior, Level, Release, Setting, SettingKind, SettingValue, Settings,
+    misplaced, units,
+};
 
 const TIMEOUT_ENDS: [&str; 2] = ["election_timeout_min", "election_timeout_max"];
 /// The settings that `as_in_paper = true` turns off. Leases need `check_quorum`, and breaking ties
@@ -117,9 +118,9 @@ pub(super) fn plain_settings(
         .find(|setting| setting.name == name || is_alias(name, setting.name));
     let setting = setting.ok_or_else(|| ConfigError::unknown(name, &names))?;
     check_unit(name, setting.name, text)?;
-    let plain = match ValueKind::of(setting) {
-        ValueKind::String => text.into(),
-        ValueKind::Choice => EvictionPolicy::from_typed(text)
+    let plain = match setting.kind {
+        SettingKind::String => text.into(),
+        SettingKind::Choice => EvictionPolicy::from_typed(text)
             .map_err(|accepted| unread(&accepted))?
             .to_string(),
         _ if setting.unit == "percent" => text.trim().trim_end_matches('%').into(),

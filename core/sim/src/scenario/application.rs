@@ -61,7 +61,6 @@ pub enum Application {
 impl Application {
     pub const ALL: &[Application] = <Application as VariantArray>::VARIANTS;
 
-    #[doc(hidden)]
     pub const BULK_BYTES: u64 = 20_000;
 
     /// Returns the name that scenario files use.

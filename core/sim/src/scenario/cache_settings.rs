@@ -2,11 +2,9 @@
 //! of cluster levels 1 and 2 in its `Config`, and later ones in `CacheOverrides`.
 
 use super::model::Scenario;
-use flotilla_cache::internal::EvictionPolicy;
-use flotilla_cache::{AddedConfig, Config};
+use flotilla_cache::{AddedConfig, Config, EvictionPolicy};
 use flotilla_replica::CacheOverrides;
-use flotilla_types::internal::units;
-use flotilla_types::{ConfigError, Level, Setting, Settings};
+use flotilla_types::{ConfigError, Level, Setting, Settings, units};
 
 const POLICY: &str = "policy";
 

@@ -13,8 +13,7 @@ use super::validate::{check_text, check_totals, servers_after};
 use super::value::{self, Table, Value};
 use super::write::add_table;
 use flotilla_redis::{Run, ServerCommand, find, split_line};
-use flotilla_types::internal::similar;
-use flotilla_types::{ConfigError, Duration, Instant, KnownBug, RuleKind, check_range};
+use flotilla_types::{ConfigError, Duration, Instant, KnownBug, RuleKind, check_range, similar};
 use serde::{Deserialize, Deserializer, Serialize, Serializer, de};
 
 /// The tables of a file that belong to its exercise.
@@ -95,8 +94,7 @@ impl Exercise {
     ///
     /// # Errors
     /// What is wrong, where, and what is accepted.
-    #[doc(hidden)]
-    pub fn read_from(text: &str, scenario: &Scenario) -> Result<Option<Exercise>, ScenarioError> {
+    pub fn parse(text: &str, scenario: &Scenario) -> Result<Option<Exercise>, ScenarioError> {
         let file = value::parse(text);
         let file = file.map_err(|e| ScenarioError::Syntax(SyntaxError::new(text, &e)))?;
         if TABLES.iter().all(|name| file.get(*name).is_none()) {
@@ -105,7 +103,7 @@ impl Exercise {
         let exercise = Exercise::read(&file).map_err(|(table, error)| {
             ScenarioError::Syntax(SyntaxError::in_table(text, table, &error))
         })?;
-        let valid = exercise.validate_for(scenario);
+        let valid = exercise.validate(scenario);
         valid.map_err(ScenarioError::Impossible)?;
         Ok(Some(exercise))
     }
@@ -153,8 +151,7 @@ impl Exercise {
 
     /// # Errors
     /// The first field that is wrong, or doesn't fit the scenario.
-    #[doc(hidden)]
-    pub fn validate_for(&self, scenario: &Scenario) -> Result<(), ConfigError> {
+    pub fn validate(&self, scenario: &Scenario) -> Result<(), ConfigError> {
         let task = self.exercise.validate(scenario);
         task.map_err(|error| error.within("exercise"))?;
         let questions = &self.questions;
@@ -255,7 +252,7 @@ impl Task {
         for bug in &self.bugs {
             check_name("bugs", bug, "an injected bug", &bugs)?;
         }
-        if !self.bugs.is_empty() && self.bug_to_find(scenario).is_none() {
+        if !self.bugs.is_empty() && self.hidden_bug(scenario).is_none() {
             let accepted = "a list with the one bug that `mutants` switches on";
             return Err(ConfigError::unread("bugs", &self.bugs.join(", "), accepted));
         }
@@ -273,8 +270,7 @@ impl Task {
 
     /// Returns the bug that a student has to name.
     #[must_use]
-    #[doc(hidden)]
-    pub fn bug_to_find(&self, scenario: &Scenario) -> Option<&'static str> {
+    pub fn hidden_bug(&self, scenario: &Scenario) -> Option<&'static str> {
         let mut on = scenario.mutants.bugs();
         let bug = on.next()?.name();
         let is_only_bug = on.next().is_none();
@@ -296,7 +292,6 @@ impl Task {
 
     /// # Errors
     /// A student may not do this, or not at this time.
-    #[doc(hidden)]
     pub fn check_allowed(&self, at: Instant, action: &Action) -> Result<(), ConfigError> {
         if !self.allows(action) {
             let accepted = if self.allow.is_empty() {
@@ -320,7 +315,6 @@ impl Task {
     ///
     /// # Errors
     /// An action is not allowed, or not possible in this scenario.
-    #[doc(hidden)]
     pub fn with_answer(
         &self,
         teachers: &Scenario,

@@ -11,9 +11,8 @@ use crate::world::World;
 use crate::world::step::{Cause, SimEventKind, Step};
 use core::fmt;
 use core::ops::Range;
-use flotilla_replica::internal::Event;
-use flotilla_types::internal::Release;
-use flotilla_types::{ConfigError, Instant, SmallMap};
+use flotilla_replica::Event;
+use flotilla_types::{ConfigError, Instant, Release, SmallMap};
 use std::sync::Arc;
 
 /// A scenario file of any release, with its sites, all its actions, and the behavior of its
@@ -40,10 +39,8 @@ use std::sync::Arc;
 /// ```
 #[derive(Clone, Debug)]
 pub struct ScenarioFile {
-    #[doc(hidden)]
     pub scenario: Scenario,
     pub exercise: Option<Exercise>,
-    #[doc(hidden)]
     pub story: Option<Story>,
     warnings: Vec<Warning>,
     spans: SmallMap<String, Range<usize>>,
@@ -88,7 +85,6 @@ impl ScenarioFile {
     ///
     /// # Errors
     /// As for [`ScenarioFile::parse`].
-    #[doc(hidden)]
     pub fn parse_to_run(text: &str) -> Result<ScenarioFile, ScenarioError> {
         let mut file = ScenarioFile::without_additions(text)?;
         match file.read_additions(text) {
@@ -116,7 +112,7 @@ impl ScenarioFile {
     }
 
     fn read_additions(&mut self, text: &str) -> Result<(), ScenarioError> {
-        self.exercise = Exercise::read_from(text, &self.scenario)?;
+        self.exercise = Exercise::parse(text, &self.scenario)?;
         self.story = Story::parse(text, &self.scenario)?;
         if self.story.is_some() && self.exercise.is_some() {
             let accepted = "left out of an exercise, whose answers it would show";
@@ -152,7 +148,6 @@ impl ScenarioFile {
     }
 
     /// Returns a warning at the place of `path`, or of the nearest part that contains it.
-    #[doc(hidden)]
     #[must_use]
     pub fn warning(&self, path: &str, message: String) -> Warning {
         let mut paths = core::iter::successors(Some(path), |path| Some(path.rsplit_once('.')?.0));
@@ -189,12 +184,11 @@ impl ScenarioFile {
     /// Returns the run before its first step.
     #[must_use]
     pub fn world(&self) -> World {
-        World::of(Arc::new(self.scenario.clone()))
+        World::new(Arc::new(self.scenario.clone()))
     }
 
     /// Returns the warning for an action of this file that `world` has just refused in `step`, as a
     /// whole or in part.
-    #[doc(hidden)]
     #[must_use]
     pub fn refusal(&self, world: &World, step: &Step) -> Option<Warning> {
         let Cause::Action(action) = &step.cause else {
@@ -221,11 +215,10 @@ impl ScenarioFile {
 
     /// Returns warnings for actions that were due by the run's end, but never happened. That is
     /// possible because each step takes a microsecond.
-    #[doc(hidden)]
     #[must_use]
     pub fn unreached(&self, world: &World) -> Vec<Warning> {
         let due = world
-            .current_scenario()
+            .scenario()
             .actions
             .partition_point(|timed| timed.at <= self.end());
         let about =
@@ -236,11 +229,7 @@ impl ScenarioFile {
     /// Returns a warning for the run's action at `index`. The run has its actions sorted by time,
     /// so the file's row is found by content: the nth of equal actions is the nth such row.
     fn about_action(&self, world: &World, index: usize, what: &str) -> Option<Warning> {
-        let (timed, before) = world
-            .current_scenario()
-            .actions
-            .get(..=index)?
-            .split_last()?;
+        let (timed, before) = world.scenario().actions.get(..=index)?.split_last()?;
         let copies = before.iter().filter(|earlier| *earlier == timed).count();
         let (row, _) = self
             .rows

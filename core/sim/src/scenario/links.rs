@@ -7,8 +7,7 @@ use super::validate::check_text;
 use super::value::Value;
 use crate::network::latency::Latency;
 use crate::network::{Bandwidth, LinkLimits, Route};
-use flotilla_types::internal::units;
-use flotilla_types::{ConfigError, Duration, NodeId, SettingValue, check_range};
+use flotilla_types::{ConfigError, Duration, NodeId, SettingValue, check_range, units};
 
 impl Scenario {
     pub(super) fn read_sites(&mut self, table: Row<'_>) -> Result<(), FieldError> {

@@ -10,13 +10,10 @@ use super::{
     Action, Distribution, Exercise, Operation, Scenario, ScenarioFile, TimedAction, Workload,
     sent_value,
 };
-use flotilla_cache::internal::{EvictionPolicy, known_at};
-use flotilla_cache::{ClusterSettings, PolicyKind};
-use flotilla_redis::internal::is_config_set;
-use flotilla_redis::split_line;
-use flotilla_replica::internal::AlertKind;
-use flotilla_types::internal::did_you_mean;
-use flotilla_types::{Instant, Level, Settings, SmallSet};
+use flotilla_cache::{ClusterSettings, EvictionPolicy, PolicyKind, known_at};
+use flotilla_redis::{is_config_set, split_line};
+use flotilla_replica::monitoring::AlertKind;
+use flotilla_types::{Instant, Level, Settings, SmallSet, did_you_mean};
 
 pub(super) struct Unused {
     pub path: String,

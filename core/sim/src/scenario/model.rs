@@ -10,55 +10,51 @@ use crate::model_service::ServiceConfig;
 use crate::network::latency::Latency;
 use crate::network::{NetworkConfig, Sites};
 use flotilla_replica::CacheOverrides;
-use flotilla_types::internal::Release;
 use flotilla_types::{
-    ConfigError, Duration, Instant, Mutants, NodeId, Settings, SmallMap, check_range, open,
+    ConfigError, Duration, Instant, Mutants, NodeId, Release, Settings, SmallMap, check_range,
     settings,
 };
 use std::sync::Arc;
 
-open! {
-    /// One run: its settings, its seed, and the actions with their times. The same scenario gives
-    /// the same run on every target.
-    #[derive(Clone, Debug, PartialEq, Eq)]
-    pub struct Scenario {
-        pub name: String,
-        pub about: String,
-        /// The source of all randomness; below 2^53, so that every language can represent it.
-        pub seed: u64,
-        pub end: Instant,
-        pub nodes: u32,
-        /// How many servers, from the first on, start as voters; all if `None`. The others learn of
-        /// the cluster from its leader.
-        pub voters: Option<u32>,
-        /// The injected bugs of all servers, and the rules that a reader has replaced.
-        pub mutants: Mutants,
-        /// The settings that all servers share.
-        pub server: flotilla_replica::Config,
-        pub network: NetworkConfig,
-        pub disk: DiskConfig,
-        pub clients: ClientConfig,
-        pub service: ServiceConfig,
-        /// In the order of time.
-        pub actions: Vec<TimedAction>,
-        /// What must be true at the end.
-        pub expect: Expect,
-        /// What was changed when it was read, in sentences; empty if nothing was. It is not
-        /// written.
-        pub notice: String,
-        [later]
-        /// The release whose behavior the servers and the simulation have.
-        pub release: Release,
-        /// Whether the first voters still have `--bootstrap`, with only themselves in their
-        /// settings. It decides an alert.
-        pub bootstrap: bool,
-        /// The settings of `[cache]` that need level 3.
-        pub overrides: CacheOverrides,
-        /// The servers of each data center. The links from one site to another share a connection.
-        pub sites: Sites,
-        /// The logs that the servers find on their disks. Election timers are then held at first.
-        pub logs: Option<Arc<LogTable>>,
-    }
+/// One run: its settings, its seed, and the actions with their times. The same scenario gives
+/// the same run on every target.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Scenario {
+    pub name: String,
+    pub about: String,
+    /// The source of all randomness; below 2^53, so that every language can represent it.
+    pub seed: u64,
+    pub end: Instant,
+    pub nodes: u32,
+    /// How many servers, from the first on, start as voters; all if `None`. The others learn of
+    /// the cluster from its leader.
+    pub voters: Option<u32>,
+    /// The injected bugs of all servers, and the rules that a reader has replaced.
+    pub mutants: Mutants,
+    /// The settings that all servers share.
+    pub server: flotilla_replica::Config,
+    pub network: NetworkConfig,
+    pub disk: DiskConfig,
+    pub clients: ClientConfig,
+    pub service: ServiceConfig,
+    /// In the order of time.
+    pub actions: Vec<TimedAction>,
+    /// What must be true at the end.
+    pub expect: Expect,
+    /// What was changed when it was read, in sentences; empty if nothing was. It is not
+    /// written.
+    pub notice: String,
+    /// The release whose behavior the servers and the simulation have.
+    pub release: Release,
+    /// Whether the first voters still have `--bootstrap`, with only themselves in their
+    /// settings. It decides an alert.
+    pub bootstrap: bool,
+    /// The settings of `[cache]` that need level 3.
+    pub overrides: CacheOverrides,
+    /// The servers of each data center. The links from one site to another share a connection.
+    pub sites: Sites,
+    /// The logs that the servers find on their disks. Election timers are then held at first.
+    pub logs: Option<Arc<LogTable>>,
 }
 
 settings! {

@@ -194,7 +194,6 @@ impl Operation {
 
     /// Returns the action in which `client` sends this request.
     #[must_use]
-    #[doc(hidden)]
     pub fn asked_by(self, client: ClientId) -> Action {
         let operation = self;
         Action::Ask { client, operation }

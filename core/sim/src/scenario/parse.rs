@@ -9,10 +9,10 @@ use super::validate::check_totals;
 use super::value::{self, Table, Value};
 use super::{exercise, story};
 use crate::log_table::LogTable;
-use flotilla_cache::PolicyKind;
-use flotilla_cache::internal::EvictionPolicy;
-use flotilla_types::internal::{Release, units};
-use flotilla_types::{ConfigError, Duration, Instant, Level, Mutants, SmallSet, words};
+use flotilla_cache::{EvictionPolicy, PolicyKind};
+use flotilla_types::{
+    ConfigError, Duration, Instant, Level, Mutants, Release, SmallSet, units, words,
+};
 use std::fmt::Display;
 use std::slice;
 use std::sync::Arc;

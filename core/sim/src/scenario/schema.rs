@@ -11,8 +11,7 @@ use crate::model_service::ServiceMode;
 use crate::network::MessageId;
 use flotilla_cache::PolicyKind;
 use flotilla_replica::ClientId;
-use flotilla_types::internal::did_you_mean;
-use flotilla_types::{Duration, NodeId, SmallMap, prose};
+use flotilla_types::{Duration, NodeId, SmallMap, did_you_mean, prose};
 use serde::Serialize;
 use serde::ser::{SerializeStruct, Serializer};
 use strum::{VariantArray, VariantNames};
@@ -432,15 +431,16 @@ pub(crate) fn table(fields: Written) -> Table {
 /// ```
 macro_rules! described {
     ($(#[$of_type:meta])* pub enum $name:ident { $(
-        $([$later:ident])? $(#[doc = $about:literal])* $(#[cfg_attr($($also:tt)*)])? $verb:ident
+        $(#[doc = $about:literal])* $(#[cfg_attr($($also:tt)*)])? $verb:ident
             $({ $(
                 $(#[doc = $doc:literal])*
                 $field:ident $(as $named:literal)?: $type:ty $(= $default:expr)?
             ),* $(,)? })?
             $(($inner:ident))?
     ),* $(,)? }) => {
-        ::flotilla_types::open! { $(#[$of_type])* pub enum $name { $(
-            $([$later])? $(#[doc = $about])* $(#[cfg_attr($($also)*)])? $verb
+        $(#[$of_type])*
+        pub enum $name { $(
+            $(#[doc = $about])* $(#[cfg_attr($($also)*)])? $verb
                 $({ $(
                     $(#[doc = $doc])*
                     $(#[doc = concat!("\n\nDefault: `", stringify!($default), "`")]
@@ -448,7 +448,7 @@ macro_rules! described {
                     $field: $type
                 ),* })?
                 $(($inner))?,
-        )* } }
+        )* }
 
         impl $name {
             /// The comment of each variant, and its fields.

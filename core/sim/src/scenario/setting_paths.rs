@@ -5,8 +5,7 @@ use super::aliases::{known_settings, plain_settings};
 use super::cache_settings::set_cache_setting;
 use super::model::Scenario;
 use flotilla_replica::Config;
-use flotilla_types::internal::{similar, units};
-use flotilla_types::{ConfigError, Instant, Settings};
+use flotilla_types::{ConfigError, Instant, Settings, similar, units};
 
 const TABLES: usize = 12;
 

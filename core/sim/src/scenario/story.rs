@@ -11,7 +11,6 @@ use super::syntax::SyntaxError;
 use super::validate::{check_text, check_totals};
 use super::value::{self, Table, Value};
 use super::write::{action_row, add_table};
-use flotilla_types::open;
 use flotilla_types::{ConfigError, Duration, Mutants, SmallMap, check_range};
 
 /// The tables of a file that belong to its story.
@@ -109,29 +108,25 @@ described! {
     }
 }
 
-open! {
-    /// A last step, in a run that differs from the story's.
-    #[derive(Clone, Debug, PartialEq, Eq)]
-    #[non_exhaustive]
-    pub struct WhatIf {
-        pub step: StoryStep,
-        /// The story's scenario with the changes.
-        pub scenario: Scenario,
-        /// The lines of the file that make the changes.
-        pub changes: Vec<String>,
-    }
+/// A last step, in a run that differs from the story's.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct WhatIf {
+    pub step: StoryStep,
+    /// The story's scenario with the changes.
+    pub scenario: Scenario,
+    /// The lines of the file that make the changes.
+    pub changes: Vec<String>,
 }
 
-open! {
-    #[derive(Clone, Debug, PartialEq, Eq)]
-    #[non_exhaustive]
-    pub struct Story {
-        /// The run that the story tells.
-        pub told: Scenario,
-        pub stage: StoryStage,
-        pub steps: Vec<StoryStep>,
-        pub what_if: Option<WhatIf>,
-    }
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Story {
+    /// The run that the story tells.
+    pub told: Scenario,
+    pub stage: StoryStage,
+    pub steps: Vec<StoryStep>,
+    pub what_if: Option<WhatIf>,
 }
 
 impl Story {
@@ -241,7 +236,6 @@ impl StoryStage {
 
 impl StoryStep {
     /// Creates a step that waits for no event.
-    #[doc(hidden)]
     #[must_use]
     pub fn at_moment(at: Duration, title: &str, text: &str) -> StoryStep {
         StoryStep {

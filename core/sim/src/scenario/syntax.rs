@@ -2,7 +2,7 @@
 
 use super::schema::FieldError;
 use core::fmt;
-use flotilla_types::internal::cause_of_syntax_error;
+use flotilla_types::cause_of_syntax_error;
 use toml::de::DeTable;
 
 /// An error that displays its line with a caret below the column. The line and the message are cut

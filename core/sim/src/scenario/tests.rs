@@ -6,8 +6,9 @@ use super::{
 use crate::{Capacity, Latency, MessageId};
 use expect_test::{Expect as Golden, expect};
 use flotilla_replica::ClientId;
-use flotilla_types::internal::with_header;
-use flotilla_types::{ConfigError, Duration, Instant, NodeId, Setting, SettingKind, SmallMap};
+use flotilla_types::{
+    ConfigError, Duration, Instant, NodeId, Setting, SettingKind, SmallMap, with_header,
+};
 use proptest::prelude::*;
 
 mod requests;
@@ -853,7 +854,7 @@ fn another(setting: &Setting) -> String {
     match setting.kind {
         SettingKind::Switch => (setting.given == "false").to_string(),
         SettingKind::Latency => "3ms to 9ms".into(),
-        SettingKind::Choice => {
+        SettingKind::Choice | SettingKind::String => {
             let other = setting
                 .choices
                 .iter()
@@ -1014,7 +1015,7 @@ fn an_added_action_follows_those_of_the_same_time() {
 
 #[test]
 fn a_file_keeps_its_release_when_it_is_written_again() {
-    use flotilla_types::internal::Release;
+    use flotilla_types::Release;
     let file = |line: &str| {
         format!("flotilla = 2\n{line}name = \"x\"\nseed = 0\nend = \"1s\"\nnodes = 3\n")
     };
@@ -1046,11 +1047,8 @@ fn a_setting_of_level_3_in_the_table_of_the_cache_reaches_the_cluster() {
     );
     let scenario = Scenario::parse(text).expect("it is right");
     assert_eq!(Scenario::parse(&scenario.to_toml()).as_ref(), Ok(&scenario));
-    let mut world = crate::World::of(scenario.into());
-    while world
-        .take_step()
-        .is_some_and(|step| step.time.0 < 1_000_000)
-    {}
+    let mut world = crate::World::new(scenario.into());
+    while world.step().is_some_and(|step| step.time.0 < 1_000_000) {}
     let replica = world.nodes()[0].replica().expect("it runs");
     assert!(replica.cache().parameters().is_some());
     let error = Scenario::parse(&text.replace("false", "7")).expect_err("it is no switch");

@@ -4,8 +4,8 @@ use super::action::TimedAction;
 use super::aliases::BEYOND_PAPER;
 use super::model::Scenario;
 use super::schema::table;
-use flotilla_cache::internal::later_policy;
-use flotilla_types::internal::Release;
+use flotilla_cache::later_policy;
+use flotilla_types::Release;
 
 use super::value::Value;
 use core::fmt::Write;

@@ -2,11 +2,9 @@
 
 use super::checkpoints::SPACING;
 use super::{NEARBY, Timeline};
-use crate::internal::{Action, Cause, Scenario, TimedAction};
-use crate::{Operation, World};
+use crate::{Action, Cause, Operation, Scenario, TimedAction, World};
 use flotilla_replica::ClientId;
-use flotilla_types::internal::with_header;
-use flotilla_types::{Duration, Instant, NodeId};
+use flotilla_types::{Duration, Instant, NodeId, with_header};
 use std::sync::Arc;
 
 fn scenario() -> Scenario {
@@ -39,10 +37,10 @@ fn any_step_is_the_same_however_it_is_reached() {
         timeline.head_step()
     );
 
-    let mut straight = World::of(Arc::new(scenario()));
+    let mut straight = World::new(Arc::new(scenario()));
     let mut fingerprints = vec![straight.fingerprint()];
     while straight.steps() < timeline.head_step() {
-        straight.take_step().expect("as before");
+        straight.step().expect("as before");
         fingerprints.push(straight.fingerprint());
     }
 
@@ -248,9 +246,9 @@ fn a_session_replays_from_its_file() {
     let end = timeline.cursor() + Duration::secs(1);
     timeline.run_until(end, u64::MAX, &mut |_, _| {});
 
-    let text = timeline.world().current_scenario().to_toml();
+    let text = timeline.world().scenario().to_toml();
     let again = Scenario::parse(&text).expect("it was written just now");
-    assert_eq!(&again, timeline.world().current_scenario().as_ref());
+    assert_eq!(&again, timeline.world().scenario().as_ref());
     let mut replayed = Timeline::new(again, ());
     replayed.run_until(end, u64::MAX, &mut |_, _| {});
 
@@ -261,7 +259,7 @@ fn a_session_replays_from_its_file() {
 
     let crashes: Vec<_> = timeline
         .world()
-        .current_scenario()
+        .scenario()
         .actions
         .iter()
         .map(|timed| timed.at)
@@ -272,7 +270,7 @@ fn a_session_replays_from_its_file() {
 #[test]
 fn an_action_discards_later_actions_by_hand() {
     let mut timeline = explored();
-    let count = |timeline: &Timeline<()>| timeline.world().current_scenario().actions.len();
+    let count = |timeline: &Timeline<()>| timeline.world().scenario().actions.len();
     timeline.go_to_step(1500);
     timeline.act(Action::Heal {}).expect("always possible");
     assert_eq!(count(&timeline), 4);
@@ -292,7 +290,7 @@ fn parse(actions: &str) -> Scenario {
 
 /// The fingerprint of a run from the session's own file, at the same step.
 fn again(timeline: &Timeline<()>) -> u64 {
-    let text = timeline.world().current_scenario().to_toml();
+    let text = timeline.world().scenario().to_toml();
     let scenario = Scenario::parse(&text).expect("it was written just now");
     let mut replayed = Timeline::new(scenario, ());
     while replayed.world().steps() < timeline.world().steps() {
@@ -412,7 +410,7 @@ fn actions_of_the_scenario_stay_even_if_repeated_by_hand() {
     timeline.act(Action::Heal {}).expect("always possible");
     timeline.go_to_step(before);
     timeline.act(Action::Heal {}).expect("always possible");
-    let actions = &timeline.world().current_scenario().actions;
+    let actions = &timeline.world().scenario().actions;
     assert_eq!(actions.len(), 2, "{actions:?}");
 }
 

@@ -77,7 +77,6 @@ impl Fault {
 
 impl World {
     /// Lists the active faults, the most severe first.
-    #[doc(hidden)]
     #[must_use]
     pub fn faults(&self) -> Vec<Fault> {
         let ids = || self.nodes().iter().map(Node::id);

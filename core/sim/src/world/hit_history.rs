@@ -57,10 +57,8 @@ impl HitHistory {
 #[cfg(test)]
 mod tests {
     use super::{HitCount, HitHistory};
-    use crate::World;
-    use crate::internal::Scenario;
-    use flotilla_types::Instant;
-    use flotilla_types::internal::with_header;
+    use crate::{Scenario, World};
+    use flotilla_types::{Instant, with_header};
 
     #[test]
     fn reads_over_redis_connections_count_too() {
@@ -68,11 +66,8 @@ mod tests {
             "name = 'n'\nend = '2s'\nnodes = 3
             actions = [{ at = '1s', do = 'send', client = 1, node = 1, connection = 1, lines = ['GET a'] }]"
         );
-        let mut world = World::of(Scenario::parse(text).expect("a scenario").into());
-        while world
-            .take_step()
-            .is_some_and(|step| step.time.0 < 2_000_000)
-        {}
+        let mut world = World::new(Scenario::parse(text).expect("a scenario").into());
+        while world.step().is_some_and(|step| step.time.0 < 2_000_000) {}
         let misses = world.hit_history().counts().map(|count| count.misses);
         assert_eq!(misses.sum::<u64>(), 1);
     }

@@ -17,16 +17,14 @@ mod throttled;
 mod timeouts;
 
 use super::World;
-use crate::internal::{Action, Cause, Scenario, SimEventKind, Step, TimedAction, Timeline};
 use crate::scenario::DiskPart;
 use crate::{
-    Clock, DuplicationReason, Keep, Latency, MessageId, Operation, Place, ReadPath, Workload,
-    expectations,
+    Action, Cause, Clock, DuplicationReason, Keep, Latency, MessageId, Operation, Place, ReadPath,
+    Scenario, SimEventKind, Step, TimedAction, Timeline, Workload, expectations,
 };
 use flotilla_replica::ClientId;
 use flotilla_storage::Disk;
-use flotilla_types::internal::with_header;
-use flotilla_types::{Duration, Instant, NodeId, Rng};
+use flotilla_types::{Duration, Instant, NodeId, Rng, with_header};
 use std::sync::Arc;
 
 fn scenario() -> Scenario {
@@ -42,14 +40,14 @@ fn scenario() -> Scenario {
 fn world(change: impl FnOnce(&mut Scenario)) -> World {
     let mut scenario = scenario();
     change(&mut scenario);
-    World::of(Arc::new(scenario))
+    World::new(Arc::new(scenario))
 }
 
 fn run(world: &mut World, until: Duration) -> Vec<Step> {
     let until = Instant::ZERO + until;
     let mut steps = Vec::new();
     while world.next_time().is_some_and(|next| next <= until) {
-        steps.extend(world.take_step());
+        steps.extend(world.step());
     }
     steps
 }
@@ -61,7 +59,7 @@ fn at(ms: u64, action: Action) -> TimedAction {
 
 /// Any action, possible at this moment or not.
 fn any_action(rng: &mut Rng, world: &World) -> Action {
-    let nodes = world.current_scenario().nodes;
+    let nodes = world.scenario().nodes;
     let node = NodeId(rng.between(1, u64::from(nodes)) as u32);
     let client = ClientId(rng.between(1, world.clients().len() as u64) as u32);
     let flying: Vec<MessageId> = world.network().in_flight().map(|sent| sent.id).collect();
@@ -340,11 +338,11 @@ fn random_actions_never_panic_and_replay_from_their_file() {
     let mut seen = [0u64; 27];
     for seed in 0..120 {
         let session = storm(seed);
-        let text = session.world().current_scenario().to_toml();
+        let text = session.world().scenario().to_toml();
         let scenario = Scenario::parse(&text).expect("was written just now");
-        let mut world = World::of(Arc::new(scenario));
+        let mut world = World::new(Arc::new(scenario));
         let steps: Vec<Step> = (0..session.world().steps())
-            .map(|_| world.take_step().expect("as in the session"))
+            .map(|_| world.step().expect("as in the session"))
             .collect();
 
         let replayed = world.fingerprint();
@@ -496,7 +494,7 @@ fn a_crash_loses_unsynced_writes() {
 #[test]
 fn bugs_stay_hidden_when_other_settings_need_a_new_world() {
     let mut scenario = Scenario::new("", 1, 3);
-    let mut world = World::of(Arc::new(scenario.clone()));
+    let mut world = World::new(Arc::new(scenario.clone()));
     world.hide_bugs();
     scenario.server.raft.append_entries = 2;
     world.set_scenario(Arc::new(scenario));

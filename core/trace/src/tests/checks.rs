@@ -1,8 +1,7 @@
 //! Each check fails at the right line, and lets pass what a correct Raft may do.
 
 use super::{text, trace};
-use crate::internal::{Check, Field, Rule, Trace};
-use crate::rules;
+use crate::{Check, Field, Rule, Trace, rules};
 
 const LEADS: &str = "n1 'term':1,'role':'leader','log':[[1,'a']],'commit':0";
 const ASKS: &str = "n1 'term':1,'role':'pre-candidate'";

@@ -2,7 +2,7 @@
 
 use super::reading::EVERYTHING;
 use super::{HEADER, text, trace};
-use crate::internal::{Answer, Trace};
+use crate::{Answer, Trace};
 use flotilla_types::Rng;
 use serde_json::Value;
 

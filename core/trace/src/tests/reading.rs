@@ -1,7 +1,7 @@
 //! The format, its limits, and what a reader can ask a trace.
 
 use super::{HEADER, text, trace};
-use crate::internal::{Answer, MAX_BYTES, MAX_LINES, ReadError, Trace};
+use crate::{Answer, MAX_BYTES, MAX_LINES, ReadError, Trace};
 use flotilla_types::{Index, Instant, Term};
 
 pub const EVERYTHING: [&str; 8] = [

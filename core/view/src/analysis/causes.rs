@@ -19,12 +19,12 @@ use crate::model::{
 use crate::observer::RunObserver;
 use crate::observer::caption_context::Context;
 use crate::observer::causal_link::{Link, Reason};
-use flotilla_raft::CommitReason;
-use flotilla_raft::internal::Event as RaftEvent;
-use flotilla_replica::ClientId;
-use flotilla_replica::internal::Event as ReplicaEvent;
-use flotilla_sim::internal::{Action, Cause, SimEvent, SimEventKind, Step, Timeline};
-use flotilla_sim::{Address, ClientEvent, MessageId, OperationResult, Place, World};
+use flotilla_raft::{CommitReason, Event as RaftEvent};
+use flotilla_replica::{ClientId, Event as ReplicaEvent};
+use flotilla_sim::{
+    Action, Address, Cause, ClientEvent, MessageId, OperationResult, Place, SimEvent, SimEventKind,
+    Step, Timeline, World,
+};
 use flotilla_types::{Index, SmallMap};
 
 /// How many steps one replay keeps. Most causes are close to their effects.

@@ -30,8 +30,7 @@ pub use report::compare_report;
 
 use crate::model::{CompareSetup, CompareSubject, Measured, RunOutcome, SettingChange};
 use crate::scenario::settings::ELECTION_TIMEOUT;
-use flotilla_sim::internal::{Action, Scenario, TimedAction};
-use flotilla_sim::{Rerun, World};
+use flotilla_sim::{Action, Rerun, Scenario, TimedAction, World};
 use flotilla_types::{ConfigError, Instant, NodeId};
 use meter::Meter;
 use serde::de::DeserializeOwned;
@@ -246,7 +245,7 @@ impl Experiment {
     #[must_use]
     pub fn encoded_run(&self, side: usize, seed: u32) -> String {
         let (world, _) = self.play(side, seed);
-        let mut scenario = Scenario::clone(world.current_scenario());
+        let mut scenario = Scenario::clone(world.scenario());
         let end = Instant(world.now().0.next_multiple_of(1_000).max(1_000));
         scenario.end = end.min(Instant::ZERO + flotilla_sim::bounds::END);
         encode(&Packed::of(scenario))

@@ -5,11 +5,9 @@ use crate::explain::custom_rules::{decision, values};
 use crate::model::{
     RuleDecisionView, RuleDifference, RuleError, RuleFailureView, RuleInfo, RuleReport,
 };
-use flotilla_check::Decided;
-use flotilla_check::internal::{Check, Counterexample, RuleFailure, RuleTest, RuleVerdict};
+use flotilla_check::{Check, Counterexample, Decided, RuleFailure, RuleTest, RuleVerdict};
 use flotilla_raft::RuleQuestion;
-use flotilla_sim::Expect;
-use flotilla_sim::internal::Scenario;
+use flotilla_sim::{Expect, Scenario};
 use flotilla_types::{ConfigError, Duration, Expression, Mutants, RuleKind, Rules};
 
 #[must_use]
@@ -178,8 +176,7 @@ fn decision_view(decided: &Decided) -> RuleDecisionView {
 mod tests {
     use super::{RuleSearch, rule_error};
     use crate::{CAPTION_WORDS, Session};
-    use flotilla_types::Instant;
-    use flotilla_types::internal::with_header;
+    use flotilla_types::{Instant, with_header};
 
     const FILE: &str = with_header!("name = \"x\"\nend = \"2s\"\nnodes = 3\n");
 
@@ -244,8 +241,7 @@ mod tests {
             ("[rules]\nvote = 1", "`vote` is 1"),
             ("rules = \"true\"", "must be a table"),
         ] {
-            let error = flotilla_sim::internal::Scenario::parse(&format!("{FILE}{table}"))
-                .expect_err(table);
+            let error = flotilla_sim::Scenario::parse(&format!("{FILE}{table}")).expect_err(table);
             assert!(error.to_string().contains(part), "{error}");
         }
     }

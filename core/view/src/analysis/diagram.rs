@@ -11,7 +11,7 @@ mod tests;
 
 use crate::model::{ArrowsView, BandView, CutSpanView, MarksView, MessageKind, Weight, WindowView};
 use crate::observer::RunObserver;
-use flotilla_sim::internal::{Replay, Scenario, Timeline, branch_point};
+use flotilla_sim::{Replay, Scenario, Timeline, branch_point};
 use flotilla_types::{Instant, SmallMap};
 use serde::Deserialize;
 use slice::{
@@ -200,7 +200,7 @@ impl Diagram {
 
     /// After a change of branch, forgets slices that the branches do not share.
     fn follow(&mut self, timeline: &Timeline<RunObserver>) {
-        let current = timeline.world().current_scenario();
+        let current = timeline.world().scenario();
         let previous = self.scenario.replace(Arc::clone(current));
         let Some(previous) = previous.filter(|previous| !Arc::ptr_eq(previous, current)) else {
             return;

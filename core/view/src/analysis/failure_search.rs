@@ -11,10 +11,10 @@ use crate::model::{
     SizeView,
 };
 use flotilla_check::Checker;
-use flotilla_check::failure_search::{CheckedRun, Counts, Coverage, CoverageMark};
-use flotilla_check::internal::failure_search::{Failure, Shrinking, Verdict};
-use flotilla_sim::internal::{Observer, Scenario};
-use flotilla_sim::{RunMode, ScenarioError, World, bounds};
+use flotilla_check::failure_search::{
+    CheckedRun, Counts, Coverage, CoverageMark, Failure, Shrinking, Verdict,
+};
+use flotilla_sim::{Observer, RunMode, Scenario, ScenarioError, World, bounds};
 use flotilla_types::{ConfigError, Instant, KnownBug, Mutants, Subject};
 use std::sync::Arc;
 
@@ -164,8 +164,8 @@ impl FailureSearch {
         let mut run = self
             .run
             .take()
-            .unwrap_or_else(|| CheckedRun::in_mode(mode, seed, mutants));
-        let verdict = run.take_steps(max_steps);
+            .unwrap_or_else(|| CheckedRun::new(mode, seed, mutants));
+        let verdict = run.run(max_steps);
         let steps = run.world().steps();
         let now = run.world().now();
         report.steps += steps - self.reported_steps;
@@ -181,7 +181,7 @@ impl FailureSearch {
         report.undecided += run.checker().undecided();
         coverage.add(run.coverage());
         if let Verdict::Failed(failure) = verdict {
-            let scenario = Scenario::clone(run.world().current_scenario());
+            let scenario = Scenario::clone(run.world().scenario());
             report.found = Some(failure_view(mode, seed, &failure, scenario));
         }
         self.reported_steps = 0;
@@ -224,7 +224,7 @@ fn failure_view(
         description,
         step: failure.step(),
         time: failure.time().map(|time| time.0),
-        size: size(Counts::count(&scenario)),
+        size: size(Counts::of(&scenario)),
         toml: scenario.to_toml(),
     }
 }
@@ -258,14 +258,14 @@ fn shrink_with(
 ) -> Result<ShrunkView, ScenarioError> {
     let scenario = Scenario::parse(&whole.toml)?;
     let mode = parse_mode(&whole.mode).map_err(ScenarioError::Impossible)?;
-    let before = size(Counts::count(&scenario));
+    let before = size(Counts::of(&scenario));
     let mut runs = 0;
     let mut best = before;
     let fails = |candidate: &Scenario| {
         let failed = failure(candidate, mode).filter(|failure| failure.name() == whole.check);
         runs += 1;
         if failed.is_some() {
-            best = size(Counts::count(candidate));
+            best = size(Counts::of(candidate));
         }
         report(ShrinkView { runs, size: best });
         failed.map(|failed| failed.time().unwrap_or(candidate.end))
@@ -292,7 +292,7 @@ fn shrink_with(
 }
 
 fn failure(scenario: &Scenario, mode: RunMode) -> Option<Failure> {
-    match CheckedRun::of_scenario(scenario.clone(), Some(mode)).run_to_end() {
+    match CheckedRun::replay(scenario.clone(), Some(mode)).finish() {
         Verdict::Failed(failure) => Some(failure),
         Verdict::Passed => None,
     }
@@ -311,22 +311,22 @@ impl ScenarioRun {
     pub fn new(toml: &str) -> Result<ScenarioRun, ScenarioError> {
         let scenario = Scenario::parse(toml)?;
         Ok(ScenarioRun {
-            world: World::of(Arc::new(scenario)),
+            world: World::new(Arc::new(scenario)),
             checker: Checker::default(),
         })
     }
 
     /// Simulates at most `steps` steps.
     pub fn work(&mut self, steps: u64) -> ScenarioRunReport {
-        let end = self.world.current_scenario().end;
+        let end = self.world.scenario().end;
         let mut over = false;
         for _ in 0..steps {
             over |= self.world.next_time().is_none_or(|next| next > end);
-            over |= !self.checker.failed().is_empty();
+            over |= !self.checker.violations().is_empty();
             if over {
                 break;
             }
-            let Some(step) = self.world.take_step() else {
+            let Some(step) = self.world.step() else {
                 break;
             };
             self.checker.observe(&self.world, &step);
@@ -335,7 +335,7 @@ impl ScenarioRun {
             time: self.world.now().0,
             end: end.0,
             over,
-            broken: self.checker.failed().front().map(violation),
+            broken: self.checker.violations().front().map(violation),
         }
     }
 }
@@ -344,12 +344,9 @@ impl ScenarioRun {
 mod tests {
     use super::{FailureSearch, ScenarioRun, Shard, failure_view, shrink};
     use crate::{FailureView, Session};
-    use flotilla_check::failure_search::CheckedRun;
-    use flotilla_check::internal::failure_search::Failure;
-    use flotilla_sim::RunMode;
-    use flotilla_sim::internal::Scenario;
-    use flotilla_types::internal::with_header;
-    use flotilla_types::{Instant, Mutants};
+    use flotilla_check::failure_search::{CheckedRun, Failure};
+    use flotilla_sim::{RunMode, Scenario};
+    use flotilla_types::{Instant, Mutants, with_header};
 
     const ONLY: Shard = Shard { index: 0, count: 1 };
 
@@ -441,8 +438,8 @@ mod tests {
     #[test]
     fn a_wrong_reply_is_told_with_its_check_and_its_run_opens() {
         for mode in [RunMode::Shipped, RunMode::ShippedCalm] {
-            let run = CheckedRun::in_mode(mode, 1, Mutants::default());
-            let scenario = Scenario::clone(run.world().current_scenario());
+            let run = CheckedRun::new(mode, 1, Mutants::default());
+            let scenario = Scenario::clone(run.world().scenario());
             let failure = Failure::Wrong {
                 name: "Jobs",
                 at: Instant(2_000_000),
@@ -458,7 +455,7 @@ mod tests {
 
             let mut session = Session::parse(&found.toml).expect("it can be read");
             session.run_until(Instant(2_000_000), u64::MAX);
-            let mut searched = Session::of(scenario);
+            let mut searched = Session::new(scenario);
             searched.run_until(Instant(2_000_000), u64::MAX);
             assert_eq!(session.fingerprint(), searched.fingerprint());
             assert!(session.has_applications());

@@ -7,12 +7,9 @@
 //! than an election timeout, the server has caught up.
 
 use super::connectivity::{are_linked, working};
-use flotilla_raft::Standing;
-use flotilla_raft::internal::Event as RaftEvent;
-use flotilla_replica::Replica;
-use flotilla_replica::internal::Event;
-use flotilla_sim::internal::{SimEventKind, Step};
-use flotilla_sim::{Node, Place, World};
+use flotilla_raft::{Event as RaftEvent, Standing};
+use flotilla_replica::{Event, Replica};
+use flotilla_sim::{Node, Place, SimEventKind, Step, World};
 use flotilla_types::{Duration, Index, Instant, NodeId};
 
 /// How many entries a server must lack for a catch-up without a snapshot to be worth showing.

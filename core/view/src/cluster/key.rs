@@ -2,8 +2,7 @@
 
 use crate::model::KeyName;
 use bytes::Bytes;
-use flotilla_cache::internal::LogCommand;
-use flotilla_cache::{Cache, Entry, Operation};
+use flotilla_cache::{Cache, Command, Entry, Operation};
 use flotilla_redis::{join_line, keys_of, split_line};
 
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -92,8 +91,8 @@ impl Key {
 }
 
 /// Returns the requests that an entry carries.
-pub(crate) fn requests(command: &LogCommand) -> &[Operation] {
-    let LogCommand::Apply(apply) = command else {
+pub(crate) fn requests(command: &Command) -> &[Operation] {
+    let Command::Apply(apply) = command else {
         return &[];
     };
     match &apply.operation {

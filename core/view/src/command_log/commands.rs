@@ -11,15 +11,13 @@ use super::{AppliedEntry, Record, What};
 use crate::cluster::key::Key;
 use crate::explain::cache::told;
 use bytes::Bytes;
-use flotilla_cache::internal::Removed;
-use flotilla_cache::{Answer, Operation};
+use flotilla_cache::{Answer, Operation, Removed};
 use flotilla_redis::{Error, Flag, Run, blocking, find, number};
-use flotilla_replica::ClientId;
-use flotilla_replica::internal::Event;
 use flotilla_replica::recording::{Note, ScriptRun, words_digest};
-use flotilla_sim::internal::{SimEventKind, Step};
+use flotilla_replica::{ClientId, Event};
 use flotilla_sim::{
-    Answered, ClosedBy, ConnectionEvent, Operation as Request, OperationResult, Traffic, World,
+    Answered, ClosedBy, ConnectionEvent, Operation as Request, OperationResult, SimEventKind, Step,
+    Traffic, World,
 };
 use flotilla_types::{Duration, Fingerprint, Index, Instant, Level, NodeId, SmallMap};
 use std::collections::{BTreeSet, VecDeque};

@@ -4,12 +4,14 @@
 use crate::cluster::key::{Key, requests};
 use crate::events::{event_id, event_step};
 use bytes::Bytes;
-use flotilla_cache::internal::{LogCommand, Removed};
-use flotilla_cache::{Answer, Command, Execution, Operation, Refusal, Sequence, SessionId};
-use flotilla_replica::internal::Event;
-use flotilla_replica::{ClientId, Replica, RequestBody};
-use flotilla_sim::internal::{SimEventKind, Step};
-use flotilla_sim::{Answered, ClientEvent, MessageId, Operation as Request, Payload, Place, World};
+use flotilla_cache::{
+    Answer, Command, Execution, Operation, Refusal, Removed, Sequence, SessionId,
+};
+use flotilla_replica::{ClientId, Event, Replica, RequestBody};
+use flotilla_sim::{
+    Answered, ClientEvent, MessageId, Operation as Request, Payload, Place, SimEventKind, Step,
+    World,
+};
 use flotilla_types::{Index, Instant, NodeId};
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -156,10 +158,10 @@ impl Reader {
         &self,
         world: &World,
         server: NodeId,
-        entry: &LogCommand,
+        entry: &Command,
         mut add: impl FnMut(Applied),
     ) {
-        let LogCommand::Apply(apply) = entry else {
+        let Command::Apply(apply) = entry else {
             return;
         };
         let cache = world.node(server).replica().map(Replica::cache);

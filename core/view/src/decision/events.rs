@@ -3,14 +3,13 @@
 use super::Reason;
 use crate::explain::{self, ends, ends_at, entries, entry, list, ms};
 use crate::model::DecisionView;
-use flotilla_raft::internal::{BugEffect, Election, Event, election};
+use flotilla_raft::rules::{Election, election};
 use flotilla_raft::{
-    AppendRefusal, CampaignReason, ChangeRefusal, CommitReason, FollowReason, InstalledLog,
-    LeaseRefusal, Membership, Raft, Role, RuleDecision, RuleQuestion, StickinessReason,
-    VoteRefusal,
+    AppendRefusal, BugEffect, CampaignReason, ChangeRefusal, CommitReason, Event, FollowReason,
+    InstalledLog, LeaseRefusal, Membership, Raft, Role, RuleDecision, RuleQuestion,
+    StickinessReason, VoteRefusal,
 };
-use flotilla_types::internal::FormerBehavior;
-use flotilla_types::{Index, Instant, KnownBug, Mutants, NodeId, Position, Term};
+use flotilla_types::{FormerBehavior, Index, Instant, KnownBug, Mutants, NodeId, Position, Term};
 
 const PRE_VOTE: &str = "This is about a pre-vote: a trial election by the same rules, which changes no term and binds nobody.";
 const FOREIGN: &str = "The terms are equal, but the entries are from two histories: servers that lost their data have used that term again. A step after this rule treats that as a conflict.";

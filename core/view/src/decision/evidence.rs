@@ -6,14 +6,12 @@ use crate::cluster::replay_to_before;
 use crate::events::split_event_id;
 use crate::explain::entries;
 use crate::model::{EventView, Evidence, EvidenceCell, EvidenceLook, EvidenceRow, Tone};
-use flotilla_raft::internal::{BugEffect, Event};
 use flotilla_raft::{
-    AppendRefusal, CommitReason, FollowReason, Log, Message, Raft, Role, VoteRefusal,
+    AppendRefusal, BugEffect, CommitReason, Event, FollowReason, Log, Message, Raft, Role,
+    VoteRefusal,
 };
-use flotilla_replica::internal::Event as ReplicaEvent;
-use flotilla_replica::{Consistency, RequestBody};
-use flotilla_sim::internal::{SimEventKind, Step};
-use flotilla_sim::{Node, Payload, Place, World};
+use flotilla_replica::{Consistency, Event as ReplicaEvent, RequestBody};
+use flotilla_sim::{Node, Payload, Place, SimEventKind, Step, World};
 use flotilla_types::{Index, NodeId, Position, Term};
 
 /// How many entries of each log are drawn.
@@ -26,7 +24,7 @@ pub(crate) fn evidence_at(world: World, event: &EventView) -> Option<Evidence> {
     let (number, event_index) = split_event_id(event.id)?;
     let mut world = replay_to_before(world, number)?;
     let before = world.clone();
-    let step = world.take_step()?;
+    let step = world.step()?;
     of(&before, &world, &step, event_index)
 }
 

@@ -5,13 +5,10 @@
 use super::Reason;
 use crate::cluster::{short_name, snapshot_index};
 use crate::model::{DecisionView, Evidence, EvidenceRow, Tone};
-use flotilla_replica::StartError;
-use flotilla_replica::internal::Event;
-use flotilla_sim::internal::{SimEventKind, Step};
-use flotilla_sim::{Place, World};
+use flotilla_replica::{Event, StartError};
+use flotilla_sim::{Place, SimEventKind, Step, World};
 use flotilla_storage::cases::{Case, Outcome};
-use flotilla_storage::internal::{Owner, file_owner};
-use flotilla_storage::{AsideReason, Finding, Identity, RecoveryError};
+use flotilla_storage::{AsideReason, Finding, Identity, Owner, RecoveryError, file_owner};
 use flotilla_types::{ClusterId, KnownBug, Position};
 
 const SET_ASIDE: &str = "No. So I set it aside.";

@@ -4,8 +4,7 @@ use crate::Session;
 use crate::events::views;
 use crate::model::{DecisionView, EventView, Tone};
 use expect_test::expect;
-use flotilla_types::Instant;
-use flotilla_types::internal::with_header;
+use flotilla_types::{Instant, with_header};
 use std::collections::BTreeMap;
 
 const RULES: &str = concat!(

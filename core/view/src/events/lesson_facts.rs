@@ -4,8 +4,7 @@
 use crate::model::Facts;
 use flotilla_cache::{Answer, text};
 use flotilla_redis::Value;
-use flotilla_sim::internal::SimEventKind;
-use flotilla_sim::{ClientEvent, OperationResult};
+use flotilla_sim::{ClientEvent, OperationResult, SimEventKind};
 
 pub(crate) fn of(what: &SimEventKind) -> Option<Facts> {
     match what {

@@ -2,10 +2,9 @@
 
 use crate::explain::actions;
 use crate::model::{Marker, MarkerKind};
-use flotilla_raft::internal::Event as RaftEvent;
-use flotilla_replica::internal::Event as ReplicaEvent;
-use flotilla_sim::Place;
-use flotilla_sim::internal::{Cause, SimEvent, SimEventKind, Step};
+use flotilla_raft::Event as RaftEvent;
+use flotilla_replica::Event as ReplicaEvent;
+use flotilla_sim::{Cause, Place, SimEvent, SimEventKind, Step};
 
 /// Returns the timeline's mark for an event, if it gets one.
 pub(crate) fn marker(step: &Step, event: &SimEvent) -> Option<Marker> {

@@ -7,10 +7,8 @@ use super::{
     world,
 };
 use crate::model::MarkerKind;
-use flotilla_cache::Configure;
-use flotilla_cache::internal::LogCommand;
-use flotilla_sim::internal::{Action, SimEventKind};
-use flotilla_sim::{Application, Place};
+use flotilla_cache::{Command, Configure};
+use flotilla_sim::{Action, Application, Place, SimEventKind};
 use flotilla_types::{Duration, NodeId};
 
 /// Returns an action's short label for the timeline: `n3 crashed`.
@@ -215,7 +213,7 @@ pub(crate) fn sentence(action: &Action) -> String {
         } => {
             let policy = *policy;
             let capacity = *capacity_bytes;
-            let change = command_text(&LogCommand::Configure(Configure { policy, capacity }));
+            let change = command_text(&Command::Configure(Configure { policy, capacity }));
             format!("The cache gets new settings: {change}.")
         }
         Action::ModelService { mode } => {
@@ -464,8 +462,8 @@ fn clock_set(node: NodeId, forward: Option<Duration>, back: Option<Duration>) ->
 #[cfg(test)]
 mod tests {
     use super::{label, sentence};
-    use flotilla_sim::internal::Scenario;
-    use flotilla_types::internal::with_header;
+    use flotilla_sim::Scenario;
+    use flotilla_types::with_header;
 
     #[test]
     fn each_application_has_its_own_words() {

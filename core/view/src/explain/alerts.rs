@@ -2,8 +2,7 @@
 
 use super::{Explanation, count, detail, list, ms, number, rejoin, size, span, story};
 use flotilla_raft::{ClockJump, ClockRate};
-use flotilla_replica::QuorumCount;
-use flotilla_replica::internal::{Alert, AlertKey, AlertKind, LeaseObstacle};
+use flotilla_replica::monitoring::{Alert, AlertKey, AlertKind, LeaseObstacle, QuorumCount};
 use flotilla_types::{Duration, NodeId};
 
 pub(super) fn raised(node: NodeId, alert: &Alert) -> Explanation {
@@ -337,8 +336,7 @@ mod tests {
     use super::explain;
     use expect_test::expect;
     use flotilla_raft::{ClockJump, ClockRate};
-    use flotilla_replica::internal::Alert;
-    use flotilla_replica::{DiskUsage, QuorumCount};
+    use flotilla_replica::monitoring::{Alert, DiskUsage, QuorumCount};
     use flotilla_types::{Duration, Incarnation, Index, NodeId};
 
     #[test]

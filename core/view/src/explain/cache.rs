@@ -2,45 +2,43 @@
 
 use super::world::result_text;
 use crate::model::Tone;
-use flotilla_cache::internal::{LogCommand, RemovalReason, StampedCommand};
-use flotilla_cache::{Answer, Configure, Found, text};
+use flotilla_cache::{Answer, Command, Configure, Found, RemovalReason, StampedCommand, text};
 use flotilla_redis::Value;
-use flotilla_sim::OperationResult;
-use flotilla_sim::internal::AsCommand;
+use flotilla_sim::{AsCommand, OperationResult};
 use flotilla_types::{Instant, Level};
 
 /// Describes a log entry. An `Advance` may be there only for its reads, so they are mentioned.
 pub(crate) fn entry_text(stamped: &StampedCommand) -> String {
     let text = command_text(&stamped.command);
     match (&stamped.command, stamped.reads.len()) {
-        (LogCommand::Advance, keys @ 1..) => {
+        (Command::Advance, keys @ 1..) => {
             format!("{text}, and note reads of {}", key_count(keys))
         }
         _ => text,
     }
 }
 
-pub(crate) fn command_text(command: &LogCommand) -> String {
+pub(crate) fn command_text(command: &Command) -> String {
     match command {
-        LogCommand::OpenSession => "open a session (needed before a client's first write)".into(),
-        LogCommand::KeepAlive(session) => format!("keep session {session} open"),
-        LogCommand::CloseSession(session) => format!("close session {session}"),
-        LogCommand::Apply(apply) => AsCommand(&apply.operation).to_string(),
-        LogCommand::Advance => "advance the log's time".into(),
-        LogCommand::Found(founding) if founding.level > Level::TWO => {
+        Command::OpenSession => "open a session (needed before a client's first write)".into(),
+        Command::KeepAlive(session) => format!("keep session {session} open"),
+        Command::CloseSession(session) => format!("close session {session}"),
+        Command::Apply(apply) => AsCommand(&apply.operation).to_string(),
+        Command::Advance => "advance the log's time".into(),
+        Command::Found(founding) if founding.level > Level::TWO => {
             format!("record that the cluster has level {}", founding.level)
         }
-        LogCommand::Found(_) => "record the cluster's identity and settings".into(),
-        LogCommand::Restarted(_) => "record the settings that servers have started with".into(),
-        LogCommand::Compare => "compare the contents of all servers".into(),
-        LogCommand::SetParameters(parameters) => format!("evict by new parameters: {parameters}"),
-        LogCommand::Ahead(by) => {
+        Command::Found(_) => "record the cluster's identity and settings".into(),
+        Command::Restarted(_) => "record the settings that servers have started with".into(),
+        Command::Compare => "compare the contents of all servers".into(),
+        Command::SetParameters(parameters) => format!("evict by new parameters: {parameters}"),
+        Command::Ahead(by) => {
             format!("record that the log's time is {by} ahead of the calendar")
         }
-        LogCommand::Evict(chosen) => {
+        Command::Evict(chosen) => {
             format!("evict {}", key_count(chosen.len()))
         }
-        LogCommand::Configure(Configure { policy, capacity }) => {
+        Command::Configure(Configure { policy, capacity }) => {
             let policy = policy.map(|policy| format!("evict by {policy}"));
             let capacity = capacity.map(|bytes| format!("hold at most {bytes} bytes"));
             let changes: Vec<String> = policy.into_iter().chain(capacity).collect();

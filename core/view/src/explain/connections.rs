@@ -4,7 +4,7 @@ use super::actions::connection_name;
 use super::cache::reply_text;
 use super::{Explanation, end, quote, span, story, trace};
 use flotilla_cache::text;
-use flotilla_client::internal::OVERLOADED;
+use flotilla_client::OVERLOADED;
 use flotilla_sim::{ClosedBy, ConnectionEvent, Traffic};
 
 pub(super) fn is_overload_refusal(event: &ConnectionEvent) -> bool {

@@ -5,10 +5,9 @@ use super::{
     Explanation, count, detail, dissertation, ends, ends_at, entries, entry, injected_bugs, leases,
     links, list, membership, ms, number, paper, rejoin, span, story, trace,
 };
-use flotilla_raft::internal::Event;
 use flotilla_raft::{
-    AppendRefusal, CampaignReason, CommitReason, FollowReason, InstalledLog, StickinessReason,
-    VoteRefusal,
+    AppendRefusal, CampaignReason, CommitReason, Event, FollowReason, InstalledLog,
+    StickinessReason, VoteRefusal,
 };
 use flotilla_types::{Index, NodeId, Position, Term};
 

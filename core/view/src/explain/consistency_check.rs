@@ -2,7 +2,7 @@
 //! diverged.
 
 use super::{Explanation, detail, list, span, story};
-use flotilla_replica::internal::ComparisonReason;
+use flotilla_replica::ComparisonReason;
 use flotilla_types::{Index, NodeId};
 
 fn by_rule(explanation: Explanation) -> Explanation {
@@ -134,8 +134,7 @@ pub(super) fn conflict_reported(node: NodeId, server: NodeId, index: Index) -> E
 #[cfg(test)]
 mod tests {
     use crate::Session;
-    use flotilla_types::Instant;
-    use flotilla_types::internal::with_header;
+    use flotilla_types::{Instant, with_header};
 
     #[test]
     fn a_round_is_told_once_from_its_entry_to_its_verdict() {

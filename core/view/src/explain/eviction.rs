@@ -5,8 +5,7 @@ use super::{
     Explanation, count, detail, dissertation, list, ms, number, span, story, truncate_words,
 };
 use flotilla_cache::eviction::Parameters;
-use flotilla_cache::internal::{EvictionPolicy, RemovalReason, Removed};
-use flotilla_cache::{SessionId, text};
+use flotilla_cache::{EvictionPolicy, RemovalReason, Removed, SessionId, text};
 use flotilla_replica::AnswerFlaw;
 use flotilla_types::{Duration, Index, NodeId};
 

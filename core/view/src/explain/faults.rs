@@ -1,8 +1,7 @@
 //! What happens to machines and their disks, in words.
 
 use super::{Explanation, count, detail, list, number, story};
-use flotilla_sim::internal::DiskPart;
-use flotilla_sim::{LostData, NameChange, Place};
+use flotilla_sim::{DiskPart, LostData, NameChange, Place};
 use flotilla_types::{ClusterId, NodeId};
 
 pub(super) fn crashed(place: Place, lost: LostData) -> Explanation {

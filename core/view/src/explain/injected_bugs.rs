@@ -3,8 +3,7 @@
 
 use super::consensus::refusal;
 use super::{Explanation, count, detail, entries, size, story};
-use flotilla_raft::internal::BugEffect;
-use flotilla_raft::{AppendRefusal, VoteRefusal};
+use flotilla_raft::{AppendRefusal, BugEffect, VoteRefusal};
 use flotilla_types::{KnownBug, NodeId};
 
 /// Explains a bug's effect in Raft: `n1 votes for n3 in term 2, but it has already voted for n2.`
@@ -138,9 +137,9 @@ pub(super) fn consensus(node: NodeId, mutant: KnownBug, effect: &BugEffect) -> E
 pub(super) fn replica(
     node: NodeId,
     mutant: KnownBug,
-    effect: &flotilla_replica::internal::BugEffect,
+    effect: &flotilla_replica::BugEffect,
 ) -> Explanation {
-    use flotilla_replica::internal::BugEffect;
+    use flotilla_replica::BugEffect;
     let caption = match effect {
         BugEffect::LostDataIgnored => {
             format!("{node} continues as if its disk had lost nothing.")

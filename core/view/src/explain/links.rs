@@ -2,9 +2,8 @@
 
 use super::world::{a_message, name};
 use super::{Explanation, detail, list, sentence, size, span, story, trace, truncate_words};
-use flotilla_replica::internal::MAX_UNSENT;
-use flotilla_sim::internal::{LinkLimits, Route, STALL_LASTS};
-use flotilla_sim::{Address, MessageId, MessageKind, Place};
+use flotilla_replica::MAX_UNSENT;
+use flotilla_sim::{Address, LinkLimits, MessageId, MessageKind, Place, Route, STALL_LASTS};
 use flotilla_types::{Duration, NodeId, Position};
 
 /// Names a route: `link between n1 and n2`.

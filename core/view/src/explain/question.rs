@@ -3,11 +3,9 @@
 use super::world::{a_message, name};
 use super::{count, entries};
 use flotilla_cache::Execution;
-use flotilla_raft::internal::Event as Raft;
-use flotilla_raft::{CommitReason, FollowReason};
-use flotilla_replica::internal::Event as Replica;
-use flotilla_sim::internal::{SimEvent, SimEventKind};
-use flotilla_sim::{ClientEvent, OperationResult};
+use flotilla_raft::{CommitReason, Event as Raft, FollowReason};
+use flotilla_replica::Event as Replica;
+use flotilla_sim::{ClientEvent, OperationResult, SimEvent, SimEventKind};
 
 /// Returns a question such as `Why did n2 commit entry 13?`, or `None` for a rare event and for one
 /// that no server or client did.

@@ -3,8 +3,7 @@
 use super::cache::told;
 use crate::model::RequestLabel;
 use flotilla_cache::text;
-use flotilla_sim::internal::AsCommand;
-use flotilla_sim::{Operation as Request, OperationResult};
+use flotilla_sim::{AsCommand, Operation as Request, OperationResult};
 
 /// Formats a request without its value, server or kind of read: `SET color`.
 pub(crate) fn short(request: &Request) -> String {

@@ -6,11 +6,9 @@ use super::{
     eviction, injected_bugs, ms, operators, paper, quote, recovery, rejoin, sentence, size, stalls,
     story, trace,
 };
-use flotilla_cache::Execution;
-use flotilla_cache::internal::LogCommand;
+use flotilla_cache::{Command, Execution};
 use flotilla_raft::{CommittedConflict, Contact};
-use flotilla_replica::internal::{Event, ReadObstacle};
-use flotilla_replica::{Busy, OperatorRefusal, SnapshotReason, Staleness};
+use flotilla_replica::{Busy, Event, OperatorRefusal, ReadObstacle, SnapshotReason, Staleness};
 use flotilla_types::{Index, NodeId};
 
 pub(super) fn explain(node: NodeId, event: &Event) -> Explanation {
@@ -313,9 +311,9 @@ fn committed_conflict(node: NodeId, conflict: &CommittedConflict) -> Explanation
     story("committed-conflict", caption, Some(reason)).by("Leader Completeness", &paper("5.4"))
 }
 
-fn applied(node: NodeId, index: Index, command: &LogCommand, taken: Execution) -> Explanation {
+fn applied(node: NodeId, index: Index, command: &Command, taken: Execution) -> Explanation {
     let (what, number) = match command {
-        LogCommand::Apply(apply) => {
+        Command::Apply(apply) => {
             let session = apply.session;
             let number = apply.sequence.0;
             let number = format!("It is request {number} of session {session}.");

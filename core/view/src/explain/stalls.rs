@@ -2,7 +2,7 @@
 //! only for a stalled disk, which `probed` and `stalled` explain.
 
 use super::{Explanation, ms, span, story};
-use flotilla_replica::internal::Work;
+use flotilla_replica::Work;
 use flotilla_types::{Duration, Index, NodeId};
 
 const RULE: &str = "A leader whose disk hangs hands over";

@@ -3,14 +3,10 @@
 use super::explain;
 use super::server::staleness_text;
 use crate::Session;
-use flotilla_raft::internal::Event as Raft;
-use flotilla_raft::{CommitReason, Contact};
-use flotilla_replica::Staleness;
-use flotilla_replica::internal::Event;
-use flotilla_sim::Place;
-use flotilla_sim::internal::{SimEvent, SimEventKind};
-use flotilla_types::internal::with_header;
-use flotilla_types::{Duration, Index, Instant, NodeId};
+use flotilla_raft::{CommitReason, Contact, Event as Raft};
+use flotilla_replica::{Event, Staleness};
+use flotilla_sim::{Place, SimEvent, SimEventKind};
+use flotilla_types::{Duration, Index, Instant, NodeId, with_header};
 
 fn committed(stored: [u64; 3], needed_of_old: Option<u64>) -> String {
     let matched = (1..).map(NodeId).zip(stored.map(Index)).collect();

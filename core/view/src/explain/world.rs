@@ -11,10 +11,9 @@ use super::{
 use crate::cluster::short_name;
 use flotilla_cache::text;
 use flotilla_replica::{DiskQueue, Staleness, WriteId};
-use flotilla_sim::internal::SimEventKind;
 use flotilla_sim::{
     Address, Answered, ClientEvent, DuplicationReason, LossReason, MessageId, MessageKind,
-    OperationResult, Place, RetryReason,
+    OperationResult, Place, RetryReason, SimEventKind,
 };
 use flotilla_types::{Duration, Instant, NodeId, SmallSet};
 

@@ -7,8 +7,7 @@ use crate::model::{
     CacheEntryView, CacheRowView, CacheView, FoundKeys, HitsView, KeyName, ModelView, PolicyView,
     ServiceModeView, ServiceView, SessionView, ShadowView,
 };
-use flotilla_cache::internal::EvictionPolicy;
-use flotilla_cache::{Cache, Entry, EntryId, PolicyKind, text};
+use flotilla_cache::{Cache, Entry, EntryId, EvictionPolicy, text};
 use flotilla_replica::Replica;
 use flotilla_sim::{Node, ServiceMode, World};
 
@@ -34,7 +33,7 @@ pub(crate) fn cache(node: &Node) -> Option<CacheView> {
         bytes: cache.bytes(),
         capacity: cache.capacity(),
         keys: cache.len() as u64,
-        policy: cache.policy(),
+        policy: cache.policy().nearest(),
         log_time: cache.time().0,
         last_written: cache
             .last_written()
@@ -46,7 +45,7 @@ pub(crate) fn cache(node: &Node) -> Option<CacheView> {
 
 pub(crate) fn policy(cache: &Cache) -> PolicyView {
     PolicyView {
-        used: cache.eviction_policy(),
+        used: cache.policy(),
         known: EvictionPolicy::all_at(cache.level()).collect(),
     }
 }
@@ -103,7 +102,7 @@ fn entry(cache: &Cache, id: EntryId, entry: &Entry, victims: &[EntryId]) -> Cach
 /// Tells whether eviction relies on the model service. With parameters, the learned policy decides
 /// without it.
 fn asks_model(replica: &Replica) -> bool {
-    replica.cache().policy() == PolicyKind::Learned && replica.cache().parameters().is_none()
+    replica.cache().policy() == EvictionPolicy::Learned && replica.cache().parameters().is_none()
 }
 
 /// Describes the leader's shadow caches: simulated caches with which the learned policy measures

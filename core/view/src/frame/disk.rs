@@ -230,8 +230,7 @@ fn indexes(disk: &SimDisk, file: &str) -> Option<(Index, Index)> {
 #[cfg(test)]
 mod tests {
     use crate::{FileKind, NodeDetail, Session, StretchState};
-    use flotilla_types::Instant;
-    use flotilla_types::internal::with_header;
+    use flotilla_types::{Instant, with_header};
 
     /// Syncs take half a second, so a write is unsynced at the crash.
     const SCENARIO: &str = with_header!(

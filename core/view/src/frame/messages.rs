@@ -12,8 +12,7 @@ use crate::model::{
 };
 use flotilla_raft::{AppendOutcome, Message, SnapshotOutcome};
 use flotilla_replica::{Consistency, Outcome, RequestBody, Scored};
-use flotilla_sim::internal::{SimEventKind, Step};
-use flotilla_sim::{Address, InFlight, LossReason, MessageId, Payload, World};
+use flotilla_sim::{Address, InFlight, LossReason, MessageId, Payload, SimEventKind, Step, World};
 use flotilla_types::NodeId;
 use labels::query_text;
 use std::sync::Arc;
@@ -101,7 +100,7 @@ pub(crate) fn message_detail(world: &World, sent: &InFlight, kind: MessageKind) 
         Payload::Peer(envelope) => peer_detail(sent, &envelope.message),
         Payload::Request(request) => {
             let what = match &request.body {
-                RequestBody::Command(command) => command_text(&command.clone().into()),
+                RequestBody::Command(command) => command_text(command),
                 RequestBody::Read { query, consistency } => {
                     let how = match consistency {
                         Consistency::Quorum => "",

@@ -3,15 +3,13 @@
 use crate::cluster::connectivity::NoWinner;
 use crate::explain::alerts::explain;
 use crate::model::{AlertView, MetricGroup, MetricRow};
-use flotilla_replica::Metrics;
-use flotilla_replica::internal::AlertKind;
-use flotilla_replica::metric::{GROUPS, Metric, OF_FOLLOWER, Value};
-use flotilla_sim::internal::RaisedAlert;
-use flotilla_sim::{Node, World};
+use flotilla_replica::monitoring::metric::{GROUPS, Metric, OF_FOLLOWER, Value};
+use flotilla_replica::monitoring::{AlertKind, Metrics};
+use flotilla_sim::{Node, RaisedAlert, World};
 
 /// Returns a server's raised alerts, worst first.
 pub(crate) fn alerts(world: &World, node: &Node) -> Vec<AlertView> {
-    let mut raised: Vec<_> = node.raised_alerts().iter().collect();
+    let mut raised: Vec<_> = node.alerts().iter().collect();
     raised.sort_by_key(|raised| core::cmp::Reverse(raised.alert.key().kind.severity()));
     raised
         .into_iter()
@@ -78,9 +76,8 @@ pub(crate) fn text(value: Value) -> Option<String> {
 #[cfg(test)]
 mod tests {
     use crate::{Frame, MarkerKind, NodeDetail, Session};
-    use flotilla_replica::Severity;
-    use flotilla_types::internal::with_header;
-    use flotilla_types::{Duration, Instant};
+    use flotilla_replica::monitoring::Severity;
+    use flotilla_types::{Duration, Instant, with_header};
 
     /// Three servers, of which two crash, one after the other.
     fn shown(ms: u64) -> (Session, Frame) {

@@ -11,9 +11,10 @@ use crate::model::{
     NodeView, PositionView, ProgressView, SnapshotProgressView, StickinessView, TimerView,
     VotesView,
 };
-use flotilla_cache::internal::StampedCommand;
+use flotilla_cache::StampedCommand;
 use flotilla_raft::{Payload as EntryPayload, Progress, ProgressState, Raft, Role, Standing};
-use flotilla_replica::{Replica, RoleKind};
+use flotilla_replica::Replica;
+use flotilla_replica::monitoring::RoleKind;
 use flotilla_sim::{Client, Clock, Node, Status, StoredState, World};
 use flotilla_types::{Index, Instant, NodeId, Position};
 
@@ -352,10 +353,8 @@ pub(crate) fn log(world: &World, replica: &Replica) -> (Vec<EntryView>, u64) {
 #[cfg(test)]
 mod tests {
     use crate::{NodeStatus, NodeView, Session};
-    use flotilla_sim::World;
-    use flotilla_sim::internal::Scenario;
-    use flotilla_types::Instant;
-    use flotilla_types::internal::with_header;
+    use flotilla_sim::{Scenario, World};
+    use flotilla_types::{Instant, with_header};
     use std::sync::Arc;
 
     const SCENARIO: &str = with_header!(
@@ -376,7 +375,7 @@ mod tests {
             .next_time()
             .is_some_and(|next| next <= Instant(ms * 1_000))
         {
-            world.take_step();
+            world.step();
         }
         let view = super::node(world, &world.nodes()[0]);
         let NodeView {
@@ -414,7 +413,7 @@ mod tests {
     #[test]
     fn a_server_that_is_down_shows_what_its_disk_has() {
         let scenario = Scenario::parse(SCENARIO).expect("a scenario");
-        let mut world = World::of(Arc::new(scenario));
+        let mut world = World::new(Arc::new(scenario));
         let (running, log_in_memory, terms) = log(&mut world, 2_900);
         assert_eq!(log_in_memory, [1, 1, 4, 1, 4, 4]);
 

@@ -19,10 +19,8 @@ use crate::decision::recovery_rules::Start;
 use crate::explain::list;
 use crate::model::{ComparedView, DecisionView, LogRow, RecoveryPhase, RecoveryView, Tone};
 use differences::{Comparison, Difference};
-use flotilla_replica::StartError;
-use flotilla_replica::internal::Event;
-use flotilla_sim::internal::{SimEvent, SimEventKind, Step};
-use flotilla_sim::{LastStart, Node, Place, World};
+use flotilla_replica::{Event, StartError};
+use flotilla_sim::{LastStart, Node, Place, SimEvent, SimEventKind, Step, World};
 use flotilla_storage::cases::{Case, Outcome};
 use flotilla_storage::{
     AsideReason, Config, Disk, Finding, Identity, Recovered, RecoveryError, recover,

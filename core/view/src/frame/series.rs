@@ -12,8 +12,7 @@ pub(crate) use server_table::compare;
 
 use crate::model::SeriesView;
 use flotilla_replica::{Replica, WriteId};
-use flotilla_sim::internal::{SimEventKind, Step};
-use flotilla_sim::{Address, ClientEvent, Node, Place, World};
+use flotilla_sim::{Address, ClientEvent, Node, Place, SimEventKind, Step, World};
 use flotilla_types::{Duration, Instant, List, NodeId};
 use std::iter::Sum;
 use std::sync::Arc;
@@ -82,7 +81,7 @@ struct State {
 impl Series {
     pub fn observe(&mut self, world: &World, step: &Step) {
         if self.span == Duration::ZERO {
-            let wanted = world.current_scenario().end.0 / SPANS as u64;
+            let wanted = world.scenario().end.0 / SPANS as u64;
             self.span = Duration::micros(wanted).max(MIN_SPAN);
         }
         self.counts.resize(world.nodes().len(), Counts::default());

@@ -18,11 +18,9 @@ use crate::explain::cache::{command_text, is_ok, told};
 use crate::explain::membership::on_hold;
 use crate::explain::requests::short;
 use crate::model::{EventSubject, StageClient, StageEntry, StageSnapshot};
-use flotilla_cache::Operation;
-use flotilla_cache::internal::LogCommand;
+use flotilla_cache::{Command, Operation};
 use flotilla_raft::{Entry, Membership, Payload};
-use flotilla_sim::internal::AsCommand;
-use flotilla_sim::{Client, Operation as Request, OperationResult, World};
+use flotilla_sim::{AsCommand, Client, Operation as Request, OperationResult, World};
 use flotilla_types::{Index, NodeId, SmallMap};
 pub(crate) use recent::Recent;
 
@@ -31,23 +29,23 @@ const SHOWN_KEYS: usize = 3;
 const AROUND_END: u64 = 8;
 
 /// Returns a label that is short enough for an entry's cell.
-fn label(command: &LogCommand) -> String {
+fn label(command: &Command) -> String {
     match command {
-        LogCommand::OpenSession => "open a session".into(),
-        LogCommand::Advance => "timestamp".into(),
-        LogCommand::Compare => "compare contents".into(),
-        LogCommand::SetParameters(_) => "parameters".into(),
-        LogCommand::Found(_) | LogCommand::Restarted(_) => "settings".into(),
+        Command::OpenSession => "open a session".into(),
+        Command::Advance => "timestamp".into(),
+        Command::Compare => "compare contents".into(),
+        Command::SetParameters(_) => "parameters".into(),
+        Command::Found(_) | Command::Restarted(_) => "settings".into(),
         many if requests(many).len() > 1 => format!("{} commands", requests(many).len()),
-        LogCommand::Apply(apply) => request_label(&apply.operation),
+        Command::Apply(apply) => request_label(&apply.operation),
         other => command_text(other),
     }
 }
 
-fn is_housekeeping(command: &LogCommand) -> bool {
+fn is_housekeeping(command: &Command) -> bool {
     !matches!(
         command,
-        LogCommand::Apply(_) | LogCommand::Evict(_) | LogCommand::Configure(_)
+        Command::Apply(_) | Command::Evict(_) | Command::Configure(_)
     )
 }
 
@@ -181,7 +179,7 @@ impl Recent {
             is_followed: followed.is_some_and(|key| carried.any(|request| key.is_in(request))),
             is_housekeeping: command.as_ref().is_some_and(is_housekeeping),
             number: match &command {
-                Some(LogCommand::Apply(apply)) => Some(apply.sequence.0),
+                Some(Command::Apply(apply)) => Some(apply.sequence.0),
                 _ => None,
             },
         }

@@ -2,8 +2,7 @@
 //! ask which keys to evict.
 
 use super::{KeyName, border};
-use flotilla_cache::PolicyKind;
-use flotilla_cache::internal::EvictionPolicy;
+use flotilla_cache::{EvictionPolicy, PolicyKind};
 use flotilla_sim::ServiceMode;
 use serde::Serialize;
 

@@ -119,13 +119,6 @@ border! {
         Answered,
     }
 
-    pub struct CommandView {
-        /// The step in which the command was sent.
-        pub step: u64,
-        pub time: u64,
-        pub text: String,
-    }
-
     /// Requests whose answers no order explains.
     pub struct ContradictionView {
         /// The step in which the check failed.

@@ -2,7 +2,7 @@
 
 use super::{CacheView, DiskView, Rule, SavedDiskView, border};
 use flotilla_raft::Standing;
-use flotilla_replica::{RoleKind, Severity};
+use flotilla_replica::monitoring::{RoleKind, Severity};
 use serde::Serialize;
 
 border! {

@@ -2,7 +2,7 @@
 //! differ in their actions.
 
 use super::{EventView, NodeStatus, ViolationView, border};
-use flotilla_replica::RoleKind;
+use flotilla_replica::monitoring::RoleKind;
 use serde::Serialize;
 
 border! {

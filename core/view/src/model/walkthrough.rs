@@ -2,7 +2,7 @@
 //! action.
 
 use super::{EntriesView, ForwardedMessage, KeyName, MessageView, StoryStepView, TourView, border};
-use flotilla_sim::internal::Action;
+use flotilla_sim::Action;
 use serde::Serialize;
 
 border! {

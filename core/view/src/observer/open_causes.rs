@@ -6,15 +6,14 @@
 
 use super::causal_link::{Hindrance, Link, Reason, SentMessage};
 use crate::model::MessageKind;
-use flotilla_raft::internal::Event as RaftEvent;
 use flotilla_raft::{
-    AppendOutcome, CampaignReason, CommitReason, FollowReason, Message, Role, Timer,
+    AppendOutcome, CampaignReason, CommitReason, Event as RaftEvent, FollowReason, Message, Role,
+    Timer,
 };
-use flotilla_replica::internal::Event as ReplicaEvent;
-use flotilla_replica::{ClientId, DiskQueue, WriteId};
-use flotilla_sim::internal::{Cause, SimEvent, SimEventKind, Step};
+use flotilla_replica::{ClientId, DiskQueue, Event as ReplicaEvent, WriteId};
 use flotilla_sim::{
-    Address, ClientEvent, InFlight, LossReason, MessageId, Node, Payload, Place, RetryReason, World,
+    Address, Cause, ClientEvent, InFlight, LossReason, MessageId, Node, Payload, Place,
+    RetryReason, SimEvent, SimEventKind, Step, World,
 };
 use flotilla_types::{Index, Instant, NodeId, NumberMap, SmallMap};
 
@@ -254,7 +253,7 @@ impl OpenCauses {
             let waited = timer.value.fires_at.since(timer.value.set_at);
             self.link(timer.step, None, Reason::ElectionTimer { node, waited });
         } else if let (Some(_), Some(leads)) = (heartbeat, leads) {
-            let every = world.current_scenario().server.raft.heartbeat_interval;
+            let every = world.scenario().server.raft.heartbeat_interval;
             self.link(leads.step, None, Reason::HeartbeatTimer { node, every });
         } else if let Some(deadline) = deadline {
             self.link(deadline.step, None, Reason::Timer { node });

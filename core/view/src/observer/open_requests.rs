@@ -4,9 +4,9 @@
 use bytes::Bytes;
 use flotilla_cache::{Command, Sequence, SessionId};
 use flotilla_replica::{ClientId, RequestBody};
-use flotilla_sim::internal::{SimEventKind, Step};
 use flotilla_sim::{
-    ClientEvent, ConnectionEvent, MessageId, Operation, Payload, Place, Traffic, World,
+    ClientEvent, ConnectionEvent, MessageId, Operation, Payload, Place, SimEventKind, Step,
+    Traffic, World,
 };
 use flotilla_types::{Instant, SmallMap};
 use std::collections::VecDeque;

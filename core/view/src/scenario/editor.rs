@@ -3,8 +3,7 @@
 use crate::Session;
 use crate::model::{CheckedText, CompletionView, MarkedText};
 use core::ops::Range;
-use flotilla_sim::internal::{Scenario, editing};
-use flotilla_sim::{ScenarioError, ScenarioFile, StoryStep, Warning};
+use flotilla_sim::{Scenario, ScenarioError, ScenarioFile, StoryStep, Warning, editing};
 use flotilla_types::Duration;
 
 /// The offset in bytes of each UTF-16 unit of a string, and of its end.
@@ -147,7 +146,7 @@ pub fn text_with_step(text: &str, time: u64, caption: &str) -> Result<MarkedText
 mod tests {
     use super::{check_text, complete_text, text_with_step};
     use crate::Session;
-    use flotilla_types::internal::with_header;
+    use flotilla_types::with_header;
 
     const CRASH: &str = with_header!(
         "name = \"😀 Größe\"\nend = \"2s\"\nnodes = 3\n\

@@ -1,10 +1,8 @@
 //! Saves a run as a test: the same scenario, which expects what is true at its end.
 
 use crate::model::SavedTest;
-use flotilla_check::Checker;
-use flotilla_check::internal::Check;
-use flotilla_sim::internal::{Observer, Scenario};
-use flotilla_sim::{World, observed_expectations};
+use flotilla_check::{Check, Checker};
+use flotilla_sim::{Observer, Scenario, World, observed_expectations};
 use flotilla_types::{ConfigError, Instant};
 use std::sync::Arc;
 
@@ -47,20 +45,20 @@ pub(crate) fn as_test(scenario: &Scenario, shown: Instant) -> Result<SavedTest, 
 }
 
 pub(crate) fn failed_checks(checker: &Checker) -> Vec<String> {
-    let has_failed = |check: &Check| checker.failed().iter().any(|seen| seen.check == *check);
+    let has_failed = |check: &Check| checker.violations().iter().any(|seen| seen.check == *check);
     let failed = Check::ALL.into_iter().filter(has_failed);
     failed.map(|check| check.name().into()).collect()
 }
 
 pub(crate) fn run(scenario: &Scenario) -> Result<(World, Checker), ConfigError> {
-    let mut world = World::of(Arc::new(scenario.clone()));
+    let mut world = World::new(Arc::new(scenario.clone()));
     let mut checker = Checker::default();
     while world.next_time().is_some_and(|next| next <= scenario.end) {
         if world.steps() >= MAX_STEPS {
             let accepted = format!("reached within {MAX_STEPS} steps");
             return Err(ConfigError::new("end", scenario.end, accepted));
         }
-        if let Some(step) = world.take_step() {
+        if let Some(step) = world.step() {
             checker.observe(&world, &step);
         }
     }
@@ -86,10 +84,8 @@ fn file_name(name: &str) -> String {
 #[cfg(test)]
 mod tests {
     use super::{as_test, file_name};
-    use flotilla_sim::Expect;
-    use flotilla_sim::internal::Scenario;
-    use flotilla_types::Instant;
-    use flotilla_types::internal::with_header;
+    use flotilla_sim::{Expect, Scenario};
+    use flotilla_types::{Instant, with_header};
 
     const CRASH: &str = with_header!(
         "name = \"A crash\"\nseed = 3\nend = \"4s\"\nnodes = 3\n\

@@ -1,10 +1,8 @@
 //! A scenario's settings, for the playground to offer, and their values as people type them.
 
 use crate::model::{SettingChange, SettingRefusal, SettingView, SettingsTable};
-use flotilla_sim::World;
-use flotilla_sim::internal::Scenario;
-use flotilla_types::internal::units;
-use flotilla_types::{ConfigError, Setting, SettingKind, Settings};
+use flotilla_sim::{Scenario, World};
+use flotilla_types::{ConfigError, Setting, SettingKind, Settings, units};
 
 /// The path of one field that sets both the minimum and the maximum election timeout. A large
 /// change to only one of them would make the range invalid.
@@ -13,9 +11,9 @@ pub(crate) const ELECTION_TIMEOUT: &str = "raft.election_timeout";
 /// Returns the run's settings by table. The defaults of a recording are those of real servers of
 /// its release.
 pub(crate) fn of_world(world: &World) -> Vec<SettingsTable> {
-    let mut current = tables(world.current_scenario());
+    let mut current = tables(world.scenario());
     if let Some(recording) = world.recording() {
-        let recorded = recording.to_scenario();
+        let recorded = recording.scenario();
         let usual = tables(&Scenario {
             server: flotilla_replica::Config::for_servers_of(recorded.release),
             ..recorded

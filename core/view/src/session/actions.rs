@@ -3,7 +3,7 @@
 use super::Session;
 use crate::explain::actions;
 use crate::model::{ActionFacts, ActionView};
-use flotilla_sim::internal::{Branch, TimedAction};
+use flotilla_sim::{Branch, TimedAction};
 use flotilla_types::{ConfigError, Instant, Mutants};
 
 impl Session {
@@ -13,7 +13,6 @@ impl Session {
     ///
     /// # Errors
     /// A number is repeated, or names no action.
-    #[doc(hidden)]
     pub fn restore_by_hand(&mut self, numbers: &[usize]) -> Result<(), ConfigError> {
         self.timeline.restore_by_hand(numbers)?;
         self.changes += 1;
@@ -67,7 +66,6 @@ impl Session {
     ///
     /// # Errors
     /// An action can't be removed, or the bugs can't be switched. The run then stays as it is.
-    #[doc(hidden)]
     pub fn undo(&mut self, ids: &[u32], bugs: Option<&[String]>) -> Result<String, ConfigError> {
         let mut branch = self.timeline.branch();
         let mut removed = Vec::new();

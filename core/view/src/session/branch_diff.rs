@@ -11,8 +11,7 @@ use crate::model::{
 use crate::observer::RunObserver;
 use crate::scenario::settings;
 use flotilla_check::Checker;
-use flotilla_sim::World;
-use flotilla_sim::internal::{Branch, Observer, Replay, Step, Timeline, branch_point};
+use flotilla_sim::{Branch, Observer, Replay, Step, Timeline, World, branch_point};
 use flotilla_types::{ConfigError, Instant, SmallMap};
 use std::sync::Arc;
 
@@ -65,7 +64,7 @@ fn own_changes(own: &Branch, other: &Branch) -> Vec<OwnAction> {
 impl Side {
     fn new(replay: Replay<RunObserver>, checker: Checker, actions: Vec<OwnAction>) -> Side {
         Side {
-            violations: checker.failed().len(),
+            violations: checker.violations().len(),
             replay,
             checker,
             actions,
@@ -122,7 +121,7 @@ impl Side {
     }
 
     fn view(&self, name: &str, other: &Side) -> SideView {
-        let violations = self.checker.failed().iter();
+        let violations = self.checker.violations().iter();
         SideView {
             name: name.into(),
             actions: self.actions.clone(),

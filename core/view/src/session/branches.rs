@@ -8,9 +8,8 @@ use super::Session;
 use super::story::OpenStory;
 use crate::explain::ms;
 use crate::model::BranchView;
-use flotilla_sim::internal::editing::Comments;
-use flotilla_sim::internal::{Branch, Cause, Scenario, Step, Story};
-use flotilla_sim::{Place, Recording, ScenarioError, World};
+use flotilla_sim::editing::Comments;
+use flotilla_sim::{Branch, Cause, Place, Recording, Scenario, ScenarioError, Step, Story, World};
 use flotilla_types::{ConfigError, Instant};
 use std::sync::{Arc, OnceLock};
 
@@ -251,7 +250,7 @@ impl Session {
             let error = ConfigError::new("`[exercise]`", "in this scenario", accepted);
             return Err(ScenarioError::Impossible(error));
         }
-        let scenario = Scenario::clone(opened.timeline.world().current_scenario());
+        let scenario = Scenario::clone(opened.timeline.world().scenario());
         let former = self.branch_off(scenario, opened.origin(), name);
         self.comments = opened.comments;
         self.notice = opened.notice;
@@ -334,8 +333,8 @@ impl Session {
 
     fn initial_world(&self, scenario: Arc<Scenario>, origin: &Origin) -> World {
         match self.latest_recording() {
-            Some(recording) if origin.is_recorded => World::of_recording(scenario, recording),
-            _ => World::of(scenario),
+            Some(recording) if origin.is_recorded => World::recorded(scenario, recording),
+            _ => World::new(scenario),
         }
     }
 

@@ -4,10 +4,8 @@
 //! checker of a past moment is needed, a replay rebuilds it from a checkpoint.
 
 use crate::observer::RunObserver;
-use flotilla_check::Checker;
-use flotilla_check::internal::{Check, Violation};
-use flotilla_sim::internal::{Observer, Step, Timeline};
-use flotilla_sim::{Checkpoints, Node, StepTimes, World};
+use flotilla_check::{Check, Checker, Violation};
+use flotilla_sim::{Checkpoints, Node, Observer, Step, StepTimes, Timeline, World};
 use flotilla_types::NodeId;
 
 #[derive(Debug)]
@@ -56,7 +54,7 @@ impl CheckedRun {
         let latest = &mut self.latest;
         latest.observe(world, step);
         for (check, times) in Check::ALL.into_iter().zip(&mut self.comparisons) {
-            while times.count() < latest.comparisons(check) {
+            while times.count() < latest.compared(check) {
                 times.push(step.time);
             }
         }
@@ -82,13 +80,13 @@ impl CheckedRun {
     }
 
     pub fn failed_in(&self, step: u64) -> impl DoubleEndedIterator<Item = &Violation> {
-        let failures = self.latest.failed().iter();
+        let failures = self.latest.violations().iter();
         failures.filter(move |violation| violation.step == step)
     }
 
     /// Returns the invariants that had failed after this step, in order of time.
     pub fn violations(&self, step: u64) -> impl Iterator<Item = &Violation> {
-        let failures = self.latest.failed().iter();
+        let failures = self.latest.violations().iter();
         failures.take_while(move |violation| violation.step <= step)
     }
 
@@ -134,7 +132,7 @@ impl CheckedRun {
             self.checkpoints.forget_after(step);
             self.damaged_disks.retain(|(_, since)| *since <= step);
             for (check, times) in Check::ALL.into_iter().zip(&mut self.comparisons) {
-                times.truncate(self.latest.comparisons(check));
+                times.truncate(self.latest.compared(check));
             }
         }
     }

@@ -9,10 +9,8 @@ use crate::model::{
     CheckInfo, CheckStanding, CheckState, ContradictionView, FateView, HistoryQuery, HistoryView,
     KeyView, LabeledHistory, OperationView,
 };
-use flotilla_check::internal::Check;
-use flotilla_check::{Call, Checker, Contradiction, OperationStatus, Recorded};
-use flotilla_sim::internal::Scenario;
-use flotilla_sim::{OperationResult, ReadPath, World};
+use flotilla_check::{Call, Check, Checker, Contradiction, OperationStatus, Recorded};
+use flotilla_sim::{OperationResult, ReadPath, Scenario, World};
 use flotilla_types::{ConfigError, Mutants, RuleKind, SmallMap, SmallSet};
 
 /// The maximum number of requests that one query returns.
@@ -59,7 +57,7 @@ impl Session {
     /// A name is unknown. The run then stays as it is.
     pub fn set_mutants(&mut self, names: &[String]) -> Result<(), ConfigError> {
         self.check_not_fixed("the choice of injected bugs")?;
-        let mut scenario = Scenario::clone(self.timeline.world().current_scenario());
+        let mut scenario = Scenario::clone(self.timeline.world().scenario());
         scenario.mutants = Mutants::named(names)?.with_rules(*scenario.mutants.rules())?;
         self.restart(scenario);
         Ok(())
@@ -71,7 +69,7 @@ impl Session {
     /// The name is unknown, or the text is no expression. The run then stays as it is.
     pub fn set_rule(&mut self, name: &str, text: &str) -> Result<(), ConfigError> {
         self.check_own_rule(name)?;
-        let mut scenario = Scenario::clone(self.timeline.world().current_scenario());
+        let mut scenario = Scenario::clone(self.timeline.world().scenario());
         scenario.mutants = crate::analysis::custom_rules::with_rule(scenario.mutants, name, text)?;
         self.restart(scenario);
         Ok(())
@@ -81,7 +79,7 @@ impl Session {
     /// empty where Raft decides.
     #[must_use]
     pub fn rules(&self) -> Vec<String> {
-        let rules = self.timeline.world().current_scenario().mutants.rules();
+        let rules = self.timeline.world().scenario().mutants.rules();
         let text = |kind: &RuleKind| {
             rules
                 .get(*kind)
@@ -224,7 +222,7 @@ fn is_part_of(contradiction: &Contradiction, call: &Call) -> bool {
 fn contradictions(checker: &Checker) -> Vec<(u64, &Contradiction)> {
     // The checker records each contradiction together with a violation, so zipping the two lists
     // gives each contradiction its step.
-    let violations = checker.failed().iter();
+    let violations = checker.violations().iter();
     let noticed = violations.filter(|violation| violation.check == Check::Linearizable);
     let typed = noticed
         .map(|violation| violation.step)
@@ -289,16 +287,15 @@ fn keys(checker: &Checker) -> Vec<KeyView> {
 mod tests {
     use super::{CheckStanding, HistoryQuery, Session, checks};
     use crate::{FateView, HistoryView};
-    use flotilla_sim::internal::Action;
-    use flotilla_types::Instant;
-    use flotilla_types::internal::with_header;
+    use flotilla_sim::Action;
+    use flotilla_types::{Instant, with_header};
 
     const WITH_BUG: &str = include_str!("../../../../tests/scenarios/log-lost-believed.toml");
     const CORRECT: &str = include_str!("../../../../tests/scenarios/log-lost.toml");
 
     fn at_the_end(text: &str) -> Session {
         let mut session = Session::parse(text).expect("a scenario");
-        let end = session.timeline.world().current_scenario().end;
+        let end = session.timeline.world().scenario().end;
         session.run_until(end, u64::MAX);
         session
     }
@@ -350,7 +347,7 @@ mod tests {
         }
 
         session.seek(Instant(end / 2), 0);
-        session.carry_out(Action::Heal {}).expect("always possible");
+        session.act(Action::Heal {}).expect("always possible");
         session.run_until(Instant(end), u64::MAX);
         let mut again = Session::parse(&session.toml()).expect("a scenario");
         again.run_until(Instant(end), u64::MAX);
@@ -368,7 +365,7 @@ mod tests {
             .set_mutants(&["recovery-ignores-identity".into()])
             .expect("built in for tests");
         assert_eq!(session.scenario().mutants, ["recovery-ignores-identity"]);
-        let end = session.timeline.world().current_scenario().end;
+        let end = session.timeline.world().scenario().end;
         session.run_until(end, u64::MAX);
         assert!(!session.frame().violations.is_empty());
 
@@ -509,7 +506,7 @@ mod tests {
 
         // The followers get the first SET.
         session.seek(Instant(1_005_000), 0);
-        session.carry_out(Action::Heal {}).expect("always possible");
+        session.act(Action::Heal {}).expect("always possible");
         session.run_until(end, u64::MAX);
         assert_eq!(contradicting(&mut session), []);
     }

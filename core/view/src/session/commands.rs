@@ -1,10 +1,9 @@
 //! Recognizes the Redis commands among the requests of clients.
 
 use super::Session;
-use flotilla_check::internal::is_command;
+use flotilla_check::is_command;
 use flotilla_redis::keys_of;
-use flotilla_sim::internal::{SimEventKind, Step};
-use flotilla_sim::{ClientEvent, Operation};
+use flotilla_sim::{ClientEvent, Operation, SimEventKind, Step};
 
 /// Tells whether a client sends a Redis command to the cluster in this step.
 #[must_use]
@@ -16,7 +15,7 @@ pub fn sends_command(step: &Step) -> bool {
 }
 
 /// Returns the keys of a Redis command, or of those in a batch.
-pub(crate) fn redis_keys(operation: &Operation) -> Vec<String> {
+pub(super) fn redis_keys(operation: &Operation) -> Vec<String> {
     match operation {
         Operation::Batch { operations } => operations.iter().flat_map(redis_keys).collect(),
         Operation::Redis { .. } => match operation.into() {

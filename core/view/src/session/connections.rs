@@ -3,7 +3,7 @@
 use super::Session;
 use crate::frame::messages::forwarded;
 use crate::model::ConnectionsView;
-use flotilla_sim::internal::Action;
+use flotilla_sim::Action;
 
 impl Session {
     /// Describes the clients' connections at the moment shown.
@@ -16,9 +16,7 @@ impl Session {
             .map(|client| self.prompt_state(client.id()));
         let messages = world.network().in_flight();
         ConnectionsView {
-            level: self
-                .level()
-                .max(world.current_scenario().server.level.number()),
+            level: self.level().max(world.scenario().server.level.number()),
             has_redis_commands: self.has_redis_commands(),
             prompts: prompts
                 .filter(|prompt| prompt.changed_at > 0 || prompt.server.is_some())
@@ -33,7 +31,7 @@ impl Session {
     /// search judges how long applications wait.
     #[must_use]
     pub fn has_applications(&self) -> bool {
-        let mut actions = self.timeline.world().current_scenario().actions.iter();
+        let mut actions = self.timeline.world().scenario().actions.iter();
         actions.any(|timed| matches!(timed.action, Action::RunApplication { .. }))
     }
 }

@@ -5,8 +5,8 @@ use super::Session;
 use crate::decision;
 use crate::events::{split_event_id, views};
 use crate::model::{DecisionView, EventView, Evidence};
-use flotilla_replica::internal::{BugEffect, Event};
-use flotilla_sim::internal::SimEventKind;
+use flotilla_replica::{BugEffect, Event};
+use flotilla_sim::SimEventKind;
 use flotilla_types::{ConfigError, Instant, Mutants};
 
 /// How many steps the search for an injected bug's effect goes back. It is limited because the
@@ -59,7 +59,7 @@ impl Session {
     /// # Errors
     /// The name is unknown, or an exercise is open.
     pub fn branch_with_bug(&mut self, bug: &str) -> Result<String, ConfigError> {
-        let enabled_bugs = self.timeline.world().current_scenario().mutants.bugs();
+        let enabled_bugs = self.timeline.world().scenario().mutants.bugs();
         let names = enabled_bugs.map(|enabled| enabled.name()).chain([bug]);
         self.branch_with_bugs(names, &format!("Bug: {}", bug.replace('-', " ")))
     }
@@ -102,7 +102,6 @@ impl Session {
     /// Finds the event, up to the moment shown, in which an injected bug applied `command` before
     /// its commit. The bug can move the command to another index, so this returns the match that is
     /// nearest to `index`.
-    #[doc(hidden)]
     #[must_use]
     pub fn applied_early(&self, index: u64, command: &str) -> Option<EventView> {
         let shown = self.timeline.world().steps();

@@ -14,8 +14,7 @@ use crate::explain::{actions, weight};
 use crate::frame::recovery;
 use crate::model::{KeyRecovery, Marker, MarkerKind, Weight};
 use crate::observer::RunObserver;
-use flotilla_sim::World;
-use flotilla_sim::internal::{Action, Cause, SimEvent, SimEventKind, Step, Timeline};
+use flotilla_sim::{Action, Cause, SimEvent, SimEventKind, Step, Timeline, World};
 use flotilla_types::Index;
 
 const MAX_EVENTS: usize = 4_000;

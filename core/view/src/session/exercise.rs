@@ -6,9 +6,9 @@ use super::Session;
 use crate::model::{ExerciseChoices, ExerciseFiles, ExerciseView, GoalChoice};
 use crate::scenario::save_as_test;
 use flotilla_check::Checker;
-use flotilla_sim::internal::{Action, Scenario, TimedAction, own_actions};
 use flotilla_sim::{
-    Client, Exercise, Expect, Expectation, Task, World, check_expect, observed_expectations,
+    Action, Client, Exercise, Expect, Expectation, Scenario, Task, TimedAction, World,
+    check_expect, observed_expectations, own_actions,
 };
 use flotilla_types::words::count_in_digits;
 use flotilla_types::{ConfigError, Instant};
@@ -51,7 +51,7 @@ impl OpenExercise {
 pub fn goals(task: &Task, added: usize, world: &World, checker: &Checker) -> Vec<Expectation> {
     let mut goals = flotilla_check::expectations(world, checker);
     if !task.bugs.is_empty() {
-        let first = checker.failed().iter().next();
+        let first = checker.violations().iter().next();
         let failed = first.filter(|violation| violation.step <= world.steps());
         goals.push(Expectation {
             what: "a check fails".into(),
@@ -73,7 +73,7 @@ pub fn goals(task: &Task, added: usize, world: &World, checker: &Checker) -> Vec
 
 impl Session {
     pub(super) fn with_exercise(scenario: Scenario, exercise: Option<OpenExercise>) -> Session {
-        let mut world = World::of(Arc::new(scenario));
+        let mut world = World::new(Arc::new(scenario));
         if exercise.as_ref().is_some_and(OpenExercise::hides_bug) {
             world.hide_bugs();
         }
@@ -86,7 +86,7 @@ impl Session {
     pub(super) fn exercise_file(&self) -> Option<Exercise> {
         let open = self.exercise.as_ref()?;
         let mut file = open.file.clone();
-        let actions = &self.timeline.world().current_scenario().actions;
+        let actions = &self.timeline.world().scenario().actions;
         file.answer.own_actions = own_actions(&open.given, actions);
         Some(file)
     }
@@ -96,7 +96,7 @@ impl Session {
         let file = self.exercise_file()?;
         let task = &file.exercise;
         let shows_bug = task.show_answers && !file.answer.bug.is_empty();
-        let bug = task.bug_to_find(self.timeline.world().current_scenario());
+        let bug = task.hidden_bug(self.timeline.world().scenario());
         Some(ExerciseView {
             start: (Instant::ZERO + task.start).0,
             right_bug: if shows_bug { bug.map(Into::into) } else { None },
@@ -130,7 +130,7 @@ impl Session {
         if made.len() >= file.questions.len() {
             file.answer.predictions.clone_from(made);
         }
-        file.validate_for(self.timeline.world().current_scenario())?;
+        file.validate(self.timeline.world().scenario())?;
         open.file = file;
         self.changes += 1;
         Ok(())
@@ -158,7 +158,6 @@ impl Session {
     }
 
     /// Tells whether the open exercise forbids this action, whenever it is done.
-    #[doc(hidden)]
     #[must_use]
     pub fn forbids(&self, action: &Action) -> bool {
         self.check_allowed(Instant(u64::MAX), action).is_err()
@@ -245,7 +244,7 @@ impl Session {
             scenario.expect = self.achieved()?.only(goals);
         }
         scenario.validate()?;
-        exercise.validate_for(&scenario)?;
+        exercise.validate(&scenario)?;
         let teachers = scenario.to_toml() + &exercise.to_toml();
         exercise.hand_out();
         let students = scenario.to_toml() + &exercise.to_toml();
@@ -255,7 +254,7 @@ impl Session {
     /// Returns everything that `[expect]` can say about the end of this run. Unlike a saved test,
     /// it includes counts of zero.
     fn achieved(&self) -> Result<Expect, ConfigError> {
-        let (world, checker) = save_as_test::run(self.timeline.world().current_scenario())?;
+        let (world, checker) = save_as_test::run(self.timeline.world().scenario())?;
         let mut observed = observed_expectations(&world);
         observed.broken = save_as_test::failed_checks(&checker);
 

@@ -16,7 +16,7 @@ impl Session {
         self.check_not_fixed("the setting")?;
         let recorded = self.log.summary.subject(&self.timeline, incident);
         Ok(recorded.unwrap_or_else(|| {
-            let scenario = self.timeline.world().current_scenario();
+            let scenario = self.timeline.world().scenario();
             compare::subject(scenario, None, &compare::OFFERED)
         }))
     }
@@ -27,7 +27,7 @@ impl Session {
     /// # Errors
     /// The branch does not exist, or is the current one.
     pub fn settings_of_branch(&self, id: u32) -> Result<Vec<SettingChange>, ConfigError> {
-        let current = self.timeline.world().current_scenario();
+        let current = self.timeline.world().scenario();
         let other = self.branches.get(id)?.branch.scenario();
         Ok(compare::differences(current, other))
     }
@@ -39,7 +39,7 @@ impl Session {
     /// The branch does not exist, or is the current one.
     pub fn changes_to_branch(&self, id: u32) -> Result<Vec<SettingChange>, ConfigError> {
         self.check_not_fixed("the branch")?;
-        let current = self.timeline.world().current_scenario();
+        let current = self.timeline.world().scenario();
         let other = self.branches.get(id)?.branch.scenario();
         let named = self.branches().into_iter().find(|branch| branch.id == id);
         Ok(compare::changes_to(

@@ -5,8 +5,7 @@ use crate::events::views;
 use crate::model::{ExportView, MessageKind, Rule, Weight};
 use crate::observer::RunObserver;
 use crate::observer::causal_link::SentMessage;
-use flotilla_sim::MessageId;
-use flotilla_sim::internal::{SimEventKind, Timeline};
+use flotilla_sim::{MessageId, SimEventKind, Timeline};
 use flotilla_types::SmallSet;
 use serde::Serialize;
 
@@ -130,9 +129,8 @@ fn message_of(what: &SimEventKind) -> Option<MessageId> {
 mod tests {
     use super::{MAX_EVENTS, json_lines};
     use crate::observer::RunObserver;
-    use flotilla_sim::internal::{Scenario, SimEvent, SimEventKind, Timeline};
-    use flotilla_types::Instant;
-    use flotilla_types::internal::with_header;
+    use flotilla_sim::{Scenario, SimEvent, SimEventKind, Timeline};
+    use flotilla_types::{Instant, with_header};
     use std::collections::BTreeSet;
 
     const SCENARIO: &str = with_header!(

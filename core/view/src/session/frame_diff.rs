@@ -6,8 +6,7 @@ use crate::events::{Recorded, views, violation};
 use crate::frame::{cache, messages, node_views};
 use crate::model::{EventView, Frame, LogsView, MessageView, NodeDetail, PageUpdate};
 use crate::observer::open_causes::OpenCauses;
-use flotilla_sim::World;
-use flotilla_sim::internal::Step;
+use flotilla_sim::{Step, World};
 use flotilla_types::{Fingerprint, SmallMap};
 use serde::Serialize;
 
@@ -175,7 +174,7 @@ impl Session {
 
         let end = world
             .recording()
-            .map_or(world.current_scenario().end, |recording| recording.end());
+            .map_or(world.scenario().end, |recording| recording.end());
         let has_ended = self.timeline.cursor() >= end && world.recording().is_none();
         Frame {
             time: self.timeline.cursor().0,

@@ -38,7 +38,6 @@ pub fn server_limits() -> Vec<SettingChange> {
 impl Session {
     /// Like [`Session::run_until`], but also stops, and returns true, once one of `clients` gets a
     /// reply or something else changes at its prompt.
-    #[doc(hidden)]
     pub fn run_until_reply(&mut self, time: Instant, clients: &[u32], max_steps: u64) -> bool {
         for _ in 0..max_steps {
             if self.skip_to_if_no_event(time) {
@@ -55,7 +54,6 @@ impl Session {
     }
 
     /// Returns the newest entries of a server's log, oldest first, or none while it is down.
-    #[doc(hidden)]
     #[must_use]
     pub fn log_entries(&self, server: u32) -> Vec<EntryView> {
         let Some(replica) = self.replica_of(server) else {
@@ -66,7 +64,6 @@ impl Session {
     }
 
     /// Returns all keys of a server's cache with their whole values, or none while it is down.
-    #[doc(hidden)]
     #[must_use]
     pub fn cached_keys(&self, server: u32) -> Vec<CachedKeyView> {
         let Some(cache) = self.cache_of(server) else {
@@ -101,7 +98,7 @@ fn members(collection: &Collection) -> Value {
         }
         _ => vec![bulk(item.name())],
     };
-    Value::Array(collection.read_all().flat_map(values).collect())
+    Value::Array(collection.iter().flat_map(values).collect())
 }
 
 fn bulk(bytes: &[u8]) -> Value {

@@ -9,8 +9,10 @@ use crate::model::{ExchangeView, PromptView, RedisCommandInfo};
 use flotilla_cache::{Answer, Found, Seen};
 use flotilla_redis::{COMMANDS, Error, Flag, Run, Value, Version, find, split_line};
 use flotilla_replica::ClientId;
-use flotilla_sim::internal::{Action, Cause, SimEvent, SimEventKind, Step};
-use flotilla_sim::{Answered, ClientEvent, Node, Operation, OperationResult, Place};
+use flotilla_sim::{
+    Action, Answered, Cause, ClientEvent, Node, Operation, OperationResult, Place, SimEvent,
+    SimEventKind, Step,
+};
 use std::sync::Arc;
 
 /// How many exchanges of one client are shown.

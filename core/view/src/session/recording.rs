@@ -9,8 +9,8 @@ use std::sync::Arc;
 impl Session {
     #[must_use]
     pub fn recorded(recording: Recording) -> Session {
-        Session::of_world(World::of_recording(
-            Arc::new(recording.to_scenario()),
+        Session::of_world(World::recorded(
+            Arc::new(recording.scenario()),
             Arc::new(recording),
         ))
     }
@@ -40,11 +40,7 @@ impl Session {
             began: recording.header().began.0,
             release: recording.header().release.clone(),
             is_live: !recording.is_complete(),
-            simulated_from: world
-                .current_scenario()
-                .actions
-                .first()
-                .map(|first| first.at.0),
+            simulated_from: world.scenario().actions.first().map(|first| first.at.0),
         })
     }
 }

@@ -5,7 +5,7 @@ use super::Session;
 use crate::frame::recovery;
 use crate::model::LogsView;
 use flotilla_replica::ClientId;
-use flotilla_sim::internal::Step;
+use flotilla_sim::Step;
 use flotilla_types::{ConfigError, Instant, KnownBug};
 use serde::Deserialize;
 
@@ -106,7 +106,7 @@ impl Session {
     /// This build has no injected bugs.
     pub fn trust_snapshots(&mut self, trust: bool) -> Result<String, ConfigError> {
         let bug = KnownBug::RecoveryIgnoresIdentity;
-        let enabled = self.timeline.world().current_scenario().mutants.bugs();
+        let enabled = self.timeline.world().scenario().mutants.bugs();
         let bugs = enabled
             .filter(|other| *other != bug)
             .chain(trust.then_some(bug));

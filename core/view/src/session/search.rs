@@ -12,9 +12,8 @@ use crate::explain::explain;
 use crate::frame::recovery;
 use crate::model::SearchResult;
 use crate::observer::RunObserver;
-use flotilla_raft::internal::Event as RaftEvent;
-use flotilla_sim::Place;
-use flotilla_sim::internal::{Cause, Replay, SimEventKind, Step};
+use flotilla_raft::Event as RaftEvent;
+use flotilla_sim::{Cause, Place, Replay, SimEventKind, Step};
 use flotilla_types::{Duration, Instant, NodeId};
 use serde::Deserialize;
 
@@ -96,7 +95,7 @@ fn describe_first(step: &Step, matches: impl Fn(Place, &SimEventKind) -> bool) -
 
 fn describe_raft(step: &Step, matches: impl Fn(&RaftEvent) -> bool) -> Option<String> {
     describe_first(step, |_, kind| match kind {
-        SimEventKind::Replica(flotilla_replica::internal::Event::Raft(event)) => matches(event),
+        SimEventKind::Replica(flotilla_replica::Event::Raft(event)) => matches(event),
         _ => false,
     })
 }
@@ -284,7 +283,7 @@ impl Session {
 
     /// Returns the time at which a search forward gives up.
     pub(super) fn search_end(&self, began: Instant) -> Instant {
-        let end = self.timeline.world().current_scenario().end;
+        let end = self.timeline.world().scenario().end;
         if began < end { end } else { began + MAX_WAIT }
     }
 

@@ -32,7 +32,6 @@ impl Session {
     }
 
     /// Keeps `rows` in the caches for a walkthrough, and shows as many `named` keys as fit.
-    #[doc(hidden)]
     pub fn show_step_keys(&mut self, rows: &[KeyName], named: &[KeyName]) {
         self.keys.rows = rows.iter().map(Key::named).collect();
         self.keys.named = named.iter().map(Key::named).collect();
@@ -96,7 +95,7 @@ impl Session {
             servers: world.nodes().iter().map(server).collect(),
             network: stage::network::view(world, now),
             are_timers_held: world.are_timers_held(),
-            is_as_in_paper: world.current_scenario().is_as_in_paper(),
+            is_as_in_paper: world.scenario().is_as_in_paper(),
             table: stage::elections::table(world, hides_answers),
         }
     }

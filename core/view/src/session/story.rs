@@ -8,8 +8,7 @@ use crate::decision::evidence::evidence_at;
 use crate::events::views;
 use crate::model::{EventView, StepSubject, StoryRun, StoryStepView, StoryView};
 use crate::walkthrough::Scene;
-use flotilla_sim::internal::{Scenario, Step, Story, branch_point};
-use flotilla_sim::{StoryStep, World};
+use flotilla_sim::{Scenario, Step, Story, StoryStep, World, branch_point};
 use flotilla_types::{Duration, Instant, NodeId};
 use std::sync::Arc;
 
@@ -50,7 +49,6 @@ impl OpenStory {
 
 impl Session {
     /// Tells whether the scenario has a story, without simulating it.
-    #[doc(hidden)]
     #[must_use]
     pub fn has_story(&self) -> bool {
         self.story.is_some()
@@ -61,7 +59,7 @@ impl Session {
     #[must_use]
     pub fn story(&self) -> Option<StoryView> {
         let open = self.story.as_ref()?;
-        let scenario = self.timeline.world().current_scenario();
+        let scenario = self.timeline.world().scenario();
         let run = open.run(scenario);
         let what_if = open.file.what_if.as_ref();
         let steps = match what_if {
@@ -69,7 +67,7 @@ impl Session {
             _ => &open.file.steps,
         };
 
-        let mut world = World::of(Arc::clone(scenario));
+        let mut world = World::new(Arc::clone(scenario));
         let mut time = Some(Instant::ZERO);
         let steps = Vec::from_iter(steps.iter().map(|step| {
             let start = world.clone();
@@ -106,7 +104,7 @@ impl Session {
             let server = NodeId(name.strip_prefix('n')?.parse().ok()?);
             let moments = steps.iter().filter_map(|step| step.time).collect();
             Some(lag::measure(
-                World::of(Arc::clone(scenario)),
+                World::new(Arc::clone(scenario)),
                 server,
                 moments,
             ))
@@ -148,7 +146,7 @@ impl Session {
                 ..open
             });
         }
-        let shown = self.timeline.world().current_scenario();
+        let shown = self.timeline.world().scenario();
         if **shown != scenario {
             let at = branch_point(shown, &scenario).unwrap_or(Instant::ZERO);
             let mut branch = self.timeline.branch_with(scenario);
@@ -159,7 +157,7 @@ impl Session {
     }
 
     pub(super) fn story_toml(&self) -> String {
-        let shown = self.timeline.world().current_scenario();
+        let shown = self.timeline.world().scenario();
         let open = self.story.as_ref();
         open.map(|story| story.file.to_toml(shown))
             .unwrap_or_default()
@@ -171,7 +169,7 @@ impl Session {
         let Some(open) = &self.story else {
             return String::new();
         };
-        let shown = self.timeline.world().current_scenario();
+        let shown = self.timeline.world().scenario();
         let mut story = open.file.clone();
         if let Some(what_if) = story.what_if.take_if(|what_if| what_if.scenario == **shown) {
             story.steps = vec![what_if.step];
@@ -182,7 +180,7 @@ impl Session {
 
 fn run_until(world: &mut World, time: Instant) {
     while world.steps() < MAX_STEPS && world.next_time().is_some_and(|next| next <= time) {
-        world.take_step();
+        world.step();
     }
 }
 
@@ -208,8 +206,8 @@ fn find_moment(world: &mut World, step: &StoryStep, before: Instant) -> Option<S
     let matches = |event: &EventView| {
         event.kind == *kind && step.on.as_ref().is_none_or(|on| *on == event.place)
     };
-    while world.steps() < MAX_STEPS && world.next_time()? <= world.current_scenario().end {
-        let next = world.take_step()?;
+    while world.steps() < MAX_STEPS && world.next_time()? <= world.scenario().end {
+        let next = world.step()?;
         if next.time < from {
             continue;
         }

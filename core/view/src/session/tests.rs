@@ -1,14 +1,13 @@
-use flotilla_types::internal::with_header;
+use flotilla_types::with_header;
 use std::collections::BTreeMap;
 
 use super::{Look, Session, frame_diff};
 use crate::explain::{explain, weight};
 use crate::frame::node_views;
 use crate::{MarkerKind, SettingChange, Weight};
-use flotilla_client::internal::OVERLOADED;
+use flotilla_client::OVERLOADED;
 use flotilla_replica::ClientId;
-use flotilla_sim::internal::{Action, SimEvent, SimEventKind};
-use flotilla_sim::{ConnectionEvent, Place, Traffic};
+use flotilla_sim::{Action, ConnectionEvent, Place, SimEvent, SimEventKind, Traffic};
 use flotilla_types::{Duration, Instant, NodeId};
 
 const SCENARIO: &str = with_header!(
@@ -100,9 +99,7 @@ fn frames_put_together_are_all_messages_in_flight() {
     let late = session.timeline.world().network().in_flight().next();
     let message = late.expect("a message is in flight").id;
     let by = Duration(1_000);
-    session
-        .carry_out(Action::Delay { message, by })
-        .expect("late");
+    session.act(Action::Delay { message, by }).expect("late");
     update(&mut session);
 
     for time in [20_000, 4_000_000, 900_000, 1_200_000] {
@@ -145,7 +142,7 @@ fn details_put_together_are_all_servers() {
         node: NodeId(3),
         image: "copy".into(),
     };
-    session.carry_out(copy).expect("a copy");
+    session.act(copy).expect("a copy");
     update(&mut session);
 
     for time in [20_000, 4_000_000, 900_000, 1_200_000] {
@@ -180,7 +177,7 @@ fn servers_take_turns_when_one_is_sent_at_a_time() {
 fn a_failed_check_is_marked_once() {
     let text = include_str!("../../../../tests/scenarios/log-lost-believed.toml");
     let mut session = Session::parse(text).expect("a scenario");
-    let end = session.timeline.world().current_scenario().end;
+    let end = session.timeline.world().scenario().end;
 
     for _ in 0..2 {
         session.seek(Instant(0), 0);
@@ -298,7 +295,7 @@ fn the_file_and_the_logs_are_sent_only_after_a_change() {
         assert_eq!(session.changed_logs().is_some(), is_new, "{ms}");
     }
     session
-        .carry_out(flotilla_sim::internal::Action::Heal {})
+        .act(flotilla_sim::Action::Heal {})
         .expect("possible");
     session.remove_action(1).expect("an action");
     session.reseed(5).expect("a seed");

@@ -17,10 +17,11 @@ use crate::observer::caption_context::PROMPT;
 use bytes::Bytes;
 use flotilla_client::ConnectionState;
 use flotilla_redis::{COMMANDS, Run, ServerCommand, blocking, split_line};
-use flotilla_replica::ClientId;
-use flotilla_replica::internal::Event as ReplicaEvent;
-use flotilla_sim::internal::{Action, Cause, SimEvent, SimEventKind, Step};
-use flotilla_sim::{ClientEvent, ClosedBy, Node, Operation, Place, Traffic, World};
+use flotilla_replica::{ClientId, Event as ReplicaEvent};
+use flotilla_sim::{
+    Action, Cause, ClientEvent, ClosedBy, Node, Operation, Place, SimEvent, SimEventKind, Step,
+    Traffic, World,
+};
 use flotilla_types::{Duration, Index, Instant, NodeId};
 use std::collections::BTreeMap;
 
@@ -524,7 +525,6 @@ impl Session {
 
     /// Returns the line of the command that a client sent in the step `sent`, without its input.
     /// Unlike [`Session::transcript`], it copies no other lines, which may be large.
-    #[doc(hidden)]
     #[must_use]
     pub fn reply_line(&self, client: u32, sent: u64) -> Option<TranscriptLine> {
         let step = self.timeline.world().steps();

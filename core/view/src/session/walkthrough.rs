@@ -69,14 +69,12 @@ impl Session {
     ///
     /// The run must have been simulated up to the first action. There are no steps if this branch
     /// has none of the actions, or while they would answer the questions of an exercise.
-    #[doc(hidden)]
     pub fn follow_actions(&mut self, ids: &[u32], are_own: bool) {
         self.follow_from(None, ids, are_own);
     }
 
     /// Like `follow_actions`, but the steps may begin earlier: at the moment of a recovery, which
     /// need not be that of an action.
-    #[doc(hidden)]
     pub fn follow_from(&mut self, from: Option<Instant>, ids: &[u32], are_own: bool) {
         let branch = self.timeline.branch();
         let numbered = branch.actions().zip(1..);
@@ -108,14 +106,12 @@ impl Session {
     }
 
     /// Looks further, for at most `max_steps` steps of the simulator. Returns true when it is done.
-    #[doc(hidden)]
     pub fn look_ahead(&mut self, max_steps: u64) -> bool {
         let walkthrough = self.walkthrough.as_mut();
         walkthrough.is_none_or(|walkthrough| walkthrough.look_ahead(max_steps))
     }
 
     /// Lets `look_ahead` go on from where it has stopped at its bound.
-    #[doc(hidden)]
     pub fn continue_sequel(&mut self) {
         if let Some(walkthrough) = &mut self.walkthrough {
             walkthrough.resume();
@@ -129,14 +125,12 @@ impl Session {
 
     /// Returns the steps that follow the actions of `follow_actions`, or `None` until `look_ahead`
     /// is done.
-    #[doc(hidden)]
     #[must_use]
     pub fn sequel(&self) -> Option<SequelView> {
         self.sequel_for(None)
     }
 
     /// Like `sequel`, but tells the steps as the answer to a question of the tour, if they are one.
-    #[doc(hidden)]
     #[must_use]
     pub fn sequel_for(&self, question: Option<TourSubject>) -> Option<SequelView> {
         let mut view = self.walkthrough.as_ref()?.view(question)?;
@@ -150,7 +144,7 @@ impl Session {
 
     /// Returns the numbers of the actions that the reader has done.
     fn actions_by_hand(&self) -> Vec<usize> {
-        let count = self.timeline.world().current_scenario().actions.len();
+        let count = self.timeline.world().scenario().actions.len();
         Vec::from_iter((1..=count).filter(|number| self.timeline.is_by_hand(*number)))
     }
 
@@ -195,7 +189,6 @@ impl Session {
     }
 
     /// Begins to search for the step after or before the moment shown.
-    #[doc(hidden)]
     pub fn begin_step_search(&mut self, query: StepQuery) {
         let shown = self.timeline.world().steps();
         let recording_end = |world: &World| world.recording().map(|recording| recording.end());
@@ -222,7 +215,6 @@ impl Session {
 
     /// Continues that search for at most `max_steps` steps of the simulator. Returns true when it
     /// has gone to the step, or if there is none.
-    #[doc(hidden)]
     pub fn seek_step(&mut self, max_steps: u64) -> bool {
         let Some(mut search) = self.step_search.take() else {
             return true;
@@ -295,7 +287,6 @@ impl Session {
     }
 
     /// Returns the step to which the last search has gone.
-    #[doc(hidden)]
     #[must_use]
     pub fn found_step(&self) -> Option<StoryStepView> {
         let id = self.step_search.as_ref()?.found?;

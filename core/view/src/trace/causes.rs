@@ -3,7 +3,7 @@
 
 use super::run::Run;
 use crate::model::{CauseView, ReasonKind, ReasonView, WhyView};
-use flotilla_trace::internal::{Event, Input, time};
+use flotilla_trace::{Event, Input, time};
 use flotilla_types::Instant;
 use std::collections::BTreeMap;
 

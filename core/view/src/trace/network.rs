@@ -5,7 +5,7 @@ use super::run::{Run, address};
 use crate::analysis::diagram::slice::Fate;
 use crate::model::trace::{TraceMessage, TraceMessageDetail};
 use crate::model::{CutView, Field};
-use flotilla_trace::internal::{Fault, FaultKind, Message, shorten, time};
+use flotilla_trace::{Fault, FaultKind, Message, shorten, time};
 use flotilla_types::Instant;
 use std::collections::BTreeMap;
 use std::ops::Range;

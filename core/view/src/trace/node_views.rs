@@ -12,8 +12,8 @@ use crate::model::{
     StageNetwork, StageServer, StageView, Tone,
 };
 use flotilla_raft::Standing;
-use flotilla_replica::RoleKind;
-use flotilla_trace::internal::{Entry, Field, Log, Role, Server, shorten};
+use flotilla_replica::monitoring::RoleKind;
+use flotilla_trace::{Entry, Field, Log, Role, Server, shorten};
 use flotilla_types::{Index, Instant};
 use std::collections::BTreeMap;
 

@@ -5,7 +5,7 @@ use crate::events::event_id;
 use crate::model::trace::PrintedView;
 use crate::model::{EventView, Marker, MarkerKind, Rule, Weight};
 use crate::session::EventFilter;
-use flotilla_trace::internal::{Event, Failure, FaultKind, Input, Server, Step, Trace, shorten};
+use flotilla_trace::{Event, Failure, FaultKind, Input, Server, Step, Trace, shorten};
 
 /// A trace that begins after this many microseconds is taken to have calendar times. The playground
 /// then counts from its first line.

@@ -6,7 +6,7 @@ use super::run::Run;
 use crate::analysis::diagram::slice::{Arrow, LaneState, LinkChange, Mark, RoleChange, Slice};
 use crate::events::event_id;
 use crate::model::{BandRole, MessageKind};
-use flotilla_trace::internal::{Field, Role, Server};
+use flotilla_trace::{Field, Role, Server};
 use flotilla_types::{Index, Instant, SmallSet};
 use std::collections::BTreeMap;
 

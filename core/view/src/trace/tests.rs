@@ -1,7 +1,6 @@
 use super::TraceSession;
 use crate::{EventFilter, Look, MessageKind, ReasonKind, Session, Stops, WindowQuery};
-use flotilla_types::Instant;
-use flotilla_types::internal::with_header;
+use flotilla_types::{Instant, with_header};
 use serde_json::{Value, json};
 
 /// Both ann and bob lead term 1. Message 2 is copied, and message 3 is lost.

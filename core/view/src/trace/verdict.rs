@@ -6,7 +6,7 @@ use crate::model::trace::{
     TraceCheck, TraceFailure, TraceStory, TraceStoryStep, TraceStoryText, TraceView,
 };
 use crate::model::{ScenarioView, StoryRun, ViolationView};
-use flotilla_trace::internal::{Check, Field, Trace, shorten};
+use flotilla_trace::{Check, Field, Trace, shorten};
 use flotilla_types::words;
 
 const MAX_NAME_CHARS: usize = 120;

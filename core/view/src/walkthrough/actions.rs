@@ -10,10 +10,9 @@ use super::step_draft::{Rank, StepDraft};
 use crate::explain::{actions, weight};
 use crate::frame::recovery::{self, Recovery};
 use crate::model::Weight;
-use flotilla_replica::RoleKind;
-use flotilla_replica::internal::Event;
-use flotilla_sim::Place;
-use flotilla_sim::internal::{Action, SimEvent, SimEventKind};
+use flotilla_replica::Event;
+use flotilla_replica::monitoring::RoleKind;
+use flotilla_sim::{Action, Place, SimEvent, SimEventKind};
 use flotilla_types::{Duration, NodeId};
 
 /// Tells whether an action only makes clients send requests, as they do in a calm cluster.

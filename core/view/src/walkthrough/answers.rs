@@ -11,10 +11,8 @@ use super::{Followed, ending, tour};
 use crate::cluster::key::Key;
 use crate::frame::cache::value_text;
 use crate::model::TourSubject;
-use flotilla_replica::Replica;
-use flotilla_replica::internal::Event;
-use flotilla_sim::World;
-use flotilla_sim::internal::SimEventKind;
+use flotilla_replica::{Event, Replica};
+use flotilla_sim::{SimEventKind, World};
 use flotilla_types::{Index, Instant, NodeId};
 
 /// Recognizes the headline of one kind of step.
@@ -92,7 +90,7 @@ fn decided_for(question: TourSubject, fact: &Fact) -> Option<NodeId> {
 /// Describes the fate of the visitor's latest `SET`. Returns `None` unless the leader's cache has
 /// it, and every other running server has it too, or is the only one that has skipped it.
 pub(super) fn latest_write(world: &World, followed: &Followed) -> Option<LatestWrite> {
-    let actions = &world.current_scenario().actions[..world.actions_done()];
+    let actions = &world.scenario().actions[..world.actions_done()];
     let own = followed.by_hand.iter().chain(&followed.actions);
     let sets = own.filter_map(|number| Some((number, actions.get(number - 1)?.action.as_set()?)));
     let (_, (name, value)) = sets.max()?;

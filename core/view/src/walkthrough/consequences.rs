@@ -20,8 +20,7 @@ use crate::model::{
     KeyName, NextExperiment, RepairView, SequelView, StepSnapshot, StoryStepView, TourOffer,
     TourSubject, TourView,
 };
-use flotilla_sim::World;
-use flotilla_sim::internal::{Action, Prevents};
+use flotilla_sim::{Action, Prevents, World};
 use flotilla_types::{Duration, Index, Instant};
 
 /// The maximum number of moments that are read after an action, or after the reader has continued.
@@ -398,7 +397,7 @@ impl Walkthrough {
 
     fn title(&self) -> Option<String> {
         let followed = &self.selector.followed;
-        let scenario = self.selector.world().current_scenario();
+        let scenario = self.selector.world().scenario();
         let numbers = followed.actions.iter();
         let all = Vec::from_iter(numbers.map(|number| &scenario.actions[number - 1].action));
 

@@ -8,8 +8,7 @@ use crate::frame::node_views::stored_last;
 use crate::frame::stage::caches::newest;
 use flotilla_raft::{Membership, Standing};
 use flotilla_replica::Replica;
-use flotilla_sim::internal::{Prevents, ServerFault};
-use flotilla_sim::{Node, World};
+use flotilla_sim::{Node, Prevents, ServerFault, World};
 use flotilla_types::{Index, NodeId};
 use std::collections::BTreeMap;
 
@@ -173,7 +172,7 @@ fn worst_faults(world: &World, nodes: &[&Node]) -> Vec<Fact> {
 /// Says why no election can succeed, if that is certain.
 fn no_winner(world: &World, members: &Membership) -> Option<Fact> {
     // An injected bug can elect a server that Raft's rules would not.
-    if world.current_scenario().mutants.any() {
+    if world.scenario().mutants.any() {
         return world.are_timers_held().then_some(Fact::TimersAreHeld);
     }
 

@@ -14,12 +14,9 @@ use super::{Moment, actions};
 use crate::explain::membership::on_hold;
 use crate::explain::weight;
 use crate::model::Weight;
-use flotilla_raft::ClockJump;
-use flotilla_raft::internal::Event;
-use flotilla_replica::Replica;
-use flotilla_replica::internal::Event as ReplicaEvent;
-use flotilla_sim::Place;
-use flotilla_sim::internal::{SimEvent, SimEventKind};
+use flotilla_raft::{ClockJump, Event};
+use flotilla_replica::{Event as ReplicaEvent, Replica};
+use flotilla_sim::{Place, SimEvent, SimEventKind};
 use flotilla_types::NodeId;
 
 pub(super) fn drafts(moment: &Moment) -> Vec<StepDraft> {

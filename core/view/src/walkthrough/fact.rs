@@ -6,12 +6,12 @@
 
 use crate::cluster::connectivity::NoWinner;
 use crate::model::{KeyName, RecoveryPhase, TourSubject};
-use flotilla_cache::internal::RemovalReason;
-use flotilla_check::internal::Check;
-use flotilla_replica::ClientId;
-use flotilla_replica::internal::{ReadObstacle, Work};
-use flotilla_sim::internal::{Action, LinkFault, ServerFault, SimEvent};
-use flotilla_sim::{Address, MessageId, MessageKind, RetryReason};
+use flotilla_cache::RemovalReason;
+use flotilla_check::Check;
+use flotilla_replica::{ClientId, ReadObstacle, Work};
+use flotilla_sim::{
+    Action, Address, LinkFault, MessageId, MessageKind, RetryReason, ServerFault, SimEvent,
+};
 use flotilla_types::{Duration, Index, Instant, NodeId, Position, Term};
 
 /// One claim of a step. A variant in the present tense happens at the claim's moment, or holds just

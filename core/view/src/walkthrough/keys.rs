@@ -13,12 +13,10 @@ use crate::cluster::key::Key;
 use crate::frame::stage::caches::newest;
 use crate::model::KeyName;
 use bytes::Bytes;
-use flotilla_cache::Cache;
-use flotilla_cache::internal::{RemovalReason, Removed};
-use flotilla_replica::RoleKind;
-use flotilla_replica::internal::Event;
-use flotilla_sim::internal::{Action, SimEventKind};
-use flotilla_sim::{Operation, Place, ReadPath, World};
+use flotilla_cache::{Cache, RemovalReason, Removed};
+use flotilla_replica::Event;
+use flotilla_replica::monitoring::RoleKind;
+use flotilla_sim::{Action, Operation, Place, ReadPath, SimEventKind, World};
 use flotilla_types::{Index, NodeId};
 use std::collections::BTreeSet;
 
@@ -34,7 +32,7 @@ pub(super) struct WatchedKeys(BTreeSet<Bytes>);
 impl WatchedKeys {
     /// Collects the keys of the actions with these numbers.
     pub fn of_actions<'a>(world: &World, numbers: impl Iterator<Item = &'a usize>) -> WatchedKeys {
-        let actions = &world.current_scenario().actions;
+        let actions = &world.scenario().actions;
         let operations = numbers.flat_map(|number| operations(&actions[number - 1].action));
         let writes = operations.filter(Operation::writes);
         let keys = writes.flat_map(|write| Key::all_of(&(&write).into()));

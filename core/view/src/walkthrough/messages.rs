@@ -9,11 +9,11 @@ use crate::explain::weight;
 use crate::model::Weight;
 use crate::observer::RunObserver;
 use core::cmp::Reverse;
-use flotilla_raft::Message as RaftMessage;
-use flotilla_raft::internal::Event as RaftEvent;
-use flotilla_replica::internal::Event;
-use flotilla_sim::internal::{SimEvent, SimEventKind};
-use flotilla_sim::{Address, InFlight, LossReason, MessageKind, Payload, Place, World};
+use flotilla_raft::{Event as RaftEvent, Message as RaftMessage};
+use flotilla_replica::Event;
+use flotilla_sim::{
+    Address, InFlight, LossReason, MessageKind, Payload, Place, SimEvent, SimEventKind, World,
+};
 use flotilla_types::{Duration, Instant};
 
 /// The maximum number of messages that are followed, and of resends that are awaited. The oldest is
@@ -258,7 +258,7 @@ impl WatchedMessages {
 
 /// Returns how long a dropped message's resend is awaited. Clients take longest to notice a loss.
 fn resend_time(world: &World) -> Duration {
-    let timeout = world.current_scenario().clients.timeout;
+    let timeout = world.scenario().clients.timeout;
     reaction_time(world).max(timeout.times(2))
 }
 

@@ -4,9 +4,9 @@ use super::fact::{Count, Fact, ServerState};
 use crate::observer::RunObserver;
 use crate::observer::causal_link::Reason;
 use crate::observer::open_requests::OpenRequests;
-use flotilla_replica::{Replica, RoleKind};
-use flotilla_sim::internal::{Action, Cause, SimEventKind, Step};
-use flotilla_sim::{InFlight, MessageId, Node, World};
+use flotilla_replica::Replica;
+use flotilla_replica::monitoring::RoleKind;
+use flotilla_sim::{Action, Cause, InFlight, MessageId, Node, SimEventKind, Step, World};
 use flotilla_types::{Index, NodeId, Position, Term};
 
 pub(super) struct Moment<'a> {

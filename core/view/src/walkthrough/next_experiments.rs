@@ -75,7 +75,7 @@ fn add_catch_up(
         experiments.insert(0, NextExperiment::Write);
     }
 
-    let trailing_entries = world.current_scenario().server.raft.trailing_entries;
+    let trailing_entries = world.scenario().server.raft.trailing_entries;
     if leader.applied().index.0.saturating_sub(trailing_entries) > last.0 {
         experiments.push(NextExperiment::RestartAfterSnapshot {
             server: down.id().0,

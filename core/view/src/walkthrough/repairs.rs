@@ -3,8 +3,7 @@
 use super::ending::{has_majority, leader};
 use crate::model::{NextExperiment, RepairView};
 use flotilla_raft::Standing;
-use flotilla_sim::World;
-use flotilla_sim::internal::{Action, Fault, LinkFault, ServerFault};
+use flotilla_sim::{Action, Fault, LinkFault, ServerFault, World};
 use flotilla_types::NodeId;
 
 /// Returns the repairs, that of the most severe fault first. One repair covers all links that have
@@ -104,8 +103,7 @@ fn name_on_server(fault: ServerFault, node: NodeId) -> Option<String> {
 mod tests {
     use crate::Session;
     use expect_test::expect;
-    use flotilla_types::Instant;
-    use flotilla_types::internal::HEADER;
+    use flotilla_types::{HEADER, Instant};
 
     #[test]
     fn the_repair_of_a_link_keeps_its_harmless_limits() {
@@ -123,7 +121,7 @@ mod tests {
             for action in repair.actions {
                 let sentence = crate::explain::actions::sentence(&action);
                 lines.push(format!("{}: {sentence}\n", repair.name));
-                session.carry_out(action).expect("a valid action");
+                session.act(action).expect("a valid action");
             }
         }
 

@@ -16,8 +16,7 @@ use crate::cluster::key::Key;
 use crate::observer::open_requests::{OpenWrite, WriteNumber};
 use client::Attempts;
 use flotilla_replica::ClientId;
-use flotilla_sim::internal::{Action, SimEventKind};
-use flotilla_sim::{Address, ClientEvent, Operation, Place, World};
+use flotilla_sim::{Action, Address, ClientEvent, Operation, Place, SimEventKind, World};
 use flotilla_types::{Index, Instant, NodeId, Position};
 use std::sync::Arc;
 
@@ -155,12 +154,7 @@ impl Request {
     /// receives the `touched` message, and then tells all of its stages. Otherwise it picks the
     /// oldest.
     pub fn adopt(moment: &Moment, touched: Option<Message>) -> Option<Request> {
-        let stuck_after = moment
-            .world
-            .current_scenario()
-            .server
-            .raft
-            .election_timeout_min;
+        let stuck_after = moment.world.scenario().server.raft.election_timeout_min;
         let is_affected = |write: &OpenWrite| {
             is_fault(moment) || moment.step.time.since(write.since) >= stuck_after
         };

@@ -1,7 +1,7 @@
 //! The draft of a step: the facts about one event that deserves a step in the walkthrough of a run.
 
 use super::fact::Fact;
-use flotilla_sim::internal::SimEvent;
+use flotilla_sim::SimEvent;
 
 /// Decides which of several drafts of one moment gives the step its title. The highest does.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]

@@ -106,7 +106,7 @@ impl StepList {
             self.add_step(moment, draft);
         }
 
-        let raft = &moment.world.current_scenario().server.raft;
+        let raft = &moment.world.scenario().server.raft;
         let is_recent = |step: &&mut ChosenStep| {
             moment.step.time.since(step.id.time) < raft.election_timeout_min
         };
@@ -142,7 +142,7 @@ impl StepList {
         step.data.snapshot = StepSnapshot::of_fact(moment.world, &step.draft.headline);
         self.add_round_trip(moment, &mut step);
 
-        let raft = &moment.world.current_scenario().server.raft;
+        let raft = &moment.world.scenario().server.raft;
         let is_similar = |last: &mut ChosenStep| {
             step.id.time.since(last.id.time) < raft.election_timeout_min && step.resembles(last)
         };
@@ -242,7 +242,7 @@ impl StepList {
 
         // Don't count a repetition within one heartbeat interval: several messages in flight can
         // each cause the same event, and are still one attempt.
-        let raft = &moment.world.current_scenario().server.raft;
+        let raft = &moment.world.scenario().server.raft;
         if now.since(seen.first) < raft.heartbeat_interval {
             return true;
         }
@@ -263,7 +263,7 @@ impl StepList {
         let Some((candidate, _)) = draft.headline.refused_pre_vote() else {
             return false;
         };
-        let raft = &moment.world.current_scenario().server.raft;
+        let raft = &moment.world.scenario().server.raft;
         let is_told = self.steps.iter().any(|step| {
             let refusal = step.draft.headline.refused_pre_vote();
             refusal.is_some_and(|(refused, _)| refused == candidate)
@@ -284,7 +284,7 @@ impl StepList {
         let Some(last) = self.steps.last().map(|step| step.id.time) else {
             return;
         };
-        let raft = &moment.world.current_scenario().server.raft;
+        let raft = &moment.world.scenario().server.raft;
         let concerned = StepSubject::of([&news.headline]).marks();
         let leads_to_it = |repetition: &mut ChosenStep| {
             let marks = StepSubject::of([&repetition.draft.headline]).marks();

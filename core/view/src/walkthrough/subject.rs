@@ -18,12 +18,9 @@ use super::fact::{
 };
 use crate::explain::actions::place_and_marker;
 use crate::model::{KeyName, NeededEntry, RecoveryStage, StepMajority, StepSubject, TourSubject};
-use flotilla_raft::VoteRefusal;
-use flotilla_raft::internal::Event as RaftEvent;
-use flotilla_replica::ClientId;
-use flotilla_replica::internal::Event;
-use flotilla_sim::Place;
-use flotilla_sim::internal::{SimEvent, SimEventKind};
+use flotilla_raft::{Event as RaftEvent, VoteRefusal};
+use flotilla_replica::{ClientId, Event};
+use flotilla_sim::{Place, SimEvent, SimEventKind};
 use flotilla_types::{Index, NodeId, Term};
 
 impl Fact {

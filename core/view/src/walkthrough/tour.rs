@@ -9,8 +9,7 @@ use super::step_draft::{Rank, StepDraft};
 use super::step_list::ChosenStep;
 use crate::model::{NextExperiment, TourOffer, TourSubject};
 use flotilla_replica::Replica;
-use flotilla_sim::World;
-use flotilla_sim::internal::{Action, SimEventKind};
+use flotilla_sim::{Action, SimEventKind, World};
 use flotilla_types::{KnownBug, NodeId};
 
 /// The maximum number of writes that an experiment sends to push entries out of the leader's log.
@@ -113,7 +112,7 @@ fn catch_ups(
     let mut offers = vec![(TourSubject::CatchUpByEntries, by_entries)];
 
     // A snapshot leaves the trailing entries in the log, so the server must miss more than those.
-    let trailing_entries = world.current_scenario().server.raft.trailing_entries;
+    let trailing_entries = world.scenario().server.raft.trailing_entries;
     let missed = log.last().index.0.saturating_sub(last.0);
     let writes = trailing_entries.saturating_sub(missed) + 1;
     if writes <= MAX_WRITES {
@@ -124,14 +123,14 @@ fn catch_ups(
 }
 
 fn trusts_snapshots(world: &World) -> bool {
-    let mutants = &world.current_scenario().mutants;
+    let mutants = &world.scenario().mutants;
     mutants.is_on(KnownBug::RecoveryIgnoresIdentity)
 }
 
 /// Returns the experiment that repeats the run's first restart with a foreign snapshot. The bug is
 /// switched on for the whole run, so it would change the history before any later one.
 fn trust_snapshot(world: &World) -> Option<NextExperiment> {
-    let mut done = world.current_scenario().actions[..world.actions_done()].iter();
+    let mut done = world.scenario().actions[..world.actions_done()].iter();
     let node = done.find_map(|timed| match timed.action {
         Action::AddForeignSnapshot { node } => Some(node),
         _ => None,

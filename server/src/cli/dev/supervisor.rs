@@ -3,7 +3,7 @@
 use super::{DevError, SERVER_FAILED, stopped};
 use crate::cli::live_view::{Act, ProcessEvents};
 use crate::settings::variables;
-use flotilla_replica::internal::recording::Record;
+use flotilla_replica::recording::Record;
 use std::path::PathBuf;
 use std::process::Stdio;
 use std::time::Duration;

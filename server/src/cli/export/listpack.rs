@@ -44,7 +44,7 @@ pub fn node(entries: &[ItemRef<'_>], trailers: Option<Trailers>) -> Result<Vec<u
 /// Encodes the members of a compact set, in their order.
 pub fn set(set: &Collection) -> Result<Vec<u8>> {
     let mut pack = Listpack::new(None);
-    for member in set.read_all() {
+    for member in set.iter() {
         match number(member.name()) {
             Some(integer) => pack.integers(&[integer]),
             None => pack.string(member.name())?,

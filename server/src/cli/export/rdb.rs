@@ -41,7 +41,7 @@ fn needs_listpack(entry: &Entry) -> bool {
         set.kind() == Kind::Set
             && set.encoding().is_compact()
             && !set
-                .read_all()
+                .iter()
                 .map_while(|member| number(member.name()))
                 .is_sorted()
     })
@@ -104,7 +104,7 @@ impl<'a> Writer<'a> {
             None => self.string(entry.value()),
             Some(set) if is_packed => self.string(&listpack::set(set)?),
             Some(stream) if stream.kind() == Kind::Stream => self.stream(stream),
-            Some(collection) => self.counted(collection.read_all(), |writer, item| {
+            Some(collection) => self.counted(collection.iter(), |writer, item| {
                 writer.string(item.name())?;
                 match collection.kind() {
                     Kind::Hash => writer.string(item.value()),
@@ -129,7 +129,7 @@ impl<'a> Writer<'a> {
         })?;
         self.length(stream.len() as u64)?;
         self.id(stream.last_id())?;
-        self.id(stream.read_at(0).map_or(StreamId::MIN, ItemRef::id))?;
+        self.id(stream.get(0).map_or(StreamId::MIN, ItemRef::id))?;
         self.id(stream.max_deleted_id())?;
         self.length(stream.entries_added())?;
         self.counted(stream.groups(), Self::group)
@@ -195,7 +195,7 @@ impl<'a> Writer<'a> {
 fn nodes(stream: &Collection) -> Vec<Vec<ItemRef<'_>>> {
     let mut nodes = Vec::<Vec<ItemRef<'_>>>::new();
     let mut bytes = 0_usize;
-    for entry in stream.read_all() {
+    for entry in stream.iter() {
         bytes += entry.value().len();
         match nodes.last_mut() {
             Some(node) if node.len() < NODE_ENTRIES && bytes <= NODE_BYTES => node.push(entry),

@@ -10,8 +10,7 @@ use crate::cli::args::print;
 use crate::cli::progress::Progress;
 use anyhow::{Context, Result, bail, ensure};
 use bytes::Bytes;
-use flotilla_cache::DATABASES;
-use flotilla_cache::internal::MAX_LISTPACK_MEMBERS;
+use flotilla_cache::{DATABASES, MAX_LISTPACK_MEMBERS};
 use flotilla_redis::{Value, number};
 
 /// A batch is sent once it has this many keys, or this many bytes.

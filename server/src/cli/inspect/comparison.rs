@@ -5,7 +5,7 @@ use crate::cli::args::print;
 use crate::cli::stopped_server::StoppedServer;
 use crate::format::{exact_date, shell_word};
 use anyhow::{Context, Result, ensure};
-use flotilla_replica::internal::{Comparison, DiskHistory, Doubt, Side};
+use flotilla_replica::{Comparison, DiskHistory, Doubt, Side};
 use flotilla_storage::DirectoryReader;
 use flotilla_storage::inspection::InspectError;
 use flotilla_types::terminal::one_line;

@@ -8,9 +8,7 @@ use crate::clients::session::Session;
 use crate::inbox::{Event, Events, FromSocket, ToSocket, inbox};
 use bytes::Buf;
 use flotilla_client::{ConnectionId, Connections, ConnectionsConfig};
-use flotilla_replica::internal::Effects;
-use flotilla_replica::internal::Setup;
-use flotilla_replica::{Config, Member, Replica};
+use flotilla_replica::{Config, Effects, Member, Replica, Setup};
 use flotilla_types::{CalendarTime, ClusterId, Incarnation, Instant, NodeId, Rng};
 
 const ID: ConnectionId = ConnectionId(1);

@@ -2,7 +2,7 @@
 //! received a message that no record sends.
 
 use super::{Item, Key, Merger, RecordKind};
-use flotilla_replica::internal::recording::Record;
+use flotilla_replica::recording::Record;
 use flotilla_types::{CalendarTime, NodeId};
 use std::collections::HashMap;
 

@@ -5,7 +5,7 @@
 
 use super::usage;
 use crate::system::lock;
-use flotilla_replica::DiskUsage;
+use flotilla_replica::monitoring::DiskUsage;
 use same_file::Handle;
 use std::io::{self, ErrorKind};
 use std::path::Path;

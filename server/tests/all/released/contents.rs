@@ -26,11 +26,11 @@ const MAGIC_BYTES: usize = 9;
 pub fn of_cluster(file: Bytes) -> Result<Vec<String>> {
     let recording = Recording::open(&file)?;
     let end = recording.end();
-    let scenario = Arc::new(recording.to_scenario());
-    let mut world = World::of_recording(scenario, Arc::new(recording.clone()));
+    let scenario = Arc::new(recording.scenario());
+    let mut world = World::recorded(scenario, Arc::new(recording.clone()));
     let mut leaders = BTreeSet::new();
     while world.next_time().is_some_and(|time| time <= end) {
-        world.take_step();
+        world.step();
         let replicas = world.nodes().iter().filter_map(|node| node.replica());
         leaders.extend(replicas.filter_map(known_leader));
     }
@@ -192,7 +192,7 @@ fn members(collection: &Collection) -> String {
         Kind::Stream => format!("{}=[{}]", item.id(), words(&item.fields())),
         _ => quoted(item.name()),
     };
-    let mut members = Vec::from_iter(collection.read_all().map(member));
+    let mut members = Vec::from_iter(collection.iter().map(member));
     if matches!(kind, Kind::Hash | Kind::Set) {
         members.sort();
     }

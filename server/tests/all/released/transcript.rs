@@ -3,11 +3,11 @@
 
 use anyhow::{Context, Result};
 use flotilla_cache::{
-    Answer, Cache, Command, FrozenContents, Keyspace, Notice, Operation, RedisCommand,
+    Answer, Applier, Cache, Command, FrozenContents, Keyspace, Notice, Operation, RedisCommand,
     StampedCommand,
 };
 use flotilla_lua::Lua;
-use flotilla_replica::{Config, Effects, Input, Member, Replica};
+use flotilla_replica::{Config, Effects, Input, Member, Replica, Setup};
 use flotilla_storage::{DirectoryReader, Recovered, recover};
 use flotilla_types::crc32c::crc32c_append;
 use flotilla_types::{ClusterId, Incarnation, Index, Instant, Mutants, NodeId};
@@ -42,10 +42,11 @@ pub fn start_replica(folder: &Path, config: Config) -> Result<Replica> {
 
     let disk = DirectoryReader::open(folder)?;
     let mut effects = Effects::default();
-    let lua = Arc::new(Lua);
-    let start = (Instant(0), &mut effects);
-    let replica = Replica::start_with_scripts(Some(lua), config.into(), member, 1, &disk, start)?;
-    Ok(replica)
+    let setup = Setup {
+        scripts: Some(Arc::new(Lua)),
+        ..Setup::new(config.into(), member, 1)
+    };
+    Ok(Replica::start_from(setup, &disk, Instant(0), &mut effects)?)
 }
 
 /// The digests of entries and of effects after each committed entry, as a replica that starts from
@@ -69,17 +70,15 @@ pub fn digests(folder: &Path) -> Result<BTreeMap<Index, String>> {
     }
 }
 
-/// The committed commands of a directory without a snapshot, each with whether servers compare
-/// their contents there.
-fn commands(folder: &Path) -> Result<Vec<(Index, StampedCommand, bool)>> {
+/// The committed commands of a directory without a snapshot.
+fn commands(folder: &Path) -> Result<Vec<(Index, StampedCommand)>> {
     let log = recovered(folder)?;
     let mut commands = Vec::new();
     for entry in &log.entries {
         let index = entry.position.index;
         if entry.kind == COMMAND && index <= log.commit {
             let stamped = StampedCommand::decode(&entry.payload)?;
-            let is_comparison = stamped.is_comparison(&entry.payload);
-            commands.push((index, stamped, is_comparison));
+            commands.push((index, stamped));
         }
     }
     Ok(commands)
@@ -94,14 +93,15 @@ pub fn transcript(folder: &Path) -> Result<String> {
     let digests = digests(folder)?;
     let mut text = String::new();
 
-    for (index, stamped, is_comparison) in commands(folder)? {
+    for (index, stamped) in commands(folder)? {
         let mut notices = Vec::new();
-        let (applied, work) =
-            cache.apply_with_notices(index, &stamped, Some(&interpreter), &mut notices);
+        let mut applier = Applier::new(Some(&interpreter), &mut notices);
+        let applied = cache.apply_with(index, &stamped, &mut applier);
+        let work = applier.work;
         let digests = digests.get(&index).map_or("- -", String::as_str);
         let asked = match &stamped.command {
             Command::Apply(apply) => operation(&apply.operation),
-            other => variant(other),
+            other => variant(&other.stored()),
         };
         let asked = cut(&asked);
         let answer = cut(&answer(&applied.answer));
@@ -115,7 +115,7 @@ pub fn transcript(folder: &Path) -> Result<String> {
                 text += &format!(" Published:{}", patterns.len());
             }
         }
-        if is_comparison {
+        if stamped.command == Command::Compare {
             let contents = FrozenContents::of(&cache).read(u64::MAX);
             text += &format!(" contents={:016x}", contents.context("a part is unread")?);
         }
@@ -136,10 +136,11 @@ pub fn states(folder: &Path) -> Result<String> {
     let mut cache = Cache::new(Default::default());
     let mut text = String::new();
 
-    for (index, stamped, _) in commands(folder)? {
+    for (index, stamped) in commands(folder)? {
         let mut notices = Vec::new();
-        let (applied, work) =
-            cache.apply_with_notices(index, &stamped, Some(&interpreter), &mut notices);
+        let mut applier = Applier::new(Some(&interpreter), &mut notices);
+        let applied = cache.apply_with(index, &stamped, &mut applier);
+        let work = applier.work;
         let answer = crc32c_append(0, answer(&applied.answer).as_bytes());
         let memory = cache.memory();
         text += &format!("{index} work={work} answer={answer:08x} memory={memory}");

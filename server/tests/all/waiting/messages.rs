@@ -1,7 +1,7 @@
 use super::{Client, SHORT_LOG, skip_entries, wait_for_blocked};
 use crate::common::{ask, number, operate, servers, three};
 use anyhow::{Result, ensure};
-use flotilla::record::replay;
+use flotilla::record::Recording;
 use flotilla_cache::Answer;
 use flotilla_raft::Message;
 use flotilla_replica::Outcome;
@@ -217,7 +217,7 @@ fn a_leader_announces_a_message_at_once_also_in_a_replay() -> Result<()> {
     cluster.stop(1)?;
 
     let mut announced = Vec::new();
-    replay(&std::fs::read(&file)?, |effects| {
+    Recording::read(&std::fs::read(&file)?)?.replay(|effects| {
         for response in &effects.answers {
             if let Outcome::Applied {
                 index,

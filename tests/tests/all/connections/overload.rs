@@ -1,8 +1,8 @@
 //! Clients that ask for more than the links carry. Random runs have more cases.
 
 use super::{Run, application, run, run_changed, send};
-use flotilla_core::sim::internal::Scenario;
-use flotilla_core::types::internal::Release;
+use flotilla_core::sim::Scenario;
+use flotilla_core::types::Release;
 use std::collections::BTreeSet;
 
 /// Runs the actions as in release 0.5.0, and as today.

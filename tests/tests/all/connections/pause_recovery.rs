@@ -2,8 +2,7 @@
 
 use super::{Run, run, run_changed, send};
 use flotilla_core::sim::Traffic;
-use flotilla_core::types::Duration;
-use flotilla_core::types::internal::Release;
+use flotilla_core::types::{Duration, Release};
 
 fn pause(node: u32, from_ms: u64, until_ms: u64) -> String {
     format!(

@@ -1,7 +1,7 @@
 //! Transactions that only read. Release 0.8.0, which puts all into the log, has the right replies.
 
 use super::{Run, run, run_changed, send};
-use flotilla_core::types::internal::Release;
+use flotilla_core::types::Release;
 
 fn transaction<'a>(lines: &[&'a str]) -> Vec<&'a str> {
     [&["MULTI"], lines, &["EXEC"]].concat()

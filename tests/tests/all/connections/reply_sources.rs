@@ -4,11 +4,9 @@
 use super::{scenario, send};
 use flotilla_core::check::Checker;
 use flotilla_core::redis::Value;
-use flotilla_core::replica::internal::Event;
-use flotilla_core::sim::internal::{Observer, SimEventKind, Step};
-use flotilla_core::sim::{MessageKind, Traffic, World};
-use flotilla_core::types::internal::Release;
-use flotilla_core::types::{Duration, Instant, Rng};
+use flotilla_core::replica::Event;
+use flotilla_core::sim::{MessageKind, Observer, SimEventKind, Step, Traffic, World};
+use flotilla_core::types::{Duration, Instant, Release, Rng};
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 const WORKERS: u32 = 60;
@@ -133,12 +131,12 @@ fn run(seed: u64, fault: Option<Fault>, release: Release) -> Outcome {
     scenario.release = release;
     scenario.server.level = release.highest_level();
     scenario.server.raft.trailing_entries = 0;
-    let mut world = World::of(scenario.into());
+    let mut world = World::new(scenario.into());
     let mut checker = Checker::default();
 
     let mut outcome = Outcome::default();
     while world.now() < Instant::ZERO + Duration::millis(AUDIT_MS + 100) {
-        let step = world.take_step().expect("heartbeats go on");
+        let step = world.step().expect("heartbeats go on");
         checker.observe(&world, &step);
         for event in step.traffic() {
             let Traffic::Reply(reply) = &event.traffic else {
@@ -159,7 +157,11 @@ fn run(seed: u64, fault: Option<Fault>, release: Release) -> Outcome {
         }
     }
 
-    assert!(checker.failed().is_empty(), "{:?}", checker.failed());
+    assert!(
+        checker.violations().is_empty(),
+        "{:?}",
+        checker.violations()
+    );
     assert!(sizes.values().all(VecDeque::is_empty), "a reply is missing");
     let received = outcome.received.len();
     assert!(

@@ -1,10 +1,9 @@
 //! What clients of Sentinel see when the leader changes, and when their server is cut off.
 
 use super::{ClosedBy, Config, Run, Scenario, application, run, run_changed, send};
-use flotilla_core::check::failure_search::CheckedRun;
-use flotilla_core::check::internal::failure_search::Verdict;
+use flotilla_core::check::failure_search::{CheckedRun, Verdict};
 use flotilla_core::sim::RunMode;
-use flotilla_core::types::internal::{HEADER, Release};
+use flotilla_core::types::{HEADER, Release};
 
 const ASK: &str = "SENTINEL GET-MASTER-ADDR-BY-NAME flotilla";
 
@@ -172,6 +171,6 @@ fn clients_of_sentinel_pass_the_checks_of_random_runs() {
     );
     let mut scenario = Scenario::parse(&text).expect("a scenario");
     scenario.server = Config::for_servers();
-    let verdict = CheckedRun::of_scenario(scenario, Some(RunMode::Shipped)).run_to_end();
+    let verdict = CheckedRun::replay(scenario, Some(RunMode::Shipped)).finish();
     assert_eq!(verdict, Verdict::Passed);
 }

@@ -3,10 +3,9 @@
 use super::memory::{Memory, records};
 use flotilla_core::cache::Command;
 use flotilla_core::raft::Role;
-use flotilla_core::replica::internal::{Effects, Input, Setup};
 use flotilla_core::replica::{
-    ClientId, Config, DiskQueue, Envelope, Member, OperatorCommand, Replica, Request, RequestBody,
-    Write,
+    ClientId, Config, DiskQueue, Effects, Envelope, Input, Member, OperatorCommand, Replica,
+    Request, RequestBody, Setup, Write,
 };
 use flotilla_core::sim::SimDisk;
 use flotilla_core::storage::{DiskOp, Record};
@@ -292,9 +291,7 @@ impl Cluster {
     fn feed(&mut self, id: NodeId, input: Input) {
         let now = self.now;
         let mut effects = Effects::default();
-        self.server(id)
-            .replica
-            .take_step(now, [input], &mut effects);
+        self.server(id).replica.step_all(now, [input], &mut effects);
         self.take(id, effects);
     }
 

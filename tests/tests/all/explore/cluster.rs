@@ -15,9 +15,9 @@ use super::steps::{Step, Steps};
 use bytes::Bytes;
 use flotilla_core::cache::{Apply, Command, Operation, Query, Sequence, SessionId};
 use flotilla_core::raft::{MembershipChange, Message, Role};
-use flotilla_core::replica::internal::Input;
 use flotilla_core::replica::{
-    ClientId, Config, Consistency, DiskQueue, Envelope, OperatorCommand, Request, RequestBody,
+    ClientId, Config, Consistency, DiskQueue, Envelope, Input, OperatorCommand, Request,
+    RequestBody,
 };
 use flotilla_core::types::{Fingerprint, Incarnation, Instant, NodeId, Term};
 use stateright::{Model, Property};

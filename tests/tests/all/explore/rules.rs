@@ -6,8 +6,7 @@ use super::steps::Step;
 use flotilla_core::raft::{
     self, AppendOutcome, CampaignReason, Log, Message, Payload, Role, VoteRefusal, quorum::majority,
 };
-use flotilla_core::replica::Outcome;
-use flotilla_core::replica::internal::Event;
+use flotilla_core::replica::{Event, Outcome};
 use flotilla_core::types::{Incarnation, Index, NodeId, Term};
 use std::sync::Arc;
 
@@ -354,7 +353,7 @@ pub fn check(state: &mut State, node: NodeId, before: &Server, step: &Step) {
 
 fn elected(state: &mut State, node: NodeId, output: &StepOutput) {
     for event in &output.events {
-        let Event::Raft(raft::internal::Event::BecameLeader { term, votes, .. }) = event else {
+        let Event::Raft(raft::Event::BecameLeader { term, votes, .. }) = event else {
             continue;
         };
         let other = |(led, who): &(Term, NodeId)| led == term && *who != node;
@@ -511,36 +510,36 @@ fn mark(event: &Event) -> Option<CoverageMark> {
         return None;
     };
     match event {
-        raft::internal::Event::BecameLeader { .. } => Some(CoverageMark::LeaderElected),
-        raft::internal::Event::BecameCandidate {
+        raft::Event::BecameLeader { .. } => Some(CoverageMark::LeaderElected),
+        raft::Event::BecameCandidate {
             why: CampaignReason::AskedByLeader { .. },
             ..
         } => Some(CoverageMark::HandedOver),
-        raft::internal::Event::LogTruncated { .. } => Some(CoverageMark::TailTruncated),
-        raft::internal::Event::CommitWithheld { .. } => Some(CoverageMark::OldTermWithheld),
-        raft::internal::Event::SnapshotInstalled { log, .. } => Some(match log {
+        raft::Event::LogTruncated { .. } => Some(CoverageMark::TailTruncated),
+        raft::Event::CommitWithheld { .. } => Some(CoverageMark::OldTermWithheld),
+        raft::Event::SnapshotInstalled { log, .. } => Some(match log {
             raft::InstalledLog::SuffixKept { .. } => CoverageMark::SnapshotInstalled,
             raft::InstalledLog::Replaced { .. } => CoverageMark::LogReplaced,
         }),
-        raft::internal::Event::LeaseRead { .. } => Some(CoverageMark::LeaseReadServed),
-        raft::internal::Event::LeaseReadRefused { .. } => Some(CoverageMark::LeaseRefused),
-        raft::internal::Event::ReadsConfirmed { .. } => Some(CoverageMark::QuorumReadServed),
-        raft::internal::Event::LearnerCaughtUp { .. } => Some(CoverageMark::LearnerPromoted),
-        raft::internal::Event::VoteRestored { .. } => Some(CoverageMark::VoteRestored),
-        raft::internal::Event::TooManyVotesOnHold { .. } => Some(CoverageMark::TooManyVotesOnHold),
-        raft::internal::Event::MembershipCommitted { membership, .. } if membership.is_joint() => {
+        raft::Event::LeaseRead { .. } => Some(CoverageMark::LeaseReadServed),
+        raft::Event::LeaseReadRefused { .. } => Some(CoverageMark::LeaseRefused),
+        raft::Event::ReadsConfirmed { .. } => Some(CoverageMark::QuorumReadServed),
+        raft::Event::LearnerCaughtUp { .. } => Some(CoverageMark::LearnerPromoted),
+        raft::Event::VoteRestored { .. } => Some(CoverageMark::VoteRestored),
+        raft::Event::TooManyVotesOnHold { .. } => Some(CoverageMark::TooManyVotesOnHold),
+        raft::Event::MembershipCommitted { membership, .. } if membership.is_joint() => {
             Some(CoverageMark::JointCommitted)
         }
-        raft::internal::Event::MembershipCommitted { .. } => Some(CoverageMark::ChangeCommitted),
-        raft::internal::Event::PreVoteRefused {
+        raft::Event::MembershipCommitted { .. } => Some(CoverageMark::ChangeCommitted),
+        raft::Event::PreVoteRefused {
             why: VoteRefusal::WinsTie,
             ..
         } => Some(CoverageMark::TieBroken),
-        raft::internal::Event::VoteRefused {
+        raft::Event::VoteRefused {
             why: VoteRefusal::VoteOnHold { .. },
             ..
         } => Some(CoverageMark::VoteOnHoldRefused),
-        raft::internal::Event::FormerIncarnationRefused { .. } => {
+        raft::Event::FormerIncarnationRefused { .. } => {
             Some(CoverageMark::FormerIncarnationRefused)
         }
         _ => None,

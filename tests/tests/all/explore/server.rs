@@ -3,12 +3,11 @@
 use super::disk::MemoryDisk;
 use super::rules::{Rule, Rules};
 use flotilla_core::raft::{AppendOutcome, Message};
-use flotilla_core::replica::internal::{Effects, Event, Input, Setup};
 use flotilla_core::replica::{
-    CacheOverrides, Config, DiskQueue, Envelope, Member, Outcome, Replica, Response, Write,
+    CacheOverrides, Config, DiskQueue, Effects, Envelope, Event, Input, Member, Outcome, Replica,
+    Response, Setup, Write,
 };
-use flotilla_core::storage::internal::promise_marker;
-use flotilla_core::storage::{self, HardState, Identity, LogEntry};
+use flotilla_core::storage::{self, HardState, Identity, LogEntry, promise_marker};
 use flotilla_core::types::{ClusterId, Incarnation, Index, Instant, Mutants, NodeId, Position};
 use std::sync::Arc;
 
@@ -152,7 +151,7 @@ impl Server {
 
     pub fn step(&mut self, input: Input, disks: Disks, output: &mut StepOutput) {
         let mut effects = Effects::default();
-        self.replica.take_step(self.clock, [input], &mut effects);
+        self.replica.step_all(self.clock, [input], &mut effects);
         self.take(effects, output);
         self.finish_writes(disks, output);
 
@@ -174,7 +173,7 @@ impl Server {
         {
             let id = self.writes.remove(done).write.id;
             self.replica
-                .take_step(self.clock, [Input::Durable(id)], &mut effects);
+                .step_all(self.clock, [Input::Durable(id)], &mut effects);
         }
         self.take(effects, output);
     }

@@ -1,12 +1,9 @@
 //! A restore of three simulated servers, as a scenario.
 
-use flotilla_core::replica::internal::{DiskHistory, Effects, Setup};
-use flotilla_core::replica::{Member, Replica};
-use flotilla_core::sim::World;
-use flotilla_core::sim::internal::Scenario;
+use flotilla_core::replica::{DiskHistory, Effects, Member, Replica, Setup};
+use flotilla_core::sim::{Scenario, World};
 use flotilla_core::storage::survey;
-use flotilla_core::types::internal::HEADER;
-use flotilla_core::types::{Instant, Mutants, NodeId};
+use flotilla_core::types::{HEADER, Instant, Mutants, NodeId};
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
@@ -136,8 +133,8 @@ impl Restore {
     }
 
     pub fn run(self) -> World {
-        let mut world = World::of(Arc::new(self.scenario()));
-        while world.take_step().is_some_and(|step| step.time < END) {}
+        let mut world = World::new(Arc::new(self.scenario()));
+        while world.step().is_some_and(|step| step.time < END) {}
         world
     }
 }
@@ -178,7 +175,7 @@ fn started(world: &World, history: &DiskHistory) -> Replica {
         snapshots_in_files: false,
     };
     let disk = world.node(member.node).device().disk();
-    let setup = Setup::new(Arc::new(world.current_scenario().server.clone()), member, 0);
+    let setup = Setup::new(Arc::new(world.scenario().server.clone()), member, 0);
     Replica::start_from(setup, disk, Instant::ZERO, &mut Effects::default()).expect("it starts")
 }
 

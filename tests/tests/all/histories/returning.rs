@@ -2,9 +2,8 @@
 
 use super::restore::{Disk, Restore, SERVERS, Start, applied_keys, history, scenario};
 use flotilla_core::replica::NotReady;
-use flotilla_core::replica::internal::AlertKind;
-use flotilla_core::sim::World;
-use flotilla_core::sim::internal::{Scenario, Step};
+use flotilla_core::replica::monitoring::AlertKind;
+use flotilla_core::sim::{Scenario, Step, World};
 use flotilla_core::storage::{Disk as _, Quarantined};
 use flotilla_core::types::{Incarnation, Instant, Level, NodeId};
 use std::sync::Arc;
@@ -12,8 +11,8 @@ use std::sync::Arc;
 const N3: NodeId = NodeId(3);
 
 fn run(scenario: Scenario, seconds: u64, mut observe: impl FnMut(&World, &Step)) -> World {
-    let mut world = World::of(Arc::new(scenario));
-    while let Some(step) = (world.take_step()).filter(|it| it.time < Instant(seconds * 1_000_000)) {
+    let mut world = World::new(Arc::new(scenario));
+    while let Some(step) = (world.step()).filter(|it| it.time < Instant(seconds * 1_000_000)) {
         observe(&world, &step);
     }
     world
@@ -113,7 +112,7 @@ fn the_others_stay_ready_and_name_the_conflict_until_it_is_resolved() {
         for node in &SERVERS[..2] {
             assert_eq!(world.not_ready(*node), None, "{node} at {}", step.time);
         }
-        let mut alerts = world.node(NodeId(1)).raised_alerts().iter();
+        let mut alerts = world.node(NodeId(1)).alerts().iter();
         is_named[step.time.0 as usize / 1_000_000] =
             alerts.any(|raised| raised.alert.kind() == AlertKind::HistoryConflict);
     });

@@ -4,13 +4,10 @@ use super::restore::{
     Disk, END, Keys, RESTORED_AT, Restore, SERVERS, Start, Stop, all_keys, applied_keys,
     committed_keys, histories, history, rescued_keys,
 };
-use flotilla_core::replica::Replica;
-use flotilla_core::replica::internal::{Comparison, Event, Side};
-use flotilla_core::sim::internal::{Scenario, SimEventKind};
-use flotilla_core::sim::{Place, World};
+use flotilla_core::replica::{Comparison, Event, Replica, Side};
+use flotilla_core::sim::{Place, Scenario, SimEventKind, World};
 use flotilla_core::storage::Disk as _;
-use flotilla_core::types::internal::Release;
-use flotilla_core::types::{Fingerprint, Level, NodeId, Position};
+use flotilla_core::types::{Fingerprint, Level, NodeId, Position, Release};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
@@ -161,7 +158,7 @@ impl Observer {
         );
 
         for stopped in SERVERS.into_iter().filter(|node| !follows(*node)) {
-            let alerts = world.node(leader).raised_alerts().iter();
+            let alerts = world.node(leader).alerts().iter();
             let keys = alerts.map(|raised| raised.alert.key());
             let about = keys.filter(|key| key.follower == Some(stopped));
             let names = Vec::from_iter(about.map(|key| key.kind.name()));
@@ -174,8 +171,8 @@ impl Observer {
     }
 
     fn run(&mut self, scenario: Scenario) -> Result<(), String> {
-        let mut world = World::of(Arc::new(scenario));
-        while let Some(step) = world.take_step().filter(|step| step.time < END) {
+        let mut world = World::new(Arc::new(scenario));
+        while let Some(step) = world.step().filter(|step| step.time < END) {
             running(&world).try_for_each(|replica| self.check_log(replica))?;
             for event in &step.events {
                 match (event.place, &event.kind) {

@@ -7,11 +7,9 @@ use crate::pool;
 use anyhow::{Context, Result};
 use flotilla_core::check::Checker;
 use flotilla_core::check::failure_search::CheckedRun;
-use flotilla_core::sim::World;
-use flotilla_core::sim::internal::{Observer, Scenario};
-use flotilla_core::types::internal::HEADER;
-use flotilla_core::types::{Duration, Instant, KnownBug, Mutants, Rng};
-use flotilla_core::view::internal::explain;
+use flotilla_core::sim::{Observer, Scenario, World};
+use flotilla_core::types::{Duration, HEADER, Instant, KnownBug, Mutants, Rng};
+use flotilla_core::view::explain;
 use std::collections::BTreeSet;
 use std::panic::{self, AssertUnwindSafe};
 use std::sync::Arc;
@@ -43,14 +41,14 @@ fn play(scenario: &Scenario, since: Instant) -> BTreeSet<String> {
 
 /// Like `play`, but does not catch a panic.
 fn observe(scenario: &Scenario, since: Instant) -> BTreeSet<String> {
-    let mut world = World::of(Arc::new(scenario.clone()));
+    let mut world = World::new(Arc::new(scenario.clone()));
     let mut checker = Checker::default();
     let mut seen = BTreeSet::new();
     let mut steps = 0;
 
     while steps < MAX_STEPS
         && world.next_time().is_some_and(|next| next <= scenario.end)
-        && let Some(step) = world.take_step()
+        && let Some(step) = world.step()
     {
         checker.observe(&world, &step);
         if step.time >= since {
@@ -67,7 +65,7 @@ fn observe(scenario: &Scenario, since: Instant) -> BTreeSet<String> {
 
     seen.extend(
         checker
-            .failed()
+            .violations()
             .iter()
             .map(|failed| failed.check.name().to_string()),
     );
@@ -92,7 +90,7 @@ fn a_run_goes_on_after_the_failure_of_every_injected_bug() -> Result<()> {
     let mut seen = BTreeSet::new();
     for &bug in KnownBug::ALL {
         let run = match stored_scenario(bug)? {
-            Some(scenario) => CheckedRun::of_scenario(scenario, None),
+            Some(scenario) => CheckedRun::replay(scenario, None),
             None => {
                 let job = stored_job(bug, &stored)?.context(bug.name())?;
                 job.start(Mutants::named(&[bug.name().into()])?)

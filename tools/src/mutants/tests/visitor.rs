@@ -1,8 +1,7 @@
 //! Draws the actions of a visitor who keeps playing: dense faults, snapshots, restarts and writes.
 
 use flotilla_core::replica::ClientId;
-use flotilla_core::sim::Operation;
-use flotilla_core::sim::internal::{Action, DiskPart, Scenario, TimedAction};
+use flotilla_core::sim::{Action, DiskPart, Operation, Scenario, TimedAction};
 use flotilla_core::types::{Duration, Instant, NodeId, Rng};
 
 /// Replaces the actions after `from` by random ones, which go on for `duration`.

@@ -4,7 +4,7 @@ use super::{Outcome, printable};
 use crate::test_raft::args::TestRaftArgs;
 use crate::test_raft::baseline::Baseline;
 use crate::test_raft::plan::fault_kinds;
-use flotilla_core::trace::internal::{Check, FaultKind, Field, Fields, Network};
+use flotilla_core::trace::{Check, FaultKind, Field, Fields, Network};
 use flotilla_core::types::words::list;
 use serde_json::{Value, json};
 use std::collections::{BTreeMap, BTreeSet};

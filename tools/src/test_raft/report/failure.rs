@@ -2,7 +2,7 @@
 
 use super::printable;
 use crate::test_raft::process::LEFT_OUT;
-use flotilla_core::trace::internal::{Check, Failure, Json, Rule, Trace, shorten, time};
+use flotilla_core::trace::{Check, Failure, Json, Rule, Trace, shorten, time};
 use serde_json::{Value, json};
 
 /// How many lines of the failing step's output are shown.

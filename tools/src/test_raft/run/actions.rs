@@ -3,7 +3,7 @@
 use super::step::Request;
 use super::{Event, Running, Stop};
 use crate::test_raft::plan::{Action, Kind, Trigger};
-use flotilla_core::trace::internal::{self as trace, Fault, FaultKind, Server};
+use flotilla_core::trace::{self as trace, Fault, FaultKind, Server};
 use flotilla_core::types::Duration;
 
 impl Running<'_, '_> {

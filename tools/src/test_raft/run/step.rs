@@ -6,7 +6,7 @@ use crate::test_raft::convergence::End;
 use crate::test_raft::plan::rng_for;
 use crate::test_raft::process::{SECONDS_FOR_START, SECONDS_FOR_STEP, Silence, says_done};
 use anyhow::anyhow;
-use flotilla_core::trace::internal::{
+use flotilla_core::trace::{
     self as trace, Answer, EXITS, HANGS, Input, Json, NEVER_STOPS, Sent, Step, Verdict, shorten,
 };
 use flotilla_core::types::{Index, Instant, Term};

@@ -1,5 +1,6 @@
 use super::{CANDIDATES, MAX_KEYS, Parameters, Shadows, USUAL};
 use crate::Config;
+use crate::{Command, StampedCommand};
 use flotilla_types::Rng;
 
 fn request(shadows: &mut Shadows, maxmemory: u64, keys: impl Iterator<Item = (u64, u64)>) {
@@ -73,8 +74,8 @@ fn shadow_caches_and_parameters_are_read_as_they_were_written() {
     (2_000..2_020).for_each(|key| shadows.remove(key));
     let bytes = postcard::to_stdvec(&shadows).unwrap();
     assert_eq!(postcard::from_bytes(&bytes), Ok(shadows));
-    assert_eq!(
-        CANDIDATES.map(|parameters| Parameters::of(&parameters.command())),
-        CANDIDATES.map(Some)
-    );
+    for parameters in CANDIDATES {
+        let stamped = StampedCommand::without_stamp(Command::SetParameters(parameters));
+        assert_eq!(StampedCommand::decode(&stamped.encode()), Ok(stamped));
+    }
 }

@@ -29,7 +29,6 @@ impl Keyspace<'_> {
     }
 
     /// Creates an empty collection, which is compact from level 7 on.
-    #[doc(hidden)]
     #[must_use]
     pub fn new_collection(&self, kind: Kind) -> Collection {
         if self.level() >= Level::SEVEN {
@@ -57,7 +56,6 @@ impl Keyspace<'_> {
 
     /// Like [`Keyspace::change`], and emits the events that `change` returns. They precede the
     /// `del` or `evicted` that the change may cause for the same key.
-    #[doc(hidden)]
     pub fn change_with_events<'e>(
         &mut self,
         key: &[u8],

@@ -20,13 +20,11 @@ impl AddAssign for Lookups {
 
 impl Keyspace<'_> {
     /// Sets whether [`Keyspace::get`] and [`Keyspace::peek`] count hits and misses from now on.
-    #[doc(hidden)]
     pub fn set_counts_lookups(&self, counts: bool) {
         self.counts_lookups.set(counts);
     }
 
     /// Counts a hit if the key exists, and a miss otherwise.
-    #[doc(hidden)]
     pub fn count_lookup(&self, key: &[u8]) {
         self.add_lookup(self.entry_id(key).is_some());
     }

@@ -10,7 +10,6 @@ use flotilla_types::CalendarTime;
 
 impl Keyspace<'_> {
     /// Emits an event for a key of the selected database.
-    #[doc(hidden)]
     pub fn notify(&mut self, event: KeyEvent, key: &[u8]) {
         let database = self.database;
         let (state, out, _) = self.writable();
@@ -18,7 +17,6 @@ impl Keyspace<'_> {
     }
 
     /// Looks up a key's id without counting work or a use, to decide which events a write has.
-    #[doc(hidden)]
     #[must_use]
     pub fn entry_id(&self, key: &[u8]) -> Option<EntryId> {
         let (id, entry) = self.state().store.find(self.database, key)?;
@@ -27,7 +25,6 @@ impl Keyspace<'_> {
 
     /// Like [`Keyspace::set`], with the events of SET. A key whose expiry is in the past is never
     /// stored, but has the events of one that is stored and then expires, as in Redis.
-    #[doc(hidden)]
     pub fn set_and_notify(
         &mut self,
         key: &[u8],
@@ -52,7 +49,6 @@ impl Keyspace<'_> {
     }
 
     /// Like [`Keyspace::delete`], and emits `del` if the key existed.
-    #[doc(hidden)]
     pub fn delete_and_notify(&mut self, key: &[u8]) -> bool {
         let existed = self.delete(key);
         if existed {
@@ -63,7 +59,6 @@ impl Keyspace<'_> {
 
     /// Stores the result of a command like SUNIONSTORE, and emits `event`. An empty result deletes
     /// the key instead.
-    #[doc(hidden)]
     pub fn store_and_notify(
         &mut self,
         key: &[u8],
@@ -83,7 +78,6 @@ impl Keyspace<'_> {
     }
 
     /// Like [`Keyspace::change`], and emits `event` if any item was added, changed or removed.
-    #[doc(hidden)]
     pub fn change_and_notify(
         &mut self,
         key: &[u8],

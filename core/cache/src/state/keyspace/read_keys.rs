@@ -6,7 +6,6 @@ use bytes::Bytes;
 
 impl Keyspace<'_> {
     /// Notes the keys of a read-only command, which its client may cache.
-    #[doc(hidden)]
     pub fn note_reads<'k>(&mut self, keys: impl Iterator<Item = &'k Bytes>) {
         match (&mut self.access, &mut self.read_keys) {
             (Access::Write(state, ..), _) => state.store.note_reads(keys),
@@ -17,7 +16,6 @@ impl Keyspace<'_> {
 
     /// Runs a script outside the log. Also returns the keys that it has read, unless they are too
     /// many.
-    #[doc(hidden)]
     pub fn with_read_keys<T>(
         &mut self,
         run: impl FnOnce(&mut Self) -> T,

@@ -9,7 +9,6 @@ use flotilla_types::{CalendarTime, Level};
 
 impl Keyspace<'_> {
     /// Counts the bytes that a command has `touched`. Below level 5, it counts the `whole` instead.
-    #[doc(hidden)]
     pub fn count_part(&self, touched: usize, whole: usize) {
         self.count_bytes(if self.level() >= Level::FIVE {
             touched
@@ -20,7 +19,6 @@ impl Keyspace<'_> {
 
     /// Pads a string or an absent key with zeros to `len`, which is at least its length, and writes
     /// each part at its offset. Otherwise it is like [`Keyspace::set_value`].
-    #[doc(hidden)]
     pub fn set_parts(
         &mut self,
         key: &[u8],
@@ -43,7 +41,6 @@ impl Keyspace<'_> {
     }
 
     /// Like [`Keyspace::set`], with the string of an entry that was just deleted.
-    #[doc(hidden)]
     pub fn set_moved(
         &mut self,
         key: &[u8],

@@ -1,9 +1,8 @@
 //! A cache with one session and a log, for the tests of one behavior each.
 
-use crate::internal::Applied;
 use crate::{
-    Answer, Apply, Cache, Command, Config, Found, Founding, Operation, PolicyKind, Query, Refusal,
-    Sequence, SessionId, StampedCommand, TimeToLive,
+    Answer, Applied, Apply, Cache, Command, Config, Found, Founding, Operation, PolicyKind, Query,
+    Refusal, Sequence, SessionId, StampedCommand, TimeToLive,
 };
 use bytes::Bytes;
 use flotilla_types::{CalendarTime, Index, Level, LogTime};
@@ -17,7 +16,7 @@ impl Cache {
         let mut founding = Founding::new(1, CalendarTime(0), &config);
         founding.level = Level::NEWEST;
         let mut cache = Cache::new(config);
-        cache.apply_entry(Index::ZERO, &founding.into());
+        cache.apply(Index::ZERO, &founding.into());
         assert_eq!(cache.level(), Level::NEWEST);
         cache
     }
@@ -66,7 +65,7 @@ impl Harness {
             reads: Vec::new(),
             command,
         };
-        let applied = self.cache.apply_entry(Index(self.index), &stamped.into());
+        let applied = self.cache.apply(Index(self.index), &stamped.into());
         self.cache.check_invariants();
         applied
     }

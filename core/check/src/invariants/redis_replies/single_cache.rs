@@ -2,12 +2,12 @@
 //! each entry as soon as any server has.
 
 use super::contradiction::Wrong;
-use flotilla_cache::internal::{Applier, LogCommand, StampedCommand};
-use flotilla_cache::{Answer, Cache, Keyspace, Operation, RedisCommand};
+use flotilla_cache::{
+    Answer, Applier, Cache, Command, Keyspace, Operation, RedisCommand, StampedCommand,
+};
 use flotilla_raft::Payload;
 use flotilla_redis::{Flag, Run, execute, read};
-use flotilla_sim::internal::{WORD_BYTES, shown_operation};
-use flotilla_sim::{Node, Operation as Request, ReadPath, World};
+use flotilla_sim::{Node, Operation as Request, ReadPath, WORD_BYTES, World, shown_operation};
 use flotilla_types::{Index, SmallMap};
 use std::sync::Arc;
 
@@ -172,9 +172,9 @@ impl State {
             };
             let mut notices = Vec::new();
             let mut applier = Applier::new(Some(&interpreter), &mut notices);
-            let applied = cache.apply_entry_with(index, &stamped, &mut applier);
+            let applied = cache.apply_with(index, &stamped, &mut applier);
             cache.free_garbage();
-            if let LogCommand::Apply(apply) = stamped.command {
+            if let Command::Apply(apply) = stamped.command {
                 answers = match (apply.operation, applied.answer) {
                     (Operation::Series(all), Answer::Series(answers)) => {
                         all.into_iter().zip(answers).collect()

@@ -2,21 +2,21 @@ use crate::Checker;
 use crate::expected_violations::unexpected;
 use crate::invariant_list::Check;
 use crate::linearizability::OperationStatus;
-use flotilla_cache::Answer;
-use flotilla_cache::internal::RemovalReason;
-use flotilla_replica::internal::Event;
-use flotilla_sim::internal::{Observer, Scenario, SimEventKind, Step};
-use flotilla_sim::{ClientEvent, OperationResult, Traffic, World};
-use flotilla_types::internal::{HEADER, Release};
+use flotilla_cache::{Answer, RemovalReason};
+use flotilla_replica::Event;
+use flotilla_sim::{
+    ClientEvent, Observer, OperationResult, Scenario, SimEventKind, Step, Traffic, World,
+};
+use flotilla_types::{HEADER, Release};
 use std::sync::Arc;
 
 /// Runs a scenario with a checker. `change` may falsify each step before the checker sees it.
 fn checked(text: &str, mut change: impl FnMut(&mut Step)) -> Checker {
     let scenario = Scenario::parse(text).expect("well-formed");
     let end = scenario.end;
-    let mut world = World::of(Arc::new(scenario));
+    let mut world = World::new(Arc::new(scenario));
     let mut checker = Checker::default();
-    while let Some(mut step) = world.take_step().filter(|step| step.time < end) {
+    while let Some(mut step) = world.step().filter(|step| step.time < end) {
         change(&mut step);
         checker.observe(&world, &step);
     }
@@ -31,7 +31,7 @@ fn scenario(settings: &str, actions: &str) -> String {
 }
 
 fn wrong(checker: &Checker) -> Vec<&str> {
-    let failed = checker.failed().iter();
+    let failed = checker.violations().iter();
     let of_replies = failed.filter(|violation| violation.check == Check::RepliesAreRight);
     of_replies.map(|violation| &violation.seen[..]).collect()
 }
@@ -59,7 +59,7 @@ fn a_wrong_reply_and_an_outdated_one_are_noticed() {
                 }
             }
         });
-        assert_eq!(checker.comparisons(Check::RepliesAreRight), 3);
+        assert_eq!(checker.compared(Check::RepliesAreRight), 3);
         wrong(&checker).join("\n")
     };
     let six = |_: &mut u64, answer: &mut Answer| *answer = Answer::Reply(":6\r\n".into());
@@ -100,7 +100,11 @@ fn a_known_bug_of_transactions_is_told_with_the_commands_that_contradict_each_ot
 
     for (bug, actions, end, clients) in cases {
         let correct = checked(&scenario("", actions), |_| {});
-        assert!(correct.failed().is_empty(), "{:?}", correct.failed());
+        assert!(
+            correct.violations().is_empty(),
+            "{:?}",
+            correct.violations()
+        );
 
         let checker = checked(&scenario(&format!("mutants = ['{bug}']"), actions), |_| {});
         let seen = wrong(&checker);
@@ -125,7 +129,7 @@ fn a_command_that_runs_twice_is_noticed_and_its_released_file_still_passes() {
     assert_eq!(wrong(&checker).last(), Some(&twice));
     let mut scenario = Scenario::parse(text).expect("well-formed");
     let unexpected =
-        |scenario: &Scenario| unexpected(&World::of(scenario.clone().into()), &checker);
+        |scenario: &Scenario| unexpected(&World::new(scenario.clone().into()), &checker);
     assert_eq!(unexpected(&scenario), []);
     scenario.release = Release::NEWEST;
     assert!(unexpected(&scenario).contains(&Check::RepliesAreRight));
@@ -161,9 +165,13 @@ fn no_right_reply_is_accused() {
         }
     });
 
-    assert!(checker.failed().is_empty(), "{:?}", checker.failed());
+    assert!(
+        checker.violations().is_empty(),
+        "{:?}",
+        checker.violations()
+    );
     assert!(evictions > 0);
-    assert!(checker.comparisons(Check::RepliesAreRight) >= 17);
+    assert!(checker.compared(Check::RepliesAreRight) >= 17);
 }
 
 #[test]
@@ -234,8 +242,12 @@ fn released_applications_pass() {
         include_str!("../../../../../tests/released/0.3.0/scenarios/applications.toml"),
     ] {
         let checker = checked(text, |_| {});
-        assert!(checker.failed().is_empty(), "{:?}", checker.failed());
-        assert!(checker.comparisons(Check::RepliesAreRight) > 50);
+        assert!(
+            checker.violations().is_empty(),
+            "{:?}",
+            checker.violations()
+        );
+        assert!(checker.compared(Check::RepliesAreRight) > 50);
         assert!(checker.applications.is_judging());
     }
 }

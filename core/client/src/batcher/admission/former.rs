@@ -11,8 +11,7 @@ use crate::Event;
 use crate::batcher::lane::Lane;
 use crate::batcher::windowed_max::WindowedMax;
 use flotilla_cache::Answer;
-use flotilla_types::internal::FormerBehavior;
-use flotilla_types::{Duration, Instant};
+use flotilla_types::{Duration, FormerBehavior, Instant};
 use operation_limit::{Executed, OperationLimit, RoundTrip};
 
 /// What a former window has measured.

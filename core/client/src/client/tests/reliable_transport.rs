@@ -2,7 +2,7 @@
 
 use super::*;
 use flotilla_cache::Sequence;
-use flotilla_types::internal::Release;
+use flotilla_types::Release;
 
 fn connected() -> Bench {
     let mut bench = Bench::with_session(Config {

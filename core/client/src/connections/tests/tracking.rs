@@ -4,8 +4,9 @@ use super::{Client, Host, ID, replies};
 use crate::connections::tracking::Arrived;
 use crate::{Closing, ConnectionId, ConnectionsConfig, Sent};
 use bytes::Bytes;
-use flotilla_cache::internal::{LogCommand, StampedCommand};
-use flotilla_cache::{Answer, Apply, Cache, Config, Notice, Operation, Sequence};
+use flotilla_cache::{
+    Answer, Apply, Cache, Command, Config, Notice, Operation, Sequence, StampedCommand,
+};
 use flotilla_redis::Version;
 use flotilla_types::{Index, LogTime, NodeId};
 
@@ -57,7 +58,7 @@ fn changes(index: u64, keys: Vec<Bytes>) -> Notice {
         capacity_bytes: 64 << 20,
         ..Config::default()
     });
-    let Answer::SessionOpened(session) = apply(&mut cache, 1, LogCommand::OpenSession) else {
+    let Answer::SessionOpened(session) = apply(&mut cache, 1, Command::OpenSession) else {
         unreachable!("the cache has room for a session");
     };
     let puts = keys.into_iter().map(|key| Operation::Put {
@@ -71,18 +72,18 @@ fn changes(index: u64, keys: Vec<Bytes>) -> Notice {
         acknowledged: Sequence(0),
         operation: Operation::Batch(puts.collect()),
     };
-    apply(&mut cache, index, LogCommand::Apply(write));
+    apply(&mut cache, index, Command::Apply(write));
     Notice::Changed(cache.take_changes().expect("the request has run"))
 }
 
-fn apply(cache: &mut Cache, index: u64, command: LogCommand) -> Answer {
+fn apply(cache: &mut Cache, index: u64, command: Command) -> Answer {
     cache.collect_changes(Index(index), &command);
     let stamped = StampedCommand {
         time: LogTime::ZERO,
         reads: Vec::new(),
         command,
     };
-    cache.apply_entry(Index(index), &stamped).answer
+    cache.apply(Index(index), &stamped).answer
 }
 
 const INVALIDATION: &str = ">2 $10 invalidate *1 $1 k ";

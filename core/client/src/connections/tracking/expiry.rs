@@ -8,8 +8,7 @@
 
 use super::broadcast::Batch;
 use crate::connections::{ConnectionHost, Connections};
-use flotilla_cache::internal::Deadline;
-use flotilla_cache::{Cache, EntryId};
+use flotilla_cache::{Cache, Deadline, EntryId};
 use flotilla_replica::Replica;
 use flotilla_types::{Duration, Instant, LogTime};
 

@@ -1,5 +1,5 @@
 //! The tracking of release 0.9.0, whose scenarios depend on the time and order of its messages. See
-//! [`FormerBehavior::UnorderedInvalidations`](flotilla_types::internal::FormerBehavior).
+//! [`FormerBehavior::UnorderedInvalidations`](flotilla_types::FormerBehavior).
 
 use super::Tracking;
 use super::messages::Invalidation;
@@ -9,8 +9,7 @@ use crate::connections::connection::Connection;
 use crate::connections::pending_command::{PendingCommand, Purpose, commands_in};
 use crate::connections::{ConnectionHost, Connections, Waiter};
 use bytes::Bytes;
-use flotilla_cache::Notice;
-use flotilla_cache::internal::{AccessKind, ChangedKeys, KeyAccess};
+use flotilla_cache::{AccessKind, ChangedKeys, KeyAccess, Notice};
 use flotilla_types::Index;
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;

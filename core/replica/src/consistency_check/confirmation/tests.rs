@@ -1,6 +1,5 @@
-use crate::internal::Input;
 use crate::testing::cluster::TestCluster;
-use crate::{NotReady, PeerReport, Readiness};
+use crate::{Input, NotReady, PeerReport, Readiness};
 use flotilla_types::{Duration, Level};
 
 /// Lets n3 miss the leader's messages for longer than an election timeout.

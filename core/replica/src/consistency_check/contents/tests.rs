@@ -1,7 +1,6 @@
 use super::{MAX_STEP_WORK, PART_INTERVAL, PART_WORK};
-use crate::internal::Event;
 use crate::testing::cluster::TestCluster;
-use crate::{Consistency, OperatorCommand, StopError};
+use crate::{Consistency, Event, OperatorCommand, StopError};
 use flotilla_cache::Cache;
 use flotilla_types::{Duration, Index};
 

@@ -1,8 +1,6 @@
-use crate::Consistency;
-use crate::internal::{Event, Input};
 use crate::testing::cluster::TestCluster;
-use flotilla_types::Duration;
-use flotilla_types::internal::Release;
+use crate::{Consistency, Event, Input};
+use flotilla_types::{Duration, Release};
 use std::ops::Range;
 
 const KEYS: u32 = 2_000;

@@ -1,14 +1,15 @@
 //! What the leader does with each kind of answer from a model service.
 
 use super::AnswerFlaw;
-use crate::internal::{Event, Input};
 use crate::testing::bench::TestBench;
 use crate::{
-    ClientId, ModelError, ModelRequest, ModelResponse, Request, RequestBody, Score, Scored,
+    ClientId, Event, Input, ModelError, ModelRequest, ModelResponse, Request, RequestBody, Score,
+    Scored,
 };
 use bytes::Bytes;
-use flotilla_cache::internal::RemovalReason;
-use flotilla_cache::{Apply, Candidate, Command, EntryId, Operation, PolicyKind, Sequence};
+use flotilla_cache::{
+    Apply, Candidate, Command, EntryId, Operation, PolicyKind, RemovalReason, Sequence,
+};
 use flotilla_types::Duration;
 
 const MS: fn(u64) -> Duration = Duration::millis;

@@ -1,9 +1,8 @@
 //! Raises and clears each alert.
 
-use crate::Replica;
-use crate::internal::Input;
 use crate::monitoring::{Alert, AlertKind, DiskUsage, QuorumCount, Severity};
 use crate::testing::bench::TestBench;
+use crate::{Input, Replica};
 use flotilla_raft::ClockJump;
 use flotilla_types::{Duration, Index, Instant, NodeId};
 
@@ -23,7 +22,7 @@ impl TestBench {
 }
 
 fn kinds(replica: &Replica, now: Instant) -> Vec<AlertKind> {
-    let alerts = replica.present_alerts(now, None);
+    let alerts = replica.alerts(now, None);
     alerts.iter().map(|alert| alert.key().kind).collect()
 }
 
@@ -42,7 +41,7 @@ fn a_member_without_a_leader_raises_an_alert() {
     let lasting = Duration::secs(1);
     let limit = Duration::secs(1);
     let alert = Alert::NoLeader { lasting, limit };
-    assert_eq!(bench.replica.present_alerts(bench.now, None), [alert]);
+    assert_eq!(bench.replica.alerts(bench.now, None), [alert]);
     assert_eq!(
         bench.replica.metrics(bench.now).leaderless_for,
         Some(bench.now.since(Instant::ZERO))
@@ -65,7 +64,7 @@ fn a_leader_warns_if_one_more_failure_stops_writes() {
     assert_eq!(bench.kinds(), []);
 
     bench.wait(MS(200));
-    let first = bench.replica.present_alerts(bench.now, None).remove(0);
+    let first = bench.replica.alerts(bench.now, None).remove(0);
     let count = QuorumCount {
         voters: 3,
         reachable: 2,
@@ -164,7 +163,7 @@ fn a_follower_that_stays_behind_raises_an_alert() {
         limit: 10,
         lasting: Duration::secs(1),
     };
-    assert_eq!(bench.replica.present_alerts(bench.now, None), [alert]);
+    assert_eq!(bench.replica.alerts(bench.now, None), [alert]);
     let followers = bench.replica.metrics(bench.now).followers;
     assert_eq!((followers[0].lag, followers[1].lag), (Some(0), Some(11)));
 
@@ -197,7 +196,7 @@ fn a_nearly_full_disk_raises_an_alert() {
             used,
             capacity: 100,
         };
-        bench.replica.present_alerts(bench.now, Some(usage)).len()
+        bench.replica.alerts(bench.now, Some(usage)).len()
     };
     assert_eq!((kinds(89), kinds(90), kinds(91)), (0, 0, 1));
     let largest = DiskUsage {
@@ -229,7 +228,7 @@ fn a_clock_jump_raises_an_alert_for_ten_seconds() {
     let jump = ClockJump::Forward { late: MS(30) };
     let ago = Duration::ZERO;
     let alert = Alert::ClockJumped { jump, ago };
-    assert_eq!(bench.replica.present_alerts(bench.now, None), [alert]);
+    assert_eq!(bench.replica.alerts(bench.now, None), [alert]);
 
     bench.wait(MS(9_999));
     assert_eq!(bench.kinds(), [AlertKind::ClockJumped]);

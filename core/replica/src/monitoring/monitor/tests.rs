@@ -1,8 +1,8 @@
 //! The alarms that depend on exact times. The tests of the server raise the other alerts.
 
 use super::{HostFacts, Monitor};
-use crate::DiskUsage;
-use crate::internal::{Alert, HealthReport, Input};
+use crate::Input;
+use crate::monitoring::{Alert, DiskUsage, HealthReport};
 use crate::testing::bench::TestBench;
 use flotilla_types::{CalendarTime, Duration, Index, NodeId};
 
@@ -84,7 +84,7 @@ fn a_clock_that_restarts_is_not_beyond_its_bound_but_a_fast_one_is() {
     let mut was_measured = false;
     for _ in 0..40 {
         bench.wait(MS(500));
-        was_measured |= !bench.replica.present_alerts(bench.now, None).is_empty();
+        was_measured |= !bench.replica.alerts(bench.now, None).is_empty();
         assert_eq!(names(&mut monitor, &bench), NONE);
     }
     assert!(was_measured);

@@ -12,8 +12,7 @@ use crate::serving::pending_requests::{MAX_HELD, MAX_HELD_BYTES, RequestOrigin, 
 use crate::shared::Shared;
 use flotilla_cache::{Cache, Command};
 use flotilla_raft::{Message, Role};
-use flotilla_types::internal::FormerBehavior;
-use flotilla_types::{Level, List};
+use flotilla_types::{FormerBehavior, Level, List};
 use serde::{Deserialize, Serialize};
 
 /// The most bytes that an entry needs in a segment besides its payload.

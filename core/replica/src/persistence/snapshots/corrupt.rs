@@ -12,8 +12,7 @@ use crate::io::event::SnapshotReason;
 use crate::io::{Effects, Envelope};
 use crate::shared::Shared;
 use flotilla_raft::{Message, ProgressState, Role, SnapshotOutcome};
-use flotilla_types::internal::FormerBehavior;
-use flotilla_types::{Index, Position};
+use flotilla_types::{FormerBehavior, Index, Position};
 use serde::{Deserialize, Serialize};
 
 /// After this many refusals, a snapshot counts as corrupt. One proves nothing: a follower also
@@ -104,5 +103,38 @@ impl Snapshots {
         let job = self.begin_job(shared, SnapshotReason::Damaged, out);
         let max = shared.config.snapshot.piece_bytes;
         self.queue.submit(job.rewriting(checksum), max, out);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use crate::testing::cluster::TestCluster;
+    use crate::{Event, Input, OperatorCommand, ReadError, SnapshotReason};
+    use flotilla_storage::DiskError;
+    use flotilla_types::Duration;
+
+    #[test]
+    fn a_failed_read_of_a_snapshot_replaces_that_snapshot() {
+        let mut cluster = TestCluster::new(3);
+        let leader = cluster.leader();
+        cluster.write(&["SET", "color", "blue"]);
+        cluster.operate(leader, OperatorCommand::TakeSnapshot);
+        let snapshot = cluster.replica(leader).raft().snapshot();
+        let first = snapshot.expect("it was just taken").covers.index;
+
+        let file = "snapshot-00000007-1.snap".into();
+        let error = DiskError::NotFound { file };
+        let server = cluster.server(leader);
+        server.events.clear();
+        server
+            .inputs
+            .push(Input::ReadFailed(ReadError { first, error }));
+        cluster.wait(Duration::secs(1));
+
+        let events = &cluster.server(leader).events;
+        let replaces = |event: &Event| matches!(event, Event::SnapshotTaken { why, .. } if *why == SnapshotReason::Damaged);
+        let blames_log = |event: &Event| matches!(event, Event::EntriesUnreadable(_));
+        assert!(events.iter().any(replaces), "{events:?}");
+        assert!(!events.iter().any(blames_log), "{events:?}");
     }
 }

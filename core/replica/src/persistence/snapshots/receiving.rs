@@ -8,8 +8,7 @@ use crate::io::event::{BugEffect, Event};
 use crate::io::{Discarded, Effects};
 use crate::shared::Shared;
 use flotilla_raft::{IncomingSnapshot, Snapshot};
-use flotilla_types::internal::FormerBehavior;
-use flotilla_types::{Index, Instant, KnownBug, Position};
+use flotilla_types::{FormerBehavior, Index, Instant, KnownBug, Position};
 
 /// How many bytes must have arrived before a snapshot's head, which lists the members, is read. No
 /// head is this long.
@@ -131,7 +130,7 @@ impl Snapshots {
         self.is_received_uncompared = !shared.reaches_snapshot(covers, &history);
         shared
             .raft
-            .handle_snapshot_stored(now, snapshot, &mut shared.output);
+            .on_snapshot_stored(now, snapshot, &mut shared.output);
         self.received_state = shared.output.installed.map(|_| state);
     }
 

@@ -1,12 +1,10 @@
 use super::restore;
-use crate::internal::{Event, Input};
 use crate::persistence::codec::{SnapshotEncoder, SnapshotHead};
 use crate::testing::bench::TestBench;
-use crate::{AppliedDigest, Config};
+use crate::{AppliedDigest, Config, Event, Input};
 use flotilla_cache::Cache;
 use flotilla_raft::Membership;
-use flotilla_types::internal::Release;
-use flotilla_types::{ClusterId, Duration, Index, Level, NodeId, Position, Rope, Term};
+use flotilla_types::{ClusterId, Duration, Index, Level, NodeId, Position, Release, Rope, Term};
 
 /// Its followers have committed 40 entries that its own log has not stored. Before that, it had two
 /// snapshots.

@@ -1,8 +1,7 @@
 //! Each test sends the same requests to a correct server and to one with an injected bug.
 
-use crate::internal::Input;
 use crate::testing::bench::TestBench;
-use crate::{ClientId, Outcome, Request, RequestBody};
+use crate::{ClientId, Input, Outcome, Request, RequestBody};
 use flotilla_cache::{
     Answer, Apply, Command, Found, Operation, Query, RedisCommand, Sequence, SessionId,
 };

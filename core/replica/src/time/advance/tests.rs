@@ -1,13 +1,11 @@
 //! What the leader does when a key or a session is about to expire.
 
-use crate::internal::{Event, Input};
 use crate::testing::bench::TestBench;
-use crate::{ClientId, Consistency, Outcome, Request, RequestBody};
+use crate::{ClientId, Consistency, Event, Input, Outcome, Request, RequestBody};
 use bytes::Bytes;
-use flotilla_cache::internal::StampedCommand;
 use flotilla_cache::{
     Answer, Apply, Command, Found, Operation, Query, ReadCount, Refusal, Sequence, SessionId,
-    TimeToLive,
+    StampedCommand, TimeToLive,
 };
 use flotilla_raft::Payload;
 use flotilla_types::{Duration, Index, LogTime, NodeId};
@@ -76,7 +74,7 @@ impl TestBench {
             matches!(
                 event,
                 Event::Applied {
-                    command: flotilla_cache::internal::LogCommand::Advance,
+                    command: flotilla_cache::Command::Advance,
                     ..
                 }
             )

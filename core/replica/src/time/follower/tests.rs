@@ -1,6 +1,5 @@
-use crate::Consistency;
-use crate::internal::Input;
 use crate::testing::cluster::TestCluster;
+use crate::{Consistency, Input};
 use flotilla_types::{Duration, Instant};
 
 const PAUSE: Duration = Duration::secs(4);

@@ -4,7 +4,7 @@
 use super::{Draw, Memory, Turn, script, transaction};
 use crate::scenario::Application;
 use flotilla_redis::Value;
-use flotilla_types::internal::{FormerBehavior, Release};
+use flotilla_types::{FormerBehavior, Release};
 
 /// Draws the next pipeline. The first connection only appends. For the others, `slow` wraps the
 /// append in a slow write.

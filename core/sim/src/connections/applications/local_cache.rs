@@ -5,8 +5,7 @@
 
 use super::{Draw, Turn, is_error, script, transaction};
 use flotilla_redis::Value;
-use flotilla_types::Duration;
-use flotilla_types::internal::FormerBehavior;
+use flotilla_types::{Duration, FormerBehavior};
 use std::collections::{BTreeSet, VecDeque};
 
 const KEYS: u64 = 6;

@@ -3,7 +3,7 @@
 //! checks what to expect.
 
 use super::{Draw, Memory, Turn, long_strings};
-use flotilla_types::internal::Release;
+use flotilla_types::Release;
 
 const DIALOGUES: &str = include_str!("dialogues.txt");
 

@@ -5,11 +5,9 @@ use crate::network::Bandwidth;
 use crate::scenario::DiskPart;
 use crate::world::step::{ActionRefusal, Place, SimEventKind};
 use crate::world::{Due, World};
-use flotilla_replica::internal::Input;
-use flotilla_replica::{DiskQueue, Write};
+use flotilla_replica::{DiskQueue, Input, Write};
 use flotilla_storage::DiskOp;
-use flotilla_types::internal::FormerBehavior;
-use flotilla_types::{Level, NodeId, SmallSet};
+use flotilla_types::{FormerBehavior, Level, NodeId, SmallSet};
 
 impl World {
     pub(crate) fn submit(&mut self, id: NodeId, write: Write) {

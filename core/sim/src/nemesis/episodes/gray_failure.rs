@@ -120,7 +120,7 @@ fn run_bulk_writers(node: NodeId, connections: u32, duration: Duration, pause: D
 
 /// Causes the seed's fault, and in a cluster of five sometimes a second one.
 pub(super) fn inject_faults(episode: &mut Episode) {
-    let fault = fault_of(episode.world.current_scenario());
+    let fault = fault_of(episode.world.scenario());
     if fault != Fault::Distance && episode.chance_percent(20) {
         add_load(episode);
     }
@@ -153,7 +153,7 @@ fn add_load(episode: &mut Episode) {
             bandwidth: Some(bandwidth),
             ..episode.world.network().limits(NodeId(1), NodeId(2))
         };
-        for action in limit_all_links(episode.world.current_scenario(), &limits) {
+        for action in limit_all_links(episode.world.scenario(), &limits) {
             episode.act(action);
         }
     }
@@ -225,7 +225,7 @@ fn move_apart(episode: &mut Episode) {
 }
 
 fn delay_all_links(episode: &mut Episode, millis: u64) {
-    for action in limit_all_links(episode.world.current_scenario(), &with_latency(millis)) {
+    for action in limit_all_links(episode.world.scenario(), &with_latency(millis)) {
         episode.act(action);
     }
 }

@@ -34,7 +34,7 @@ impl Link {
 
     /// Puts the link between this server and all others, or between their sites.
     pub(super) fn apply_to(self, episode: &mut Episode, node: NodeId) {
-        let sites = &episode.world.current_scenario().sites;
+        let sites = &episode.world.scenario().sites;
         let limits = LinkLimits {
             latency: Some(Latency::Constant(self.delay)),
             bandwidth: Some(self.bandwidth),
@@ -133,7 +133,7 @@ pub(super) fn wipe_next(episode: &mut Episode, slow: Link, wiped: &mut Option<No
 /// Starts many writers of large values. A link needs up to 40 ms for one value, and longer than an
 /// election timeout for those of all writers.
 pub(super) fn write_large_values(episode: &mut Episode) {
-    let scenario = episode.world.current_scenario();
+    let scenario = episode.world.scenario();
     let usual = episode
         .world
         .network()

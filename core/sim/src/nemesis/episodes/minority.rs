@@ -17,7 +17,7 @@ pub(super) fn weaken(episode: &mut Episode) {
     let mut others = episode.others(first);
     let tolerates_two = others.len() >= 4;
     // A slow connection affects a whole site, so the second server must be in the same one.
-    for site in episode.world.current_scenario().sites.values() {
+    for site in episode.world.scenario().sites.values() {
         others.retain(|other| site.contains(other) || !site.contains(&first));
     }
     let drawn = pick(episode.rng, &others);

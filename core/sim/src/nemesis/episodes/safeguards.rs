@@ -22,14 +22,14 @@ pub(super) fn exercise_all(episode: &mut Episode) {
     episode.wait_millis(1_000, 1_500);
     // Servers with an injected bug ignore being told that their cache differs, so alter none of
     // theirs.
-    if !episode.world.current_scenario().mutants.any() {
+    if !episode.world.scenario().mutants.any() {
         alter(episode);
     }
 }
 
 /// Returns one of the last three clients, which have no workload.
 fn idle_client(episode: &Episode, index: u32) -> ClientId {
-    ClientId(episode.world.current_scenario().clients.count - index)
+    ClientId(episode.world.scenario().clients.count - index)
 }
 
 /// Reads keys that have expired but are not removed yet. Slow disks delay the entry that advances

@@ -46,7 +46,7 @@ pub(super) fn threaten_lease(episode: &mut Episode) {
         }
     }
 
-    let reader = ClientId(episode.world.current_scenario().clients.count);
+    let reader = ClientId(episode.world.scenario().clients.count);
     for _ in 0..8 {
         let read = Operation::Get {
             key: "k1".into(),

@@ -107,7 +107,7 @@ fn vary(setting: &Setting, freedom: Freedom, rng: &mut Rng) -> Option<String> {
 
     Some(match setting.kind {
         SettingKind::Switch => is_higher.to_string(),
-        SettingKind::Choice => pick(rng, &setting.choices)?.into(),
+        SettingKind::Choice | SettingKind::String => pick(rng, &setting.choices)?.into(),
         SettingKind::Duration | SettingKind::Latency => {
             Duration(scale(Duration::read(&setting.given).ok()?.0)).to_string()
         }

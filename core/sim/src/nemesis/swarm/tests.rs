@@ -7,13 +7,13 @@ use flotilla_types::Mutants;
 use std::collections::BTreeSet;
 
 fn runs() -> impl Iterator<Item = FaultyRun> {
-    (0..400).map(|seed| FaultyRun::in_mode(MODE, seed, Mutants::default()))
+    (0..400).map(|seed| FaultyRun::new(MODE, seed, Mutants::default()))
 }
 
 /// Returns what `name` finds in the actions with which the runs begin.
 fn drawn(name: impl Fn(&Action) -> Option<String>) -> BTreeSet<String> {
     let of_run = |run: FaultyRun| {
-        let actions = run.world().current_scenario().actions.iter();
+        let actions = run.world().scenario().actions.iter();
         Vec::from_iter(actions.filter_map(|timed| name(&timed.action)))
     };
     runs().flat_map(of_run).collect()
@@ -69,7 +69,7 @@ fn every_setting_of_a_server_varies() {
 #[test]
 fn timeouts_are_up_to_twenty_times_apart() {
     let ratio = |mut run: FaultyRun| {
-        while run.world().now().0 < 100_000 && run.take_step().is_some() {}
+        while run.world().now().0 < 100_000 && run.step().is_some() {}
         let replicas = run.world().nodes().iter().filter_map(|node| node.replica());
         let timeouts =
             BTreeSet::from_iter(replicas.map(|it| it.config().raft.election_timeout_min));

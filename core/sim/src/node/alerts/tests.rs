@@ -2,11 +2,9 @@
 
 mod fallbacks;
 
-use crate::internal::{Action, Cause, Scenario, SimEventKind, Step, TimedAction};
-use crate::{Node, Place, World};
-use flotilla_replica::internal::{AlertKey, AlertKind};
-use flotilla_types::internal::{HEADER, Release};
-use flotilla_types::{Duration, Instant, NodeId, Rng};
+use crate::{Action, Cause, Node, Place, Scenario, SimEventKind, Step, TimedAction, World};
+use flotilla_replica::monitoring::{AlertKey, AlertKind};
+use flotilla_types::{Duration, HEADER, Instant, NodeId, Release, Rng};
 use std::sync::Arc;
 
 fn world(actions: &str, settings: &str) -> World {
@@ -18,14 +16,14 @@ fn world(actions: &str, settings: &str) -> World {
         actions = [ {actions} ]
         {settings}"
     );
-    World::of(Arc::new(Scenario::parse(&text).expect("well-formed")))
+    World::new(Arc::new(Scenario::parse(&text).expect("well-formed")))
 }
 
 fn run(world: &mut World, until_ms: u64) -> Vec<Step> {
     let until = Instant(until_ms * 1_000);
     let mut steps = Vec::new();
     while world.next_time().is_some_and(|next| next <= until) {
-        steps.extend(world.take_step());
+        steps.extend(world.step());
     }
     steps
 }
@@ -35,15 +33,15 @@ fn leader(world: &World) -> NodeId {
 }
 
 fn act(world: &mut World, action: Action) {
-    let mut scenario = Scenario::clone(world.current_scenario());
+    let mut scenario = Scenario::clone(world.scenario());
     let at = world.now();
     scenario.actions.push(TimedAction { at, action });
     world.set_scenario(Arc::new(scenario));
-    world.take_step();
+    world.step();
 }
 
 fn kinds(node: &Node) -> Vec<AlertKind> {
-    let raised = node.raised_alerts().iter();
+    let raised = node.alerts().iter();
     raised.map(|raised| raised.alert.key().kind).collect()
 }
 
@@ -144,17 +142,17 @@ fn alerts_match_the_server_after_every_step() {
 
     let mut seen = 0;
     while world.now() < Instant(20_000_000) {
-        world.take_step();
+        world.step();
         let node = world.node(NodeId(rng.between(1, 3) as u32));
         let Some(replica) = node.replica() else {
             assert_eq!(kinds(node), []);
             continue;
         };
 
-        let expected = replica.present_alerts(world.now(), None);
+        let expected = replica.alerts(world.now(), None);
         let mut expected: Vec<AlertKey> = expected.iter().map(|alert| alert.key()).collect();
         let mut raised: Vec<AlertKey> = node
-            .raised_alerts()
+            .alerts()
             .iter()
             .map(|raised| raised.alert.key())
             .collect();
@@ -235,12 +233,12 @@ fn an_alert_has_its_duration() {
 fn raised_after(seconds: u64, head: &str, actions: &str, tables: &str) -> Vec<String> {
     let text =
         format!("{HEADER}\nname = 'x'\nend = '30s'\n{head}\nactions = [{actions}]\n{tables}");
-    let mut world = World::of(Arc::new(
+    let mut world = World::new(Arc::new(
         Scenario::parse(&text).unwrap_or_else(|error| panic!("{error}")),
     ));
     run(&mut world, seconds * 1_000);
     let of_node = |node: &Node| {
-        let keys = node.raised_alerts().iter().map(|raised| raised.alert.key());
+        let keys = node.alerts().iter().map(|raised| raised.alert.key());
         let about = |key: AlertKey| {
             key.follower
                 .map_or(String::new(), |follower| format!(" {follower}"))
@@ -342,7 +340,7 @@ fn wipe(world: &mut World, node: NodeId) -> Vec<Step> {
 /// Runs until `seconds`, and causes a step then by cutting a link that n1 doesn't use. Alerts are
 /// checked only after a step, and a cluster without any vote may take none by itself.
 fn check_alerts_at(world: &mut World, seconds: u64) {
-    let mut scenario = Scenario::clone(world.current_scenario());
+    let mut scenario = Scenario::clone(world.scenario());
     let at = Instant(seconds * 1_000_000);
     let action = Action::Cut {
         from: NodeId(2),
@@ -356,15 +354,15 @@ fn check_alerts_at(world: &mut World, seconds: u64) {
 fn of_release(release: Release, nodes: u32) -> World {
     let level = release.highest_level();
     let text = format!("flotilla = {level}\nname = 'x'\nend = '20s'\nnodes = {nodes}");
-    let mut world = World::of(Scenario::parse(&text).expect("well-formed").into());
+    let mut world = World::new(Scenario::parse(&text).expect("well-formed").into());
     run(&mut world, 1_000);
     world
 }
 
 /// Tells whether an alert, and whether an event, claims that no leader can be elected.
 fn claims_no_leader_is_possible(steps: &[Step]) -> [bool; 2] {
-    use flotilla_raft::internal::Event::TooManyVotesOnHold;
-    use flotilla_replica::internal::Event::Raft;
+    use flotilla_raft::Event::TooManyVotesOnHold;
+    use flotilla_replica::Event::Raft;
     let mut events = steps.iter().flat_map(|step| &step.events);
     [
         !changes(steps, AlertKind::TooManyVotesOnHold).is_empty(),

@@ -1,8 +1,7 @@
 use super::{Comments, action_places, complete, locate};
 use crate::scenario::{Action, Scenario, Story};
 use expect_test::expect;
-use flotilla_types::internal::with_header;
-use flotilla_types::{Instant, NodeId};
+use flotilla_types::{Instant, NodeId, with_header};
 use proptest::prelude::*;
 
 const HEAD: &str = with_header!("name = \"Größe\"\nend = \"3s\"\nnodes = 3\n");

@@ -42,7 +42,7 @@ impl LinkFault {
         let network = world.network();
         match self {
             Self::Cut => vec![Action::Heal {}],
-            Self::TotalLoss if world.current_scenario().network.loss_ppm == TOTAL_LOSS => {
+            Self::TotalLoss if world.scenario().network.loss_ppm == TOTAL_LOSS => {
                 let route = Route::Link(from, to);
                 let own_limits = network.limited_routes().get(&route);
                 let limits = LinkLimits {
@@ -68,7 +68,7 @@ impl LinkFault {
         // Observers ask at every step, and most runs limit no link.
         let network = world.network();
         let limits = || (!network.limited_routes().is_empty()).then(|| network.limits(from, to));
-        let usual_loss = world.current_scenario().network.loss_ppm;
+        let usual_loss = world.scenario().network.loss_ppm;
         let loss = || {
             limits()
                 .and_then(|limits| limits.loss_ppm)
@@ -87,7 +87,7 @@ impl LinkFault {
 
 /// Returns `limits` without any latency or bandwidth that makes a link [`LinkFault::Slow`].
 fn without_slowness(world: &World, limits: &LinkLimits) -> LinkLimits {
-    let timeout = world.current_scenario().server.raft.election_timeout_min;
+    let timeout = world.scenario().server.raft.election_timeout_min;
     let LinkLimits {
         latency,
         bandwidth,
@@ -139,7 +139,6 @@ fn set_limits(world: &World, route: Route, limits: LinkLimits) -> Action {
 
 impl World {
     /// Lists the active faults in one direction of a link, the most severe first.
-    #[doc(hidden)]
     pub fn link_faults(&self, from: NodeId, to: NodeId) -> impl Iterator<Item = LinkFault> {
         let kinds = LinkFault::VARIANTS.iter().copied();
         kinds.filter(move |kind| kind.is_active(self, from, to))
@@ -147,7 +146,6 @@ impl World {
 
     /// Returns the fault that keeps a message from arriving if it is sent now. For a message that
     /// is already in flight, see [`World::loss_reason`].
-    #[doc(hidden)]
     #[must_use]
     pub fn blocking_fault(&self, from: NodeId, to: NodeId) -> Option<LinkFault> {
         let mut kinds = LinkFault::VARIANTS.iter().copied();

@@ -159,14 +159,12 @@ fn stop_reason(node: &Node) -> Option<ServerFault> {
 
 impl Node {
     /// Lists the server's active faults, the most severe first.
-    #[doc(hidden)]
     pub fn faults(&self) -> impl Iterator<Item = ServerFault> {
         let kinds = ServerFault::VARIANTS.iter().copied();
         kinds.filter(|kind| kind.is_active(self))
     }
 
     /// Returns the most severe fault that keeps the server from counting toward a majority.
-    #[doc(hidden)]
     #[must_use]
     pub fn disabling_fault(&self) -> Option<ServerFault> {
         let mut kinds = ServerFault::VARIANTS.iter().copied();

@@ -1,8 +1,7 @@
 //! Servers that are added, and sites that change, during a run.
 
 use super::run;
-use crate::World;
-use crate::internal::{Scenario, SimEventKind};
+use crate::{Scenario, SimEventKind, World};
 use flotilla_types::{Duration, Level, NodeId};
 
 const NEWEST: u8 = Level::NEWEST.number();
@@ -17,7 +16,7 @@ fn text(level: u8, actions: &str, tables: &str) -> String {
 fn ended(text: &str) -> (World, Vec<String>) {
     let scenario = Scenario::parse(text).expect("well-formed");
     assert_eq!(Scenario::parse(&scenario.to_toml()).as_ref(), Ok(&scenario));
-    let mut world = World::of(scenario.into());
+    let mut world = World::new(scenario.into());
     let events = run(&mut world, Duration::secs(6))
         .into_iter()
         .flat_map(|step| step.events);

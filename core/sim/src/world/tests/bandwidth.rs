@@ -1,13 +1,11 @@
 //! Links with their own delay, bandwidth and loss, and sites.
 
 use crate::actions::act;
-use crate::internal::{Action, ActionRefusal, Scenario, SimEventKind};
-use crate::{Address, Payload, World};
+use crate::{Action, ActionRefusal, Address, Payload, Scenario, SimEventKind, World};
 use bytes::Bytes;
 use flotilla_raft::{Message, SnapshotRequest};
 use flotilla_replica::Envelope;
-use flotilla_types::internal::with_header;
-use flotilla_types::{Incarnation, NodeId, Position, Term};
+use flotilla_types::{Incarnation, NodeId, Position, Term, with_header};
 use std::sync::Arc;
 
 const HEAD: &str =
@@ -25,7 +23,7 @@ fn world(rows: &[&str]) -> World {
     let text = format!("{HEAD}sites = {{ west = [1, 2], east = [3, 4] }}");
     let scenario = Scenario::parse(&text).unwrap();
     assert_eq!(Scenario::parse(&scenario.to_toml()).as_ref(), Ok(&scenario));
-    let mut world = World::of(Arc::new(scenario));
+    let mut world = World::new(Arc::new(scenario));
     for row in rows {
         act(&mut world, &action(row).unwrap());
     }

@@ -1,13 +1,9 @@
 //! Servers with the settings of real ones catch up over slow and long links.
 
-use crate::internal::{Scenario, SimEventKind};
-use crate::{Address, ClientEvent, Place, RetryReason, World};
-use flotilla_raft::Standing;
-use flotilla_raft::internal::Event as RaftEvent;
-use flotilla_replica::Config;
-use flotilla_replica::internal::Event;
-use flotilla_types::internal::{HEADER, Release};
-use flotilla_types::{Duration, Index, Instant, NodeId};
+use crate::{Address, ClientEvent, Place, RetryReason, Scenario, SimEventKind, World};
+use flotilla_raft::{Event as RaftEvent, Standing};
+use flotilla_replica::{Config, Event};
+use flotilla_types::{Duration, HEADER, Index, Instant, NodeId, Release};
 use std::sync::Arc;
 
 const N3: NodeId = NodeId(3);
@@ -48,12 +44,12 @@ struct Outcome {
 fn measure(scenario: Scenario, is_done: impl Fn(&World) -> bool) -> Outcome {
     let begin = Instant(3_000_000);
     let end = scenario.end;
-    let mut world = World::of(Arc::new(scenario));
+    let mut world = World::new(Arc::new(scenario));
     let mut outcome = Outcome::default();
     super::run(&mut world, begin.since(Instant::ZERO));
 
     while !outcome.has_ended && world.now() < end {
-        for event in world.take_step().unwrap().events {
+        for event in world.step().unwrap().events {
             match event.kind {
                 SimEventKind::Sent {
                     message,

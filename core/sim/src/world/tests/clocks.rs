@@ -1,10 +1,9 @@
 //! Servers follow their own clocks; messages, disks and clients follow simulated time.
 
 use super::{at, run, world};
-use crate::internal::{Action, Cause, Scenario, SimEventKind, Step};
-use crate::{Clock, Place, World};
+use crate::{Action, Cause, Clock, Place, Scenario, SimEventKind, Step, World};
 use flotilla_raft::ClockJump;
-use flotilla_replica::internal::AlertKind;
+use flotilla_replica::monitoring::AlertKind;
 use flotilla_types::{Duration, Instant, NodeId};
 
 const N1: NodeId = NodeId(1);
@@ -94,7 +93,7 @@ fn timers_fire_at_the_first_moment_after_their_deadline() {
     let end = Instant(3_000_000);
     while world.next_time().is_some_and(|time| time <= end) {
         let before = world.clone();
-        let step = world.take_step().expect("it is due");
+        let step = world.step().expect("it is due");
         let Cause::Deadline(id) = step.cause else {
             continue;
         };
@@ -128,8 +127,8 @@ fn a_drift_of_zero_changes_nothing() {
 fn found(steps: &[Step]) -> Vec<(Instant, ClockJump)> {
     let all = steps.iter().flat_map(|step| {
         let jumps = step.events.iter().filter_map(|event| match &event.kind {
-            SimEventKind::Replica(flotilla_replica::internal::Event::Raft(
-                flotilla_raft::internal::Event::ClockJumped { jump },
+            SimEventKind::Replica(flotilla_replica::Event::Raft(
+                flotilla_raft::Event::ClockJumped { jump },
             )) => Some((step.time, *jump)),
             _ => None,
         });

@@ -1,9 +1,10 @@
 //! Full and shortened disks.
 
 use super::{at, run, world};
-use crate::internal::{Action, Scenario, SimEventKind, TimedAction};
-use crate::{Capacity, Failure, Operation, Status, World};
-use flotilla_replica::internal::AlertKind;
+use crate::{
+    Action, Capacity, Failure, Operation, Scenario, SimEventKind, Status, TimedAction, World,
+};
+use flotilla_replica::monitoring::AlertKind;
 use flotilla_replica::{ClientId, StopError};
 use flotilla_storage::{Disk, DiskError, FileInfo, is_snapshot_file};
 use flotilla_types::{Duration, NodeId};

@@ -1,8 +1,9 @@
 //! Crashes, killed processes, and failing disks.
 
 use super::{at, run, world};
-use crate::internal::{Action, ActionRefusal, Scenario, SimEventKind, Step};
-use crate::{Failure, Keep, Latency, Status, World};
+use crate::{
+    Action, ActionRefusal, Failure, Keep, Latency, Scenario, SimEventKind, Status, Step, World,
+};
 use flotilla_storage::{Disk, DiskError};
 use flotilla_types::{Duration, Instant, NodeId};
 

@@ -2,12 +2,13 @@
 //! progress.
 
 use super::{at, run};
-use crate::internal::{Action, Scenario, SimEventKind, Step, TimedAction};
-use crate::{ClosedBy, ConnectionEvent, Operation, Traffic, World};
-use flotilla_replica::internal::{Alert, AlertKind, Event, StallCause, Work};
-use flotilla_replica::{ClientId, NotReady};
-use flotilla_types::internal::HEADER;
-use flotilla_types::{Duration, Index, Level, NodeId};
+use crate::{
+    Action, ClosedBy, ConnectionEvent, Operation, Scenario, SimEventKind, Step, TimedAction,
+    Traffic, World,
+};
+use flotilla_replica::monitoring::{Alert, AlertKind, StallCause};
+use flotilla_replica::{ClientId, Event, NotReady, Work};
+use flotilla_types::{Duration, HEADER, Index, Level, NodeId};
 
 const THIS_RELEASE: &str = concat!("release = '", env!("CARGO_PKG_VERSION"), "'");
 const NEWEST: u8 = Level::NEWEST.number();
@@ -16,7 +17,7 @@ const ALL: [NodeId; 3] = [NodeId(1), NodeId(2), NodeId(3)];
 /// The world at 1 s, and its leader.
 fn elected(level: u8, settings: &str) -> (World, NodeId) {
     let text = format!("flotilla = {level}\nname = 'x'\nend = '60s'\nnodes = 3\n{settings}");
-    let mut world = World::of(Scenario::parse(&text).expect("well-formed").into());
+    let mut world = World::new(Scenario::parse(&text).expect("well-formed").into());
     run(&mut world, Duration::secs(1));
     let leader = world.leader().expect("elected by now");
     (world, leader)
@@ -44,7 +45,7 @@ fn commit(world: &World) -> Index {
 }
 
 fn alert(world: &World, node: NodeId, kind: AlertKind) -> Option<Alert> {
-    let raised = world.node(node).raised_alerts().iter();
+    let raised = world.node(node).alerts().iter();
     raised
         .map(|raised| raised.alert.clone())
         .find(|alert| alert.kind() == kind)
@@ -295,7 +296,7 @@ fn if_all_disks_hang_each_server_says_so_and_the_leader_hands_over_once_the_othe
 #[test]
 fn a_single_server_that_cannot_store_its_vote_says_so() {
     let text = format!("{HEADER}\nname = 'x'\nend = '9s'\nnodes = 1");
-    let mut world = World::of(Scenario::parse(&text).expect("well-formed").into());
+    let mut world = World::new(Scenario::parse(&text).expect("well-formed").into());
     world.add_action(at(0, Action::HangDisk { node: ALL[0] }));
     write(&mut world, [3_000]);
     run(&mut world, Duration::secs(3));

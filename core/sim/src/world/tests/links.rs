@@ -1,8 +1,10 @@
 //! Duplicated messages, and links that are cut in one direction.
 
 use super::{at, run, world};
-use crate::internal::{Action, ActionRefusal, Cause, SimEventKind, Step};
-use crate::{Address, DuplicationReason, LossReason, MessageId, Place, World};
+use crate::{
+    Action, ActionRefusal, Address, Cause, DuplicationReason, LossReason, MessageId, Place,
+    SimEventKind, Step, World,
+};
 use flotilla_types::{Duration, Instant, NodeId};
 
 const N1: NodeId = NodeId(1);
@@ -84,7 +86,7 @@ fn originals(duplication_ppm: u32) -> (Vec<(Address, Address, Instant)>, usize) 
         .next_time()
         .is_some_and(|time| time < Instant(3_000_000))
     {
-        let step = world.take_step().expect("it is due");
+        let step = world.step().expect("it is due");
         for kind in kinds(&[step]) {
             match kind {
                 SimEventKind::Sent { message, .. } => {

@@ -1,11 +1,9 @@
 //! Operators' orders to add and remove members.
 
 use super::run;
-use crate::World;
-use crate::internal::{Scenario, SimEventKind};
-use flotilla_types::Duration;
-use flotilla_types::internal::HEADER;
+use crate::{Scenario, SimEventKind, World};
 use flotilla_types::words::list;
+use flotilla_types::{Duration, HEADER};
 use std::sync::Arc;
 
 /// n4 is to replace n3, and dies at once. Returns the voters after a further order, and why that
@@ -24,7 +22,7 @@ fn after(order: &str) -> (String, Option<String>) {
         ]"#
     );
 
-    let mut world = World::of(Arc::new(Scenario::parse(&text).unwrap()));
+    let mut world = World::new(Arc::new(Scenario::parse(&text).unwrap()));
     let steps = run(&mut world, Duration::secs(4));
 
     let refusal = steps

@@ -1,8 +1,10 @@
 //! Paused and slow servers, messages that are delivered now, and timers that are set by hand.
 
 use super::{at, run, world};
-use crate::internal::{Action, ActionRefusal, Cause, Scenario, SimEventKind, Step};
-use crate::{Address, ClientEvent, LossReason, MessageId, Operation, Place, World};
+use crate::{
+    Action, ActionRefusal, Address, Cause, ClientEvent, LossReason, MessageId, Operation, Place,
+    Scenario, SimEventKind, Step, World,
+};
 use flotilla_raft::Role;
 use flotilla_replica::ClientId;
 use flotilla_types::{Duration, Instant, NodeId};
@@ -229,7 +231,7 @@ fn a_full_input_queue_drops_messages() {
 
     let mut lost = 0;
     for _ in 0..400_000 {
-        let Some(step) = world.take_step() else { break };
+        let Some(step) = world.step() else { break };
         lost += step
             .events
             .iter()
@@ -262,7 +264,7 @@ fn flying(change: impl Fn(&mut Scenario)) -> (World, MessageId, Instant) {
     run(&mut world, Duration::secs(1));
     let mut sent = None;
     while sent.is_none() {
-        world.take_step();
+        world.step();
         let between = |to: Address| matches!(to, Address::Node(_));
         let flying = world.network().in_flight();
         let mut flying = flying.filter(|message| between(message.from) && between(message.to));
@@ -282,7 +284,7 @@ fn a_message_delivered_now_arrives_in_the_next_step() {
 
     let action = Action::Deliver { message };
     world.add_action(at(0, action.clone()));
-    let step = world.take_step().expect("the action");
+    let step = world.step().expect("the action");
     assert_eq!(step.cause, Cause::Action(Box::new(action)));
     let instead_of = would;
     let delivered_now = SimEventKind::MessageDeliveredNow {
@@ -291,7 +293,7 @@ fn a_message_delivered_now_arrives_in_the_next_step() {
     };
     assert_eq!(step.events[0].kind, delivered_now);
 
-    let step = world.take_step().expect("the arrival");
+    let step = world.step().expect("the arrival");
     assert_eq!(step.cause, Cause::Arrival(message));
     assert_eq!(step.time, now + Duration::micros(2));
     assert!(matches!(
@@ -300,7 +302,7 @@ fn a_message_delivered_now_arrives_in_the_next_step() {
     ));
 
     world.add_action(at(0, Action::Deliver { message }));
-    let step = world.take_step().expect("the action");
+    let step = world.step().expect("the action");
     assert_eq!(refusals(&[step]), [ActionRefusal::NotInFlight { message }]);
 }
 
@@ -327,7 +329,7 @@ fn timers_are_aligned_or_spread_evenly() {
     assert!(aligned[0] + Duration(1) >= *before.iter().max().expect("four of them"));
 
     let world = five_servers(Some(Action::SpreadTimers {}));
-    let raft = &world.current_scenario().server.raft;
+    let raft = &world.scenario().server.raft;
     let range = raft.election_timeout_max.0 - raft.election_timeout_min.0;
     let mut spread: Vec<(Instant, Instant)> = before.drain(..).zip(timers(&world)).collect();
     spread.sort_unstable();
@@ -399,8 +401,8 @@ fn elections_after_crash(action: Action) -> Vec<Instant> {
 fn starts_pre_vote(kind: &SimEventKind) -> bool {
     matches!(
         kind,
-        SimEventKind::Replica(flotilla_replica::internal::Event::Raft(
-            flotilla_raft::internal::Event::BecamePreCandidate { .. }
+        SimEventKind::Replica(flotilla_replica::Event::Raft(
+            flotilla_raft::Event::BecamePreCandidate { .. }
         ))
     )
 }

@@ -1,8 +1,7 @@
 //! A server restarts with a snapshot that may not fit its log.
 
 use super::{at, run, world};
-use crate::World;
-use crate::internal::Action;
+use crate::{Action, World};
 use flotilla_storage::{Disk, Record, open_snapshot, recover, save_snapshot};
 use flotilla_types::{Duration, Incarnation, Index, NodeId, Position, Term};
 
@@ -10,7 +9,7 @@ const N3: NodeId = NodeId(3);
 
 /// Copies the snapshot of n3, which is down, to one that ends at `covers`, and names it in the log.
 fn relabel_snapshot(world: &mut World, covers: Position) {
-    let config = world.current_scenario().server.storage.clone();
+    let config = world.scenario().server.storage.clone();
     let disk = world.node_mut(N3).device.disk_mut();
     let snapshot = disk.list().into_iter().find_map(|info| {
         let bytes = disk.read(&info.name).ok()?;

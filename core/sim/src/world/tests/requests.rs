@@ -1,12 +1,13 @@
 //! Requests reach the cache and come back, and a workload is the same each time.
 
 use super::{at, run, world};
-use crate::internal::{Action, ActionRefusal, Scenario, SimEventKind, Step};
-use crate::{ClientEvent, Operation, OperationResult, Place, ReadPath, Workload, World};
+use crate::{
+    Action, ActionRefusal, ClientEvent, Operation, OperationResult, Place, ReadPath, Scenario,
+    SimEventKind, Step, Workload, World,
+};
 use flotilla_cache::{Answer, PolicyKind, Refusal};
 use flotilla_replica::{ClientId, OperatorRefusal};
-use flotilla_types::Duration;
-use flotilla_types::internal::Release;
+use flotilla_types::{Duration, Release};
 
 const C1: ClientId = ClientId(1);
 
@@ -66,7 +67,7 @@ fn refusals(steps: &[Step]) -> Vec<&SimEventKind> {
         matches!(
             kind,
             SimEventKind::ActionRefused { .. }
-                | SimEventKind::Replica(flotilla_replica::internal::Event::OperatorRefused { .. })
+                | SimEventKind::Replica(flotilla_replica::Event::OperatorRefused { .. })
         )
     });
     refusals.collect()
@@ -239,12 +240,15 @@ fn cache_settings_change_on_all_servers() {
     );
     for node in world.nodes() {
         let cache = node.replica().expect("all run").cache();
-        assert_eq!((cache.policy(), cache.capacity()), (PolicyKind::Lru, 5_000));
+        assert_eq!(
+            (cache.policy().nearest(), cache.capacity()),
+            (PolicyKind::Lru, 5_000)
+        );
     }
 
     let mut world = acting(&[configure(None, Some(1))], |_| {});
     let steps = run(&mut world, Duration::secs(2));
-    let [SimEventKind::Replica(flotilla_replica::internal::Event::OperatorRefused { why })] =
+    let [SimEventKind::Replica(flotilla_replica::Event::OperatorRefused { why })] =
         refusals(&steps)[..]
     else {
         panic!("one refusal");
@@ -373,12 +377,9 @@ fn a_follower_refuses_a_stale_read_that_needs_a_higher_level() {
         let text = format!(
             "flotilla = 2\nrelease = '{release}'\nname = 'x'\nend = '3s'\nnodes = 3\nactions = [{actions}]"
         );
-        let scenario = crate::internal::Scenario::parse(&text).expect("a scenario");
-        let mut world = crate::World::of(scenario.into());
-        while world
-            .take_step()
-            .is_some_and(|step| step.time.0 < 2_200_000)
-        {}
+        let scenario = crate::Scenario::parse(&text).expect("a scenario");
+        let mut world = crate::World::new(scenario.into());
+        while world.step().is_some_and(|step| step.time.0 < 2_200_000) {}
         world.clients()[0].current().is_none()
     };
     assert_eq!(

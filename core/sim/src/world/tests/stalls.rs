@@ -1,10 +1,8 @@
 //! Disks that hang, connections that stall, and processes that are throttled.
 
 use super::run;
-use crate::internal::{ActionRefusal, Scenario, SimEventKind, Step};
-use crate::{Place, World};
-use flotilla_types::internal::with_header;
-use flotilla_types::{Duration, NodeId};
+use crate::{ActionRefusal, Place, Scenario, SimEventKind, Step, World};
+use flotilla_types::{Duration, NodeId, with_header};
 
 const N1: NodeId = NodeId(1);
 
@@ -14,7 +12,7 @@ fn parse(actions: &str) -> Result<Scenario, impl std::fmt::Display + std::fmt::D
 }
 
 fn steps(actions: &str, ms: u64) -> Vec<Step> {
-    let mut world = World::of(parse(actions).expect("well-formed").into());
+    let mut world = World::new(parse(actions).expect("well-formed").into());
     run(&mut world, Duration::millis(ms))
 }
 
@@ -121,7 +119,7 @@ fn led_by_n1(actions: &str, settings: &str, ms: u64) -> Vec<Step> {
         "flotilla = 4\nrelease = '0.4.0'\nname = 'x'\nend = '30s'\nnodes = 3
         actions = [{{ at = '700ms', do = 'transfer_leadership', to = 1 }}, {actions}]\n{settings}"
     );
-    let mut world = World::of(Scenario::parse(&text).expect("well-formed").into());
+    let mut world = World::new(Scenario::parse(&text).expect("well-formed").into());
     run(&mut world, Duration::millis(ms))
 }
 

@@ -1,10 +1,9 @@
 //! Servers that never run for a whole election timeout at once.
 
 use super::{at, run};
-use crate::World;
-use crate::internal::{Action, Scenario};
+use crate::{Action, Scenario, World};
 use flotilla_replica::ClientId;
-use flotilla_replica::internal::AlertKind;
+use flotilla_replica::monitoring::AlertKind;
 use flotilla_types::{Duration, Level, NodeId};
 
 const THIS_RELEASE: &str = concat!("release = '", env!("CARGO_PKG_VERSION"), "'");
@@ -21,14 +20,14 @@ fn throttled(head: &str, level: u8, seed: u64, apart: u64) -> (World, NodeId) {
     let throttle = |node| Action::Throttle { node, runs, stands };
     let timed = |n: u32| at(1_000 + u64::from(n - 1) * apart, throttle(NodeId(n)));
     scenario.actions = (1..=3).map(timed).collect();
-    let mut world = World::of(scenario.into());
+    let mut world = World::new(scenario.into());
     run(&mut world, Duration::secs(3));
     let leader = world.leader().expect("elected before");
     (world, leader)
 }
 
 fn alerts(world: &World, node: NodeId) -> Vec<AlertKind> {
-    let raised = world.node(node).raised_alerts().iter();
+    let raised = world.node(node).alerts().iter();
     raised.map(|raised| raised.alert.kind()).collect()
 }
 

@@ -1,10 +1,9 @@
 //! Timeouts by hand, and held election timers.
 
 use super::{at, run, world};
-use crate::internal::{Action, ActionRefusal, SimEventKind, Step};
-use crate::{Place, World};
-use flotilla_raft::internal::Event as RaftEvent;
-use flotilla_replica::internal::Event;
+use crate::{Action, ActionRefusal, Place, SimEventKind, Step, World};
+use flotilla_raft::Event as RaftEvent;
+use flotilla_replica::Event;
 use flotilla_types::{Duration, Instant, NodeId};
 
 /// Returns a cluster with held timers at 1 s, its leader, and a follower.

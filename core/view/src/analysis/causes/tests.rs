@@ -8,13 +8,13 @@ use crate::model::{CauseView, ReasonKind, WhyView};
 use crate::observer::RunObserver;
 use crate::observer::causal_link::{Link, Reason};
 use expect_test::expect;
-use flotilla_raft::CommitReason;
-use flotilla_raft::internal::Event as RaftEvent;
-use flotilla_replica::internal::Event as ReplicaEvent;
-use flotilla_sim::internal::{Action, Cause, Scenario, SimEvent, SimEventKind, Step, Timeline};
-use flotilla_sim::{Address, LossReason, MessageId, MessageKind, Place};
-use flotilla_types::internal::with_header;
-use flotilla_types::{Duration, Index, Instant, NodeId};
+use flotilla_raft::{CommitReason, Event as RaftEvent};
+use flotilla_replica::Event as ReplicaEvent;
+use flotilla_sim::{
+    Action, Address, Cause, LossReason, MessageId, MessageKind, Place, Scenario, SimEvent,
+    SimEventKind, Step, Timeline,
+};
+use flotilla_types::{Duration, Index, Instant, NodeId, with_header};
 use std::collections::{BTreeMap, BTreeSet};
 
 const ROUGH: &str = with_header!(

@@ -5,11 +5,9 @@ use crate::explain::{entries, ms};
 use crate::frame::messages::label;
 use crate::model::{MessageKind, ReasonKind};
 use crate::observer::causal_link::{Hindrance, Reason, SentMessage};
-use flotilla_raft::internal::Event as RaftEvent;
-use flotilla_raft::{AppendOutcome, Message};
-use flotilla_replica::internal::Event as ReplicaEvent;
-use flotilla_sim::internal::{Cause, SimEvent, SimEventKind};
-use flotilla_sim::{InFlight, Payload, World};
+use flotilla_raft::{AppendOutcome, Event as RaftEvent, Message};
+use flotilla_replica::Event as ReplicaEvent;
+use flotilla_sim::{Cause, InFlight, Payload, SimEvent, SimEventKind, World};
 use flotilla_types::{Instant, NodeId};
 
 /// Returns the kind of a causal link, the id of its message if it has one, and the sentence that is

@@ -8,7 +8,7 @@ use super::fields::NODES;
 use super::plan::{Plan, Planned, is_of_client};
 use super::roles::servers;
 use crate::explain::actions::label;
-use flotilla_sim::internal::{Action, Route, Scenario, TimedAction};
+use flotilla_sim::{Action, Route, Scenario, TimedAction};
 use flotilla_types::{ConfigError, NodeId};
 use std::cmp::Reverse;
 

@@ -4,7 +4,7 @@ use super::fields::{NONE, SCENARIO};
 use super::plan::{Plan, is_load, is_of_client};
 use crate::explain::span;
 use crate::model::CompareField;
-use flotilla_sim::internal::Action;
+use flotilla_sim::Action;
 use flotilla_types::{ConfigError, Duration, NodeId};
 
 pub(super) const FAULT: &str = "fault";

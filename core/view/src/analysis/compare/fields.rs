@@ -5,10 +5,8 @@ use super::plan::Plan;
 use super::{faults, links, load};
 use crate::model::{CompareField, SettingChange};
 use crate::scenario::settings;
-use flotilla_sim::bounds;
-use flotilla_sim::internal::Scenario;
-use flotilla_types::internal::units;
-use flotilla_types::{KnownBug, SettingKind};
+use flotilla_sim::{Scenario, bounds};
+use flotilla_types::{KnownBug, SettingKind, units};
 
 /// The path of the field for the number of servers. A path is the name by which a change refers to
 /// a field.

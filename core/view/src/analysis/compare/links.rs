@@ -4,10 +4,8 @@
 use super::plan::Plan;
 use crate::model::CompareField;
 use crate::scenario::settings;
-use flotilla_sim::World;
-use flotilla_sim::internal::{Action, Bandwidth, LinkLimits, Route, Scenario, Sites};
-use flotilla_types::internal::units;
-use flotilla_types::{ConfigError, NodeId, SettingKind, SmallMap, SmallSet};
+use flotilla_sim::{Action, Bandwidth, LinkLimits, Route, Scenario, Sites, World};
+use flotilla_types::{ConfigError, NodeId, SettingKind, SmallMap, SmallSet, units};
 
 const UNLIMITED: &str = "unlimited";
 

@@ -5,11 +5,9 @@ use super::fields::{NONE, SCENARIO};
 use super::plan::{Plan, is_of_client};
 use crate::explain::span;
 use crate::model::CompareField;
-use flotilla_redis::internal::is_config_set;
-use flotilla_sim::internal::Action;
-use flotilla_sim::{Operation, ReadPath, Workload};
-use flotilla_types::internal::units;
-use flotilla_types::{ConfigError, Duration, SettingKind};
+use flotilla_redis::is_config_set;
+use flotilla_sim::{Action, Operation, ReadPath, Workload};
+use flotilla_types::{ConfigError, Duration, SettingKind, units};
 use serde_json::Value;
 
 pub(super) const LOAD: &str = "load";

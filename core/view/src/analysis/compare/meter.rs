@@ -8,8 +8,10 @@ use crate::explain::span;
 use crate::model::Measured;
 use flotilla_check::Checker;
 use flotilla_redis::Run;
-use flotilla_sim::internal::{Observer, SimEventKind, Step};
-use flotilla_sim::{ClientEvent, Operation, OperationResult, Place, RetryReason, World};
+use flotilla_sim::{
+    ClientEvent, Observer, Operation, OperationResult, Place, RetryReason, SimEventKind, Step,
+    World,
+};
 use flotilla_types::{Instant, SmallSet};
 
 pub(super) const TOO_LONG: &str = "the simulation took too many steps, and was ended early";
@@ -213,7 +215,7 @@ impl Meter {
                     why: RetryReason::TimedOut,
                     ..
                 } if !world.has_connected(client) => {
-                    let timeout = span(world.current_scenario().clients.timeout);
+                    let timeout = span(world.scenario().clients.timeout);
                     self.remark(format!(
                         "a client waited for its timeout of {timeout} before it asked again"
                     ));
@@ -235,7 +237,7 @@ impl Meter {
         let checker = self.checker.take()?;
         let names = SmallSet::from_iter(
             checker
-                .failed()
+                .violations()
                 .iter()
                 .map(|violation| violation.check.name()),
         );
@@ -243,7 +245,7 @@ impl Meter {
             self.remark(format!("the check \"{name}\" failed"));
         }
         let first = checker
-            .failed()
+            .violations()
             .iter()
             .next()
             .map_or(Instant::ZERO, |violation| violation.time);

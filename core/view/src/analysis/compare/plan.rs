@@ -8,8 +8,9 @@ use super::meter::{Meter, TOO_LONG};
 use super::roles::{Roles, ends_a_fault, servers, working_leader};
 use crate::explain::{actions::label, list, span};
 use flotilla_replica::ClientId;
-use flotilla_sim::internal::{Action, Route, Scenario, SimEventKind, Sites, Step, TimedAction};
-use flotilla_sim::{Workload, World, bounds};
+use flotilla_sim::{
+    Action, Route, Scenario, SimEventKind, Sites, Step, TimedAction, Workload, World, bounds,
+};
 use flotilla_types::{Duration, Instant, NodeId};
 use std::sync::Arc;
 
@@ -154,7 +155,7 @@ impl BaselineRun {
             network: Network::default(),
         };
 
-        let mut world = World::of(Arc::new(scenario.clone()));
+        let mut world = World::new(Arc::new(scenario.clone()));
         run.network.observe(&world);
         while let Some(time) = world.next_time().filter(|time| *time <= run.end) {
             if world.steps() >= MAX_BASELINE_STEPS {
@@ -165,7 +166,7 @@ impl BaselineRun {
             let is_due = next.is_some_and(|next| next.at <= time);
             let leader = if is_due { working_leader(&world) } else { None };
 
-            let step = world.take_step();
+            let step = world.step();
             if world.actions_done() > run.actions.len() {
                 run.actions.push(PlayedAction {
                     leader,
@@ -387,7 +388,7 @@ impl Plan {
         }
         let mut run = Run {
             max_wait: Duration(LEADER_WAIT_TIMEOUTS * scenario.server.raft.election_timeout_max.0),
-            world: World::of(Arc::new(scenario)),
+            world: World::new(Arc::new(scenario)),
             meter,
             is_measured: false,
         };
@@ -470,7 +471,7 @@ struct Run<'a> {
 fn next_step(world: &mut World, until: Instant) -> Option<Step> {
     let until = until.min(Instant::ZERO + bounds::END);
     let is_due = world.next_time()? <= until && world.steps() < MAX_STEPS;
-    if is_due { world.take_step() } else { None }
+    if is_due { world.step() } else { None }
 }
 
 impl Run<'_> {

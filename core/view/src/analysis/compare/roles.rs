@@ -4,8 +4,7 @@
 //! in the scenario's own run. An action that changes or ends a lasting fault goes to the servers
 //! that have that fault.
 
-use flotilla_sim::internal::{Action, LinkFault, LinkLimits, ServerFault};
-use flotilla_sim::{World, bounds};
+use flotilla_sim::{Action, LinkFault, LinkLimits, ServerFault, World, bounds};
 use flotilla_types::NodeId;
 
 /// The server of this run for each server of the scenario, in the order of their ids.

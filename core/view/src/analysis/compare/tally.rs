@@ -4,8 +4,9 @@ use super::meter::Measures;
 use crate::cluster::connectivity::has_leader;
 use crate::frame::stage::caches::newest;
 use crate::model::Measured;
-use flotilla_sim::internal::{SimEventKind, Step};
-use flotilla_sim::{Address, Answered, ClientEvent, Operation, OperationResult, Place, World};
+use flotilla_sim::{
+    Address, Answered, ClientEvent, Operation, OperationResult, Place, SimEventKind, Step, World,
+};
 use flotilla_types::Instant;
 use std::collections::BTreeMap;
 

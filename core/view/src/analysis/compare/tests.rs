@@ -5,10 +5,8 @@ use super::verdict::Verdict;
 use super::{Experiment, SEEDS, compare_report, decoded_run};
 use crate::model::{CompareSetup, Measured, RunOutcome};
 use crate::{Session, SettingChange};
-use flotilla_sim::World;
-use flotilla_sim::internal::{Action, Cause, SimEventKind};
-use flotilla_types::internal::HEADER;
-use flotilla_types::{Instant, NodeId};
+use flotilla_sim::{Action, Cause, SimEventKind, World};
+use flotilla_types::{HEADER, Instant, NodeId};
 use std::cmp::Ordering;
 use std::sync::Arc;
 
@@ -55,10 +53,10 @@ fn actions_of(experiment: &Experiment, seed: u32) -> Vec<(Action, Option<NodeId>
     let scenario = decoded_run(&experiment.encoded_run(1, seed)).expect("just made");
     let count = scenario.actions.len();
     let mut found = Vec::new();
-    let mut world = World::of(Arc::new(scenario));
+    let mut world = World::new(Arc::new(scenario));
     while found.len() < count {
         let leader = world.leader();
-        let step = world.take_step().expect("an action is left");
+        let step = world.step().expect("an action is left");
         let mut events = step.events.iter();
         assert!(!events.any(|event| matches!(event.kind, SimEventKind::ActionRefused { .. })));
         if let Cause::Action(action) = step.cause {
@@ -242,7 +240,7 @@ fn a_dot_opens_the_run_that_was_measured() {
     let mut session = Session::parse(&crash()).expect("a scenario");
     let opened = session.open_compared_run(&experiment.encoded_run(1, 7), "B, seed 7");
     assert_eq!(opened.as_deref(), Ok("Original"));
-    let end = session.timeline().world().current_scenario().end;
+    let end = session.timeline().world().scenario().end;
     session.run_until(end, u64::MAX);
     let slowest = session.summary().bars.iter().map(|bar| bar.slowest).max();
     assert_eq!(slowest, Some(longest.value));

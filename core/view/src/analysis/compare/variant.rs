@@ -9,8 +9,7 @@ use super::{cluster_size, links};
 use crate::explain::{list, span};
 use crate::model::{CompareField, SettingChange};
 use crate::scenario::settings;
-use flotilla_sim::internal::Scenario;
-use flotilla_sim::{Expect, bounds};
+use flotilla_sim::{Expect, Scenario, bounds};
 use flotilla_types::{ConfigError, Mutants, SettingValue, check_range};
 
 /// The prefix of a path that changes A, and B too unless B has a value of its own.

@@ -6,11 +6,9 @@ use crate::frame::messages::{labeled, sent_in};
 use crate::model::{BandRole, MessageKind, Weight};
 use crate::observer::RunObserver;
 use crate::observer::causal_link::SentMessage;
-use flotilla_raft::Role;
-use flotilla_raft::internal::Event as RaftEvent;
-use flotilla_replica::internal::Event as ReplicaEvent;
-use flotilla_sim::internal::{SimEvent, SimEventKind, Step};
-use flotilla_sim::{Address, MessageId, Node, Place, Status, World};
+use flotilla_raft::{Event as RaftEvent, Role};
+use flotilla_replica::Event as ReplicaEvent;
+use flotilla_sim::{Address, MessageId, Node, Place, SimEvent, SimEventKind, Status, Step, World};
 use flotilla_types::{Index, Instant, SmallMap, SmallSet};
 use std::sync::Arc;
 
@@ -24,7 +22,7 @@ pub(super) struct Lanes {
 impl Lanes {
     pub fn of(world: &World) -> Lanes {
         Lanes {
-            servers: world.current_scenario().servers() as u16,
+            servers: world.scenario().servers() as u16,
             clients: world.clients().len() as u16,
         }
     }

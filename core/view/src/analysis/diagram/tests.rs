@@ -3,9 +3,8 @@
 use super::{Diagram, MAX_FULL, MAX_FULL_IN_WINDOW, STEPS, STEPS_PER_QUERY, WindowQuery};
 use crate::model::{BandRole, BandView, MessageKind, WindowView};
 use crate::observer::RunObserver;
-use flotilla_sim::internal::{Action, Scenario, SimEventKind, Step, Timeline};
-use flotilla_types::internal::with_header;
-use flotilla_types::{Instant, NodeId};
+use flotilla_sim::{Action, Scenario, SimEventKind, Step, Timeline};
+use flotilla_types::{Instant, NodeId, with_header};
 use std::collections::BTreeMap;
 
 const SCENARIO: &str = with_header!(

@@ -11,12 +11,8 @@ use crate::explain::harm::protects;
 use crate::model::failure_search::HarmView;
 use crate::model::{FailureView, ShrinkView};
 use flotilla_check::Checker;
-use flotilla_check::failure_search::Counts;
-use flotilla_check::internal::failure_search::{
-    Failure, check_to_end, continue_to_harm, first_harm,
-};
-use flotilla_sim::internal::Scenario;
-use flotilla_sim::{FaultyRun, ScenarioError};
+use flotilla_check::failure_search::{Counts, Failure, check_to_end, continue_to_harm, first_harm};
+use flotilla_sim::{FaultyRun, Scenario, ScenarioError};
 use flotilla_types::{Instant, KnownBug};
 use std::collections::BTreeSet;
 
@@ -36,7 +32,7 @@ pub fn prepared_harm(bug: &str) -> Option<HarmView> {
         step: failure.step(),
         time: failure.time().map(|time| time.0),
         toml: scenario.to_toml(),
-        size: size(Counts::count(&scenario)),
+        size: size(Counts::of(&scenario)),
     };
     Some(HarmView {
         found,
@@ -56,7 +52,7 @@ pub fn shrink_to_harm(
     report: impl FnMut(ShrinkView),
 ) -> Result<HarmView, ScenarioError> {
     let mode = parse_mode(&first.mode).map_err(ScenarioError::Impossible)?;
-    let run = FaultyRun::in_mode(mode, first.seed, Scenario::parse(&first.toml)?.mutants);
+    let run = FaultyRun::new(mode, first.seed, Scenario::parse(&first.toml)?.mutants);
     let continued = continue_to_harm(run, Instant(first.time.unwrap_or(0)))
         .and_then(|scenario| Some(failure_view(mode, first.seed, &harm(&scenario)?, scenario)));
 
@@ -103,6 +99,6 @@ fn expecting_all_failures(toml: &str) -> Result<String, ScenarioError> {
 }
 
 fn failed_checks(checker: &Checker) -> Vec<String> {
-    let failed = BTreeSet::from_iter(checker.failed().iter().map(|violation| violation.check));
+    let failed = BTreeSet::from_iter(checker.violations().iter().map(|violation| violation.check));
     failed.iter().map(|check| check.name().into()).collect()
 }

@@ -7,9 +7,8 @@ use super::incident::{FAILED, Incident};
 use crate::explain::{list, ms, span};
 use crate::model::{Affected, IncidentView, Phrase};
 use flotilla_sim::World;
-use flotilla_types::internal::Release;
 use flotilla_types::words::{number, size_in};
-use flotilla_types::{Duration, Instant, Level};
+use flotilla_types::{Duration, Instant, Level, Release};
 
 /// Formats a count with its noun: `1 command`, `48,210 commands`.
 pub(super) fn counted(count: usize, one: &str, many: &str) -> String {

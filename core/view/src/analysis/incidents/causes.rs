@@ -12,8 +12,7 @@ use crate::cluster::connectivity::NoWinner;
 use crate::command_log::End;
 use crate::explain::{list, span};
 use crate::model::Affected;
-use flotilla_sim::World;
-use flotilla_sim::internal::Bandwidth;
+use flotilla_sim::{Bandwidth, World};
 use flotilla_types::{Duration, NodeId};
 
 /// How many characters of an error a sentence quotes.
@@ -250,11 +249,7 @@ impl Summary {
             None => "It is still behind at the end.".into(),
         };
 
-        let limit = world
-            .current_scenario()
-            .server
-            .raft
-            .snapshot_bytes_per_second;
+        let limit = world.scenario().server.raft.snapshot_bytes_per_second;
         let min_duration = Duration(fault.count.saturating_mul(1_000_000) / limit.max(1));
         // Blame the rate limit if it accounts for at least a second, and half the time.
         let is_limited = fault.kind == Kind::Snapshot

@@ -2,7 +2,7 @@
 //! for them.
 
 use crate::explain::span;
-use flotilla_sim::internal::SimEventKind;
+use flotilla_sim::SimEventKind;
 use flotilla_types::{Duration, NodeId};
 use std::mem::discriminant;
 

@@ -1,9 +1,8 @@
 //! Records an election for the summary of a run, with the reason why the former leader's term
 //! ended.
 
-use flotilla_raft::internal::Event as RaftEvent;
-use flotilla_raft::{CampaignReason, FollowReason};
-use flotilla_replica::internal::Event;
+use flotilla_raft::{CampaignReason, Event as RaftEvent, FollowReason};
+use flotilla_replica::Event;
 use flotilla_types::{Duration, Instant, NodeId, Term};
 
 #[derive(Clone, Copy, Debug)]

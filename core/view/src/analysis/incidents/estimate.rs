@@ -14,8 +14,7 @@ use crate::explain::span;
 use crate::model::{EstimatePlan, Waits};
 use bytes::Bytes;
 use flotilla_redis::{Family, Run, join_line};
-use flotilla_sim::internal::{Action, Scenario};
-use flotilla_sim::{Latency, Rerun, World, bounds};
+use flotilla_sim::{Action, Latency, Rerun, Scenario, World, bounds};
 use flotilla_types::{Duration, Instant, NodeId};
 
 /// How much time is simulated before an incident, and after its end.
@@ -199,7 +198,7 @@ impl Summary {
 
     /// Returns the recorded settings, with disks like the recorded ones.
     pub fn recorded_scenario(&self, world: &World) -> Option<Scenario> {
-        let mut scenario = world.recording()?.to_scenario();
+        let mut scenario = world.recording()?.scenario();
         let sync = self.faults.mean_sync_time().0;
         scenario.disk.sync_latency =
             Latency::Uniform(Duration(sync * 9 / 10), Duration(sync * 11 / 10));

@@ -6,8 +6,7 @@ use super::faults::{Fault, Kind};
 use crate::command_log::commands::{Command, Commands};
 use crate::command_log::{Record, What};
 use crate::frame::stage::caches::newest;
-use flotilla_cache::internal::{EvictionPolicy, RemovalReason};
-use flotilla_cache::{Cache, Entry};
+use flotilla_cache::{Cache, Entry, EvictionPolicy, RemovalReason};
 use flotilla_redis::Flag;
 use flotilla_sim::World;
 use flotilla_types::Instant;
@@ -101,7 +100,7 @@ impl Limits {
         Limits {
             maxmemory: cache.settings().config.maxmemory,
             capacity: cache.capacity(),
-            policy: cache.eviction_policy(),
+            policy: cache.policy(),
         }
     }
 

@@ -81,12 +81,12 @@ mod tests {
             .into_iter()
             .flat_map(|mode| (0..8).map(move |seed| (mode, seed)))
         {
-            let mut run = FaultyRun::in_mode(mode, seed, Mutants::default());
+            let mut run = FaultyRun::new(mode, seed, Mutants::default());
             let mut summary = Summary::default();
             let mut members = None;
             let mut truth = Vec::new();
             while let Some(step) = run
-                .take_step()
+                .step()
                 .filter(|step| step.number < 15_000 && step.time < run.ends())
             {
                 let world = run.world();

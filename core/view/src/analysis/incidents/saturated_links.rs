@@ -4,8 +4,7 @@
 //! as its delay minus that of the link's fastest message.
 
 use super::faults::{Fault, Kind};
-use flotilla_sim::internal::{Bandwidth, SimEventKind, Step};
-use flotilla_sim::{Address, InFlight, MessageKind, World};
+use flotilla_sim::{Address, Bandwidth, InFlight, MessageKind, SimEventKind, Step, World};
 use flotilla_types::{Duration, Instant, NodeId, SmallMap};
 
 /// A message that takes this long has found its link full, or fills it.

@@ -7,8 +7,7 @@ use crate::command_log::commands::Command;
 use crate::{Affected, KeyName, Phrase, SentQuery, Session, SummaryView};
 use bytes::Bytes;
 use expect_test::expect;
-use flotilla_types::internal::HEADER;
-use flotilla_types::{Instant, NodeId};
+use flotilla_types::{HEADER, Instant, NodeId};
 
 /// Returns a session that has played for 4 s. n1 leads first. Each action is a time in
 /// milliseconds, and its other fields.

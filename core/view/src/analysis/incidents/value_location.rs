@@ -17,7 +17,7 @@ fn holds(entry: &Entry, wanted: &[u8]) -> bool {
     let is_in = |text: &[u8]| find_in(text, wanted) == Match::Whole;
     match entry.collection() {
         Some(collection) => collection
-            .read_all()
+            .iter()
             .any(|item| is_in(item.name()) || is_in(item.value())),
         None => is_in(entry.value()),
     }

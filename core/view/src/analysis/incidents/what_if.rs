@@ -10,8 +10,7 @@ use crate::observer::RunObserver;
 use crate::scenario::settings::ELECTION_TIMEOUT;
 use flotilla_cache::Cache;
 use flotilla_redis::join_line;
-use flotilla_sim::internal::{Scenario, Timeline};
-use flotilla_sim::{Rerun, World};
+use flotilla_sim::{Rerun, Scenario, Timeline, World};
 use flotilla_types::{Instant, Settings};
 use std::cmp::Reverse;
 

@@ -14,7 +14,7 @@ const MAX_WORDS: usize = 6;
 
 pub(super) fn view(collection: &Collection) -> CollectionView {
     let kind = collection.kind();
-    let first = collection.read_all().take(MAX_ITEMS);
+    let first = collection.iter().take(MAX_ITEMS);
     CollectionView {
         kind: kind.name(),
         len: collection.len() as u64,
@@ -32,7 +32,7 @@ pub(super) fn line(collection: &Collection) -> String {
     let kind = collection.kind();
     let members =
         collection
-            .read_all()
+            .iter()
             .take(MAX_PREVIEW_ITEMS)
             .map(|member| match item(kind, member) {
                 ItemView {

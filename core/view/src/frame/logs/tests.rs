@@ -2,8 +2,7 @@
 
 use crate::{EventFilter, LogRow, RecoveryView, Session, Stops};
 use expect_test::expect;
-use flotilla_types::Instant;
-use flotilla_types::internal::HEADER;
+use flotilla_types::{HEADER, Instant};
 
 /// Formats a row as text. Parts that differ get a `!`.
 pub(crate) fn drawn(row: &LogRow) -> String {

@@ -8,8 +8,7 @@ use crate::explain::ends_at;
 use flotilla_cache::{Command, Operation, Query};
 use flotilla_raft::{AppendOutcome, AppendRequest, Conflict, Message, SnapshotOutcome};
 use flotilla_replica::{Outcome, RequestBody};
-use flotilla_sim::internal::AsCommand;
-use flotilla_sim::{Address, InFlight, Payload, World};
+use flotilla_sim::{Address, AsCommand, InFlight, Payload, World};
 use flotilla_types::{Index, Position, Term};
 
 /// What a heartbeat does besides resetting its receiver's timer.
@@ -132,11 +131,16 @@ fn request_label(body: &RequestBody) -> String {
         RequestBody::Command(Command::Apply(apply)) => AsCommand(&apply.operation).to_string(),
         RequestBody::Command(Command::KeepAlive(_)) => "keep session".into(),
         RequestBody::Command(Command::CloseSession(_)) => "close session".into(),
-        RequestBody::Command(Command::Advance | Command::Ahead(_)) => "time".into(),
-        RequestBody::Command(Command::Evict(_)) => "evict".into(),
-        RequestBody::Command(Command::Configure(_) | Command::Found(_) | Command::Restarted(_)) => {
-            "settings".into()
+        RequestBody::Command(Command::Advance | Command::Compare | Command::Ahead(_)) => {
+            "time".into()
         }
+        RequestBody::Command(Command::Evict(_)) => "evict".into(),
+        RequestBody::Command(
+            Command::Configure(_)
+            | Command::Found(_)
+            | Command::Restarted(_)
+            | Command::SetParameters(_),
+        ) => "settings".into(),
         RequestBody::Read { query, .. } => query_text(query),
     }
 }

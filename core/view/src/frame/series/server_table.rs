@@ -3,8 +3,8 @@
 use super::Series;
 use crate::frame::metrics::text;
 use crate::model::{CellView, ComparisonRow, ComparisonView};
-use flotilla_replica::Metrics;
-use flotilla_replica::metric::{self, Metric, Value};
+use flotilla_replica::monitoring::Metrics;
+use flotilla_replica::monitoring::metric::{self, Metric, Value};
 use flotilla_sim::{Node, Status, World};
 use flotilla_types::{Instant, NodeId};
 

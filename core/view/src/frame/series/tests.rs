@@ -1,8 +1,7 @@
 use super::{MIN_SPAN, SPANS};
 use crate::{ComparisonView, SeriesView, Session};
-use flotilla_sim::internal::{Action, Scenario};
-use flotilla_types::internal::with_header;
-use flotilla_types::{Instant, NodeId};
+use flotilla_sim::{Action, Scenario};
+use flotilla_types::{Instant, NodeId, with_header};
 
 const SCENARIO: &str = with_header!(
     r#"name = "series"
@@ -80,7 +79,7 @@ fn after_going_back_the_series_is_that_of_the_moment_shown() {
 fn a_series_is_bounded() {
     let text = SCENARIO.replace("end = \"6s\"", "end = \"500ms\"");
     let scenario = Scenario::parse(&text[..text.find("actions").expect("it has some")]);
-    let mut session = Session::of(scenario.expect("well-formed"));
+    let mut session = Session::new(scenario.expect("well-formed"));
     session.run_until(Instant(4_000_000), u64::MAX);
     let before = session.series();
     assert_eq!(before.until[0], MIN_SPAN.0);
@@ -107,7 +106,7 @@ fn servers_are_compared_with_their_leader() {
     let follower = NodeId(leader % 3 + 1);
 
     session
-        .carry_out(Action::Isolate { node: follower })
+        .act(Action::Isolate { node: follower })
         .expect("possible");
     session.run_until(Instant(1_900_000), u64::MAX);
 
@@ -121,9 +120,7 @@ fn servers_are_compared_with_their_leader() {
     assert_eq!((beside, none), (Some(number(&text) - number(&ahead)), None));
     assert!(number(&text) < number(&ahead));
 
-    session
-        .carry_out(Action::crash(follower))
-        .expect("possible");
+    session.act(Action::crash(follower)).expect("possible");
     session.run_until(Instant(1_950_000), u64::MAX);
     let table = session.comparison();
     assert_eq!(row(&table, "Status", behind).0, "down");
@@ -146,7 +143,7 @@ fn a_slow_disk_and_an_election_show_in_their_charts_and_as_faults() {
     assert!((0.1..20.0).contains(&disk), "{disk} ms");
 
     session
-        .carry_out(Action::SlowDisk {
+        .act(Action::SlowDisk {
             node: NodeId(follower),
             factor: 20,
         })
@@ -155,7 +152,7 @@ fn a_slow_disk_and_an_election_show_in_their_charts_and_as_faults() {
     assert!(newest(&session, "disk") > 5.0 * disk);
 
     session
-        .carry_out(Action::crash(NodeId(leader)))
+        .act(Action::crash(NodeId(leader)))
         .expect("possible");
     session.run_until(Instant(1_990_000), u64::MAX);
     assert!(newest(&session, "term") > term);
@@ -164,6 +161,6 @@ fn a_slow_disk_and_an_election_show_in_their_charts_and_as_faults() {
         |session: &Session| Vec::from_iter(session.faults(9).iter().map(|fault| fault.time));
     assert_eq!(times(&session), [1_000_000, 1_500_000]);
     session.seek(Instant(1_200_000), 0);
-    session.carry_out(Action::Heal {}).expect("possible");
+    session.act(Action::Heal {}).expect("possible");
     assert_eq!(times(&session), [1_000_000]);
 }

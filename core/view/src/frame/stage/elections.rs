@@ -5,7 +5,7 @@
 //! or an entry not yet stored, so less is claimed here.
 
 use crate::model::StageTable;
-use flotilla_raft::internal::{Election, election};
+use flotilla_raft::rules::{Election, election};
 use flotilla_sim::{Node, World};
 use flotilla_types::Position;
 

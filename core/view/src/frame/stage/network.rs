@@ -6,8 +6,7 @@ use super::partition;
 use crate::explain::{list, span};
 use crate::model::{LinkEnds, LinkValues, StageLink, StageNetwork, StageSite};
 use flotilla_raft::ProgressState;
-use flotilla_sim::internal::{LinkLimits, LinkUsage, Route};
-use flotilla_sim::{Latency, World};
+use flotilla_sim::{Latency, LinkLimits, LinkUsage, Route, World};
 use flotilla_types::{Duration, Instant};
 
 /// The utilization from which a link counts as full. Flow control keeps a link's queue short, so a
@@ -16,7 +15,7 @@ const FULL_PERCENT: u64 = 80;
 
 pub(crate) fn view(world: &World, now: Instant) -> StageNetwork {
     let network = world.network();
-    let config = &world.current_scenario().network;
+    let config = &world.scenario().network;
     let mut sites = Vec::from_iter(network.sites().iter().map(|(name, nodes)| StageSite {
         name: name.clone(),
         servers: nodes.iter().map(|id| id.0).collect(),

@@ -13,9 +13,8 @@ use crate::frame::node_views;
 use crate::model::{CutView, NodeStatus, NodeView, StageSide, StageSite};
 use flotilla_raft::Standing;
 use flotilla_raft::quorum::Voters;
-use flotilla_replica::RoleKind;
-use flotilla_sim::internal::{LinkFault, Prevents};
-use flotilla_sim::{Node, World};
+use flotilla_replica::monitoring::RoleKind;
+use flotilla_sim::{LinkFault, Node, Prevents, World};
 use flotilla_types::{Instant, NodeId};
 
 pub(crate) struct Server {

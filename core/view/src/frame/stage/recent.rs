@@ -7,14 +7,12 @@ use crate::cluster::catch_up::CatchUps;
 use crate::cluster::key::{Key, requests};
 use crate::frame::cache::value_text;
 use crate::model::StageCommit;
-use flotilla_cache::internal::RemovalReason;
-use flotilla_cache::{Answer, Execution, Operation};
-use flotilla_raft::internal::Event as RaftEvent;
-use flotilla_raft::{CommitReason, Entry};
-use flotilla_replica::internal::Event;
-use flotilla_replica::{ClientId, Replica};
-use flotilla_sim::internal::{SimEventKind, Step};
-use flotilla_sim::{Answered, ClientEvent, Operation as Request, OperationResult, Place, World};
+use flotilla_cache::{Answer, Execution, Operation, RemovalReason};
+use flotilla_raft::{CommitReason, Entry, Event as RaftEvent};
+use flotilla_replica::{ClientId, Event, Replica};
+use flotilla_sim::{
+    Answered, ClientEvent, Operation as Request, OperationResult, Place, SimEventKind, Step, World,
+};
 use flotilla_types::{Index, Instant, LogTime, NodeId, Position, SmallMap, Term};
 use std::collections::VecDeque;
 use std::sync::Arc;

@@ -1,9 +1,7 @@
 use super::Session;
 use flotilla_replica::ClientId;
-use flotilla_sim::Operation;
-use flotilla_sim::internal::{Action, SimEventKind};
-use flotilla_types::internal::with_header;
-use flotilla_types::{Instant, NodeId};
+use flotilla_sim::{Action, Operation, SimEventKind};
+use flotilla_types::{Instant, NodeId, with_header};
 
 const SCENARIO: &str = with_header!(
     "name = \"x\"\nseed = 3\nend = \"9s\"\nnodes = 3\nactions = [
@@ -17,9 +15,7 @@ const END: Instant = Instant(6_000_000);
 fn session() -> Session {
     let mut session = Session::parse(SCENARIO).expect("a scenario");
     session.run_until(Instant(5_000_000), u64::MAX);
-    session
-        .carry_out(Action::crash(NodeId(3)))
-        .expect("it is up");
+    session.act(Action::crash(NodeId(3))).expect("it is up");
     session.run_until(END, u64::MAX);
     session
 }
@@ -175,9 +171,7 @@ fn taking_back_an_action_opens_the_branch_before_it() {
     let before = session.fingerprint();
 
     session.seek(Instant(1_000_000), u64::MAX);
-    session
-        .carry_out(Action::crash(NodeId(3)))
-        .expect("it is up");
+    session.act(Action::crash(NodeId(3))).expect("it is up");
 
     let last = last_by_hand(&session).expect("the crash");
     let kept = session.remove_action(last).expect("it was done by hand");
@@ -198,7 +192,7 @@ fn the_last_action_by_hand_is_the_newest_and_not_the_latest() {
         add: 1,
     };
     session
-        .carry_out(put.asked_by(ClientId(1)))
+        .act(put.asked_by(ClientId(1)))
         .expect("there is a client");
     assert_eq!(last_by_hand(&session), Some(5));
 
@@ -237,7 +231,7 @@ fn the_facts_of_an_action_name_its_mark() {
         Action::Heal {},
         Action::Pause { node },
     ] {
-        session.carry_out(action).expect("possible");
+        session.act(action).expect("possible");
 
         let facts = session.action_facts().pop().expect("it was added");
         let markers = session.frame().markers;
@@ -266,7 +260,7 @@ fn undo_reverts_actions_and_injected_bugs_as_one_change() {
     session.run_until(END, u64::MAX);
     for node in [1, 2] {
         let crash = Action::crash(NodeId(node));
-        session.carry_out(crash).expect("it is up");
+        session.act(crash).expect("it is up");
     }
 
     let changed = session.toml();
@@ -285,7 +279,7 @@ fn an_action_that_was_undone_and_repeated_keeps_its_new_id() {
     session.run_until(Instant(5_000_000), u64::MAX);
     for node in [3, 1] {
         let crash = Action::crash(NodeId(node));
-        session.carry_out(crash).expect("it is up");
+        session.act(crash).expect("it is up");
     }
 
     session.remove_action(6).expect("it exists");

@@ -1,10 +1,8 @@
 use super::Session;
 use crate::{BranchComparison, EventView, NodeStatus, SideView};
 use flotilla_replica::ClientId;
-use flotilla_sim::Operation;
-use flotilla_sim::internal::Action;
-use flotilla_types::internal::with_header;
-use flotilla_types::{Instant, NodeId};
+use flotilla_sim::{Action, Operation};
+use flotilla_types::{Instant, NodeId, with_header};
 
 const SCENARIO: &str = with_header!(
     "name = \"x\"\nseed = 3\nend = \"9s\"\nnodes = 3\nactions = [
@@ -20,9 +18,7 @@ fn branched() -> Session {
     let mut session = Session::parse(SCENARIO).expect("a scenario");
     session.run_until(HEAD, u64::MAX);
     session.seek(FORK, u64::MAX);
-    session
-        .carry_out(Action::crash(NodeId(1)))
-        .expect("it is up");
+    session.act(Action::crash(NodeId(1))).expect("it is up");
     session.run_until(HEAD, u64::MAX);
     session
 }
@@ -143,7 +139,7 @@ fn a_removed_action_is_compared_at_once() {
         (&NodeStatus::Up, &NodeStatus::Down)
     );
 
-    session.carry_out(Action::Heal {}).expect("always possible");
+    session.act(Action::Heal {}).expect("always possible");
     while !session.compare(2, 100).expect("it is kept") {}
     let compared = session.branch_comparison().expect("it is done");
     assert_eq!(compared.at, HEAD.0, "nothing followed from the action yet");
@@ -154,7 +150,7 @@ fn branches_with_the_same_actions_are_the_same() {
     let mut session = branched();
     for _ in 0..2 {
         session.go_to_step(100);
-        session.carry_out(Action::Heal {}).expect("always possible");
+        session.act(Action::Heal {}).expect("always possible");
         session.run_until(HEAD, u64::MAX);
     }
     while !session.compare(3, 100).expect("it is kept") {}
@@ -177,7 +173,7 @@ fn a_comparison_starts_again_after_an_action() {
     let client = ClientId(1);
     let key = "k".into();
     session
-        .carry_out(Operation::Delete { key }.asked_by(client))
+        .act(Operation::Delete { key }.asked_by(client))
         .expect("there is a client");
     let compared = compare(&mut session);
     assert_eq!(own_actions(&compared.ours).len(), 2);
@@ -188,14 +184,14 @@ fn a_comparison_starts_again_after_an_action() {
 fn failed_checks_belong_to_their_branch() {
     let text = include_str!("../../../../../tests/scenarios/log-lost-believed.toml");
     let mut session = Session::parse(text).expect("a scenario");
-    let end = session.timeline.world().current_scenario().end;
+    let end = session.timeline.world().scenario().end;
     session.run_until(end, u64::MAX);
     let broken = session.frame().violations;
 
     session.seek(Instant(1_000), u64::MAX);
-    for node in 1..=session.timeline.world().current_scenario().nodes {
+    for node in 1..=session.timeline.world().scenario().nodes {
         session
-            .carry_out(Action::crash(NodeId(node)))
+            .act(Action::crash(NodeId(node)))
             .expect("there is one");
     }
     session.run_until(end, u64::MAX);

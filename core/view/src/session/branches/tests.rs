@@ -1,8 +1,7 @@
 use super::{MAX_KEPT, MAX_NAME_CHARS, Session};
 use crate::SettingChange;
-use flotilla_sim::internal::Action;
-use flotilla_types::internal::with_header;
-use flotilla_types::{Instant, NodeId};
+use flotilla_sim::Action;
+use flotilla_types::{Instant, NodeId, with_header};
 
 const SCENARIO: &str = with_header!(
     "name = \"x\"\nseed = 3\nend = \"9s\"\nnodes = 3\n\
@@ -18,9 +17,7 @@ fn branched() -> (Session, String) {
     let mut session = Session::parse(SCENARIO).expect("a scenario");
     session.run_until(HEAD, u64::MAX);
     session.seek(FORK, u64::MAX);
-    let kept = session
-        .carry_out(Action::crash(NodeId(1)))
-        .expect("it is up");
+    let kept = session.act(Action::crash(NodeId(1))).expect("it is up");
     session.run_until(HEAD, u64::MAX);
     (session, kept.expect("the run had gone further"))
 }
@@ -37,9 +34,7 @@ fn names(session: &Session) -> Vec<String> {
 fn an_action_at_the_end_starts_no_branch() {
     let mut session = Session::parse(SCENARIO).expect("a scenario");
     session.run_until(FORK, u64::MAX);
-    let kept = session
-        .carry_out(Action::crash(NodeId(1)))
-        .expect("it is up");
+    let kept = session.act(Action::crash(NodeId(1))).expect("it is up");
     assert_eq!(kept, None);
     assert_eq!(names(&session), ["Original"]);
 }
@@ -49,7 +44,7 @@ fn a_refused_action_starts_no_branch() {
     let mut session = Session::parse(SCENARIO).expect("a scenario");
     session.run_until(HEAD, u64::MAX);
     session.seek(FORK, u64::MAX);
-    assert!(session.carry_out(Action::crash(NodeId(9))).is_err());
+    assert!(session.act(Action::crash(NodeId(9))).is_err());
     assert_eq!(session.branches().len(), 1);
 }
 
@@ -117,7 +112,7 @@ fn after_a_switch_the_page_has_only_the_common_history() {
 fn a_branch_left_in_the_middle_keeps_its_later_actions() {
     let (mut session, _) = branched();
     session
-        .carry_out(Action::Restart { node: NodeId(1) })
+        .act(Action::Restart { node: NodeId(1) })
         .expect("it is down");
     session.switch_branch(1).expect("it is kept");
     session.switch_branch(2).expect("it is kept");
@@ -125,7 +120,7 @@ fn a_branch_left_in_the_middle_keeps_its_later_actions() {
     session.run_until(Instant(FORK.0 + 500_000), u64::MAX);
     let head = session.timeline.head_step();
     session.go_to_step(head);
-    let kept = session.carry_out(Action::Heal {}).expect("always possible");
+    let kept = session.act(Action::Heal {}).expect("always possible");
     assert!(kept.is_some());
     session.switch_branch(2).expect("it is kept");
     assert!(session.toml().contains("restart"));
@@ -179,7 +174,7 @@ fn the_oldest_of_too_many_branches_is_deleted() {
     for _ in 0..MAX_KEPT + 3 {
         session.run_until(HEAD, u64::MAX);
         session.seek(FORK, u64::MAX);
-        session.carry_out(Action::Heal {}).expect("always possible");
+        session.act(Action::Heal {}).expect("always possible");
     }
     let all = names(&session);
     assert_eq!(all.len(), MAX_KEPT + 1);

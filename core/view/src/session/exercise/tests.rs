@@ -1,8 +1,6 @@
 use crate::{Session, SettingChange};
-use flotilla_sim::Exercise;
-use flotilla_sim::internal::{Action, Scenario};
-use flotilla_types::internal::with_header;
-use flotilla_types::{Instant, NodeId};
+use flotilla_sim::{Action, Exercise, Scenario};
+use flotilla_types::{Instant, NodeId, with_header};
 
 const SCENARIO: &str = with_header!(
     r#"name = "Two terms"
@@ -60,17 +58,13 @@ fn an_exercise_allows_a_line_at_the_prompt_by_the_action_that_it_was_in_an_earli
         let mut answered = file(&session);
         answered.answer.predictions = vec!["n2".into()];
         session.answer_exercise(answered).expect("short");
-        let send = flotilla_sim::internal::Action::Send {
+        let send = flotilla_sim::Action::Send {
             client: flotilla_replica::ClientId(1),
             lines: vec![line.into()],
             connection: 1,
             node: None,
         };
-        assert_eq!(
-            session.carry_out(send).is_ok(),
-            is_allowed,
-            "{allow}: {line}"
-        );
+        assert_eq!(session.act(send).is_ok(), is_allowed, "{allow}: {line}");
     }
 }
 
@@ -83,9 +77,7 @@ fn a_saved_answer_opens_with_the_students_actions_and_without_the_right_answers(
     session.answer_exercise(answered.clone()).expect("short");
     answered.answer.predictions = vec!["n1".into()];
     session.answer_exercise(answered).expect("short");
-    session
-        .carry_out(Action::crash(NodeId(1)))
-        .expect("allowed");
+    session.act(Action::crash(NodeId(1))).expect("allowed");
     assert!(!session.toml().contains("right"), "{}", session.toml());
 
     let mut again = open(&session.toml(), 3_000);
@@ -93,7 +85,7 @@ fn a_saved_answer_opens_with_the_students_actions_and_without_the_right_answers(
     assert_eq!(answer.student, "Zoë \"Z\"\n[expect]");
     assert_eq!(answer.predictions, ["n2"], "the first ones stay");
     assert_eq!((answer.own_actions, met(&again)), (vec![1], vec![true; 2]));
-    again.carry_out(Action::crash(NodeId(2))).expect("allowed");
+    again.act(Action::crash(NodeId(2))).expect("allowed");
     assert_eq!(met(&again), [true, false]);
     again.remove_action(1).expect("the student's");
     assert_eq!(file(&again).answer.own_actions, [2]);
@@ -108,8 +100,8 @@ fn a_student_changes_only_what_the_exercise_allows() {
         value: "20ms".into(),
     };
     let errors = [
-        session.carry_out(Action::Heal {}).err(),
-        session.carry_out(Action::crash(NodeId(1))).err(),
+        session.act(Action::Heal {}).err(),
+        session.act(Action::crash(NodeId(1))).err(),
         session.remove_action(1).err(),
         session.move_action(1, Instant(2_000_000)).err(),
         session.reseed(1).err(),
@@ -133,9 +125,7 @@ fn a_student_changes_only_what_the_exercise_allows() {
     assert_eq!(session.toml(), before);
 
     session.run_until(Instant(1_000_000), u64::MAX);
-    session
-        .carry_out(Action::crash(NodeId(1)))
-        .expect("allowed");
+    session.act(Action::crash(NodeId(1))).expect("allowed");
     assert!(session.move_action(2, Instant(999_000)).is_err());
     assert!(session.move_action(2, Instant(1_001_000)).is_ok());
 }
@@ -160,9 +150,7 @@ fn a_hidden_bug_acts_but_no_event_names_it() {
 #[test]
 fn a_teacher_makes_an_exercise_without_the_solution() {
     let mut session = open(SCENARIO, 1_000);
-    session
-        .carry_out(Action::crash(NodeId(1)))
-        .expect("possible");
+    session.act(Action::crash(NodeId(1))).expect("possible");
     let choices = session.exercise_choices(&[2]).expect("short");
     assert_eq!(choices.verbs, ["crash"]);
     let needed = choices.goals.iter().filter(|choice| !choice.is_met_anyway);
@@ -171,13 +159,13 @@ fn a_teacher_makes_an_exercise_without_the_solution() {
 
     let text = format!("{SCENARIO}{TABLES}");
     let scenario = Scenario::parse(&text).expect("valid");
-    let exercise = Exercise::read_from(&text, &scenario).expect("valid");
+    let exercise = Exercise::parse(&text, &scenario).expect("valid");
     let exercise = exercise.expect("an exercise");
     let made = session.as_exercise("Two terms", exercise.clone(), &[2], &needed[..1]);
     let made = made.expect("valid");
     assert_eq!(Scenario::parse(&made.teachers), Ok(scenario.clone()));
     assert_eq!(
-        Exercise::read_from(&made.teachers, &scenario),
+        Exercise::parse(&made.teachers, &scenario),
         Ok(Some(exercise))
     );
     assert_eq!(made.students, made.teachers.replace("right = \"n1\"\n", ""));

@@ -1,7 +1,6 @@
 use crate::session::stage::tests::{at, run};
 use crate::{KeyName, SentQuery, Session};
-use flotilla_sim::Payload;
-use flotilla_sim::internal::Action;
+use flotilla_sim::{Action, Payload};
 use flotilla_types::Duration;
 
 fn history(session: &Session) -> Vec<String> {
@@ -145,7 +144,7 @@ fn delay(session: &mut Session, by: Duration) {
     let message = request.expect("it was just sent").id;
     drop(messages);
     session
-        .carry_out(Action::Delay { message, by })
+        .act(Action::Delay { message, by })
         .expect("possible");
 }
 

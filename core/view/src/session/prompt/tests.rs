@@ -1,10 +1,8 @@
 use super::command_words;
 use crate::{Session, Stops};
 use flotilla_replica::ClientId;
-use flotilla_sim::internal::{Action, Scenario};
-use flotilla_sim::{Operation, ReadPath};
-use flotilla_types::internal::{HEADER, with_header};
-use flotilla_types::{Duration, Instant, NodeId};
+use flotilla_sim::{Action, Operation, ReadPath, Scenario};
+use flotilla_types::{Duration, HEADER, Instant, NodeId, with_header};
 
 const SCENARIO: &str = with_header!(
     r#"name = "prompt"
@@ -39,7 +37,7 @@ fn later(session: &Session, millis: u64) -> Instant {
 /// Returns the reply, with spaces for line ends.
 fn send(session: &mut Session, client: u32, operation: Operation) -> String {
     session
-        .carry_out(operation.asked_by(ClientId(client)))
+        .act(operation.asked_by(ClientId(client)))
         .expect("possible");
     let stops = Stops {
         reply: Some(client),
@@ -57,7 +55,7 @@ fn send(session: &mut Session, client: u32, operation: Operation) -> String {
 
 fn request(session: &mut Session, operation: Operation) {
     session
-        .carry_out(operation.asked_by(ClientId(2)))
+        .act(operation.asked_by(ClientId(2)))
         .expect("possible");
     session.run_until(later(session, 200), u64::MAX);
 }
@@ -107,9 +105,7 @@ fn failures_get_the_errors_of_the_server() {
     assert_eq!(send(&mut session, 1, redis("GET a")), "$-1");
 
     for node in [1, 2] {
-        session
-            .carry_out(Action::crash(NodeId(node)))
-            .expect("possible");
+        session.act(Action::crash(NodeId(node))).expect("possible");
     }
     assert!(send(&mut session, 1, redis("SET a 1")).starts_with("-UNCERTAIN "));
     assert!(send(&mut session, 1, redis("GET a")).starts_with("-CLUSTERDOWN "));
@@ -136,9 +132,7 @@ fn the_prompt_is_that_of_the_moment_and_the_branch_shown() {
     assert_eq!(replies(&session), [""]);
 
     for node in [1, 2] {
-        session
-            .carry_out(Action::crash(NodeId(node)))
-            .expect("possible");
+        session.act(Action::crash(NodeId(node))).expect("possible");
     }
     session.run_until(later(&session, 1_000), u64::MAX);
     assert_eq!(replies(&session), [""]);
@@ -206,7 +200,7 @@ fn no_check_fails_when_commands_and_other_requests_share_keys() {
         }
 
         assert_eq!(
-            session.log.checks.latest().failed().len(),
+            session.log.checks.latest().violations().len(),
             0,
             "{commands:?}"
         );

@@ -1,8 +1,6 @@
 use super::{EventFilter, Session};
-use flotilla_sim::internal::{Action, Cause, SimEventKind, Step};
-use flotilla_sim::{Operation, Place};
-use flotilla_types::internal::with_header;
-use flotilla_types::{Instant, NodeId};
+use flotilla_sim::{Action, Cause, Operation, Place, SimEventKind, Step};
+use flotilla_types::{Instant, NodeId, with_header};
 
 const SCENARIO: &str = with_header!(
     "name = \"x\"\nseed = 3\nend = \"9s\"\nnodes = 3\nactions = [
@@ -35,7 +33,7 @@ fn at(session: &Session) -> (u64, bool) {
 /// Finds all matching steps by looking at each.
 fn all(text: &str, matches: impl Fn(&Session, &Step) -> bool) -> Vec<u64> {
     let mut session = session(text);
-    let end = session.timeline.world().current_scenario().end;
+    let end = session.timeline.world().scenario().end;
     let mut steps = Vec::new();
     while session.timeline.world().next_time() <= Some(end) {
         let step = session.next_step().expect("timers never end");
@@ -61,7 +59,7 @@ fn check(text: &str, filter: EventFilter, wanted: &[u64]) {
     for step in wanted {
         assert_eq!(next(&mut session, filter), (*step, true), "{filter:?}");
     }
-    let end = session.timeline.world().current_scenario().end;
+    let end = session.timeline.world().scenario().end;
     assert!(!next(&mut session, filter).1, "{filter:?}: no further one");
     assert_eq!(session.timeline.cursor(), end);
     for step in wanted.iter().rev() {
@@ -218,7 +216,7 @@ fn a_cluster_that_stays_busy_ends_the_search_after_a_minute() {
     let mut session = session(SCENARIO);
     session.run_until(Instant(1_900_000), u64::MAX);
     let isolate = Action::Isolate { node: NodeId(3) };
-    session.carry_out(isolate).expect("there are three");
+    session.act(isolate).expect("there are three");
     session.run_until(Instant(2_500_000), u64::MAX);
     let began = session.timeline.cursor();
 
@@ -229,7 +227,7 @@ fn a_cluster_that_stays_busy_ends_the_search_after_a_minute() {
         ttl: None,
     }
     .asked_by(flotilla_replica::ClientId(1));
-    session.carry_out(put).expect("there is a client");
+    session.act(put).expect("there is a client");
 
     let (idle, sentence) = run_until_idle(&mut session);
     assert!(!idle, "{sentence}");

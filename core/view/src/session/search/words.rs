@@ -4,7 +4,7 @@
 use crate::explain::{count, list, number, sentence, span};
 use crate::session::EventFilter;
 use crate::session::idle::Busy;
-use flotilla_check::internal::Check;
+use flotilla_check::Check;
 use flotilla_types::{Duration, Instant, NodeId};
 
 pub(crate) const END: &str = "This is the end of the run.";

@@ -1,7 +1,6 @@
 use crate::events::views;
 use crate::{KeyName, Look, Session, ValueState, Weight, WindowQuery};
-use flotilla_types::Instant;
-use flotilla_types::internal::with_header;
+use flotilla_types::{Instant, with_header};
 
 /// Opens a test run. With this seed, n1 leads first. Each action is a time in milliseconds, and a
 /// command of c1 or other fields.
@@ -327,7 +326,7 @@ fn the_entries_at_which_a_follower_is_far_behind_keep_their_commands() {
 
 #[test]
 fn a_run_from_logs_claims_only_what_the_table_proves() {
-    let text = flotilla_types::internal::with_header!(
+    let text = flotilla_types::with_header!(
         "name = 'x'
         end = '2s'
         logs = '1 2 4 down / 1 2 / 1 2 / 1 / 1 3'

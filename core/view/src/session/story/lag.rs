@@ -23,7 +23,7 @@ pub(super) fn measure(mut world: World, server: NodeId, moments: Vec<u64>) -> La
         while world.steps() < MAX_STEPS
             && world.next_time().is_some_and(|next| next <= Instant(time))
         {
-            world.take_step();
+            world.step();
         }
         if world.steps() >= MAX_STEPS {
             break;

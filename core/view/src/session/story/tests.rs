@@ -3,8 +3,7 @@ use crate::frame::messages::labeled;
 use crate::session::stage::tests::{at, caches, network};
 use crate::{EventView, Evidence, EvidenceLook, Session, StepSubject, StoryRun};
 use core::fmt::Write;
-use flotilla_sim::World;
-use flotilla_sim::internal::Action;
+use flotilla_sim::{Action, World};
 use flotilla_types::{Instant, NodeId};
 use std::sync::Arc;
 
@@ -219,11 +218,11 @@ fn each_step_shows_what_its_text_says() {
 /// Returns all events of a scenario's run.
 fn events_of(id: &str) -> Vec<EventView> {
     let session = open(&file(id));
-    let scenario = session.timeline.world().current_scenario();
-    let mut world = World::of(Arc::clone(scenario));
+    let scenario = session.timeline.world().scenario();
+    let mut world = World::new(Arc::clone(scenario));
     let mut events = Vec::new();
     while world.next_time().is_some_and(|time| time <= scenario.end) {
-        let step = world.take_step().expect("a step is due");
+        let step = world.step().expect("a step is due");
         events.extend(views(&step));
     }
     events
@@ -319,7 +318,7 @@ fn a_change_can_prevent_a_step_and_there_is_a_way_back() {
     let told = at(session, 1_001).story();
 
     session
-        .carry_out(Action::Isolate { node: NodeId(3) })
+        .act(Action::Isolate { node: NodeId(3) })
         .expect("a server");
     let changed = session.story().expect("a story");
     assert_eq!(changed.run, StoryRun::Changed);

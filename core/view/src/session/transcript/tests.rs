@@ -2,10 +2,8 @@ use super::{can_send, real_server_commands};
 use crate::{Awaited, Session, Stops};
 use expect_test::expect;
 use flotilla_replica::ClientId;
-use flotilla_sim::internal::Action;
-use flotilla_sim::{Operation, ReadPath};
-use flotilla_types::internal::{HEADER, with_header};
-use flotilla_types::{Duration, Instant, NodeId};
+use flotilla_sim::{Action, Operation, ReadPath};
+use flotilla_types::{Duration, HEADER, Instant, NodeId, with_header};
 
 const SCENARIO: &str = with_header!(
     r#"name = "prompt"
@@ -32,7 +30,7 @@ fn send(session: &mut Session, client: u32, line: &str) {
         connection: 1,
         node: None,
     };
-    session.carry_out(action).expect("possible");
+    session.act(action).expect("possible");
 }
 
 /// Sends lines, and plays on while a prompt expects more, as the page does.
@@ -144,9 +142,7 @@ fn a_blocking_command_waits_through_a_change_of_leader() {
     let mut session = start(SCENARIO);
     type_lines(&mut session, 1, &["BLPOP jobs 0"]);
     assert_eq!(session.timeline.world().leader(), Some(NodeId(2)));
-    session
-        .carry_out(Action::crash(NodeId(2)))
-        .expect("possible");
+    session.act(Action::crash(NodeId(2))).expect("possible");
     session.run_until(later(&session, 2_000), u64::MAX);
     assert_eq!(waits_for(&session, 1), Some(Awaited::Element));
     type_lines(&mut session, 2, &["RPUSH jobs a"]);
@@ -223,7 +219,7 @@ fn a_subscriber_gets_messages_until_it_closes() {
         connection: 1,
         only_sending: false,
     };
-    session.carry_out(close).expect("possible");
+    session.act(close).expect("possible");
     type_lines(&mut session, 2, &["PUBLISH b unheard"]);
 
     expect![[r#"
@@ -274,14 +270,10 @@ fn a_connection_ends_with_its_server() {
     type_lines(&mut session, 1, &["SELECT 1"]);
     send(&mut session, 1, "SET a 1");
 
-    session
-        .carry_out(Action::crash(NodeId(1)))
-        .expect("possible");
+    session.act(Action::crash(NodeId(1))).expect("possible");
     type_lines(&mut session, 1, &["SET b 1", "QUIT"]);
     for node in [2, 3] {
-        session
-            .carry_out(Action::crash(NodeId(node)))
-            .expect("possible");
+        session.act(Action::crash(NodeId(node))).expect("possible");
     }
     type_lines(&mut session, 1, &["GET b"]);
 
@@ -406,16 +398,12 @@ fn no_check_fails_when_a_prompt_changes_the_keys_of_other_requests() {
             path: ReadPath::default(),
         };
 
-        session
-            .carry_out(put.asked_by(ClientId(2)))
-            .expect("possible");
+        session.act(put.asked_by(ClientId(2))).expect("possible");
         session.run_until(later(&session, 200), u64::MAX);
         assert!(!session.has_redis_commands());
 
         type_lines(&mut session, 1, lines);
-        session
-            .carry_out(get.asked_by(ClientId(2)))
-            .expect("possible");
+        session.act(get.asked_by(ClientId(2))).expect("possible");
         session.run_until(later(&session, 200), u64::MAX);
 
         assert!(session.has_redis_commands());

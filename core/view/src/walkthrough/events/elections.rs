@@ -5,10 +5,10 @@ use crate::walkthrough::Moment;
 use crate::walkthrough::fact::{ElectionCause, Fact, StepDownCause};
 use crate::walkthrough::moment::running;
 use crate::walkthrough::step_draft::{Rank, StepDraft};
-use flotilla_raft::internal::Event;
-use flotilla_raft::{CampaignReason, CommitReason, FollowReason, Role};
-use flotilla_replica::{Replica, RoleKind};
-use flotilla_sim::internal::SimEvent;
+use flotilla_raft::{CampaignReason, CommitReason, Event, FollowReason, Role};
+use flotilla_replica::Replica;
+use flotilla_replica::monitoring::RoleKind;
+use flotilla_sim::SimEvent;
 use flotilla_types::{Index, NodeId, Term};
 
 pub(super) fn election(

@@ -7,9 +7,8 @@ use crate::walkthrough::Moment;
 use crate::walkthrough::fact::{Content, Entries, Fact, Message};
 use crate::walkthrough::moment::compacted_next;
 use crate::walkthrough::step_draft::{Rank, StepDraft};
-use flotilla_raft::internal::Event;
-use flotilla_raft::{AppendRefusal, Message as RaftMessage};
-use flotilla_replica::RoleKind;
+use flotilla_raft::{AppendRefusal, Event, Message as RaftMessage};
+use flotilla_replica::monitoring::RoleKind;
 use flotilla_sim::{Address, MessageId, Payload};
 use flotilla_types::{Index, NodeId, Position};
 

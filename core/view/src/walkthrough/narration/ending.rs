@@ -4,7 +4,7 @@ use super::{Words, agree, quoted, share};
 use crate::explain::eviction::deciding_policy;
 use crate::explain::{list, number, size, span};
 use crate::model::KeyName;
-use flotilla_cache::internal::RemovalReason;
+use flotilla_cache::RemovalReason;
 use flotilla_types::{Duration, Index, NodeId};
 
 pub(super) fn removal(

@@ -3,11 +3,9 @@
 
 use super::{Plural, Words};
 use crate::explain::{count, explain, list, span};
-use flotilla_raft::internal::Event as RaftEvent;
-use flotilla_raft::{ClockJump, Membership, StickinessReason, VoteRefusal};
-use flotilla_replica::internal::Event;
-use flotilla_sim::Place;
-use flotilla_sim::internal::{SimEvent, SimEventKind};
+use flotilla_raft::{ClockJump, Event as RaftEvent, Membership, StickinessReason, VoteRefusal};
+use flotilla_replica::Event;
+use flotilla_sim::{Place, SimEvent, SimEventKind};
 use flotilla_types::{Duration, Index};
 
 const CUT: &str = "Messages on a cut link are lost. No server is told: it only notices silence.";

@@ -2,7 +2,7 @@
 
 use super::{Words, agree};
 use crate::explain::list;
-use flotilla_sim::internal::{LinkFault, ServerFault};
+use flotilla_sim::{LinkFault, ServerFault};
 use flotilla_types::NodeId;
 
 pub(super) fn of_servers(servers: &[NodeId], fault: ServerFault) -> Words {

@@ -5,8 +5,7 @@ use super::{Words, agree};
 use crate::explain::shorten::shorten;
 use crate::explain::{list, number, span};
 use crate::walkthrough::fact::{Asked, CommitCause, Interest, Progress, ReadBasis};
-use flotilla_replica::ClientId;
-use flotilla_replica::internal::ReadObstacle;
+use flotilla_replica::{ClientId, ReadObstacle};
 use flotilla_sim::{Address, RetryReason};
 use flotilla_types::{Duration, Index, NodeId, Position};
 

@@ -8,9 +8,8 @@ use crate::walkthrough::answers::crash::refused_candidate;
 use crate::walkthrough::fact::{
     CommitCause, ElectionCause, Fact, LatestWrite, Majorities, TourAnswer,
 };
-use flotilla_replica::internal::Event;
-use flotilla_sim::StoryStep;
-use flotilla_sim::internal::SimEventKind;
+use flotilla_replica::Event;
+use flotilla_sim::{SimEventKind, StoryStep};
 
 /// Returns the text of a step that leads to the answer to `question`. Without one, the step keeps
 /// its usual text.

@@ -11,18 +11,14 @@ use crate::walkthrough::fact::{Fact, Message, ServerState};
 use crate::walkthrough::step_draft::{Rank, StepDraft};
 use bytes::Bytes;
 use flotilla_cache::Command;
-use flotilla_cache::internal::LogCommand;
-use flotilla_client::internal::may_answer_locally;
+use flotilla_client::may_answer_locally;
 use flotilla_redis::join_line;
-use flotilla_replica::internal::{Event, ReadObstacle};
-use flotilla_replica::{ClientId, Request as Sent, RequestBody};
-use flotilla_sim::internal::{SimEvent, SimEventKind, WORD_BYTES};
+use flotilla_replica::{ClientId, Event, ReadObstacle, Request as Sent, RequestBody};
 use flotilla_sim::{
     Address, ClientEvent, MessageId, MessageKind, Operation, OperationResult, Payload, RetryReason,
-    Traffic,
+    SimEvent, SimEventKind, Traffic, WORD_BYTES,
 };
-use flotilla_types::NodeId;
-use flotilla_types::internal::FormerBehavior;
+use flotilla_types::{FormerBehavior, NodeId};
 use std::sync::Arc;
 
 /// What is known of a request's attempts. Events don't say which request they are about, so an
@@ -289,7 +285,7 @@ impl Request {
         match (self.attempts.request, &request.body) {
             (Some(id), _) => id == request.id,
             (None, RequestBody::Command(Command::Apply(apply))) => {
-                self.has_keys_of(&LogCommand::Apply(apply.clone()))
+                self.has_keys_of(&Command::Apply(apply.clone()))
             }
             (None, RequestBody::Command(_)) => false,
             (None, RequestBody::Read { .. }) => self.is_read(),
@@ -304,7 +300,7 @@ impl Request {
 
     /// Tells whether an entry has a request for the same keys. Events have only the start of a long
     /// value, so the requests themselves can't be compared.
-    pub(super) fn has_keys_of(&self, entry: &LogCommand) -> bool {
+    pub(super) fn has_keys_of(&self, entry: &Command) -> bool {
         self.operation.as_deref().is_some_and(|operation| {
             let keys = Key::all_of(&operation.into());
             requests(entry)
@@ -314,7 +310,7 @@ impl Request {
     }
 
     /// Tells whether an entry names the request's first key, if the request has one.
-    pub(super) fn has_first_key_in(&self, entry: &LogCommand) -> bool {
+    pub(super) fn has_first_key_in(&self, entry: &Command) -> bool {
         self.label.keys.first().is_none_or(|first_key| {
             let mut keys = requests(entry).iter().flat_map(Key::all_of);
             keys.any(|key| key.name() == *first_key)
@@ -431,7 +427,7 @@ impl Request {
         let replica = moment.replica(server)?;
         let index = self.log_progress.committed?.index;
 
-        let release = moment.world.current_scenario().release;
+        let release = moment.world.scenario().release;
         let can_answer =
             !release.has(FormerBehavior::OnlyLeaderReplies) && may_answer_locally(replica);
         let number = self.number?;

@@ -10,14 +10,11 @@ use crate::walkthrough::ending::served;
 use crate::walkthrough::fact::{CommitCause, Entries, Fact, ReadBasis};
 use crate::walkthrough::moment::running;
 use crate::walkthrough::step_draft::{Rank, StepDraft};
-use flotilla_cache::Execution;
-use flotilla_cache::internal::LogCommand;
-use flotilla_raft::internal::Event as RaftEvent;
-use flotilla_raft::{CommitReason, Entry};
-use flotilla_replica::internal::Event;
-use flotilla_replica::{Replica, RoleKind};
-use flotilla_sim::internal::{ServerFault, SimEvent, SimEventKind};
-use flotilla_sim::{Address, MessageKind, Payload, World};
+use flotilla_cache::{Command, Execution};
+use flotilla_raft::{CommitReason, Entry, Event as RaftEvent};
+use flotilla_replica::monitoring::RoleKind;
+use flotilla_replica::{Event, Replica};
+use flotilla_sim::{Address, MessageKind, Payload, ServerFault, SimEvent, SimEventKind, World};
 use flotilla_types::{Index, NodeId, Position};
 
 /// How many of each log's newest entries are searched for a write that is adopted.
@@ -34,7 +31,7 @@ impl Request {
         let Some((number, command)) = self.number.zip(command_of(entry)) else {
             return false;
         };
-        let has_number = matches!(&command, LogCommand::Apply(apply)
+        let has_number = matches!(&command, Command::Apply(apply)
             if apply.session == number.session && apply.sequence == number.sequence);
 
         // If a bug has elected two leaders, they can give two clients the same session.
@@ -317,7 +314,7 @@ impl Request {
         });
 
         // Raft's own record of what is stored can't be trusted with an injected bug.
-        let is_sound = !moment.world.current_scenario().mutants.any();
+        let is_sound = !moment.world.scenario().mutants.any();
         let is_durable = is_sound && moment.is_majority(*holders.first()?, &holders)?;
         is_durable.then_some(Fact::IsDurable(entry))
     }
@@ -417,7 +414,7 @@ impl Request {
                     _ if staleness.is_some() => (Some(ReadBasis::Stale), None),
                     Some((basis, event_index)) => (Some(basis), Some(event_index)),
                     None if moment.role(server) == Some(RoleKind::Leader) => (None, None),
-                    None if moment.world.current_scenario().mutants.any() => (None, None),
+                    None if moment.world.scenario().mutants.any() => (None, None),
                     None => (Some(ReadBasis::ReadIndex), None),
                 };
                 let draft = StepDraft::new(Fact::ReadsCache {

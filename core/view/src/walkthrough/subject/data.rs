@@ -8,11 +8,9 @@ use crate::model::{
     StepMessage, StepSubject,
 };
 use crate::walkthrough::fact::{Asked, Content, Fact, Message};
-use flotilla_raft::internal::Event as RaftEvent;
-use flotilla_raft::{Log, Message as RaftMessage};
-use flotilla_replica::internal::Event;
-use flotilla_sim::internal::{SimEventKind, Step};
-use flotilla_sim::{Address, InFlight, MessageKind, Payload, Place, World};
+use flotilla_raft::{Event as RaftEvent, Log, Message as RaftMessage};
+use flotilla_replica::Event;
+use flotilla_sim::{Address, InFlight, MessageKind, Payload, Place, SimEventKind, Step, World};
 use flotilla_types::{Index, NodeId, Position};
 
 /// The messages that a fact announces. They may leave after its moment: a vote, for example, waits

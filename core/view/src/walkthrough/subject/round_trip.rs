@@ -9,8 +9,7 @@ use crate::walkthrough::Moment;
 use crate::walkthrough::fact::Count;
 use flotilla_raft::{AppendOutcome, Message};
 use flotilla_replica::{ClientId, Outcome};
-use flotilla_sim::internal::SimEventKind;
-use flotilla_sim::{Address, InFlight, MessageId, Payload, World};
+use flotilla_sim::{Address, InFlight, MessageId, Payload, SimEventKind, World};
 use flotilla_types::{Index, Instant, NodeId, Position};
 use std::collections::BTreeMap;
 

@@ -5,10 +5,9 @@ use crate::model::{KeyName, SnapshotRole, StepSnapshot};
 use crate::walkthrough::fact::Fact;
 use core::cmp::Reverse;
 use flotilla_cache::Cache;
-use flotilla_raft::internal::Event as RaftEvent;
-use flotilla_replica::internal::{Event, cache_in_snapshot};
-use flotilla_sim::internal::{SimEvent, SimEventKind};
-use flotilla_sim::{Place, World};
+use flotilla_raft::Event as RaftEvent;
+use flotilla_replica::{Event, cache_in_snapshot};
+use flotilla_sim::{Place, SimEvent, SimEventKind, World};
 use flotilla_storage::{Disk, Finding, SnapshotFile, survey};
 use flotilla_types::{Index, NodeId, Rope};
 
@@ -141,7 +140,7 @@ fn decode(world: &World, data: &Rope) -> Option<Cache> {
     if !data.has_bytes() || data.len() > MAX_DECODED_BYTES {
         return None;
     }
-    cache_in_snapshot(&world.current_scenario().server, data)
+    cache_in_snapshot(&world.scenario().server, data)
 }
 
 /// Describes a snapshot of this cluster whose content, if it is known, is `cache`.

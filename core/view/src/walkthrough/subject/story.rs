@@ -6,8 +6,7 @@ use crate::model::{NeededEntry, StepSnapshot, StepSubject};
 use crate::walkthrough::moment::{compacted_next, running};
 use flotilla_raft::{AppendOutcome, Message};
 use flotilla_replica::{ClientId, Replica};
-use flotilla_sim::internal::Step;
-use flotilla_sim::{Address, InFlight, MessageKind, Payload, StoryStep, World};
+use flotilla_sim::{Address, InFlight, MessageKind, Payload, Step, StoryStep, World};
 use flotilla_types::{Index, NodeId};
 
 /// A text with one of these words speaks of more servers than it names.
@@ -116,7 +115,7 @@ impl StepSubject {
 
         let mut world = scene.earlier.clone();
         while world.steps() < scene.world.steps()
-            && let Some(step) = world.take_step()
+            && let Some(step) = world.step()
         {
             self.add_removed(scene.earlier, &step);
         }
@@ -132,7 +131,7 @@ impl StepSubject {
         let mut latest = None;
         let mut world = scene.earlier.clone();
         while world.steps() < scene.world.steps()
-            && let Some(step) = world.take_step()
+            && let Some(step) = world.step()
         {
             let events = step.events.iter();
             let mut found = events.filter_map(|event| StepSnapshot::of_event(&world, event));

@@ -8,8 +8,7 @@ use expect_test::expect_file;
 use flotilla_raft::Message;
 use flotilla_sim::{Address, InFlight, MessageKind, Payload};
 use flotilla_storage::segment_file;
-use flotilla_types::internal::HEADER;
-use flotilla_types::{Instant, NodeId};
+use flotilla_types::{HEADER, Instant, NodeId};
 use std::collections::BTreeSet;
 use strum::VariantNames;
 

@@ -9,15 +9,14 @@ pub(super) mod picture;
 mod scene;
 
 use crate::walkthrough::fact::*;
-use flotilla_cache::Execution;
-use flotilla_cache::internal::RemovalReason;
+use flotilla_cache::{Execution, RemovalReason};
 use flotilla_check::Checker;
-use flotilla_raft::internal::Event as RaftEvent;
-use flotilla_raft::{AppendRefusal, CampaignReason, FollowReason, Role};
-use flotilla_replica::internal::Event;
-use flotilla_replica::{Outcome, RequestBody};
-use flotilla_sim::internal::{Cause, DiskPart, Observer, Scenario, SimEventKind};
-use flotilla_sim::{Address, ClientEvent, MessageKind, Payload, Place, Traffic, World};
+use flotilla_raft::{AppendRefusal, CampaignReason, Event as RaftEvent, FollowReason, Role};
+use flotilla_replica::{Event, Outcome, RequestBody};
+use flotilla_sim::{
+    Address, Cause, ClientEvent, DiskPart, MessageKind, Observer, Payload, Place, Scenario,
+    SimEventKind, Traffic, World,
+};
 use flotilla_storage::cases::Outcome as DiskOutcome;
 use flotilla_types::{Duration, Index, Instant, NodeId, Position};
 use scene::{Past, Scene, contents, value};
@@ -27,7 +26,7 @@ use std::sync::Arc;
 /// out.
 pub(super) fn errors(scenario: Arc<Scenario>, claims: &[Claim], span: [Instant; 2]) -> Vec<String> {
     let [first, last] = span;
-    let mut world = World::of(scenario);
+    let mut world = World::new(scenario);
     let mut checker = Checker::default();
     let mut past = Past::default();
     let mut errors = Vec::new();
@@ -37,7 +36,7 @@ pub(super) fn errors(scenario: Arc<Scenario>, claims: &[Claim], span: [Instant; 
     while let Some(now) = world.next_time().filter(|time| Some(*time) <= end) {
         let due = Vec::from_iter(claims.iter().filter(|claim| claim.time == now));
         let before = (!due.is_empty()).then(|| world.clone());
-        let step = world.take_step().expect("it is due");
+        let step = world.step().expect("it is due");
         checker.observe(&world, &step);
         past.observe(&world, &step);
 
@@ -87,7 +86,11 @@ pub(super) fn errors(scenario: Arc<Scenario>, claims: &[Claim], span: [Instant; 
         }
     }
 
-    for violation in checker.failed().iter().filter(|failed| failed.time <= last) {
+    for violation in checker
+        .violations()
+        .iter()
+        .filter(|failed| failed.time <= last)
+    {
         let names_it = |claim: &Claim| matches!(claim.fact, Fact::CheckHasFailed { check, .. } if check == violation.check);
         if !claims.iter().any(names_it) {
             errors.push(format!("the ending leaves out {violation:?}"));
@@ -109,7 +112,7 @@ fn is_true(fact: &Fact, scene: &Scene) -> Option<bool> {
             check,
             servers,
             seen,
-        } => scene.checker.failed().iter().any(|failed| {
+        } => scene.checker.violations().iter().any(|failed| {
             failed.time == world.now()
                 && failed.check == *check
                 && failed.nodes == *servers
@@ -445,7 +448,7 @@ fn is_true(fact: &Fact, scene: &Scene) -> Option<bool> {
             };
             let has_content = match &sent.body {
                 RequestBody::Command(flotilla_cache::Command::OpenSession) => *is_for_session,
-                RequestBody::Command(command) => scene::carries(&command.clone().into(), request),
+                RequestBody::Command(command) => scene::carries(command, request),
                 RequestBody::Read { .. } => !is_for_session,
             };
             has_content
@@ -862,7 +865,7 @@ fn is_true(fact: &Fact, scene: &Scene) -> Option<bool> {
                 && (!is_outvoted || 2 * allies.count() > members)
         }
         Fact::CheckHasFailed { check, at } => {
-            let mut failed = scene.checker.failed().iter();
+            let mut failed = scene.checker.violations().iter();
             failed.any(|failed| failed.check == *check && failed.time == *at)
         }
         Fact::Lasts(duration) => {

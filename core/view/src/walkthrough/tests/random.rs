@@ -4,10 +4,8 @@ mod moves;
 
 use super::visitor::Visitor;
 use crate::walkthrough::{Fact, repairs};
-use flotilla_sim::internal::Action;
-use flotilla_sim::{Node, World};
-use flotilla_types::internal::HEADER;
-use flotilla_types::{Instant, KnownBug, Rng};
+use flotilla_sim::{Action, Node, World};
+use flotilla_types::{HEADER, Instant, KnownBug, Rng};
 
 /// The seeds of the visitors, unless `FLOTILLA_STEP_SEEDS` names another range.
 const SEEDS: &str = "0..24";
@@ -53,7 +51,7 @@ fn take_turn(visitor: &mut Visitor, rng: &mut Rng) {
     for action in &actions {
         visitor.also(action);
     }
-    let mut taken = visitor.world().current_scenario().actions[done..].iter();
+    let mut taken = visitor.world().scenario().actions[done..].iter();
     assert!(
         taken.any(|timed| moves::kind_of(&timed.action) == kind),
         "{actions:?} has no {kind}"
@@ -95,7 +93,7 @@ fn recovers(visitor: &mut Visitor) -> bool {
 /// Tells whether the voters whose data no action has damaged are too few for a majority.
 fn has_lost_majority(world: &World) -> bool {
     let mut damaged = Vec::new();
-    for timed in &world.current_scenario().actions {
+    for timed in &world.scenario().actions {
         match &timed.action {
             Action::Corrupt { node, .. }
             | Action::Tear { node, .. }
@@ -134,7 +132,7 @@ fn visit(seed: u64) {
         visitor.go_to(Instant(time + pick(&mut rng, &[0, 3_000, 200_000])));
     }
 
-    let has_bug = visitor.world().current_scenario().mutants.any();
+    let has_bug = visitor.world().scenario().mutants.any();
     assert!(
         has_bug || recovers(&mut visitor) || has_lost_majority(visitor.world()),
         "a member commits nothing after the repairs of\n{}",

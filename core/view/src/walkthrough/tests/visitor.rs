@@ -5,10 +5,8 @@ use super::oracle;
 use crate::model::{RepairView, SequelView, TourSubject};
 use crate::session::Session;
 use crate::walkthrough::fact::Claim;
-use flotilla_sim::internal::{Action, Scenario};
-use flotilla_sim::{InFlight, World};
-use flotilla_types::internal::HEADER;
-use flotilla_types::{Duration, Instant};
+use flotilla_sim::{Action, InFlight, Scenario, World};
+use flotilla_types::{Duration, HEADER, Instant};
 use std::sync::Arc;
 
 pub(super) const QUESTIONS: [TourSubject; 6] = [
@@ -64,7 +62,7 @@ impl Visitor {
     }
 
     fn carry_out(&mut self, action: Action) -> &mut Visitor {
-        self.session.carry_out(action).expect("a valid action");
+        self.session.act(action).expect("a valid action");
 
         let branch = self.session.timeline().branch();
         let done = branch.actions().nth(self.world().actions_done() - 1);
@@ -128,7 +126,7 @@ impl Visitor {
             claims.extend(told.steps.last().expect("a step").claims());
         }
 
-        let scenario = Arc::clone(self.world().current_scenario());
+        let scenario = Arc::clone(self.world().scenario());
         let view = self.session.sequel().expect("steps");
         let mut errors = oracle::errors(scenario, &claims, span);
         errors.extend(oracle::picture::errors(&self.session, &view.steps));

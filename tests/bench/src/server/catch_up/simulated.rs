@@ -4,10 +4,8 @@ use super::VALUE_BYTES;
 use anyhow::{Context, Result, bail};
 use flotilla_core::raft::Standing;
 use flotilla_core::replica::Config;
-use flotilla_core::sim::internal::{Scenario, SimEventKind};
-use flotilla_core::sim::{Address, World};
-use flotilla_core::types::internal::HEADER;
-use flotilla_core::types::{Instant, NodeId};
+use flotilla_core::sim::{Address, Scenario, SimEventKind, World};
+use flotilla_core::types::{HEADER, Instant, NodeId};
 use flotilla_soak::relay::Link;
 use std::sync::Arc;
 use std::time::Duration;
@@ -52,11 +50,11 @@ pub fn catch_up(link: Link, keys: u32, writes: u32) -> Result<(u64, Duration)> {
     scenario.server.cache.capacity_bytes = 8 << 30;
     let begin = Instant(begin * 1_000 + 10);
     let end = scenario.end;
-    let mut world = World::of(Arc::new(scenario));
+    let mut world = World::new(Arc::new(scenario));
     let mut bytes = 0;
 
     while world.now() < end {
-        let step = world.take_step().context("the simulation has ended")?;
+        let step = world.step().context("the simulation has ended")?;
         if step.time < begin {
             continue;
         }

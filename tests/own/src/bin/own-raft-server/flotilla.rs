@@ -3,9 +3,8 @@
 
 use crate::{Action, Input, Server};
 use bytes::Bytes;
-use flotilla_raft::internal::Output;
 use flotilla_raft::{
-    Config, Entry, Membership, Message, Payload, Persist, Raft, Restored, Role, Snapshot,
+    Config, Entry, Membership, Message, Output, Payload, Persist, Raft, Restored, Role, Snapshot,
 };
 use flotilla_types::{Index, Instant, Level, NodeId, Position, Term};
 use serde::{Deserialize, Serialize};
@@ -125,10 +124,10 @@ impl Host {
                 out.records
                     .into_iter()
                     .for_each(|record| self.disk.write(record));
-                self.raft.handle_durable(now, stored, &mut next);
+                self.raft.on_durable(now, stored, &mut next);
             }
             if let Some(received) = out.received {
-                self.raft.handle_snapshot_stored(
+                self.raft.on_snapshot_stored(
                     now,
                     snapshot(received.covers, &self.members),
                     &mut next,
@@ -144,7 +143,7 @@ impl Host {
                 self.apply.push(json!([self.applied, command(entry)]));
                 if self.applied.0.is_multiple_of(SNAPSHOT_INTERVAL) {
                     self.raft
-                        .handle_snapshot_taken(snapshot(entry.position, &self.members), &mut next);
+                        .on_snapshot_taken(snapshot(entry.position, &self.members), &mut next);
                 }
             }
             if next == Output::default() {
@@ -191,14 +190,14 @@ impl Server for Host {
 
         match input.action {
             Action::Start => {}
-            Action::Wake => self.raft.handle_deadline(now, &mut out),
+            Action::Wake => self.raft.on_deadline(now, &mut out),
             Action::Receive => {
                 let message = Message::deserialize(&input.body).expect("it was sent so");
                 self.raft
-                    .handle_message(now, id(&input.from), message, &mut out);
+                    .on_message(now, id(&input.from), message, &mut out);
             }
             // Only a leader accepts it.
-            Action::Propose => drop(self.raft.propose_commands(
+            Action::Propose => drop(self.raft.propose(
                 now,
                 &[input.command.clone().into()],
                 &mut out,

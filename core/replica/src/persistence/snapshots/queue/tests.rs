@@ -3,8 +3,9 @@ use crate::io::{Effects, Write};
 use crate::persistence::codec::{SnapshotEncoder, SnapshotHead};
 use crate::persistence::snapshots::restoration::Restoration;
 use bytes::Bytes;
-use flotilla_cache::internal::StampedCommand;
-use flotilla_cache::{Apply, Cache, Command, Config, Operation, Sequence, SessionId};
+use flotilla_cache::{
+    Apply, Cache, Command, Config, Operation, Sequence, SessionId, StampedCommand,
+};
 use flotilla_raft::Membership;
 use flotilla_storage::{DiskOp, Identity, open_snapshot};
 use flotilla_types::{ClusterId, Incarnation, Index, NodeId, Position, Rope, Term};
@@ -20,9 +21,9 @@ const PIECE: u64 = 100;
 
 fn cache(keys: u64) -> Cache {
     let mut cache = Cache::new(Config::default());
-    cache.apply_entry(
+    cache.apply(
         Index(1),
-        &StampedCommand::without_stamp(Command::OpenSession.into()),
+        &StampedCommand::without_stamp(Command::OpenSession),
     );
     for number in 1..=keys {
         let apply = Apply {
@@ -35,7 +36,7 @@ fn cache(keys: u64) -> Cache {
                 ttl: None,
             },
         };
-        cache.apply_entry(
+        cache.apply(
             Index(number + 1),
             &StampedCommand::without_stamp(Command::Apply(apply).into()),
         );

@@ -1,9 +1,8 @@
 //! A lasting fallback raises a warning, and its remedy ends it.
 
 use super::{act, changes, kinds, leader, run, world};
-use crate::World;
-use crate::internal::Action;
-use flotilla_replica::internal::{Alert, AlertKind, LeaseObstacle};
+use crate::{Action, World};
+use flotilla_replica::monitoring::{Alert, AlertKind, LeaseObstacle};
 use flotilla_types::{Duration, NodeId};
 
 const LEASE_READS: &str = "{ at = '1s', do = 'workload', for = '9s', rate = 5, keys = 5, \
@@ -25,7 +24,7 @@ fn distant_cluster(election_timeout: Duration) -> World {
 }
 
 fn lease_obstacle(world: &World) -> Option<LeaseObstacle> {
-    let mut raised = world.node(leader(world)).raised_alerts().iter();
+    let mut raised = world.node(leader(world)).alerts().iter();
     raised.find_map(|raised| match raised.alert {
         Alert::LeaseIneffective { cause, .. } => Some(cause),
         _ => None,

@@ -3,7 +3,7 @@ use crate::Session;
 use crate::analysis::compare::measure::Measure;
 use crate::analysis::compare::{Experiment, compare_report, decoded_run};
 use crate::scenario::settings;
-use flotilla_sim::internal::{Action, Scenario};
+use flotilla_sim::{Action, Scenario};
 use flotilla_types::{Instant, NodeId, SmallSet};
 
 const SITES: &str = "[sites]\neast = [1, 2]\nwest = [3]\n";

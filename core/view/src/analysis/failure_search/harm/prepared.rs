@@ -1,7 +1,7 @@
 //! The prepared runs, each of which shows the harm of one injected bug. They are shorter and
 //! clearer than random runs, in which some of these harms hardly ever occur.
 
-use flotilla_sim::internal::Scenario;
+use flotilla_sim::Scenario;
 use flotilla_types::{Duration, Instant, KnownBug, Mutants};
 
 /// Scenarios that were written for their bug.

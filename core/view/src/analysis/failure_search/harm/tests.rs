@@ -1,7 +1,7 @@
 use super::prepared::{self, WRITTEN};
 use super::{check_to_end, harm, prepared_harm, shrink_to_harm};
 use crate::{FailureSearch, FailureView, Session, Shard};
-use flotilla_sim::internal::Scenario;
+use flotilla_sim::Scenario;
 use flotilla_types::{Instant, KnownBug, Mutants};
 use std::collections::BTreeSet;
 
@@ -9,7 +9,7 @@ use std::collections::BTreeSet;
 /// failures.
 fn assert_is_shown(found: &FailureView) {
     let scenario = Scenario::parse(&found.toml).expect("it can be read");
-    let mut session = Session::of(scenario.clone());
+    let mut session = Session::new(scenario.clone());
     session.seek(Instant(found.size.end), u64::MAX);
     let shown = session.frame().violations;
 
@@ -35,7 +35,7 @@ fn harm_of_bug(mut scenario: Scenario) -> Option<&'static str> {
     let harm = harm(&scenario).map(|failure| failure.name());
     scenario.mutants = Mutants::default();
     let sound = check_to_end(&scenario);
-    assert_eq!(sound.failed().front(), None, "{}", scenario.name);
+    assert_eq!(sound.violations().front(), None, "{}", scenario.name);
     harm
 }
 

@@ -2,8 +2,7 @@
 //! servers apply it.
 
 use crate::{Session, StageNetwork};
-use flotilla_types::internal::HEADER;
-use flotilla_types::{Instant, Rng};
+use flotilla_types::{HEADER, Instant, Rng};
 use std::collections::BTreeSet;
 
 /// Returns a scenario file. Each action is a time in milliseconds, and what follows `do =`.

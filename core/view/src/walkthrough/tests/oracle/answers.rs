@@ -4,9 +4,9 @@ use super::scene::{Scene, value};
 use crate::model::TourSubject;
 use crate::walkthrough::fact::TourAnswer;
 use flotilla_cache::text;
-use flotilla_raft::internal::Event as RaftEvent;
-use flotilla_replica::internal::Event;
-use flotilla_sim::internal::SimEventKind;
+use flotilla_raft::Event as RaftEvent;
+use flotilla_replica::Event;
+use flotilla_sim::SimEventKind;
 use flotilla_storage::{AsideReason, Finding};
 use flotilla_types::NodeId;
 

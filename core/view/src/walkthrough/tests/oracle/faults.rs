@@ -2,8 +2,7 @@
 //! names of faults from the simulator's model, and none of its judgments.
 
 use super::scene::Scene;
-use flotilla_sim::internal::{DiskPart, LinkFault, ServerFault};
-use flotilla_sim::{Failure, Status, World};
+use flotilla_sim::{DiskPart, Failure, LinkFault, ServerFault, Status, World};
 use flotilla_types::NodeId;
 
 pub(super) fn is_on_server(scene: &Scene, server: NodeId, fault: ServerFault) -> bool {
@@ -44,9 +43,7 @@ pub(super) fn is_on_server(scene: &Scene, server: NodeId, fault: ServerFault) ->
 pub(super) fn is_on_link(world: &World, from: NodeId, to: NodeId, fault: LinkFault) -> bool {
     let network = world.network();
     let limits = network.limits(from, to);
-    let loss_ppm = limits
-        .loss_ppm
-        .unwrap_or(world.current_scenario().network.loss_ppm);
+    let loss_ppm = limits.loss_ppm.unwrap_or(world.scenario().network.loss_ppm);
 
     match fault {
         LinkFault::Cut => network.cuts().any(|cut| cut == (from, to)),

@@ -5,11 +5,11 @@
 
 use crate::model::{MessageState, StepMessage, StoryStepView};
 use crate::session::Session;
-use flotilla_raft::Message;
-use flotilla_raft::internal::Event as RaftEvent;
-use flotilla_replica::internal::Event;
-use flotilla_sim::internal::{Cause, SimEventKind, Step};
-use flotilla_sim::{Address, InFlight, LossReason, Payload, Place, World};
+use flotilla_raft::{Event as RaftEvent, Message};
+use flotilla_replica::Event;
+use flotilla_sim::{
+    Address, Cause, InFlight, LossReason, Payload, Place, SimEventKind, Step, World,
+};
 use flotilla_types::{Duration, Instant, NodeId};
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -43,11 +43,11 @@ pub(in crate::walkthrough::tests) fn errors(
     }));
 
     let mut traffic = Traffic::default();
-    let mut world = World::of(Arc::clone(shown.current_scenario()));
+    let mut world = World::new(Arc::clone(shown.scenario()));
     // No message is drawn in the idle time before a late ending.
     let last = drawn.last().map_or(now, |(time, _)| now.max(*time));
     while world.now() < last + PATIENCE
-        && let Some(step) = world.take_step()
+        && let Some(step) = world.step()
     {
         traffic.observe(&world, &step);
     }

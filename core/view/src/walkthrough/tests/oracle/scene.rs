@@ -3,17 +3,15 @@
 
 use crate::model::KeyName;
 use crate::walkthrough::fact::{Asked, Content, Entries, Message};
-use flotilla_cache::internal::{LogCommand, StampedCommand};
-use flotilla_cache::{Answer, Collection, Execution, Operation, Sequence, SessionId};
+use flotilla_cache::{
+    Answer, Collection, Command, Execution, Operation, Sequence, SessionId, StampedCommand,
+};
 use flotilla_check::Checker;
-use flotilla_raft::internal::Event as RaftEvent;
-use flotilla_raft::{AppendRequest, Message as RaftMessage, Raft, Role};
-use flotilla_replica::internal::Event;
-use flotilla_replica::{ClientId, Outcome, Replica, RequestBody};
-use flotilla_sim::internal::{Action, AsCommand, Cause, DiskPart, SimEvent, SimEventKind, Step};
+use flotilla_raft::{AppendRequest, Event as RaftEvent, Message as RaftMessage, Raft, Role};
+use flotilla_replica::{ClientId, Event, Outcome, Replica, RequestBody};
 use flotilla_sim::{
-    Address, Client, ClientEvent, InFlight, MessageId, OperationResult, Payload, Place, Traffic,
-    World,
+    Action, Address, AsCommand, Cause, Client, ClientEvent, DiskPart, InFlight, MessageId,
+    OperationResult, Payload, Place, SimEvent, SimEventKind, Step, Traffic, World,
 };
 use flotilla_types::{Duration, Index, Instant, NodeId, Position, Term};
 use std::collections::{BTreeMap, BTreeSet};
@@ -35,10 +33,10 @@ pub(super) struct Past {
     /// The message that has arrived in each step.
     arrivals: BTreeMap<u64, MessageId>,
     /// The commands that any log has had at each position. Two leaders in a term can add two.
-    entries: BTreeMap<Position, Vec<LogCommand>>,
+    entries: BTreeMap<Position, Vec<Command>>,
     committed: BTreeSet<Position>,
     /// The commands that a server has run while they were committed there.
-    executed: Vec<(Position, LogCommand)>,
+    executed: Vec<(Position, Command)>,
     /// The end of each server's log, and its commit index, after the previous step.
     ends: BTreeMap<NodeId, (Position, Index)>,
 }
@@ -88,7 +86,7 @@ pub(super) fn append(payload: &Payload) -> Option<&AppendRequest> {
     }
 }
 
-fn command(entry: &flotilla_raft::Entry) -> Option<LogCommand> {
+fn command(entry: &flotilla_raft::Entry) -> Option<Command> {
     let flotilla_raft::Payload::Command(bytes) = &entry.payload else {
         return None;
     };
@@ -97,9 +95,9 @@ fn command(entry: &flotilla_raft::Entry) -> Option<LogCommand> {
 
 type Number = (SessionId, Sequence);
 
-fn number(command: &LogCommand) -> Option<Number> {
+fn number(command: &Command) -> Option<Number> {
     match command {
-        LogCommand::Apply(apply) => Some((apply.session, apply.sequence)),
+        Command::Apply(apply) => Some((apply.session, apply.sequence)),
         _ => None,
     }
 }
@@ -111,8 +109,8 @@ fn is_command(text: &str, request: &Asked) -> bool {
         .all(|(own, word)| word.starts_with(own))
 }
 
-pub(super) fn carries(command: &LogCommand, request: &Asked) -> bool {
-    let LogCommand::Apply(apply) = command else {
+pub(super) fn carries(command: &Command, request: &Asked) -> bool {
+    let Command::Apply(apply) = command else {
         return false;
     };
     let operations = match &apply.operation {
@@ -324,7 +322,7 @@ impl Past {
             self.messages.values().find_map(|sent| match &sent.payload {
                 Payload::Request(sent) if sent.client == request.client => match &sent.body {
                     RequestBody::Command(command) => {
-                        (number(&command.clone().into())? == wanted).then_some((wanted, sent.id))
+                        (number(command)? == wanted).then_some((wanted, sent.id))
                     }
                     RequestBody::Read { .. } => None,
                 },
@@ -640,7 +638,7 @@ impl<'a> Scene<'a> {
         let mut world = self.world.clone();
         let mut past = self.past.clone();
         while world.next_time().is_some_and(|next| next <= time) {
-            let step = world.take_step().expect("it is due");
+            let step = world.step().expect("it is due");
             past.observe(&world, &step);
         }
         (world, past)

@@ -2,8 +2,7 @@
 
 use super::pick;
 use Row::{Never, Weighted};
-use flotilla_sim::World;
-use flotilla_sim::internal::Action;
+use flotilla_sim::{Action, World};
 use flotilla_types::Rng;
 
 enum Row {

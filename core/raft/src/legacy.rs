@@ -7,10 +7,8 @@
 use crate::extensions::flow_control::{FlowControl, Limits};
 use crate::extensions::promises::{EarlierPromise, Promises};
 use crate::extensions::window::Window;
-use crate::internal::Output;
-use crate::{FollowReason, Raft, Role};
-use flotilla_types::Instant;
-use flotilla_types::internal::{FormerBehavior, Release};
+use crate::{FollowReason, Output, Raft, Role};
+use flotilla_types::{FormerBehavior, Instant, Release};
 use serde::{Deserialize, Serialize};
 
 /// The state that release 0.4.0 added. The encoding of [`Raft`] lacks it.
@@ -86,7 +84,6 @@ impl Raft {
 
     /// Steps down if the round trip to every majority is longer than the election timeout. Only
     /// releases with [`FormerBehavior::StallsByCause`] do this.
-    #[doc(hidden)]
     pub fn step_down_if_far(&mut self, now: Instant, out: &mut Output) {
         let waited = self.config.election_timeout_max;
         let is_far = |node| {
@@ -110,19 +107,16 @@ impl Raft {
         }
     }
 
-    #[doc(hidden)]
     #[must_use]
     pub fn release(&self) -> Release {
         self.release
     }
 
     /// Makes the server behave as an earlier release did. By default, it has the newest behavior.
-    #[doc(hidden)]
     pub fn set_release(&mut self, release: Release) {
         self.release = release;
     }
 
-    #[doc(hidden)]
     #[must_use]
     pub fn release_four(&self) -> ReleaseFour {
         ReleaseFour {
@@ -132,25 +126,21 @@ impl Raft {
     }
 
     /// Completes a server that was decoded from a checkpoint.
-    #[doc(hidden)]
     pub fn restore_release_four(&mut self, stored: ReleaseFour) {
         self.flow = stored.flow;
         self.short_timers_until = stored.short_timers_until;
     }
 
-    #[doc(hidden)]
     #[must_use]
     pub fn release_five(&self) -> ReleaseFive {
         let abstains_until = self.abstains_until;
         ReleaseFive { abstains_until }
     }
 
-    #[doc(hidden)]
     pub fn restore_release_five(&mut self, stored: &ReleaseFive) {
         self.abstains_until = stored.abstains_until;
     }
 
-    #[doc(hidden)]
     #[must_use]
     pub fn release_nine(&self) -> ReleaseNine {
         ReleaseNine {
@@ -163,7 +153,6 @@ impl Raft {
         }
     }
 
-    #[doc(hidden)]
     pub fn restore_release_nine(&mut self, stored: ReleaseNine) {
         self.counts_promises = stored.counts_promises;
         self.earlier_promise = stored.earlier_promise;
