@@ -1,8 +1,8 @@
 //! A backup: the state of a cluster after one entry, in one file.
 //!
-//! The file is [`MAGIC`]; a byte with the format's version; the cluster's id, the entry, the calendar
-//! time in microseconds and from version 2 on the bootstrap ID, each as eight little-endian bytes;
-//! a snapshot of the cache; and the CRC-32C of all that.
+//! The file is [`MAGIC`]; a byte with the format's version; the cluster's id, the entry, the
+//! calendar time in microseconds and from version 2 on the bootstrap ID, each as eight
+//! little-endian bytes; a snapshot of the cache; and the CRC-32C of all that.
 
 use crate::system::clock::calendar;
 use crate::system::files::check_input;
@@ -18,8 +18,8 @@ use std::io::Read;
 use std::path::Path;
 
 const MAGIC: &[u8; 8] = b"FLOTBAK\0";
-/// The version that has the bootstrap ID. It is written from level 11 on, so that release 0.10.0 can
-/// restore the backups of a cluster that can still be downgraded.
+/// The version that has the bootstrap ID. It is written from level 11 on, so that release 0.10.0
+/// can restore the backups of a cluster that can still be downgraded.
 const WITH_FOUNDING: u8 = 2;
 
 /// How many bytes a server encodes at a time, between two steps.

@@ -1,8 +1,8 @@
 //! Recordings of a replica: everything that it started with, and the inputs of each step with its
 //! time.
 //!
-//! The core draws on nothing else, so [`Recording::replay`] gets the same effects. After each step the file
-//! has a digest of them, which shows whether that is so.
+//! The core draws on nothing else, so [`Recording::replay`] gets the same effects. After each step
+//! the file has a digest of them, which shows whether that is so.
 //!
 //! A later release may have other effects. It still reads the whole [`Recording`], replays it up to
 //! the first difference, and names the release that has the recorded effects.
@@ -97,7 +97,7 @@ impl Start {
     }
 
     /// Adds the files of the disk, for a recording.
-    pub fn add_files(&mut self, disk: &dyn Disk) -> Result<(), DiskError> {
+    pub(crate) fn add_files(&mut self, disk: &dyn Disk) -> Result<(), DiskError> {
         for file in disk.list() {
             let content = disk.read(&file.name)?;
             self.files.insert(file.name, content);

@@ -5,7 +5,7 @@ use crate::{memory, to_js};
 use flotilla_core::sim::{Action, Recording, Scenario};
 use flotilla_core::types::Instant;
 use flotilla_core::view::{
-    EventFilter, HistoryQuery, Look, Session, SettingChange, SettingRefusal, Stops, WindowQuery,
+    EventFilter, Look, Session, SettingChange, SettingRefusal, Stops, WindowQuery,
 };
 use js_sys::Error;
 use wasm_bindgen::JsCast;
@@ -130,12 +130,7 @@ impl Playground {
         Ok(serde_json::to_string(&update)?)
     }
 
-    /// A `LogsView` as JSON text.
-    pub fn logs(&mut self) -> Result<String, JsError> {
-        Ok(serde_json::to_string(&self.0.logs())?)
-    }
-
-    /// Like `logs`, but returns nothing if they have not changed since the last call.
+    /// Returns a `LogsView` as JSON text, or nothing if it has not changed since the last call.
     #[wasm_bindgen(js_name = changedLogs)]
     pub fn changed_logs(&mut self) -> Result<Option<String>, JsError> {
         Ok(self
@@ -374,13 +369,6 @@ impl Playground {
         self.0.has_applications()
     }
 
-    /// Tells whether either branch of `compare` has Redis commands after the branch point.
-    #[wasm_bindgen(js_name = comparesRedisCommands)]
-    #[must_use]
-    pub fn compares_redis_commands(&self) -> bool {
-        self.0.compares_redis_commands()
-    }
-
     /// Returns the metrics of all servers side by side. It is unrelated to `compare`.
     #[wasm_bindgen(unchecked_return_type = "ComparisonView")]
     pub fn comparison(&self) -> Result<JsValue, JsError> {
@@ -500,27 +488,13 @@ impl Playground {
         Ok(self.0.trust_snapshots(trust)?)
     }
 
-    /// Returns the clients' requests and replies up to the current time.
-    #[wasm_bindgen(unchecked_return_type = "HistoryView")]
+    /// Returns the clients' requests and replies up to the current time, with labels for a chart.
+    #[wasm_bindgen(unchecked_return_type = "LabeledHistory")]
     pub fn history(
         &mut self,
         #[wasm_bindgen(unchecked_param_type = "HistoryQuery")] query: JsValue,
     ) -> Result<JsValue, JsError> {
-        let query: HistoryQuery = serde_wasm_bindgen::from_value(query)?;
-        to_js(&self.0.history(&query))
-    }
-
-    /// Like `history`, but adds labels for a chart.
-    #[wasm_bindgen(js_name = labeledHistory, unchecked_return_type = "LabeledHistory")]
-    pub fn labeled_history(
-        &mut self,
-        #[wasm_bindgen(unchecked_param_type = "HistoryQuery")] query: JsValue,
-    ) -> Result<JsValue, JsError> {
-        to_js(
-            &self
-                .0
-                .labeled_history(&serde_wasm_bindgen::from_value(query)?),
-        )
+        to_js(&self.0.history(&serde_wasm_bindgen::from_value(query)?))
     }
 
     /// Returns the hash of the run's history, in hexadecimal. Equal runs have equal fingerprints.

@@ -6,18 +6,12 @@ use wasm_bindgen::prelude::{JsError, JsValue, wasm_bindgen};
 
 #[wasm_bindgen]
 impl Playground {
-    /// Selects the actions whose consequences `lookAhead` explains. If `are_own`, the explanations
-    /// address the user as the one who acted.
+    /// Selects the actions whose consequences `lookAhead` explains. The steps begin at the recovery
+    /// at `from`, if that is given. If `are_own`, they address the user as the one who acted.
     #[wasm_bindgen(js_name = followActions)]
-    pub fn follow_actions(&mut self, ids: &[u32], are_own: bool) {
-        self.0.follow_actions(ids, are_own);
-    }
-
-    /// Like `followActions`, but the steps begin at the recovery at `from`, if that is given.
-    #[wasm_bindgen(js_name = followFrom)]
-    pub fn follow_from(&mut self, from: Option<f64>, ids: &[u32], are_own: bool) {
+    pub fn follow_actions(&mut self, from: Option<f64>, ids: &[u32], are_own: bool) {
         let from = from.map(|time| Instant(time as u64));
-        self.0.follow_from(from, ids, are_own);
+        self.0.follow_actions(from, ids, are_own);
     }
 
     /// Simulates what follows from the actions of `followActions`. Returns whether it is done.
@@ -32,21 +26,16 @@ impl Playground {
         self.0.continue_sequel();
     }
 
-    /// Returns the steps that `lookAhead` has found, once it is done.
+    /// Returns the steps that `lookAhead` has found, once it is done. They are told as the answer
+    /// to a question of the tour, if they are one.
     #[wasm_bindgen(unchecked_return_type = "SequelView | undefined")]
     // Without `cfg_attr`, wasm-bindgen would copy the alias into the JavaScript comment.
     #[cfg_attr(doc, doc(alias = "walkthrough"))]
-    pub fn sequel(&self) -> Result<JsValue, JsError> {
-        to_js(&self.0.sequel())
-    }
-
-    /// Like `sequel`, but tells the steps as the answer to a question of the tour, if they are one.
-    #[wasm_bindgen(js_name = sequelFor, unchecked_return_type = "SequelView | undefined")]
-    pub fn sequel_for(
+    pub fn sequel(
         &self,
         #[wasm_bindgen(unchecked_param_type = "TourSubject | undefined")] question: JsValue,
     ) -> Result<JsValue, JsError> {
-        to_js(&self.0.sequel_for(serde_wasm_bindgen::from_value(question)?))
+        to_js(&self.0.sequel(serde_wasm_bindgen::from_value(question)?))
     }
 
     /// Starts a search for the next or previous explained step, which `seekStep` performs.

@@ -23,7 +23,7 @@ import {
 import { findFlaws, findHidden } from './flaws';
 
 declare const flotilla: {
-  ask: (method: 'sequelFor', question: TourSubject) => Promise<{ steps: StoryStepView[] }>;
+  ask: (method: 'sequel', question: TourSubject) => Promise<{ steps: StoryStepView[] }>;
 };
 
 const CHECKS_ALL = process.env.FLOTILLA_GEOMETRY === 'all';
@@ -143,7 +143,7 @@ test.describe('on a first visit', () => {
     for (const question of SUBJECTS) {
       await experiment.click();
       await settled(page);
-      const { steps } = await page.evaluate((asked) => flotilla.ask('sequelFor', asked), question);
+      const { steps } = await page.evaluate((asked) => flotilla.ask('sequel', asked), question);
       await tour.walk(steps);
       experiment = page.locator('[data-tour-next]');
     }

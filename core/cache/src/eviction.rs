@@ -25,7 +25,7 @@ mod snapshot;
 mod training_samples;
 mod volatile_lru;
 
-pub use history::{Features, GAPS};
+pub use history::Features;
 pub(super) use legacy::{FormerEviction, FormerKept};
 pub use parameters::Parameters;
 pub use shadows::Shadows;

@@ -24,4 +24,4 @@ pub use coverage::{Coverage, CoverageMark};
 pub use impact::{check_to_end, continue_to_harm, first_harm};
 pub use run::{CheckedRun, Verdict};
 pub use shrink::{Counts, Shrinking};
-pub use verdict::{Failure, reasons_not_idle};
+pub use verdict::Failure;

@@ -202,21 +202,11 @@ impl<W> Calls<W> {
 
     /// Queues a question. `now` has this server's monotonic time and its calendar time.
     pub fn ask(&mut self, now: (Instant, CalendarTime), asked: Asked, waiter: W) {
-        self.ask_after(Index::ZERO, now, asked, waiter);
+        self.ask_for(None, Index::ZERO, now, asked, waiter);
     }
 
-    /// Like [`Calls::ask`]. Even a stale read sees the entry `after`.
-    pub fn ask_after(
-        &mut self,
-        after: Index,
-        now: (Instant, CalendarTime),
-        asked: Asked,
-        waiter: W,
-    ) {
-        self.ask_for(None, after, now, asked, waiter);
-    }
-
-    /// Like [`Calls::ask_after`]. The write window tells the costs of `connection` from others'.
+    /// Like [`Calls::ask`]. Even a stale read sees the entry `after`. The write window tells the
+    /// costs of `connection` from others'.
     pub(crate) fn ask_for(
         &mut self,
         connection: Option<ConnectionId>,

@@ -104,7 +104,7 @@ enum Due {
     Served(Key, Instant),
 }
 
-/// A question for [`Calls::ask_after`](crate::Calls::ask_after). The ticket comes back with the
+/// A question for [`Calls::ask_for`](crate::Calls::ask_for). The ticket comes back with the
 /// answer.
 #[derive(Clone, Debug)]
 #[non_exhaustive]
@@ -270,7 +270,7 @@ impl<W> Waits<W> {
 
     /// Marks the keys that an entry has changed. `cache` has applied the notice's entry, and maybe
     /// later ones.
-    pub fn on_notice(&mut self, notice: &Notice, cache: &Cache) {
+    pub(crate) fn on_notice(&mut self, notice: &Notice, cache: &Cache) {
         match notice {
             Notice::Written { entry, .. } => self.queues.written(*entry, cache),
             Notice::Skipped | Notice::Swapped => self.queues.all_written(),
@@ -420,7 +420,7 @@ impl<W> Waits<W> {
         self.all.is_empty() && self.due.is_empty() && !self.queues.is_empty()
     }
 
-    pub fn take_questions(&mut self) -> Vec<WaitQuestion> {
+    pub(crate) fn take_questions(&mut self) -> Vec<WaitQuestion> {
         std::mem::take(&mut self.questions)
     }
 

@@ -101,7 +101,7 @@ impl Client {
     }
 
     /// Like `call`, for a call that has already waited. Its deadline counts from `since`.
-    pub fn call_since(
+    pub(crate) fn call_since(
         &mut self,
         (now, since): (Instant, Instant),
         call: Call,

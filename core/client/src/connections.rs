@@ -34,9 +34,9 @@ pub use pipeline::OVERLOADED;
 pub use sentinel::Announcement;
 pub use tracking::TrackingStats;
 
-use crate::{
-    Answered, Asked, Calls, Client, Config, Event, SubscriberTicket, Subscribers, WaitTicket, Waits,
-};
+use crate::blocking::{WaitTicket, Waits};
+use crate::subscribers::{SubscriberTicket, Subscribers};
+use crate::{Answered, Asked, Calls, Client, Config, Event};
 use bytes::Bytes;
 use connection::Connection;
 use flotilla_cache::{ClusterSettings, Notice, Scripts};

@@ -21,8 +21,8 @@
 //! and `in_flight.rs`.
 //!
 //! [`Connections`] serves Redis clients with one such client. `batcher.rs` ([`Calls`]) combines
-//! their commands into requests, `blocking.rs` ([`Waits`]) holds those that wait in a blocking
-//! command, and [`Subscribers`] those that wait for messages.
+//! their commands into requests, `blocking.rs` (`Waits`) holds those that wait in a blocking
+//! command, and `subscribers.rs` those that wait for messages.
 
 mod batcher;
 mod blocking;
@@ -36,7 +36,6 @@ mod subscribers;
 mod testing;
 
 pub use batcher::{Answered, Answers, Asked, Calls, ReadKind, may_answer_locally};
-pub use blocking::{WaitQuestion, WaitTicket, Waits};
 pub use call::{Call, CallError, CallId, CallResult, Config, Event, Output, Reply, RetryReason};
 pub use client::Client;
 pub use connections::{
@@ -45,4 +44,3 @@ pub use connections::{
     TrackingStats, Translated, transaction_undone,
 };
 pub use large_answers::fit_response;
-pub use subscribers::{Delivery, Subscribed, SubscriberTicket, Subscribers, Subscribing};

@@ -195,11 +195,7 @@ impl<W: Clone> Subscribers<W> {
 
     /// Queues a change of subscriptions. `subscriber` must be unique among all runs and servers.
     /// Its changes are delivered in their order.
-    pub fn change(&mut self, subscriber: u64, wanted: Subscribing, waiter: W) {
-        self.change_at_port(subscriber, wanted, waiter, false);
-    }
-
-    pub(crate) fn change_at_port(
+    pub(crate) fn change(
         &mut self,
         subscriber: u64,
         wanted: Subscribing,
@@ -243,7 +239,7 @@ impl<W: Clone> Subscribers<W> {
 
     /// Handles what an applied entry has published or changed. `session` is that of this server's
     /// client, and `subscriptions` are those of its cache.
-    pub fn on_notice(
+    pub(crate) fn on_notice(
         &mut self,
         notice: &Notice,
         session: Option<SessionId>,
@@ -340,11 +336,11 @@ impl<W: Clone> Subscribers<W> {
         self.all.is_empty()
     }
 
-    pub fn take_questions(&mut self) -> Vec<SubscriberTicket> {
+    pub(crate) fn take_questions(&mut self) -> Vec<SubscriberTicket> {
         std::mem::take(&mut self.questions)
     }
 
-    pub fn take_deliveries(&mut self) -> Vec<(W, Delivery)> {
+    pub(crate) fn take_deliveries(&mut self) -> Vec<(W, Delivery)> {
         self.notification_work = 0;
         std::mem::take(&mut self.deliveries)
     }

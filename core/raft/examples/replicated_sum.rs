@@ -4,6 +4,7 @@
 //! one loses its disk, and returns as a new incarnation.
 //!
 //!     cargo run -p flotilla-raft --example replicated_sum
+
 use bytes::Bytes;
 use flotilla_raft::{Config, Membership, Message, Output, Payload, Persist};
 use flotilla_raft::{Raft, Restored, Snapshot, Standing};

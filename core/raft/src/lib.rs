@@ -91,7 +91,7 @@
 //!
 //! # Where to start
 //!
-//! Read `rules.rs` beside figure 2 of the paper. Each rule there is a short, pure function. Go on
+//! Read [`rules`] beside figure 2 of the paper. Each rule there is a short, pure function. Go on
 //! with `inputs.rs`, which passes each input to its handler, and then with the directory `paper`.
 //!
 //! | place | what it holds |
@@ -136,9 +136,9 @@
 //! | how the members change | `change` | `change_membership` in `paper/membership_change.rs` |
 //! | whether a follower must stop | `keep_committed` | `extensions/lost_commits.rs` |
 //!
-//! To follow one write, begin with `propose` in `paper/leader.rs`, and go on to
-//! `replication.rs`, `follower.rs`, `durability.rs` and `commit.rs`. A restart is [`Raft::new`]
-//! with what the disk had. If the disk has lost data, `extensions/rejoin.rs` takes over.
+//! To follow one write, begin with `propose` in `paper/leader.rs`, and go on to `replication.rs`,
+//! `follower.rs`, `durability.rs` and `commit.rs`. A restart is [`Raft::new`] with what the disk
+//! had. If the disk has lost data, `extensions/rejoin.rs` takes over.
 //!
 //! # What is missing
 //!

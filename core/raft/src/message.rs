@@ -16,6 +16,7 @@ use bytes::Bytes;
 use flotilla_types::{Index, Instant, Level, Position, Term};
 use serde::{Deserialize, Serialize};
 
+/// What one server sends to another. A host may lose, delay, duplicate or reorder messages.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum Message {
     PreVoteRequest(PreVoteRequest),

@@ -100,6 +100,7 @@ pub struct ReceivedSnapshot {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct ReadId(pub u64);
 
+/// The result of [`Raft::read`](crate::Raft::read).
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum ReadOutcome {
     /// Answer the read from any state that has applied this index.

@@ -1,6 +1,7 @@
 //! One server at the newest level, with a client that sends Redis commands.
 //!
 //!     cargo run -p flotilla-replica --example redis_commands
+
 use flotilla_cache::{Answer, Apply, Command, Operation, RedisCommand, Sequence};
 use flotilla_redis::{Value, split_line};
 use flotilla_replica::{

@@ -1,6 +1,7 @@
 //! Three servers in one process: a message is a function call, and time is a number.
 //!
 //!     cargo run -p flotilla-replica --example three_servers
+
 use flotilla_replica::{Config, Effects, Event, Input, Member, Replica};
 use flotilla_storage::Directory;
 use flotilla_types::{ClusterId, Duration, Incarnation, Instant, Mutants, NodeId};

@@ -213,6 +213,7 @@ pub struct EntryRead {
     pub(super) entries: EntryRange,
 }
 
+/// The host's report that it could not read what a message needs from the disk.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize, thiserror::Error)]
 #[error("can't read the log from entry {first} on: {error}")]
 pub struct ReadError {
@@ -259,6 +260,7 @@ pub struct WriteId {
     pub number: u64,
 }
 
+/// The queue in which a write waits for the disk.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub enum DiskQueue {
     /// The write-ahead log: small and urgent.

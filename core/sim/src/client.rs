@@ -219,7 +219,7 @@ impl Client {
         }
     }
 
-    pub fn enqueue(
+    pub(crate) fn enqueue(
         &mut self,
         now: Instant,
         operations: impl IntoIterator<Item = Operation>,
@@ -234,7 +234,7 @@ impl Client {
     }
 
     /// Starts a workload, which replaces any running one.
-    pub fn start_workload(
+    pub(crate) fn start_workload(
         &mut self,
         now: Instant,
         (workload, seed): (&Workload, u64),
@@ -246,7 +246,7 @@ impl Client {
     }
 
     /// Ends the workload, and returns false if there was none. Queued operations are still sent.
-    pub fn end_workload(&mut self, out: &mut ClientOutput) -> bool {
+    pub(crate) fn end_workload(&mut self, out: &mut ClientOutput) -> bool {
         let ended = self.workload.take().is_some();
         if ended {
             out.events.push(ClientEvent::WorkloadEnded);

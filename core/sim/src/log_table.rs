@@ -46,9 +46,9 @@ pub struct TableRow {
 impl LogTable {
     /// The most entries in one log.
     pub const MAX_ENTRIES: usize = 50;
-    pub const MAX_TERM: Term = Term(9_999);
+    pub(crate) const MAX_TERM: Term = Term(9_999);
     /// The most characters in a server's name.
-    pub const MAX_NAME: usize = 32;
+    pub(crate) const MAX_NAME: usize = 32;
     /// The most bytes in a table's text.
     pub const MAX_TEXT: usize = 16 << 10;
 

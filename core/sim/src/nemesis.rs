@@ -41,7 +41,7 @@ use super::world::step::Step;
 use episodes::Episodes;
 use flotilla_raft::{AppendOutcome, Message};
 use flotilla_types::{
-    Duration, Instant, Level, Mutants, NodeId, Release, Rng, SmallMap, SmallSet, StableHash,
+    Duration, Instant, Level, Mutants, NodeId, Rng, SmallMap, SmallSet, StableHash,
 };
 use own_settings::Mixture;
 use std::sync::Arc;
@@ -155,15 +155,6 @@ impl FaultyRun {
             nemesis,
             discards_at: None,
         }
-    }
-
-    /// Makes the servers behave as in an earlier release. The run must not have begun.
-    #[must_use]
-    pub fn as_in(mut self, release: Release) -> FaultyRun {
-        let mut scenario = Scenario::clone(self.world.scenario());
-        scenario.release = release;
-        self.world = World::new(Arc::new(scenario));
-        self
     }
 
     /// Creates an endurance run, which discards its past and so leaves no scenario. The same

@@ -464,7 +464,7 @@ impl Network {
     }
 
     /// Draws whether the network duplicates the message that was just sent.
-    pub fn draw_duplicate(&mut self, from: Address, to: Address) -> bool {
+    pub(crate) fn draw_duplicate(&mut self, from: Address, to: Address) -> bool {
         let ppm = self.config.duplication_ppm;
         let link = self.links.get_mut(&(from, to));
         link.is_some_and(|link| link.copies.chance(ppm))
@@ -499,7 +499,7 @@ impl Network {
 
     /// Makes a message arrive now, even if the network would have lost it. Returns the old time of
     /// arrival.
-    pub fn deliver_now(&mut self, id: MessageId, now: Instant) -> Option<Instant> {
+    pub(crate) fn deliver_now(&mut self, id: MessageId, now: Instant) -> Option<Instant> {
         let message = self.in_flight.get_mut(id.0)?;
         message.will_be_lost = false;
         Some(std::mem::replace(&mut message.arrives_at, now))

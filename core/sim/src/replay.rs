@@ -172,7 +172,7 @@ impl World {
 
     /// Returns when the simulation has taken over from a recording.
     #[must_use]
-    pub fn simulated_since(&self) -> Option<Instant> {
+    pub(crate) fn simulated_since(&self) -> Option<Instant> {
         match self.playback.as_ref()?.state {
             State::SimulatedSince(time) => Some(time),
             State::Beginning | State::Replaying | State::Stopped => None,

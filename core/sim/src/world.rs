@@ -575,7 +575,7 @@ impl World {
 
     /// Returns how many entries were requests that had been applied before.
     #[must_use]
-    pub fn repeated_requests(&self) -> u64 {
+    pub(crate) fn repeated_requests(&self) -> u64 {
         self.repeated_requests.count()
     }
 

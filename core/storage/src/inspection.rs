@@ -9,10 +9,10 @@ mod directory;
 pub use directory::{DirectoryInspection, InspectError};
 
 use crate::cases::{Case, Outcome};
+use crate::snapshot::FOOTER_BYTES;
 use crate::{
     Config, Disk, DiskError, Ending, Explanation, FileInfo, Finding, Identity, RecordError,
-    RecoveryError, SNAPSHOT_FOOTER_BYTES, SnapshotError, Survey, SurveyedSegment, SurveyedSnapshot,
-    recover, survey,
+    RecoveryError, SnapshotError, Survey, SurveyedSegment, SurveyedSnapshot, recover, survey,
 };
 use flotilla_types::{ClusterId, Incarnation, NodeId};
 use serde::Serialize;
@@ -166,7 +166,8 @@ pub fn inspect(disk: &dyn Disk, verify: bool) -> Result<Inspection, DiskError> {
 impl Inspection {
     /// Whether a server wrote anything to this disk.
     #[must_use]
-    pub fn is_of_a_server(&self) -> bool {
+    #[cfg(feature = "directory")]
+    pub(crate) fn is_of_a_server(&self) -> bool {
         !(self.segments.is_empty() && self.snapshots.is_empty() && self.quarantine.is_empty())
     }
 }
@@ -347,9 +348,7 @@ fn check_snapshot(found: &SurveyedSnapshot) -> FileCheck {
                     data_at.map(|at| at + found.min(expected))
                 }
                 SnapshotError::Checksum => data_at,
-                SnapshotError::Footer => {
-                    Some(found.info.len.saturating_sub(SNAPSHOT_FOOTER_BYTES as u64))
-                }
+                SnapshotError::Footer => Some(found.info.len.saturating_sub(FOOTER_BYTES as u64)),
                 SnapshotError::Disk(_)
                 | SnapshotError::Foreign { .. }
                 | SnapshotError::NotTheNamed { .. } => None,

@@ -57,8 +57,8 @@ pub use entry_range::EntryRange;
 pub use explanation::{Explanation, Rule};
 pub use quarantine::{Quarantine, Quarantined, list as list_quarantine};
 pub use record::{
-    FORMAT, HardState, Identity, LogEntry, MAX_BODY, Record, RecordError, SegmentHeader,
-    SegmentLen, SnapshotMark, WriteMark,
+    FORMAT, HardState, Identity, LogEntry, Record, RecordError, SegmentHeader, SegmentLen,
+    SnapshotMark, WriteMark,
 };
 pub use recover::{Completeness, Recovered, recover};
 pub use recovery_markers::{note_divergence, supersede};
@@ -66,11 +66,10 @@ pub use report::{AsideReason, Fault, Finding, RecoveryError, Report};
 pub use rules::{Owner, file_owner};
 pub use scan::{Ending, Survey, SurveyedSegment, SurveyedSnapshot, survey};
 pub use snapshot::{
-    FOOTER_BYTES as SNAPSHOT_FOOTER_BYTES, SnapshotError, SnapshotFile, SnapshotFileWriter,
-    is_snapshot_file, load as load_snapshot, open as open_snapshot,
-    read_piece as read_snapshot_piece, save as save_snapshot,
+    SnapshotError, SnapshotFile, SnapshotFileWriter, is_snapshot_file, load as load_snapshot,
+    open as open_snapshot, read_piece as read_snapshot_piece, save as save_snapshot,
 };
-pub use streaming_recovery::{recover_as, recover_in_parts};
+pub use streaming_recovery::recover_in_parts;
 pub use wal::{Segment, Wal, segment_file, segment_sequence};
 
 #[cfg(all(feature = "directory", target_arch = "wasm32"))]

@@ -123,7 +123,7 @@ pub const FORMAT: u16 = 2;
 
 /// The most bytes of a record's body. It limits what a corrupt length can allocate, and so what can
 /// be written.
-pub const MAX_BODY: usize = 64 << 20;
+pub(crate) const MAX_BODY: usize = 64 << 20;
 
 /// The bytes before a record's body: its length and its checksum.
 pub(super) const HEAD: usize = 8;
@@ -158,7 +158,7 @@ impl Record {
     /// Reads the format of a segment, also of a format that this version cannot read: every format
     /// begins its header with the same two fields.
     #[must_use]
-    pub fn segment_format(bytes: &[u8]) -> Option<u16> {
+    pub(crate) fn segment_format(bytes: &[u8]) -> Option<u16> {
         let (&SEGMENT, fields) = intact_body(bytes).ok()?.split_first()? else {
             return None;
         };

@@ -14,7 +14,7 @@ const MAGIC: &[u8; 8] = b"FLOTSNAP";
 /// The format of snapshot files.
 const FORMAT: u16 = 3;
 /// The size of the footer: the length (8 bytes), the checksum (4), and their own checksum (4).
-pub const FOOTER_BYTES: usize = 16;
+pub(crate) const FOOTER_BYTES: usize = 16;
 
 #[derive(Serialize, Deserialize)]
 struct Header {

@@ -46,24 +46,12 @@ impl Unloading<'_> {
 /// `bytes`, committed entries up to the returned index lack their payloads, unless `is_needed`
 /// wants them. [`Wal::find`](super::Wal::find) says where they are on the disk.
 ///
-/// If recovery must rename or write the log again, nothing is left out.
+/// If recovery must rename or write the log again, nothing is left out. Recovery behaves
+/// as in `release`.
 ///
 /// # Errors
 /// The server must not start. The error says why, and what to do.
 pub fn recover_in_parts(
-    disk: &dyn Disk,
-    identity: Identity,
-    config: &Config,
-    (bytes, is_needed): (u64, &dyn Fn(&LogEntry) -> bool),
-) -> Result<(Recovered, Index), RecoveryError> {
-    recover_as(disk, identity, config, Release::NEWEST, (bytes, is_needed))
-}
-
-/// Like [`recover_in_parts`], but with the behavior of `release`.
-///
-/// # Errors
-/// As for that function.
-pub fn recover_as(
     disk: &dyn Disk,
     identity: Identity,
     config: &Config,

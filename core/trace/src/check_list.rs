@@ -145,7 +145,7 @@ checks! {
 
 impl Check {
     #[must_use]
-    pub fn with_id(id: &str) -> Option<Check> {
+    pub(crate) fn with_id(id: &str) -> Option<Check> {
         Check::ALL.into_iter().find(|check| check.id() == id)
     }
 

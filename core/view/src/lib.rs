@@ -53,6 +53,6 @@ pub use session::exercise::goals;
 pub use session::library::server_limits;
 pub use session::prompt::{command_words, redis_commands};
 pub use session::transcript::{can_send, real_server_commands};
-pub use session::{EventFilter, Look, Session, StepQuery, Stops, sends_command};
+pub use session::{EventFilter, Look, Session, StepQuery, Stops};
 pub use trace::TraceSession;
 pub use walkthrough::Fact;

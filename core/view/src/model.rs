@@ -70,8 +70,8 @@ pub use failure_search::{
 };
 pub use flotilla_sim::MessageKind;
 pub use incidents::{
-    Affected, EstimatePlan, FailureSpan, IncidentStep, IncidentView, LatestWrite, Phrase, SentList,
-    SentQuery, SentRow, SummaryBar, SummaryView, Waits,
+    Affected, FailureSpan, IncidentStep, IncidentView, LatestWrite, Phrase, SentList, SentQuery,
+    SentRow, SummaryBar, SummaryView, Waits,
 };
 pub use logs::{
     BarLook, BarView, EntriesLook, EntriesView, KeyRecovery, LogRow, LogRowKind, LogsView,

@@ -66,7 +66,6 @@ mod walkthrough;
 use branch_diff::BranchDiff;
 use branches::{Branches, name_for};
 use checked_run::CheckedRun;
-pub use commands::sends_command;
 use event_log::EventLog;
 use exercise::OpenExercise;
 use frame_diff::FrameDiff;

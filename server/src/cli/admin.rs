@@ -240,7 +240,8 @@ impl Origin {
     /// Explains why this backup may have data that `new` lacks. `None` if `new` continues it.
     /// `status` is that of the cluster from which `new` comes.
     fn why_needed_beside(&self, new: &Origin, status: &Status) -> Option<String> {
-        // A backup without a bootstrap ID is from another bootstrap if it is older than the cluster.
+        // A backup without a bootstrap ID is from another bootstrap if it is older than the
+        // cluster.
         let founded_at = status
             .servers
             .iter()

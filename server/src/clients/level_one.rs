@@ -51,7 +51,7 @@ pub enum Ask {
 impl Ask {
     /// Returns the same question as an operation in the log.
     #[must_use]
-    pub fn into_operation(self) -> Operation {
+    pub(crate) fn into_operation(self) -> Operation {
         match self {
             Ask::Write(operation) => operation,
             Ask::Read(query) => Operation::Read(query),

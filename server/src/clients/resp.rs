@@ -11,7 +11,7 @@ pub use flotilla_redis::{Version, number};
 
 /// The longest command, in bytes and in words. With its encoding it must fit into a record of the
 /// log, which has at most 64 MiB.
-pub const MAX_COMMAND: usize = 32 << 20;
+pub(crate) const MAX_COMMAND: usize = 32 << 20;
 pub const MAX_WORDS: usize = 1 << 20;
 /// The longest line, as in Redis.
 const MAX_LINE: usize = 64 << 10;

@@ -66,7 +66,7 @@ pub(super) const FIRST_RELEASED: u8 = 2;
 
 /// The longest frame in bytes. It exceeds the largest message, an append of one entry with the
 /// largest batch.
-pub const MAX_FRAME: usize = 80 << 20;
+pub(crate) const MAX_FRAME: usize = 80 << 20;
 
 const REFUSAL_LOG_PAUSE: Duration = Duration::from_secs(10);
 const HELLO_TIMEOUT: Duration = Duration::from_secs(5);

@@ -79,7 +79,7 @@ impl Given {
 
     /// Adds the environment's variables, which replace the same settings of a file. An empty one
     /// counts as absent.
-    pub fn read_environment(&mut self) {
+    pub(crate) fn read_environment(&mut self) {
         let mut unknown = variables();
         unknown.retain(|name| *name != variable("config"));
         for name in names() {

@@ -24,6 +24,7 @@ macro_rules! server_settings {
         $($name:literal: $about:literal $(=> $field:ident: $type:ty = $default:expr, $read:expr)?;)*
     ) => {
         /// What a server needs to start.
+        #[allow(rustdoc::broken_intra_doc_links, reason = "the descriptions are plain text")]
         #[derive(Clone, Debug, PartialEq, Eq)]
         pub struct ServerSettings {
             $($(#[$doc])* pub $checked: $checked_type,)*

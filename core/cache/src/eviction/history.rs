@@ -8,7 +8,7 @@ use flotilla_types::{Map, NumberMap, Set};
 use serde::{Deserialize, Serialize};
 
 /// How many of the latest gaps between *returns* (uses after a pause) are remembered.
-pub const GAPS: usize = 3;
+pub(crate) const GAPS: usize = 3;
 /// Ghosts for each live entry, and their minimum.
 const GHOSTS_PER_ENTRY: usize = 4;
 const MIN_GHOSTS: usize = 4_096;

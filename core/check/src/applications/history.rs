@@ -260,7 +260,7 @@ impl Call {
         Some(self.word(1 + self.words.iter().position(|word| word == name)?))
     }
 
-    pub fn last_word(&self) -> &str {
+    pub(crate) fn last_word(&self) -> &str {
         self.word(self.words.len().saturating_sub(1))
     }
 }

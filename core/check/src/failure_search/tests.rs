@@ -155,7 +155,7 @@ fn a_cluster_that_lost_half_of_its_disks_need_not_become_idle() {
         scenario.actions = wiped.map(timed).to_vec();
         let mut run = CheckedRun::replay(scenario, Some(RunMode::StorageTrouble));
         assert_eq!(run.finish(), Verdict::Passed, "{nodes}");
-        let why = reasons_not_idle(run.world());
+        let why = verdict::reasons_not_idle(run.world());
         assert_eq!(why.is_empty(), nodes == 3, "{why:?}");
     }
 }

@@ -122,7 +122,7 @@ pub(super) fn disturbance(world: &World, step: &Step) -> Option<String> {
 /// The reasons why a cluster is not idle: unmet expectations, clients that wait, and work that a
 /// server has not finished. Empty if it is idle.
 #[must_use]
-pub fn reasons_not_idle(world: &World) -> Vec<String> {
+pub(crate) fn reasons_not_idle(world: &World) -> Vec<String> {
     let unmet = expectations(world)
         .into_iter()
         .filter(|expectation| !expectation.met);

@@ -232,7 +232,7 @@ mod tests {
         let end = Instant(4_000_000);
         let mut world = World::new(Arc::new(scenario));
         let change = Command::Restarted(Restarted::new(Vec::new(), settings).into());
-        let mut change = Some(super::StampedCommand::without_stamp(change.into()));
+        let mut change = Some(super::StampedCommand::without_stamp(change));
 
         while let Some(step) = world.step().filter(|step| step.time < end) {
             if let Some(change) = change.take_if(|_| reference.applied.0 > 0) {

@@ -359,7 +359,7 @@ impl<W> Calls<W> {
 
     /// Replaces the writes of these waiters by PING, in all that is sent from now on. A copy that
     /// was sent before may still be applied instead, and then they get its answers.
-    pub fn withdraw(&mut self, is_withdrawn: impl Fn(&W) -> bool) {
+    pub(crate) fn withdraw(&mut self, is_withdrawn: impl Fn(&W) -> bool) {
         let ping = ping();
         for question in self.writes.iter_mut().flatten().chain(&mut self.too_large) {
             if is_withdrawn(&question.waiter) {

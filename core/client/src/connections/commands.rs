@@ -171,7 +171,7 @@ impl<H: ConnectionHost> Connection<H> {
                 return Ok(Begun::Reply(Value::status("RESET")));
             }
             ServerCommand::Subscribe(scope) | ServerCommand::Unsubscribe(scope) => {
-                let wanted = crate::Subscribing {
+                let wanted = crate::subscribers::Subscribing {
                     adds: matches!(command, ServerCommand::Subscribe(_)),
                     scope,
                     names: args.into(),

@@ -6,7 +6,8 @@ mod tracking;
 use super::{
     Caller, ConnectionHost, ConnectionId, Connections, ConnectionsConfig, Handled, Translated,
 };
-use crate::{Answers, CallError, Delivery};
+use crate::subscribers::Delivery;
+use crate::{Answers, CallError};
 use bytes::Bytes;
 use flotilla_cache::{Answer, Config, Found, NamedSettings, Operation, Refusal, Seen};
 use flotilla_redis::{Error, ServerCommand, Value, Version, split_line};

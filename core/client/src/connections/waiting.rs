@@ -1,5 +1,5 @@
 //! The commands that wait: blocking ones and subscriptions. The rules are in
-//! [`Waits`](crate::Waits) and [`Subscribers`](crate::Subscribers).
+//! [`Waits`](crate::blocking::Waits) and [`Subscribers`](crate::subscribers::Subscribers).
 
 use super::commands::Begun;
 use super::connection::{Connection, Pause};
@@ -7,7 +7,8 @@ use super::host::{Closing, ConnectionHost, Sent};
 use super::pause_recovery::Lateness;
 use super::pending_command::plain;
 use super::{Shared, Waiter};
-use crate::{Answers, Delivery, Subscribed, Subscribing};
+use crate::Answers;
+use crate::subscribers::{Delivery, Subscribed, Subscribing};
 use bytes::Bytes;
 use flotilla_cache::{Answer, Found, RedisCommand, Refusal};
 use flotilla_redis::{
@@ -152,7 +153,7 @@ impl<H: ConnectionHost> Connection<H> {
             .get_or_insert_with(|| shared.rng.below(u64::MAX));
         shared
             .subscribers
-            .change_at_port(*subscriber, wanted, self.id, only_sentinel);
+            .change(*subscriber, wanted, self.id, only_sentinel);
         Ok(Begun::Later)
     }
 

@@ -23,7 +23,7 @@ impl<W: Clone> Subscribers<W> {
     /// Asks to end the subscriptions of this server's former runs, of connections that it closed
     /// while it was cut off, and of servers that `was_removed`. Otherwise they would count until
     /// their sessions expire. Call it only while this server follows the log.
-    pub fn end_former(
+    pub(crate) fn end_former(
         &mut self,
         session: Option<SessionId>,
         subscriptions: &Subscriptions,

@@ -29,7 +29,8 @@ impl Server {
             },
             names: words[1..].into(),
         };
-        self.subscribers.change(subscriber, wanted, subscriber);
+        self.subscribers
+            .change(subscriber, wanted, subscriber, false);
         self
     }
 

@@ -6,6 +6,7 @@ use flotilla_types::Position;
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 
+/// One entry of the replicated log.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Entry {
     /// Its index, and the term of the leader that created it.
@@ -13,6 +14,7 @@ pub struct Entry {
     pub payload: Payload,
 }
 
+/// What a log entry contains.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum Payload {
     /// A new leader's first entry. It lets the leader commit entries of earlier terms (Raft paper,

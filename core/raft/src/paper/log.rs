@@ -148,7 +148,7 @@ impl Log {
     /// The last index at or before `limit` whose term is at most `term`. After a rejected append,
     /// this is the last place where the leader's log can match the follower's.
     #[must_use]
-    pub fn last_with_term_up_to(&self, term: Term, limit: Index) -> Index {
+    pub(crate) fn last_with_term_up_to(&self, term: Term, limit: Index) -> Index {
         let later = self.terms.iter().position(|first| first.term > term);
         let end = match later {
             None => self.last,
@@ -246,7 +246,7 @@ impl Log {
     }
 
     /// Removes the oldest entries up to `upto` from memory, until at most `bytes` are there.
-    pub fn unload(&mut self, upto: Index, bytes: u64) {
+    pub(crate) fn unload(&mut self, upto: Index, bytes: u64) {
         while self.bytes > bytes && self.disk_only < upto {
             self.unload_first();
         }

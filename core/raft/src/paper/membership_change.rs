@@ -5,9 +5,9 @@
 //! stages, which `membership.rs` describes, and the quorums of two neighboring stages always share
 //! a server.
 //!
-//! `change_membership` asks [`rules::change`] for the first stage. `advance_membership_change` asks it
-//! again after every input, and appends the next stage when the rule allows it. That needs only the
-//! log, so a new leader finishes a change.
+//! `change_membership` asks [`rules::change`] for the first stage. `advance_membership_change` asks
+//! it again after every input, and appends the next stage when the rule allows it. That needs only
+//! the log, so a new leader finishes a change.
 //!
 //! [`rules::change`]: crate::rules::change
 

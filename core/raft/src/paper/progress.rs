@@ -208,7 +208,7 @@ impl Progress {
     }
 
     /// Goes back to sending one append at a time, from `next` on.
-    pub fn probe_from(&mut self, next: Index) {
+    pub(crate) fn probe_from(&mut self, next: Index) {
         self.next = next.max(self.matched.next());
         self.state = ProgressState::Probe { waiting: false };
     }

@@ -6,6 +6,7 @@ use flotilla_redis::{ALL_COMMANDS, operation_level, query_level};
 use flotilla_types::{Index, Level, NodeId};
 use serde::{Deserialize, Serialize};
 
+/// Names a client, so that the host can route the answers to its requests.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[cfg_attr(feature = "typescript", derive(tsify::Tsify))]
 pub struct ClientId(pub u32);
@@ -16,6 +17,7 @@ impl core::fmt::Display for ClientId {
     }
 }
 
+/// What a client asks of a server.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Request {
     pub client: ClientId,
@@ -24,6 +26,7 @@ pub struct Request {
     pub body: RequestBody,
 }
 
+/// The command or read that a [`Request`] asks for.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum RequestBody {
     /// A command that goes through the log.
@@ -73,6 +76,7 @@ pub enum Consistency {
     Stale,
 }
 
+/// A server's answer to a [`Request`].
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Response {
     pub client: ClientId,
@@ -81,6 +85,7 @@ pub struct Response {
     pub outcome: Outcome,
 }
 
+/// What has become of a [`Request`].
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum Outcome {
     /// The command is committed and applied.

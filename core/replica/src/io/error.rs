@@ -4,6 +4,7 @@ use flotilla_raft::CommittedConflict;
 use flotilla_storage::{DiskError, RecoveryError};
 use flotilla_types::{Index, NodeId, Position};
 
+/// Why a server can't start from its disk.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, serde::Serialize, thiserror::Error)]
 pub enum StartError {
     #[error("{0}")]

@@ -11,6 +11,7 @@ use flotilla_storage::{DiskError, Finding};
 use flotilla_types::{ClusterId, Duration, Incarnation, Index, KnownBug, Level, NodeId, Position};
 use serde::Serialize;
 
+/// What a server reports about its work, for logs and explanations.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
 pub enum Event {
     Raft(RaftEvent),

@@ -316,7 +316,7 @@ pub struct DiskUsage {
 impl DiskUsage {
     /// Whether more than `percent` of the capacity is used.
     #[must_use]
-    pub fn is_above(self, percent: u64) -> bool {
+    pub(crate) fn is_above(self, percent: u64) -> bool {
         u128::from(self.used) * 100 > u128::from(self.capacity) * u128::from(percent)
     }
 }

@@ -76,9 +76,9 @@ struct Contact {
 }
 
 impl Monitor {
-    pub const CERTIFICATE_NOTICE: Duration = Duration::secs(CERTIFICATE_DAYS * 86_400);
+    pub(crate) const CERTIFICATE_NOTICE: Duration = Duration::secs(CERTIFICATE_DAYS * 86_400);
     /// How long the alert lasts after the last eviction of a queue.
-    pub const EVICTION_NOTICE: Duration = Duration::secs(EVICTION_MINUTES * 60);
+    pub(crate) const EVICTION_NOTICE: Duration = Duration::secs(EVICTION_MINUTES * 60);
 
     /// Begins to watch a replica. `now` is after [`Replica::start`], which can take minutes.
     #[must_use]

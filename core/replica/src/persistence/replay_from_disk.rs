@@ -41,7 +41,7 @@ pub(crate) fn recover(
         })
     };
     let limit = (bytes, &is_needed as &dyn Fn(&LogEntry) -> bool);
-    flotilla_storage::recover_as(disk, identity, &config.storage, release, limit)
+    flotilla_storage::recover_in_parts(disk, identity, &config.storage, release, limit)
         .map_err(StartError::Recovery)
 }
 

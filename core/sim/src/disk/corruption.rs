@@ -94,7 +94,7 @@ impl SimDisk {
     }
 
     /// Replaces the disk with a new one that never had a log.
-    pub fn replace_with_new(&mut self) {
+    pub(crate) fn replace_with_new(&mut self) {
         self.wipe();
         self.log_was_durable = false;
     }

@@ -75,7 +75,7 @@ pub struct FileSurvival {
 impl CrashReport {
     /// How many unsynced changes of names survived.
     #[must_use]
-    pub fn names_kept(&self) -> u64 {
+    pub(crate) fn names_kept(&self) -> u64 {
         self.names.iter().filter(|(_, kept)| *kept).count() as u64
     }
 }

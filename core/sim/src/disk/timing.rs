@@ -84,7 +84,7 @@ impl Device {
         &self.disk
     }
 
-    pub fn disk_mut(&mut self) -> &mut SimDisk {
+    pub(crate) fn disk_mut(&mut self) -> &mut SimDisk {
         self.stored.take();
         self.changes += 1;
         &mut self.disk
@@ -243,7 +243,7 @@ impl Device {
     }
 
     /// Drops the queued writes when the process ends. The machine runs on, so the page cache stays.
-    pub fn drop_writes(&mut self) {
+    pub(crate) fn drop_writes(&mut self) {
         self.log = LaneQueue::default();
         self.snapshot = LaneQueue::default();
     }

@@ -296,7 +296,11 @@ impl RunMode {
     /// # Errors
     /// If there is no such mode. The message lists all modes.
     pub fn named(name: &str) -> Result<RunMode, String> {
-        named(RunMode::ALL, name)
+        let found = RunMode::ALL.iter().find(|mode| mode.name() == name);
+        found.copied().ok_or_else(|| {
+            let all = Vec::from_iter(RunMode::ALL.iter().map(|mode| mode.name())).join(", ");
+            format!("there is no mode {name:?}, choose one of {all}")
+        })
     }
 
     #[must_use]
@@ -594,13 +598,4 @@ impl RunMode {
             ],
         }
     }
-}
-
-pub(crate) fn named<M: Copy + Into<RunMode>>(all: &[M], name: &str) -> Result<M, String> {
-    let name_of = |mode: &M| (*mode).into().name();
-    let found = all.iter().find(|mode| name_of(mode) == name);
-    found.copied().ok_or_else(|| {
-        let all = Vec::from_iter(all.iter().map(name_of)).join(", ");
-        format!("there is no mode {name:?}, choose one of {all}")
-    })
 }

@@ -28,7 +28,7 @@ impl Bandwidth {
 
     /// Returns how many bytes are sent in `time`, rounded down.
     #[must_use]
-    pub fn bytes_in(self, time: Duration) -> u64 {
+    pub(crate) fn bytes_in(self, time: Duration) -> u64 {
         let bytes = u128::from(self.0) * u128::from(time.as_micros()) / 8_000_000;
         u64::try_from(bytes).unwrap_or(u64::MAX)
     }

@@ -66,7 +66,7 @@ impl Clock {
     ///
     /// # Panics
     /// If the drift is beyond [`Clock::MAX_DRIFT_PPM`].
-    pub fn set_drift(&mut self, now: Instant, ppm: i64) {
+    pub(crate) fn set_drift(&mut self, now: Instant, ppm: i64) {
         assert!(
             (-Clock::MAX_DRIFT_PPM..=Clock::MAX_DRIFT_PPM).contains(&ppm),
             "a clock must not drift by {ppm} ppm"
@@ -75,13 +75,13 @@ impl Clock {
         self.drift_ppm = ppm;
     }
 
-    pub fn jump_forward(&mut self, now: Instant, by: Duration) {
+    pub(crate) fn jump_forward(&mut self, now: Instant, by: Duration) {
         self.start_line(now);
         self.base_reading += i128::from(by.0) * MILLION;
     }
 
     /// Sets the clock back, but not below zero.
-    pub fn jump_back(&mut self, now: Instant, by: Duration) {
+    pub(crate) fn jump_back(&mut self, now: Instant, by: Duration) {
         self.start_line(now);
         self.base_reading = (self.base_reading - i128::from(by.0) * MILLION).max(0);
     }

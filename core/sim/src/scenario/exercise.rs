@@ -432,13 +432,6 @@ fn check_name(field: &str, name: &str, what: &str, known: &[&str]) -> Result<(),
 }
 
 impl Expect {
-    /// Describes all fields of `[expect]`.
-    #[must_use]
-    pub fn described_fields() -> Vec<super::Field> {
-        let table = super::schema::verbs(&["expect"], &[("", Expect::FIELDS)]);
-        table.into_iter().flat_map(|table| table.fields).collect()
-    }
-
     /// Returns the names of the fields that expect something, as in a file.
     #[must_use]
     pub fn names(&self) -> Vec<&'static str> {

@@ -136,17 +136,6 @@ border! {
         pub applied_at: u64,
     }
 
-    /// The part of a recording that an estimate simulates again with other settings, and the waits
-    /// that were recorded in it.
-    #[non_exhaustive]
-    pub struct EstimatePlan {
-        pub from: u64,
-        pub until: u64,
-        pub real: Waits,
-        /// How the simulation differs from the real cluster.
-        pub limits: Vec<String>,
-    }
-
     #[non_exhaustive]
     pub struct Waits {
         pub longest: u64,

@@ -1,7 +1,7 @@
 //! Two branches of a run side by side: where they start to differ, why, and what follows from it.
 
+use super::Session;
 use super::branches::Label;
-use super::{Session, commands};
 use crate::events::{views, violation};
 use crate::explain::actions;
 use crate::frame::node_views;
@@ -43,8 +43,6 @@ struct Side {
     events: Vec<EventView>,
     /// The number of invariants that had failed before the branch point.
     violations: usize,
-    /// Whether a client has sent a Redis command since the branch point.
-    has_commands: bool,
 }
 
 /// Returns the settings and the actions that the other branch does not have.
@@ -69,7 +67,6 @@ impl Side {
             checker,
             actions,
             events: Vec::new(),
-            has_commands: false,
         }
     }
 
@@ -86,7 +83,6 @@ impl Side {
     }
 
     fn record(&mut self, step: &Step) {
-        self.has_commands |= commands::sends_command(step);
         if self.events.len() < MAX_COMPARED {
             let matters = |event: &EventView| !matches!(event.weight, Weight::Trace);
             self.events.extend(views(step).filter(matters));
@@ -147,16 +143,6 @@ impl Side {
 }
 
 impl Session {
-    /// Tells whether either of the compared branches has Redis commands after the branch point.
-    #[must_use]
-    pub fn compares_redis_commands(&self) -> bool {
-        let mut sides = self
-            .branch_diff
-            .iter()
-            .flat_map(|comparison| &comparison.sides);
-        sides.any(|side| side.has_commands)
-    }
-
     /// Compares the current branch with another at the moment shown. If that is not after the
     /// branch point, nothing differs yet, so they are compared at the latest moment simulated on
     /// either. Simulates at most `max_steps` steps of each in this call, and returns whether the

@@ -89,15 +89,9 @@ impl Session {
         RuleKind::ALL.iter().map(text).collect()
     }
 
-    /// Returns the clients' requests until the moment shown.
-    #[must_use]
-    pub fn history(&mut self, query: &HistoryQuery) -> HistoryView {
-        self.labeled_history(query).history
-    }
-
     /// Returns the clients' requests until the moment shown, with labels for a chart.
     #[must_use]
-    pub fn labeled_history(&mut self, query: &HistoryQuery) -> LabeledHistory {
+    pub fn history(&mut self, query: &HistoryQuery) -> LabeledHistory {
         let shown = self.timeline.world().steps();
         let checker = &self.log.checks.checker_at(&self.timeline, shown);
         let all_contradictions = contradictions(checker);
@@ -301,7 +295,9 @@ mod tests {
     }
 
     fn ask(session: &mut Session, query: HistoryQuery) -> HistoryView {
-        session.history(&HistoryQuery { limit: 50, ..query })
+        session
+            .history(&HistoryQuery { limit: 50, ..query })
+            .history
     }
 
     #[test]
@@ -440,7 +436,7 @@ mod tests {
             limit: 2,
             ..HistoryQuery::default()
         };
-        let labels = at_the_end(text).labeled_history(&query).labels;
+        let labels = at_the_end(text).history(&query).labels;
         assert_eq!(labels[0].short, "SET a to b");
         assert_eq!(labels[0].value.as_deref(), Some("c; d"));
         assert_eq!(labels[1].full, r#"GET "a to b": c; d"#);

@@ -7,7 +7,7 @@ use flotilla_sim::{ClientEvent, Operation, SimEventKind, Step};
 
 /// Tells whether a client sends a Redis command to the cluster in this step.
 #[must_use]
-pub fn sends_command(step: &Step) -> bool {
+pub(super) fn sends_command(step: &Step) -> bool {
     step.events.iter().any(|event| match &event.kind {
         SimEventKind::Client(ClientEvent::Invoked(operation)) => is_command(operation),
         _ => false,

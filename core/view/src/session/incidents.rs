@@ -3,9 +3,7 @@
 
 use super::Session;
 use crate::frame::stage::caches::newest;
-use crate::model::{
-    EstimatePlan, LatestWrite, SentList, SentQuery, SettingChange, SummaryView, Waits,
-};
+use crate::model::{LatestWrite, SentList, SentQuery, SettingChange, SummaryView, Waits};
 use flotilla_sim::World;
 use flotilla_types::ConfigError;
 
@@ -51,12 +49,6 @@ impl Session {
     #[must_use]
     pub fn latest_write(&self) -> Option<LatestWrite> {
         self.log.summary.latest_write()
-    }
-
-    /// Describes what [`Session::estimate`] plays for an incident of the latest summary.
-    #[must_use]
-    pub fn estimate_plan(&self, incident: usize) -> EstimatePlan {
-        self.log.summary.plan(incident)
     }
 
     /// Simulates an incident of a recording with other settings.

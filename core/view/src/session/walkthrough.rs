@@ -65,17 +65,12 @@ struct Candidate {
 
 impl Session {
     /// Begins to look for what follows these actions, by their ids. With `are_own`, the steps
-    /// address the reader as the one who acted.
+    /// address the reader as the one who acted. They may begin earlier, `from` the moment of a
+    /// recovery, which need not be that of an action.
     ///
     /// The run must have been simulated up to the first action. There are no steps if this branch
     /// has none of the actions, or while they would answer the questions of an exercise.
-    pub fn follow_actions(&mut self, ids: &[u32], are_own: bool) {
-        self.follow_from(None, ids, are_own);
-    }
-
-    /// Like `follow_actions`, but the steps may begin earlier: at the moment of a recovery, which
-    /// need not be that of an action.
-    pub fn follow_from(&mut self, from: Option<Instant>, ids: &[u32], are_own: bool) {
+    pub fn follow_actions(&mut self, from: Option<Instant>, ids: &[u32], are_own: bool) {
         let branch = self.timeline.branch();
         let numbered = branch.actions().zip(1..);
         let followed = Vec::from_iter(numbered.filter(|((id, _), _)| ids.contains(id)));
@@ -124,15 +119,9 @@ impl Session {
     }
 
     /// Returns the steps that follow the actions of `follow_actions`, or `None` until `look_ahead`
-    /// is done.
+    /// is done. They are told as the answer to a question of the tour, if they are one.
     #[must_use]
-    pub fn sequel(&self) -> Option<SequelView> {
-        self.sequel_for(None)
-    }
-
-    /// Like `sequel`, but tells the steps as the answer to a question of the tour, if they are one.
-    #[must_use]
-    pub fn sequel_for(&self, question: Option<TourSubject>) -> Option<SequelView> {
+    pub fn sequel(&self, question: Option<TourSubject>) -> Option<SequelView> {
         let mut view = self.walkthrough.as_ref()?.view(question)?;
         if self.hides_rules() {
             for step in &mut view.steps {

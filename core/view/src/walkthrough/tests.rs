@@ -33,7 +33,7 @@ fn looking_ahead_stops_at_its_bound_can_continue_and_changes_no_history() {
     };
     let before = state(&visitor.session);
 
-    visitor.session.follow_actions(&[3], true);
+    visitor.session.follow_actions(None, &[3], true);
     let first = visitor.look_ahead();
     visitor.session.continue_sequel();
     let second = visitor.look_ahead();
@@ -123,10 +123,10 @@ fn an_exercise_has_no_steps_before_its_questions_are_answered() {
     let text = include_str!("../../../../www/src/state/exercises/files/predict-a-partition.toml");
     let mut session = Session::parse(text).expect("an exercise");
 
-    session.follow_actions(&[1], true);
+    session.follow_actions(None, &[1], true);
 
     assert!(session.look_ahead(100));
-    assert_eq!(session.sequel(), None);
+    assert_eq!(session.sequel(None), None);
 }
 
 /// Presses a button beside Play again and again.
@@ -258,10 +258,10 @@ fn the_steps_of_a_recovery_need_no_action_of_the_visitor() {
     let mut session = Session::parse(text).expect("a scenario");
     session.seek(Instant(4_000_000), u64::MAX);
 
-    session.follow_from(Some(Instant(4_000_000)), &[], false);
+    session.follow_actions(Some(Instant(4_000_000)), &[], false);
     while !session.look_ahead(1_000) {}
 
-    let view = session.sequel().expect("steps");
+    let view = session.sequel(None).expect("steps");
     let stage = |step: &StoryStepView| Some(step.subject.as_ref()?.recovery.as_ref()?.stage);
     let stages = Vec::from_iter(view.steps.iter().take(4).map(stage));
     assert_eq!(view.title, "n3 starts from its disk");

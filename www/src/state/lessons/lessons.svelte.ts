@@ -12,6 +12,7 @@ import { LESSONS, lessonEntry } from './catalogue';
 import { Demo } from './demo';
 import { StepEnding } from './ending.svelte';
 import { highlightsOf } from './highlights';
+import { storyOfLesson } from './legacy';
 import {
   type Goal,
   type GoalContext,
@@ -26,7 +27,6 @@ import { LessonRuns, openerOf, scenarioText } from './lesson-runs';
 import { goalKey, LessonState, type Progress } from './lesson-state';
 import { LessonPicture } from './picture.svelte';
 import type { DoneGoal, LessonPlace, Moment } from './place';
-import { storyOfLesson } from './legacy';
 import { loadProgress, mergeProgress, type SavedProgress, saveProgress } from './saved-progress';
 
 const DEFAULT_SPEED = 1 / 50;

@@ -109,7 +109,7 @@ export class RequestHistory extends VisiblePart {
     this.#requestCount += 1;
     const request = this.#requestCount;
     const { key, contradiction, until, session } = this;
-    const answer = await session.queue.ask('labeledHistory', {
+    const answer = await session.queue.ask('history', {
       key: key === '' ? undefined : key,
       contradiction,
       ...(until === undefined ? {} : { until }),

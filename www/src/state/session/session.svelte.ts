@@ -18,9 +18,9 @@ import { CommandQueue, withoutProxies } from './command-queue.svelte';
 import { Feedback, type Problem } from './feedback.svelte';
 import { Playback, STARTED_AT } from './playback.svelte';
 import { Provenance, type SavedProvenance } from './provenance.svelte';
-import { publish } from './test-access';
 import { REPLACED } from './replaced';
 import { ALL_SERVERS, type Selected, ShownRun } from './shown-run.svelte';
+import { publish } from './test-access';
 import type { UndoGroup } from './undo-history.svelte';
 
 /** A completed subject of the tour. */

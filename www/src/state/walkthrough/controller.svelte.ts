@@ -128,7 +128,8 @@ export class WalkthroughController implements ActionListener {
     this.#generation += 1;
     if (walkthrough?.of === 'actions') {
       const { from, ids, areOwn } = walkthrough;
-      const begin = () => this.session.queue.ask('followFrom', from, Uint32Array.from(ids), areOwn);
+      const begin = () =>
+        this.session.queue.ask('followActions', from, Uint32Array.from(ids), areOwn);
       if (!(await this.#lookAhead(begin))) return false;
     } else this.story.tell(walkthrough?.of === 'incident' ? walkthrough : undefined);
 
@@ -159,7 +160,7 @@ export class WalkthroughController implements ActionListener {
       await begin();
       if (!(await endsWithin(USUAL_CALLS)))
         await queue.whileSlow(() => endsWithin(Number.POSITIVE_INFINITY));
-      return queue.ask('sequelFor', question);
+      return queue.ask('sequel', question);
     });
     if (generation !== this.#generation) return false;
     if (view === REPLACED || view === undefined) {

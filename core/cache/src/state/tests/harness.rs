@@ -65,7 +65,7 @@ impl Harness {
             reads: Vec::new(),
             command,
         };
-        let applied = self.cache.apply(Index(self.index), &stamped.into());
+        let applied = self.cache.apply(Index(self.index), &stamped);
         self.cache.check_invariants();
         applied
     }

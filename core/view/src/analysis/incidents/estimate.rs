@@ -11,7 +11,7 @@ use super::cards::counted;
 use super::faults::{Fault, Kind};
 use crate::command_log::commands::Command;
 use crate::explain::span;
-use crate::model::{EstimatePlan, Waits};
+use crate::model::Waits;
 use bytes::Bytes;
 use flotilla_redis::{Family, Run, join_line};
 use flotilla_sim::{Action, Latency, Rerun, Scenario, World, bounds};
@@ -144,22 +144,6 @@ impl Summary {
                 .filter(|wait| **wait > self.wait_threshold)
                 .count(),
             elections,
-        }
-    }
-
-    pub fn plan(&self, incident: usize) -> EstimatePlan {
-        let part = self.part(incident);
-        let from = part.from;
-        let until = part.until;
-        let timed = part.commands.iter().filter(|command| !command.blocks);
-        let waits = Vec::from_iter(timed.map(|command| command.took(self.now)));
-        let elections = self.faults.elections.iter();
-        let elections = elections.filter(|election| (from..=until).contains(&election.time));
-        EstimatePlan {
-            from: from.0,
-            until: until.0,
-            real: self.waits_of(&waits, elections.count() as u64),
-            limits: self.limits(&part, false),
         }
     }
 

@@ -86,7 +86,7 @@ fn take_tour(scenario: &str) -> String {
     for (at, (question, pet)) in QUESTIONS.into_iter().zip(pets).enumerate() {
         carry_out(&mut visitor, experiment, pet);
         visitor.finish();
-        let view = visitor.session.sequel_for(Some(question)).expect("steps");
+        let view = visitor.session.sequel(Some(question)).expect("steps");
         let text = transcript(&view);
         assert_eq!(view.tour.shown.last(), Some(&question), "{text}");
         assert!(view.tour.answered_for.is_some(), "{text}");
@@ -128,7 +128,7 @@ fn a_plain_crash_of_a_saved_tour_keeps_its_steps() {
     carry_out(&mut visitor, NextExperiment::Write, "cat");
     visitor.finish().act("'crash', node = 1").finish();
 
-    let view = visitor.session.sequel_for(Some(TourSubject::LeaderCrash));
+    let view = visitor.session.sequel(Some(TourSubject::LeaderCrash));
     let steps = view.expect("steps").steps;
     assert_eq!(steps.len(), 5);
     assert_eq!(steps[4].step.title, "Yes: pet is still cat");
@@ -149,7 +149,7 @@ fn a_detour_that_makes_the_answer_untrue_gets_the_usual_ending() {
         carry_out(&mut visitor, NextExperiment::Write, "cat");
         let usual = visitor.finish().act(crash).also(detour).steps();
 
-        let told = visitor.session.sequel_for(Some(TourSubject::LeaderCrash));
+        let told = visitor.session.sequel(Some(TourSubject::LeaderCrash));
         assert_eq!(told, Some(usual), "{detour}");
     }
 }

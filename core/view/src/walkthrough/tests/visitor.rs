@@ -102,7 +102,7 @@ impl Visitor {
 
     /// Opens the steps of the latest actions.
     pub fn steps(&mut self) -> SequelView {
-        self.session.follow_actions(&self.followed, true);
+        self.session.follow_actions(None, &self.followed, true);
         self.look_ahead()
     }
 
@@ -127,7 +127,7 @@ impl Visitor {
         }
 
         let scenario = Arc::clone(self.world().scenario());
-        let view = self.session.sequel().expect("steps");
+        let view = self.session.sequel(None).expect("steps");
         let mut errors = oracle::errors(scenario, &claims, span);
         errors.extend(oracle::picture::errors(&self.session, &view.steps));
         assert!(

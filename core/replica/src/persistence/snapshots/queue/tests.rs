@@ -38,7 +38,7 @@ fn cache(keys: u64) -> Cache {
         };
         cache.apply(
             Index(number + 1),
-            &StampedCommand::without_stamp(Command::Apply(apply).into()),
+            &StampedCommand::without_stamp(Command::Apply(apply)),
         );
     }
     cache
