@@ -5,7 +5,7 @@ use super::packed::{Leaf, Limits, Packed, Slot, slots};
 use super::{Item, ItemRef, Kind};
 use core::ops::Range;
 use ecow::EcoVec;
-use flotilla_types::remove_and_shrink;
+use flotilla_types::{List, remove_and_shrink};
 use std::sync::Arc;
 
 /// A node is split when it has this many items or children. With its header, a leaf then takes
@@ -330,13 +330,14 @@ fn merge(children: &mut EcoVec<Tree>, right: usize) {
     left.last = merged.last;
 }
 
-/// Takes trees apart leaf by leaf, so that no step frees a large one at once.
+/// Takes trees apart leaf by leaf, so that no step frees a large one at once. Each savepoint clones
+/// the waiting trees, so a change after a clone must not copy them all.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Leaves(EcoVec<Tree>);
+pub(crate) struct Leaves(List<Tree>);
 
 impl Leaves {
     pub(super) fn add(&mut self, tree: &Tree) {
-        self.0.push(tree.clone());
+        self.0.push_back(tree.clone());
     }
 
     pub(crate) fn is_empty(&self) -> bool {
@@ -346,7 +347,7 @@ impl Leaves {
     /// Takes the next leaf of the tree that was added last.
     pub(crate) fn next_leaf(&mut self) -> Option<EcoVec<Item>> {
         loop {
-            match self.0.pop()?.node {
+            match self.0.pop_back()?.node {
                 Node::Leaf(items) => return Some(items),
                 Node::Packed(packed) => return Some(packed.unpack()),
                 Node::Branch(children) => self.0.extend(children.iter().rev().cloned()),
@@ -357,7 +358,7 @@ impl Leaves {
     /// Frees about `items` items. Nodes that another tree shares are skipped.
     pub(crate) fn free(&mut self, items: u64) {
         for _ in 0..items.div_ceil(NODE_CAPACITY as u64) {
-            let Some(tree) = self.0.pop() else {
+            let Some(tree) = self.0.pop_back() else {
                 return;
             };
             if let Node::Branch(mut children) = tree.node
