@@ -13,6 +13,8 @@ use flotilla_types::{Level, NumberMap};
 pub(crate) const FIND_WORK: u64 = 20;
 /// The work charged for iterating over an item.
 pub(crate) const VISIT_WORK: u64 = 2;
+/// The work charged for copying an item into a reply, besides its bytes.
+const COPY_WORK: u64 = 8;
 
 /// As in Redis, a scan returns a collection of this size in one page.
 const SINGLE_PAGE_ITEMS: usize = 128;
@@ -48,6 +50,7 @@ pub(crate) fn listed(
     for value in values {
         bytes += value.size();
         check_reply_size(keyspace, bytes)?;
+        keyspace.count_from_level_eleven(COPY_WORK);
         keyspace.charge(VISIT_WORK)?;
         elements.push(value);
     }

@@ -203,6 +203,27 @@ mod tests {
         tester.check("LCS a a LEN => ERR this takes more than the 1000000 units…");
     }
 
+    /// Scanning and deleting must cost no more, because the higher limit is there for them.
+    #[test]
+    fn level_11_counts_more_work_for_lookups_draws_expiries_and_listed_items() {
+        for (line, more) in [
+            ("EXISTS a", 20),
+            ("SRANDMEMBER s", 20 + 40),
+            ("EXPIRE a 9", 2 * 20 + 60),
+            ("SETEX a 9 1", 60),
+            ("SMEMBERS s", 20 + 3 * 8),
+            ("SCAN 0 MATCH a*", 0),
+            ("DEL a", 0),
+        ] {
+            let [old, new] = [Level::TEN, Level::ELEVEN].map(|level| {
+                let mut tester = Tester::at(level, Config::default());
+                tester.check("SET a 1 => OK\nSADD s x y z => 3");
+                tester.work(line)
+            });
+            assert_eq!(new - old, more, "{line}");
+        }
+    }
+
     /// The pattern matches, but only after more steps than the matcher takes.
     #[test]
     fn a_match_that_is_given_up_fails_even_below_the_limit_on_work() {

@@ -44,6 +44,8 @@ const WRITE_WORK: u64 = 50;
 /// The work for each key that a listing visits.
 const VISIT_WORK: u64 = 2;
 const BYTES_PER_WORK: u64 = 16;
+/// The work for a read from an arbitrary place in a large data set, which misses the CPU's caches.
+const MISS_WORK: u64 = 20;
 
 /// Runs a Redis command, and returns its encoded reply.
 pub type Interpreter<'a> = &'a dyn Fn(&mut Keyspace<'_>, &RedisCommand) -> Bytes;
@@ -209,6 +211,8 @@ impl<'a> Keyspace<'a> {
     /// Draws a random number, which is the same on all servers that apply this entry.
     #[must_use]
     pub fn random(&self) -> u64 {
+        // The number chooses the key or item to read.
+        self.count_from_level_eleven(2 * MISS_WORK);
         self.seed.set(StableHash::of(self.seed.get()).finish());
         self.seed.get()
     }
@@ -231,6 +235,14 @@ impl<'a> Keyspace<'a> {
             .set(self.work_left.get().saturating_sub(work));
     }
 
+    /// Counts work that earlier levels leave out. Without it, a command could run long enough to
+    /// cause an election under the higher default limit of level 11.
+    pub fn count_from_level_eleven(&self, work: u64) {
+        if self.level() >= Level::ELEVEN {
+            self.count(work);
+        }
+    }
+
     /// Counts the work of copying or comparing bytes, without failing.
     pub fn count_bytes(&self, bytes: usize) {
         self.count(bytes as u64 / BYTES_PER_WORK);
@@ -238,6 +250,7 @@ impl<'a> Keyspace<'a> {
 
     fn find(&self, key: &[u8]) -> Option<(EntryId, &Entry)> {
         self.count(LOOKUP_WORK);
+        self.count_from_level_eleven(MISS_WORK);
         self.count_bytes(key.len());
         let found = self.state().store.find(self.database, key);
         found.filter(|(_, entry)| self.is_visible(entry))
@@ -367,6 +380,14 @@ impl Keyspace<'_> {
         at.map(|at| self.state().calendar.unwrap_or_default().log_time(at))
     }
 
+    /// Converts an expiry that a key is about to get, and counts the work of indexing it.
+    fn new_expiry(&self, at: Option<CalendarTime>) -> Option<LogTime> {
+        if at.is_some() {
+            self.count_from_level_eleven(3 * MISS_WORK);
+        }
+        self.log_time(at)
+    }
+
     /// Sets a string. An expiry in the past deletes the key. After a refusal, nothing has changed.
     pub fn set(
         &mut self,
@@ -375,7 +396,7 @@ impl Keyspace<'_> {
         expires: Option<CalendarTime>,
     ) -> Result<(), Refusal> {
         self.check_sizes(key, value.len())?;
-        match self.log_time(expires) {
+        match self.new_expiry(expires) {
             Some(expires) if expires <= self.now => {
                 self.delete(key);
                 Ok(())
@@ -432,7 +453,7 @@ impl Keyspace<'_> {
     /// Sets or removes the expiry of a key, if it exists. A time in the past deletes the key. WATCH
     /// notices the change, and the key has the event `expire`, `persist` or `del`.
     pub fn set_expiry(&mut self, key: &[u8], expires: Option<CalendarTime>) {
-        let expires = self.log_time(expires);
+        let expires = self.new_expiry(expires);
         if expires.is_some_and(|expires| expires <= self.now) {
             self.delete_and_notify(key);
         } else if let Some((id, _)) = self.find(key) {

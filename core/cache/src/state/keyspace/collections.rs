@@ -129,7 +129,7 @@ impl Keyspace<'_> {
         expires: Option<CalendarTime>,
     ) -> Result<(), Refusal> {
         self.count_changes(core::mem::take(&mut collection.changes));
-        let expires = self.log_time(expires);
+        let expires = self.new_expiry(expires);
         if !collection.exists() || expires.is_some_and(|expires| expires <= self.now) {
             self.delete(key);
             return Ok(());
