@@ -1,6 +1,6 @@
 # From the repository's root: docker build -f deploy/Dockerfile -t flotilla .
 
-FROM rust:1.95.0-bookworm AS build
+FROM rust:1.100.1-bookworm AS build
 WORKDIR /src
 COPY . .
 ENV CARGO_PROFILE_RELEASE_STRIP=symbols

@@ -9,11 +9,11 @@ permissions:
 
 env:
   # A release is built with the Rust that tests it.
-  RUSTUP_TOOLCHAIN: 1.95.0
+  RUSTUP_TOOLCHAIN: 1.100.1
 
 jobs:
   test:
-    # It comes with Node.js, Chrome, ChromeDriver and Firefox.
+    # It comes with Chrome, ChromeDriver and Firefox.
     runs-on: ubuntu-24.04
     timeout-minutes: 120
     steps:
@@ -21,6 +21,9 @@ jobs:
       - name: The tag names the version in Cargo.toml
         run: grep --line-regexp --fixed-strings "version = \"${GITHUB_REF_NAME#v}\"" Cargo.toml
       - run: rustup toolchain install "$RUSTUP_TOOLCHAIN" --profile minimal --target wasm32-unknown-unknown --component rustfmt,clippy
+      - uses: actions/setup-node@v6
+        with:
+          node-version: 26
       - name: Install the system packages that the tests need
         run: |
           cargo xtask packages > "$RUNNER_TEMP/packages"

@@ -9,7 +9,7 @@ permissions:
   contents: read
 
 env:
-  RUSTUP_TOOLCHAIN: 1.95.0
+  RUSTUP_TOOLCHAIN: 1.100.1
   # Each run of this workflow takes the next so many seeds, in every mode.
   SEEDS: 20000
 
@@ -47,6 +47,9 @@ jobs:
       - uses: actions/checkout@v5
         with:
           path: ${{ env.CLONE }}
+      - uses: actions/setup-node@v6
+        with:
+          node-version: 26
       - run: rustup toolchain install stable --profile minimal
       - name: Test in a path with spaces, without .git
         run: |

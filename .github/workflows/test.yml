@@ -11,7 +11,7 @@ permissions:
 
 env:
   # Pinned, so that a new lint of stable Rust can't fail a run. `xtask/src/lint.rs` has the same version.
-  RUSTUP_TOOLCHAIN: 1.95.0
+  RUSTUP_TOOLCHAIN: 1.100.1
 
 jobs:
   # Together, these run every stage of `cargo xtask test --all`.
@@ -27,7 +27,7 @@ jobs:
           - { name: WebAssembly, cache: wasm, options: --only page-check --only wasm-node --only wasm-long --only wasm-browser --only page-main }
           - { name: page 1, cache: page, options: --only wasm-size --only page-e2e --shard 1/2 }
           - { name: page 2, cache: page, options: --only page-e2e --shard 2/2 }
-    # It comes with Node.js, Chrome, ChromeDriver and Firefox, and has Redis 7.0 like Debian 12.
+    # It comes with Chrome, ChromeDriver and Firefox, and has Redis 7.0 like Debian 12.
     runs-on: ubuntu-24.04
     timeout-minutes: 60
     steps:
@@ -44,7 +44,7 @@ jobs:
       - uses: mamba-org/setup-micromamba@v3
       - run: cargo xtask test --all --force ${{ matrix.options }}
 
-  # README's test command, with only the programs that the runners come with.
+  # README's test command, with only Node.js and the programs that the runners come with.
   laptop:
     strategy:
       fail-fast: false
@@ -72,6 +72,9 @@ jobs:
     steps:
       - uses: actions/checkout@v5
       - run: rustup toolchain install "$RUSTUP_TOOLCHAIN" --profile minimal
+      - uses: actions/setup-node@v6
+        with:
+          node-version: 26
       - name: cargo xtask play builds the page and serves it
         run: |
           cargo xtask play --no-open --port 7878 > play.log 2>&1 &
@@ -99,6 +102,9 @@ jobs:
           # Cargo clones this clone, and needs its history for that.
           fetch-depth: 0
       - run: rustup toolchain install "$RUSTUP_TOOLCHAIN" --profile minimal
+      - uses: actions/setup-node@v6
+        with:
+          node-version: 26
       - name: Install both programs
         run: |
           url=$(node --print 'url.pathToFileURL(".").href')

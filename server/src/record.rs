@@ -254,7 +254,7 @@ fn write_step(
 }
 
 fn write(file: &mut impl Write, value: &impl Serialize) -> io::Result<()> {
-    let bytes = postcard::to_allocvec(value).map_err(io::Error::other)?;
+    let bytes = postcard::to_vec(value).map_err(io::Error::other)?;
     // The length has 64 bits, because the first frame holds all files of the server.
     let len = bytes.len() as u64;
     file.write_all(&len.to_le_bytes())?;

@@ -89,7 +89,7 @@ fn keep_message(seeds: &mut Seeds, envelope: &Envelope) {
         Message::AppendRequest(append) if append.entries.is_empty() => "Heartbeat".into(),
         message => name_of(message),
     };
-    let bytes = postcard::to_allocvec(envelope).expect("it was sent");
+    let bytes = postcard::to_vec(envelope).expect("it was sent");
     keep(seeds, "message", name, bytes);
 }
 
@@ -120,7 +120,7 @@ fn keep_disk(seeds: &mut Seeds, id: &str, disk: &dyn Disk, shapes: &mut BTreeSet
 fn keep_records(seeds: &mut Seeds, mut content: &[u8]) {
     while let Ok((record, len)) = Record::decode(content) {
         let name = name_of(&record);
-        let body = postcard::to_allocvec(&record).expect("it was decoded");
+        let body = postcard::to_vec(&record).expect("it was decoded");
         keep(
             seeds,
             "record",

@@ -113,7 +113,7 @@ pub fn cache_in(snapshot: &[u8]) -> Option<&[u8]> {
 /// Checks that writing a decoded message and reading it again gives the same message.
 pub fn message(bytes: &[u8]) {
     if let Ok(envelope) = postcard::from_bytes::<Envelope>(bytes) {
-        let written = postcard::to_allocvec(&envelope).expect("it was read");
+        let written = postcard::to_vec(&envelope).expect("it was read");
         assert_eq!(postcard::from_bytes(&written), Ok(envelope));
     }
 }

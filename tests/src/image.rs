@@ -168,7 +168,7 @@ fn numbers_in(name: &str) -> Vec<u8> {
 
 fn describe_records(mut content: &[u8], described: &mut Vec<u8>) {
     while let Ok((record, len)) = Record::decode(content) {
-        let body = postcard::to_allocvec(&record).expect("it was decoded");
+        let body = postcard::to_vec(&record).expect("it was decoded");
         describe_bytes(tag::RECORD, &body, described);
         content = &content[len..];
     }

@@ -49,7 +49,6 @@ const USAGE_ERROR: u8 = 2;
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
 /// Runs the program.
-#[must_use]
 pub fn main() -> ExitCode {
     let flags = Flags(Cli::command().get_matches());
     let cli = Cli::from_arg_matches(&flags.0).unwrap_or_else(|error| error.exit());

@@ -4,7 +4,8 @@
  */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import ts from 'typescript';
+import { isInterfaceDeclaration, isTypeAliasDeclaration } from 'typescript/ast';
+import { API } from 'typescript/sync';
 import { defineConfig } from 'vite';
 import { HOMEPAGE, REPOSITORY, ROOT } from '../manual/address.ts';
 
@@ -29,15 +30,17 @@ function manifest(): string {
   return JSON.stringify(fields, null, 2);
 }
 
-const declarations = (path: string): string =>
-  ts.transpileDeclaration(read(path).toString(), {}).outputText;
+function declarations(path: string): string {
+  using compiler = new API();
+  return compiler.transpileDeclaration(read(path).toString()).outputText;
+}
 
 /** Returns the bindings' data types. Their loader's types would need the DOM's, even in Node.js. */
 function dataTypes(): string {
-  const path = `${BINDINGS}.d.ts`;
-  const file = ts.createSourceFile(path, read(path).toString(), ts.ScriptTarget.Latest);
+  using compiler = new API();
+  const file = compiler.createSourceFileFromFile(join(ROOT, 'www', `${BINDINGS}.d.ts`)).sourceFile;
   return file.statements
-    .filter((node) => ts.isTypeAliasDeclaration(node) || ts.isInterfaceDeclaration(node))
+    .filter((node) => isTypeAliasDeclaration(node) || isInterfaceDeclaration(node))
     .filter((node) => !/Init(Input|Output)$/.test(node.name.text))
     .map((node) => node.getFullText(file))
     .join('');

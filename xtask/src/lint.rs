@@ -9,7 +9,7 @@ use crate::site::Core;
 use crate::{RAFT_RS, job, progress};
 
 /// The version that the workflows and `.ci/run` use.
-const PINNED_RUST: &str = "1.95.0";
+const PINNED_RUST: &str = "1.100.1";
 
 /// Runs Clippy. The core is checked twice: natively without the feature `typescript`, and for
 /// WebAssembly with it.

@@ -38,16 +38,16 @@ pub(crate) const C_COMPILER: Need = Need {
     },
 };
 
-/// Node.js has no packages here, because those of Debian 12 and Ubuntu 24.04 are too old for Vite.
+/// Node.js has no packages here, because those of Debian 12 and Ubuntu 24.04 are too old.
 pub(crate) const NODE: Need = Need {
-    name: "Node.js 22.12 or later (or 20.19 to 20.x), with npm",
+    name: "Node.js 26 or later, with npm",
     packages: &[],
     ubuntu_has_them: false,
     install_hint: "get it from nodejs.org",
     version: |sh| {
         let node = cmd!(sh, "node --version").read().ok()?;
         let npm = cmd!(sh, "{NPM} --version").read().ok()?;
-        is_supported_node(&node).then(|| format!("{node} {npm}"))
+        is_at_least(&node, [26, 0]).then(|| format!("{node} {npm}"))
     },
 };
 
@@ -336,13 +336,7 @@ impl System {
     }
 }
 
-/// Tells whether this version of Node.js can build the playground. The build loads ES modules with
-/// `require`, which Node.js 21 and 22.0 to 22.11 can't.
-fn is_supported_node(node: &str) -> bool {
-    is_at_least(node, [22, 12]) || (is_at_least(node, [20, 19]) && !is_at_least(node, [21, 0]))
-}
-
-/// Compares a version like `v20.19.1` or `3.11.2` with a major and a minor number.
+/// Compares a version like `v26.1.0` or `3.11.2` with a major and a minor number.
 fn is_at_least(version: &str, least: [u32; 2]) -> bool {
     let numbers = version.trim_start_matches('v').split('.');
     numbers
@@ -352,7 +346,7 @@ fn is_at_least(version: &str, least: [u32; 2]) -> bool {
 
 #[cfg(test)]
 mod tests {
-    use super::{FIREFOX, NODE, PYTHON, REDIS, System, is_supported_node};
+    use super::{FIREFOX, NODE, PYTHON, REDIS, System, is_at_least};
 
     #[test]
     fn one_command_installs_all_that_the_system_has_packages_for() {
@@ -370,14 +364,12 @@ mod tests {
     }
 
     #[test]
-    fn only_the_versions_of_node_that_build_the_page_are_accepted() {
-        for version in ["v20.19.0", "v20.20.2", "v22.12.0", "v24.0.0", "v100.0.0"] {
-            assert!(is_supported_node(version), "{version}");
+    fn versions_are_compared_by_their_numbers() {
+        for version in ["v26.0.0", "v26.15.1", "v100.0.0"] {
+            assert!(is_at_least(version, [26, 0]), "{version}");
         }
-        for version in [
-            "v20.9.0", "v21.0.0", "v21.7.3", "v22.0.0", "v22.11.0", "v8.0.0", "",
-        ] {
-            assert!(!is_supported_node(version), "{version}");
+        for version in ["v25.9.0", "v8.0.0", ""] {
+            assert!(!is_at_least(version, [26, 0]), "{version}");
         }
     }
 }

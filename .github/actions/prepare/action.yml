@@ -1,5 +1,5 @@
 name: Prepare a job
-description: Installs Rust, and restores the compiled dependencies and tools of the job's last run.
+description: Installs Rust and Node.js, and restores the compiled dependencies and tools of the job's last run.
 
 inputs:
   cache:
@@ -13,6 +13,9 @@ runs:
       run: |
         rustup toolchain install "$RUSTUP_TOOLCHAIN" --profile minimal --target wasm32-unknown-unknown --component rustfmt,clippy
         echo "XTASK_TOOLS=$RUNNER_TEMP/tools" >> "$GITHUB_ENV"
+    - uses: actions/setup-node@v6
+      with:
+        node-version: 26
     - uses: Swatinem/rust-cache@v2
       with:
         shared-key: ${{ inputs.cache }}

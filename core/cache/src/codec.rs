@@ -66,7 +66,7 @@ impl StampedCommand {
         let mut bytes = Vec::with_capacity(data + COMMAND_METADATA);
 
         let stored = (self.time, &self.reads, self.command.stored());
-        postcard::to_io(&stored, &mut bytes).expect("every command can be encoded");
+        postcard::serialize_with_flavor(&stored, &mut bytes).expect("every command can be encoded");
 
         match &self.command {
             Command::Found(founding) => bytes.extend(founding.suffix()),

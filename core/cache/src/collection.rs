@@ -215,7 +215,6 @@ impl Collection {
 
     /// Iterates over the items with these ranks. Ranks count from 0. Hashes and sets have an order,
     /// too, which is the same on all servers.
-    #[must_use]
     pub fn items(
         &self,
         ranks: Range<usize>,
@@ -224,7 +223,6 @@ impl Collection {
         packed::slots(ranks, |rank| self.leaf(rank)).map(Slot::read)
     }
 
-    #[must_use]
     pub fn iter(&self) -> impl DoubleEndedIterator<Item = ItemRef<'_>> + ExactSizeIterator {
         self.items(0..self.len())
     }
@@ -408,7 +406,7 @@ impl Collection {
 
     /// Appends to a stream. `id` must be above the [last one](Collection::last_id).
     pub fn put_entry(&mut self, id: StreamId, fields: &[Bytes]) {
-        let value = postcard::to_stdvec(fields).expect("bytes can be encoded");
+        let value = postcard::to_vec(fields).expect("bytes can be encoded");
         self.set_last_id(id);
         self.put(&id.name(), &value);
     }

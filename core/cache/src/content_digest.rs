@@ -195,7 +195,7 @@ impl FrozenContents {
         let Some((id, session)) = self.sessions.after(last).next() else {
             return Cursor::Scripts(Rank::default());
         };
-        let encoded = postcard::to_stdvec(session).expect("every session can be encoded");
+        let encoded = postcard::to_vec(session).expect("every session can be encoded");
         self.rows.add(b's', &[id.0], &[&encoded]);
         Cursor::Sessions(Some(id))
     }

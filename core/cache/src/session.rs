@@ -202,7 +202,7 @@ fn answer_memory(answer: &Answer) -> u64 {
 }
 
 pub(super) fn encoded_size(answer: &Answer) -> u64 {
-    let size = postcard::serialize_with_flavor(answer, postcard::ser_flavors::Size::default());
+    let size = postcard::serialized_size(answer);
     size.expect("every answer can be encoded") as u64
 }
 

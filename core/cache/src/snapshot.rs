@@ -358,7 +358,7 @@ impl SnapshotWriter {
 fn encode(row: &Row<'_>, out: &mut Vec<u8>) {
     let start = out.len() + size_of::<u32>();
     out.extend_from_slice(&[0; size_of::<u32>()]);
-    postcard::to_io(row, &mut *out).expect("every row can be encoded");
+    postcard::serialize_with_flavor(row, &mut *out).expect("every row can be encoded");
     let len = u32::try_from(out.len() - start).expect("configured limits bound every row");
     out[start - size_of::<u32>()..start].copy_from_slice(&len.to_le_bytes());
 }

@@ -180,7 +180,7 @@ impl Server {
             // 7. Take a snapshot from time to time, so that Raft can drop old entries.
             if self.applied.0.is_multiple_of(30) {
                 let members = Arc::clone(self.raft.membership_at(self.applied));
-                let bytes = Bytes::from(postcard::to_stdvec(&(self.sum, &*members))?);
+                let bytes = Bytes::from(postcard::to_vec(&(self.sum, &*members))?);
                 let snapshot = Snapshot::new(entry.position, members, bytes);
                 self.disk.write_snapshot(&snapshot);
                 self.raft.on_snapshot_taken(snapshot, out);

@@ -122,7 +122,7 @@ fn majority_result(voters: &[NodeId], vote: &impl Fn(NodeId) -> Option<bool>) ->
 
 /// Returns the highest index that a majority of one set of voters has.
 fn held_by_majority(voters: &[NodeId], matched: &impl Fn(NodeId) -> Index) -> Index {
-    let held: SmallVec<[Index; 9]> = voters.iter().map(|node| matched(*node)).collect();
+    let held: SmallVec<Index, 9> = voters.iter().map(|node| matched(*node)).collect();
     let held = &held[..];
     // With so few voters, counting is quicker than sorting.
     let mut highest = Index::ZERO;

@@ -262,7 +262,6 @@ impl Command {
     }
 
     /// Returns the keys among a command's words. A script may use others, too.
-    #[must_use]
     pub fn keys<'a>(
         &self,
         words: &'a [Bytes],

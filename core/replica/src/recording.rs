@@ -140,7 +140,8 @@ fn frame_head(bytes: &[u8]) -> Option<([u32; 2], &[u8])> {
 }
 
 pub fn encode(value: &impl Serialize, out: &mut Vec<u8>) {
-    postcard::to_io(value, out).expect("a recording holds nothing that can't be encoded");
+    postcard::serialize_with_flavor(value, out)
+        .expect("a recording holds nothing that can't be encoded");
 }
 
 /// Decodes a value. Returns `None` if that fails, or if bytes are left over.

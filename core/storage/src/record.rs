@@ -133,7 +133,7 @@ impl Record {
     pub fn encode(&self, out: &mut Vec<u8>) {
         let start = out.len();
         out.extend_from_slice(&[0; HEAD]);
-        postcard::to_io(self, &mut *out).expect("postcard can encode every record");
+        postcard::serialize_with_flavor(self, &mut *out).expect("postcard can encode every record");
 
         // The head is filled in last, because it describes the body.
         let (head, body) = out[start..].split_at_mut(HEAD);

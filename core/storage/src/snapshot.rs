@@ -38,7 +38,7 @@ impl SnapshotFileWriter {
             identity,
             position,
         };
-        let header = postcard::to_allocvec(&header).expect("postcard can encode every header");
+        let header = postcard::to_vec(&header).expect("postcard can encode every header");
         let mut head = BytesMut::from(&MAGIC[..]);
         head.put_u32_le(u32::try_from(header.len()).expect("a header is a few dozen bytes"));
         head.put_u32_le(crc32c::crc32c(&header));

@@ -377,7 +377,6 @@ impl SettingsArgs {
     }
 }
 
-#[must_use]
 pub fn main() -> ExitCode {
     // Linux zeroes a huge page all at once, which accounts for half of the longest steps.
     #[cfg(target_os = "linux")]

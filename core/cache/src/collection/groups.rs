@@ -61,7 +61,6 @@ pub struct ConsumerId(Section);
 /// These methods are only for streams.
 impl Collection {
     /// Lists the groups in the order of their names.
-    #[must_use]
     pub fn groups(&self) -> impl ExactSizeIterator<Item = Group<'_>> {
         let records = self.trees().second.items(self.section(Section::GROUPS));
         records.map(|record| Group::read(self, record))
@@ -116,14 +115,12 @@ impl<'a> Group<'a> {
     }
 
     /// Returns the entries after the last delivered one.
-    #[must_use]
     pub fn undelivered(self) -> impl ExactSizeIterator<Item = ItemRef<'a>> {
         let stream = self.stream;
         stream.items(stream.up_to_id(self.last_delivered)..stream.len())
     }
 
     /// Lists the consumers in the order of their names.
-    #[must_use]
     pub fn consumers(self) -> impl ExactSizeIterator<Item = Consumer<'a>> {
         let records = self
             .stream
@@ -141,7 +138,6 @@ impl<'a> Group<'a> {
         ))
     }
 
-    #[must_use]
     pub fn pending(
         self,
         ids: RangeInclusive<StreamId>,
@@ -180,7 +176,6 @@ impl<'a> Consumer<'a> {
         }
     }
 
-    #[must_use]
     pub fn pending(
         self,
         ids: RangeInclusive<StreamId>,

@@ -198,7 +198,7 @@ impl Cache {
 /// What comes back of a snapshot.
 fn through_a_snapshot(cache: &Cache) -> Eviction {
     let original = &cache.eviction;
-    let head = postcard::to_allocvec(original).expect("integers always have an encoding");
+    let head = postcard::to_vec(original).expect("integers always have an encoding");
     assert!(head.len() < 120, "the head does not grow: {}", head.len());
     let mut copy: Eviction = postcard::from_bytes(&head).expect("it was just encoded");
     for (id, entry) in &cache.live {

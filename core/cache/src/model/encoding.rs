@@ -26,8 +26,7 @@ impl Model {
         let moved: Vec<(u32, i32, u32)> = moved
             .map(|(bin, weight)| (bin as u32, weight.value, weight.moved))
             .collect();
-        postcard::to_allocvec(&(FORMAT, self.samples, moved))
-            .expect("integers always have an encoding")
+        postcard::to_vec(&(FORMAT, self.samples, moved)).expect("integers always have an encoding")
     }
 
     /// Reads what [`Model::encode`] wrote.

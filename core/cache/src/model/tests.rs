@@ -86,7 +86,7 @@ fn a_decoded_model_goes_on_as_before() {
 #[test]
 fn what_is_no_model_is_refused() {
     let good = taught().encode();
-    let of_another = postcard::to_allocvec(&9_u16).expect("integers have an encoding");
+    let of_another = postcard::to_vec(&9_u16).expect("integers have an encoding");
     let found = DecodeError::Format { found: 9 };
     assert_eq!(Model::decode(&of_another), Err(found));
 
@@ -100,7 +100,7 @@ fn what_is_no_model_is_refused() {
         vec![(u32::MAX, 1, 1)],
     ];
     for weights in bad {
-        let bytes = postcard::to_allocvec(&(1_u16, 0_u64, weights)).expect("so have these");
+        let bytes = postcard::to_vec(&(1_u16, 0_u64, weights)).expect("so have these");
         assert_eq!(Model::decode(&bytes), Err(DecodeError::Malformed));
     }
 

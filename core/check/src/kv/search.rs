@@ -29,7 +29,7 @@ enum Effect {
 
 /// The effects of all open calls, two bits for each.
 #[derive(Clone, Debug, PartialEq, Eq)]
-struct Effects(SmallVec<[u64; 2]>);
+struct Effects(SmallVec<u64, 2>);
 
 const PER_WORD: usize = 32;
 /// The low bit of each effect in a word. Only `Possible` has it set.
@@ -164,7 +164,7 @@ impl<'a, 'v> Search<'a, 'v> {
         let words = self.open.len().div_ceil(PER_WORD);
         let begin = Order {
             state: ABSENT,
-            effects: Effects(SmallVec::from_elem(0, words)),
+            effects: Effects(smallvec::from_elem(0, words)),
         };
         self.reach(0, begin)?;
 

@@ -338,7 +338,7 @@ fn a_single_entry_that_is_only_on_the_disk_is_read_ahead() {
     cluster.isolated.clear();
     heartbeat(&mut cluster, &[], Duration::ZERO);
 
-    assert_eq!(read_ahead(&mut cluster, 1), [1..=1]);
+    assert_eq!(read_ahead(&mut cluster, 1), [RangeInclusive::new(1, 1)]);
 }
 
 #[test]

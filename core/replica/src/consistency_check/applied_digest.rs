@@ -58,7 +58,7 @@ impl AppliedDigest {
 }
 
 fn encoded(value: &impl Serialize) -> Vec<u8> {
-    postcard::to_allocvec(value).expect("entries and their results can be encoded")
+    postcard::to_vec(value).expect("entries and their results can be encoded")
 }
 
 /// Hashes `bytes` onto the digest so far.

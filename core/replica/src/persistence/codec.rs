@@ -48,7 +48,7 @@ fn encode_payload(payload: Payload) -> (u8, Bytes) {
 }
 
 fn encode(membership: &Membership) -> Bytes {
-    let bytes = postcard::to_allocvec(membership);
+    let bytes = postcard::to_vec(membership);
     bytes
         .expect("a membership holds nothing that cannot be encoded")
         .into()
@@ -94,8 +94,8 @@ pub(crate) struct SnapshotEncoder {
 impl SnapshotEncoder {
     pub(crate) fn new(head: &SnapshotHead, cache: &Cache) -> SnapshotEncoder {
         let head = match &head.bootstrap_state {
-            None => postcard::to_allocvec(head),
-            Some(state) => postcard::to_allocvec(&(head, state)),
+            None => postcard::to_vec(head),
+            Some(state) => postcard::to_vec(&(head, state)),
         };
         let head = head.expect("a head holds nothing that cannot be encoded");
         let len = u32::try_from(head.len()).expect("a membership has few servers");

@@ -7,7 +7,6 @@ use crate::io::{Effects, EntryRead, Envelope};
 use crate::shared::Shared;
 use flotilla_raft::{Message, StoredEntries};
 use flotilla_types::{Duration, NodeId};
-use postcard::ser_flavors::Size;
 use serde::Serialize;
 
 /// The bytes before each message, for its length and its kind.
@@ -21,7 +20,7 @@ pub const SLOW_MESSAGE: Duration = Duration::millis(100);
 
 /// The bytes that a message, request or response takes on a connection.
 pub fn encoded_size(message: &impl Serialize) -> u64 {
-    let size: Result<usize, _> = postcard::serialize_with_flavor(message, Size::default());
+    let size = postcard::serialized_size(message);
     FRAME_BYTES + size.expect("every message can be encoded") as u64
 }
 

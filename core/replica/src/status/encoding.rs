@@ -136,6 +136,6 @@ pub(super) struct Asked {
 }
 
 fn encode(term: Term, content: &impl Serialize) -> Status {
-    let content = postcard::to_allocvec(content).expect("every status can be encoded");
+    let content = postcard::to_vec(content).expect("every status can be encoded");
     Status::new(term, content.into())
 }

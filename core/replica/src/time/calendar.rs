@@ -100,7 +100,7 @@ impl Time {
         let own = self.own_calendar(now)?;
         let quorum = shared.raft.membership().quorum();
         let voters = quorum.incoming.iter().chain(quorum.outgoing);
-        let ranges: SmallVec<[_; 9]> = voters
+        let ranges: SmallVec<_, 9> = voters
             .filter_map(|node| Some((*node, self.range_of(shared, *node, now)?)))
             .collect();
         let known_range = |node| {

@@ -11,7 +11,6 @@
 
 use super::{Frame, FrameError, Hello, MAGIC, MAX_FRAME, READABLE};
 use bytes::{Buf, BytesMut};
-use postcard::ser_flavors::Size;
 use std::io;
 
 /// The first version that has checksums.
@@ -47,13 +46,12 @@ pub fn decode(input: &mut BytesMut) -> Result<Option<Frame>, FrameError> {
 
 /// Appends a frame to `out`, as `version` writes it.
 pub(crate) fn encode_in(version: u8, frame: &Frame, out: &mut Vec<u8>) {
-    let len: usize = postcard::serialize_with_flavor(frame, Size::default())
-        .expect("every frame can be encoded");
+    let len = postcard::serialized_size(frame).expect("every frame can be encoded");
     out.reserve(HEADER_BYTES + len + 4);
 
     out.extend_from_slice(&(len as u32).to_le_bytes());
     append_checksum(version, 4, out);
-    postcard::to_io(frame, &mut *out).expect("every frame can be encoded");
+    postcard::serialize_with_flavor(frame, &mut *out).expect("every frame can be encoded");
     append_checksum(version, len, out);
 }
 

@@ -49,7 +49,7 @@ struct Transcript {
 
 impl Transcript {
     fn bytes(&self, sender: Side) -> Vec<u8> {
-        postcard::to_stdvec(&("flotilla peer proof", sender, self)).expect("it can be encoded")
+        postcard::to_vec(&("flotilla peer proof", sender, self)).expect("it can be encoded")
     }
 
     fn tag(&self, key: &Key, sender: Side) -> Tag {

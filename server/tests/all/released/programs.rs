@@ -21,6 +21,8 @@ macro_rules! program {
     ($version:literal $name:ident prints $expected:expr) => {
         #[allow(warnings, clippy::all, reason = "a released program is never edited")]
         mod $name {
+            use postcard_1 as postcard;
+
             include!(concat!(
                 env!("CARGO_MANIFEST_DIR"),
                 "/../tests/released/",

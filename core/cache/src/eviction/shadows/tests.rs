@@ -72,7 +72,7 @@ fn shadow_caches_and_parameters_are_read_as_they_were_written() {
     let mut shadows = Shadows::new(Parameters::USUAL, 0);
     request(&mut shadows, 50_000, twice(0..2_000, 90));
     (2_000..2_020).for_each(|key| shadows.remove(key));
-    let bytes = postcard::to_stdvec(&shadows).unwrap();
+    let bytes = postcard::to_vec(&shadows).unwrap();
     assert_eq!(postcard::from_bytes(&bytes), Ok(shadows));
     for parameters in CANDIDATES {
         let stamped = StampedCommand::without_stamp(Command::SetParameters(parameters));

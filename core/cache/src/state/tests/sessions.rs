@@ -140,7 +140,7 @@ fn a_large_answer_does_not_block_an_earlier_request() {
 }
 
 fn answer_size(answer: &Answer) -> u64 {
-    postcard::to_allocvec(answer)
+    postcard::to_vec(answer)
         .expect("an answer can be encoded")
         .len() as u64
 }
