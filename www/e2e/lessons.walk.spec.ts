@@ -291,7 +291,7 @@ for (const [id, action] of PARTS) {
     lessonState.update(run.state);
     run.controls.act(action);
     run.controls.play();
-    for (const end = run.state.time + IDLE; run.state.time < end; )
+    for (const end = run.state.time + IDLE; run.state.time < end;)
       expect(lessonState.update(run.next()), `${run.state.time} µs`).toBe(false);
   });
 }

@@ -5,11 +5,11 @@
 import { posix } from 'node:path';
 import Slugger from 'github-slugger';
 import highlighter from 'highlight.js/lib/common';
-import MarkdownIt, { type Token } from 'markdown-it';
+import MarkdownIt, { type Env, type Token } from 'markdown-it';
 import { PLAYGROUND, REPOSITORY } from './address.ts';
 import { ENTRIES, type Entry, pathOf } from './contents.ts';
 
-export interface Place {
+export interface Place extends Env {
   entry: Entry;
   /** The way from this page to the root of the manual, such as `../`. */
   root: string;
@@ -47,7 +47,7 @@ const fileAt = (link: string, { entry }: Place): string => posix.join(entry.file
  */
 function adaptLink([open, ...tokens]: Token[], place: Place): void {
   const close = tokens.find(({ type }) => type === 'link_close');
-  const link = open?.attrGet('href');
+  const link = open?.attrGet('href')?.toString();
   if (!open || !close || !link) return;
   const playground = PLAYGROUND.find((address) => link.startsWith(address));
   if (playground) open.attrSet('href', link.replace(playground, `${place.root}../`));
@@ -111,7 +111,7 @@ markdown.renderer.rules.heading_open = (tokens, at, options, _, renderer) => {
 };
 
 markdown.core.ruler.push('site', ({ tokens, env }) => {
-  const place: Place = env;
+  const place = env as Place;
   const slugger = new Slugger();
   for (const [at, block] of tokens.entries()) {
     if (block.type === 'heading_open')
@@ -121,8 +121,8 @@ markdown.core.ruler.push('site', ({ tokens, env }) => {
     if (['table_open', 'fence', 'code_block'].includes(block.type)) block.attrSet('tabindex', '0');
     block.children?.forEach((token, index, all) => {
       if (token.type === 'link_open') adaptLink(all.slice(index), place);
-      const picture = token.attrGet('src');
-      if (picture === null || !isRelative(picture)) return;
+      const picture = token.attrGet('src')?.toString();
+      if (picture === undefined || !isRelative(picture)) return;
       token.attrSet('src', place.root + pathOf(fileAt(picture, place)));
       token.attrSet('loading', 'lazy');
     });

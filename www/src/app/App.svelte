@@ -287,10 +287,8 @@ function releaseFocus(event: MouseEvent): void {
   aria-label="Cluster"
   aria-busy={startError === '' && (isLoading || page.inputs.isBusy)}
   bind:clientHeight={height}
-  class:sheets={sheets.current}
+  class={{ sheets: sheets.current, 'has-column': columnWidth > 0, presents: presenting.isOn }}
   style:--switch="{hasSmallSwitch ? 184 : switchWidth}px"
-  class:has-column={columnWidth > 0}
-  class:presents={presenting.isOn}
   style:--column="{columnWidth}px"
   style:--sheet="{sheetHeight}px"
   style:--left="{covered.left}px"
@@ -321,7 +319,7 @@ function releaseFocus(event: MouseEvent): void {
         {/await}
       {/if}
     {:else}
-      <div class="view" class:whole={isOfWholeRun && !hasCaption && !brief}>
+      <div class={['view', { whole: isOfWholeRun && !hasCaption && !brief }]}>
         <View />
       </div>
     {/if}
@@ -347,8 +345,7 @@ function releaseFocus(event: MouseEvent): void {
     {/if}
     {#if logsOnStage}
       <div
-        class="strip"
-        class:crowded={flat.current && session.shown.nodes.length > 3}
+        class={['strip', { crowded: flat.current && session.shown.nodes.length > 3 }]}
         bind:clientHeight={logsHeight}
       >
         <LogStrip
@@ -372,7 +369,7 @@ function releaseFocus(event: MouseEvent): void {
   {/if}
   <NotSaved />
 </main>
-<footer class:loading={isLoading} class:empty={hidesTime} class:low={hidesTimeline}>
+<footer class={{ loading: isLoading, empty: hidesTime, low: hidesTimeline }}>
   {#if !atHome}
     {#if hasOffers && phone.current && !isPanelOpen && !offersLesson}
       <Offers />

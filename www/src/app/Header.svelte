@@ -46,7 +46,7 @@ const status = $derived.by(() => {
 });
 </script>
 
-<header class:loading={isLoading}>
+<header class={{ loading: isLoading }}>
   <button
     class="name"
     translate="no"

@@ -81,10 +81,7 @@ $effect(() => {
 -->
 <!-- svelte-ignore a11y_no_noninteractive_element_interactions -->
 <aside
-  class="panel"
-  class:floats={shown !== 'home'}
-  class:home={shown === 'home'}
-  class:tall
+  class={['panel', { floats: shown !== 'home', home: shown === 'home', tall }]}
   aria-label={shown === 'home' ? 'Home' : 'Panel'}
   tabindex="-1"
   data-panel={shown}
@@ -98,7 +95,7 @@ $effect(() => {
   {/if}
   {#if shown}
     {#await loading then { PANELS }}
-      {@const Shown = PANELS[shown]}
+      {const Shown = $derived(PANELS[shown])}
       <!--
         Settings and Branches are also created anew for each run, so that they keep no input from
         the last one.

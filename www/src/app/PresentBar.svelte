@@ -32,7 +32,7 @@ onMount(() => {
 
 <header>
   <h1 data-title>{page.title}</h1>
-  <div class="controls soft push" class:awake={isAwake}>
+  <div class={['controls soft push', { awake: isAwake }]}>
     <button onclick={() => page.steps.turn(false)} aria-label="Previous step (Page Up)">
       <ChevronLeft /> Page Up
     </button>

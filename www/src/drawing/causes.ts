@@ -22,7 +22,7 @@ const MAX_CYCLE_LENGTH = 8;
  */
 export function foldRepetitions(causes: readonly CauseView[]): CauseRow[] {
   const rows: CauseRow[] = [];
-  for (let start = 0; start < causes.length; ) {
+  for (let start = 0; start < causes.length;) {
     const { length, times } = longestRepetition(causes, start);
     const lastCycleStart = start + (times - 1) * length;
     for (const [offset, cause] of causes.slice(start, start + length).entries())

@@ -11,9 +11,9 @@ let { choices, wrong, onchoose }: Props = $props();
 const SHORT = 24;
 </script>
 
-<div class:short={choices.every(({ length }) => length <= SHORT)}>
+<div class={{ short: choices.every(({ length }) => length <= SHORT) }}>
   {#each choices as choice, place (place)}
-    <button class="quiet" class:wrong={wrong?.place === place} onclick={() => onchoose(place)}>
+    <button class={['quiet', { wrong: wrong?.place === place }]} onclick={() => onchoose(place)}>
       {choice}
     </button>
     {#if wrong?.place === place}

@@ -14,7 +14,7 @@ interface Props {
 let { index, term, committed, stored }: Props = $props();
 </script>
 
-<span class="cell {termClass(term)}" class:hollow={!committed} class:waits={!stored}>{index}</span>
+<span class={['cell', termClass(term), { hollow: !committed, waits: !stored }]}>{index}</span>
 
 <style>
 .cell {

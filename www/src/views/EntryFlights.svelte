@@ -72,7 +72,7 @@ function fly(element: HTMLElement, flight: Flight): void {
     class={termClass(flight.entry.term)}
     aria-hidden="true"
     data-flight={flight.to}
-    use:fly={flight}
+    {@attach (element) => untrack(() => fly(element, flight))}
   >
     <b>{flight.entry.index}</b>
     {shorten(withoutPadding(flight.entry.text), MAX_LETTERS)}

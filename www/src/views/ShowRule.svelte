@@ -32,7 +32,7 @@ $effect(() => {
 </script>
 
 {#if decision}
-  <p class:apart={look === 'quiet'}>
+  <p class={{ apart: look === 'quiet' }}>
     <button class={look} onclick={() => source.open({ rule: decision.rule, decision, event })}>
       <Code /> Show the rule
     </button>

@@ -13,10 +13,10 @@ interface Props {
 let { at, count, question, showsAll = $bindable() }: Props = $props();
 </script>
 
-<div class="progress soft small" class:unneeded={count < 2} class:asks={question}>
+<div class={['progress soft small', { unneeded: count < 2, asks: question }]}>
   <div class="bar" style:gap="{count > 20 ? 1 : 4}px" aria-hidden="true">
     {#each { length: count } as _, place (place)}
-      <span class:reached={place <= at}></span>
+      <span class={{ reached: place <= at }}></span>
     {/each}
   </div>
   <span class="num" data-step-count>Step {at + 1} of {count}</span>

@@ -97,7 +97,7 @@ function keepFocus(frame: HTMLElement): () => void {
 }
 </script>
 
-<div class="steps" class:all={showsAll} {@attach keepFocus}>
+<div class={['steps', { all: showsAll }]} {@attach keepFocus}>
   <PanelHeader {title} {onclose} />
   <StepProgress
     {at}
@@ -108,11 +108,9 @@ function keepFocus(frame: HTMLElement): () => void {
   <PanelBody {label}>
     <ol aria-live="polite">
       {#each titles as name, place (place)}
-        {@const outcome = list.result?.(place)}
+        {const outcome = $derived(list.result?.(place))}
         <li
-          class={outcome}
-          class:now={place === at}
-          class:later={place > at}
+          class={[outcome, { now: place === at, later: place > at }]}
           aria-current={place === at ? 'step' : undefined}
           tabindex="-1"
           data-phase={place + 1}

@@ -75,7 +75,7 @@ const keys = [
                 <td class="shape">
                   <svg viewBox="-14 -14 28 28" width="28" height="28" aria-hidden="true">
                     <path
-                      class:answer={MESSAGE_SHAPES[kind].answer}
+                      class={{ answer: MESSAGE_SHAPES[kind].answer }}
                       d={MESSAGE_SHAPES[kind].path}
                     />
                   </svg>

@@ -48,7 +48,7 @@ function close(): void {
 
 {#snippet content(item: Item)}
   {#if item.icon}
-    {@const Icon = item.icon}
+    {const Icon = $derived(item.icon)}
     <Icon />
   {/if}
   <span class="name">{item.name}</span>

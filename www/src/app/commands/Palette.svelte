@@ -88,7 +88,7 @@ function initField(field: HTMLInputElement): void {
       {/if}
       <div class="results" role="listbox" id="{base}-results" aria-label="Results">
         {#each found as result, place (`${result.name} ${place}`)}
-          {@const Icon = result.icon}
+          {const Icon = $derived(result.icon)}
           <!-- The field keeps the focus and handles the keyboard. -->
           <button
             role="option"

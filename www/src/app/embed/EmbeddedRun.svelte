@@ -45,7 +45,7 @@ function onkeydown(event: KeyboardEvent): void {
     {/if}
   {/if}
 </main>
-<section aria-label="Time" class:loading={isLoading}>
+<section aria-label="Time" class={{ loading: isLoading }}>
   <PlayButton />
   <input
     class="grow"

@@ -70,9 +70,9 @@ function expiryText(left: number | null | undefined): string {
       </thead>
       <tbody>
         {#each found.rows as row (row.id)}
-          {@const { entry, collection } = row}
-          {@const hasMembers = collection && collection.len + collection.groups.length > 0}
-          <tr data-key={entry.key} class:continues={hasMembers}>
+          {const { entry, collection } = $derived(row)}
+          {const hasMembers = $derived(collection && collection.len + collection.groups.length > 0)}
+          <tr data-key={entry.key} class={{ continues: hasMembers }}>
             <td>
               <button
                 class="link"

@@ -33,18 +33,16 @@ function expirySuffix(expiresIn: number | null | undefined): string {
   <span class="soft" data-policy={policy}>Eviction policy: {policy}</span>
 </p>
 <div
-  class="box"
-  class:named={showsNames}
+  class={['box', { named: showsNames }]}
   style:--height="{ROWS * ROW}px"
   bind:clientWidth={width}
   role="group"
   aria-label="Keys by size and use"
 >
   {#each blocks as block (block.id)}
-    {@const rank = block.entry.evictionRank}
+    {const rank = $derived(block.entry.evictionRank)}
     <button
-      class="heat-{block.heat}"
-      class:next={rank != null}
+      class={[`heat-${block.heat}`, { next: rank != null }]}
       aria-pressed={selected === block.id}
       style:--width="{Math.max(9, Math.floor(block.share * width * ROWS))}px"
       style:height="{ROW - 2}px"
@@ -65,7 +63,7 @@ function expirySuffix(expiresIn: number | null | undefined): string {
 </div>
 <p class="soft small" data-chosen>
   {#if shown}
-    {@const { size, uses, expiresIn } = shown.entry}
+    {const { size, uses, expiresIn } = $derived(shown.entry)}
     <b>{keyLabel(shown)}</b>: {formatCount(size, 'byte')},
     {formatCount(uses, 'recent use')}{expirySuffix(expiresIn)}
   {:else if rows.length > 0}

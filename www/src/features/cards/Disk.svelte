@@ -66,10 +66,9 @@ function storedText(file: FileView): string {
   <section>
     <h3>{group.name}</h3>
     {#each group.files as file (file.name)}
-      {@const range = indexRange(file)}
+      {const range = $derived(indexRange(file))}
       <button
-        class="file"
-        class:unused={!file.inUse}
+        class={['file', { unused: !file.inUse }]}
         aria-pressed={selected === file.name}
         data-file={file.name}
         data-kind={file.kind}
@@ -97,7 +96,7 @@ function storedText(file: FileView): string {
   <p class="soft">The disk is empty.</p>
 {/each}
 {#if disk.lastCrash}
-  {@const crash = disk.lastCrash}
+  {const crash = $derived(disk.lastCrash)}
   <section data-crash>
     <h3>Crash at {formatTime(crash.time)}</h3>
     <p class="soft">

@@ -77,8 +77,8 @@ $effect(() => {
     </li>
   {/if}
   {#each entries as entry (entry.index)}
-    {@const isChosen = entry.index === page.panel.entry}
-    <li class:chosen={isChosen} data-entry={entry.index} {@attach isChosen && reveal}>
+    {const isChosen = $derived(entry.index === page.panel.entry)}
+    <li class={{ chosen: isChosen }} data-entry={entry.index} {@attach isChosen && reveal}>
       <button
         class="entry"
         aria-expanded={isChosen}

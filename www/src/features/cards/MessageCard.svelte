@@ -33,7 +33,7 @@ const faults = MESSAGE_FAULTS.filter((fault) => fault.choices === undefined);
     <p data-sentence>{detail.sentence}</p>
     <div class="row">
       {#each faults as fault (fault.id)}
-        {@const Icon = fault.icon}
+        {const Icon = $derived(fault.icon)}
         <button class="quiet" onclick={() => session.actions.act(messageAction(fault, '', view))}>
           <Icon />
           {fault.name}

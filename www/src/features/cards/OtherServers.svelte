@@ -49,8 +49,10 @@ function progressText(progress: ProgressView | undefined): string {
           { from: node.id, to: other.id },
           { from: other.id, to: node.id },
         ] as way (way.from)}
-          {@const cut = isCut(way.from, way.to)}
-          <span class="small" class:bad={cut}> n{way.from} to n{way.to}{cut ? ': cut' : ''} </span>
+          {const cut = $derived(isCut(way.from, way.to))}
+          <span class={['small', { bad: cut }]}>
+            n{way.from} to n{way.to}{cut ? ': cut' : ''}
+          </span>
           <button
             class="quiet"
             aria-label="{cut ? 'Heal' : 'Cut'} n{way.from} to n{way.to}"

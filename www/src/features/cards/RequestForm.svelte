@@ -100,8 +100,8 @@ const focusField = (field: HTMLSelectElement): void => field.focus({ preventScro
 </script>
 
 {#snippet input(field: Field)}
-  {@const kind = field.kind}
-  {@const free = kind === 'text' || kind === 'texts'}
+  {const kind = $derived(field.kind)}
+  {const free = $derived(kind === 'text' || kind === 'texts')}
   <!-- biome-ignore lint/a11y/noLabelWithoutControl: each branch has its control -->
   <label class="labeled" data-tip={field.about || undefined} data-tip-side="left">
     {fieldLabel(field)}

@@ -148,8 +148,8 @@ const rows = $derived(
       {#if !shown.isReplay || session.actions.actOnCluster}
         <div class="actions">
           {#each mainFaults as fault (fault.id)}
-            {@const Icon = fault.icon}
-            {@const name = faultName(fault, faultContext)}
+            {const Icon = $derived(fault.icon)}
+            {const name = $derived(faultName(fault, faultContext))}
             <button
               class={fault.id === 'crash' && !up && !lessons.lesson ? 'solid' : 'quiet'}
               disabled={!up && fault.id === 'pause'}
@@ -220,7 +220,7 @@ const rows = $derived(
         <dl class="numbers">
           {#each numbers as [name, value, hint, isWrong] (name)}
             <div data-tip={hint}>
-              <dd class:bad={isWrong}>{value}</dd>
+              <dd class={{ bad: isWrong }}>{value}</dd>
               <dt>{name}</dt>
             </div>
           {/each}

@@ -25,7 +25,7 @@ const shown = $derived.by(() => {
     </thead>
     <tbody>
       {#each shown as { parameters, missPercent, isUsed } (parameters)}
-        <tr class:used={isUsed}>
+        <tr class={{ used: isUsed }}>
           <td>{parameters}{isUsed ? ' (in use)' : ''}</td>
           <td>{missPercent}%</td>
         </tr>

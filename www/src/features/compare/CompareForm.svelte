@@ -56,13 +56,13 @@ function label({ choices, labels }: CompareField, choice: string): string {
 </script>
 
 {#snippet control(field: CompareField, side: 'A' | 'B')}
-  {@const key = side === 'A' ? BOTH + field.path : field.path}
-  {@const ofA = compare.drafts[BOTH + field.path] ?? field.value}
-  {@const value = compare.drafts[key] ?? ofA}
+  {const key = $derived(side === 'A' ? BOTH + field.path : field.path)}
+  {const ofA = $derived(compare.drafts[BOTH + field.path] ?? field.value)}
+  {const value = $derived(compare.drafts[key] ?? ofA)}
   {#if field.choices.length > 0}
     <select
       aria-label="{field.name} in {side}"
-      class:differs={value !== ofA}
+      class={{ differs: value !== ofA }}
       disabled={isIncident && side === 'A'}
       {value}
       onchange={({ currentTarget }) => (compare.drafts[key] = currentTarget.value)}
@@ -74,7 +74,7 @@ function label({ choices, labels }: CompareField, choice: string): string {
   {:else}
     <input
       aria-label="{field.name} in {side}"
-      class:differs={value !== ofA}
+      class={{ differs: value !== ofA }}
       disabled={isIncident && side === 'A'}
       spellcheck="false"
       autocomplete="off"

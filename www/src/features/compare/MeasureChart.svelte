@@ -43,19 +43,19 @@ function move(event: KeyboardEvent & { currentTarget: HTMLElement }): void {
 <li aria-label={row.name}>
   <div class="name">
     <h3><span data-tip={row.about}>{row.name}</span></h3>
-    <p class="small" class:soft={!row.differs}>{row.verdict}</p>
+    <p class={['small', { soft: !row.differs }]}>{row.verdict}</p>
   </div>
   <div class="chart">
     {#each row.lines as { label, side, typical, dots } (label)}
-      <div class="line" class:other={side === 1} class:real={side == null} data-line={label}>
+      <div class={['line', { other: side === 1, real: side == null }]} data-line={label}>
         <b class="label" translate={side == null ? 'yes' : 'no'}>{label}</b>
         <div class="axis">
           {#each dots as dot, at (dot.seed)}
-            {@const left = `${(100 * dot.value) / row.scale}%`}
+            {const left = $derived(`${(100 * dot.value) / row.scale}%`)}
             {#if side == null}
               <span class="dot" style:left></span>
             {:else}
-              {@const name = `${label}, seed ${dot.seed}: ${dot.text}`}
+              {const name = $derived(`${label}, seed ${dot.seed}: ${dot.text}`)}
               <button
                 class="dot"
                 aria-label={name}

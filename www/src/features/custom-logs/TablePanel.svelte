@@ -90,7 +90,7 @@ const renamed = $derived(answers?.rows.filter((row) => !row.name.endsWith(`${row
 </PanelBody>
 <div class="ends buttons">
   {#if answers?.larger}
-    {@const { label, text } = answers.larger}
+    {const { label, text } = $derived(answers.larger)}
     <button class="solid" onclick={() => customLogs.type(text.trim())}>{label}</button>
   {:else if answers?.loss}
     <button

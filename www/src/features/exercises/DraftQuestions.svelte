@@ -11,7 +11,7 @@ const { draft } = getPage();
 <section aria-label="Questions">
   <h3>Questions before playing</h3>
   {#each draft.questions as question, at (question)}
-    {@const choices = choicesOf(question)}
+    {const choices = $derived(choicesOf(question))}
     <fieldset aria-label="Question {at + 1}">
       <label class="labeled">Question {at + 1} <input required bind:value={question.ask}></label>
       <label class="labeled">

@@ -234,7 +234,7 @@ async function submit(event: SubmitEvent): Promise<void> {
           <button class="quiet" value="students">Save file</button>
           <span class="soft small">for students</span>
         </div>
-        <p class="small" class:bad={result.isBad} role="status">{result.text}</p>
+        <p class={['small', { bad: result.isBad }]} role="status">{result.text}</p>
         <p class="soft small">
           A link can't keep a secret: a determined student can read a hidden bug in it, or watch the
           run before predicting.

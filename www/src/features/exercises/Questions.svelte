@@ -67,9 +67,9 @@ function submit(event: SubmitEvent): void {
   <section aria-label="Your predictions">
     <h3>Your predictions</h3>
     {#each file.questions as { ask, right, choices, reasons }, at (at)}
-      {@const given = file.answer.predictions?.[at]}
-      {@const met = isAnswered(at) && right !== undefined ? given === right : undefined}
-      {@const reason = reasons?.[choices?.indexOf(given ?? '') ?? -1]}
+      {const given = $derived(file.answer.predictions?.[at])}
+      {const met = $derived(isAnswered(at) && right !== undefined ? given === right : undefined)}
+      {const reason = $derived(reasons?.[choices?.indexOf(given ?? '') ?? -1])}
       <Outcome {met}>
         <p class="soft small">{ask}</p>
         <p>{given}</p>

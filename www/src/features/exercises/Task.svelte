@@ -100,7 +100,7 @@ async function handIn(event: SubmitEvent): Promise<void> {
 
 <PanelHeader title={shown.scenario?.name ?? ''} />
 {#if exercise}
-  {@const { task, allow = [], bugs = [] } = exercise.file.exercise}
+  {const { task, allow = [], bugs = [] } = $derived(exercise.file.exercise)}
   <PanelBody label="Task">
     <div class="parts">
       {#each task.split(/\n\s*\n/) as paragraph, at (at)}
@@ -150,7 +150,7 @@ async function handIn(event: SubmitEvent): Promise<void> {
               {#if exercise.rightBug && answer.bug === bug && !areGoalsMet}
                 <p class="soft small">Meet the goals first: the run must show your evidence.</p>
               {:else if exercise.rightBug && answer.bug === bug}
-                {@const isRight = exercise.rightBug === bug}
+                {const isRight = $derived(exercise.rightBug === bug)}
                 <Outcome met={isRight}>
                   <b>{isRight ? 'That is the bug.' : 'That bug is off. Look again.'}</b>
                 </Outcome>

@@ -45,7 +45,7 @@ const reveal = (row: HTMLElement): void => row.scrollIntoView({ block: 'nearest'
   <ol>
     {#each shown?.rows ?? [] as row, at (at)}
       <li
-        class:later={at > current}
+        class={{ later: at > current }}
         aria-current={at === current}
         {@attach at === current && reveal}
       >

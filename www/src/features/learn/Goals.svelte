@@ -43,7 +43,7 @@ function goalState(index: number): 'met' | 'now' | 'later' {
 {/if}
 <ul aria-label="Goals">
   {#each goals as goal, place (place)}
-    {@const state = goalState(place)}
+    {const state = $derived(goalState(place))}
     <li class={state} hidden={onlyCurrent && place !== current} data-goal={state}>
       <span class="mark" aria-hidden="true">
         {#if state === 'met'}
@@ -54,9 +54,9 @@ function goalState(index: number): 'met' | 'now' | 'later' {
       {#if isQuestion(goal) && state === 'later'}
         <p>Answer a question</p>
       {:else if isQuestion(goal)}
-        {@const { wrong, progress } = lessons}
-        {@const answer = progress?.answers[goalKey(progress.at, place)]}
-        {@const right = answer && goal.choices[answer.choice]}
+        {const { wrong, progress } = $derived(lessons)}
+        {const answer = $derived(progress?.answers[goalKey(progress.at, place)])}
+        {const right = $derived(answer && goal.choices[answer.choice])}
         <div class="question">
           <strong>{goal.asks}</strong>
           {#if state === 'now'}
@@ -67,7 +67,7 @@ function goalState(index: number): 'met' | 'now' | 'later' {
                 : { place: wrong, reason: goal.choices[wrong]?.because ?? '' }}
               onchoose={(choice) => lessons.answer(choice)}
             />
-          {:else if state === 'met' && right}
+          {:else if state === 'met' && answer && right}
             <p>
               {answer.shown ? 'The answer is:' : 'Right:'} <strong>{right.text}.</strong>
               {right.because}

@@ -98,7 +98,7 @@ $effect(() => {
   <!-- Other elements get new rings, which pulse again. -->
   {#each boxes as box, at (`${at} ${lessons.highlights}`)}
     <i
-      class:round={box.round}
+      class={{ round: box.round }}
       style:left="{box.left}px"
       style:top="{box.top}px"
       style:width="{box.width}px"

@@ -95,11 +95,9 @@ const reveal = (element: HTMLElement): void => element.scrollIntoView({ block: '
 {/snippet}
 
 {#if lesson && step}
-  {@const { source } = step}
+  {const { source } = $derived(step)}
   <section
-    class="floats {brief ? 'brief' : 'panel'}"
-    class:done={lessons.stepDone}
-    class:tall
+    class={['floats', brief ? 'brief' : 'panel', { done: lessons.stepDone, tall }]}
     aria-label="Lesson"
     bind:clientHeight={height}
     data-lesson={lesson.id}

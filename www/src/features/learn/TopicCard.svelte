@@ -34,9 +34,12 @@ const isDone = $derived(countDone(page, topic.course) === topic.course.length);
 const firstSentence = (text: string): string => text.split(/(?<=\.)\s/)[0] ?? '';
 </script>
 
-<section aria-label={topic.name} class:current={topic.course.some(({ id }) => id === next?.id)}>
+<section
+  aria-label={topic.name}
+  class={{ current: topic.course.some(({ id }) => id === next?.id) }}
+>
   <header>
-    <span class="number" class:complete={isDone}>
+    <span class={['number', { complete: isDone }]}>
       {#if isDone}
         <Check aria-label="Chapter {number} is complete" />
       {:else}
@@ -56,7 +59,7 @@ const firstSentence = (text: string): string => text.split(/(?<=\.)\s/)[0] ?? ''
           onclick={() => openSubject(page, subject)}
         >
           <span class="verb soft">{VERBS[subject.kind]}</span>
-          <span class="name" class:soft={page.lessons.isDone(subject.id)}>{subject.name}</span>
+          <span class={['name', { soft: page.lessons.isDone(subject.id) }]}>{subject.name}</span>
           {#if page.lessons.isDone(subject.id)}
             <Check class="done" aria-label="done" />
           {:else if subject.id === next?.id}

@@ -19,7 +19,7 @@ const paragraphs = $derived(session.shown.scenario?.about.split('\n\n') ?? []);
 <PanelHeader title={session.shown.scenario?.name ?? ''} />
 <PanelBody label="About this scenario">
   {#if page.scenarios.offeredStory}
-    {@const { id, name } = page.scenarios.offeredStory}
+    {const { id, name } = $derived(page.scenarios.offeredStory)}
     <p>This run comes from a lesson that is now the story "{name}".</p>
     <p><button class="solid" onclick={() => page.openScenario(id)}>Open the story</button></p>
   {/if}

@@ -52,7 +52,7 @@ const failed = ({ violations }: SideView): string =>
 <section aria-label="Comparison">
   <h2>"{ours.name}" and "{theirs.name}"</h2>
   {#if session.branches.compared && !session.shown.exercise && !session.shown.recording}
-    {@const { id, settings } = session.branches.compared}
+    {const { id, settings } = $derived(session.branches.compared)}
     {#if settings.length > 0}
       <p>
         With other settings, an action keeps its time and its server, and may hit another role. A
@@ -82,9 +82,7 @@ const failed = ({ violations }: SideView): string =>
           <p class="soft">Nothing else was done.</p>
         {/each}
         <p
-          class="small"
-          class:bad={side.violations.length > 0}
-          class:soft={side.violations.length === 0}
+          class={['small', { bad: side.violations.length > 0, soft: side.violations.length === 0 }]}
         >
           {failed(side)}
         </p>

@@ -46,7 +46,7 @@ const selectText = (field: HTMLInputElement): void => field.select();
   </p>
   <ul>
     {#each list as branch (branch.id)}
-      {@const head = branch.shown ? session.shown.headTime : branch.head}
+      {const head = $derived(branch.shown ? session.shown.headTime : branch.head)}
       <li data-branch={branch.id}>
         {#if renamed === branch.id}
           <form class="row" onsubmit={accept}>

@@ -104,7 +104,7 @@ function showRequests({ time, step }: ViolationView): void {
 <PanelHeader title="Checks" {about} />
 <PanelBody label="Checks">
   {#each failed as rule, place (rule.info.name)}
-    {@const first = rule.first}
+    {const first = $derived(rule.first)}
     <section class="note failed" data-rule={rule.info.name} data-standing={rule.standing}>
       <div class="row">
         <b class="grow">{rule.info.name}</b>
@@ -198,7 +198,7 @@ function showRequests({ time, step }: ViolationView): void {
           : ''}:
       </p>
       {#each otherExpectations as expectation (expectation.what)}
-        <p class="expected" class:bad={!expectation.met} data-met={expectation.met}>
+        <p class={['expected', { bad: !expectation.met }]} data-met={expectation.met}>
           {#if expectation.met}
             <Check />
           {:else}

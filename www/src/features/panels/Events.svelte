@@ -163,7 +163,7 @@ function onkeydown(event: KeyboardEvent): void {
 <!-- svelte-ignore a11y_no_noninteractive_element_interactions -->
 <ol
   bind:this={list}
-  class:moving={session.playback.moving}
+  class={{ moving: session.playback.moving }}
   aria-label="Events"
   data-arrows
   {onkeydown}
@@ -176,9 +176,10 @@ function onkeydown(event: KeyboardEvent): void {
   {#each [...past, ...future] as event (event.id)}
     <li>
       <button
-        class="event"
-        class:coming={event.step > session.shown.step}
-        class:cause={causes.has(event.step)}
+        class={[
+          'event',
+          { coming: event.step > session.shown.step, cause: causes.has(event.step) },
+        ]}
         tabindex={event.id === current ? 0 : -1}
         aria-current={event.id === current ? 'step' : undefined}
         data-event={event.id}

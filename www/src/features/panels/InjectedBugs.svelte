@@ -83,7 +83,7 @@ const findRun = (name: string): void => search.start(session.catalogue.searchFor
       {:else if opened}
         <p>{opened.description}</p>
       {:else if trial.report?.broken}
-        {@const broken = trial.report.broken}
+        {const broken = $derived(trial.report.broken)}
         <p>
           <b class="bad">{broken.check}</b> fails at {formatTime(broken.time)}: {broken.sentence}
         </p>

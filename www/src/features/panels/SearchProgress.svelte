@@ -71,7 +71,7 @@ const statusText = $derived.by(() => {
 
 {#if search.phase !== 'idle'}
   <div class="search" data-phase={search.phase}>
-    <p role="status" class:bad={search.found !== undefined || search.phase === 'failed'}>
+    <p role="status" class={{ bad: search.found !== undefined || search.phase === 'failed' }}>
       <strong>{statusText}</strong>
     </p>
     {#if search.phase === 'failed'}
@@ -141,7 +141,7 @@ const statusText = $derived.by(() => {
         <table>
           <tbody>
             {#each covered as situation (situation.name)}
-              <tr class:soft={situation.count === 0}>
+              <tr class={{ soft: situation.count === 0 }}>
                 <td>{situation.name}</td>
                 <td class="many">{format(situation.count)}</td>
               </tr>

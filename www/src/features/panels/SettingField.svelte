@@ -23,7 +23,7 @@ function discard(event: KeyboardEvent): void {
 }
 </script>
 
-<div class="field" class:changed class:wrong={refusal !== undefined} data-setting={setting.path}>
+<div class={['field', { changed, wrong: refusal !== undefined }]} data-setting={setting.path}>
   <div class="head">
     <label for="{base}-value" id="{base}-name">{settingName(setting.name)}</label>
     {#if isDraft}
@@ -76,7 +76,7 @@ function discard(event: KeyboardEvent): void {
       <input
         type="text"
         id="{base}-value"
-        class:long={setting.kind === 'latency'}
+        class={{ long: setting.kind === 'latency' }}
         inputmode={setting.kind === 'count' ? 'numeric' : 'text'}
         value={text}
         autocomplete="off"

@@ -20,7 +20,7 @@ import SaveAsTest from './SaveAsTest.svelte';
 const page = getPage();
 const { session, scenarios, panel } = page;
 /** The result of each button. */
-let results: Record<string, string> = $state({});
+const results: Record<string, string> = $state({});
 let pasted = $state('');
 let fingerprint = $state('');
 

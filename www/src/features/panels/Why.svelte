@@ -92,7 +92,7 @@ function remove(id: number): void {
 <!-- The other key events stay in view, except on phones. -->
 {#snippet otherEvents()}
   {#if others.length > 0}
-    <footer class="row" class:pinned={!phone.current} role="group" aria-label="Other key events">
+    <footer class={['row', { pinned: !phone.current }]} role="group" aria-label="Other key events">
       <span class="soft small">Other key events</span>
       {#each others as { id, label } (id)}
         <button class="quiet small" onclick={() => focus.why(id)}>{label}</button>
@@ -112,7 +112,7 @@ function remove(id: number): void {
         <p>{origin}</p>
       {/if}
       {#if commit}
-        {@const { index, term, voters } = commit}
+        {const { index, term, voters } = $derived(commit)}
         <p>{detail} {@render rule()}</p>
         {#if event.step < shown.step}
           <p class="soft">At {formatTime(event.time)}:</p>
@@ -142,7 +142,7 @@ function remove(id: number): void {
         <div class="undo"><Printed step={event.step} /></div>
       {/if}
       {#if action}
-        {@const { id } = action}
+        {const { id } = $derived(action)}
         <p class="undo">
           <button class="quiet" onclick={() => remove(id)}>
             <Undo /> {removalName(session.actions, action)}
@@ -166,7 +166,7 @@ function remove(id: number): void {
     {#if answer.causes.length > 0}
       <h3>
         {#if chosen}
-          {@const { id, time } = answer.event}
+          {const { id, time } = $derived(answer.event)}
           <button class="link" onclick={() => focus.select(id, time)}>
             {question}
           </button>
@@ -184,7 +184,7 @@ function remove(id: number): void {
             onclick={() =>
               focus.select(mainEventOf(cause)?.id ?? firstEventOf(cause.step), cause.time)}
           >
-            <span class="what" class:origin={cause.origin}>
+            <span class={['what', { origin: cause.origin }]}>
               {cause.short}
               {#if times > 1}
                 <span class="soft small">{times} times since {formatTime(since)}</span>

@@ -26,8 +26,7 @@ $effect(() => {
 </script>
 
 <section
-  class="result"
-  class:edited={isEdited}
+  class={['result', { edited: isEdited }]}
   data-verdict={phase}
   aria-label="Result"
   bind:this={box}
@@ -62,7 +61,7 @@ $effect(() => {
       {/if}
     </p>
     {#if test?.difference}
-      {@const { difference } = test}
+      {const difference = $derived(test.difference)}
       <p>
         <button class="quiet" onclick={() => rules.show(difference, difference.decision)}>
           Watch an example
@@ -70,7 +69,7 @@ $effect(() => {
       </p>
     {/if}
   {:else if failure}
-    {@const { decision } = failure}
+    {const { decision } = $derived(failure)}
     {#if decision}
       <p>
         <button

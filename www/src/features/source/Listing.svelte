@@ -36,10 +36,10 @@ function reveal(listing: HTMLElement): () => void {
 }
 </script>
 
-<div class="listing" class:ignored={decision?.isIgnored} {@attach reveal}>
+<div class={['listing', { ignored: decision?.isIgnored }]} {@attach reveal}>
   {#each rows as row (row)}
-    {@const [first, ...rest] = row.texts}
-    <div class="line" class:marked={row.isMarked} style:--indent={row.indent}>
+    {const [first, ...rest] = $derived(row.texts)}
+    <div class={['line', { marked: row.isMarked }]} style:--indent={row.indent}>
       {#if row === code[0]}
         <span class="visually-hidden">The deciding lines:</span>
       {/if}
@@ -47,7 +47,7 @@ function reveal(listing: HTMLElement): () => void {
         <!-- biome-ignore format: white space would show -->
         <span class="text mono soft">{first}{#each rest as text (text)}<span class="slashes"><br>{COMMENT.exec(text)?.[0]}</span>{text.replace(COMMENT, '')}{/each}</span>
       {:else}
-        <code class="text" class:answer={row === answer}>{first}</code>
+        <code class={['text', { answer: row === answer }]}>{first}</code>
       {/if}
       {#if row === code.at(-1) && decision?.numbers}
         <b data-numbers>{decision.numbers}</b>

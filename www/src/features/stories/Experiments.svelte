@@ -31,7 +31,7 @@ async function explore(): Promise<void> {
     {/if}
     <div class="next-buttons">
       {#if tour.highlighted}
-        {@const plan = tour.highlighted}
+        {const plan = $derived(tour.highlighted)}
         <!-- A click that waits for its turn must not reach another experiment in this place. -->
         {#key plan.name}
           <button class="solid" data-experiment data-tour-next onclick={() => tour.start(plan)}>

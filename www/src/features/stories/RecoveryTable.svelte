@@ -15,7 +15,7 @@ let { table }: { table: RecoveryView['phases'][number]['table'] } = $props();
   </thead>
   <tbody>
     {#each table as { what, found, expected, differs }, row (row)}
-      <tr class:differs>
+      <tr class={{ differs }}>
         <th scope="row">{what}</th>
         <td>{found}</td>
         <td>{expected}</td>

@@ -26,16 +26,16 @@ const isChanged = $derived(story.view?.run === 'changed');
     <TraceStep current={story.current} />
   {/if}
 {:else if story.current}
-  {@const { ask, choices = [], right, text } = story.current.step}
+  {const { ask, choices = [], right, text } = $derived(story.current.step)}
   {#if ask}
-    {@const answer = story.answers.get(ask)}
+    {const answer = $derived(story.answers.get(ask))}
     {#if story.asks || !isBrief}
       <p><strong>{ask}</strong></p>
     {/if}
     {#if story.asks}
       <Choices {choices} onchoose={(chosen) => story.answer(ask, choices[chosen] ?? '')} />
     {:else if story.showsText && (answer !== undefined || !isBrief)}
-      {@const tone = answer === right ? 'good' : 'warn'}
+      {const tone = $derived(answer === right ? 'good' : 'warn')}
       <p class={answer === undefined ? '' : tone} data-answer>
         {answer === undefined ? '' : `You said: ${answer}.`}
         {answer === right ? 'That is right.' : `The answer is: ${right}.`}
@@ -49,7 +49,7 @@ const isChanged = $derived(story.view?.run === 'changed');
     <Prose {text} />
   {/if}
   {#if story.predicted}
-    {@const next = story.predicted.step}
+    {const next = $derived(story.predicted.step)}
     <p><strong>{next.ask}</strong></p>
     <Choices
       choices={next.choices ?? []}

@@ -98,7 +98,7 @@ function done(): void {
       {/if}
       <StepText isBrief={isSmall} />
       {#if story.showsText && story.current}
-        {@const { event, evidence } = story.current}
+        {const { event, evidence } = $derived(story.current)}
         {#each page.keys.undrawn as line (line)}
           <p class="soft" translate="no" data-undrawn-key>{line}</p>
         {/each}
@@ -164,9 +164,7 @@ function done(): void {
       {/if}
       <!-- Nothing takes the place of Next, so that one click too many changes nothing. -->
       <button
-        class="solid forward"
-        class:over={isWalkthroughOver}
-        class:steady={walkthroughs.isOnTour}
+        class={['solid forward', { over: isWalkthroughOver, steady: walkthroughs.isOnTour }]}
         disabled={isWalkthroughOver}
         data-next-step
         onclick={() => story.forward()}

@@ -9,9 +9,9 @@ const { tour } = getPage();
 
 <ol aria-label="Tour">
   {#each PARTS as { name, subjects } (name)}
-    {@const isDone = subjects.every((subject) => tour.has(subject))}
-    {@const next = tour.offer ? subjects.indexOf(tour.offer.subject) : -1}
-    <li class:done={isDone} aria-current={next >= 0}>
+    {const isDone = $derived(subjects.every((subject) => tour.has(subject)))}
+    {const next = $derived(tour.offer ? subjects.indexOf(tour.offer.subject) : -1)}
+    <li class={{ done: isDone }} aria-current={next >= 0}>
       {#if isDone}
         <Check role="img" aria-label="Done:" />
       {/if}

@@ -71,8 +71,8 @@ function change(changes: Partial<SentQuery>): void {
 </script>
 
 {#snippet sorter(title: string, slowestFirst: boolean)}
-  {@const order = slowestFirst ? 'descending' : 'ascending'}
-  {@const sorts = query.slowestFirst === slowestFirst}
+  {const order = $derived(slowestFirst ? 'descending' : 'ascending')}
+  {const sorts = $derived(query.slowestFirst === slowestFirst)}
   <th scope="col" class={slowestFirst ? 'took' : 'time'} aria-sort={sorts ? order : undefined}>
     <button class="link" onclick={() => change({ slowestFirst })}>
       {title}
@@ -111,7 +111,7 @@ function change(changes: Partial<SentQuery>): void {
         : `No command or reply has "${query.text}".`}
     </p>
   {:else}
-    {@const { skipped, total, whereabouts } = list}
+    {const { skipped, total, whereabouts } = $derived(list)}
     {#if whereabouts.length > 0}
       <div class="whereabouts"><Phrases phrases={whereabouts} /></div>
     {/if}
@@ -129,7 +129,7 @@ function change(changes: Partial<SentQuery>): void {
         </thead>
         <tbody>
           {#each list.rows as row (row.id)}
-            {@const { key, sender, connection } = row}
+            {const { key, sender, connection } = $derived(row)}
             <tr aria-current={row === current}>
               <td class="time num soft">
                 {formatTime(row.time)}
@@ -182,13 +182,12 @@ function change(changes: Partial<SentQuery>): void {
                   <p class="call soft small" translate="no">{call}</p>
                 {/each}
               </td>
-              <td class="reply" class:warn={row.tone === 'warn'}>
+              <td class={['reply', { warn: row.tone === 'warn' }]}>
                 <span translate="no">{withoutPadding(row.reply)}</span>
-                <span class="outcome small" class:soft={row.tone !== 'warn'}>{row.outcome}</span>
+                <span class={['outcome small', { soft: row.tone !== 'warn' }]}>{row.outcome}</span>
               </td>
               <td
-                class="took num"
-                class:soft={row.blocks}
+                class={['took num', { soft: row.blocks }]}
                 data-tip={row.blocks ? 'Its client has asked to wait' : undefined}
               >
                 {formatDuration(row.took)}

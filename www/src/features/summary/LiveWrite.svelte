@@ -51,7 +51,7 @@ function followLive(): void {
 
 <div class="offer">
   {#if write}
-    {@const shown = write}
+    {const shown = $derived(write)}
     <button class="lifted" onclick={() => playSlowly(shown)}>
       <Play /> <span>Play slowly: {shorten(shown.row.command, 24)}</span>
     </button>

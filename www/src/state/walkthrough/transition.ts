@@ -21,9 +21,7 @@ export interface ActionWalkthrough {
 }
 
 export type Walkthrough =
-  | { of: 'story' }
-  | { of: 'incident'; title: string; steps: StoryStepView[] }
-  | ActionWalkthrough;
+  { of: 'story' } | { of: 'incident'; title: string; steps: StoryStepView[] } | ActionWalkthrough;
 
 export interface WalkthroughState {
   task: Task;

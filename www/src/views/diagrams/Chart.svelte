@@ -85,7 +85,7 @@ function ondrag(event: PointerEvent & { currentTarget: HTMLElement }): void {
   <button class="link" data-tip="{chart.help}. Click for a table." onclick={ontable}>
     <span class="soft" data-picture>{chart.name}</span>
     <span class="value">
-      <b class="num" class:none={headlineValue == null} data-number={chart.id} data-picture>
+      <b class={['num', { none: headlineValue == null }]} data-number={chart.id} data-picture>
         {isDown && headlineValue == null
           ? `n${chosen} is down`
           : measureText(headlineValue, chart.unit)}
@@ -125,7 +125,7 @@ function ondrag(event: PointerEvent & { currentTarget: HTMLElement }): void {
         <path class="base" d="M0 {drawn.heightOf(drawn.most)}H{width}" />
       {/if}
       {#each lines as line (line.server)}
-        <path class="line" class:chosen={line.server === chosen} d={line.path} />
+        <path class={['line', { chosen: line.server === chosen }]} d={line.path} />
       {/each}
       {#if !isEmpty && now >= 0 && now <= width + 1}
         <rect
@@ -148,7 +148,7 @@ function ondrag(event: PointerEvent & { currentTarget: HTMLElement }): void {
       {/if}
       {#each lines as line (line.server)}
         {#if line.name}
-          <text class:chosen={line.server === chosen} x={line.name.x} y={line.name.y}>
+          <text class={{ chosen: line.server === chosen }} x={line.name.x} y={line.name.y}>
             n{line.server}
           </text>
         {/if}

@@ -74,9 +74,9 @@ function inFull(row: ComparisonRow, server: number, cell: CellView): string {
             <tr data-measure={row.name}>
               <th scope="row" data-tip={row.hint || undefined}>{row.name}</th>
               {#each row.cells as cell, place (comparison.servers[place])}
-                {@const server = comparison.servers[place] ?? 0}
-                {@const by = cell.besideLeader}
-                <td class:differs={by != null}>
+                {const server = $derived(comparison.servers[place] ?? 0)}
+                {const by = $derived(cell.besideLeader)}
+                <td class={{ differs: by != null }}>
                   <button
                     aria-label={inFull(row, server, cell)}
                     onfocus={() => (active = { row, server, cell })}

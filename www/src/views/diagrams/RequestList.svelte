@@ -41,7 +41,7 @@ const rows = $derived(
     </thead>
     <tbody>
       {#each rows as request (request.id)}
-        <tr class:member={members.has(request.id)}>
+        <tr class={{ member: members.has(request.id) }}>
           <td>c{request.client}</td>
           <td translate="no">
             <button class="link" onclick={() => onpick(request)}>{request.text}</button>

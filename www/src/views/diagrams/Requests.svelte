@@ -233,11 +233,9 @@ function menu(): MenuEntry[] {
 </script>
 
 {#snippet request({ operation, begin, end, across }: Bar)}
-  {@const place = box(begin, end, across, chart.thickness)}
+  {const place = $derived(box(begin, end, across, chart.thickness))}
   <rect
-    class="bar {operation.fate}"
-    class:writes={operation.writes}
-    class:member={members.has(operation.id)}
+    class={['bar', operation.fate, { writes: operation.writes, member: members.has(operation.id) }]}
     rx={thin ? 0 : 6}
     x={place.x}
     y={place.y}
@@ -251,8 +249,7 @@ function menu(): MenuEntry[] {
 
 <section
   aria-label="Requests"
-  class:vertical
-  class:thin
+  class={{ vertical, thin }}
   bind:clientWidth={viewWidth}
   bind:clientHeight={viewHeight}
 >
@@ -339,8 +336,7 @@ function menu(): MenuEntry[] {
         {#each chart.rows as row (row.client)}
           <path class="lane" d="M{point(axis.begin, row.across)}L{point(axis.end, row.across)}" />
           <text
-            class="name"
-            class:small={thin}
+            class={['name', { small: thin }]}
             text-anchor={vertical ? 'middle' : 'start'}
             {...vertical ? { x: row.across, y: 18 } : { x: 40, y: row.across + (thin ? 4 : 5.5) }}
           >
@@ -363,8 +359,7 @@ function menu(): MenuEntry[] {
             <!-- Through very many rows, the line would hide the requests. -->
             {#if !thin && order.length > 1}
               <path
-                class="order"
-                class:thin={chart.bars.length > MANY_REQUESTS}
+                class={['order', { thin: chart.bars.length > MANY_REQUESTS }]}
                 d="M{order.map(({ along, across }) => point(along, across)).join('L')}"
               />
             {/if}
@@ -380,7 +375,7 @@ function menu(): MenuEntry[] {
               d={order.map(({ along, across }) => `M${point(along, across)}h0`).join('')}
             />
             {#if wrong && before}
-              {@const side = Math.sign(before.across - wrong.across)}
+              {const side = $derived(Math.sign(before.across - wrong.across))}
               <path
                 class="reason"
                 d="M{point(before.end, before.across - (side * chart.thickness) / 2)}L{point(
@@ -392,7 +387,7 @@ function menu(): MenuEntry[] {
           </g>
         </g>
         {#if requests.selection}
-          {@const { from, to } = requests.selection}
+          {const { from, to } = $derived(requests.selection)}
           <rect
             class="selection"
             {...box(pixelAt(axis, from), pixelAt(axis, to), breadth / 2, breadth)}
@@ -419,10 +414,14 @@ function menu(): MenuEntry[] {
           <g transform="translate({point(shift, 0)})">
             {#each chart.labels as { operation, text, along, across, ends } (operation.id)}
               <text
-                class="label"
-                class:member={members.has(operation.id)}
-                class:later={operation.began > drawn.time}
-                class:wrong={operation.fate === 'contradicted'}
+                class={[
+                  'label',
+                  {
+                    member: members.has(operation.id),
+                    later: operation.began > drawn.time,
+                    wrong: operation.fate === 'contradicted',
+                  },
+                ]}
                 text-anchor={ends ? 'end' : 'start'}
                 x={vertical ? across + chart.thickness / 2 + 7 : along}
                 y={vertical
@@ -433,8 +432,8 @@ function menu(): MenuEntry[] {
               </text>
             {/each}
             {#if wrong && reason && !vertical}
-              {@const below = before === undefined || before.across >= wrong.across}
-              {@const fits = wrong.begin - reason.text.length * 7 > axis.begin}
+              {const below = $derived(before === undefined || before.across >= wrong.across)}
+              {const fits = $derived(wrong.begin - reason.text.length * 7 > axis.begin)}
               <text
                 class="label why"
                 text-anchor={fits ? 'end' : 'start'}

@@ -185,8 +185,7 @@ const summary = $derived(
   <!-- Its keys zoom and pan; everything that can be pressed in it is in the table too. -->
   <!-- svelte-ignore a11y_no_noninteractive_tabindex, a11y_no_noninteractive_element_interactions -->
   <div
-    class="field"
-    class:gone={diagram.table}
+    class={['field', { gone: diagram.table }]}
     role="group"
     aria-label="Sequence, {summary}"
     aria-keyshortcuts={PAN_ZOOM_KEYS}
@@ -206,8 +205,7 @@ const summary = $derived(
       bind:this={canvas}
       data-picture
       aria-hidden="true"
-      class:axis={hovered === undefined && onAxis(pointer)}
-      class:hit={hovered !== undefined}
+      class={{ axis: hovered === undefined && onAxis(pointer), hit: hovered !== undefined }}
       style:width="{width}px"
       style:height="{height}px"
       {onpointermove}
@@ -225,8 +223,7 @@ const summary = $derived(
     ></canvas>
     {#each laneNames as { name, lane, across } (name)}
       <button
-        class="lane"
-        class:vertical
+        class={['lane', { vertical }]}
         style:left="{vertical ? across : 28}px"
         style:top="{vertical ? 2 : across}px"
         data-lane={name}

@@ -97,7 +97,7 @@ const rows = $derived.by(() => {
         <tr>
           <td>
             {#if row.event !== undefined}
-              {@const event = row.event}
+              {const event = $derived(row.event)}
               <button onclick={() => focus.select(event, row.eventTime)}>
                 {formatTime(row.time)}
               </button>

@@ -153,11 +153,10 @@ $effect(() => {
 <!-- A press elsewhere ends the typing, even where the browser leaves the focus in the field. -->
 <svelte:window onpointerdowncapture={({ target }) => (commandLine.hasFocus &&= target === field)} />
 
-<div class="prompt" class:compact={isBelowSteps}>
+<div class={['prompt', { compact: isBelowSteps }]}>
   <!-- svelte-ignore a11y_no_noninteractive_tabindex -->
   <div
-    class="lines"
-    class:empty={isEmpty}
+    class={['lines', { empty: isEmpty }]}
     role="log"
     aria-label="Commands and answers"
     tabindex="0"
@@ -170,7 +169,7 @@ $effect(() => {
           <pre data-input><span class="soft">{label}</span> <b>{input}</b></pre>
         {/if}
         {#if output !== undefined}
-          <pre class:bad={isError} data-reply>{output}</pre>
+          <pre class={{ bad: isError }} data-reply>{output}</pre>
         {:else if note !== undefined}
           <p class="soft small" data-note>{note}</p>
         {:else if waits && isBelowSteps && terminal?.state?.open?.waitsFor === 'reply'}

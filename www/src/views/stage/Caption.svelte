@@ -160,14 +160,14 @@ const rest = $derived(withoutPadding(sentence.slice(actor.length)));
 
 {#snippet notice()}
   {#if feedback.notice !== ''}
-    <div class="notice" class:only={isToldByPanel}><Notice /></div>
+    <div class={['notice', { only: isToldByPanel }]}><Notice /></div>
   {/if}
 {/snippet}
 
 {#if feedback.problem}
   <Problem problem={feedback.problem} onclose={() => (feedback.problem = undefined)} />
 {:else if fault}
-  <p role="status" class:alone={fault.choices || fault.id === 'partition'}>
+  <p role="status" class={{ alone: fault.choices || fault.id === 'partition' }}>
     <Words text={instruction} />
   </p>
   {#if fault.choices}
@@ -229,7 +229,7 @@ const rest = $derived(withoutPadding(sentence.slice(actor.length)));
     {/if}
   </p>
   {#if offeredRecovery && !replacesWhy}
-    {@const { node, steps } = offeredRecovery}
+    {const { node, steps } = $derived(offeredRecovery)}
     <button
       class="quiet"
       data-tip="What n{node.id} found on its disk, and what it did"

@@ -31,8 +31,7 @@ const width = $derived(2 * stage.radius);
 <g data-catch-up={server}>
   {#each lines.toReversed() as line, row (row)}
     <text
-      class="over"
-      class:done={percent == null}
+      class={['over', { done: percent == null }]}
       {x}
       y={y - 13 * row + (percent == null ? 3 : -5)}
     >

@@ -70,11 +70,17 @@ async function open(): Promise<void> {
 </script>
 
 <g
-  class="message {chip.state} {termClass(view.term ?? 0)}"
-  class:snapshot={chip.snapshot}
-  class:confirms
-  class:passive={page.tool.fault && page.tool.fault.on !== 'message'}
-  class:selected={shown.message?.view.id === view.id}
+  class={[
+    'message',
+    chip.state,
+    termClass(view.term ?? 0),
+    {
+      snapshot: chip.snapshot,
+      confirms,
+      passive: page.tool.fault && page.tool.fault.on !== 'message',
+      selected: shown.message?.view.id === view.id,
+    },
+  ]}
   transform="translate({at.x} {at.y})"
   font-size={CHIP.fontSize}
   role="button"
@@ -93,7 +99,7 @@ async function open(): Promise<void> {
     <path class="arrow" d={chip.state === 'lost' ? CROSS : ARROW} transform={markAt(arrowAt)} />
   {/if}
   {#if route.cut !== undefined}
-    {@const cut = pointOnRoute(route, route.cut)}
+    {const cut = $derived(pointOnRoute(route, route.cut))}
     <path class="cross" d={CROSS} transform="translate({cut.x - at.x} {cut.y - at.y})" />
   {/if}
   <g transform="translate({offset.x - width / 2} {offset.y - height / 2})">

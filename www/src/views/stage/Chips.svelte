@@ -90,7 +90,7 @@ const places = $derived(
   <SnapshotCard {snapshot} {card} />
 {/if}
 {#each routed as { chip, route, confirms }, at (chip.view.id)}
-  {@const place = places[at]}
+  {const place = $derived(places[at])}
   {#if place}
     <Chip {chip} {route} {place} {confirms} />
   {/if}

@@ -74,12 +74,9 @@ const lines = $derived(
 </script>
 
 <g
-  class="client {size}"
-  class:selected={selected || marked}
-  class:muted
+  class={['client', size, { selected: selected || marked, muted, waits: awaited != null }]}
   style:--conflict={conflict}
   data-tip={says?.command ? `${says.command}: ${says.told}` : undefined}
-  class:waits={awaited != null}
   transform="translate({at.x} {at.y})"
   role="button"
   {tabindex}
@@ -90,7 +87,7 @@ const lines = $derived(
   onkeydown={press(onclick)}
 >
   {#if size === 'card'}
-    {@const { width, height } = CARD}
+    {const { width, height } = $derived(CARD)}
     <rect
       class="focus"
       x={-width / 2 - 4}

@@ -15,11 +15,11 @@ const { subject } = getPage();
 </script>
 
 {#each clients.filter(({ command }) => command) as client (client.id)}
-  {@const { id, command, told, waits } = client}
+  {const { id, command, told, waits } = $derived(client)}
   <text
     x={(stage.left + stage.right) / 2}
     y={stage.bottom + id * CLIENT_LINE - 2}
-    class:muted={subject.mutesClient(id)}
+    class={{ muted: subject.mutesClient(id) }}
     data-client-line={id}
   >
     <tspan>c{id}</tspan>

@@ -34,11 +34,10 @@ const line = (text: string): string => cutTo(withoutPadding(text), ROOM + SLACK,
     {/if}
   {/if}
   {#if says.command}
-    <text class="doing" class:waits={says.isOfOldCluster} y="38">{line(says.command)}</text>
+    <text class={['doing', { waits: says.isOfOldCluster }]} y="38">{line(says.command)}</text>
     <text
-      class="reply"
+      class={['reply', { waits: says.waits || says.isOfOldCluster }]}
       style:--answer={answerColor(says)}
-      class:waits={says.waits || says.isOfOldCluster}
       y="56"
       data-told
     >

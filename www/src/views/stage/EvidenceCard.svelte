@@ -22,7 +22,7 @@ let { evidence, time, isStrip }: Props = $props();
 const isCrowded = $derived(isStrip && evidence.rows.length > STRIP_ROWS);
 </script>
 
-<figure class:strip={isStrip} class:crowded={isCrowded} data-evidence={evidence.server}>
+<figure class={{ strip: isStrip, crowded: isCrowded }} data-evidence={evidence.server}>
   <figcaption>
     <b>n{evidence.server}:</b>
     {evidence.question}

@@ -85,7 +85,7 @@ const scaledInset = $derived(insetAt(scale));
 </script>
 
 <div class="room" bind:clientWidth={width} bind:clientHeight={height}>
-  <div class:scaled={scale < 1} style:--stage-scale={scale}>
+  <div class={{ scaled: scale < 1 }} style:--stage-scale={scale}>
     <Stage {page} inset={scaledInset} {...rest} />
   </div>
 </div>

@@ -25,7 +25,7 @@ const target = $derived.by(() => {
 </script>
 
 {#if strokePath}
-  <path class="stroke" class:heals={gesture.stroke?.effect.heals} d={strokePath} />
+  <path class={['stroke', { heals: gesture.stroke?.effect.heals }]} d={strokePath} />
 {/if}
 {#if drag && target}
   <path class="route" d={routePath(drag.route)} />

@@ -34,8 +34,8 @@ const polyline = (points: readonly LagPoint[], line: Line): string =>
 </script>
 
 {#if last}
-  {@const upper = Math.min(y(last.committed) + 4, floor - LINE_HEIGHT - 3)}
-  {@const lower = Math.min(floor - 3, Math.max(y(last.stored) + 4, upper + LINE_HEIGHT))}
+  {const upper = $derived(Math.min(y(last.committed) + 4, floor - LINE_HEIGHT - 3))}
+  {const lower = $derived(Math.min(floor - 3, Math.max(y(last.stored) + 4, upper + LINE_HEIGHT)))}
   <svg
     {width}
     {height}

@@ -93,22 +93,20 @@ const toggleCut = ({ from, to, cut }: Direction): void => {
 </script>
 
 {#each links as link (link.key)}
-  {@const [there, back] = link.directions}
-  {@const both = there.cut && back.cut}
+  {const [there, back] = $derived(link.directions)}
+  {const both = $derived(there.cut && back.cut)}
   {#if link.isInPipe}
     <g data-cut={both ? `${link.one}<>${link.other}` : undefined}></g>
   {:else if there.cut !== back.cut}
-    {@const direction = there.cut ? back : there}
-    {@const cut = there.cut ? there : back}
-    {@const text = cutLabelAt(cut.a, cut.b)}
+    {const direction = $derived(there.cut ? back : there)}
+    {const cut = $derived(there.cut ? there : back)}
+    {const text = $derived(cutLabelAt(cut.a, cut.b))}
     <path class="open" d={arrowPath(direction)} />
     <path class="cut" d="M{pointOn(cut, radius * 0.9, 16)}L{pointOn(cut, -radius * 0.9, 16)}" />
     <text x={text.x} y={text.y + 4} text-anchor="middle" data-cut="{cut.from}>{cut.to}">cut</text>
   {:else if !(both && divided)}
     <line
-      class="link"
-      class:busy={link.busy}
-      class:cut={both}
+      class={['link', { busy: link.busy, cut: both }]}
       x1={link.a.x}
       y1={link.a.y}
       x2={link.b.x}
@@ -119,7 +117,7 @@ const toggleCut = ({ from, to, cut }: Direction): void => {
     <g data-cut="{link.one}<>{link.other}"></g>
   {/if}
   {#if isCrossed(link.one, link.other)}
-    <polyline class="crossed" class:heals points={link.line} />
+    <polyline class={['crossed', { heals }]} points={link.line} />
   {:else if link.key === selected}
     <polyline class="selected" points={link.line} />
   {/if}

@@ -59,7 +59,7 @@ const box = $derived(clientSize === 'card' ? CARD : { width: 64, height: 46 });
         </g>
       {/each}
     </svg>
-    <p class:narrow style:left="{narrow ? width / 2 : middle}px">
+    <p class={{ narrow }} style:left="{narrow ? width / 2 : middle}px">
       <span role="status"
         >{percent < 100 ? 'Loading the simulation' : 'Starting the cluster…'}</span
       >

@@ -20,8 +20,7 @@ let { majorities, radius, part }: Props = $props();
     <path class={termClass(term)} d={areaPath(places)} stroke-width={radius * (2.75 - 0.3 * at)} />
   {:else}
     <text
-      class={termClass(term)}
-      class:inside
+      class={[termClass(term), { inside }]}
       y={box.top + 13}
       font-size={radius > 40 ? 14 : 12}
       data-majority={servers.join(' ')}

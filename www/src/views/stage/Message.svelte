@@ -46,11 +46,7 @@ const color = $derived(termClass(message.term ?? 0));
 </script>
 
 <g
-  class="message {color}"
-  class:labeled={readable}
-  class:selected
-  class:blocked
-  class:muted
+  class={['message', color, { labeled: readable, selected, blocked, muted }]}
   transform="translate({at.x} {at.y})"
   role="button"
   aria-label="{KIND_NAMES[message.kind]} from {nameOf(message.from)} to {nameOf(message.to)}"
@@ -67,7 +63,7 @@ const color = $derived(termClass(message.term ?? 0));
     fill="url(#tail-{color})"
     transform="rotate({angle})"
   />
-  <path class="shape" class:answer={look.answer} class:plain={message.term == null} d={look.path} />
+  <path class={['shape', { answer: look.answer, plain: message.term == null }]} d={look.path} />
   {#if blocked}
     <path class="barrier" d="M11-9V9" transform="rotate({angle})" />
   {/if}

@@ -30,9 +30,7 @@ const hits = $derived(found && hitRateCurve(found, CURVE.width, CURVE.height));
 </script>
 
 <g
-  class="model"
-  class:selected
-  class:broken={!works}
+  class={['model', { selected, broken: !works }]}
   transform="translate({at.x} {at.y})"
   role="button"
   {tabindex}

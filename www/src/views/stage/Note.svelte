@@ -38,7 +38,7 @@ const box = $derived({ x: -width / 2, height, rx: 6 });
   {/if}
   <rect class="frame" {...box} {width} />
   {#each lines as line, at (at)}
-    <text class:num={note.left !== undefined} y={14.7 + at * LINE_HEIGHT}>{line}</text>
+    <text class={{ num: note.left !== undefined }} y={14.7 + at * LINE_HEIGHT}>{line}</text>
   {/each}
 </g>
 

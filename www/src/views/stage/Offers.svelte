@@ -50,7 +50,7 @@ async function write(id: number): Promise<void> {
     </div>
   {/if}
   {#if walkthroughs.offered}
-    {@const action = walkthroughs.offered}
+    {const action = $derived(walkthroughs.offered)}
     <div class="offer">
       <button
         class="quiet"
@@ -62,7 +62,7 @@ async function write(id: number): Promise<void> {
     </div>
   {/if}
   {#if ownWrites.resting && !story.isShown}
-    {@const id = ownWrites.resting}
+    {const id = $derived(ownWrites.resting)}
     <div class="offer">
       <button
         class="quiet"
@@ -74,7 +74,7 @@ async function write(id: number): Promise<void> {
     </div>
   {/if}
   {#if client}
-    {@const { id } = client}
+    {const { id } = $derived(client)}
     <div class="offer">
       <button class="quiet" data-tip="Shows what clients get now" onclick={() => write(id)}>
         Send a write

@@ -15,15 +15,10 @@ let { groups, labels, narrow }: Props = $props();
 </script>
 
 {#each groups as group, at (group.servers.join())}
-  {@const label = labels[at]}
+  {const label = $derived(labels[at])}
   {#if label}
-    {@const { left, right, top, bottom } = label.box}
-    <g
-      class="group"
-      class:majority={group.majority}
-      class:narrow
-      data-part={group.servers.join(' ')}
-    >
+    {const { left, right, top, bottom } = $derived(label.box)}
+    <g class={['group', { majority: group.majority, narrow }]} data-part={group.servers.join(' ')}>
       <rect x={left} y={top} width={right - left} height={bottom - top} rx="8" />
       {#each label.lines as line, row (row)}
         <text x={(left + right) / 2} y={top + 15 + 20 * row}>{line}{' '}</text>

@@ -26,8 +26,7 @@ const shapeOf = ({ servers }: StageSide): string =>
 {#each largestFirst as group (group.servers.join())}
   <path class="gap" d={shapeOf(group)} stroke-width={width + 2 * GAP} />
   <path
-    class="area group"
-    class:majority={group.majority}
+    class={['area group', { majority: group.majority }]}
     d={shapeOf(group)}
     stroke-width={width}
   />

@@ -46,8 +46,7 @@ const label = $derived(
 </script>
 
 <g
-  class="pipe"
-  class:selected
+  class={['pipe', { selected }]}
   role="button"
   {tabindex}
   aria-label={label}

@@ -175,11 +175,11 @@ const alert = $derived(up && showsAlerts ? node.alerts[0] : undefined);
 </script>
 
 <g
-  class="server {termClass(node.term)}"
-  class:down={!up && !recovering}
-  class:recovering
-  class:muted
-  class:lost={!up && !recovering && time > 0}
+  class={[
+    'server',
+    termClass(node.term),
+    { down: !up && !recovering, recovering, muted, lost: !up && !recovering && time > 0 },
+  ]}
   transform="translate({at.x} {at.y})"
   role="button"
   {tabindex}
@@ -218,7 +218,7 @@ const alert = $derived(up && showsAlerts ? node.alerts[0] : undefined);
   {:else if !voter}
     <circle class="non-voter" r={radius} />
   {:else}
-    <circle class="body" class:candidate={votes} r={radius} />
+    <circle class={['body', { candidate: votes }]} r={radius} />
     <circle class="track" r={radius} stroke-width={ringWidth} />
     <circle
       class="timer"
@@ -245,7 +245,7 @@ const alert = $derived(up && showsAlerts ? node.alerts[0] : undefined);
     </text>
   {/if}
   {#each dots as dot (dot.id)}
-    {@const y = radius * (big ? 0.47 : 0.3)}
+    {const y = $derived(radius * (big ? 0.47 : 0.3))}
     <circle class="dot {dot.vote}" cx={dot.x} cy={y} r={big ? 4.5 : 3.6} />
     {#if dot.vote === 'no'}
       <path class="refused" d="M{dot.x - 2.2} {y - 2.2}l4.4 4.4m0-4.4l-4.4 4.4" />

@@ -67,17 +67,23 @@ const cell = $derived({
 <g transform="translate({room.left} {top})" font-size={size} data-cache={cache.server}>
   <rect class="frame" {width} {height} rx="9" />
   {#if hasTitle}
-    <text class:early={isEarly} x={inset} y="17" font-size="12">
+    <text class={{ early: isEarly }} x={inset} y="17" font-size="12">
       {cutTo(cache.title, width - inset, 12)}
     </text>
   {/if}
   {#each rows as row, at (at)}
-    {@const writer = subject.writerOf(cache.server, row.place)}
+    {const writer = $derived(subject.writerOf(cache.server, row.place))}
     <g
-      class="key {row.state} {writer ? termClass(writer.term) : ''}"
-      class:written={writer}
-      class:answer={isAnswer && row.state !== 'wrong' && !subject.mutesKey(cache.server, row.key)}
-      class:muted={!writer && subject.mutesKey(cache.server, row.key)}
+      class={[
+        'key',
+        row.state,
+        writer ? termClass(writer.term) : '',
+        {
+          written: writer,
+          answer: isAnswer && row.state !== 'wrong' && !subject.mutesKey(cache.server, row.key),
+          muted: !writer && subject.mutesKey(cache.server, row.key),
+        },
+      ]}
       data-cache-row={row.place}
       transform="translate(0 {firstRowY + at * CACHE.row})"
       role="button"
@@ -93,7 +99,7 @@ const cell = $derived({
         <rect class="ground" {...cell} />
       {/key}
       <text x={inset} y="15.5">{row.short}</text>
-      <text class="value" class:exists={row.exists} x={width - inset} y="15.5">{row.shown}</text>
+      <text class={['value', { exists: row.exists }]} x={width - inset} y="15.5">{row.shown}</text>
       {#if row.ttl && row.percentLeft != null}
         <text x={row.ttlAt} y="15.5" font-size="12" data-ttl>{row.ttl}</text>
         <path d="M{inset} 20h{((width - 2 * inset) * row.percentLeft) / 100}" />
@@ -107,8 +113,8 @@ const cell = $derived({
   {:else if hasFooter}
     <text x={inset} y={height - 7} font-size="12" data-more>{formatCount(hidden, 'more key')}</text>
   {:else if hidden > 0 && hasRoomBelow}
-    {@const text = `${hidden} more`}
-    {@const half = widthOf(text, 12) / 2 + CACHE.padding}
+    {const text = $derived(`${hidden} more`)}
+    {const half = $derived(widthOf(text, 12) / 2 + CACHE.padding)}
     <g transform="translate({width / 2} {height})">
       <rect class="frame" x={-half} y="-7" width={2 * half} height="14" rx="7" />
       <text y="4" font-size="12" text-anchor="middle" data-more>{text}</text>

@@ -40,17 +40,16 @@ function topOf(id: number): number {
 </script>
 
 {#each groups as { name, servers }, at (name)}
-  {@const area = stage.sites[at]}
-  {@const side = network?.sides.find((candidate) =>
-    servers.every((id) => candidate.servers.includes(id)),
+  {const area = $derived(stage.sites[at])}
+  {const side = $derived(
+    network?.sides.find((candidate) => servers.every((id) => candidate.servers.includes(id))),
   )}
   {#if area && name !== undefined}
-    {@const width = Math.max(0, area.right - area.left)}
-    {@const labels = network?.sites.find((site) => site.name === name)?.labels ?? []}
-    {@const above = Math.min(...servers.map(topOf)) - area.top}
+    {const width = $derived(Math.max(0, area.right - area.left))}
+    {const labels = $derived(network?.sites.find((site) => site.name === name)?.labels ?? [])}
+    {const above = $derived(Math.min(...servers.map(topOf)) - area.top)}
     <g
-      class="group"
-      class:majority={side?.majority && labels.length > 0}
+      class={['group', { majority: side?.majority && labels.length > 0 }]}
       transform="translate({area.left} {area.top})"
       data-site={name}
     >

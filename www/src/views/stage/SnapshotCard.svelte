@@ -10,21 +10,20 @@ const width = $derived(box.right - box.left);
 </script>
 
 <g
-  class={snapshot.role}
-  class:foreign={snapshot.isForeign}
+  class={[snapshot.role, { foreign: snapshot.isForeign }]}
   font-size={CHIP.fontSize}
   data-snapshot-card={snapshot.role}
 >
   {#if arrow}
-    {@const [from, to] = arrow}
-    {@const degrees = (Math.atan2(to.y - from.y, to.x - from.x) * 180) / Math.PI}
+    {const [from, to] = $derived(arrow)}
+    {const degrees = $derived((Math.atan2(to.y - from.y, to.x - from.x) * 180) / Math.PI)}
     <path d="M{from.x} {from.y}L{to.x} {to.y}" />
     <path d="M-6-5L0 0L-6 5" transform="translate({to.x} {to.y}) rotate({degrees})" />
   {/if}
   <rect class="frame" x={box.left} y={box.top} {width} height={box.bottom - box.top} rx="6" />
   {#each lines as { lead, text, value }, row (row)}
     <g transform="translate({box.left} {box.top + row * CHIP.line + 15.5})">
-      <text class:lead x={CHIP.padding}>{lead ?? text}</text>
+      <text class={{ lead }} x={CHIP.padding}>{lead ?? text}</text>
       {#if value !== undefined}
         <text class="value" x={width - CHIP.padding}>{value}</text>
       {/if}

@@ -452,9 +452,11 @@ function onkeydown(event: KeyboardEvent): void {
       aria-label="The cluster"
       data-picture
       data-arrows
-      class:aiming={fault !== undefined}
-      class:dragging={gesture.drag !== undefined}
-      class:pointing={hovered !== undefined}
+      class={{
+        aiming: fault !== undefined,
+        dragging: gesture.drag !== undefined,
+        pointing: hovered !== undefined,
+      }}
       {onkeydown}
       {...handlers}
     >
@@ -500,7 +502,7 @@ function onkeydown(event: KeyboardEvent): void {
       {/each}
       {#if stage.clientSize === 'full' || stage.clientSize === 'card'}
         {#each clients as client (client.id)}
-          {@const route = clientRoute(client)}
+          {const route = $derived(clientRoute(client))}
           {#if route && !subject.mutesClient(client.id)}
             <path class="route" d={routePath(route)} />
           {/if}
@@ -508,9 +510,9 @@ function onkeydown(event: KeyboardEvent): void {
       {/if}
       <PartitionLabels groups={partition} labels={hidesOutcome ? [] : groupLabels} {narrow} />
       {#each shown.nodes as node, at (node.id)}
-        {@const here = stage.nodes[at]}
-        {@const note = notes[at]}
-        {@const room = noteRooms[at]}
+        {const here = $derived(stage.nodes[at])}
+        {const note = $derived(notes[at])}
+        {const room = $derived(noteRooms[at])}
         {#if here}
           <Server
             {node}
@@ -546,13 +548,13 @@ function onkeydown(event: KeyboardEvent): void {
         <KeyLine {stage} />
       {/if}
       {#if conflict && stage.clientSize === 'card'}
-        {@const [one, other] = holders.map((id) => stage.clients[id - 1])}
+        {const [one, other] = $derived(holders.map((id) => stage.clients[id - 1]))}
         {#if one && other}
           <Holders {one} {other} color={conflict} />
         {/if}
       {/if}
       {#each clients as client, at (client.id)}
-        {@const here = stage.clients[at]}
+        {const here = $derived(stage.clients[at])}
         {#if here && client.id !== hiddenClient}
           <Client
             {client}
@@ -591,7 +593,7 @@ function onkeydown(event: KeyboardEvent): void {
         />
       {/if}
       {#each manyMessages ? [] : messages as message (message.id)}
-        {@const route = routeOf(message)}
+        {const route = $derived(routeOf(message))}
         <!-- Stories and lessons hide the leader's status requests, which none of them explains. -->
         {#if route && !((story.isTold || page.isTeaching) && message.kind.startsWith('status'))}
           <Message
@@ -608,10 +610,10 @@ function onkeydown(event: KeyboardEvent): void {
       {/each}
       <!-- The caches are drawn after the messages, so that none covers a value. -->
       {#each shown.stage?.caches ?? [] as cache (cache.server)}
-        {@const at = cache.server - 1}
-        {@const node = shown.nodes[at]}
-        {@const server = stage.nodes[at]}
-        {@const room = stage.caches[at]}
+        {const at = $derived(cache.server - 1)}
+        {const node = $derived(shown.nodes[at])}
+        {const server = $derived(stage.nodes[at])}
+        {const room = $derived(stage.caches[at])}
         {#if node && server && room && !recovery.checks(node)}
           <ServerCache
             {cache}
@@ -625,15 +627,15 @@ function onkeydown(event: KeyboardEvent): void {
         {/if}
       {/each}
       {#each shown.stage?.servers ?? [] as { id, catchUp } (id)}
-        {@const here = stage.nodes[id - 1]}
+        {const here = $derived(stage.nodes[id - 1])}
         {#if catchUp && here && shown.leader?.id !== id}
           <CatchUp {catchUp} server={id} at={here} {stage} />
         {/if}
       {/each}
       <Majorities {majorities} radius={stage.radius} part="names" />
       {#each narrow ? [] : shown.nodes.filter((node) => recovery.checks(node)) as node (node.id)}
-        {@const here = stage.nodes[node.id - 1]}
-        {@const room = stage.caches[node.id - 1]}
+        {const here = $derived(stage.nodes[node.id - 1])}
+        {const room = $derived(stage.caches[node.id - 1])}
         {#if here && room && snapshot?.server !== node.id}
           <RecoveryDisk at={here} {room} rows={recovery.rowsOf(node) ?? []} />
         {/if}
@@ -658,7 +660,7 @@ function onkeydown(event: KeyboardEvent): void {
       />
     {/if}
     {#each hasTimeoutButtons ? shown.nodes : [] as node, at (node.id)}
-      {@const room = noteRooms[at]}
+      {const room = $derived(noteRooms[at])}
       {#if room && offersTimeout(session, node)}
         <TimeOutButton server={node.id} {room} />
       {/if}

@@ -17,7 +17,7 @@ const hasNames = $derived(axis.left > 80);
   <text y="10">index</text>
 {/if}
 {#each indexes as index (index)}
-  {@const x = (axis.end(index - 1) + axis.end(index) - GAP) / 2}
+  {const x = $derived((axis.end(index - 1) + axis.end(index) - GAP) / 2)}
   <text text-anchor="middle" {x} y="10">{index}</text>
 {/each}
 {#if hasSafe}

@@ -76,16 +76,14 @@ const radius = $derived(height < 16 ? 4 : 5);
   <text x={x + width / 2} y={baseline}>{text}</text>
 {/snippet}
 
-<g class="{row.kind} {row.tone}" class:pale class:muted class:aside class:removed class:table>
+<g class={[row.kind, row.tone, { pale, muted, aside, removed, table }]}>
   {#each bars as bar (bar.first)}
-    {@const { x, width, free, text, percent } = bar}
-    {@const middle = free - Math.min(free - x, textWidth(text) + 20) / 2}
+    {const { x, width, free, text, percent } = $derived(bar)}
+    {const middle = $derived(free - Math.min(free - x, textWidth(text) + 20) / 2)}
     <!-- A bar with entries on it is a little larger, so that it shows around them. -->
-    {@const around = free < x + width ? 2 : 0}
+    {const around = $derived(free < x + width ? 2 : 0)}
     <g
-      class="bar {bar.look}"
-      class:differs={bar.differs}
-      class:arrives={percent != null}
+      class={['bar', bar.look, { differs: bar.differs, arrives: percent != null }]}
       data-snapshot={bar.look === 'file' ? undefined : bar.last}
       data-look={bar.look}
       data-tip={bar.look === 'foreign' ? `${bar.label}, to entry ${bar.last}` : bar.label}
@@ -103,7 +101,7 @@ const radius = $derived(height < 16 ? 4 : 5);
         {#if text}
           {@render label(x + 6, textWidth(text) + 6, text)}
         {/if}
-        {@const index = Math.min(INDEX_WIDTH - 6, width - 6)}
+        {const index = $derived(Math.min(INDEX_WIDTH - 6, width - 6))}
         {@render label(x + width - index - Math.min(6, (width - index) / 2), index, `${bar.last}`)}
       {:else}
         <text x={middle} y={baseline}>{text}</text>
@@ -124,24 +122,30 @@ const radius = $derived(height < 16 ? 4 : 5);
     entry's cell.
   -->
   {#each cells as cell (cell.folded ? -cell.first : cell.first)}
-    {@const { x, width, last, folded } = cell}
-    {@const entry = folded ? undefined : carried?.(last, cell.term)}
-    {@const over = !folded && hovered === last}
+    {const { x, width, last, folded } = $derived(cell)}
+    {const entry = $derived(folded ? undefined : carried?.(last, cell.term))}
+    {const over = $derived(!folded && hovered === last)}
     <!-- svelte-ignore a11y_no_static_element_interactions -->
     <g
-      class="entry {cell.look} {termClass(cell.term)}"
-      class:folded
-      class:committed={!folded && last <= (row.commit ?? 0)}
-      class:differs={cell.differs}
-      class:marked={entry?.isFollowed || (!folded && isMarked(last, cell.term))}
-      class:over
+      class={[
+        'entry',
+        cell.look,
+        termClass(cell.term),
+        {
+          folded,
+          committed: !folded && last <= (row.commit ?? 0),
+          differs: cell.differs,
+          marked: entry?.isFollowed || (!folded && isMarked(last, cell.term)),
+          over,
+        },
+      ]}
       data-entry={last}
       data-tip={over ? entryText(last) : ''}
       onpointerenter={() => (hovered = folded ? undefined : last)}
     >
       <rect class="shape" {x} {width} {height} rx={radius} />
       {#if entry && axis.hasCommands && !isNarrow(cell)}
-        {@const indent = 11 + 8 * cell.text.length}
+        {const indent = $derived(11 + 8 * cell.text.length)}
         <text class="index" x={x + 6} y={baseline}>{cell.text}</text>
         <text class="command" x={x + indent} y={baseline}>
           <CommandText
@@ -167,16 +171,16 @@ const radius = $derived(height < 16 ? 4 : 5);
     </g>
   {/each}
   {#if needed !== undefined}
-    {@const x = axis.end(needed - 1)}
-    {@const width = Math.max(GAP, axis.end(needed) - GAP - x)}
+    {const x = $derived(axis.end(needed - 1))}
+    {const width = $derived(Math.max(GAP, axis.end(needed) - GAP - x))}
     <g class="entry needed" data-needed={needed}>
       <rect class="shape" {x} {width} {height} rx={radius} />
       <text x={x + width / 2} y={baseline}>{fitting(width, `${needed} needed`, `${needed}`)}</text>
     </g>
   {/if}
   {#if row.applied != null}
-    {@const x = Math.max(axis.left, axis.end(row.applied) - GAP - 6)}
-    {@const after = x - axis.left < 90}
+    {const x = $derived(Math.max(axis.left, axis.end(row.applied) - GAP - 6))}
+    {const after = $derived(x - axis.left < 90)}
     <g class="applied" data-applied={row.applied}>
       <path d="M{x} {height + 2}l5 7h-10z" />
       <text x={x + (after ? 10 : -10)} y={height + 13} style:text-anchor={after ? 'start' : 'end'}>

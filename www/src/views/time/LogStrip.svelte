@@ -417,8 +417,7 @@ const slide = (isTakenOut: boolean): { y: number; opacity: number; duration: num
 </script>
 
 <div
-  class="logs"
-  class:overflows={height > (fixedHeight ?? height)}
+  class={['logs', { overflows: height > (fixedHeight ?? height) }]}
   style:visibility={covered > 0 && height + covered > (fixedHeight ?? Infinity)
     ? 'hidden'
     : undefined}
@@ -453,15 +452,15 @@ const slide = (isTakenOut: boolean): { y: number; opacity: number; duration: num
       <text class="soft small" x={legendAt} y="11">{LEGEND}</text>
     {/if}
     {#each width > 0 ? servers : [] as server, at (server.node.id)}
-      {@const { node, state, top } = server}
-      {@const baseline = cellHeight / 2 + 4.5}
+      {const { node, state, top } = $derived(server)}
+      {const baseline = $derived(cellHeight / 2 + 4.5)}
       <!-- svelte-ignore a11y_no_noninteractive_tabindex, a11y_no_noninteractive_element_interactions -->
       <!-- biome-ignore lint/a11y/noInteractiveElementToNoninteractiveRole: Enter opens the log -->
       <g
         role="listitem"
         tabindex={at === 0 ? 0 : -1}
         aria-label={label(server)}
-        class:marked={tool.fault?.id === 'partition' && tool.side.includes(node.id)}
+        class={{ marked: tool.fault?.id === 'partition' && tool.side.includes(node.id) }}
         data-log={node.id}
         onclick={(event) => open(node, entryAt(event))}
         onkeydown={(event) => {
@@ -472,7 +471,7 @@ const slide = (isTakenOut: boolean): { y: number; opacity: number; duration: num
         {#each server.rows as { row, name, y, below, isRemoved }, place (`${row.kind} ${place}`)}
           <g transform="translate(0 {y})" data-row={isRemoved ? 'removed' : row.kind}>
             {#if place === 0}
-              <text class="name" class:small={compact} y={baseline}>
+              <text class={['name', { small: compact }]} y={baseline}>
                 {cutName(session.shown.nameOf(node.id), Math.max(28, nameWidth), NAME_SIZE)}
                 {#if name && !narrow}
                   <tspan class="soft {state.tone}" dx="3">{name}</tspan>
@@ -481,7 +480,7 @@ const slide = (isTakenOut: boolean): { y: number; opacity: number; duration: num
             {:else}
               <path class="belongs" d="M7 -3V{cellHeight / 2}h10" />
               {#if !narrow}
-                <text class="soft note" class:small={compact} x="24" y={baseline}>{name}</text>
+                <text class={['soft note', { small: compact }]} x="24" y={baseline}>{name}</text>
               {/if}
             {/if}
             <g in:fly={slide(isRemoved || row.kind === 'setAside')}>
@@ -504,11 +503,10 @@ const slide = (isTakenOut: boolean): { y: number; opacity: number; duration: num
               />
             </g>
             {#if hasNotes}
-              {@const lines = linesOf(row.note)}
+              {const lines = $derived(linesOf(row.note))}
               {#each lines as text, number (number)}
                 <text
-                  class="soft note {row.tone}"
-                  class:small={lines.length > 1}
+                  class={['soft note', row.tone, { small: lines.length > 1 }]}
                   x={notesLeft}
                   y={baseline + (number - (lines.length - 1) / 2) * (pitch / 2 - 0.5)}
                 >
@@ -518,7 +516,7 @@ const slide = (isTakenOut: boolean): { y: number; opacity: number; duration: num
             {:else if below && row.applied == null}
               <text class="soft small {row.tone}" x={left} y={cellHeight + 13}>{below}</text>
             {:else if below}
-              {@const { tone } = place === 0 ? state : row}
+              {const { tone } = $derived(place === 0 ? state : row)}
               <text class="soft small {tone}" x={left} y={cellHeight + 13}>{name}</text>
             {/if}
           </g>
@@ -527,9 +525,9 @@ const slide = (isTakenOut: boolean): { y: number; opacity: number; duration: num
     {/each}
     {#if axis.breakAt !== undefined}
       {#each servers.flatMap(({ rows }) => rows) as { y, row } (y)}
-        {@const x = axis.breakAt}
-        {@const from = y - 2.5}
-        {@const long = pitch}
+        {const x = $derived(axis.breakAt)}
+        {const from = $derived(y - 2.5)}
+        {const long = $derived(pitch)}
         {#if (hasNotes && !wideAxis) || lastOf(row) > axis.lastCell}
           <g data-axis-break>
             <path class="gap" d="M{x} {from}v{long}h6v{-long}z" />

@@ -34,7 +34,7 @@ function nameWithKey(id: string): string {
 }
 </script>
 
-<section class="bar" class:recorded={shown.recording} aria-label="Time">
+<section class={['bar', { recorded: shown.recording }]} aria-label="Time">
   <div class="keys">
     <button
       class="bare"
@@ -77,7 +77,9 @@ function nameWithKey(id: string): string {
     >
       <span>
         {speedText(session.playback.speed).replace(' speed', '')}
-        <span class="word" class:of-lesson={session.playback.speed === lessons.speed}>speed</span>
+        <span class={['word', { 'of-lesson': session.playback.speed === lessons.speed }]}
+          >speed</span
+        >
       </span>
       <ChevronDown />
     </button>

@@ -325,10 +325,14 @@ $effect(() => {
     {/each}
     {#each marks as mark (`${mark.time} ${mark.name}`)}
       <span
-        class="mark"
-        class:failed={mark.failed}
-        class:recovery={mark.weight === WEIGHT.recovery}
-        class:movable={mark.actions.length > 0}
+        class={[
+          'mark',
+          {
+            failed: mark.failed,
+            recovery: mark.weight === WEIGHT.recovery,
+            movable: mark.actions.length > 0,
+          },
+        ]}
         style:left={percent(mark.time)}
         data-mark={mark.name}
         data-action={mark.actions[0]?.id}
@@ -385,7 +389,7 @@ $effect(() => {
     }}
   ></div>
   {#if upcoming}
-    {@const { id, label } = upcoming}
+    {const { id, label } = $derived(upcoming)}
     <p
       class="again"
       style:left="{upcomingFrom}px"

@@ -34,7 +34,7 @@ function positionStyle(server: number): string | undefined {
 
 <Printed step={session.shown.step}>
   {#snippet frame(server: number, notes: Snippet)}
-    {@const style = positionStyle(server)}
+    {const style = $derived(positionStyle(server))}
     {#if style}
       <div {style}>{@render notes()}</div>
     {/if}
