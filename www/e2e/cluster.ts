@@ -227,6 +227,8 @@ export async function accessible(
           if (change.effect?.getTiming().iterations === 1) change.finish();
         await new Promise(requestAnimationFrame);
       }
+      // The text in a drawn server or message is a part of the picture, and not its label.
+      axe.configure({ rules: [{ id: 'label-content-name-mismatch', selector: ':not(svg *)' }] });
       // Only violations are read, which saves much of the time of a scan.
       const { violations } = await axe.run(selector === 'html' ? document : selector, {
         resultTypes: ['violations'],

@@ -66,7 +66,7 @@ test('a scenario does not trigger a bug, and its prepared run shows the harm', a
   await bug(page, 'single-step-change').getByRole('checkbox').click();
   await expect(panel(page)).toContainText("This scenario doesn't trigger the bug.");
 
-  await page.getByRole('button', { name: 'Find a run that shows vote-not-durable' }).click();
+  await page.getByRole('button', { name: 'Find a run that shows it: vote-not-durable' }).click();
   await expect(bug(page, 'vote-not-durable')).toContainText('Term 2 now has two leaders.');
   await expect(panel(page).locator('.verdict')).toContainText('Election Safety fails');
   await expect(status(page)).toHaveText('Check failed');
@@ -78,7 +78,9 @@ test('a search finds a run that shows an injected bug, shrinks it and opens it',
   page,
 }) => {
   await openBugs(page);
-  await page.getByRole('button', { name: 'Find a run that shows expiry-on-local-clock' }).click();
+  await page
+    .getByRole('button', { name: 'Find a run that shows it: expiry-on-local-clock' })
+    .click();
   await found(page);
   await expect(panel(page)).toContainText(/Shrunk from \d+ actions? to\s+\d+/);
   await status(page).click();

@@ -111,13 +111,14 @@ const findRun = (name: string): void => search.start(session.catalogue.searchFor
             <span>{bug.description}</span>
           </label>
           <p class="soft small">{bug.source}</p>
+          {const isSearching = $derived(search.busy && search.bug === bug.name)}
+          {const label = $derived(isSearching ? 'Stop' : 'Find a run that shows it')}
           <button
             class="quiet"
-            aria-label="Find a run that shows {bug.name}"
-            onclick={() =>
-              search.busy && search.bug === bug.name ? search.stop() : findRun(bug.name)}
+            aria-label="{label}: {bug.name}"
+            onclick={() => (isSearching ? search.stop() : findRun(bug.name))}
           >
-            {search.busy && search.bug === bug.name ? 'Stop' : 'Find a run that shows it'}
+            {label}
           </button>
           {#if search.bug === bug.name}
             <SearchProgress {coverage} onopen={() => search.found && open(search.found)} />

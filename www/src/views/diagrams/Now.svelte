@@ -10,6 +10,7 @@ import { getPage } from '../../state/context';
 import { MetricsReader } from '../../state/session/metrics.svelte';
 
 const { session } = getPage();
+const exactId = $props.id();
 const metricsReader = untrack(() => new MetricsReader(session, 'comparison'));
 const comparison = $derived(metricsReader.result);
 
@@ -78,7 +79,7 @@ function inFull(row: ComparisonRow, server: number, cell: CellView): string {
                 {const by = $derived(cell.besideLeader)}
                 <td class={{ differs: by != null }}>
                   <button
-                    aria-label={inFull(row, server, cell)}
+                    aria-describedby={exactId}
                     onfocus={() => (active = { row, server, cell })}
                     onpointerenter={() => (active = { row, server, cell })}
                     onclick={() => (active = { row, server, cell })}
@@ -102,7 +103,7 @@ function inFull(row: ComparisonRow, server: number, cell: CellView): string {
       </table>
     {/if}
   </div>
-  <p class="exact soft small" data-exact>
+  <p id={exactId} class="exact soft small" data-exact>
     {active ? inFull(active.row, active.server, active.cell) : 'Select a number to see all digits.'}
   </p>
 </div>
