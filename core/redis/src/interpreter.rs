@@ -203,7 +203,7 @@ mod tests {
         tester.check("LCS a a LEN => ERR this takes more than the 1000000 units…");
     }
 
-    /// Scanning and deleting must cost no more, because the higher limit is there for them.
+    /// `SCAN` and `DEL` keep their cost, so that a script can clear a million keys.
     #[test]
     fn level_11_counts_more_work_for_lookups_draws_expiries_and_listed_items() {
         for (line, more) in [

@@ -211,7 +211,7 @@ impl<'a> Keyspace<'a> {
     /// Draws a random number, which is the same on all servers that apply this entry.
     #[must_use]
     pub fn random(&self) -> u64 {
-        // The number chooses the key or item to read.
+        // Most draws choose a key or an item to read. A script's seed is charged the same.
         self.count_from_level_eleven(2 * MISS_WORK);
         self.seed.set(StableHash::of(self.seed.get()).finish());
         self.seed.get()
