@@ -31,11 +31,12 @@ use bytes::Bytes;
 use directory::{Folder, Head};
 use flotilla_redis::ScriptEngine;
 use flotilla_replica::recording::{
-    Begin, File as KeptFile, MAX_PAGE_BYTES, Note, Step, digest, encode, frame, sent,
+    Begin, ChangeTracker, File as KeptFile, MAX_PAGE_BYTES, Note, Record, Step, digest, encode,
+    frame, sent,
 };
 use flotilla_replica::{CacheOverrides, Effects, Input, Replica};
 use flotilla_storage::{Directory, Disk as _, FileInfo};
-use flotilla_types::{Duration, Instant, Level};
+use flotilla_types::{Duration, Instant};
 use scripts::WatchedScripts;
 use std::io;
 use std::path::PathBuf;
@@ -87,6 +88,7 @@ pub struct FlightRecorder {
     interval: Arc<AtomicU64>,
     pub clients: ClientNotes,
     scripts: Arc<WatchedScripts>,
+    changes: ChangeTracker,
     buffer: Vec<u8>,
     /// The channel to the keeper's thread. For `None`, the keeper only makes room.
     checkpoints: mpsc::Sender<Option<Checkpoint>>,
@@ -205,6 +207,7 @@ impl FlightRecorder {
             bytes: 0,
             interval,
             scripts: Arc::default(),
+            changes: ChangeTracker::default(),
             clients: ClientNotes::default(),
             since_checkpoint: 0,
             buffer: Vec::new(),
@@ -226,6 +229,7 @@ impl FlightRecorder {
             scripts: self.scripts.take(&mut Vec::new()),
             digest,
             sent: sent(effects),
+            changes: None,
         };
         if let Some(files) = self.first_files.take() {
             self.keeper.write_begin(self.number, files, step, None);
@@ -244,37 +248,32 @@ impl FlightRecorder {
         inputs: Vec<Input>,
         effects: &mut Effects,
     ) {
-        self.frame_notes(at, replica);
+        self.frame_notes(at);
 
-        // Encode a `Step` field by field, so that the replica can consume the inputs without a
-        // copy.
         frame(&mut self.buffer, |out| {
-            encode(&(at, &inputs), out);
+            Record::begin_step(at, &inputs, out);
             replica.step_all(at, inputs, effects);
-            encode(
-                &(self.scripts.take(&mut self.clients.notes), digest(effects)),
-                out,
-            );
-            encode(&sent(effects), out);
+            let scripts = self.scripts.take(&mut self.clients.notes);
+            Record::end_step(&scripts, effects, &self.changes.changes(replica), out);
         });
 
-        self.frame_notes(at, replica);
+        self.frame_notes(at);
         if !effects.writes.is_empty() {
             self.write(at);
         }
     }
 
     /// Notes that the step just recorded took long.
-    pub fn note_long_step(&mut self, at: Instant, took: Duration, replica: &Replica) {
+    pub fn note_long_step(&mut self, at: Instant, took: Duration) {
         encode(&Note::LongStep { took }, &mut self.clients.notes);
-        self.frame_notes(at, replica);
+        self.frame_notes(at);
     }
 
     /// Queues the buffered steps. Call it before messages and replies leave, so that a kill loses
     /// few steps that another process has seen.
-    pub fn flush(&mut self, replica: &Replica) {
+    pub fn flush(&mut self) {
         let now = self.clock.now();
-        self.frame_notes(now, replica);
+        self.frame_notes(now);
         self.write(now);
     }
 
@@ -283,17 +282,16 @@ impl FlightRecorder {
         self.queue.mark()
     }
 
-    /// Adds the pending notes as a frame. Below level 3 they are dropped, so that release 0.2.0 can
-    /// read the recording.
-    fn frame_notes(&mut self, at: Instant, replica: &Replica) {
+    /// Adds the pending notes as a frame.
+    fn frame_notes(&mut self, at: Instant) {
         if self.clients.notes.is_empty() {
             return;
         }
-        if replica.level() >= Level::THREE {
-            let notes = Step::storing_notes(at, self.clients.notes.clone().into());
-            frame(&mut self.buffer, |out| encode(&notes, out));
-        }
-        self.clients.clear(replica.level() >= Level::THREE);
+        let encoded = self.clients.notes.clone().into();
+        frame(&mut self.buffer, |out| {
+            encode(&Record::Notes { at, encoded }, out)
+        });
+        self.clients.clear();
     }
 
     fn write(&mut self, now: Instant) {
@@ -368,7 +366,7 @@ impl FlightRecorder {
     /// Begins a new part, and perhaps a checkpoint, if one is due. Call it between two steps, when
     /// all writes so far are in the queues of the disk.
     pub fn begin_part_if_due(&mut self, now: Instant, replica: &Replica, disk: &DiskThreads) {
-        self.flush(replica);
+        self.flush();
         let interval = self.interval.load(Relaxed);
         let is_wanted =
             self.since_checkpoint >= interval || (self.gap.is_some() && interval != UNKNOWN);
@@ -406,6 +404,7 @@ impl FlightRecorder {
         self.interval.store(UNKNOWN, Relaxed);
         self.since_checkpoint = 0;
         self.clients.begin_again();
+        self.changes = ChangeTracker::default();
         let _ = self.checkpoints.send(Some(Checkpoint {
             number: self.number,
             at: now,

@@ -4,36 +4,10 @@
 //! to behave as it did then. A **checkpoint** is the encoded state of a server, from which a
 //! recording is replayed. Its format is fixed, so each release stores its new fields separately.
 
-use crate::extensions::flow_control::{FlowControl, Limits};
-use crate::extensions::promises::{EarlierPromise, Promises};
+use crate::extensions::flow_control::Limits;
 use crate::extensions::window::Window;
 use crate::{FollowReason, Output, Raft, Role};
 use flotilla_types::{FormerBehavior, Instant, Release};
-use serde::{Deserialize, Serialize};
-
-/// The state that release 0.4.0 added. The encoding of [`Raft`] lacks it.
-// Checkpoints store its fields by position.
-#[derive(Clone, Debug, Default, Serialize, Deserialize)]
-pub struct ReleaseFour {
-    flow: FlowControl,
-    short_timers_until: Option<Instant>,
-}
-
-/// The state that release 0.5.0 added.
-// Checkpoints store its fields by position.
-#[derive(Clone, Debug, Default, Serialize, Deserialize)]
-pub struct ReleaseFive {
-    abstains_until: Option<Instant>,
-}
-
-/// The state that release 0.9.0 added.
-// Checkpoints store its fields by position.
-#[derive(Clone, Debug, Default, Serialize, Deserialize)]
-pub struct ReleaseNine {
-    counts_promises: bool,
-    earlier_promise: Option<EarlierPromise>,
-    promises: Promises,
-}
 
 /// All that differs between today's flow control and [`FormerBehavior::FixedWindows`].
 #[derive(Clone, Copy)]
@@ -115,49 +89,5 @@ impl Raft {
     /// Makes the server behave as an earlier release did. By default, it has the newest behavior.
     pub fn set_release(&mut self, release: Release) {
         self.release = release;
-    }
-
-    #[must_use]
-    pub fn release_four(&self) -> ReleaseFour {
-        ReleaseFour {
-            flow: self.flow.clone(),
-            short_timers_until: self.short_timers_until,
-        }
-    }
-
-    /// Completes a server that was decoded from a checkpoint.
-    pub fn restore_release_four(&mut self, stored: ReleaseFour) {
-        self.flow = stored.flow;
-        self.short_timers_until = stored.short_timers_until;
-    }
-
-    #[must_use]
-    pub fn release_five(&self) -> ReleaseFive {
-        let abstains_until = self.abstains_until;
-        ReleaseFive { abstains_until }
-    }
-
-    pub fn restore_release_five(&mut self, stored: &ReleaseFive) {
-        self.abstains_until = stored.abstains_until;
-    }
-
-    #[must_use]
-    pub fn release_nine(&self) -> ReleaseNine {
-        ReleaseNine {
-            counts_promises: self.counts_promises,
-            earlier_promise: self.earlier_promise,
-            promises: match &self.role {
-                Role::Leader(leader) => leader.lease.promises.clone(),
-                _ => Promises::default(),
-            },
-        }
-    }
-
-    pub fn restore_release_nine(&mut self, stored: ReleaseNine) {
-        self.counts_promises = stored.counts_promises;
-        self.earlier_promise = stored.earlier_promise;
-        if let Role::Leader(leader) = &mut self.role {
-            leader.lease.promises = stored.promises;
-        }
     }
 }

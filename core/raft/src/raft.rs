@@ -48,7 +48,6 @@ pub struct Restored {
 /// 1. `log.base.index <= commit <= log.last.index`.
 /// 2. If the log has a base, there is a snapshot that covers at least the base.
 /// 3. For each follower, `matched < next`, and `next` is at most one past the leader's log.
-// Checkpoints store its fields by position.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Raft {
     pub(crate) id: NodeId,
@@ -66,6 +65,8 @@ pub struct Raft {
     pub(crate) term: Term,
     /// The candidate that got its vote in that term: votedFor.
     pub(crate) vote: Option<NodeId>,
+    /// It is not encoded with the rest: see [`Raft::with_log`].
+    #[serde(skip)]
     pub(crate) log: Log,
     /// The highest index that it knows to be committed: commitIndex.
     pub(crate) commit: Index,
@@ -92,21 +93,16 @@ pub struct Raft {
     /// See [`Raft::set_level`].
     pub(crate) level: Level,
     pub(crate) vote_times: VoteTimes,
-    #[serde(skip)]
     pub(crate) flow: FlowControl,
     /// See [`Raft::set_release`].
     #[serde(skip)]
     pub(crate) release: Release,
     /// Until when the server wakes up often after a late timer: see `pause_aware_timers.rs`.
-    #[serde(skip)]
     pub(crate) short_timers_until: Option<Instant>,
     /// Until when the server starts no election: see `extensions/step_down.rs`.
-    #[serde(skip)]
     pub(crate) abstains_until: Option<Instant>,
     /// See [`Raft::count_promises`].
-    #[serde(skip)]
     pub(crate) counts_promises: bool,
-    #[serde(skip)]
     pub(crate) earlier_promise: Option<EarlierPromise>,
 }
 
@@ -175,7 +171,7 @@ impl Raft {
             mutants: Mutants::default(),
             founding_command: None,
             foreign_from: None,
-            level: Level::ONE,
+            level: Level::NEWEST,
             vote_times: VoteTimes::default(),
             flow: FlowControl::default(),
             release: Release::NEWEST,
@@ -189,6 +185,12 @@ impl Raft {
         raft.reset_election_timer(now);
         raft.assert_invariants();
         raft
+    }
+
+    /// Gives a decoded server the log that it had when it was encoded.
+    #[must_use]
+    pub fn with_log(self, log: Log) -> Raft {
+        Raft { log, ..self }
     }
 
     /// Frees the memory of old entries beyond `memory_bytes`. The host has applied everything up to

@@ -33,7 +33,7 @@ use flotilla_cache::Cache;
 use flotilla_types::{Incarnation, Index, Instant, NodeId};
 use serde::{Deserialize, Serialize};
 
-#[derive(Clone, Debug, Default)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub(crate) struct ConsistencyCheck {
     results: Results,
     contents: Contents,
@@ -43,16 +43,7 @@ pub(crate) struct ConsistencyCheck {
     content_digests: Digests,
 }
 
-/// [`ConsistencyCheck`] for a checkpoint, which has these fields in several places.
-pub(crate) struct Stored {
-    pub(crate) results: Results,
-    pub(crate) contents: Contents,
-    pub(crate) result_digests: Digests,
-    pub(crate) content_digests: Digests,
-}
-
 /// What one server knows of the comparisons of results.
-// Checkpoints store its fields by position.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub(crate) struct Results {
     /// The index at which the leader wants this server's digest.
@@ -255,23 +246,5 @@ impl ConsistencyCheck {
     /// for its note to be durable.
     pub(crate) fn has_diverged(&self) -> bool {
         self.results.has_diverged
-    }
-
-    pub(crate) fn stored(&self) -> Stored {
-        Stored {
-            results: self.results.clone(),
-            contents: self.contents.clone(),
-            result_digests: self.result_digests.clone(),
-            content_digests: self.content_digests.clone(),
-        }
-    }
-
-    pub(crate) fn restored(stored: Stored) -> ConsistencyCheck {
-        ConsistencyCheck {
-            results: stored.results,
-            contents: stored.contents,
-            result_digests: stored.result_digests,
-            content_digests: stored.content_digests,
-        }
     }
 }

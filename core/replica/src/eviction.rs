@@ -27,16 +27,13 @@ use flush::MAX_FLUSH_KEYS;
 /// One half, in parts per million.
 const HALF_PPM: u32 = 500_000;
 
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, serde::Serialize, serde::Deserialize)]
 pub(crate) struct Eviction {
     read_digest: ReadDigest,
     flush_budget: FlushBudget,
     model_client: ModelClient,
     shadows: Option<Box<Shadows>>,
 }
-
-/// [`Eviction`] for a checkpoint, which has these fields in several places.
-pub(crate) type Stored = (ReadDigest, ModelClient, Option<Box<Shadows>>);
 
 impl Eviction {
     pub(crate) fn new(seed: u64) -> Eviction {
@@ -190,27 +187,5 @@ impl Eviction {
 
     pub(crate) fn suspend_flushes(&mut self, shared: &Shared, now: Instant) {
         self.flush_budget.suspend(shared, now);
-    }
-
-    pub(crate) fn flush_budget(&self) -> FlushBudget {
-        self.flush_budget
-    }
-
-    pub(crate) fn stored(&self) -> Stored {
-        (
-            self.read_digest.clone(),
-            self.model_client.clone(),
-            self.shadows.clone(),
-        )
-    }
-
-    pub(crate) fn restored(stored: Stored, flush_budget: FlushBudget) -> Eviction {
-        let (read_digest, model_client, shadows) = stored;
-        Eviction {
-            read_digest,
-            flush_budget,
-            model_client,
-            shadows,
-        }
     }
 }

@@ -25,7 +25,6 @@ use std::sync::Arc;
 /// [`Replica::step`](crate::Replica::step).
 // Recordings store the variants by position. Never reorder them.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
-#[serde(remote = "Self")]
 pub enum Input {
     Message(Envelope),
     Request(Request),
@@ -62,7 +61,6 @@ pub enum Input {
     LowDiskSpace,
     /// The host could not read a piece of this server's snapshot. The leader then writes a new
     /// one.
-    #[serde(skip)]
     SnapshotUnreadable {
         /// The last entry that the snapshot covers.
         covers: Index,

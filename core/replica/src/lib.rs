@@ -30,7 +30,7 @@
 //! | `time`, `eviction` | log time and expiry; the reads and learning that drive eviction |
 //! | `status`, `consistency_check` | polling members and raising the feature level; divergence |
 //! | `leadership`, [`monitoring`] | stalled leaders; metrics, alerts, health and readiness |
-//! | [`recording`], [`legacy`] | the format of recordings; the digests that stored files have |
+//! | [`recording`] | the format of recordings, their replay, and what they show without one |
 //!
 //! Five *parts* can each be read alone: time, snapshots, the consistency check, eviction and
 //! monitoring. Each has a struct with private fields, whose methods take the shared state and

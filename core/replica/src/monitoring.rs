@@ -41,22 +41,20 @@ use flotilla_raft::{ClockJump, Event, LeaseRefusal, Raft};
 use flotilla_types::{Index, Instant, NodeId, SmallMap};
 use serde::{Deserialize, Serialize};
 
-#[derive(Clone, Debug, Default)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub(crate) struct Monitoring {
     observations: Observations,
     key_stats: KeyStats,
+    #[serde(skip)]
     read_counts: ReadCounts,
     /// Why a lease read last had to wait for a quorum.
+    #[serde(skip)]
     lease_refusal: Option<LeaseRefusal>,
     /// The servers that a conflict of histories has stopped: when, and at which entry.
     conflicts: SmallMap<NodeId, (Instant, Index)>,
 }
 
-/// [`Monitoring`] for a checkpoint, which has these fields in two places.
-pub(crate) type Stored = (Observations, KeyStats);
-
 /// What has happened to keys since this server started. It never changes what the server does.
-// Checkpoints store its fields by position.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct KeyStats {
@@ -131,18 +129,5 @@ impl Monitoring {
 
     pub(crate) fn key_stats(&self) -> KeyStats {
         self.key_stats
-    }
-
-    pub(crate) fn stored(&self) -> Stored {
-        (self.observations.clone(), self.key_stats)
-    }
-
-    pub(crate) fn restored(stored: Stored) -> Monitoring {
-        let (observations, key_stats) = stored;
-        Monitoring {
-            observations,
-            key_stats,
-            ..Monitoring::default()
-        }
     }
 }

@@ -2,25 +2,36 @@
 //!
 //! A replica is a function of its state and its inputs. So a recording has a [`Begin`] for each run
 //! of a server, and then each [`Step`], with a digest of its effects that shows whether a replay
-//! does the same.
+//! does the same. If it doesn't, as is usual for the recording of another release, an
+//! [`ObservedServer`] still follows what each server did.
 //!
 //! The file is [`MAGIC`] and [frames](frame): a [`Header`], then [`Timed`] records in the order of
 //! one common clock, the last of which is [`Record::End`]. All are in postcard's format.
 //!
 //! `records.rs` has the records, `checkpoint.rs` encodes a running replica, `scripts.rs` repeats
-//! scripts without their engine, and `notes.rs` has the commands of clients.
+//! scripts without their engine, and `notes.rs` has the commands of clients. `replay.rs` repeats a
+//! whole recording, and `observed.rs` follows one without repeating it.
 
 mod checkpoint;
 mod codec;
-mod format;
+mod files;
+pub mod legacy;
 mod notes;
+mod observed;
 mod records;
+mod replay;
 mod scripts;
+mod state;
 
+pub use files::Files;
 pub use notes::{Note, words_digest};
+pub use observed::{Evidence, Missing, Observation, ObservedServer, Unknown};
 pub use records::{Begin, Record, Step, Timed, digest, sent};
+pub use replay::Replay;
 pub use scripts::{RecordedScripts, ScriptRun};
+pub use state::{ChangeTracker, Changes, ServerState, Status};
 
+use crate::monitoring::RoleKind as Role;
 use crate::{Envelope, StartError};
 use bytes::Bytes;
 use flotilla_raft::Message;
@@ -29,7 +40,7 @@ use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
 /// The last byte is the version of the format.
-pub const MAGIC: &[u8; 9] = b"FLOTCLU\0\x01";
+pub const MAGIC: &[u8; 9] = b"FLOTCLU\0\x02";
 
 /// The largest recording that the playground opens, counted with [`File::len`].
 pub const MAX_PAGE_BYTES: u64 = 300_000_000;

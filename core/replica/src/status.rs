@@ -35,7 +35,7 @@ const INTERVAL: Duration = Duration::secs(1);
 pub(crate) const ANSWER_LASTS: Duration = Duration(3 * INTERVAL.0);
 
 /// The latest answer of a member.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, serde::Serialize, serde::Deserialize)]
 pub(crate) struct Heard {
     pub(crate) at: Instant,
     /// Whether the answer took too long to tell the time.
@@ -50,9 +50,8 @@ impl Heard {
     }
 }
 
-/// A server's state in the exchange of statuses. Outside this folder, only checkpoints use the
-/// fields.
-#[derive(Clone, Debug, Default)]
+/// A server's state in the exchange of statuses.
+#[derive(Clone, Debug, Default, serde::Serialize, serde::Deserialize)]
 pub(crate) struct Statuses {
     /// The settings that this server reports. They are made when first needed, and again at a new
     /// level.

@@ -33,7 +33,7 @@ settings! {
     }
 }
 
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, serde::Serialize, serde::Deserialize)]
 pub(crate) struct Time {
     log_clock: LogClock,
     /// What the calendar clock showed, and when.
@@ -50,23 +50,11 @@ pub(crate) struct Time {
 }
 
 /// From whom a server knows the time.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
 pub(crate) enum Source {
     Leader,
     /// A majority has answered this server, which leads.
     Majority,
-}
-
-/// [`Time`] for a checkpoint, which has these fields in several places.
-pub(crate) struct Stored {
-    pub(crate) log_clock: LogClock,
-    pub(crate) calendar: Option<(CalendarTime, Instant)>,
-    pub(crate) readings: SmallMap<NodeId, Reading>,
-    pub(crate) calendars_disagree: bool,
-    pub(crate) is_known: bool,
-    pub(crate) was_known: bool,
-    pub(crate) follower: FollowerTime,
-    pub(crate) advance: TimeAdvance,
 }
 
 impl Time {
@@ -189,37 +177,6 @@ impl Time {
         self.readings.clear();
         self.told_by = None;
         self.follower.forget_measurement();
-    }
-
-    pub(crate) fn stored(&self) -> Stored {
-        Stored {
-            log_clock: self.log_clock,
-            calendar: self.calendar,
-            readings: self.readings.clone(),
-            calendars_disagree: self.calendars_disagree,
-            is_known: self.is_known(),
-            was_known: self.was_known,
-            follower: self.follower.clone(),
-            advance: self.advance.clone(),
-        }
-    }
-
-    pub(crate) fn restored(stored: Stored, leads: bool) -> Time {
-        let source = if leads {
-            Source::Majority
-        } else {
-            Source::Leader
-        };
-        Time {
-            log_clock: stored.log_clock,
-            calendar: stored.calendar,
-            readings: stored.readings,
-            calendars_disagree: stored.calendars_disagree,
-            told_by: stored.is_known.then_some(source),
-            was_known: stored.was_known,
-            follower: stored.follower,
-            advance: stored.advance,
-        }
     }
 }
 

@@ -79,7 +79,6 @@ pub(super) fn renamed(mut files: Vec<FileInfo>, ops: &[DiskOp]) -> Vec<FileInfo>
 
 /// The files that are quarantined, each with the time at which this run first saw it. No clock runs
 /// while a server is down, so their age counts from then.
-// Checkpoints store its fields by position.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Quarantine {
     /// Oldest first.

@@ -31,7 +31,6 @@ use serde::{Deserialize, Serialize};
 /// A server never appends to a segment of an earlier run. Recovery begins a new one, whose header
 /// says how many bytes of each older segment are valid. So no file is ever truncated, and later
 /// recoveries can still tell a torn write from corruption.
-// Checkpoints store its fields by position.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Wal {
     identity: Identity,
@@ -46,7 +45,6 @@ pub struct Wal {
 }
 
 /// What the log remembers about one of its files.
-// Checkpoints store its fields by position.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Segment {
     /// The number in its file name, from 1 on.
@@ -137,7 +135,6 @@ const SMALL_RECORD: usize = 64;
 const MAX_SEQUENCE: u64 = u64::MAX >> 1;
 
 /// The content of a log without its entries.
-// Checkpoints store its fields by position.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct LogState {
     pub(super) hard_state: HardState,

@@ -31,6 +31,8 @@ impl Level {
     pub const TEN: Level = Level(10);
     /// What release 0.11.0 adds. Servers of release 0.10.0 can't be members.
     pub const ELEVEN: Level = Level(11);
+    /// The lowest level at which servers serve clients. A cluster below it raises itself first.
+    pub const OLDEST: Level = Level::TEN;
     /// The highest level that this version supports.
     pub const NEWEST: Level = Level::ELEVEN;
 
@@ -52,7 +54,7 @@ impl Level {
 
 impl Default for Level {
     fn default() -> Level {
-        Level::ONE
+        Level::NEWEST
     }
 }
 

@@ -288,7 +288,8 @@ impl Release {
             | FormerBehavior::SnapshotsNotRewritten
             | FormerBehavior::OneAppendSize => Release::V0_9,
         };
-        self <= last
+        let _ = last;
+        false
     }
 
     /// Returns the version as a scenario file spells it.

@@ -10,7 +10,6 @@ use serde::{Deserialize, Serialize};
 ///
 /// If a host has the bytes in a file, the rope needs to know only their length and checksum: see
 /// [`Rope::forget`].
-// Checkpoints store its fields by position.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub struct Rope {
     /// The pieces, by starting offset. No piece is empty. [`Rope::forget`] removes them all.

@@ -151,13 +151,10 @@ impl ClientNotes {
         }
     }
 
-    /// Clears the notes after they were written or dropped.
-    pub(super) fn clear(&mut self, is_written: bool) {
+    /// Clears the notes after they were written.
+    pub(super) fn clear(&mut self) {
         self.notes.clear();
         self.notes.shrink_to(super::MIN_PART as usize);
-        if !is_written {
-            self.begin_again();
-        }
     }
 
     /// Has every connection described again, because a reader may lack all notes so far.

@@ -2,7 +2,7 @@
 //!
 //! | name | content |
 //! |---|---|
-//! | `00000017.steps` | frames: a [`Head`], and each `Step` |
+//! | `00000017.steps` | frames: a [`Head`], and the `Record` of each step, or of notes |
 //! | `00000017.begin` | one frame: a `Begin`, whose files have only names and lengths |
 //! | `00000017.file.NAME` | each of those files |
 //!
@@ -21,7 +21,10 @@ use std::fs::{self, DirBuilder, File};
 use std::io::{self, Read as _, Seek as _, SeekFrom, Write as _};
 use std::path::{Path, PathBuf};
 
-pub const FORMAT: u8 = 1;
+pub const FORMAT: u8 = 2;
+
+/// The format of releases up to 0.10.0, whose frames have a bare `Step` in place of a `Record`.
+pub const LEGACY_FORMAT: u8 = 1;
 
 /// The name of the recording's directory, inside the data directory.
 pub const NAME: &str = "recording";

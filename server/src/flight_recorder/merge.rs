@@ -117,11 +117,7 @@ impl Server {
 
 impl Item {
     fn new(node: NodeId, time: CalendarTime, record: &Record) -> Item {
-        let step = match record {
-            Record::Step(step) => Some(step),
-            Record::Begin(begin) => Some(&begin.step),
-            _ => None,
-        };
+        let step = record.step();
         let received = step
             .iter()
             .flat_map(|step| &step.inputs)

@@ -1,11 +1,13 @@
 //! Reads one server's flight recording, even while it grows. `directory.rs` describes the files.
 //! A run lasts from a start of the server to its end.
 
-use super::directory::{FORMAT, Folder, Head, name, split};
+use super::directory::{FORMAT, Folder, Head, LEGACY_FORMAT, name, split};
 use super::merge::Merger;
-use anyhow::{Context, Result, ensure};
+use anyhow::{Context, Result, bail, ensure};
 use bytes::Bytes;
-use flotilla_replica::recording::{Begin, File, Record, RecordingError, Step, decode, frame_at};
+use flotilla_replica::recording::{
+    Begin, File, Record, RecordingError, Step, decode, frame_at, legacy,
+};
 use flotilla_types::{CalendarTime, Instant, NodeId};
 use std::collections::BTreeMap;
 
@@ -172,9 +174,16 @@ impl Reader {
             let bytes = self.read_range(&name(number, "steps"), self.next_offset, len)?;
             let mut offset = 0;
             while let Ok((frame, next)) = frame_at(&bytes, offset) {
-                let step: Step = decode(frame)
-                    .context("a step can't be read: use the release that recorded it")?;
-                self.push(merger, step.at, &Record::of_stored_step(step));
+                let record = match part.head.format {
+                    LEGACY_FORMAT => decode(frame).map(legacy::record_of_step),
+                    _ => decode(frame),
+                };
+                let Some(record @ (Record::Step(Step { at, .. }) | Record::Notes { at, .. })) =
+                    &record
+                else {
+                    bail!("a step can't be read: use the release that recorded it");
+                };
+                self.push(merger, *at, record);
                 offset = next;
             }
             self.next_offset += offset as u64;

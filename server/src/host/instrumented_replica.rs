@@ -119,7 +119,7 @@ impl InstrumentedReplica {
                 && used >= LONG_STEP
                 && passed.0 < MOSTLY_PAUSED * used.0
             {
-                recorder.note_long_step(now, passed, &self.replica);
+                recorder.note_long_step(now, passed);
             }
         }
         ended
@@ -147,7 +147,7 @@ impl InstrumentedReplica {
     /// Flushes the flight recorder. Call it before replies and messages leave.
     pub fn write_steps(&mut self) {
         if let Some(recorder) = &mut self.flight_recorder {
-            recorder.flush(&self.replica);
+            recorder.flush();
         }
     }
 

@@ -42,7 +42,6 @@ pub enum Outcome {
 }
 
 /// Observations in progress. Cloning is cheap.
-// Checkpoints store its fields by position.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Feedback {
     last_number: u64,
@@ -52,7 +51,6 @@ pub struct Feedback {
     ends: Set<(u64, u64, u64)>,
 }
 
-// Checkpoints store its fields by position.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 struct Observation {
     began: u64,

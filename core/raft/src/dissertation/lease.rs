@@ -16,7 +16,6 @@ use serde::{Deserialize, Serialize};
 use std::collections::VecDeque;
 
 /// A leader's latest rounds, and the lease that follows from their answers.
-// Checkpoints store its fields by position.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Lease {
     /// The number of the newest round.
@@ -27,7 +26,6 @@ pub struct Lease {
     confirmed: Option<Instant>,
     /// Whether the leader has given up its lease for the rest of the term.
     forfeited: bool,
-    #[serde(skip)]
     pub(crate) promises: Promises,
 }
 

@@ -31,7 +31,6 @@ impl ClockRate {
 }
 
 /// Measures the speed of one follower's clock, from the times in its responses.
-// Checkpoints store its fields by position.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct ClockReadings {
     /// The earlier reading, with which the next one is compared.
@@ -40,7 +39,6 @@ pub struct ClockReadings {
 }
 
 /// The follower read `theirs` between `sent` and `received` of the leader's clock.
-// Checkpoints store its fields by position.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub(crate) struct Reading {
     pub(crate) sent: Instant,

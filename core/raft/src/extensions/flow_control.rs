@@ -17,7 +17,6 @@ use serde::{Deserialize, Serialize};
 const USUAL_APPEND_BYTES: u64 = 512 << 10;
 
 /// What a leader knows about sending to its followers, beyond their [`Progress`].
-// Checkpoints store its fields by position.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub(crate) struct FlowControl {
     pub(crate) links: Links,
@@ -31,7 +30,6 @@ pub(crate) struct FlowControl {
 pub(crate) struct Links(Vec<Link>);
 
 /// What the leader knows about the network path to one follower.
-// Checkpoints store its fields by position.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub(crate) struct Link {
     node: NodeId,

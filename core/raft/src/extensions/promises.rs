@@ -19,7 +19,6 @@ use serde::{Deserialize, Serialize};
 const MILLION: u64 = 1_000_000;
 
 /// What the voters have promised a leader in its term.
-// Checkpoints store its fields by position.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub(crate) struct Promises {
     by_voter: Vec<(NodeId, Duration)>,
@@ -29,7 +28,6 @@ pub(crate) struct Promises {
 }
 
 /// A promise of an earlier run that is longer than the present settings would make.
-// Checkpoints store its fields by position.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub(crate) struct EarlierPromise {
     /// The last term in which that run may have made it.

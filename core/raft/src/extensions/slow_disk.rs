@@ -18,7 +18,6 @@ use serde::{Deserialize, Serialize};
 const MAX_TIMEOUTS: u64 = 10;
 
 /// How long votes take.
-// Checkpoints store its fields by position.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub(crate) struct VoteTimes {
     /// Since when its own vote waits for the disk.

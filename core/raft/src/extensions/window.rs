@@ -15,7 +15,6 @@ const MIN_BYTES: u64 = 8 << 10;
 const MIN_MESSAGE_BYTES: u64 = 4 << 10;
 
 /// The window of one link, and the measurements that it is based on.
-// Checkpoints store its fields by position.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub(crate) struct Window {
     /// How many bytes may be in flight.
@@ -37,7 +36,6 @@ pub(crate) struct Window {
 }
 
 /// The heartbeat whose round trip is being measured.
-// Checkpoints store its fields by position.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub(crate) struct TimedHeartbeat {
     pub(crate) round: u64,

@@ -19,7 +19,6 @@ pub(crate) const MAX_WAITING: usize = 10_000;
 
 /// Tracks the records that the host was asked to write, and holds back messages until they are
 /// durable.
-// Checkpoints store its fields by position.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Durability {
     /// The number of the newest record. The first one has number 1.
@@ -40,7 +39,6 @@ pub struct Durability {
 }
 
 /// The log ends at `last` once `record` is durable.
-// Checkpoints store its fields by position.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 struct LogEnd {
     record: u64,

@@ -8,15 +8,13 @@
 
 use crate::{Entry, Payload};
 use flotilla_types::{Index, List, Position, Term};
-use serde::{Deserialize, Serialize};
 
 /// Contiguous entries after a base. Clones share their entries, so a checkpoint of a whole cluster
 /// is cheap. The oldest may be on the disk only.
 ///
 /// Invariants: terms never decrease; everything up to the base is committed and covered by a
 /// snapshot; everything up to `disk_only` is committed and durable.
-// Checkpoints store its fields by position.
-#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Log {
     /// The base, and then the first entry of each further term.
     terms: Vec<Position>,
@@ -42,6 +40,12 @@ pub enum Fit {
     Conflict(Term),
 }
 
+impl Default for Log {
+    fn default() -> Log {
+        Log::new(Position::ZERO, [])
+    }
+}
+
 impl Log {
     #[must_use]
     pub fn new(base: Position, entries: impl IntoIterator<Item = Entry>) -> Log {
@@ -56,6 +60,38 @@ impl Log {
             log.push(entry);
         }
         log
+    }
+
+    /// Rebuilds a log from its [`terms`](Log::terms), its [`disk_only`](Log::disk_only), and the
+    /// entries after that. Returns `None` if they contradict each other.
+    #[must_use]
+    pub fn from_parts(terms: &[Position], disk_only: Index, entries: &[Entry]) -> Option<Log> {
+        let terms = Vec::from_iter(
+            terms
+                .iter()
+                .copied()
+                .filter(|first| first.index <= disk_only),
+        );
+        let mut indexes = entries.iter().map(|entry| entry.position.index.0).zip(1..);
+        let is_contiguous = indexes.all(|(index, nth)| disk_only.0.checked_add(nth) == Some(index));
+        if terms.is_empty() || !terms.is_sorted_by_key(|first| first.index) || !is_contiguous {
+            return None;
+        }
+
+        let mut log = Log {
+            terms,
+            last: disk_only,
+            disk_only,
+            ..Log::default()
+        };
+        entries.iter().for_each(|entry| log.push(entry.clone()));
+        Some(log)
+    }
+
+    /// Returns the base, and then the first entry of each further term.
+    #[must_use]
+    pub fn terms(&self) -> &[Position] {
+        &self.terms
     }
 
     /// The position just before the first entry.

@@ -10,13 +10,11 @@ use std::sync::Arc;
 
 /// The memberships in the log, each with the index of its entry. The first is that of the log's
 /// base. The last one counts, committed or not.
-// Checkpoints store its fields by position.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub(crate) struct Memberships {
     entries: Vec<MembershipEntry>,
 }
 
-// Checkpoints store its fields by position.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 struct MembershipEntry {
     index: Index,

@@ -49,7 +49,6 @@ pub enum ProgressState {
 }
 
 /// The appends in flight to one follower, oldest first.
-// Checkpoints store its fields by position.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Inflight {
     /// The last index of each append, and its payload bytes.

@@ -26,7 +26,6 @@ pub enum Reader {
 }
 
 /// The reads that wait at a leader.
-// Checkpoints store its fields by position.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct LeaderReads {
     /// Reads that the current round will confirm.
@@ -36,7 +35,6 @@ pub struct LeaderReads {
 }
 
 /// The reads for which a round of heartbeats is in flight.
-// Checkpoints store its fields by position.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub(crate) struct Confirming {
     /// The round that a majority must answer.
@@ -47,7 +45,6 @@ pub(crate) struct Confirming {
 }
 
 /// Reads of a follower that wait for the leader's answer, with the time of the request.
-// Checkpoints store its fields by position.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct ForwardedReads {
     asked: Vec<(ReadId, Instant)>,

@@ -30,7 +30,6 @@ pub(super) const OF_CLUSTER: u64 = !(u64::MAX >> 24);
 const IS_FIRST: u64 = 2;
 
 /// What the log decides from level 2 on, beside the cache. The head of a snapshot has it too.
-// Checkpoints store its fields by position.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct BootstrapState {
     pub(crate) entry: FoundingEntry,
@@ -42,7 +41,6 @@ pub(crate) struct BootstrapState {
 }
 
 /// The identity of a founding, and the index of its entry.
-// Checkpoints store its fields by position.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct FoundingEntry {
     pub(crate) id: u64,
@@ -110,7 +108,6 @@ impl BootstrapState {
 }
 
 /// What a server knows about foundings, committed or not.
-// Checkpoints store its fields by position.
 #[derive(Clone, Copy, Debug, Serialize, Deserialize)]
 pub(crate) struct Foundings {
     /// The random part, should this server be the founder.

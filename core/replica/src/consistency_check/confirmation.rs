@@ -45,7 +45,6 @@ pub(crate) enum Ruling {
     Refuted(Claim),
 }
 
-// Checkpoints store its fields by position.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub(crate) struct Confirmation {
     /// The end of the log with which the server has returned, until that is confirmed. Entries that
@@ -59,12 +58,9 @@ pub(crate) struct Confirmation {
     was_busy: bool,
     /// When it may send a claim without being asked.
     next_claim: Instant,
-    /// Checkpoints have this in another place.
-    #[serde(skip)]
-    pub(crate) times: MatchTimes,
+    times: MatchTimes,
 }
 
-// Checkpoints store its fields by position.
 #[derive(Clone, Copy, Debug, Default, Serialize, Deserialize)]
 pub(crate) struct MatchTimes {
     /// When the server last led, or heard from a leader that it had matched. `None` until then.

@@ -49,7 +49,6 @@ const PAUSE_AFTER_RESTORE: Pause = Pause {
 };
 
 /// What one server knows of the comparisons of contents.
-// Checkpoints store its fields by position.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub(crate) struct Contents {
     /// The newest applied entry that began a round.

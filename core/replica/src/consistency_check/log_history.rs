@@ -15,7 +15,6 @@ use flotilla_types::{Index, Level, Position};
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 
-// Checkpoints store its fields by position.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub(crate) struct LogHistory {
     /// A mark for each entry of a term up to its first command, from the founding on. Where they

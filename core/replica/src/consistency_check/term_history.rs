@@ -14,12 +14,10 @@ use serde::{Deserialize, Serialize};
 /// The most marks that are kept, enough for 256 terms. The head of a snapshot has them all.
 pub(super) const MAX_MARKS: usize = 512;
 
-// Checkpoints store its fields by position.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct TermHistory(Vec<Mark>);
 
 /// An entry at the beginning of a term, with the digest of all entries up to it.
-// Checkpoints store its fields by position.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Mark {
     pub(super) position: Position,

@@ -9,7 +9,6 @@ use serde::{Deserialize, Serialize};
 const UNDECIDED_ROUNDS: u32 = 10;
 
 /// The digests that the leader has collected for one index.
-// Checkpoints store its fields by position.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub(crate) struct Digests {
     pub(super) index: Index,

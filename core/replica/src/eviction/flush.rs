@@ -52,7 +52,6 @@ fn time_to_fill(shared: &Shared) -> Duration {
 }
 
 /// A token bucket for the keys that one server flushes. The last flush may overdraw it.
-// Checkpoints store its fields by position.
 #[derive(Clone, Copy, Debug, Default, Serialize, Deserialize)]
 pub(crate) struct FlushBudget {
     /// When the bucket will be full again.

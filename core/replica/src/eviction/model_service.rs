@@ -79,7 +79,6 @@ pub enum AnswerFlaw {
 }
 
 /// What a leader knows of the model service.
-// Checkpoints store its fields by position.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(crate) struct ModelClient {
     /// Distinguishes this run's questions from those of other runs and servers.
@@ -98,7 +97,6 @@ pub(crate) struct ModelClient {
 }
 
 /// A question that waits for its answer.
-// Checkpoints store its fields by position.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 struct Question {
     id: u64,

@@ -30,7 +30,6 @@ settings! {
 }
 
 /// Reads that this server has recorded and not reported yet.
-// Checkpoints store its fields by position.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub(crate) struct ReadDigest {
     reads: u64,

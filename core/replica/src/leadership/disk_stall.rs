@@ -9,7 +9,6 @@ use serde::{Deserialize, Serialize};
 pub(crate) const STALL: Duration = Duration::secs(2);
 
 /// How long the present writes of the log and of a snapshot have taken.
-// Checkpoints store its fields by position.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub(crate) struct DiskStall {
     pub(crate) log: WriteTime,
@@ -19,7 +18,6 @@ pub(crate) struct DiskStall {
 }
 
 /// A stopwatch for the writes of one disk queue.
-// Checkpoints store its fields by position.
 #[derive(Clone, Copy, Debug, Default, Serialize, Deserialize)]
 pub(crate) struct WriteTime {
     /// The number of the write in progress.

@@ -16,7 +16,6 @@ use serde::{Deserialize, Serialize};
 /// Disks count as equally slow unless one takes this many times as long.
 const SLOW_DISK_FACTOR: u64 = 4;
 
-// Checkpoints store its fields by position.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub(crate) struct Probing {
     /// The newest probe since this server began to lead.
@@ -25,7 +24,6 @@ pub(crate) struct Probing {
     pub(crate) is_slower: bool,
 }
 
-// Checkpoints store its fields by position.
 #[derive(Clone, Copy, Debug, Serialize, Deserialize)]
 struct Probe {
     index: Index,

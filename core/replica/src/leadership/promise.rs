@@ -15,7 +15,6 @@ use serde::{Deserialize, Serialize};
 /// cluster with the core's default settings needs no further write before its first lease.
 const WITHOUT_MARKER: Duration = Duration::micros(148_514);
 
-// Checkpoints store its fields by position.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub(crate) struct StoredPromise {
     marker: Option<Duration>,

@@ -73,7 +73,6 @@ pub struct PeerProgress {
 
 /// How long a leader's work has waited, and how its followers are doing. The times count only while
 /// the server runs, so a jump of the clock changes none.
-// Checkpoints store its fields by position.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub(crate) struct StallDetector {
     checked_at: Instant,
@@ -93,7 +92,6 @@ pub(crate) struct StallDetector {
 }
 
 /// The wait of one kind of work.
-// Checkpoints store its fields by position.
 #[derive(Clone, Copy, Debug, Default, Serialize, Deserialize)]
 struct Wait {
     /// A number that changes with each progress.
@@ -109,7 +107,6 @@ struct Wait {
 }
 
 /// What this server knows of another one's disk and progress.
-// Checkpoints store its fields by position.
 #[derive(Clone, Copy, Debug, Default, Serialize, Deserialize)]
 struct Peer {
     /// The time since it first answered that it is storing.
@@ -125,7 +122,6 @@ struct Peer {
 }
 
 /// A stall that another server has reported.
-// Checkpoints store its fields by position.
 #[derive(Clone, Copy, Debug, Default, Serialize, Deserialize)]
 struct PeerStall {
     lasting: Duration,

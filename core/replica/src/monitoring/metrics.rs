@@ -63,7 +63,8 @@ pub struct Metrics {
 }
 
 /// [`Role`] without its data.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+// Recordings store the variants by position. Never reorder them.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, serde::Deserialize)]
 #[cfg_attr(feature = "typescript", derive(tsify::Tsify))]
 #[serde(rename_all = "camelCase")]
 pub enum RoleKind {

@@ -6,7 +6,6 @@ use flotilla_types::{Index, Instant, NodeId, Term};
 use serde::{Deserialize, Serialize};
 
 /// What a server has observed in this run. It is updated at the end of every step.
-// Checkpoints store its fields by position.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub(crate) struct Observations {
     pub(super) elections_started: u64,
@@ -107,7 +106,6 @@ impl Observations {
 }
 
 /// Since when the server has applied nothing although it had committed entries.
-// Checkpoints store its fields by position.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub(super) struct Stall {
     applied: Index,

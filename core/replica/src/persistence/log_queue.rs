@@ -24,7 +24,6 @@ const MAX_SNAPSHOTS: usize = 4;
 
 /// The write-ahead log, with the records that wait to be written. Consensus numbers its records,
 /// and is told up to which number they are durable.
-// Checkpoints store its fields by position.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(crate) struct LogQueue {
     wal: Wal,
@@ -40,8 +39,7 @@ pub(crate) struct LogQueue {
     /// The commit index in the newest write.
     commit_recorded: Index,
     /// Since when the commit index has been higher than that. Always `None` below level 3.
-    #[serde(skip)]
-    pub(crate) commit_waits_since: Option<Instant>,
+    commit_waits_since: Option<Instant>,
     /// The consensus record that names the newest snapshot, until it is durable.
     snapshot_record: Option<SnapshotRecord>,
     /// Whether the last write was empty. Its mark proves that everything before it was durable, so
@@ -50,7 +48,6 @@ pub(crate) struct LogQueue {
 }
 
 /// The write in progress.
-// Checkpoints store its fields by position.
 #[derive(Clone, Copy, Debug, Serialize, Deserialize)]
 struct PendingWrite {
     number: u64,
@@ -59,7 +56,6 @@ struct PendingWrite {
 }
 
 /// A consensus record that names a snapshot.
-// Checkpoints store its fields by position.
 #[derive(Clone, Copy, Debug, Serialize, Deserialize)]
 struct SnapshotRecord {
     number: u64,

@@ -11,6 +11,14 @@ use flotilla_raft::{EventLevel, Payload};
 use flotilla_storage::{Disk, DiskError, Identity, LogEntry, Recovered, RecoveryError};
 use flotilla_types::{Index, Instant, Level, Release};
 
+pub(crate) fn identity(member: &Member) -> Identity {
+    Identity {
+        cluster: member.cluster,
+        node: member.node,
+        incarnation: member.incarnation,
+    }
+}
+
 /// Recovers the disk, and leaves out the payloads of committed commands if the log is long. Also
 /// returns the last entry that may lack its payload.
 pub(crate) fn recover(
@@ -19,12 +27,6 @@ pub(crate) fn recover(
     release: Release,
     disk: &dyn Disk,
 ) -> Result<(Recovered, Index), StartError> {
-    let identity = Identity {
-        cluster: member.cluster,
-        node: member.node,
-        incarnation: member.incarnation,
-    };
-
     // Entries that are applied from the disk report no events. A host for level 1 may expect those,
     // so it loads the whole log.
     let in_parts = config.level > Level::ONE && !member.mutants.any();
@@ -41,7 +43,7 @@ pub(crate) fn recover(
         })
     };
     let limit = (bytes, &is_needed as &dyn Fn(&LogEntry) -> bool);
-    flotilla_storage::recover_in_parts(disk, identity, &config.storage, release, limit)
+    flotilla_storage::recover_in_parts(disk, identity(member), &config.storage, release, limit)
         .map_err(StartError::Recovery)
 }
 

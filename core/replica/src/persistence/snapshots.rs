@@ -29,7 +29,7 @@ use flotilla_types::{FormerBehavior, Index, Instant, KnownBug, Level, Position};
 use queue::SnapshotJob;
 use std::sync::Arc;
 
-#[derive(Clone, Debug, Default)]
+#[derive(Clone, Debug, Default, serde::Serialize, serde::Deserialize)]
 pub(crate) struct Snapshots {
     /// The last entry in this server's newest snapshot.
     taken_at: Index,
@@ -43,20 +43,10 @@ pub(crate) struct Snapshots {
     backpressure: Backpressure,
     refusals: Refusals,
     /// The content of a leader's snapshot, until consensus installs it.
+    #[serde(skip)]
     received_state: Option<Box<RestoredState>>,
     /// Whether that snapshot's history was too far from this server's to be compared.
     is_received_uncompared: bool,
-}
-
-/// [`Snapshots`] for a checkpoint, which has these fields in several places.
-pub(crate) struct Stored {
-    pub(crate) taken_at: Index,
-    pub(crate) applied_bytes: u64,
-    pub(crate) applied_work: u64,
-    pub(crate) queue: SnapshotQueue,
-    pub(crate) unnamed: Vec<SnapshotMark>,
-    pub(crate) backpressure: Backpressure,
-    pub(crate) refusals: Refusals,
 }
 
 /// Whether a former release takes this snapshot however many are on the disk.
@@ -269,35 +259,9 @@ impl Snapshots {
     }
 
     /// Whether no snapshot is on its way to the disk or into the cache. Only then
-    /// [`Snapshots::stored`] is complete.
+    /// a checkpoint has all of this state.
     pub(crate) fn is_idle(&self) -> bool {
         self.queue.has_no_snapshot() && self.received_state.is_none()
-    }
-
-    pub(crate) fn stored(&self) -> Stored {
-        Stored {
-            taken_at: self.taken_at,
-            applied_bytes: self.applied_bytes,
-            applied_work: self.applied_work,
-            queue: self.queue.clone(),
-            unnamed: self.unnamed.clone(),
-            backpressure: self.backpressure.clone(),
-            refusals: self.refusals,
-        }
-    }
-
-    pub(crate) fn restored(stored: Stored) -> Snapshots {
-        Snapshots {
-            taken_at: stored.taken_at,
-            applied_bytes: stored.applied_bytes,
-            applied_work: stored.applied_work,
-            queue: stored.queue,
-            unnamed: stored.unnamed,
-            backpressure: stored.backpressure,
-            refusals: stored.refusals,
-            received_state: None,
-            is_received_uncompared: false,
-        }
     }
 }
 

@@ -1,116 +1,86 @@
-//! Encodes records and inputs so that earlier releases can read them. Two newer variants are stored
-//! as older ones:
-//!
-//! - Notes are stored as the reply of a script, in a step without inputs.
-//! - An unreadable snapshot is stored as a failed read of the log that names the snapshot's file.
+//! Encodes a [`Record`]. A step with its [`Changes`] is a case of its own, because the steps of
+//! releases up to 0.10.0 lack them.
 
-use super::ScriptRun;
-use super::records::{Record, Step};
-use crate::io::{Input, ReadError};
+use super::records::{Begin, Record, Step};
+use super::{Changes, legacy};
 use bytes::Bytes;
 use flotilla_types::Instant;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
+use std::borrow::Cow;
 
-impl Step {
-    /// Wraps notes in a step, for the files of a running server, which have only steps.
-    #[must_use]
-    pub fn storing_notes(at: Instant, encoded: Bytes) -> Step {
-        let scripts = vec![ScriptRun::carrying(encoded)];
-        Step {
-            at,
-            scripts,
-            ..Step::default()
-        }
-    }
+// Variants are stored by position. Never reorder them.
+#[derive(Serialize, Deserialize)]
+enum Stored<'a> {
+    StepWithoutChanges(Cow<'a, Step>),
+    Begin(Cow<'a, Begin>),
+    Killed,
+    Missing,
+    Paused,
+    Resumed,
+    End,
+    Notes(Instant, Cow<'a, Bytes>),
+    Step(Cow<'a, Step>, Cow<'a, Changes>),
 }
 
+/// The position of [`Stored::Step`].
+const STEP: u32 = 8;
+
 impl Record {
-    /// Returns the notes that a stored step wraps, or else the step itself.
-    #[must_use]
-    pub fn of_stored_step(step: Step) -> Record {
-        if !step.inputs.is_empty() {
-            return Record::Step(step);
-        }
-        match step.scripts.first().and_then(ScriptRun::carried).cloned() {
-            Some(encoded) => Record::Notes {
-                at: step.at,
-                encoded,
-            },
-            None => Record::Step(step),
-        }
+    /// Encodes the part of a step's record that is known before the step, so that the replica can
+    /// consume the inputs without a copy. [`Record::end_step`] completes it.
+    pub fn begin_step(at: Instant, inputs: &[crate::Input], out: &mut Vec<u8>) {
+        super::encode(&(STEP, at, inputs), out);
+    }
+
+    /// Encodes the rest of the record that [`Record::begin_step`] has begun.
+    pub fn end_step(
+        scripts: &[super::ScriptRun],
+        effects: &crate::Effects,
+        changes: &Changes,
+        out: &mut Vec<u8>,
+    ) {
+        let (digest, sent) = (super::digest(effects), super::sent(effects));
+        super::encode(&(scripts, digest, sent, changes), out);
     }
 }
 
 impl Serialize for Record {
     fn serialize<S: Serializer>(&self, to: S) -> Result<S::Ok, S::Error> {
-        match self {
-            Record::Notes { at, encoded } => {
-                Record::serialize(&Record::Step(Step::storing_notes(*at, encoded.clone())), to)
-            }
-            record => Record::serialize(record, to),
-        }
+        let stored = match self {
+            Record::Step(step) => match &step.changes {
+                Some(changes) => Stored::Step(Cow::Borrowed(step), Cow::Borrowed(changes)),
+                None => Stored::StepWithoutChanges(Cow::Borrowed(step)),
+            },
+            Record::Begin(begin) => Stored::Begin(Cow::Borrowed(begin)),
+            Record::Killed => Stored::Killed,
+            Record::Missing => Stored::Missing,
+            Record::Paused => Stored::Paused,
+            Record::Resumed => Stored::Resumed,
+            Record::End => Stored::End,
+            Record::Notes { at, encoded } => Stored::Notes(*at, Cow::Borrowed(encoded)),
+        };
+        stored.serialize(to)
     }
 }
 
 impl<'de> Deserialize<'de> for Record {
     fn deserialize<D: Deserializer<'de>>(from: D) -> Result<Record, D::Error> {
-        Ok(match Record::deserialize(from)? {
-            Record::Step(step) => Record::of_stored_step(step),
-            record => record,
-        })
-    }
-}
-
-impl Serialize for Input {
-    fn serialize<S: Serializer>(&self, to: S) -> Result<S::Ok, S::Error> {
-        match self {
-            Input::SnapshotUnreadable { covers, error } => {
-                let first = *covers;
-                let error = error.clone();
-                Input::serialize(&Input::ReadFailed(ReadError { first, error }), to)
-            }
-            input => Input::serialize(input, to),
-        }
-    }
-}
-
-impl<'de> Deserialize<'de> for Input {
-    fn deserialize<D: Deserializer<'de>>(from: D) -> Result<Input, D::Error> {
-        Ok(match Input::deserialize(from)? {
-            Input::ReadFailed(failed) if failed.is_of_snapshot() => Input::SnapshotUnreadable {
-                covers: failed.first,
-                error: failed.error,
+        Ok(match Stored::deserialize(from)? {
+            Stored::StepWithoutChanges(step) => legacy::record_of_step(step.into_owned()),
+            Stored::Begin(begin) => Record::Begin(Box::new(begin.into_owned())),
+            Stored::Killed => Record::Killed,
+            Stored::Missing => Record::Missing,
+            Stored::Paused => Record::Paused,
+            Stored::Resumed => Record::Resumed,
+            Stored::End => Record::End,
+            Stored::Notes(at, encoded) => Record::Notes {
+                at,
+                encoded: encoded.into_owned(),
             },
-            input => input,
+            Stored::Step(step, changes) => Record::Step(Step {
+                changes: Some(changes.into_owned()),
+                ..step.into_owned()
+            }),
         })
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use crate::io::{Input, ReadError};
-    use crate::recording::{decode, encode};
-    use flotilla_storage::DiskError;
-    use flotilla_types::Index;
-
-    #[test]
-    fn an_unreadable_snapshot_has_the_bytes_of_a_failed_read() {
-        let covers = Index(7);
-        let error = DiskError::NotFound {
-            file: "snapshot-00000007-1.snap".into(),
-        };
-        let stored = Input::ReadFailed(ReadError {
-            first: covers,
-            error: error.clone(),
-        });
-        let input = Input::SnapshotUnreadable { covers, error };
-
-        let mut bytes = Vec::new();
-        let mut stored_bytes = Vec::new();
-        encode(&input, &mut bytes);
-        encode(&stored, &mut stored_bytes);
-
-        assert_eq!(bytes, stored_bytes);
-        assert_eq!(decode(&bytes), Some(input));
     }
 }

@@ -1,12 +1,10 @@
 //! The records of a recording, and how a replica repeats them.
 
-use super::{BeginError, File, RecordedScripts, ScriptRun, encode, message_key};
+use super::{BeginError, Changes, File, RecordedScripts, ScriptRun, encode, message_key};
 use crate::{CacheOverrides, Config, Effects, Input, Member, Replica, Setup};
 use bytes::Bytes;
 use flotilla_storage::Disk;
-use flotilla_types::{
-    ClusterId, Fingerprint, Incarnation, Instant, Level, Mutants, NodeId, Release,
-};
+use flotilla_types::{ClusterId, Fingerprint, Incarnation, Instant, Level, Mutants, NodeId};
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 
@@ -23,8 +21,7 @@ pub struct Timed {
     pub record: Record,
 }
 
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(remote = "Self")]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Record {
     Step(Step),
     Begin(Box<Begin>),
@@ -35,8 +32,7 @@ pub enum Record {
     Paused,
     Resumed,
     End,
-    /// One [encoded](encode) [`Note`](super::Note) after the other. Level 3.
-    #[serde(skip)]
+    /// One [encoded](encode) [`Note`](super::Note) after the other.
     Notes {
         /// The time by the server's own clock.
         at: Instant,
@@ -56,6 +52,9 @@ pub struct Step {
     /// The receivers and [keys](crate::recording::message_key) of its messages, after
     /// [`Effects::merge_acknowledgements`].
     pub sent: Vec<(NodeId, u32)>,
+    /// `None` in a [`Begin`], and in the steps of releases up to 0.10.0. `codec.rs` encodes it.
+    #[serde(skip)]
+    pub changes: Option<Changes>,
 }
 
 /// All that is needed to continue with the next step of a server.
@@ -113,6 +112,18 @@ pub fn sent(effects: &Effects) -> Vec<(NodeId, u32)> {
         .collect()
 }
 
+impl Record {
+    /// Returns the call of the replica that this record has, if any.
+    #[must_use]
+    pub fn step(&self) -> Option<&Step> {
+        match self {
+            Record::Step(step) => Some(step),
+            Record::Begin(begin) => Some(&begin.step),
+            _ => None,
+        }
+    }
+}
+
 impl Begin {
     /// Returns the bytes that [`encode`] would write before and after a checkpoint of `len` bytes,
     /// so that a host can write the checkpoint itself in pieces.
@@ -158,11 +169,22 @@ impl Begin {
         config.validate().ok().map(|()| (config, overrides))
     }
 
+    pub(super) fn member(&self) -> Member {
+        Member {
+            cluster: self.cluster,
+            node: self.node,
+            incarnation: self.incarnation,
+            voters: self.voters.clone(),
+            mutants: Mutants::default(),
+            snapshots_in_files: true,
+        }
+    }
+
     /// Rebuilds the replica as it was. `disk` has [`Begin::files`], and `scripts` those of
     /// [`Begin::step`].
     ///
     /// # Errors
-    /// It does not start, or its checkpoint can't be read.
+    /// It does not start, or its checkpoint is corrupt or of another release.
     pub fn replica(
         &self,
         disk: &dyn Disk,
@@ -171,19 +193,14 @@ impl Begin {
     ) -> Result<Replica, BeginError> {
         let (config, overrides) = self.all_settings().ok_or(BeginError::Unreadable)?;
         let config = Arc::new(config);
-        let member = Member {
-            cluster: self.cluster,
-            node: self.node,
-            incarnation: self.incarnation,
-            voters: self.voters.clone(),
-            mutants: Mutants::default(),
-            snapshots_in_files: true,
-        };
-        let release = Release::of_version(&self.release);
+        let member = self.member();
 
         let mut replica = match &self.checkpoint {
+            Some(_) if self.release != env!("CARGO_PKG_VERSION") => {
+                return Err(BeginError::Unreadable);
+            }
             Some(checkpoint) => {
-                let mut replica = Replica::from_checkpoint(config, member, release, checkpoint)
+                let mut replica = Replica::from_checkpoint(config, member, checkpoint)
                     .ok_or(BeginError::Unreadable)?;
                 replica.shared.overrides = overrides.into();
                 replica
@@ -192,7 +209,6 @@ impl Begin {
                 let setup = Setup {
                     scripts: scripts.engine(),
                     overrides,
-                    release,
                     ..Setup::new(config, member, self.seed)
                 };
                 Replica::start_from(setup, disk, self.step.at, out).map_err(BeginError::Start)?

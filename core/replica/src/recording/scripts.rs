@@ -6,6 +6,7 @@ use flotilla_redis::{Script, ScriptContext, ScriptEngine, ScriptError, Stopped, 
 use flotilla_types::{Fingerprint, NumberMap};
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
 
 /// What a script did. It is the same on all servers.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -20,7 +21,7 @@ pub struct ScriptRun {
     reply: Result<Bytes, ScriptError>,
 }
 
-/// The key of a run that is no script, and has notes as its reply.
+/// The key of a run that is no script, but carries notes in a recording of a release up to 0.10.0.
 const NOTES: u64 = 0;
 
 fn key(script: &Script<'_>) -> u64 {
@@ -60,18 +61,8 @@ impl ScriptRun {
         self.calls.iter().map(|(_, words, _)| &words[..])
     }
 
-    /// Wraps notes in a run, as `codec.rs` stores them.
-    pub(crate) fn carrying(notes: Bytes) -> ScriptRun {
-        ScriptRun {
-            key: NOTES,
-            calls: Vec::new(),
-            work: 0,
-            reply: Ok(notes),
-        }
-    }
-
-    /// Returns the notes, if this run only wraps some.
-    pub(crate) fn carried(&self) -> Option<&Bytes> {
+    /// Returns the notes, if this run only carries some.
+    pub(super) fn carried_notes(&self) -> Option<&Bytes> {
         if self.key != NOTES {
             return None;
         }
@@ -129,7 +120,11 @@ impl ScriptRun {
 
 /// An engine that repeats recorded runs. Cloning is cheap.
 #[derive(Clone, Debug, Default)]
-pub struct RecordedScripts(NumberMap<Arc<ScriptRun>>);
+pub struct RecordedScripts {
+    runs: NumberMap<Arc<ScriptRun>>,
+    /// Whether this engine was asked for a run that it lacks.
+    has_missed: Arc<AtomicBool>,
+}
 
 // It is never changed through a shared reference.
 impl core::panic::RefUnwindSafe for RecordedScripts {}
@@ -138,12 +133,12 @@ impl RecordedScripts {
     /// Finds a run by its [`ScriptRun::key`].
     #[must_use]
     pub fn get(&self, key: u64) -> Option<&Arc<ScriptRun>> {
-        self.0.get(key)
+        self.runs.get(key)
     }
 
     pub fn add(&mut self, runs: &[ScriptRun]) {
         for run in runs {
-            self.0.insert(run.key, Arc::new(run.clone()));
+            self.runs.insert(run.key, Arc::new(run.clone()));
         }
     }
 
@@ -152,8 +147,20 @@ impl RecordedScripts {
         Some(Arc::new(self.clone()))
     }
 
+    /// Calls `apply` with this engine. Returns `None` if it has asked for a run that is not
+    /// recorded.
+    pub(super) fn if_all_known<T>(&self, apply: impl FnOnce(&dyn ScriptEngine) -> T) -> Option<T> {
+        let engine = RecordedScripts {
+            runs: self.runs.clone(),
+            has_missed: Arc::default(),
+        };
+        let result = apply(&engine);
+        (!engine.has_missed.load(Relaxed)).then_some(result)
+    }
+
     fn repeat(&self, key: u64, context: &mut dyn ScriptContext) -> Result<Value, ScriptError> {
-        let Some(run) = self.0.get(key) else {
+        let Some(run) = self.runs.get(key) else {
+            self.has_missed.store(true, Relaxed);
             return Ok(Value::Error("ERR scripts need the real server".into()));
         };
 

@@ -18,7 +18,6 @@ pub(crate) fn command_size(command: &Command) -> u64 {
 }
 
 /// The client and the request to answer.
-// Checkpoints store its fields by position.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct RequestOrigin {
     client: ClientId,
@@ -51,7 +50,6 @@ impl RequestOrigin {
 }
 
 /// Commands that this server has proposed as the leader of `term`, by their index in the log.
-// Checkpoints store its fields by position.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub(crate) struct Proposals {
     term: Term,
@@ -112,7 +110,6 @@ impl Proposals {
 
 /// Linearizable reads. They first wait for an index from consensus, then until the cache has
 /// applied it.
-// Checkpoints store its fields by position.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub(crate) struct Reads {
     /// The number of the newest read.

@@ -7,7 +7,7 @@ use crate::serving::pending_requests::{MAX_HELD, MAX_HELD_BYTES, RequestOrigin, 
 use flotilla_types::{FormerBehavior, Instant, Level};
 
 /// The requests that wait, oldest first.
-#[derive(Clone, Debug, Default)]
+#[derive(Clone, Debug, Default, serde::Serialize, serde::Deserialize)]
 pub(crate) struct HeldRequests {
     requests: Vec<Request>,
     bytes: u64,

@@ -305,7 +305,7 @@ impl TestCluster {
         if replays && let Some(checkpoint) = replica.checkpoint() {
             let config = replica.shared.config.clone();
             let member = replica.shared.member.clone();
-            let replay = Replica::from_checkpoint(config, member, Default::default(), &checkpoint);
+            let replay = Replica::from_checkpoint(config, member, &checkpoint);
             server.replay = Some(replay.expect("it was just written"));
         }
 

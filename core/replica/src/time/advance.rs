@@ -18,7 +18,6 @@ use flotilla_types::{Index, Instant, KnownBug, LogTime, Position, Term, earlier}
 use serde::{Deserialize, Serialize};
 
 /// Entries that advance time, and reads that wait for them.
-// Checkpoints store its fields by position.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub(crate) struct TimeAdvance {
     /// The newest entry that advances time, until it is applied.

@@ -24,7 +24,6 @@ const SKEW_TOLERANCE: Duration = Duration::secs(1);
 
 /// A calendar clock showed `time` at some moment between two readings of this server's monotonic
 /// clock.
-// Checkpoints store its fields by position.
 #[derive(Clone, Copy, Debug, Serialize, Deserialize)]
 pub(crate) struct Reading {
     pub(crate) time: CalendarTime,

@@ -19,7 +19,6 @@ use crate::status::ANSWER_LASTS;
 use flotilla_types::{CalendarTime, Duration, FormerBehavior, Instant, Level, LogTime};
 use serde::{Deserialize, Serialize};
 
-// Checkpoints store its fields by position.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub(crate) struct FollowerTime {
     /// The reading that the leader is to return.

@@ -14,7 +14,6 @@ use flotilla_types::{Duration, Instant, LogTime};
 use serde::{Deserialize, Serialize};
 
 /// Log time and local time at the same moment.
-// Checkpoints store its fields by position.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct LogClock {
     time: LogTime,

@@ -93,7 +93,7 @@ impl Scenario {
         let cause = |error| misplaced_field(text, &file).map_or(error, ScenarioError::Syntax);
         let scenario = Scenario::read_top_level(Row::table(&file));
         let mut scenario = scenario.map_err(error_in("")).map_err(cause)?;
-        scenario.server.level = level;
+        scenario.server.level = level.max(Level::OLDEST);
         scenario.release = release;
         for (name, value) in &file {
             let Value::Table(table) = value else {

@@ -38,7 +38,6 @@ const BYTES_PER_THRESHOLD: u64 = 64 << 20;
 const SMALL_PER_APPEND: u64 = 32;
 
 /// The writes that a leader holds back, and what their pace is measured against.
-// Checkpoints store its fields by position.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub(crate) struct Backpressure {
     /// The expected size of the newest snapshot.

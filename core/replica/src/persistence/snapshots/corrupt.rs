@@ -20,7 +20,6 @@ use serde::{Deserialize, Serialize};
 const MAX_REFUSALS: u32 = 3;
 
 /// How often a follower had nothing of a snapshot although all of it was sent.
-// Checkpoints store its fields by position.
 #[derive(Clone, Copy, Debug, Default, Serialize, Deserialize)]
 pub(crate) struct Refusals {
     covers: Position,

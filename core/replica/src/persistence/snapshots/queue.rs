@@ -17,7 +17,6 @@ use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 
 /// Writes one file at a time. A newer snapshot replaces a waiting one.
-// Checkpoints store its fields by position.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub(crate) struct SnapshotQueue {
     /// The write in progress, with its number.

@@ -1,0 +1,110 @@
+//! Concludes a server's term, role, own entries and commit index from its messages, for steps that
+//! don't record them. A change shows only with the first message that proves it.
+
+use super::{Evidence, ObservedServer, Role};
+use crate::{Effects, Envelope, Input, RequestBody};
+use flotilla_raft::{AppendOutcome, Message};
+use flotilla_types::{Index, NodeId};
+
+impl ObservedServer {
+    pub(super) fn infer(
+        &mut self,
+        inputs: &[Input],
+        sent: &[Envelope],
+        evidence: &Evidence,
+        out: &mut Effects,
+    ) {
+        for input in inputs {
+            match input {
+                Input::Message(envelope) => self.infer_from_received(envelope),
+                // A leader's entry for a write is recorded only once a follower receives it.
+                Input::Request(request) if matches!(request.body, RequestBody::Command(_)) => {
+                    self.unknown.last_entries |= self.may_lead();
+                }
+                _ => {}
+            }
+        }
+        for envelope in sent {
+            self.infer_from_sent(&envelope.message, out);
+        }
+
+        if self.role == Role::Leader {
+            self.infer_commit(evidence);
+        }
+    }
+
+    /// Tells whether the server leads, or is the only voter, whose election takes no message.
+    fn may_lead(&self) -> bool {
+        self.role == Role::Leader || self.membership.all_voters() == [self.id]
+    }
+
+    fn infer_from_received(&mut self, envelope: &Envelope) {
+        let term = envelope.message.term();
+        match &envelope.message {
+            // Only a leader's append is accepted. A rejection may have a newer term instead.
+            Message::AppendResponse(response) if term >= self.term => match response.outcome {
+                AppendOutcome::Accepted { matched } => self.on_accepted(envelope, matched),
+                AppendOutcome::Rejected(_) if term > self.term => {
+                    self.set_role(term, Role::Follower)
+                }
+                AppendOutcome::Rejected(_) | AppendOutcome::Storing => {}
+            },
+            Message::VoteResponse(vote) if term > self.term && vote.granted => {
+                self.set_role(term, Role::Candidate)
+            }
+            _ => {}
+        }
+    }
+
+    fn on_accepted(&mut self, envelope: &Envelope, matched: Index) {
+        // A server that has stepped down still gets the answers that were in flight.
+        let term = envelope.message.term();
+        if self.led != Some(term) {
+            self.set_role(term, Role::Leader);
+        }
+        let known = self.matched.get_or_default(envelope.from);
+        *known = matched.max(*known);
+        self.unknown.last_entries |= matched > self.log.last().index;
+    }
+
+    fn infer_from_sent(&mut self, message: &Message, out: &mut Effects) {
+        // A message that has waited for the disk may be from an earlier term.
+        let term = message.term();
+        if term < self.term {
+            return;
+        }
+
+        match message {
+            Message::PreVoteRequest(_) => self.set_role(term, Role::PreCandidate),
+            Message::VoteRequest(_) => self.set_role(term, Role::Candidate),
+            Message::SnapshotRequest(_) | Message::TimeoutNow(_) => {
+                self.set_role(term, Role::Leader)
+            }
+            Message::AppendRequest(append) => {
+                self.set_role(term, Role::Leader);
+                self.skip_to(append.previous);
+                self.merge(None, append.previous, &append.entries, out);
+                self.commit = self.commit.max(append.commit);
+            }
+            _ if term > self.term => self.set_role(term, Role::Follower),
+            _ => {}
+        }
+    }
+
+    /// Commits what a majority has acknowledged. Whether the leader had stored its own copy by then
+    /// is not recorded, so only entries count that it went on to announce as committed.
+    fn infer_commit(&mut self, evidence: &Evidence) {
+        let last = self.log.last().index;
+        let matched = |node: NodeId| {
+            if node == self.id {
+                return last;
+            }
+            self.matched.get(&node).copied().unwrap_or_default()
+        };
+        let acknowledged = self.membership.quorum().committed(matched);
+        if self.log.term_at(acknowledged) == Some(self.term) {
+            let announced = evidence.announced_commit(self.term);
+            self.commit = self.commit.max(acknowledged.min(announced));
+        }
+    }
+}

@@ -1,0 +1,95 @@
+//! The state of a server that a recording shows with or without a replay, and its changes in a
+//! step.
+
+use crate::Replica;
+use crate::monitoring::RoleKind as Role;
+use flotilla_cache::Cache;
+use flotilla_raft::{Entry, Log, Membership};
+use flotilla_types::{Index, NodeId, Position, Term};
+use serde::{Deserialize, Serialize};
+use std::sync::Arc;
+
+/// What a [`Replica`] and an [`ObservedServer`](super::ObservedServer) have in common.
+#[derive(Clone, Copy, Debug)]
+pub struct ServerState<'a> {
+    pub id: NodeId,
+    pub term: Term,
+    pub role: Role,
+    pub leader: Option<NodeId>,
+    pub membership: &'a Arc<Membership>,
+    pub log: &'a Log,
+    pub commit: Index,
+    /// The last entry that `cache` contains.
+    pub applied: Position,
+    pub cache: &'a Cache,
+}
+
+/// A server's term, role and indexes. It is a stored format.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Status {
+    pub term: Term,
+    pub role: Role,
+    pub commit: Index,
+    pub applied: Index,
+}
+
+/// What a step has changed, as far as its inputs don't tell. It is a stored format.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Changes {
+    /// The status after the step, or `None` if it is the same as before.
+    pub status: Option<Status>,
+    /// The entries that the server has appended as a leader.
+    pub appended: Vec<Entry>,
+}
+
+/// Follows a running replica, to find the [`Changes`] of each step.
+#[derive(Debug, Default)]
+pub struct ChangeTracker {
+    status: Option<Status>,
+    /// The last entry of the log after the previous step.
+    last: Index,
+}
+
+impl ChangeTracker {
+    /// Returns what has changed since the last call.
+    pub fn changes(&mut self, replica: &Replica) -> Changes {
+        let state = replica.state();
+        let status = Status {
+            term: state.term,
+            role: state.role,
+            commit: state.commit,
+            applied: state.applied.index,
+        };
+        let before = self.status.replace(status);
+        let last = state.log.last().index;
+        let last_before = std::mem::replace(&mut self.last, last);
+
+        // A leader may step down in the step that appends its last entries.
+        let leads = |status: &Status| status.role == Role::Leader;
+        let led_term = [Some(status), before].into_iter().flatten().find(leads);
+        let is_own = |entry: &&Entry| led_term.is_some_and(|led| entry.position.term == led.term);
+        let appended = state.log.range(last_before, last).filter(is_own);
+        Changes {
+            status: (before != Some(status)).then_some(status),
+            appended: appended.cloned().collect(),
+        }
+    }
+}
+
+impl Replica {
+    #[must_use]
+    pub fn state(&self) -> ServerState<'_> {
+        let raft = self.raft();
+        ServerState {
+            id: raft.id(),
+            term: raft.term(),
+            role: Role::of(raft.role()),
+            leader: raft.leader(),
+            membership: raft.membership(),
+            log: raft.log(),
+            commit: raft.commit(),
+            applied: self.applied(),
+            cache: self.cache(),
+        }
+    }
+}
