@@ -14,6 +14,7 @@ mod play;
 mod progress;
 mod record;
 mod redis_client;
+mod replay;
 mod restore;
 mod signals;
 mod stopped_server;

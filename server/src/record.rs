@@ -4,33 +4,33 @@
 //! The core draws on nothing else, so [`Recording::replay`] gets the same effects. After each step
 //! the file has a digest of them, which shows whether that is so.
 //!
-//! A later release may have other effects. It still reads the whole [`Recording`], replays it up to
-//! the first difference, and names the release that has the recorded effects.
+//! A later release may have other effects. It then follows the steps without repeating them, with
+//! [`Recording::observe`].
 //!
 //! A recording is [`MAGIC`], then frames: a length of eight little-endian bytes, and values in
 //! postcard's format. The first frame has a [`Start`], the release, the level of a new cluster and
 //! all settings by name, since those after release 0.1.0 have no position. Each other one has a
-//! [`Step`]. A server that was killed leaves the last one unfinished.
+//! [`Step`], and from format 6 on its [`Changes`]. A server that was killed leaves the last one unfinished.
 
 use crate::settings::set_core;
 use crate::system::background_writer::BackgroundWriter;
-use bytes::Bytes;
 use flotilla_raft::EventLevel;
-use flotilla_replica::legacy::effects_digest;
+use flotilla_replica::recording::{
+    ChangeTracker, Changes, Evidence, Files, ObservedServer, digest,
+};
 use flotilla_replica::{
     CacheOverrides, Config, Effects, Input, Member, Replica, Setup, StartError,
 };
-use flotilla_storage::{Disk, DiskError, FileInfo};
-use flotilla_types::{ClusterId, Incarnation, Instant, Mutants, NodeId, Release};
+use flotilla_storage::{Disk, DiskError};
+use flotilla_types::{ClusterId, Incarnation, Instant, Mutants, NodeId};
 use serde::{Deserialize, Serialize};
-use std::collections::BTreeMap;
 use std::fs::File;
 use std::io::{self, BufWriter, Write};
 use std::path::Path;
 use std::sync::Arc;
 
 /// The last byte is the version of the format.
-const MAGIC: &[u8; 9] = b"FLOTREC\0\x05";
+const MAGIC: &[u8; 9] = b"FLOTREC\0\x06";
 
 /// The format of release 0.1.0. It has no level, and no inputs of level 2.
 const FIRST_FORMAT: u8 = 4;
@@ -53,14 +53,14 @@ pub struct Start {
     pub at: Instant,
     pub events: EventLevel,
     /// The files in the data directory. Empty unless this is a recording.
-    pub files: BTreeMap<String, Bytes>,
+    pub files: Files,
 }
 
 #[derive(Debug, Serialize, Deserialize)]
 struct Step<T> {
     at: Instant,
     inputs: T,
-    /// The digest of the step's effects.
+    /// The [`digest`] of the step's effects. Formats 4 and 5 have another one, which never matches.
     effects: u64,
 }
 
@@ -77,7 +77,7 @@ impl Start {
         }
     }
 
-    /// Returns a replica's setup with Lua, and the behavior of this release.
+    /// Returns a replica's setup with Lua.
     pub(crate) fn setup(&self, overrides: &CacheOverrides) -> Setup {
         Setup {
             scripts: Some(Arc::new(flotilla_lua::Lua)),
@@ -98,54 +98,8 @@ impl Start {
 
     /// Adds the files of the disk, for a recording.
     pub(crate) fn add_files(&mut self, disk: &dyn Disk) -> Result<(), DiskError> {
-        for file in disk.list() {
-            let content = disk.read(&file.name)?;
-            self.files.insert(file.name, content);
-        }
+        self.files = Files::read_from(disk)?;
         Ok(())
-    }
-}
-
-/// The recorded files, which don't change.
-impl Disk for Start {
-    fn append(&mut self, file: &str, _: &[u8]) -> Result<(), DiskError> {
-        Err(read_only(file))
-    }
-
-    fn sync(&mut self, file: &str) -> Result<(), DiskError> {
-        Err(read_only(file))
-    }
-
-    fn sync_dir(&mut self) -> Result<(), DiskError> {
-        Err(read_only("."))
-    }
-
-    fn read(&self, file: &str) -> Result<Bytes, DiskError> {
-        let found = self.files.get(file).cloned();
-        found.ok_or_else(|| DiskError::NotFound { file: file.into() })
-    }
-
-    fn list(&self) -> Vec<FileInfo> {
-        let info = |(name, content): (&String, &Bytes)| FileInfo {
-            name: name.clone(),
-            len: content.len() as u64,
-        };
-        self.files.iter().map(info).collect()
-    }
-
-    fn rename(&mut self, from: &str, _: &str) -> Result<(), DiskError> {
-        Err(read_only(from))
-    }
-
-    fn remove(&mut self, file: &str) -> Result<(), DiskError> {
-        Err(read_only(file))
-    }
-}
-
-fn read_only(file: &str) -> DiskError {
-    DiskError::Failed {
-        file: file.into(),
-        reason: "a recording does not change".into(),
     }
 }
 
@@ -188,6 +142,7 @@ pub(crate) struct QueuedRecorder {
     queue: BackgroundWriter<Vec<u8>>,
     /// The frames since the last flush. `None` once the recording has ended.
     frames: Option<Vec<u8>>,
+    changes: ChangeTracker,
 }
 
 impl QueuedRecorder {
@@ -200,12 +155,27 @@ impl QueuedRecorder {
         Ok(QueuedRecorder {
             queue,
             frames: Some(Vec::new()),
+            changes: ChangeTracker::default(),
         })
     }
 
-    pub fn add_step(&mut self, at: Instant, inputs: &[Input], effects: &Effects) {
+    /// Adds the step that `replica` has just taken.
+    pub fn add_step(
+        &mut self,
+        at: Instant,
+        inputs: &[Input],
+        effects: &Effects,
+        replica: &Replica,
+    ) {
         if let Some(frames) = &mut self.frames {
-            write_step(frames, at, inputs, effects).expect("every step can be encoded");
+            let effects = digest(effects).into();
+            let step = Step {
+                at,
+                inputs,
+                effects,
+            };
+            let changes = self.changes.changes(replica);
+            write(frames, &(step, changes)).expect("every step can be encoded");
         }
     }
 
@@ -234,23 +204,6 @@ impl Drop for QueuedRecorder {
             );
         }
     }
-}
-
-fn write_step(
-    file: &mut impl Write,
-    at: Instant,
-    inputs: &[Input],
-    effects: &Effects,
-) -> io::Result<()> {
-    let effects = effects_digest(effects);
-    write(
-        file,
-        &Step {
-            at,
-            inputs,
-            effects,
-        },
-    )
 }
 
 fn write(file: &mut impl Write, value: &impl Serialize) -> io::Result<()> {
@@ -341,25 +294,43 @@ impl<'a> Recording<'a> {
     /// start and of each step before that one. Returns the replica at the end.
     pub fn replay(&self, mut watch: impl FnMut(&mut Effects)) -> Result<Replica, ReplayError> {
         let mut effects = Effects::default();
-        let setup = Setup {
-            release: Release::of_version(self.release),
-            ..self.start.setup(&self.overrides)
-        };
-        let replica = self.start.replica_with(setup, &self.start, &mut effects);
+        let setup = self.start.setup(&self.overrides);
+        let replica = self
+            .start
+            .replica_with(setup, &self.start.files, &mut effects);
         let mut replica = replica.map_err(ReplayError::Start)?;
         watch(&mut effects);
 
         for (step, number) in decode_steps(self.frames).zip(1..) {
-            let step = step.expect("`read` has decoded every step");
+            let (step, _) = step.expect("`read` has decoded every step");
             effects.clear();
             let stepped = catch_panic(|| replica.step_all(step.at, step.inputs, &mut effects));
-            if stepped.is_none() || effects_digest(&effects) != step.effects {
+            if stepped.is_none() || u64::from(digest(&effects)) != step.effects {
                 let at = step.at;
                 return Err(ReplayError::Different { number, at });
             }
             watch(&mut effects);
         }
         Ok(replica)
+    }
+
+    /// Follows all steps without repeating them. `watch` gets the server and the effects that are
+    /// known after each. Returns the server at the end, or `None` if its files can't be read.
+    pub fn observe(
+        &self,
+        mut watch: impl FnMut(&ObservedServer, Effects),
+    ) -> Option<ObservedServer> {
+        let start = &self.start;
+        let evidence = Evidence::of_one_server(Arc::new(flotilla_lua::Lua));
+        let config = Arc::new(start.config.clone());
+        let mut server = ObservedServer::start(config, &start.member(), &start.files, &evidence)?;
+
+        for (step, changes) in decode_steps(self.frames).flatten() {
+            let mut effects = Effects::default();
+            server.step(&step.inputs, &[], changes.as_ref(), &evidence, &mut effects);
+            watch(&server, effects);
+        }
+        Some(server)
     }
 }
 
@@ -399,9 +370,15 @@ fn decode_start(frame: &[u8]) -> Option<(Start, CacheOverrides, &str)> {
     Some((start, overrides, release))
 }
 
+type DecodedStep = (Step<Vec<Input>>, Option<Changes>);
+
 /// Decodes each step, and yields `None` for a corrupted one.
-fn decode_steps(mut frames: &[u8]) -> impl Iterator<Item = Option<Step<Vec<Input>>>> {
-    std::iter::from_fn(move || next_frame(&mut frames)).map(decode_all)
+fn decode_steps(mut frames: &[u8]) -> impl Iterator<Item = Option<DecodedStep>> {
+    let decode = |frame| match postcard::take_from_bytes(frame).ok()? {
+        (step, []) => Some((step, None)),
+        (step, changes) => Some((step, Some(decode_all(changes)?))),
+    };
+    std::iter::from_fn(move || next_frame(&mut frames)).map(decode)
 }
 
 /// Decodes a value that must fill `bytes`: any rest shows that it was misread.

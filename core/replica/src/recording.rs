@@ -24,7 +24,7 @@ mod scripts;
 mod state;
 
 pub use files::Files;
-pub use notes::{Note, words_digest};
+pub use notes::{NOT_RECORDED, Note, words_digest};
 pub use observed::{Evidence, Missing, Observation, ObservedServer, Unknown};
 pub use records::{Begin, Record, Step, Timed, digest, sent};
 pub use replay::Replay;

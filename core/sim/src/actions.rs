@@ -212,7 +212,7 @@ impl World {
 
     fn restart(&mut self, id: NodeId) {
         match self.node(id).status {
-            Status::Up(_) => self.refuse(ActionRefusal::IsUp { node: id }),
+            Status::Up(_) | Status::Observed => self.refuse(ActionRefusal::IsUp { node: id }),
             Status::Down => self.start(id),
             Status::Failed(_) => {
                 // A stopped server still has power, so its unsynced data is lost only now.

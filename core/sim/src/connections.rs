@@ -326,6 +326,6 @@ impl World {
 fn take_notices(node: &mut crate::Node) -> Vec<Notice> {
     match &mut node.status {
         Status::Up(replica) => Arc::make_mut(replica).take_notices(),
-        Status::Down | Status::Failed(_) => Vec::new(),
+        Status::Down | Status::Failed(_) | Status::Observed => Vec::new(),
     }
 }

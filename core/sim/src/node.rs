@@ -18,6 +18,7 @@ use super::scenario::{Keep, Scenario};
 use alerts::{Alerts, RaisedAlert};
 use clock::Clock;
 use flotilla_raft::CommittedConflict;
+use flotilla_replica::recording::{ObservedServer, ServerState};
 use flotilla_replica::{Inputs, Replica, StartError, StopError};
 use flotilla_storage::{DiskError, Finding};
 use flotilla_types::{Incarnation, Index, Instant, NodeId, Rng, StableHash};
@@ -53,6 +54,7 @@ pub struct Node {
     pub(super) last_crash: Option<Arc<LastCrash>>,
     pub(super) last_start: Option<Arc<LastStart>>,
     pub(super) is_unrecorded: bool,
+    pub(super) observed: Option<Arc<ObservedServer>>,
 }
 
 /// What the latest crash did to the disk.
@@ -69,6 +71,8 @@ pub enum Status {
     Down,
     /// With power, but stopped by an error.
     Failed(Failure),
+    /// Running in a recording that is not replayed: see [`Node::observed`].
+    Observed,
 }
 
 /// Why a server has stopped.
@@ -136,6 +140,7 @@ impl Node {
             last_crash: None,
             last_start: None,
             is_unrecorded: false,
+            observed: None,
         }
     }
 
@@ -218,8 +223,24 @@ impl Node {
     pub fn replica(&self) -> Option<&Replica> {
         match &self.status {
             Status::Up(replica) => Some(replica),
+            Status::Down | Status::Failed(_) | Status::Observed => None,
+        }
+    }
+
+    /// Returns the state of a running server, whether it is simulated, replayed or observed.
+    #[must_use]
+    pub fn state(&self) -> Option<ServerState<'_>> {
+        match &self.status {
+            Status::Up(replica) => Some(replica.state()),
+            Status::Observed => self.observed().map(ObservedServer::state),
             Status::Down | Status::Failed(_) => None,
         }
+    }
+
+    /// Returns the server as it was last observed, even if it is down by now.
+    #[must_use]
+    pub fn observed(&self) -> Option<&ObservedServer> {
+        self.observed.as_deref()
     }
 
     /// Returns the disk device, which can be inspected even while the machine is down.

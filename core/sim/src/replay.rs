@@ -7,9 +7,11 @@
 //!
 //! `file.rs` reads the recording, `clients.rs` shows requests as operations of clients, and
 //! `take_over.rs` continues as a simulation. `rerun.rs` plays a part of it in a new cluster.
+//! `observed.rs` plays a recording that the replicas can't repeat.
 
 mod clients;
 mod file;
+mod observed;
 mod rerun;
 mod take_over;
 
@@ -25,7 +27,7 @@ use clients::OpenRequests;
 use flotilla_replica::recording::{
     Begin, BeginError, Note, Record, RecordedScripts, ScriptRun, Step, Timed, digest, message_key,
 };
-use flotilla_replica::{DiskQueue, Effects, Input, Write};
+use flotilla_replica::{DiskQueue, Effects, Input, Response, Write};
 use flotilla_storage::Identity;
 use flotilla_types::{Duration, Instant, NodeId};
 use std::sync::Arc;
@@ -109,12 +111,12 @@ impl World {
             .for_each(|node| node.is_unrecorded = true);
         world.playback = Some(Box::new(Playback {
             next: recording.get(0),
+            scripts: recording.known_scripts(),
             recording,
             place: 0,
             begun: 0,
             state: State::Replaying,
             early_difference: None,
-            scripts: RecordedScripts::default(),
             requests: OpenRequests::default(),
             log_writes: vec![Instant::ZERO; world.nodes.len()],
         }));
@@ -230,15 +232,27 @@ impl World {
         }
 
         let playback = self.playback();
+        let number = playback.place;
         playback.place += 1;
         playback.next = playback.recording.get(playback.place);
+        let evidence = self.evidence().cloned();
         match &timed.record {
-            Record::Step(step) => return Some(self.repeat_step(&timed, step)),
-            Record::Begin(begin) => self.begin_run(&timed, begin),
+            Record::Step(step) => {
+                return Some(match &evidence {
+                    Some(evidence) => self.observe_step(number, &timed, step, evidence),
+                    None => self.repeat_step(&timed, step),
+                });
+            }
+            Record::Begin(begin) => match &evidence {
+                Some(evidence) => self.begin_observed(id, begin, evidence),
+                None => self.begin_run(&timed, begin),
+            },
             Record::Killed => {
                 self.give_up_requests(Some(id));
-                if self.node(id).replica().is_some() {
-                    self.kill(id);
+                match self.node(id).status {
+                    Status::Up(_) => self.kill(id),
+                    Status::Observed => self.end_observed(id),
+                    Status::Down | Status::Failed(_) => {}
                 }
             }
             Record::Missing => {
@@ -247,7 +261,7 @@ impl World {
                 node.is_unrecorded = true;
                 self.record(Place::Node(id), SimEventKind::NotRecorded);
             }
-            Record::Paused if self.node(id).replica().is_some() => self.pause(id),
+            Record::Paused if self.node(id).state().is_some() => self.pause(id),
             Record::Resumed if self.node(id).input_queue.is_paused() => self.resume(id),
             Record::Paused | Record::Resumed | Record::Notes { .. } => {}
             Record::End => {
@@ -259,7 +273,7 @@ impl World {
     }
 
     fn show_beginning(&mut self) -> Cause {
-        let running = self.nodes.iter().filter(|node| node.replica().is_some());
+        let running = self.nodes.iter().filter(|node| node.state().is_some());
         for id in Vec::from_iter(running.map(|node| node.id)) {
             self.record(Place::Node(id), SimEventKind::RecordingBegins);
         }
@@ -482,20 +496,19 @@ impl World {
             }
         }
 
-        for response in effects
-            .answers
-            .into_iter()
-            .filter(|response| servers.contains(&response.client.0))
-        {
-            self.send_recorded(
-                from,
-                Address::Client(response.client),
-                Payload::Response(response),
-                Some(0),
-            );
-        }
+        self.send_answers(id, effects.answers);
         for question in effects.questions {
             self.send_recorded(from, Address::Model, Payload::Question(question), Some(0));
+        }
+    }
+
+    fn send_answers(&mut self, id: NodeId, answers: Vec<Response>) {
+        let servers = 1..=self.nodes.len() as u32;
+        for response in answers {
+            if servers.contains(&response.client.0) {
+                let to = Address::Client(response.client);
+                self.send_recorded(Address::Node(id), to, Payload::Response(response), Some(0));
+            }
         }
     }
 

@@ -434,6 +434,7 @@ impl<O: Observer> Timeline<O> {
     /// # Errors
     /// If the action is impossible, or the scenario has too many actions.
     pub fn act(&mut self, action: Action) -> Result<Step, ConfigError> {
+        self.world().require_replay()?;
         let mut scenario = Scenario::clone(self.world().scenario());
         let done = self.world().actions_done();
         let future = scenario.actions.split_off(done);

@@ -29,7 +29,7 @@ use super::replay::Playback;
 use super::scenario::{Scenario, TimedAction};
 use cardinality::DistinctCounter;
 use flotilla_cache::Execution;
-use flotilla_replica::{ClientId, DiskQueue, Replica};
+use flotilla_replica::{ClientId, DiskQueue};
 use flotilla_types::{
     ClusterId, Duration, Fingerprint, FormerBehavior, Instant, NodeId, Rng, SmallMap, StableHash,
 };
@@ -502,11 +502,9 @@ impl World {
     /// Returns the leader. If several servers believe that they lead, the highest term wins.
     #[must_use]
     pub fn leader(&self) -> Option<NodeId> {
-        let running = self.nodes.iter().filter_map(Node::replica);
-        let leading = running
-            .filter(|replica| matches!(replica.raft().role(), flotilla_raft::Role::Leader(_)));
-        let latest = leading.max_by_key(|replica| replica.term());
-        latest.map(Replica::id)
+        let running = self.nodes.iter().filter_map(Node::state);
+        let leading = running.filter(|server| server.leader == Some(server.id));
+        Some(leading.max_by_key(|server| server.term)?.id)
     }
 
     /// Returns the cluster to which servers that start now belong.
@@ -586,7 +584,7 @@ impl World {
             .iter_mut()
             .filter_map(|node| match &mut node.status {
                 Status::Up(replica) => Some(replica),
-                Status::Down | Status::Failed(_) => None,
+                Status::Down | Status::Failed(_) | Status::Observed => None,
             });
         if let Some(first) = running.next() {
             running.for_each(|replica| Arc::make_mut(replica).share_with(first));

@@ -143,7 +143,7 @@ impl CommandLog {
     /// Returns the servers that are down in this state, each with the word for how it last ended.
     pub fn down(&self, world: &World) -> Vec<(u32, &'static str)> {
         let past = &self.exits[..self.exits.partition_point(|exit| exit.time <= world.now())];
-        let down = world.nodes().iter().filter(|node| node.replica().is_none());
+        let down = world.nodes().iter().filter(|node| node.state().is_none());
         down.filter_map(|node| past.iter().rfind(|exit| exit.node == node.id()))
             .map(|exit| (exit.node.0, exit.end.word()))
             .collect()

@@ -7,6 +7,7 @@ pub(crate) mod logs;
 pub(crate) mod messages;
 pub(crate) mod metrics;
 pub(crate) mod node_views;
+mod observed;
 pub(crate) mod recovery;
 pub(crate) mod series;
 pub(crate) mod stage;

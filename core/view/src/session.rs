@@ -357,12 +357,8 @@ impl Session {
     }
 
     fn cache_of(&self, server: u32) -> Option<&flotilla_cache::Cache> {
-        Some(self.replica_of(server)?.cache())
-    }
-
-    fn replica_of(&self, server: u32) -> Option<&flotilla_replica::Replica> {
         let mut nodes = self.timeline.world().nodes().iter();
-        nodes.find(|node| node.id().0 == server)?.replica()
+        Some(nodes.find(|node| node.id().0 == server)?.state()?.cache)
     }
 
     /// Returns the details of a message, or `None` if it is not in flight.

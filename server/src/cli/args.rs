@@ -9,7 +9,6 @@ use super::web_server::Page;
 use super::{admin, export, import, inspect, play, record, restore, usage};
 use crate::host::{eviction_model, serve};
 use crate::observability::stderr;
-use crate::record::Recording;
 use crate::security::certificates;
 use crate::settings::limits::reserve_for_scripts;
 use crate::settings::{Given, ServerSettings, SettingsError, described_defaults, loopback};
@@ -17,7 +16,6 @@ use crate::system::files::{check_input, check_output};
 use anyhow::{Context as _, Result, anyhow};
 use clap::{Args, CommandFactory as _, FromArgMatches as _, Parser, Subcommand};
 use clap_complete::Shell;
-use flotilla_replica::recording::{RecordingError, header};
 use flotilla_storage::inspection::InspectError;
 use flotilla_types::file_kinds::FileKind;
 use flotilla_types::{Duration, terminal};
@@ -570,34 +568,12 @@ fn replay(file: &Path) -> Result<()> {
         .and_then(|()| fs::read(file))
         .map_err(|error| in_file(&error))?;
 
-    if !matches!(
-        header(&bytes),
-        Err(RecordingError::NoRecording | RecordingError::OneServer)
-    ) {
-        print(&record::replay(&bytes).with_context(|| file.display().to_string())?);
-        return Ok(());
+    let report = super::replay::replay(&bytes.into());
+    let report = report.with_context(|| file.display().to_string())?;
+    print(&report.text);
+    if report.has_failed {
+        return Err(anyhow!("{}: it can't be repeated", file.display()));
     }
-
-    let recording = Recording::read(&bytes).map_err(|error| in_file(&error))?;
-    let steps = recording.steps();
-    let release = recording.release();
-    let replica = recording.replay(|_| {}).map_err(|error| {
-        let own = env!("CARGO_PKG_VERSION");
-        let error = in_file(&error);
-        anyhow!("{error}. Release {release} recorded its {steps} steps, and this is {own}")
-    })?;
-
-    let end = if replica.has_shut_down() {
-        ""
-    } else {
-        "The recording ends without a shutdown, so later steps may be missing.\n"
-    };
-    print(&format!(
-        "{steps} steps had the same effects as in the recording. {} has applied entry {}.\n{end}{}",
-        replica.id(),
-        replica.applied(),
-        record::NOT_CHECKED
-    ));
     Ok(())
 }
 

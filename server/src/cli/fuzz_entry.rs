@@ -6,7 +6,7 @@ use crate::backup;
 use anyhow::Result;
 use flotilla_cache::Config;
 
-pub use super::record::replay;
+pub use super::replay::replay;
 pub use crate::backup::Saved;
 
 /// Reads all of an RDB file, and returns the number of its keys.

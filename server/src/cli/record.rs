@@ -1,4 +1,4 @@
-//! `record save` merges the recordings of all servers into one file, and `replay` repeats it.
+//! `record save` merges the recordings of all servers into one file.
 
 use super::admin::fetch;
 use super::args::print;
@@ -9,17 +9,12 @@ use crate::flight_recorder::directory::Folder;
 use crate::flight_recorder::merge::{Merger, beginning};
 use crate::flight_recorder::reader::{Reader, Source};
 use crate::observability::status::client_address;
-use crate::record::{Start, catch_panic};
 use crate::system::clock::calendar;
 use crate::system::files::{Unfinished, check_output};
-use anyhow::{Context, Result, anyhow, bail, ensure};
+use anyhow::{Context, Result, bail, ensure};
 use bytes::Bytes;
-use flotilla_raft::EventLevel;
 use flotilla_redis::Value;
-use flotilla_replica::recording::{
-    self, Begin, Header, Record, RecordedScripts, RecordingError, Timed, decode, digest, frame_at,
-};
-use flotilla_replica::{Config, Effects, Replica};
+use flotilla_replica::recording::{self, Header, Record};
 use flotilla_storage::DirectoryReader;
 use flotilla_types::file_kinds::FileKind;
 use flotilla_types::terminal::one_line;
@@ -30,9 +25,6 @@ use std::path::{Path, PathBuf};
 
 /// A server whose process runs, and that has recorded nothing for so long, is paused or hangs.
 const SILENCE: Duration = Duration::secs(2);
-
-/// The limit on the length to which a recorded file is padded with zeros.
-const MAX_FILE_BYTES: u64 = 1 << 32;
 
 impl Source for RedisClient {
     fn list(&mut self) -> Result<Vec<(String, u64)>> {
@@ -297,115 +289,4 @@ fn collect(
         "no server has a recording that can be replayed\n{summary}"
     );
     Ok((summary, has_older))
-}
-
-/// The last line that `replay` prints. A replay repeats a wrong reply just like a right one.
-pub(super) const NOT_CHECKED: &str =
-    "Not checked: whether the replies of Redis commands were right.\n";
-
-/// Repeats all steps, up to the first difference or corruption.
-pub fn replay(file: &[u8]) -> Result<String> {
-    let (header, mut offset) = recording::header(file)?;
-    let mut replicas = BTreeMap::<NodeId, (Replica, String)>::new();
-    let mut scripts = RecordedScripts::default();
-    let mut steps = 0;
-    let mut progress = Progress::new();
-    let mut gaps = String::new();
-    loop {
-        let so_far = || format!("{steps} steps had the same effects as in the recording, then");
-        let damaged = RecordingError::Damaged {
-            offset: offset as u64,
-        };
-        let read = frame_at(file, offset)
-            .and_then(|(frame, next)| Ok((decode(frame).ok_or(damaged)?, next)));
-        let (
-            Timed {
-                time, node, record, ..
-            },
-            next,
-        ) = read.with_context(so_far)?;
-        let differs = |input: String, release: &str| {
-            let own = env!("CARGO_PKG_VERSION");
-            anyhow!(
-                "{} {node} differs at {time}, with {input}. Release {release} recorded it, and this is {own}",
-                so_far()
-            )
-        };
-        let mut effects = Effects::default();
-        match (record, replicas.get_mut(&node)) {
-            (Record::Step(step), Some((replica, release))) => {
-                scripts.add(&step.scripts);
-                ensure!(
-                    catch_panic(|| replica.repeat_step(&step, &scripts, &mut effects))
-                        == Some(true),
-                    differs(step.inputs_in_words(), release)
-                );
-                steps += 1;
-            }
-            (Record::Begin(begin), _) => {
-                scripts.add(&begin.step.scripts);
-                let replica = rebuild_replica(&begin, &scripts)
-                    .ok_or_else(|| differs("its beginning".into(), &begin.release))?;
-                replicas.insert(node, (replica, begin.release));
-            }
-            (Record::Missing, _) => {
-                gaps += &format!("{node}'s recording has a gap at {time}: steps are missing.\n");
-            }
-            (Record::Killed, Some((replica, _))) if !replica.has_shut_down() => {
-                gaps += &format!(
-                    "{node} ends without a shutdown at {time}, so its last steps may be missing.\n"
-                );
-            }
-            (Record::End, _) => break,
-            _ => {}
-        }
-        offset = next;
-        progress.show_bytes("replaying", offset as u64, file.len() as u64);
-    }
-
-    let states = replicas.iter().map(|(node, (replica, _))| {
-        format!(
-            "{node} has applied entry {}, and has {} keys.\n",
-            replica.applied(),
-            replica.cache().len()
-        )
-    });
-    Ok(format!(
-        "{steps} steps of cluster {} had the same effects as in the recording.\n{gaps}{}{NOT_CHECKED}",
-        header.cluster,
-        String::from_iter(states)
-    ))
-}
-
-/// Rebuilds the replica at the beginning of a run. Returns `None` if that fails or differs.
-fn rebuild_replica(begin: &Begin, scripts: &RecordedScripts) -> Option<Replica> {
-    let files = begin.files.iter().map(|file| {
-        (file.len <= MAX_FILE_BYTES.max(file.bytes.len() as u64))
-            .then(|| (file.name.clone(), file.content()))
-    });
-
-    let Begin {
-        cluster,
-        node,
-        incarnation,
-        seed,
-        ..
-    } = *begin;
-    let files = files.collect::<Option<_>>()?;
-    let events = EventLevel::Rare;
-    let disk = Start {
-        config: Config::default(),
-        cluster,
-        node,
-        incarnation,
-        voters: Vec::new(),
-        seed,
-        at: begin.step.at,
-        events,
-        files,
-    };
-
-    let mut effects = Effects::default();
-    let replica = begin.replica(&disk, scripts, &mut effects).ok()?;
-    (begin.checkpoint.is_some() || digest(&effects) == begin.step.digest).then_some(replica)
 }

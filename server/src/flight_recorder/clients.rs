@@ -59,7 +59,7 @@ fn redacted(reply: &[u8]) -> Bytes {
                 .count();
             [&reply[..=code], b"\r\n"].concat().into()
         }
-        _ => "+(not recorded)\r\n".into(),
+        _ => flotilla_replica::recording::NOT_RECORDED.into(),
     }
 }
 

@@ -101,7 +101,7 @@ impl InstrumentedReplica {
             None => self.replica.step_all(now, inputs, &mut self.effects),
         }
         if let (Some(recorder), Some(inputs)) = (&mut self.recorder, copy) {
-            recorder.add_step(now, &inputs, &self.effects);
+            recorder.add_step(now, &inputs, &self.effects, &self.replica);
         }
         if let Some(earlier) = &mut earlier {
             earlier.append(&mut self.effects);

@@ -35,7 +35,6 @@ use flotilla_replica::monitoring::{Alert, Monitor};
 use flotilla_replica::{Config, Founders, Replica, StartError};
 use flotilla_storage::{Directory, DirectoryError, DiskError, DiskOp, Identity, RecoveryError};
 use flotilla_types::{ClusterId, Incarnation, Level, NodeId, Rng};
-use std::collections::BTreeMap;
 use std::io;
 use std::net::SocketAddr;
 use std::panic::resume_unwind;
@@ -431,7 +430,7 @@ pub(crate) fn start_as(
         } else {
             EventLevel::Rare
         },
-        files: BTreeMap::new(),
+        files: Default::default(),
     }
 }
 

@@ -2,10 +2,12 @@
 
 use crate::released::released;
 use anyhow::{Context, Result, ensure};
-use flotilla::record::{ReadError, Recorder, Recording, ReplayError};
+use flotilla::record::{ReadError, Recording, ReplayError};
+use flotilla_replica::Input;
 use flotilla_soak::client::Reply;
 use flotilla_soak::cluster::{Cluster, wait_for};
 use flotilla_storage::{Directory, Disk};
+use flotilla_types::Instant;
 use std::collections::BTreeMap;
 use std::fs;
 use std::ops::Range;
@@ -136,9 +138,31 @@ fn a_recording_repeats_every_output() -> Result<()> {
     let said = String::from_utf8(program.stdout)?;
     ensure!(said.starts_with(&format!("{steps} steps had the same effects")));
 
-    // The digest of the last effects is at the end.
+    // Without a replay, the changes of the steps lead to the same state.
+    let observed = read.observe(|_, _| {}).context("its files are whole")?;
+    let [observed, replayed] = [observed.state(), replica.state()].map(|state| {
+        (
+            state.term,
+            state.applied,
+            state.log.last(),
+            state.cache.digest(),
+        )
+    });
+    assert_eq!(observed, replayed);
+
+    // A step begins with its time, its inputs and the digest of its effects.
+    let last = frames(&recording).pop().context("it has steps")?;
+    let (_, digest) = postcard::take_from_bytes::<(Instant, Vec<Input>)>(&recording[last.clone()])?;
     let mut changed = recording.clone();
-    *changed.last_mut().expect("it has bytes") ^= 1;
+    changed[last.end - digest.len()] ^= 1;
+    let file = place.path().join("changed.recording");
+    fs::write(&file, &changed)?;
+    let program = Command::new(PROGRAM).arg("replay").arg(&file).output()?;
+    let said = String::from_utf8(program.stdout)?;
+    ensure!(
+        !program.status.success() && said.contains(&format!("step {steps} at")),
+        "{said}"
+    );
     let found = Recording::read(&changed)?.replay(|_| {}).err();
     ensure!(matches!(found, Some(ReplayError::Different { number, .. }) if number == steps));
     // A server that was killed leaves an unfinished step.
@@ -160,56 +184,21 @@ fn frames(recording: &[u8]) -> Vec<Range<usize>> {
     frames
 }
 
-/// Returns what `flotilla replay` says about a recording that it can't repeat.
-fn refusal(recording: &[u8]) -> Result<String> {
-    let file = tempfile::NamedTempFile::new()?;
-    fs::write(&file, recording)?;
-    let output = Command::new(PROGRAM)
-        .arg("replay")
-        .arg(file.path())
-        .output()?;
-    ensure!(!output.status.success());
-    Ok(String::from_utf8(output.stderr)?)
-}
-
 #[test]
-fn after_a_difference_the_release_that_recorded_is_named() -> Result<()> {
-    let mut first = fs::read(released("n1.recording"))?;
-    let frames = frames(&first);
-    // The digest of a step's effects is at its end.
-    first[frames[1].end - 1] ^= 1;
-    let said = refusal(&first)?;
-    let whole = format!("Release 0.1.0 recorded its {} steps", frames.len() - 1);
-    ensure!(
-        said.contains("step 1 at") && said.contains(&whole),
-        "{said}"
-    );
-
-    // Later releases write their name at the end of the first frame.
-    let place = tempfile::tempdir()?;
-    let file = place.path().join("recording");
-    Recorder::create(&file, Recording::read(&first)?.start(), &Default::default())?.flush();
-    let written = fs::read(&file)?;
-    let own = env!("CARGO_PKG_VERSION");
-    let mut places = written.windows(own.len());
-    let at = places
-        .rposition(|window| window == own.as_bytes())
-        .context("no release")?;
-    let other = own.replace(char::is_numeric, "7");
-    let steps = &first[frames[0].end..];
-    let said = refusal(
-        &[
-            &written[..at],
-            other.as_bytes(),
-            &written[at + own.len()..],
-            steps,
-        ]
-        .concat(),
-    )?;
-    ensure!(
-        said.contains(&format!("Release {other} recorded")),
-        "{said}"
-    );
+fn a_recording_of_another_release_is_observed_and_names_what_it_lacks() -> Result<()> {
+    let mut replay = Command::new(PROGRAM);
+    let output = replay
+        .arg("replay")
+        .arg(released("n1.recording"))
+        .output()?;
+    let said = String::from_utf8(output.stdout)?;
+    let parts = [
+        "Release 0.1.0 recorded this",
+        "n2 led term 2",
+        "not recorded",
+    ];
+    ensure!(output.status.success(), "{said}");
+    ensure!(parts.iter().all(|part| said.contains(part)), "{said}");
     Ok(())
 }
 

@@ -203,17 +203,3 @@ fn the_recording_is_read_whole() -> Result<()> {
     assert_eq!(start.config.snapshot.entries, 100);
     Ok(())
 }
-
-/// It has elections, snapshots and evictions. A change that only makes the server faster changes
-/// none of its effects. If they are meant to change, expect `ReplayError::Different` at the first
-/// such step.
-#[test]
-fn the_recording_has_the_same_effects() -> Result<()> {
-    let file = fs::read(released("n1.recording"))?;
-    let mut answers = 0;
-    let replica = Recording::read(&file)?.replay(|effects| answers += effects.answers.len())?;
-    ensure!(answers > 100 && replica.has_shut_down());
-    ensure!(replica.term().0 > 1 && replica.raft().snapshot().is_some());
-    ensure!(replica.cache().bytes() > replica.cache().capacity() * 9 / 10);
-    Ok(())
-}

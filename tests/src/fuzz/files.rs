@@ -42,10 +42,13 @@ pub fn backup(bytes: &[u8]) {
 /// Checks that opening a recording as the page does, and replaying one of either format as the
 /// program does, ends with a result or an error.
 pub fn recording(bytes: &[u8]) {
-    let Some(mut frames) = bytes.strip_prefix(MAGIC) else {
-        let _ = flotilla::record::Recording::read(bytes).map(|read| read.replay(|_| {}));
+    // Any version of the format will do.
+    let [name @ .., _] = MAGIC;
+    let Some([_, frames @ ..]) = bytes.strip_prefix(name) else {
+        let _ = fuzz_entry::replay(&Bytes::copy_from_slice(bytes));
         return;
     };
+    let mut frames = frames;
     let mut file = MAGIC.to_vec();
     while let Some((&[a, b, c, d, ..], rest)) = frames.split_first_chunk::<8>() {
         let content: &[u8];
@@ -56,8 +59,9 @@ pub fn recording(bytes: &[u8]) {
             None => out.extend(content),
         });
     }
+    let file = Bytes::from(file);
     let _ = fuzz_entry::replay(&file);
-    let _ = Recording::open_live(&Bytes::from(file)).map(|recording| recording.scenario());
+    let _ = Recording::open_live(&file).map(|recording| recording.scenario());
 }
 
 /// Limits the trailing zeros of the files in a `Begin` record. Returns `None` for other records.

@@ -137,12 +137,13 @@ fn a_backup_whose_consumer_has_an_entry_that_is_not_pending_is_refused() {
 
 #[test]
 fn a_recorded_step_that_raft_rules_out_is_a_difference() {
-    let file = input("recording/three-servers");
-    fuzz_entry::replay(&file).expect("it is sound");
+    let file = crate::replay::EXAMPLE;
+    let report = |file: &[u8]| fuzz_entry::replay(&file.to_vec().into()).expect("it is whole");
+    assert!(!report(file).has_failed);
 
-    let (_, mut offset) = header(&file).expect("it was replayed");
+    let (_, mut offset) = header(file).expect("it was replayed");
     let mut changed = file[..offset].to_vec();
-    while let Ok((bytes, next)) = frame_at(&file, offset) {
+    while let Ok((bytes, next)) = frame_at(file, offset) {
         let mut timed: Timed = decode(bytes).expect("it was replayed");
         if let Record::Step(step) = &mut timed.record {
             step.inputs.iter_mut().for_each(append_lower_term);
@@ -151,10 +152,12 @@ fn a_recorded_step_that_raft_rules_out_is_a_difference() {
         offset = next;
     }
 
-    let error = fuzz_entry::replay(&changed)
-        .expect_err("it differs")
-        .to_string();
-    assert!(error.contains("with a message from"), "{error}");
+    let report = report(&changed);
+    let text = report.text;
+    assert!(
+        report.has_failed && text.contains("with a message from"),
+        "{text}"
+    );
 }
 
 fn append_lower_term(input: &mut Input) {

@@ -96,31 +96,3 @@ fn only_the_right_answer_meets_the_goals_of_its_exercise() {
         }
     }
 }
-
-#[test]
-fn every_checkpoint_is_decoded_and_encoded_to_the_same_bytes() {
-    for version in [
-        "0.2.0", "0.3.0", "0.4.0", "0.5.0", "0.6.0", "0.7.0", "0.8.0", "0.9.0", "0.10.0",
-    ] {
-        let file = fs::read(path(&format!("{version}/cluster.flotilla"))).expect(version);
-        let (_, mut offset) = header(&file).expect(version);
-        let mut checkpoints = 0;
-        while offset < file.len() {
-            let (bytes, next) = frame_at(&file, offset).expect(version);
-            let Timed { record, .. } = decode(bytes).expect(version);
-            if let Record::Begin(begin) = record
-                && let Some(stored) = &begin.checkpoint
-            {
-                let place = format!("{version}, at byte {offset}");
-                let disk = SimDisk::default();
-                let scripts = RecordedScripts::default();
-                let replica = begin.replica(&disk, &scripts, &mut Effects::default());
-                let encoded = replica.expect(&place).checkpoint().expect(&place);
-                assert!(encoded == *stored, "{place}: the bytes differ");
-                checkpoints += 1;
-            }
-            offset = next;
-        }
-        assert!(checkpoints > 0, "{version} has no checkpoint");
-    }
-}

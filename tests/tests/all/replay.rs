@@ -1,11 +1,14 @@
-//! A recorded incident of level 2: it replays, and no change to it goes unnoticed.
+//! The playground's example of a recorded incident: it replays, and no change to it goes
+//! unnoticed. If it no longer replays, `record.py` beside it records it again.
 
 use flotilla_core::replica::recording::{Record, Timed, decode, encode, frame, frame_at, header};
-use flotilla_core::sim::Recording;
+use flotilla_core::sim::{Recording, World};
 use flotilla_core::types::{Instant, NodeId};
 use flotilla_core::view::{Frame, MarkerKind, Session};
+use std::sync::Arc;
 
-const FILE: &[u8] = include_bytes!("../../recordings/level-2.flotilla");
+pub const EXAMPLE: &[u8] =
+    include_bytes!("../../../www/src/state/share/examples/leader-killed.flotilla");
 
 fn open(file: &[u8]) -> Result<Session, String> {
     Recording::open(&file.to_vec().into())
@@ -20,12 +23,12 @@ fn to_the_end(session: &mut Session) -> Frame {
 
 /// The bytes before the records, and the records.
 fn records() -> (Vec<u8>, Vec<Timed>) {
-    let (_, first) = header(FILE).expect("the example has it");
-    let frames = std::iter::successors(frame_at(FILE, first).ok(), |(_, next)| {
-        frame_at(FILE, *next).ok()
+    let (_, first) = header(EXAMPLE).expect("the example has it");
+    let frames = std::iter::successors(frame_at(EXAMPLE, first).ok(), |(_, next)| {
+        frame_at(EXAMPLE, *next).ok()
     });
     (
-        FILE[..first].into(),
+        EXAMPLE[..first].into(),
         frames
             .map(|(bytes, _)| decode(bytes).expect("the example has it"))
             .collect(),
@@ -48,7 +51,8 @@ fn changed(change: impl FnOnce(&mut [Timed])) -> Vec<u8> {
 
 #[test]
 fn it_replays_from_its_checkpoints_also_after_going_back_and_in_live_parts() {
-    let mut session = open(FILE).expect("the example has it");
+    let mut session = open(EXAMPLE).expect("the example has it");
+    assert!(!session.recording().expect("it is one").is_observed);
     let end = to_the_end(&mut session);
     assert_eq!(
         (
@@ -82,8 +86,79 @@ fn it_replays_from_its_checkpoints_also_after_going_back_and_in_live_parts() {
     assert_eq!(live.fingerprint(), fingerprint);
 }
 
+/// Returns each server's term, role, last entry, commit index, applied index and cache, whenever
+/// they change.
+fn states(file: &[u8]) -> (bool, Vec<Vec<String>>) {
+    let recording = Recording::open(&file.to_vec().into()).expect("it is whole");
+    let mut world = World::recorded(Arc::new(recording.scenario()), Arc::new(recording));
+    let mut all = vec![Vec::new(); world.nodes().len()];
+    while world.step().is_some() {
+        for state in world.nodes().iter().filter_map(|node| node.state()) {
+            let indexes = (state.log.last(), state.commit, state.applied);
+            let state_now = (state.term, state.role, indexes, state.cache.digest());
+            all[state.id.0 as usize - 1].push(format!("{state_now:?}"));
+        }
+        all.iter_mut().for_each(Vec::dedup);
+    }
+    (world.is_observed(), all)
+}
+
+/// Returns the example as if a release with other effects had recorded it.
+fn of_another_release(has_changes: bool) -> Vec<u8> {
+    changed(|all| {
+        for timed in all {
+            if let Record::Step(step) = &mut timed.record {
+                step.digest ^= 1;
+                step.changes.take_if(|_| !has_changes);
+            }
+        }
+    })
+}
+
 #[test]
-fn the_first_difference_stops_the_replay_and_names_server_input_and_release() {
+fn without_a_replay_each_server_goes_through_the_same_states() {
+    let (_, replayed) = states(EXAMPLE);
+    assert_eq!(states(&of_another_release(true)), (true, replayed));
+}
+
+#[test]
+fn without_the_changes_of_steps_the_messages_lead_to_the_same_logs_and_caches() {
+    let (_, replayed) = states(EXAMPLE);
+    let (is_observed, inferred) = states(&of_another_release(false));
+    assert!(is_observed);
+    for (replayed, inferred) in replayed.iter().zip(&inferred) {
+        let last = inferred.last().expect("each server has run");
+        assert!(
+            replayed.iter().rev().take(4).any(|state| state == last),
+            "{last}"
+        );
+    }
+}
+
+#[test]
+fn an_observed_recording_refuses_what_needs_a_replay() {
+    let mut session = open(&of_another_release(true)).expect("it is whole");
+    let end = to_the_end(&mut session);
+    session.summary();
+
+    assert!(
+        end.markers
+            .iter()
+            .any(|mark| mark.kind == MarkerKind::Election)
+    );
+    let errors = [
+        session.act(flotilla_core::sim::Action::Simulate {}).err(),
+        session.estimate(0, &[], 1).err(),
+        session.compare_subject(0).err(),
+    ];
+    for error in errors {
+        let error = error.expect("it is refused").to_string();
+        assert!(error.contains("only observed"), "{error}");
+    }
+}
+
+#[test]
+fn the_first_difference_stops_a_live_replay_and_names_server_input_and_release() {
     let mut time = Instant::ZERO;
     let file = changed(|all| {
         let is_timer = |timed: &&mut Timed| matches!(&timed.record, Record::Step(step) if step.inputs_in_words() == "its timer");
@@ -99,7 +174,8 @@ fn the_first_difference_stops_the_replay_and_names_server_input_and_release() {
         time = timed.time;
     });
 
-    let last = to_the_end(&mut open(&file).expect("the example has it"))
+    let live = Recording::open_live(&file.into()).expect("it is whole");
+    let last = to_the_end(&mut Session::recorded(live))
         .events
         .pop()
         .expect("the example has it");
@@ -110,11 +186,10 @@ fn the_first_difference_stops_the_replay_and_names_server_input_and_release() {
             && last.time.abs_diff(time.0) < 100,
         "{last:?}"
     );
-    assert!(
-        last.reason
-            .expect("the example has it")
-            .contains("with its timer. Release 0.1.0 recorded it")
-    );
+    assert!(last.reason.expect("the example has it").contains(concat!(
+        "with its timer. Release ",
+        env!("CARGO_PKG_VERSION")
+    )));
 }
 
 #[test]
@@ -136,7 +211,8 @@ fn a_slow_sync_gets_a_mark() {
             .for_each(|timed| timed.time.0 += 200_000);
     });
     assert_eq!(
-        [FILE, &file].map(|file| is_slow(to_the_end(&mut open(file).expect("the example has it")))),
+        [EXAMPLE, &file]
+            .map(|file| is_slow(to_the_end(&mut open(file).expect("the example has it")))),
         [false, true]
     );
 }
@@ -156,9 +232,10 @@ fn a_file_that_is_damaged_or_beyond_the_limits_is_refused_with_the_cause() {
             changed(|all| all.last_mut().expect("the example has it").record = Record::Killed),
             "truncated",
         ),
-        (FILE[..FILE.len() - 1].into(), "truncated"),
+        (EXAMPLE[..EXAMPLE.len() - 1].into(), "truncated"),
         (
-            FILE.iter()
+            EXAMPLE
+                .iter()
                 .flat_map(|byte| {
                     if *byte == b'\n' {
                         vec![b'\r', *byte]
@@ -181,13 +258,13 @@ fn a_file_that_is_damaged_or_beyond_the_limits_is_refused_with_the_cause() {
     }
 
     assert!(
-        open(b"FLOTCLU\0\x02")
+        open(b"FLOTCLU\0\x03")
             .expect_err("it is refused")
             .contains("newer release")
     );
 
-    for place in (0..FILE.len()).step_by(FILE.len() / 50).skip(1) {
-        let mut file = FILE.to_vec();
+    for place in (0..EXAMPLE.len()).step_by(EXAMPLE.len() / 50).skip(1) {
+        let mut file = EXAMPLE.to_vec();
         file[place] ^= 4;
         assert!(open(&file).is_err(), "{place}");
     }

@@ -122,7 +122,7 @@ fn an_incident_stands_beside_its_simulation() {
         All rows count the 29 commands of 2 s around the incident.
         The simulation begins with an empty cache, and has syncs of about 951 µs and the network of a quiet data center.
         Commands take no time, but a long one delays all servers as it did.
-    "#]].assert_eq(&compare("recordings/level-2.flotilla", &options).0);
+    "#]].assert_eq(&compare("../www/src/state/share/examples/leader-killed.flotilla", &options).0);
 }
 
 #[test]
@@ -176,7 +176,10 @@ fn a_wrong_setting_or_incident_is_refused() {
         (&["--set", "link.n1-n2.loss=1"], "fixed by the recording"),
         (&["--set", "a=1", "--incident", "2"], "has 1"),
     ] {
-        let (text, code) = compare("recordings/level-2.flotilla", options);
+        let (text, code) = compare(
+            "../www/src/state/share/examples/leader-killed.flotilla",
+            options,
+        );
         assert!(code == Some(2) && text.contains(says), "{text}");
     }
 }

@@ -92,7 +92,7 @@ fn the_last_message_of_a_killed_leader_does_not_make_its_receiver_cut_off() {
 
 #[test]
 fn an_estimate_keeps_the_kill_and_the_load_and_follows_the_election_timeout() {
-    let file = fs::read(LEVEL_2).expect("it is there");
+    let file = fs::read(EXAMPLE).expect("it is there");
     let mut session = Session::recorded(Recording::open(&file.into()).expect("it opens"));
     session.seek(Instant(u64::MAX), u64::MAX);
     session.summary();

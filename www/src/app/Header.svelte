@@ -7,6 +7,7 @@ import Check from '@lucide/svelte/icons/check';
 import ChevronDown from '@lucide/svelte/icons/chevron-down';
 import ClipboardList from '@lucide/svelte/icons/clipboard-list';
 import Ellipsis from '@lucide/svelte/icons/ellipsis';
+import Eye from '@lucide/svelte/icons/eye';
 import Search from '@lucide/svelte/icons/search';
 import Share from '@lucide/svelte/icons/share';
 import TriangleAlert from '@lucide/svelte/icons/triangle-alert';
@@ -31,6 +32,7 @@ const status = $derived.by(() => {
   const { trace, violations } = session.shown;
   if (violations.length > 0 || trace?.failure) return { says: 'Check failed', look: 'bad' };
   if (trace) return traceStatus(trace);
+  if (session.shown.isObserved) return { says: 'Observed, not checked', look: 'soft' };
   if (unmetExpectations(session).length > 0) return { says: 'Expectation not met', look: 'bad' };
   if ((session.shown.scenario?.mutants.length ?? 0) > 0 && !lessons.hidesBug) {
     return { says: 'Injected bug is on', look: 'bad' };
@@ -83,10 +85,12 @@ const status = $derived.by(() => {
     class="status {status.look} push"
     aria-label={status.says}
     data-status={status.look}
-    onclick={() => panel.toggle('checks')}
+    onclick={() => (session.shown.isObserved ? page.views.show('summary') : panel.toggle('checks'))}
   >
     {#if status.look === 'good'}
       <Check />
+    {:else if session.shown.isObserved}
+      <Eye />
     {:else if status.look === 'soft'}
       <Search />
     {:else}

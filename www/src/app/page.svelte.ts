@@ -263,6 +263,7 @@ export class Page {
     const { recording, isReplay } = this.session.shown;
     if (recording === undefined) return undefined;
     if (!isReplay) return 'Simulation after a recording';
+    if (recording.isObserved) return 'Observed recording';
     return recording.isLive ? 'Live recording' : 'Recording';
   }
 
@@ -277,9 +278,10 @@ export class Page {
     this.views.show('cluster');
   }
 
-  /** Opens a panel that needs a simulation. An open trace is first replaced by a new cluster. */
+  /** Opens a panel that needs a simulation. A run that is only shown gives way to a new cluster. */
   async openOnSimulation(id: PanelId): Promise<void> {
-    if (this.session.shown.trace) await this.openNewCluster(3);
+    const { trace, isObserved } = this.session.shown;
+    if (trace || isObserved) await this.openNewCluster(3);
     this.panel.open(id);
   }
 

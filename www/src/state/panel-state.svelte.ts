@@ -88,6 +88,17 @@ const TRACE_PANELS: readonly PanelId[] = [
   'logs',
   'home',
 ];
+/** The panels that work for a recording that is only observed. */
+const OBSERVED_PANELS: readonly PanelId[] = [
+  'card',
+  'story',
+  'key',
+  'events',
+  'messages',
+  'share',
+  'logs',
+  'home',
+];
 const WIDE_PANELS: readonly (PanelId | undefined)[] = [
   'branches',
   'edit',
@@ -109,12 +120,14 @@ export class Panel {
   /** What a client's card shows, once the reader has chosen. */
   clientTab: 'request' | 'command' | 'workload' | undefined = $state();
   /**
-   * The open panels that can be shown. Those that need a simulation are hidden while a trace is
-   * open.
+   * The open panels that can be shown. Those that need a simulation are hidden while a trace or an
+   * observed recording is open.
    */
-  readonly #usable = $derived.by(() =>
-    this.#session.shown.trace ? this.#open.filter((id) => TRACE_PANELS.includes(id)) : this.#open,
-  );
+  readonly #usable = $derived.by(() => {
+    const { trace, isObserved } = this.#session.shown;
+    if (!trace && !isObserved) return this.#open;
+    return this.#open.filter((id) => (trace ? TRACE_PANELS : OBSERVED_PANELS).includes(id));
+  });
   readonly shown = $derived(this.#usable.at(-1));
   readonly isWide = $derived(this.section !== undefined || WIDE_PANELS.includes(this.shown));
   readonly hasEarlier = $derived(this.#usable.length > 1 || this.section !== undefined);

@@ -15,6 +15,8 @@ type ViewId = View['id'];
 
 const TRACE_VIEWS = VIEWS.filter(({ id }) => id === 'cluster' || id === 'sequence');
 
+const OBSERVED_VIEWS = VIEWS.filter(({ id }) => id !== 'charts');
+
 const PARAMETER = 'view';
 /** Names in old links. */
 const OLD_NAMES: Readonly<Record<string, ViewId>> = {
@@ -37,10 +39,11 @@ export class Views {
   offersCompare = $state(false);
   readonly offered: readonly View[] = $derived.by(() => {
     if (this.run.trace) return TRACE_VIEWS;
+    if (this.run.isObserved) return OBSERVED_VIEWS;
     return this.offersCompare || this.#shown === 'compare' ? [...VIEWS, COMPARE] : VIEWS;
   });
 
-  constructor(private readonly run: Pick<ShownRun, 'trace'>) {}
+  constructor(private readonly run: Pick<ShownRun, 'trace' | 'isObserved'>) {}
 
   get shown(): ViewId {
     return this.offered.some(({ id }) => id === this.#shown) ? this.#shown : 'cluster';

@@ -245,7 +245,7 @@ fn describe(node: &Node) -> String {
     let id = node.id();
     let replica = match node.status() {
         Status::Up(replica) => replica,
-        Status::Down => return format!("{id} is down"),
+        Status::Down | Status::Observed => return format!("{id} is down"),
         Status::Failed(failure) => return format!("{id} has stopped: {failure}"),
     };
     let raft = replica.raft();

@@ -8,6 +8,9 @@ use flotilla_types::{Duration, Fingerprint};
 use serde::{Deserialize, Serialize};
 use std::borrow::Cow;
 
+/// The reply that stands for one that a recording lacks.
+pub const NOT_RECORDED: &[u8] = b"+(not recorded)\r\n";
+
 /// Something that the host has observed. Connections have the numbers that CLIENT ID shows.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]

@@ -19,7 +19,10 @@ use super::checkpoint::Checkpoint;
 use super::{Begin, Changes, Files, Role, ServerState};
 use crate::persistence::snapshots::{restore, restore_file};
 use crate::persistence::{codec, replay_from_disk};
-use crate::{ClientId, Config, Effects, Envelope, Event, Input, Member, Request, RequestBody};
+use crate::{
+    ClientId, Config, Effects, Envelope, Event, Input, Member, OperatorCommand, Request,
+    RequestBody,
+};
 use flotilla_cache::{Cache, Command, Sequence, SessionId};
 use flotilla_raft::{
     AppendRequest, Entry, Event as RaftEvent, Fit, InstalledLog, Log, Membership, Message, Payload,
@@ -50,6 +53,7 @@ pub struct ObservedServer {
     /// The applied index that the server has recorded, if its steps have their changes.
     recorded_applied: Option<Index>,
     unknown: Unknown,
+    is_shutting_down: bool,
     /// The latest term that it has led.
     led: Option<Term>,
     /// What each follower has acknowledged in that term.
@@ -85,6 +89,7 @@ pub enum Observation {
     Role { role: Role, term: Term },
     Committed { to: Index },
     CacheStops { applied: Index, missing: Missing },
+    ShuttingDown,
 }
 
 impl ObservedServer {
@@ -155,6 +160,7 @@ impl ObservedServer {
             cache: Cache::with_secret(config.cache.clone(), config.hash_secret),
             recorded_applied: None,
             unknown: Unknown::default(),
+            is_shutting_down: false,
             led: None,
             matched: SmallMap::new(),
             incoming: None,
@@ -183,6 +189,12 @@ impl ObservedServer {
         self.unknown
     }
 
+    /// Tells whether an operator has told the server to shut down.
+    #[must_use]
+    pub fn is_shutting_down(&self) -> bool {
+        self.is_shutting_down
+    }
+
     /// Follows one recorded step. `sent` has those of its messages whose contents are known. `out`
     /// gets the events of the log and the cache, and the replies to writes.
     pub fn step(
@@ -193,7 +205,7 @@ impl ObservedServer {
         evidence: &Evidence,
         out: &mut Effects,
     ) -> Vec<Observation> {
-        let before = (self.role, self.term);
+        let (before, was_shutting_down) = ((self.role, self.term), self.is_shutting_down);
         let (commit, missing) = (self.commit, self.unknown.next_to_apply);
 
         // Terms and roles are inferred in any case, because they decide which appends count.
@@ -208,6 +220,7 @@ impl ObservedServer {
         let (role, term) = (self.role, self.term);
         let stop = self.unknown.next_to_apply.filter(|_| missing.is_none());
         let observations = [
+            (self.is_shutting_down && !was_shutting_down).then_some(Observation::ShuttingDown),
             (before != (role, term)).then_some(Observation::Role { role, term }),
             (commit < self.commit).then_some(Observation::Committed { to: self.commit }),
             stop.map(|missing| Observation::CacheStops {
@@ -258,6 +271,7 @@ impl ObservedServer {
                 let write = (apply.session, apply.sequence);
                 self.requests.insert(write, (*client, *id));
             }
+            Input::Operator(OperatorCommand::ShutDown) => self.is_shutting_down = true,
             _ => {}
         }
     }

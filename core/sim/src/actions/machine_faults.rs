@@ -51,7 +51,7 @@ impl World {
     pub(crate) fn pause(&mut self, id: NodeId) {
         let now = self.now();
         let node = self.node_mut(id);
-        if node.replica().is_none() {
+        if node.state().is_none() {
             return self.refuse(ActionRefusal::IsDown { node: id });
         }
         if node.input_queue.is_paused() && !node.input_queue.is_paused_by_throttle() {

@@ -3,12 +3,13 @@
 
 use crate::client::display::{operations, results};
 use crate::world::World;
-use flotilla_cache::Query;
-use flotilla_client::{CallId, CallResult};
+use bytes::Bytes;
+use flotilla_cache::{Answer, Query};
+use flotilla_client::{CallId, CallResult, Reply};
 use flotilla_redis::blocking;
-use flotilla_replica::recording::Note;
+use flotilla_replica::recording::{NOT_RECORDED, Note};
 use flotilla_replica::{ClientId, Request, RequestBody, Response};
-use flotilla_types::{Duration, Instant, NodeId, SmallMap};
+use flotilla_types::{Duration, Index, Instant, NodeId, SmallMap};
 
 /// A request without an answer is shown as given up after this time. By default a server waits for
 /// 4 s.
@@ -40,10 +41,27 @@ impl World {
                 }
                 calls.push(call);
             }
+            let count = calls.len();
             self.playback()
                 .requests
                 .insert(key, OpenRequest { since: now, calls });
+            if self.is_reply_unknown(request) {
+                let answer = Answer::Reply(Bytes::from_static(NOT_RECORDED));
+                let index = Index::ZERO;
+                self.end_request(
+                    key,
+                    vec![Ok(Reply::Applied { index, answer }); count],
+                    false,
+                );
+            }
         }
+    }
+
+    /// Tells whether the reply follows from nothing in the recording. An observed server only
+    /// replies to the writes whose entries are known, and a single one has sent them to no other.
+    fn is_reply_unknown(&self, request: &Request) -> bool {
+        self.is_observed()
+            && (matches!(request.body, RequestBody::Read { .. }) || self.nodes.len() == 1)
     }
 
     /// Tells whether a read is the EXISTS with which a server polls for a blocking command. The

@@ -5,10 +5,10 @@ use crate::network::latency::Latency;
 use crate::scenario::{Scenario, bounds};
 use bytes::Bytes;
 use flotilla_replica::recording::{
-    Header, MAX_PAGE_BYTES, MAX_PAGE_SERVERS, Record, RecordingError, Timed, decode, frame_at,
-    header,
+    Evidence, Header, MAX_PAGE_BYTES, MAX_PAGE_SERVERS, Record, RecordedScripts, RecordingError,
+    Replay, Timed, decode, frame_at, header,
 };
-use flotilla_types::{Duration, Instant, List, NodeId, Release, SmallMap};
+use flotilla_types::{Duration, Instant, List, NodeId, SmallMap};
 use std::sync::Arc;
 
 /// The recorded inputs of a real cluster's servers. Cloning is cheap.
@@ -26,6 +26,8 @@ pub struct Recording {
     /// A scenario with the settings of the first server.
     scenario: Option<Arc<Scenario>>,
     releases: SmallMap<NodeId, String>,
+    /// Set if today's replicas don't repeat the recording, so that it is shown as observed.
+    pub(super) evidence: Option<Arc<Evidence>>,
 }
 
 /// A server's notes, such as its clients' commands. They are not inputs, so they take no step.
@@ -73,20 +75,24 @@ impl From<RecordingError> for OpenError {
 }
 
 impl Recording {
-    /// Opens a complete recording.
+    /// Opens a complete recording, and finds out whether today's replicas repeat it.
     ///
     /// # Errors
     /// The file is corrupt, incomplete, or too large.
     pub fn open(file: &Bytes) -> Result<Recording, OpenError> {
-        let recording = Recording::open_live(file)?;
-        if recording.is_complete {
-            Ok(recording)
-        } else {
-            Err(RecordingError::CutShort {
-                offset: file.len() as u64,
-            }
-            .into())
+        let mut recording = Recording::open_live(file)?;
+        if !recording.is_complete {
+            let offset = file.len() as u64;
+            return Err(RecordingError::CutShort { offset }.into());
         }
+
+        let mut replay = Replay::default();
+        let repeats = |record: &Bytes| decode(record).is_some_and(|timed| replay.repeat(&timed));
+        if !recording.records.iter().all(repeats) {
+            let records = recording.records.iter().cloned().collect();
+            recording.evidence = Some(Arc::new(Evidence::of(records)));
+        }
+        Ok(recording)
     }
 
     /// Opens a recording that is still growing. `file` must end with a whole frame.
@@ -109,6 +115,7 @@ impl Recording {
             is_complete: false,
             scenario: None,
             releases: SmallMap::new(),
+            evidence: None,
         };
         recording.extend(&file.slice(offset..))?;
 
@@ -196,7 +203,6 @@ impl Recording {
                 .config()
                 .ok_or_else(|| OpenError::Settings(begin.release.clone()))?;
             scenario.voters = Some((begin.voters.len() as u32).clamp(1, servers));
-            scenario.release = Release::of_version(&begin.release);
             like_real_machines(&mut scenario);
             self.scenario = Some(Arc::new(scenario));
         }
@@ -238,6 +244,12 @@ impl Recording {
             .get(index)
             .and_then(|record| decode(record))
             .map(Arc::new)
+    }
+
+    /// Returns the runs of scripts that are known before the first step is played.
+    pub(super) fn known_scripts(&self) -> RecordedScripts {
+        let evidence = self.evidence.as_ref();
+        evidence.map_or_else(RecordedScripts::default, |all| all.scripts().clone())
     }
 
     pub(super) fn release_of(&self, node: NodeId) -> &str {

@@ -456,6 +456,8 @@ pub enum SimEventKind {
         waits: Option<Duration>,
         leader: Option<NodeId>,
     },
+    /// A server of a recording that is not replayed has changed.
+    Observed(flotilla_replica::recording::Observation),
 }
 
 impl SimEventKind {

@@ -498,8 +498,8 @@ impl Commands {
             return;
         }
         // At feature level 1, a recording has only descriptions of requests, which match no entry.
-        let mut replicas = world.nodes().iter().filter_map(|node| node.replica());
-        let is_whole = server.is_none() || replicas.any(|replica| replica.level() > Level::ONE);
+        let mut servers = world.nodes().iter().filter_map(|node| node.state());
+        let is_whole = server.is_none() || servers.any(|server| server.cache.level() > Level::ONE);
 
         let id = self.ask(world.now(), client, request);
         let command = &mut self.all[id];

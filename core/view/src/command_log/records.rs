@@ -7,7 +7,7 @@ use bytes::Bytes;
 use flotilla_cache::{
     Answer, Command, Execution, Operation, Refusal, Removed, Sequence, SessionId,
 };
-use flotilla_replica::{ClientId, Event, Replica, RequestBody};
+use flotilla_replica::{ClientId, Event, RequestBody};
 use flotilla_sim::{
     Answered, ClientEvent, MessageId, Operation as Request, Payload, Place, SimEventKind, Step,
     World,
@@ -164,7 +164,7 @@ impl Reader {
         let Command::Apply(apply) = entry else {
             return;
         };
-        let cache = world.node(server).replica().map(Replica::cache);
+        let cache = world.node(server).state().map(|server| server.cache);
         let session = cache.and_then(|cache| cache.sessions().find(|(id, _)| *id == apply.session));
         let answers = session
             .and_then(|(_, session)| session.answer(apply.sequence))

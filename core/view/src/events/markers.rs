@@ -4,6 +4,8 @@ use crate::explain::actions;
 use crate::model::{Marker, MarkerKind};
 use flotilla_raft::Event as RaftEvent;
 use flotilla_replica::Event as ReplicaEvent;
+use flotilla_replica::monitoring::RoleKind;
+use flotilla_replica::recording::Observation;
 use flotilla_sim::{Cause, Place, SimEvent, SimEventKind, Step};
 
 /// Returns the timeline's mark for an event, if it gets one.
@@ -11,7 +13,11 @@ pub(crate) fn marker(step: &Step, event: &SimEvent) -> Option<Marker> {
     let place = event.place;
     let mut elected = None;
     let (kind, label) = match &event.kind {
-        SimEventKind::Replica(ReplicaEvent::Raft(RaftEvent::BecameLeader { term, .. })) => {
+        SimEventKind::Replica(ReplicaEvent::Raft(RaftEvent::BecameLeader { term, .. }))
+        | SimEventKind::Observed(Observation::Role {
+            role: RoleKind::Leader,
+            term,
+        }) => {
             elected = Some(term.0);
             (MarkerKind::Election, format!("{place} elected"))
         }

@@ -1,6 +1,8 @@
 //! Texts for what happens only in the recording of a real cluster.
 
-use super::{Explanation, span, story};
+use super::{Explanation, detail, span, story};
+use flotilla_replica::monitoring::RoleKind;
+use flotilla_replica::recording::{Missing, Observation};
 use flotilla_sim::Place;
 use flotilla_types::Duration;
 
@@ -34,6 +36,42 @@ pub(super) fn differs(place: Place, input: &str, release: &str) -> Explanation {
         format!("The replay stops: {place} does something else than the real server."),
         Some(reason),
     )
+}
+
+/// Tells what a server was observed to do. The recording has no reason for it.
+pub(super) fn observed(place: Place, observation: Observation) -> Explanation {
+    match observation {
+        Observation::Role { role, term } => {
+            let (kind, does) = match role {
+                RoleKind::Follower => ("follower", "is a follower"),
+                RoleKind::PreCandidate => ("pre-candidate", "asks for pre-votes"),
+                RoleKind::Candidate => ("candidate", "is a candidate"),
+                RoleKind::Leader => ("leader", "leads"),
+            };
+            story(kind, format!("{place} {does} in term {term}."), None)
+        }
+        Observation::Committed { to } => detail(
+            "commit-learned",
+            format!("{place}'s log is committed up to entry {to}."),
+            None,
+        ),
+        Observation::CacheStops { applied, missing } => {
+            let what = match missing {
+                Missing::Entry => "The next entry",
+                Missing::Script => "What the next entry's script did",
+            };
+            story(
+                "recording-missing",
+                format!("{place}'s cache is known only up to entry {applied}."),
+                Some(format!("{what} is not recorded.")),
+            )
+        }
+        Observation::ShuttingDown => story(
+            "shutting-down",
+            format!("{place} is told to shut down."),
+            None,
+        ),
+    }
 }
 
 pub(super) fn slow_sync(place: Place, took: Duration) -> Explanation {

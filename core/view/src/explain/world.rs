@@ -295,6 +295,7 @@ pub(super) fn explain(place: Place, what: &SimEventKind) -> Explanation {
         SimEventKind::NotRecorded => recording::missing(place),
         SimEventKind::RecordingEnds => recording::ends(),
         SimEventKind::ReplayDiffers { input, release } => recording::differs(place, input, release),
+        SimEventKind::Observed(observation) => recording::observed(place, *observation),
         SimEventKind::SyncWasSlow { took } => recording::slow_sync(place, *took),
         SimEventKind::SimulationBegins => recording::simulation_begins(),
         SimEventKind::ForeignSnapshotAdded { covers, cluster } => story(

@@ -18,8 +18,8 @@ const MAX_VICTIMS: usize = 8;
 
 /// Describes a server's cache. Returns `None` while the server is down.
 pub(crate) fn cache(node: &Node) -> Option<CacheView> {
-    let replica = node.replica()?;
-    let cache = replica.cache();
+    let cache = node.state()?.cache;
+    let with_model = node.replica().filter(|replica| asks_model(replica));
     let sessions = cache
         .sessions()
         .take(MAX_KEYS)
@@ -39,7 +39,7 @@ pub(crate) fn cache(node: &Node) -> Option<CacheView> {
             .last_written()
             .map(|entry| (entry.version, text(entry.key()))),
         sessions: sessions.collect(),
-        model: asks_model(replica).then(|| model(node, replica)),
+        model: with_model.map(|replica| model(node, replica)),
     })
 }
 

@@ -58,6 +58,14 @@ impl Logs {
     }
 
     fn server(&mut self, world: &World, node: &Node) -> ServerLog {
+        if world.is_observed() {
+            return ServerLog {
+                id: node.id().0,
+                rows: vec![super::observed::log_row(world, node)],
+                recovery: None,
+            };
+        }
+
         let mut rows = match node.replica() {
             Some(replica) => running::rows(world, node, replica),
             None => self.on_disk(world, node).clone(),

@@ -2,7 +2,7 @@
 //! calls.
 
 use super::stage::elections::is_given;
-use super::{cache, disk, metrics};
+use super::{cache, disk, metrics, observed};
 use crate::explain::cache::entry_text;
 use crate::explain::membership::members;
 use crate::explain::world::result_text;
@@ -12,7 +12,9 @@ use crate::model::{
     VotesView,
 };
 use flotilla_cache::StampedCommand;
-use flotilla_raft::{Payload as EntryPayload, Progress, ProgressState, Raft, Role, Standing};
+use flotilla_raft::{
+    Log, Membership, Payload as EntryPayload, Progress, ProgressState, Raft, Role, Standing,
+};
 use flotilla_replica::Replica;
 use flotilla_replica::monitoring::RoleKind;
 use flotilla_sim::{Client, Clock, Node, Status, StoredState, World};
@@ -24,11 +26,12 @@ const MAX_ENTRIES: usize = 200;
 pub(crate) fn node(world: &World, node: &Node) -> NodeView {
     let failure = match node.status() {
         Status::Failed(failure) => Some(failure.to_string()),
-        Status::Up(_) | Status::Down => None,
+        Status::Up(_) | Status::Down | Status::Observed => None,
     };
-    match node.replica() {
-        Some(replica) => running(world, node, replica),
-        None => down(node, failure),
+    match (node.replica(), node.observed()) {
+        (Some(replica), _) => running(world, node, replica),
+        (None, Some(server)) => observed::node(node, server),
+        (None, None) => down(node, failure),
     }
 }
 
@@ -132,7 +135,7 @@ fn running(world: &World, node: &Node, replica: &Replica) -> NodeView {
         first: raft.log().first().0,
         last: last.index.0,
         last_term: last.term.0,
-        recent_terms: recent_terms(raft),
+        recent_terms: recent_terms(raft.log()),
         durable: stored_last(raft).0,
         commit: raft.commit().0,
         applied: replica.applied().index.0,
@@ -174,11 +177,10 @@ pub(crate) fn stored_last(raft: &Raft) -> Index {
 /// The playground compares logs side by side over this many entries.
 const RECENT_TERMS: u64 = 48;
 
-fn recent_terms(raft: &Raft) -> Vec<u64> {
-    let last = raft.log().last().index;
+pub(super) fn recent_terms(log: &Log) -> Vec<u64> {
+    let last = log.last().index;
     let after = Index(last.0.saturating_sub(RECENT_TERMS));
-    raft.log()
-        .range(after, last)
+    log.range(after, last)
         .map(|entry| entry.position.term.0)
         .collect()
 }
@@ -214,17 +216,27 @@ fn votes(raft: &Raft) -> Option<VotesView> {
 }
 
 fn membership(raft: &Raft) -> MembershipView {
-    let ids = |nodes: &[flotilla_types::NodeId]| nodes.iter().map(|node| node.0).collect();
-    let membership = raft.membership();
     MembershipView {
         index: raft.membership_index().0,
         committed: raft.membership_index() <= raft.commit(),
+        votes_on_hold: ids(&raft.votes_on_hold()),
+        ..members_view(raft.membership())
+    }
+}
+
+fn ids(nodes: &[NodeId]) -> Vec<u32> {
+    nodes.iter().map(|node| node.0).collect()
+}
+
+pub(super) fn members_view(membership: &Membership) -> MembershipView {
+    MembershipView {
+        committed: true,
         voters: ids(&membership.voters),
         outgoing: ids(&membership.outgoing),
         learners: ids(&membership.learners),
         next_voters: membership.wanted.as_ref().map(|wanted| ids(&wanted.voters)),
         retired: ids(&membership.retired),
-        votes_on_hold: ids(&raft.votes_on_hold()),
+        ..MembershipView::default()
     }
 }
 
@@ -303,10 +315,7 @@ pub(crate) fn cuts(world: &World) -> Vec<CutView> {
 }
 
 pub(crate) fn node_detail(world: &World, node: &Node, now: Instant) -> NodeDetail {
-    let (log, log_hidden) = node
-        .replica()
-        .map(|replica| log(world, replica))
-        .unwrap_or_default();
+    let (log, log_hidden) = log(world, node).unwrap_or_default();
     NodeDetail {
         id: node.id().0,
         log,
@@ -322,13 +331,17 @@ pub(crate) fn node_detail(world: &World, node: &Node, now: Instant) -> NodeDetai
     }
 }
 
-/// Returns the newest entries of a log, and the number of older ones.
-pub(crate) fn log(world: &World, replica: &Replica) -> (Vec<EntryView>, u64) {
-    let raft = replica.raft();
-    let last = raft.log().last().index;
-    let after = Index(last.0.saturating_sub(MAX_ENTRIES as u64)).max(raft.log().base().index);
+/// Returns the newest entries of a running server's log, and the number of older ones.
+pub(crate) fn log(world: &World, node: &Node) -> Option<(Vec<EntryView>, u64)> {
+    let server = node.state()?;
+    let base = server.log.base().index;
+    let last = server.log.last().index;
+    let stored = node
+        .replica()
+        .map_or(last, |replica| stored_last(replica.raft()));
+    let after = Index(last.0.saturating_sub(MAX_ENTRIES as u64)).max(base);
 
-    let entries = raft.log().range(after, last).map(|entry| {
+    let entries = server.log.range(after, last).map(|entry| {
         let index = entry.position.index;
         EntryView {
             index: index.0,
@@ -342,12 +355,12 @@ pub(crate) fn log(world: &World, replica: &Replica) -> (Vec<EntryView>, u64) {
                     Err(error) => error.to_string(),
                 },
             },
-            durable: index <= stored_last(raft),
-            committed: index <= raft.commit(),
-            applied: index <= replica.applied().index,
+            durable: index <= stored,
+            committed: index <= server.commit,
+            applied: index <= server.applied.index,
         }
     });
-    (entries.collect(), after.since(raft.log().base().index))
+    Some((entries.collect(), after.since(base)))
 }
 
 #[cfg(test)]

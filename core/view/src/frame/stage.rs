@@ -128,7 +128,7 @@ impl Recent {
             world
                 .nodes()
                 .iter()
-                .filter_map(|node| Some(node.replica()?.raft().log()))
+                .filter_map(|node| Some(node.state()?.log))
         };
         let mut found = SmallMap::new();
         for Index(end) in logs().map(|log| log.last().index) {

@@ -38,6 +38,8 @@ border! {
         pub release: String,
         /// Whether the recording is still growing.
         pub is_live: bool,
+        /// Whether it only shows what the servers did, because this release can't replay it.
+        pub is_observed: bool,
         /// When a simulation takes over, on this branch.
         pub simulated_from: Option<u64>,
     }

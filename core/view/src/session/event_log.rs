@@ -104,6 +104,10 @@ impl EventLog {
                 event: RecordedKind::Event(step.events[event_index].clone()),
             });
         }
+        // The invariants need each server's whole state.
+        if world.is_observed() {
+            return;
+        }
         self.checks.observe(world, step);
         let failed = self.checks.failed_in(step.number);
         self.markers.extend(failed.map(|violation| Marker {

@@ -14,6 +14,7 @@ impl Session {
     /// The run is an exercise.
     pub fn compare_subject(&self, incident: usize) -> Result<CompareSubject, ConfigError> {
         self.check_not_fixed("the setting")?;
+        self.timeline.world().require_replay()?;
         let recorded = self.log.summary.subject(&self.timeline, incident);
         Ok(recorded.unwrap_or_else(|| {
             let scenario = self.timeline.world().scenario();

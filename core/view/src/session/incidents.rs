@@ -2,7 +2,7 @@
 //! recording is summarized while it is replayed, and a simulation only on request.
 
 use super::Session;
-use crate::frame::stage::caches::newest;
+use crate::frame::stage::caches::newest_state;
 use crate::model::{LatestWrite, SentList, SentQuery, SettingChange, SummaryView, Waits};
 use flotilla_sim::World;
 use flotilla_types::ConfigError;
@@ -36,7 +36,7 @@ impl Session {
         // A text search also says where a value is at the end of the run, so it needs the final
         // cache. That is kept together with its step.
         if !query.text.is_empty() && query.limit > 0 && summary.last_cache.0 != head {
-            let cache = |world: &World| newest(world).map(|replica| replica.cache().clone());
+            let cache = |world: &World| newest_state(world).map(|server| server.cache.clone());
             summary.last_cache = match self.timeline.world() {
                 world if world.steps() == head => (head, cache(world)),
                 _ => (head, cache(self.timeline.replay_from(head).world())),
@@ -55,7 +55,7 @@ impl Session {
     ///
     /// # Errors
     /// A setting is unknown or out of range, the simulation does not finish, or this is no
-    /// recording.
+    /// recording that can be replayed.
     pub fn estimate(
         &self,
         incident: usize,
@@ -64,6 +64,7 @@ impl Session {
     ) -> Result<Waits, ConfigError> {
         let summary = &self.log.summary;
         let world = self.timeline.world();
+        world.require_replay()?;
         let recorded = summary
             .recorded_scenario(world)
             .ok_or_else(|| ConfigError::new("the run", "a simulation", "a recording"))?;

@@ -11,7 +11,7 @@ use crate::command_log::commands::{Command, Commands};
 use crate::command_log::{AppliedEntry, Record, What};
 use crate::explain::cache::{removal_text, told};
 use crate::explain::span;
-use crate::frame::stage::caches::newest;
+use crate::frame::stage::caches::{log_time, newest_state};
 use crate::model::{AppliedBy, KeyHistory, KeyHistoryRow, KeyName, Tone};
 use flotilla_cache::Operation;
 use flotilla_sim::{Answered, Node};
@@ -120,14 +120,13 @@ impl Session {
 
     fn about(&self, key: &Key) -> String {
         let world = self.timeline.world();
-        let Some(replica) = newest(world) else {
+        let Some(server) = newest_state(world) else {
             return "No server is running".into();
         };
-        let Some(entry) = key.get(replica.cache()) else {
+        let Some(entry) = key.get(server.cache) else {
             return "It doesn't exist at this moment".into();
         };
-        let clock = world.node(replica.raft().id()).clock();
-        let now = replica.log_time(clock.at(self.timeline.cursor()));
+        let now = log_time(world.node(server.id), &server, self.timeline.cursor());
         let kind = match entry.size().saturating_sub(key.bytes.len() as u64) {
             bytes @ LARGE_VALUE.. => format!("{} of {}", entry.type_name(), rounded_size(bytes)),
             _ => entry.type_name().into(),
@@ -201,7 +200,7 @@ impl Session {
                 }
             }
             None if node.is_unrecorded() => format!("{id} is not recorded."),
-            None if node.replica().is_none() => format!("{id} is down, and has not applied it."),
+            None if node.state().is_none() => format!("{id} is down, and has not applied it."),
             None => format!("{id} has not applied it."),
         };
         AppliedBy {

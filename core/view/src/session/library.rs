@@ -56,11 +56,10 @@ impl Session {
     /// Returns the newest entries of a server's log, oldest first, or none while it is down.
     #[must_use]
     pub fn log_entries(&self, server: u32) -> Vec<EntryView> {
-        let Some(replica) = self.replica_of(server) else {
-            return Vec::new();
-        };
-        let (entries, _) = node_views::log(self.timeline.world(), replica);
-        entries
+        let world = self.timeline.world();
+        let node = world.nodes().iter().find(|node| node.id().0 == server);
+        let log = node.and_then(|node| node_views::log(world, node));
+        log.map_or_else(Vec::new, |(entries, _)| entries)
     }
 
     /// Returns all keys of a server's cache with their whole values, or none while it is down.

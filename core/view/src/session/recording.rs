@@ -40,6 +40,7 @@ impl Session {
             began: recording.header().began.0,
             release: recording.header().release.clone(),
             is_live: !recording.is_complete(),
+            is_observed: world.is_observed(),
             simulated_from: world.scenario().actions.first().map(|first| first.at.0),
         })
     }

@@ -4,7 +4,7 @@
 use super::Session;
 use crate::cluster::command_of;
 use crate::cluster::key::{Key, requests};
-use crate::frame::stage::caches::{Caches, newest};
+use crate::frame::stage::caches::{Caches, newest_state};
 use crate::frame::{cache, stage};
 use crate::model::{FoundKeys, KeyName, StageClient, StageKey, StageServer, StageView};
 use flotilla_sim::{Client, Node};
@@ -57,7 +57,7 @@ impl Session {
         let keys = recent.shown_keys(&Vec::from_iter(pinned), &Vec::from_iter(wanted));
 
         let now = self.timeline.cursor();
-        let caches = newest(world).map(|newest| Caches {
+        let caches = newest_state(world).map(|newest| Caches {
             recent,
             newest,
             now,
@@ -182,17 +182,11 @@ impl Session {
     #[must_use]
     pub fn find_keys(&self, server: Option<u32>, text: &str, max: usize) -> FoundKeys {
         let world = self.timeline.world();
-        let replica = match server {
-            Some(id) => world
-                .nodes()
-                .iter()
-                .find(|node| node.id().0 == id)
-                .and_then(Node::replica),
-            None => newest(world),
+        let cache = match server {
+            Some(id) => self.cache_of(id),
+            None => newest_state(world).map(|server| server.cache),
         };
-        replica
-            .map(|replica| cache::find(replica.cache(), text, max))
-            .unwrap_or_default()
+        cache.map_or_else(FoundKeys::default, |cache| cache::find(cache, text, max))
     }
 }
 

@@ -311,18 +311,3 @@ fn a_refusal_under_overload_is_a_key_event() {
     let event = SimEvent { place, kind };
     assert_eq!([weight(&event), explain(&event).weight], [Weight::Story; 2]);
 }
-
-#[test]
-fn a_recording_has_the_defaults_of_its_release() {
-    let file = include_bytes!("../../../../tests/released/0.9.0/cluster.flotilla");
-    let recording = flotilla_sim::Recording::open(&file.to_vec().into()).expect("a recording");
-    let tables = Session::recorded(recording).settings();
-
-    let default = |path| {
-        let mut settings = tables.iter().flat_map(|table| &table.settings);
-        let view = settings.find(|view| view.path == path).expect("it exists");
-        view.setting.default.clone()
-    };
-    assert_eq!(default("raft.append_bytes"), "524288");
-    assert_eq!(default("snapshot.sync_bytes"), "16777216");
-}

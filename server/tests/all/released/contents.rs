@@ -11,7 +11,8 @@ use flotilla_core::sim::{Recording, World};
 use flotilla_core::view::{SentQuery, Session};
 use flotilla_raft::{Message, Payload};
 use flotilla_redis::Value;
-use flotilla_replica::{Envelope, Input, Outcome, Replica, RequestBody};
+use flotilla_replica::recording::ServerState;
+use flotilla_replica::{Input, Outcome, RequestBody};
 use flotilla_types::crc32c::crc32c_append;
 use flotilla_types::{Instant, NodeId, Term};
 use std::collections::{BTreeMap, BTreeSet};
@@ -19,6 +20,8 @@ use std::sync::Arc;
 
 /// A longer text is cut, and gets its length and its checksum.
 const SHOWN_CHARS: usize = 120;
+/// The reply of a command whose real reply only a replay could give.
+pub const NOT_RECORDED: &str = "(not recorded)";
 /// The length of the name and the version at the start of a file of `--record`.
 const MAGIC_BYTES: usize = 9;
 
@@ -31,8 +34,8 @@ pub fn of_cluster(file: Bytes) -> Result<Vec<String>> {
     let mut leaders = BTreeSet::new();
     while world.next_time().is_some_and(|time| time <= end) {
         world.step();
-        let replicas = world.nodes().iter().filter_map(|node| node.replica());
-        leaders.extend(replicas.filter_map(known_leader));
+        let servers = world.nodes().iter().filter_map(|node| node.state());
+        leaders.extend(servers.filter_map(known_leader));
     }
 
     let mut session = Session::recorded(recording);
@@ -50,8 +53,8 @@ pub fn of_cluster(file: Bytes) -> Result<Vec<String>> {
         format!("command {server} {} => {}", cut(&row.command), cut(reply))
     });
 
-    let replicas = Vec::from_iter(world.nodes().iter().filter_map(|node| node.replica()));
-    Ok([leader_lines(&leaders), commands.collect(), keys(&replicas)].concat())
+    let servers = Vec::from_iter(world.nodes().iter().filter_map(|node| node.state()));
+    Ok([leader_lines(&leaders), commands.collect(), keys(&servers)].concat())
 }
 
 /// Lists a file of `--record`. It has no connections, so its commands are the requests that reached
@@ -59,14 +62,13 @@ pub fn of_cluster(file: Bytes) -> Result<Vec<String>> {
 pub fn of_server(file: &[u8]) -> Result<Vec<String>> {
     let mut leaders = BTreeSet::new();
     let mut outcomes = BTreeMap::new();
-    let replica = flotilla::record::Recording::read(file)?.replay(|effects| {
-        leaders.extend(effects.messages.iter().filter_map(sending_leader));
-        for response in effects.answers.drain(..) {
+    let observed = flotilla::record::Recording::read(file)?.observe(|server, effects| {
+        leaders.extend(known_leader(server.state()));
+        for response in effects.answers {
             outcomes.insert((response.client, response.id), response.outcome);
         }
-    })?;
-    // A server that is alone sends no appends.
-    leaders.extend(known_leader(&replica));
+    });
+    let observed = observed.context("its files can't be read")?;
 
     let mut commands = Vec::new();
     let mut entries = BTreeMap::new();
@@ -80,10 +82,9 @@ pub fn of_server(file: &[u8]) -> Result<Vec<String>> {
                 };
                 let reply = match outcomes.get(&(request.client, request.id)) {
                     Some(Outcome::Applied { answer: given, .. }) => answer(given)?,
-                    Some(Outcome::Read { found: read, .. }) => found(read)?,
-                    _ => "-".into(),
+                    _ => NOT_RECORDED.into(),
                 };
-                let server = replica.id();
+                let server = observed.state().id;
                 commands.push(format!(
                     "command {server} {} => {}",
                     cut(&asked),
@@ -91,7 +92,6 @@ pub fn of_server(file: &[u8]) -> Result<Vec<String>> {
                 ));
             }
             Input::Message(envelope) => {
-                leaders.extend(sending_leader(&envelope));
                 let Message::AppendRequest(append) = envelope.message else {
                     continue;
                 };
@@ -112,7 +112,7 @@ pub fn of_server(file: &[u8]) -> Result<Vec<String>> {
         .iter()
         .map(|((index, term), asked)| format!("entry {index} term={term} {asked}"));
     commands.extend(entries);
-    Ok([leader_lines(&leaders), commands, keys(&[&replica])].concat())
+    Ok([leader_lines(&leaders), commands, keys(&[observed.state()])].concat())
 }
 
 /// Decodes the inputs of all steps in a file of `--record`.
@@ -135,15 +135,8 @@ fn inputs(file: &[u8]) -> Result<Vec<Input>> {
     Ok(inputs)
 }
 
-fn known_leader(replica: &Replica) -> Option<(Term, NodeId)> {
-    Some((replica.term(), replica.raft().leader()?))
-}
-
-fn sending_leader(envelope: &Envelope) -> Option<(Term, NodeId)> {
-    match &envelope.message {
-        Message::AppendRequest(append) => Some((append.term, envelope.from)),
-        _ => None,
-    }
+fn known_leader(server: ServerState<'_>) -> Option<(Term, NodeId)> {
+    Some((server.term, server.leader?))
 }
 
 fn leader_lines(leaders: &BTreeSet<(Term, NodeId)>) -> Vec<String> {
@@ -152,13 +145,13 @@ fn leader_lines(leaders: &BTreeSet<(Term, NodeId)>) -> Vec<String> {
 }
 
 /// Lists how far each server has applied the log, and then each key with the servers that have it.
-fn keys(replicas: &[&Replica]) -> Vec<String> {
+fn keys(servers: &[ServerState<'_>]) -> Vec<String> {
     let mut lines = Vec::new();
     let mut holders: BTreeMap<String, Vec<String>> = BTreeMap::new();
-    for replica in replicas {
-        let server = format!("n{}", replica.id().0);
-        lines.push(format!("applied {server} {}", replica.applied().index.0));
-        for (_, entry) in replica.cache().iter() {
+    for state in servers {
+        let server = format!("n{}", state.id.0);
+        lines.push(format!("applied {server} {}", state.applied.index.0));
+        for (_, entry) in state.cache.iter() {
             holders.entry(key(entry)).or_default().push(server.clone());
         }
     }

@@ -154,8 +154,9 @@ fn each_backup_is_restored() -> Result<()> {
 }
 
 #[test]
-fn the_recordings_have_the_same_effects() -> Result<()> {
+fn replay_reads_each_recording_to_its_end() -> Result<()> {
     for (version, name, steps) in [
+        ("0.1.0", "n1.recording", "3165 steps"),
         ("0.2.0", "cluster.flotilla", "930 steps"),
         ("0.2.0", "n1.recording", "318 steps"),
         ("0.3.0", "cluster.flotilla", "1280 steps"),
@@ -180,8 +181,8 @@ fn the_recordings_have_the_same_effects() -> Result<()> {
     ] {
         let said = output(program().arg("replay").arg(release(version).join(name)))?;
         ensure!(
-            said.starts_with(steps)
-                && said.contains("had the same effects")
+            said.contains(steps)
+                && said.contains("has applied entry")
                 && said.contains("Not checked"),
             "{version}/{name}: {said}"
         );

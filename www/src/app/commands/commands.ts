@@ -606,19 +606,23 @@ const SIMULATION_COMMANDS: readonly string[] = [
   'hold',
 ];
 
-/** The commands that work for a trace of a user's own Raft. */
-const TRACE_COMMANDS: readonly string[] = [
+/** The commands that work for any run that is only shown, and not simulated or replayed. */
+const SHOWING_COMMANDS: readonly string[] = [
   ...[...newClusterCommands, ...seekCommands].map(({ id }) => id),
-  ...['find', 'open', 'save', 'share', 'home', 'start-over', 'reopen'],
-  ...['story', 'next-step', 'play', 'back', 'forward', 'back-20', 'forward-20', 'start', 'end'],
+  ...['find', 'open', 'share', 'home', 'start-over', 'reopen'],
+  ...['next-step', 'play', 'back', 'forward', 'back-20', 'forward-20', 'start', 'end'],
   ...['next-on-server', 'previous-on-server', 'skip-idle', 'slower', 'faster', 'fastest'],
-  ...['zoom-in', 'zoom-out', 'show-all', 'why', 'events', 'checks', 'messages', 'logs'],
+  ...['zoom-in', 'zoom-out', 'show-all', 'events', 'messages', 'logs'],
   ...['view-cluster', 'view-sequence', 'next-view', 'present', 'theme', 'help'],
   ...['manual', 'source-code', 'start-from-logs', 'start-tour', 'continue-tour'],
 ];
+/** The commands that work for a trace of a user's own Raft. */
+const TRACE_COMMANDS: readonly string[] = [...SHOWING_COMMANDS, 'save', 'story', 'why', 'checks'];
+const OBSERVED_COMMANDS: readonly string[] = [...SHOWING_COMMANDS, 'view-requests', 'view-summary'];
 
 function isOffered(session: Session, id: string): boolean {
   if (session.shown.trace) return TRACE_COMMANDS.includes(id);
+  if (session.shown.isObserved) return OBSERVED_COMMANDS.includes(id);
   if (session.shown.exercise && ['compare-settings', 'edit', 'as-in-paper'].includes(id))
     return false;
   if (RECORDING_COMMANDS.includes(id)) return session.shown.isReplay;
@@ -631,5 +635,5 @@ export const commandTable = (session: Session): CommandTable => ({
   all: COMMANDS,
   get: command,
   isOffered: (id) => isOffered(session, id),
-  hasKey: (id) => !session.shown.trace || isOffered(session, id),
+  hasKey: (id) => !(session.shown.trace || session.shown.isObserved) || isOffered(session, id),
 });

@@ -105,16 +105,20 @@ function serverResults(page: Page, node: NodeView): SearchResult[] {
     },
     ...faults,
     ...(session.shown.isReplay ? [] : adminCommands),
-    ...(session.shown.trace ? [] : sections),
+    ...(isOnlyShown(session) ? [] : sections),
   ];
 }
 
+/** Tells whether the run executes none of Flotilla's code: a trace, or an observed recording. */
+const isOnlyShown = ({ shown }: Page['session']): boolean =>
+  shown.trace !== undefined || shown.isObserved;
+
 /**
- * Returns a result for each of Raft's rules, except in a trace, which runs none, or an exercise,
+ * Returns a result for each of Raft's rules, except in a run that executes none, or an exercise,
  * which may ask for one.
  */
 function ruleResults({ session, source }: Page): SearchResult[] {
-  if (session.shown.trace || session.shown.exercise) return [];
+  if (isOnlyShown(session) || session.shown.exercise) return [];
   return Object.entries(SOURCE_RULES).map(([rule, { keywords }]) => ({
     name: titleOf(rule),
     icon: Code,
@@ -261,7 +265,7 @@ function allResults(page: Page): SearchResult[] {
     ...session.shown.nodes.flatMap((node) => serverResults(page, node)),
     ...clients,
     ...(clients.length > 0 ? [write] : []),
-    ...(session.shown.trace ? [] : [model]),
+    ...(isOnlyShown(session) ? [] : [model]),
     ...subjects,
     figure10Result(page),
     ...(session.shown.isReplay ? [] : clusterResults(page)),
@@ -281,8 +285,8 @@ function allResults(page: Page): SearchResult[] {
     },
     ...events,
     ...removals,
-    ...settings,
-    ...(session.shown.trace ? [] : bugs),
+    ...(session.shown.isObserved ? [] : settings),
+    ...(isOnlyShown(session) ? [] : bugs),
     ...ruleResults(page),
   ];
 }
@@ -331,6 +335,7 @@ export function search(page: Page, text: string): SearchResult[] {
 /** Returns the commands that an empty search offers first for this kind of run. */
 function suggestedCommands({ session }: Page): string[] {
   if (session.shown.trace) return ['story', 'view-sequence', 'checks'];
+  if (session.shown.isObserved) return ['view-summary', 'view-requests', 'view-sequence'];
   if (session.shown.isReplay) return ['view-summary', 'view-requests', 'what-if'];
   return ['crash', 'partition', 'reseed'];
 }

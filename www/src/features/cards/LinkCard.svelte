@@ -100,7 +100,9 @@ async function setLoss(text: string): Promise<string | undefined> {
 
 <PanelHeader title={linkName(ends)} />
 <PanelBody label="{isBetweenSites(ends) ? 'Connection' : 'Link'} between {linkName(ends)}">
-  {#if shown.isReplay}
+  {#if shown.isObserved}
+    <p class="soft">This recording only shows the messages that arrived.</p>
+  {:else if shown.isReplay}
     <p class="soft">This is a recording. Continue as a simulation to change a link.</p>
   {:else if directions.length === 0 || directions.some(({ from }) => from > shown.nodes.length)}
     <p class="soft">It doesn't exist at this moment.</p>

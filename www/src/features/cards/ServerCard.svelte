@@ -43,7 +43,6 @@ const VIEWS: Record<Section, Component<{ node: NodeView; detail: NodeDetail }>> 
   clock: Clock,
   metrics: Metrics,
 };
-const View = $derived(panel.section && VIEWS[panel.section]);
 const up = $derived(node.status === 'up');
 const detail = $derived(shown.details.find((candidate) => candidate.id === node.id));
 const faultContext = $derived(shown.placeOf(node));
@@ -56,7 +55,11 @@ const numbers = $derived(
   (
     [
       ['Last entry', node.last, 'The index of the last entry in its log, on disk or not'],
-      ['Stored', node.durable, 'The index of the last entry that is safely on its disk'],
+      [
+        'Stored',
+        shown.isObserved ? undefined : node.durable,
+        'The index of the last entry that is safely on its disk',
+      ],
       ['Committed', node.commit, 'The index of the last entry that it knows to be committed'],
       [
         'Applied',
@@ -123,11 +126,18 @@ const values = $derived.by((): Partial<Record<Section, string>> => {
     metrics: '',
   };
 });
-/** The sections to offer. A server that is down has no cache and no metrics. */
-const rows = $derived(
-  SECTIONS.filter(
-    (id) => up || ['others', 'log', 'disk', 'recovery', 'members', 'clock'].includes(id),
-  ),
+/**
+ * The sections to offer. A server that is down has no cache and no metrics, and an observed one
+ * has only its log and its cache.
+ */
+const rows = $derived.by((): readonly Section[] => {
+  if (shown.isObserved) return up ? ['log', 'cache'] : [];
+  return SECTIONS.filter((id) => up || !['cache', 'metrics'].includes(id));
+});
+const View = $derived(
+  panel.section && (!shown.isObserved || rows.includes(panel.section))
+    ? VIEWS[panel.section]
+    : undefined,
 );
 </script>
 

@@ -57,9 +57,9 @@ const moreTools: readonly Item[] = ['start-from-logs', 'make-exercise'].map((id)
   return { name, icon, tip, run: () => leaveFor(run) };
 });
 
-/** A trace has no settings to vary, so it is first replaced by a new cluster. */
+/** A trace or an observed recording has no settings to vary, so a new cluster replaces it. */
 async function compareVariants(): Promise<void> {
-  if (session.shown.trace) await page.openNewCluster(3);
+  if (session.shown.trace || session.shown.isObserved) await page.openNewCluster(3);
   await page.compare.open();
 }
 

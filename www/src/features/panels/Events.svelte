@@ -117,7 +117,7 @@ let causes: ReadonlySet<number> = $state.raw(new Set());
 $effect(() => {
   const event = current;
   causes = new Set();
-  if (event === undefined || session.playback.moving) return undefined;
+  if (event === undefined || session.playback.moving || session.shown.isObserved) return undefined;
   let wanted = true;
   const timer = setTimeout(async () => {
     const answer = await session.queue.ask('why', event, MAX_CAUSES);

@@ -106,7 +106,7 @@ function done(): void {
         {#if evidence && !recovery.phase?.table.length && !(isStoryOver && short.current)}
           <PanelEvidence {evidence} />
         {/if}
-        {#if event}
+        {#if event && !session.shown.isObserved}
           <div class="reasons">
             {#if story.isReached}
               <button

@@ -63,7 +63,7 @@ async function listAt(time: number): Promise<void> {
               >
                 Show the steps
               </button>
-              {#if session.shown.recording}
+              {#if session.shown.recording && !session.shown.isObserved}
                 <button class="quiet" onclick={() => compare.openIncident(at)}>What if…</button>
               {/if}
             </div>

@@ -64,8 +64,13 @@ function item(page: Page, id: string): Item {
 const items = (page: Page, ...ids: readonly string[]): Item[] =>
   ids.filter((id) => page.commands.isOffered(id)).map((id) => item(page, id));
 
-const aboutRecording = ({ began, release }: RecordingView): string =>
-  `Real servers of release ${release} did this on ${new Date(began / 1000).toLocaleDateString('en', { dateStyle: 'long' })}. The page runs the same code on their inputs, and compares what it does.`;
+function aboutRecording({ began, release, isObserved }: RecordingView): string {
+  const day = new Date(began / 1000).toLocaleDateString('en', { dateStyle: 'long' });
+  const how = isObserved
+    ? "Today's code can't repeat it, so the page shows what follows from their messages."
+    : 'The page runs the same code on their inputs, and compares what it does.';
+  return `Real servers of release ${release} did this on ${day}. ${how}`;
+}
 
 /** Returns the items that a recording offers in place of faults. */
 const simulationItems = (page: Page): Item[] => items(page, 'what-if', 'simulate');

@@ -180,7 +180,9 @@ export class Actions {
       if (this.actOnCluster) return this.actOnCluster(action);
       this.feedback.notice = this.shown.trace
         ? NOT_OF_TRACES
-        : 'This is a recording. Continue as a simulation to change something.';
+        : this.shown.isObserved
+          ? 'This recording only shows what its servers did.'
+          : 'This is a recording. Continue as a simulation to change something.';
       return false;
     }
 

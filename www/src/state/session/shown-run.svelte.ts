@@ -111,6 +111,8 @@ export class ShownRun {
       (this.recording !== undefined &&
         this.time < (this.recording.simulatedFrom ?? Number.POSITIVE_INFINITY)),
   );
+  /** Whether the run is a recording that this release can't replay, and only shows. */
+  readonly isObserved = $derived(this.recording?.isObserved === true);
   /** Whether the last command led to a single step, not through time. */
   atStep = $state(false);
   readonly present = $derived(currentEvent(this.history, !this.atStep));

@@ -47,11 +47,12 @@ export class Steps {
   }
 
   /**
-   * Whether the buttons go by single events: a trace has no steps, and some goals wait for a short
-   * moment.
+   * Whether the buttons go by single events: a run that is only shown has no steps, and some goals
+   * wait for a short moment.
    */
   get goesByEvents(): boolean {
-    return this.lessons.needsEvents || this.session.shown.trace !== undefined;
+    const { trace, isObserved } = this.session.shown;
+    return this.lessons.needsEvents || trace !== undefined || isObserved;
   }
 
   /**
@@ -111,7 +112,8 @@ export class Steps {
   /** Goes through the list that is open, and beyond its ends through the steps of the run. */
   async #navigate(forward: boolean, withWrites: boolean): Promise<void> {
     const { session, story, walkthroughs } = this;
-    if (session.shown.trace) return (forward ? seekNext : seekPrevious)(session, 'keyEvent');
+    if (session.shown.trace || session.shown.isObserved)
+      return (forward ? seekNext : seekPrevious)(session, 'keyEvent');
 
     if (walkthroughs.current && forward && !story.isOver) return story.forward();
     if (walkthroughs.current && !forward && story.canGoBack) return story.back();

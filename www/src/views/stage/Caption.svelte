@@ -240,6 +240,7 @@ const rest = $derived(withoutPadding(sentence.slice(actor.length)));
     </button>
   {/if}
   {#if !summary &&
+    !shown.isObserved &&
     !story.ending &&
     !replacesWhy &&
     !(offeredRecovery && phone.current) &&

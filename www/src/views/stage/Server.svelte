@@ -20,6 +20,8 @@ interface Props {
    * runs.
    */
   reported: readonly string[] | undefined;
+  /** Whether the run is an observed recording, whose servers have no timers either. */
+  isObserved: boolean;
   disk: DiskView | undefined;
   /** The faults of the server's machine, and its progress in catching up. */
   machine: StageServer | undefined;
@@ -47,6 +49,7 @@ let {
   node,
   name,
   reported,
+  isObserved,
   disk,
   machine,
   note,
@@ -116,13 +119,13 @@ const share = (part: number, whole: number): number =>
 const timer = $derived(up && voter && !leads ? node.timer : undefined);
 /**
  * The share of the election timer that is left. It is rounded to about a pixel, to avoid a redraw
- * in each frame. Without a timer, the ring is full in a trace or while timers are held, and
- * otherwise empty.
+ * in each frame. Without a timer, the ring is full in a trace, in an observed recording or while
+ * timers are held, and otherwise empty.
  */
 const timerLeft = $derived(
   timer
     ? Math.round(share(timer.firesAt - time, timer.firesAt - timer.setAt) * 300) / 300
-    : Number(reported !== undefined || stage?.areTimersHeld === true),
+    : Number(reported !== undefined || isObserved || stage?.areTimersHeld === true),
 );
 /** The width for the name. A long name is first made smaller, and then cut. */
 const nameRoom = $derived(radius * 1.6);

@@ -8,6 +8,7 @@ import ChevronLeft from '@lucide/svelte/icons/chevron-left';
 import ChevronRight from '@lucide/svelte/icons/chevron-right';
 import Download from '@lucide/svelte/icons/download';
 import GitBranch from '@lucide/svelte/icons/git-branch';
+import ListChecks from '@lucide/svelte/icons/list-checks';
 import Undo from '@lucide/svelte/icons/undo-2';
 import Zap from '@lucide/svelte/icons/zap';
 import { formatTime, speedText } from '../../drawing/format';
@@ -83,7 +84,7 @@ function nameWithKey(id: string): string {
       </span>
       <ChevronDown />
     </button>
-    {#if !shown.trace}
+    {#if !shown.trace && !shown.isObserved}
       <button
         class="quiet undo"
         aria-label="Undo"
@@ -99,6 +100,11 @@ function nameWithKey(id: string): string {
       <button class="quiet" data-break onclick={() => page.scenarios.save()}>
         <Download />
         Save trace
+      </button>
+    {:else if shown.isObserved}
+      <button class="quiet" data-break onclick={() => page.views.show('summary')}>
+        <ListChecks />
+        Summary
       </button>
     {:else if shown.isReplay && !session.actions.actOnCluster}
       <button

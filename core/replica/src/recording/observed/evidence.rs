@@ -1,12 +1,13 @@
 //! What the records of all servers tell about each other. A step has only the keys of the messages
 //! that it sent, and their contents are the inputs of their receivers.
 
+use crate::recording::checkpoint::Checkpoint;
 use crate::recording::{Record, RecordedScripts, Step, Timed, decode, message_key};
 use crate::{Envelope, Input};
 use bytes::Bytes;
-use flotilla_raft::Message;
+use flotilla_raft::{Entry, Fit, Log, Message};
 use flotilla_redis::ScriptEngine;
-use flotilla_types::{Index, Instant, NodeId, Term};
+use flotilla_types::{Index, Instant, NodeId, Position, Term};
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
@@ -19,6 +20,8 @@ pub struct Evidence {
     arrivals: Vec<Arrival>,
     /// The highest commit index that the leader of each term has sent.
     commits: BTreeMap<Term, Index>,
+    /// The log of each checkpoint.
+    logs: Vec<Log>,
     scripts: RecordedScripts,
     /// An engine that runs every script, in place of the recorded ones.
     engine: Option<Arc<dyn ScriptEngine>>,
@@ -67,6 +70,11 @@ impl Evidence {
             return;
         };
         self.scripts.add(&step.scripts);
+        if let Record::Begin(begin) = &timed.record {
+            let checkpoint = begin.checkpoint.as_deref().and_then(Checkpoint::read);
+            self.logs
+                .extend(checkpoint.and_then(|checkpoint| checkpoint.head.log()));
+        }
         for envelope in received(step) {
             self.arrivals.push(Arrival {
                 message: (envelope.from, timed.node, message_key(envelope)),
@@ -112,6 +120,20 @@ impl Evidence {
         let (from, _, key) = expected.message;
         let is_it = |envelope: &&Envelope| envelope.from == from && message_key(envelope) == key;
         received(step).filter(is_it).last().cloned()
+    }
+
+    /// Finds the entries after `last` and up to `wanted` in a checkpoint. A follower's may be later
+    /// than its leader's, and then the appends in between are not recorded.
+    pub(super) fn entries_between(&self, last: Position, wanted: Position) -> Vec<Entry> {
+        let has_them = |log: &&Log| {
+            [last, wanted].map(|position| log.fit(position)) == [Fit::Matches; 2]
+                && log.disk_only() <= last.index
+        };
+        let log = self.logs.iter().find(has_them);
+        let entries = log
+            .into_iter()
+            .flat_map(|log| log.range(last.index, wanted.index));
+        entries.cloned().collect()
     }
 
     /// Returns the highest commit index that the leader of `term` ever sent.

@@ -2,9 +2,9 @@
 //! don't record them. A change shows only with the first message that proves it.
 
 use super::{Evidence, ObservedServer, Role};
-use crate::{Effects, Envelope, Input, RequestBody};
+use crate::{Effects, Envelope, Input, Request, RequestBody};
 use flotilla_raft::{AppendOutcome, Message};
-use flotilla_types::{Index, NodeId};
+use flotilla_types::{Index, NodeId, Term};
 
 impl ObservedServer {
     pub(super) fn infer(
@@ -17,15 +17,12 @@ impl ObservedServer {
         for input in inputs {
             match input {
                 Input::Message(envelope) => self.infer_from_received(envelope),
-                // A leader's entry for a write is recorded only once a follower receives it.
-                Input::Request(request) if matches!(request.body, RequestBody::Command(_)) => {
-                    self.unknown.last_entries |= self.may_lead();
-                }
+                Input::Request(request) => self.infer_from_request(request),
                 _ => {}
             }
         }
         for envelope in sent {
-            self.infer_from_sent(&envelope.message, out);
+            self.infer_from_sent(&envelope.message, evidence, out);
         }
 
         if self.role == Role::Leader {
@@ -33,9 +30,14 @@ impl ObservedServer {
         }
     }
 
-    /// Tells whether the server leads, or is the only voter, whose election takes no message.
-    fn may_lead(&self) -> bool {
-        self.role == Role::Leader || self.membership.all_voters() == [self.id]
+    fn infer_from_request(&mut self, request: &Request) {
+        // The only voter elects itself without a message, once after each start.
+        if self.led.is_none() && self.membership.all_voters() == [self.id] {
+            self.set_role(Term(self.term.0.saturating_add(1)), Role::Leader);
+        }
+        // A leader's entry for a write is recorded only once a follower receives it.
+        let is_write = matches!(request.body, RequestBody::Command(_));
+        self.unknown.last_entries |= is_write && self.role == Role::Leader;
     }
 
     fn infer_from_received(&mut self, envelope: &Envelope) {
@@ -67,7 +69,7 @@ impl ObservedServer {
         self.unknown.last_entries |= matched > self.log.last().index;
     }
 
-    fn infer_from_sent(&mut self, message: &Message, out: &mut Effects) {
+    fn infer_from_sent(&mut self, message: &Message, evidence: &Evidence, out: &mut Effects) {
         // A message that has waited for the disk may be from an earlier term.
         let term = message.term();
         if term < self.term {
@@ -82,6 +84,15 @@ impl ObservedServer {
             }
             Message::AppendRequest(append) => {
                 self.set_role(term, Role::Leader);
+                let last = self.log.last();
+                if last.index < append.previous.index {
+                    self.merge(
+                        None,
+                        last,
+                        &evidence.entries_between(last, append.previous),
+                        out,
+                    );
+                }
                 self.skip_to(append.previous);
                 self.merge(None, append.previous, &append.entries, out);
                 self.commit = self.commit.max(append.commit);

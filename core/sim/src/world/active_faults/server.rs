@@ -136,7 +136,7 @@ impl ServerFault {
 /// Returns why a server doesn't run, or `None` if it does.
 fn stop_reason(node: &Node) -> Option<ServerFault> {
     let failure = match node.status() {
-        Status::Up(_) => return None,
+        Status::Up(_) | Status::Observed => return None,
         Status::Down => return Some(ServerFault::Down),
         Status::Failed(failure) => failure,
     };

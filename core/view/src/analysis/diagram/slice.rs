@@ -6,8 +6,9 @@ use crate::frame::messages::{labeled, sent_in};
 use crate::model::{BandRole, MessageKind, Weight};
 use crate::observer::RunObserver;
 use crate::observer::causal_link::SentMessage;
-use flotilla_raft::{Event as RaftEvent, Role};
+use flotilla_raft::Event as RaftEvent;
 use flotilla_replica::Event as ReplicaEvent;
+use flotilla_replica::monitoring::RoleKind;
 use flotilla_sim::{Address, MessageId, Node, Place, SimEvent, SimEventKind, Status, Step, World};
 use flotilla_types::{Index, Instant, SmallMap, SmallSet};
 use std::sync::Arc;
@@ -133,19 +134,19 @@ pub(crate) struct LaneState {
 
 impl LaneState {
     fn of(node: &Node) -> LaneState {
-        let (role, term) = match node.status() {
-            Status::Down if node.is_unrecorded() => (BandRole::Unrecorded, 0),
-            Status::Down => (BandRole::Down, 0),
-            Status::Failed(_) => (BandRole::Failed, 0),
-            Status::Up(replica) => {
-                let role = match replica.raft().role() {
-                    Role::Follower(_) => BandRole::Follower,
-                    Role::PreCandidate(_) => BandRole::PreCandidate,
-                    Role::Candidate(_) => BandRole::Candidate,
-                    Role::Leader(_) => BandRole::Leader,
+        let (role, term) = match (node.state(), node.status()) {
+            (Some(server), _) => {
+                let role = match server.role {
+                    RoleKind::Follower => BandRole::Follower,
+                    RoleKind::PreCandidate => BandRole::PreCandidate,
+                    RoleKind::Candidate => BandRole::Candidate,
+                    RoleKind::Leader => BandRole::Leader,
                 };
-                (role, replica.term().0)
+                (role, server.term.0)
             }
+            (None, Status::Failed(_)) => (BandRole::Failed, 0),
+            (None, _) if node.is_unrecorded() => (BandRole::Unrecorded, 0),
+            (None, _) => (BandRole::Down, 0),
         };
         LaneState { role, term }
     }

@@ -8,7 +8,7 @@ use crate::explain::{list, ms, span};
 use crate::model::{Affected, IncidentView, Phrase};
 use flotilla_sim::World;
 use flotilla_types::words::{number, size_in};
-use flotilla_types::{Duration, Instant, Level, Release};
+use flotilla_types::{Duration, Instant, Level};
 
 /// Formats a count with its noun: `1 command`, `48,210 commands`.
 pub(super) fn counted(count: usize, one: &str, many: &str) -> String {
@@ -138,12 +138,19 @@ impl Summary {
         };
 
         let mut lacks = Vec::new();
-        let mut replicas = world.nodes().iter().filter_map(|node| node.replica());
+        if world.is_observed() {
+            lacks.push(format!(
+                "Release {} made this recording, and this one can't replay it. So it shows what the servers were observed to do, without their timers, disks and reasons, and without messages that never arrived.",
+                recording.header().release
+            ));
+        }
+
+        let mut servers = world.nodes().iter().filter_map(|node| node.state());
         if self.commands.noted.is_empty()
             && (!self.commands.all.is_empty()
-                || replicas.any(|replica| replica.level() == Level::TWO))
+                || servers.any(|server| server.cache.level() == Level::TWO))
         {
-            lacks.push("This recording lacks connections and the calls of scripts, which servers record from level 3 on. It lists what servers asked of each other, so clients may have waited longer.".into());
+            lacks.push("This recording lacks connections and the calls of scripts, which servers record since release 0.3.0. It lists what servers asked of each other, so clients may have waited longer.".into());
         }
 
         let missing = Vec::from_iter(
@@ -160,9 +167,7 @@ impl Summary {
             ));
         }
 
-        if self.faults.has_stop()
-            && Release::of_version(&recording.header().release) >= Release::V0_5
-        {
+        if self.faults.has_stop() {
             lacks.push("This recording may lack the last steps before a kill, so a reply that it shows as lost may have arrived.".into());
         }
         if self.has_diverged {

@@ -12,8 +12,9 @@ use crate::cluster::catch_up::CatchUps;
 use crate::cluster::connectivity::NoWinner;
 use crate::command_log::End;
 use flotilla_raft::{CampaignReason, Event as RaftEvent, FollowReason, Membership};
+use flotilla_replica::recording::Observation;
 use flotilla_replica::{DiskQueue, Event, Replica};
-use flotilla_sim::{Address, Node, Place, SimEventKind, Step, World};
+use flotilla_sim::{Address, MessageKind, Node, Place, SimEventKind, Step, World};
 use flotilla_types::{Duration, Index, Instant, NodeId, Term};
 use list::FaultList;
 pub(super) use list::{Fault, Kind};
@@ -185,12 +186,10 @@ impl Faults {
             node.deadline()
         };
         self.server(id).due = due.map(|due| node.clock().when(due));
-        let Some(replica) = node.replica() else {
+        let Some(state) = node.state() else {
             return;
         };
-        let leader = replica.raft().leader();
-        let term = replica.term();
-        let applied = replica.applied().index;
+        let (leader, term, applied) = (state.leader, state.term, state.applied.index);
 
         let server = self.server(id);
         server.active_at = now;
@@ -230,7 +229,7 @@ impl Faults {
         if term >= self.term
             && leader.is_some_and(|leader| leader == id || !self.was_recorded(leader))
         {
-            self.members = Arc::clone(replica.raft().membership());
+            self.members = Arc::clone(state.membership);
         }
     }
 
@@ -288,7 +287,8 @@ impl Faults {
             SimEventKind::Killed { .. }
             | SimEventKind::Crashed { .. }
             | SimEventKind::Stopped { .. } => self.stop(Kind::Stopped, End::of(event), node, now),
-            SimEventKind::Replica(Event::ShutdownStarted { .. }) => {
+            SimEventKind::Replica(Event::ShutdownStarted { .. })
+            | SimEventKind::Observed(Observation::ShuttingDown) => {
                 self.stop(Kind::ShutDown, Some(End::ShutDown), node, now)
             }
             SimEventKind::NotRecorded => self.stop(Kind::RecordingEnds, None, node, now),
@@ -330,6 +330,16 @@ impl Faults {
                         .unheard_since
                         .get_or_insert(now.max(receiver.active_at));
                 }
+            }
+            // An observed server doesn't say why it campaigns, but this message shows a transfer.
+            SimEventKind::Delivered {
+                kind: MessageKind::TimeoutNow,
+                ..
+            } if world.is_observed() => {
+                self.server(node).campaign = Some(Campaign {
+                    began: now,
+                    waited: None,
+                })
             }
             SimEventKind::Delivered {
                 from: Address::Node(_),

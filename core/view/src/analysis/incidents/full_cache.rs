@@ -5,7 +5,7 @@ use super::cards::rounded_size;
 use super::faults::{Fault, Kind};
 use crate::command_log::commands::{Command, Commands};
 use crate::command_log::{Record, What};
-use crate::frame::stage::caches::newest;
+use crate::frame::stage::caches::newest_state;
 use flotilla_cache::{Cache, Entry, EvictionPolicy, RemovalReason};
 use flotilla_redis::Flag;
 use flotilla_sim::World;
@@ -150,7 +150,7 @@ impl FullCaches {
         let is_full = has_refused || evicted > 0;
         let has_expired = std::mem::take(&mut self.has_expired);
         let begin = std::mem::replace(&mut self.step_begins, commands.in_log_order.len());
-        let Some(cache) = newest(world).map(|replica| replica.cache()) else {
+        let Some(cache) = newest_state(world).map(|server| server.cache) else {
             return;
         };
 

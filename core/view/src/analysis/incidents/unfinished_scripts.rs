@@ -20,7 +20,7 @@ pub(super) fn scripts_after(world: &World, applied: Index) -> Vec<String> {
     let logs = world
         .nodes()
         .iter()
-        .filter_map(|node| Some(node.replica()?.raft().log()));
+        .filter_map(|node| Some(node.state()?.log));
     let longest = logs
         .max_by_key(|log| log.last().index)
         .filter(|log| log.last().index > applied);

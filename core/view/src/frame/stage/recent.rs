@@ -9,7 +9,8 @@ use crate::frame::cache::value_text;
 use crate::model::StageCommit;
 use flotilla_cache::{Answer, Execution, Operation, RemovalReason};
 use flotilla_raft::{CommitReason, Entry, Event as RaftEvent};
-use flotilla_replica::{ClientId, Event, Replica};
+use flotilla_replica::recording::ServerState;
+use flotilla_replica::{ClientId, Event};
 use flotilla_sim::{
     Answered, ClientEvent, Operation as Request, OperationResult, Place, SimEventKind, Step, World,
 };
@@ -58,9 +59,9 @@ pub(super) struct ChangedKey {
 
 impl ChangedKey {
     /// Tells whether a server has applied this change, and not another entry at its index.
-    pub fn is_applied_by(&self, replica: &Replica) -> bool {
-        let terms = self.term.zip(replica.raft().log().term_at(self.index));
-        self.index <= replica.applied().index && terms.is_none_or(|(one, other)| one == other)
+    pub fn is_applied_by(&self, server: &ServerState<'_>) -> bool {
+        let terms = self.term.zip(server.log.term_at(self.index));
+        self.index <= server.applied.index && terms.is_none_or(|(one, other)| one == other)
     }
 }
 
@@ -113,9 +114,9 @@ impl Recent {
                     self.on_answer(id, answered)
                 }
                 (Place::Node(id), SimEventKind::Replica(event)) => {
-                    server = world.node(id).replica();
-                    if let Some(replica) = server {
-                        self.on_event(event, replica, last_recorded, step.time);
+                    server = world.node(id).state();
+                    if let Some(server) = &server {
+                        self.on_event(event, server, last_recorded, step.time);
                     }
                 }
                 // A leader reports no event when it appends an entry, so also look at a server's
@@ -123,21 +124,27 @@ impl Recent {
                 (
                     Place::Node(id),
                     SimEventKind::WriteIssued { .. } | SimEventKind::Delivered { .. },
-                ) => server = world.node(id).replica(),
+                ) => server = world.node(id).state(),
                 _ => {}
             }
         }
 
-        if let Some(replica) = server {
-            self.record_log(world, replica, step.time);
+        if let Some(server) = &server {
+            self.record_log(world, server, step.time);
         }
         self.catch_ups.observe(world, step);
     }
 
-    fn on_event(&mut self, event: &Event, replica: &Replica, last_recorded: Index, now: Instant) {
-        let cache = replica.cache();
+    fn on_event(
+        &mut self,
+        event: &Event,
+        server: &ServerState<'_>,
+        last_recorded: Index,
+        now: Instant,
+    ) {
+        let cache = server.cache;
         match event {
-            Event::SnapshotTaken { covers, .. } if *covers == replica.applied() => {
+            Event::SnapshotTaken { covers, .. } if *covers == server.applied => {
                 let value = |changed: &ChangedKey| {
                     Some((changed.key.clone(), value_text(changed.key.get(cache)?)))
                 };
@@ -147,7 +154,7 @@ impl Recent {
                     keys: cache.len(),
                     values: self.keys.iter().filter_map(value).collect(),
                 };
-                self.snapshots.insert(replica.id(), Arc::new(snapshot));
+                self.snapshots.insert(server.id, Arc::new(snapshot));
             }
             Event::Applied {
                 index,
@@ -160,7 +167,7 @@ impl Recent {
                     .flat_map(Key::all_of)
                     .take(KEPT_KEYS)
                 {
-                    self.record_change(key, *index, replica, None);
+                    self.record_change(key, *index, server, None);
                 }
             }
             Event::KeysRemoved { index, removed } if *index > last_recorded => {
@@ -177,7 +184,7 @@ impl Recent {
                         },
                         None => continue,
                     };
-                    self.record_change(key, *index, replica, Some(gone.why));
+                    self.record_change(key, *index, server, Some(gone.why));
                 }
             }
             Event::Raft(RaftEvent::CommitAdvanced {
@@ -207,10 +214,10 @@ impl Recent {
         &mut self,
         key: Key,
         index: Index,
-        replica: &Replica,
+        server: &ServerState<'_>,
         removed: Option<RemovalReason>,
     ) {
-        let cache = replica.cache();
+        let cache = server.cache;
         let position = self.keys.iter().position(|changed| changed.key == key);
         let replaced = position.unwrap_or(SHOWN_KEYS).min(SHOWN_KEYS - 1);
         let row = self
@@ -235,7 +242,7 @@ impl Recent {
                 key,
                 row,
                 index,
-                term: replica.raft().log().term_at(index),
+                term: server.log.term_at(index),
                 removed,
                 expiry,
             },
@@ -243,12 +250,12 @@ impl Recent {
     }
 
     /// Records a server's applied index and the new entries in its log.
-    fn record_log(&mut self, world: &World, replica: &Replica, time: Instant) {
-        let id = replica.raft().id();
-        let log = replica.raft().log();
+    fn record_log(&mut self, world: &World, server: &ServerState<'_>, time: Instant) {
+        let id = server.id;
+        let log = server.log;
 
         let advance = self.applied.get_or_default(id);
-        let to = replica.applied().index;
+        let to = server.applied.index;
         if advance.to != to {
             *advance = Advance {
                 from: advance.to,
