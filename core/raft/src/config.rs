@@ -4,7 +4,7 @@ use flotilla_types::{ConfigError, Duration, Settings, settings};
 
 settings! {
     /// Timeouts and limits of one server. All servers of a cluster should use the same values.
-    /// Lease reads require equal values below feature level 9, and if Raft is embedded on its own.
+    /// Lease reads require equal values if Raft is embedded on its own.
     pub struct Config {
         /// The minimum election timeout: how long a follower waits for a leader's message before it
         /// starts an election. Must be at least twice the heartbeat interval. Each timeout is
@@ -74,7 +74,6 @@ settings! {
         promotion_lag: u64 = 16, in 0..=1_000_000, "entries";
         /// Whether to avoid split votes: if two servers with equal logs request pre-votes from each
         /// other at the same time, only the server with the lower id is granted a pre-vote.
-        /// Requires feature level 2.
         break_ties: bool = false => skip;
     }
 }

@@ -250,7 +250,6 @@ impl Raft {
     pub(crate) fn after_input(&mut self, now: Instant, out: &mut Output) {
         if let Role::Leader(_) = &self.role {
             self.renew_lease(out);
-            self.raise_highest_end();
             self.advance_transfer(out);
             self.advance_membership_change(now, out);
             self.replicate(now, out);

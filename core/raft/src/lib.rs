@@ -18,7 +18,7 @@
 //!
 //! ```
 //! use flotilla_raft::{Config, Membership, Output, Raft, Restored};
-//! use flotilla_types::{Instant, Level, NodeId};
+//! use flotilla_types::{Instant, NodeId};
 //!
 //! let id = NodeId(1);
 //! let seed = 7;
@@ -27,7 +27,6 @@
 //!     ..Restored::default()
 //! };
 //! let mut raft = Raft::new(id, (Config::default().into(), seed), restored, Instant::ZERO);
-//! raft.set_level(Level::NEWEST); // All servers of the cluster have today's features.
 //! let mut out = Output::default();
 //! let mut disk = Vec::new();
 //!
@@ -153,7 +152,6 @@ mod event;
 mod extensions;
 mod fault_injection;
 mod inputs;
-pub mod legacy;
 mod message;
 mod output;
 mod paper;

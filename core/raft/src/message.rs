@@ -13,7 +13,7 @@
 
 use crate::Entry;
 use bytes::Bytes;
-use flotilla_types::{Index, Instant, Level, Position, Term};
+use flotilla_types::{Index, Instant, Position, Term};
 use serde::{Deserialize, Serialize};
 
 /// What one server sends to another. A host may lose, delay, duplicate or reorder messages.
@@ -30,8 +30,7 @@ pub enum Message {
     ReadIndexRequest(ReadIndexRequest),
     ReadIndexResponse(ReadIndexResponse),
     TimeoutNow(TimeoutNow),
-    /// A leader's question for the layer above Raft, sent from level 2 on or to raise the level.
-    /// Raft ignores it.
+    /// A leader's question for the layer above Raft. Raft ignores it.
     StatusRequest(Status),
     StatusResponse(Status),
 }
@@ -75,29 +74,6 @@ impl Message {
     #[must_use]
     pub fn is_status(&self) -> bool {
         matches!(self, Message::StatusRequest(_) | Message::StatusResponse(_))
-    }
-
-    /// Returns the lowest level at which all servers can read this message. A cluster's level says
-    /// which features all of its servers have.
-    #[must_use]
-    pub fn level(&self) -> Level {
-        match self {
-            Message::StatusRequest(_) | Message::StatusResponse(_) => Level::TWO,
-            Message::AppendResponse(response) => match response.outcome {
-                AppendOutcome::Storing => Level::TWO,
-                AppendOutcome::Accepted { .. } | AppendOutcome::Rejected(_) => Level::ONE,
-            },
-            Message::PreVoteRequest(_)
-            | Message::PreVoteResponse(_)
-            | Message::VoteRequest(_)
-            | Message::VoteResponse(_)
-            | Message::AppendRequest(_)
-            | Message::SnapshotRequest(_)
-            | Message::SnapshotResponse(_)
-            | Message::ReadIndexRequest(_)
-            | Message::ReadIndexResponse(_)
-            | Message::TimeoutNow(_) => Level::ONE,
-        }
     }
 
     /// Tells whether this message acknowledges all that `earlier` does, which then need not be
@@ -203,8 +179,8 @@ pub enum AppendOutcome {
     Accepted { matched: Index },
     /// The follower's log does not have the previous entry.
     Rejected(Conflict),
-    /// An early answer to a heartbeat whose full answer waits for the disk, from level 2 on. It
-    /// confirms the round, and says nothing about the log.
+    /// An early answer to a heartbeat whose full answer waits for the disk. It confirms the round,
+    /// and says nothing about the log.
     Storing,
 }
 

@@ -14,7 +14,7 @@ use crate::{
 };
 use bytes::Bytes;
 use flotilla_types::{
-    Address, Duration, Incarnation, Index, Instant, Level, Mutants, NodeId, Position, Release, Rng,
+    Address, Duration, Incarnation, Index, Instant, Level, Mutants, NodeId, Position, Rng,
     StableHash, Term,
 };
 use serde::{Deserialize, Serialize};
@@ -90,13 +90,8 @@ pub struct Raft {
     pub(crate) founding_command: Option<Bytes>,
     /// See [`Raft::set_foreign_from`].
     pub(crate) foreign_from: Option<Index>,
-    /// See [`Raft::set_level`].
-    pub(crate) level: Level,
     pub(crate) vote_times: VoteTimes,
     pub(crate) flow: FlowControl,
-    /// See [`Raft::set_release`].
-    #[serde(skip)]
-    pub(crate) release: Release,
     /// Until when the server wakes up often after a late timer: see `pause_aware_timers.rs`.
     pub(crate) short_timers_until: Option<Instant>,
     /// Until when the server starts no election: see `extensions/step_down.rs`.
@@ -171,10 +166,8 @@ impl Raft {
             mutants: Mutants::default(),
             founding_command: None,
             foreign_from: None,
-            level: Level::NEWEST,
             vote_times: VoteTimes::default(),
             flow: FlowControl::default(),
-            release: Release::NEWEST,
             short_timers_until: None,
             abstains_until: None,
             counts_promises: false,
@@ -192,6 +185,10 @@ impl Raft {
     pub fn with_log(self, log: Log) -> Raft {
         Raft { log, ..self }
     }
+
+    /// Tells Raft its cluster's level, which says what all servers understand. It has no effect,
+    /// because Raft's rules and messages are the same at every level.
+    pub fn set_level(&mut self, _level: Level) {}
 
     /// Frees the memory of old entries beyond `memory_bytes`. The host has applied everything up to
     /// `applied`, and reads these entries from its disk if a follower needs them.

@@ -4,7 +4,7 @@ use crate::{
     Config, Entry, Event, Membership, Message, Output, Payload, Raft, Restored, Role, Snapshot,
 };
 use bytes::Bytes;
-use flotilla_types::{Duration, Index, Instant, KnownBug, Level, Mutants, NodeId, Position, Term};
+use flotilla_types::{Duration, Index, Instant, KnownBug, Mutants, NodeId, Position, Term};
 use std::collections::VecDeque;
 use std::sync::Arc;
 
@@ -68,13 +68,6 @@ fn snapshot(covers: Position, data: Bytes) -> Snapshot {
     Snapshot::new(covers, Arc::new(Membership::of_voters(&[N1, N2, N3])), data)
 }
 
-/// Like [`Raft::new`], but at the level of a new cluster.
-fn start(id: NodeId, setup: (Arc<Config>, u64), restored: Restored, now: Instant) -> Raft {
-    let mut server = Raft::new(id, setup, restored, now);
-    server.set_level(Level::NEWEST);
-    server
-}
-
 /// Servers, their outputs, and the messages between them.
 struct Cluster {
     servers: Vec<Raft>,
@@ -111,7 +104,7 @@ impl Cluster {
                 entries: entries(terms),
                 ..Restored::default()
             };
-            start(*id, (Arc::clone(&config), 7), restored, Instant::ZERO)
+            Raft::new(*id, (Arc::clone(&config), 7), restored, Instant::ZERO)
         };
 
         Cluster {

@@ -27,7 +27,7 @@ use super::streaming_recovery::Unloading;
 use super::unquarantine::Unquarantine;
 use super::wal::{LogState, Wal, segment_file};
 use assemble::{Assembled, State, assemble, used};
-use flotilla_types::{FormerBehavior, Incarnation, Index, Release, SmallMap, Term};
+use flotilla_types::{Incarnation, Index, SmallMap, Term};
 use serde::Serialize;
 use snapshots::Snapshots;
 
@@ -88,23 +88,13 @@ pub fn recover(
     identity: Identity,
     config: &Config,
 ) -> Result<Recovered, RecoveryError> {
-    recover_whole(disk, identity, config, Release::NEWEST)
-}
-
-/// Recovers with the behavior of `release`, and with all payloads.
-pub(super) fn recover_whole(
-    disk: &dyn Disk,
-    identity: Identity,
-    config: &Config,
-    release: Release,
-) -> Result<Recovered, RecoveryError> {
     let Some(plan) = Unquarantine::plan(disk, identity).map_err(RecoveryError::Disk)? else {
-        return recover_in_place(disk, identity, config, release, 0, None);
+        return recover_in_place(disk, identity, config, 0, None);
     };
 
     // A start with another cluster's ID has quarantined this server's files. `plan` is the disk as
     // it will be once they are back.
-    let mut recovered = recover_in_place(&plan, identity, config, release, plan.next, None)?;
+    let mut recovered = recover_in_place(&plan, identity, config, plan.next, None)?;
     recovered.repairs.splice(..0, plan.ops());
     recovered.report.steps.splice(..0, plan.findings());
     Ok(recovered)
@@ -116,7 +106,6 @@ pub(super) fn recover_in_place(
     disk: &dyn Disk,
     identity: Identity,
     config: &Config,
-    release: Release,
     next: u64,
     unloading: Option<&mut Unloading<'_>>,
 ) -> Result<Recovered, RecoveryError> {
@@ -145,7 +134,6 @@ pub(super) fn recover_in_place(
     let mut recovery = Recovery {
         snapshots,
         config,
-        release,
         sorted,
         reading,
         report,
@@ -222,7 +210,6 @@ fn mark_covered(reading: &mut Reading, assembled: Option<&Assembled>) {
 struct Recovery<'a> {
     snapshots: Snapshots<'a>,
     config: &'a Config,
-    release: Release,
     sorted: Sorted,
     reading: Reading,
     report: Report,
@@ -494,11 +481,7 @@ impl Recovery<'_> {
             //
             // If the previous run has written nothing, its header is written again instead.
             // Otherwise a server that stops after each start would fill its disk.
-            let rewritten = if self.release.has(FormerBehavior::HistoriesUnproven) {
-                None
-            } else {
-                wal.rewrite_unused_segment(self.snapshots.disk)
-            };
+            let rewritten = wal.rewrite_unused_segment(self.snapshots.disk);
             self.repairs
                 .extend(rewritten.unwrap_or_else(|| wal.append(&[])));
         }

@@ -3,12 +3,12 @@
 use super::config::Config;
 use super::disk::Disk;
 use super::record::{Identity, LogEntry};
-use super::recover::{Completeness, Recovered, recover_in_place, recover_whole};
+use super::recover::{Completeness, Recovered, recover, recover_in_place};
 use super::replay::LogPart;
 use super::report::RecoveryError;
 use super::unquarantine::Unquarantine;
 use bytes::Bytes;
-use flotilla_types::{Index, Release};
+use flotilla_types::Index;
 
 /// Drops the payloads of committed entries while segments are read.
 pub(super) struct Unloading<'a> {
@@ -46,8 +46,7 @@ impl Unloading<'_> {
 /// `bytes`, committed entries up to the returned index lack their payloads, unless `is_needed`
 /// wants them. [`Wal::find`](super::Wal::find) says where they are on the disk.
 ///
-/// If recovery must rename or write the log again, nothing is left out. Recovery behaves
-/// as in `release`.
+/// If recovery must rename or write the log again, nothing is left out.
 ///
 /// # Errors
 /// The server must not start. The error says why, and what to do.
@@ -55,7 +54,6 @@ pub fn recover_in_parts(
     disk: &dyn Disk,
     identity: Identity,
     config: &Config,
-    release: Release,
     (bytes, is_needed): (u64, &dyn Fn(&LogEntry) -> bool),
 ) -> Result<(Recovered, Index), RecoveryError> {
     let unquarantine = Unquarantine::plan(disk, identity).map_err(RecoveryError::Disk)?;
@@ -66,7 +64,7 @@ pub fn recover_in_parts(
             upto: Index::ZERO,
         };
         // The 0 sets no minimum for the number of the next segment.
-        let recovered = recover_in_place(disk, identity, config, release, 0, Some(&mut unloading))?;
+        let recovered = recover_in_place(disk, identity, config, 0, Some(&mut unloading))?;
 
         // Dropped payloads can be read later only if the log stays as it is. Otherwise recover
         // again, with all payloads.
@@ -77,5 +75,5 @@ pub fn recover_in_parts(
         }
     }
 
-    Ok((recover_whole(disk, identity, config, release)?, Index::ZERO))
+    Ok((recover(disk, identity, config)?, Index::ZERO))
 }

@@ -62,7 +62,6 @@ impl Lease {
     /// Ends the lease and forgets all times, which mean nothing after a jump of the clock.
     pub(crate) fn reset(&mut self) {
         self.confirmed = None;
-        self.promises.highest_end = None;
         self.began.clear();
     }
 

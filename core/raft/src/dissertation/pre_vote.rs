@@ -14,7 +14,7 @@ use crate::{
     CampaignReason, CampaignType, Event, Message, Output, PreCandidate, PreVoteRequest,
     PreVoteResponse, Raft, Role,
 };
-use flotilla_types::{Instant, Level, NodeId};
+use flotilla_types::{Instant, NodeId};
 use std::sync::Arc;
 
 impl Raft {
@@ -74,7 +74,6 @@ impl Raft {
             return false;
         };
         self.config.break_ties
-            && self.level > Level::ONE
             && self.other_voters().contains(&other)
             && pre_candidate.votes.iter().all(|(voter, _)| *voter != other)
     }

@@ -10,7 +10,7 @@
 
 use crate::extensions::window::{TimedHeartbeat, Window};
 use crate::{AppendRequest, Event, Output, Progress, ProgressState, Raft, Snapshot};
-use flotilla_types::{Duration, FormerBehavior, Index, Instant, Level, NodeId, Position};
+use flotilla_types::{Duration, Index, Instant, NodeId, Position};
 use serde::{Deserialize, Serialize};
 
 /// The most that [`Raft::usual_append_bytes`] returns.
@@ -54,7 +54,7 @@ pub(crate) struct Limits {
 
 impl Limits {
     /// Lowers these limits to what the link's window allows.
-    pub(crate) fn within(self, window: &Window) -> Limits {
+    fn within(self, window: &Window) -> Limits {
         Limits {
             bytes: self.bytes.min(window.bytes()),
             message_bytes: self.message_bytes.min(window.message_bytes()),
@@ -117,9 +117,6 @@ impl Raft {
     /// more, up to `append_bytes`. A write counts as large if it exceeds this size.
     #[must_use]
     pub fn usual_append_bytes(&self) -> u64 {
-        if self.release.has(FormerBehavior::OneAppendSize) {
-            return self.config.append_bytes;
-        }
         self.config.append_bytes.min(USUAL_APPEND_BYTES)
     }
 
@@ -133,15 +130,7 @@ impl Raft {
             message_bytes: config.append_bytes,
         };
 
-        // At level 1, the answer to a heartbeat waits for the follower's disk, which looks like a
-        // slow link. So the window's size in bytes is ignored there.
-        match self.level {
-            Level::ONE => Limits {
-                message_bytes: self.usual_append_bytes(),
-                ..limits
-            },
-            _ => self.flow_policy().limits(limits, window),
-        }
+        limits.within(window)
     }
 
     /// Returns how many pieces and bytes of a snapshot may be in flight on a link.
@@ -154,22 +143,18 @@ impl Raft {
             bytes,
             message_bytes,
         };
-        link.map_or(limits, |link| {
-            self.flow_policy().limits(limits, &link.window)
-        })
+        link.map_or(limits, |link| limits.within(&link.window))
     }
 
     /// Starts to measure the round trip of the heartbeat that is about to leave.
     pub(crate) fn time_heartbeat(&self, now: Instant, follower: &Progress, link: &mut Link) {
-        if self.flow_policy().adapts_to_links() {
-            link.window.time(TimedHeartbeat {
-                round: self.round(),
-                sent_at: now,
-                is_alone: follower.inflight() == 0,
-                last: self.log.last().index,
-                snapshot_bytes: self.bytes_on_link(now, follower),
-            });
-        }
+        link.window.time(TimedHeartbeat {
+            round: self.round(),
+            sent_at: now,
+            is_alone: follower.inflight() == 0,
+            last: self.log.last().index,
+            snapshot_bytes: self.bytes_on_link(now, follower),
+        });
     }
 
     /// Adapts a follower's window after its answer to `round`. `matched_before` is how far the
@@ -213,9 +198,7 @@ impl Raft {
         let (Some(follower), Some(link)) = (self.streaming(node), self.flow.links.get(node)) else {
             return false;
         };
-        follower.inflight() > 0
-            && (follower.matched < link.large || self.is_late(node))
-            && self.flow_policy().adapts_to_links()
+        follower.inflight() > 0 && (follower.matched < link.large || self.is_late(node))
     }
 
     /// A heartbeat that may overtake all others, because it names only an entry and a round that

@@ -11,7 +11,7 @@
 use crate::rules::{self, Committed, Lost};
 use crate::{AppendRequest, CommittedConflict, Event, Output, ProgressState, Raft};
 use core::iter;
-use flotilla_types::{FormerBehavior, Index, NodeId, Position, Term};
+use flotilla_types::{Index, NodeId, Position, Term};
 
 impl Raft {
     /// Returns the first entry in a leader's append that contradicts a committed one.
@@ -44,7 +44,7 @@ impl Raft {
         let me = Committed {
             commit: self.commit,
             term_there,
-            snapshot: if self.notices_snapshot_ahead() {
+            snapshot: if self.has_no_mutants() {
                 self.log.base()
             } else {
                 Position::ZERO
@@ -65,7 +65,7 @@ impl Raft {
     /// append and all heartbeats name the leader's last entry.
     pub(crate) fn on_impossible_match(&mut self, from: NodeId, matched: Index, out: &mut Output) {
         let last = self.log.last().index;
-        if !self.notices_snapshot_ahead() {
+        if !self.has_no_mutants() {
             return;
         }
         let Some(follower) = self.progress_mut(from) else {
@@ -83,9 +83,5 @@ impl Raft {
                 last,
             });
         }
-    }
-
-    fn notices_snapshot_ahead(&self) -> bool {
-        self.has_no_mutants() && !self.release.has(FormerBehavior::SnapshotAheadUnnoticed)
     }
 }

@@ -12,8 +12,8 @@
 
 use crate::dissertation::lease::Lease;
 use crate::paper::durability::After;
-use crate::{Config, Leader, Raft, Role};
-use flotilla_types::{Duration, FormerBehavior, Index, Instant, NodeId, Term};
+use crate::{Config, Raft, Role};
+use flotilla_types::{Duration, Index, Instant, NodeId, Term};
 use serde::{Deserialize, Serialize};
 
 const MILLION: u64 = 1_000_000;
@@ -22,9 +22,6 @@ const MILLION: u64 = 1_000_000;
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub(crate) struct Promises {
     by_voter: Vec<(NodeId, Duration)>,
-    /// The latest end that they have ever allowed a lease. Only
-    /// [`FormerBehavior::LeaseOutlivesVoters`] uses it.
-    pub(crate) highest_end: Option<Instant>,
 }
 
 /// A promise of an earlier run that is longer than the present settings would make.
@@ -90,16 +87,12 @@ impl Raft {
             let longest = promises.of(voter).max(promise);
             promises.forget(voter);
             promises.by_voter.push((voter, longest));
-            self.raise_highest_end();
         }
     }
 
     /// Returns the end of the lease that the promises allow. `longest` is the end by this leader's
     /// own settings.
     pub(crate) fn promised_end(&self, lease: &Lease, longest: Option<Instant>) -> Option<Instant> {
-        if self.release.has(FormerBehavior::LeaseOutlivesVoters) {
-            return lease.promises.highest_end;
-        }
         longest.min(self.majority_bound_until(lease))
     }
 
@@ -114,20 +107,6 @@ impl Raft {
             Some((sent + lasts).0)
         });
         end.map(Instant)
-    }
-
-    /// Keeps [`Promises::highest_end`] up to date, in the releases that use it.
-    pub(crate) fn raise_highest_end(&mut self) {
-        if self.counts_promises
-            && self.release.has(FormerBehavior::LeaseOutlivesVoters)
-            && let Role::Leader(Leader { lease, .. }) = &self.role
-        {
-            let longest = lease.confirmed().map(|sent| sent + self.config.lease());
-            let end = longest.min(self.majority_bound_until(lease));
-            if let Role::Leader(Leader { lease, .. }) = &mut self.role {
-                lease.promises.highest_end = lease.promises.highest_end.max(end);
-            }
-        }
     }
 
     /// Returns the length of a lease if the voters' promises make it shorter than the leader's own

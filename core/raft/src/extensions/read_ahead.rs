@@ -23,7 +23,7 @@ pub struct StoredEntries {
 impl Raft {
     /// Announces that the host will call [`Raft::read_ahead`] after each input.
     pub fn expect_read_ahead(&mut self) {
-        self.flow.reads_ahead = self.flow_policy().helps_to_catch_up();
+        self.flow.reads_ahead = true;
     }
 
     /// Sends entries that are only on the disk, as far as each window allows. `locate` says where

@@ -15,7 +15,7 @@
 //! `tests/tests/all/explore` finds two leaders of one term, or one that lacks a committed entry.
 
 use crate::{Conflict, Event, Membership, Message, Output, Progress, Raft, Role};
-use flotilla_types::{Address, FormerBehavior, Incarnation, Instant, KnownBug, NodeId};
+use flotilla_types::{Address, Incarnation, Instant, KnownBug, NodeId};
 use serde::{Deserialize, Serialize};
 
 /// A member whose incarnation is not its first.
@@ -167,13 +167,11 @@ impl Raft {
     #[must_use]
     pub fn too_many_votes_on_hold_besides(&self, has_vote: &dyn Fn(NodeId) -> bool) -> bool {
         let mut on_hold = self.votes_on_hold();
-        if !self.release.has(FormerBehavior::OutdatedVotesOnHold) {
-            // Two kinds of servers judge only their own vote: one that lost its log, which then
-            // says nothing about the others, and a follower, whose leader will update its log.
-            let follows = self.recent_leader().is_some_and(|leader| leader != self.id);
-            let judges_others = !follows && !self.is_vote_on_hold();
-            on_hold.retain(|node| *node == self.id || (judges_others && !has_vote(*node)));
-        }
+        // Two kinds of servers judge only their own vote: one that lost its log, which then
+        // says nothing about the others, and a follower, whose leader will update its log.
+        let follows = self.recent_leader().is_some_and(|leader| leader != self.id);
+        let judges_others = !follows && !self.is_vote_on_hold();
+        on_hold.retain(|node| *node == self.id || (judges_others && !has_vote(*node)));
 
         let quorum = self.membership().quorum();
         !on_hold.is_empty()

@@ -3,15 +3,13 @@
 //! A follower answers a heartbeat before its log is stored. No election timer ends while a vote is
 //! being stored, and a candidate waits as much longer as votes take. The time for which a follower
 //! sticks to its leader stays the same, and so does the lease.
-//!
-//! All this applies from level 2 on. A cluster's level says which features all its servers have.
 
 use crate::message::{AppendOutcome, AppendResponse, Message};
 use crate::output::Output;
 use crate::paper::durability::After;
 use crate::paper::role::Role;
 use crate::raft::Raft;
-use flotilla_types::{Duration, Instant, Level, NodeId, Term};
+use flotilla_types::{Duration, Instant, NodeId, Term};
 use serde::{Deserialize, Serialize};
 
 /// A vote that takes more election timeouts than this is taken for a pause of the server.
@@ -37,13 +35,6 @@ impl VoteTimes {
 }
 
 impl Raft {
-    /// Sets the level that the cluster has reached, which says what all its servers understand. A
-    /// new cluster should use `Level::NEWEST`. At the default, level 1, servers behave as release
-    /// 0.1.0 does.
-    pub fn set_level(&mut self, level: Level) {
-        self.level = level;
-    }
-
     /// Answers a heartbeat with `Storing` at once, if `response` must wait for the disk. Returns
     /// whether `response` can be dropped, because a waiting one says the same about the log.
     pub(crate) fn confirm_heartbeat(
@@ -53,10 +44,7 @@ impl Raft {
         out: &mut Output,
     ) -> bool {
         let durability = &self.durability;
-        if self.level == Level::ONE
-            || !durability.has_stored(After::HardState)
-            || durability.has_stored(After::Log)
-        {
+        if !durability.has_stored(After::HardState) || durability.has_stored(After::Log) {
             return false;
         }
 
@@ -76,9 +64,7 @@ impl Raft {
 
     /// Starts to measure how long the disk takes to store a vote.
     pub(crate) fn note_vote(&mut self, now: Instant) {
-        if self.level > Level::ONE {
-            self.vote_times.storing_since = Some(now);
-        }
+        self.vote_times.storing_since = Some(now);
     }
 
     pub(crate) fn is_storing_vote(&self) -> bool {

@@ -25,8 +25,6 @@ pub(crate) struct Window {
     shortest: Option<Duration>,
     /// The round trip that was measured last.
     latest: Duration,
-    /// The two latest round trips of heartbeats that had the link to themselves.
-    alone: [Duration; 2],
     /// Whether more could have been sent since the latest round trip.
     was_too_small: bool,
     timed: Option<TimedHeartbeat>,
@@ -55,7 +53,6 @@ impl Window {
             allowed_wait,
             shortest: None,
             latest: Duration::ZERO,
-            alone: [Duration::ZERO; 2],
             was_too_small: false,
             timed: None,
             last_before: None,
@@ -73,11 +70,6 @@ impl Window {
 
     pub(crate) fn latest(&self) -> Duration {
         self.latest
-    }
-
-    /// Whether even an empty link takes longer than `round_trip`, and not just once.
-    pub(crate) fn is_longer_than(&self, round_trip: Duration) -> bool {
-        self.alone.iter().all(|took| *took > round_trip)
     }
 
     fn longest_allowed(&self) -> Duration {
@@ -145,9 +137,6 @@ impl Window {
         self.keeps_up = self.last_before.map(|last| last <= matched);
         self.last_before = Some(timed.last);
         self.latest = now.since(timed.sent_at);
-        if timed.is_alone {
-            self.alone = [self.alone[1], self.latest];
-        }
 
         // If the smallest window doesn't help, the network path itself has become longer.
         let is_shortest = timed.is_alone

@@ -9,7 +9,7 @@
 //! only must not count its own copy before that is stored (dissertation, section 10.2.1).
 
 use crate::{Message, Output, Persist, Raft};
-use flotilla_types::{FormerBehavior, Index, NodeId};
+use flotilla_types::{Index, NodeId};
 use serde::{Deserialize, Serialize};
 use std::collections::VecDeque;
 
@@ -212,9 +212,8 @@ impl Raft {
             return;
         }
 
-        // A full queue drops the message. Old releases had no limit.
-        let has_limit = !self.release.has(FormerBehavior::AnswersPileUp);
-        if has_limit && self.durability.is_full() {
+        // A full queue drops the message.
+        if self.durability.is_full() {
             return;
         }
 

@@ -15,7 +15,7 @@ use crate::{
     Event, Message, Output, Raft, ReadId, ReadIndexRequest, ReadIndexResponse, ReadOutcome,
     ReadTag, ReadVia, Role,
 };
-use flotilla_types::{Duration, FormerBehavior, Index, Instant, Level, NodeId};
+use flotilla_types::{Duration, Index, Instant, NodeId};
 use serde::{Deserialize, Serialize};
 
 /// Who waits for a read: the leader's own host, or a follower.
@@ -286,7 +286,6 @@ impl Raft {
         // If this log has an entry of the leader's term at the read index, both logs match up to
         // there. So commit it now, and the read need not wait for the next heartbeat.
         if let Some(commit) = response.index
-            && self.level > Level::ONE
             && self.log.term_at(commit) == Some(response.term)
             && self.foreign_from.is_none()
         {
@@ -314,11 +313,7 @@ impl Raft {
 
     /// How long a follower waits for a read index, which may travel behind large entries.
     pub(crate) fn read_index_timeout(&self) -> Duration {
-        if self.release.has(FormerBehavior::SlowReadsPassedOn) {
-            self.config.election_timeout_max
-        } else {
-            self.config.election_timeout_max.times(5)
-        }
+        self.config.election_timeout_max.times(5)
     }
 
     /// Fails the reads of a follower that the leader has not answered in time.

@@ -105,7 +105,7 @@ impl Raft {
     /// it, so it has no entries that may be large.
     fn probe_request(&self, next: Index, bytes: u64) -> AppendRequest {
         let may_be_large = match self.log.get(next) {
-            Some(entry) => entry.payload.len() > bytes && self.flow_policy().adapts_to_links(),
+            Some(entry) => entry.payload.len() > bytes,
             None => self.flow.reads_ahead,
         };
         let count = if may_be_large {

@@ -79,8 +79,8 @@ impl Raft {
         let covers = request.covers;
         let round = request.round;
         let outcome = if self.decide_install(covers) == Install::Ignore {
-            // An empty piece is only a heartbeat, and is not reported. Old releases and an injected
-            // bug, for which `restarts_snapshots` is true, report it too.
+            // An empty piece is only a heartbeat, and is not reported, except with the injected bug
+            // that restarts snapshots.
             let is_heartbeat = request.data.is_empty() && !self.restarts_snapshots();
             let commit = self.commit;
             if !is_heartbeat {

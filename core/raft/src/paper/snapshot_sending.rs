@@ -15,7 +15,7 @@ use crate::{
     Event, Leader, Message, Output, Progress, ProgressState, Raft, Snapshot, SnapshotOutcome,
     SnapshotRequest, SnapshotResponse, SnapshotTransfer,
 };
-use flotilla_types::{Duration, FormerBehavior, Index, Instant, KnownBug, NodeId, Position};
+use flotilla_types::{Duration, Index, Instant, KnownBug, NodeId, Position};
 
 impl Raft {
     /// Begins to send a snapshot, because the leader has dropped the entries that the follower
@@ -85,10 +85,6 @@ impl Raft {
     /// it. The disk has it, and the entries after it, until the snapshot after that. Returns the
     /// last entry that the log may drop, or `None` if no follower sets a limit.
     pub(crate) fn keep_for_followers(&mut self, out: &mut Output) -> Option<Index> {
-        if !self.flow_policy().helps_to_catch_up() {
-            return None;
-        }
-
         let current = self
             .snapshot
             .as_ref()
@@ -207,8 +203,8 @@ impl Raft {
             return None;
         }
 
-        let paced_until = leader.snapshot_paced_until;
-        Some(self.flow_policy().piece_due(paced_until, self.latest))
+        // If a follower answers again after a silence, the piece is due now, and not in the past.
+        Some(leader.snapshot_paced_until.max(self.latest))
     }
 
     /// Returns how many bytes of the follower's snapshot have certainly left before a heartbeat
@@ -227,11 +223,9 @@ impl Raft {
         }
     }
 
-    /// Tells whether a timer repeats unacknowledged pieces, as in old releases and with an injected
-    /// bug.
+    /// Tells whether a timer repeats unacknowledged pieces, which is an injected bug.
     pub(crate) fn restarts_snapshots(&self) -> bool {
-        self.release.has(FormerBehavior::SnapshotRestarts)
-            || self.has_mutant(KnownBug::SnapshotRestarts)
+        self.has_mutant(KnownBug::SnapshotRestarts)
     }
 
     /// Sends an empty piece, which keeps the follower from starting an election, and asks how much

@@ -1,12 +1,12 @@
 //! Votes and pre-votes: which ones a server gives, and which ones count.
 
-use super::{Cluster, N1, N2, N3, at, default_config, paper_config, start};
+use super::{Cluster, N1, N2, N3, at, default_config, paper_config};
 use crate::{
     CampaignReason, CampaignType, Config, Event, Membership, Message, Output, Persist,
-    PreVoteRequest, PreVoteResponse, ReadId, ReadOutcome, ReadVia, Restored, Role, TimeoutNow,
-    VoteRefusal, VoteRequest, VoteResponse,
+    PreVoteRequest, PreVoteResponse, Raft, ReadId, ReadOutcome, ReadVia, Restored, Role,
+    TimeoutNow, VoteRefusal, VoteRequest, VoteResponse,
 };
-use flotilla_types::{Duration, Index, Instant, Level, NodeId, Position, Term};
+use flotilla_types::{Duration, Index, Instant, NodeId, Position, Term};
 use std::sync::Arc;
 
 fn vote_request(term: u64) -> Message {
@@ -183,7 +183,7 @@ fn joint_consensus_elects_a_leader_only_with_both_majorities() {
         ..Restored::default()
     };
     let mut cluster = Cluster::new(&[&[]]);
-    *cluster.server(N1) = start(N1, (Arc::new(paper_config()), 7), restored, Instant::ZERO);
+    *cluster.server(N1) = Raft::new(N1, (Arc::new(paper_config()), 7), restored, Instant::ZERO);
 
     cluster.wake(N1);
     for (voter, leads) in [(stranger, false), (N2, false), (N3, false), (n4, true)] {
@@ -243,7 +243,7 @@ fn a_minority_elects_no_leader() {
 }
 
 /// n3 is away, and the others have asked for pre-votes at the same moment.
-fn both_asking(logs: &[&[u64]], break_ties: bool, level: Level) -> Cluster {
+fn both_asking(logs: &[&[u64]], break_ties: bool) -> Cluster {
     let config = Config {
         break_ties,
         pre_vote: true,
@@ -252,7 +252,6 @@ fn both_asking(logs: &[&[u64]], break_ties: bool, level: Level) -> Cluster {
     let mut cluster = Cluster::configured(logs, config);
     cluster.isolated = vec![N3];
     for node in [N1, N2] {
-        cluster.server(node).set_level(level);
         cluster.wake(node);
     }
     cluster
@@ -265,27 +264,25 @@ fn leader(cluster: &mut Cluster) -> Option<NodeId> {
 
 #[test]
 fn servers_that_ask_at_the_same_time_split_the_vote_unless_ties_are_broken() {
-    let table: [(&[u64], bool, Level, Option<NodeId>); 5] = [
-        (&[1], true, Level::NEWEST, Some(N1)),
-        (&[1, 1], true, Level::NEWEST, Some(N2)),
-        (&[1], false, Level::NEWEST, None),
-        (&[1], true, Level::TWO, Some(N1)),
-        (&[1], true, Level::ONE, None),
+    let table: [(&[u64], bool, Option<NodeId>); 3] = [
+        (&[1], true, Some(N1)),
+        (&[1, 1], true, Some(N2)),
+        (&[1], false, None),
     ];
-    for (log_of_n2, break_ties, level, expected) in table {
-        let mut cluster = both_asking(&[&[1], log_of_n2, &[1]], break_ties, level);
+    for (log_of_n2, break_ties, expected) in table {
+        let mut cluster = both_asking(&[&[1], log_of_n2, &[1]], break_ties);
         cluster.deliver();
         assert_eq!(
             (leader(&mut cluster), cluster.server(N1).term()),
             (expected, Term(2)),
-            "{log_of_n2:?} {break_ties} {level:?}"
+            "{log_of_n2:?} {break_ties}"
         );
     }
 }
 
 #[test]
 fn a_tie_is_only_with_a_voter_whose_answer_is_missing() {
-    let mut cluster = both_asking(&[&[1u64] as &[u64]; 5], true, Level::NEWEST);
+    let mut cluster = both_asking(&[&[1u64] as &[u64]; 5], true);
     let answer = PreVoteResponse {
         term: Term(1),
         asked: Term(1),

@@ -1,12 +1,9 @@
 //! How much a leader sends, and what it does about slow links.
 
 use super::{Cluster, N1, N2, N3, N4, N5, at, default_config, paper_config};
-use crate::{
-    AppendOutcome, AppendRequest, AppendResponse, Config, Event, FollowReason, Message,
-    StoredEntries,
-};
+use crate::{AppendOutcome, AppendRequest, AppendResponse, Config, Event, Message, StoredEntries};
 use bytes::Bytes;
-use flotilla_types::{Duration, Index, Level, NodeId, Term};
+use flotilla_types::{Duration, Index, NodeId, Term};
 use std::ops::RangeInclusive;
 
 fn leading(servers: usize, config: Config) -> Cluster {
@@ -42,22 +39,15 @@ fn heartbeat(cluster: &mut Cluster, far: &[NodeId], round_trip: Duration) {
 
 /// The first window has 64 KiB, in two messages. The settings allow 1 MiB, in messages of 64 KiB.
 #[test]
-fn appends_stay_within_the_window_except_at_level_one() {
-    for (level, entries_per_append) in [
-        (Level::NEWEST, vec![2, 2]),
-        (Level::TWO, vec![2, 2]),
-        (Level::ONE, vec![4, 4, 4]),
-    ] {
-        let mut cluster = leading(3, paper_config());
-        cluster.server(N1).set_level(level);
-        let commands = vec![Bytes::from(vec![0; 16 << 10]); 12];
-        cluster.with(N1, |server, now, out| {
-            server.propose(now, &commands, out).expect("it leads");
-        });
-        let appends = take_appends(&mut cluster);
-        let sent = Vec::from_iter(appends.iter().map(|append| append.entries.len()));
-        assert_eq!(sent, entries_per_append, "level {level}");
-    }
+fn appends_stay_within_the_window() {
+    let mut cluster = leading(3, paper_config());
+    let commands = vec![Bytes::from(vec![0; 16 << 10]); 12];
+    cluster.with(N1, |server, now, out| {
+        server.propose(now, &commands, out).expect("it leads");
+    });
+    let appends = take_appends(&mut cluster);
+    let sent = Vec::from_iter(appends.iter().map(|append| append.entries.len()));
+    assert_eq!(sent, [2, 2]);
 }
 
 /// Returns five servers, of which N3 has missed the committed entries 2 to 11. N1 has those up to 5
@@ -248,57 +238,6 @@ fn a_repeatable_heartbeat_names_what_the_follower_has_acknowledged() {
     cluster.propose(N1, "uncommitted");
     assert_eq!(cluster.server(N1).repeatable_heartbeat(N3), Some(expected));
     assert_eq!(cluster.server(N2).repeatable_heartbeat(N3), None);
-}
-
-#[test]
-fn a_leader_steps_down_if_every_majority_is_too_far_twice_in_a_row() {
-    let waited = paper_config().election_timeout_max;
-    let longer = Duration(waited.0 + 1);
-    let stepped_down = Event::BecameFollower {
-        term: Term(1),
-        why: FollowReason::QuorumLost {
-            heard: vec![N1, N2],
-            waited,
-        },
-    };
-    let table: [(&[NodeId], &[Duration], bool); 4] = [
-        (&[N3, N4, N5], &[longer, longer], true),
-        (&[N4, N5], &[longer, longer], false),
-        (&[N3, N4, N5], &[waited, waited], false),
-        (&[N3, N4, N5], &[longer, waited, longer], false),
-    ];
-
-    for (far, round_trips, steps_down) in table {
-        let mut cluster = leading(5, paper_config());
-        for round_trip in round_trips {
-            heartbeat(&mut cluster, far, *round_trip);
-        }
-
-        let before = cluster.events(N1).len();
-        // A server that has stepped down ignores the second call.
-        for _ in 0..2 {
-            cluster.with(N1, |server, now, out| server.step_down_if_far(now, out));
-        }
-
-        let expected = Vec::from_iter(steps_down.then(|| stepped_down.clone()));
-        assert_eq!(
-            cluster.events(N1)[before..],
-            expected,
-            "{far:?} {round_trips:?}"
-        );
-        assert_eq!(cluster.server(N1).leader().is_none(), steps_down);
-    }
-}
-
-#[test]
-fn a_heartbeat_behind_entries_does_not_show_that_a_follower_is_far() {
-    let mut cluster = leading(3, paper_config());
-    for _ in 0..2 {
-        cluster.propose(N1, "a");
-        heartbeat(&mut cluster, &[N2, N3], Duration::secs(1));
-    }
-    cluster.with(N1, |server, now, out| server.step_down_if_far(now, out));
-    assert_eq!(cluster.server(N1).leader(), Some(N1));
 }
 
 /// A heartbeat that named them would overtake them, and be rejected. But a read may have failed, so

@@ -1,10 +1,10 @@
 //! Leases, stickiness to a leader, and check-quorum.
 
-use super::{Cluster, N1, N2, N3, N4, N5, default_config, start};
+use super::{Cluster, N1, N2, N3, N4, N5, default_config};
 use crate::dissertation::lease::Lease;
 use crate::{
     CampaignType, ClockJump, Config, Contact, Event, FollowReason, LeaseRefusal, Membership,
-    Message, ReadId, ReadOutcome, ReadVia, Restored, Role, StickinessReason, VoteRefusal,
+    Message, Raft, ReadId, ReadOutcome, ReadVia, Restored, Role, StickinessReason, VoteRefusal,
     VoteRequest,
 };
 use flotilla_types::{Duration, Index, Instant, NodeId, Position, Term};
@@ -248,7 +248,7 @@ fn a_restarted_voter_waits_before_it_votes() {
         ..Restored::default()
     };
     let now = cluster.now;
-    *cluster.server(N2) = start(N2, (Arc::new(default_config()), 1), restored, now);
+    *cluster.server(N2) = Raft::new(N2, (Arc::new(default_config()), 1), restored, now);
     asked_for_vote(&mut cluster, N2, CampaignType::Election);
     assert_eq!(cluster.server(N2).vote(), None);
     cluster.now = now + default_config().election_timeout_min;

@@ -1,10 +1,10 @@
 //! Changes of the membership, stage by stage.
 
-use super::{Cluster, N1, N2, N3, N4, at, default_config, snapshot, start};
+use super::{Cluster, N1, N2, N3, N4, at, default_config, snapshot};
 use crate::paper::membership_log::Memberships;
 use crate::{
-    BugEffect, ChangeRefusal, Event, FollowReason, Membership, MembershipChange, Output, ReadId,
-    ReadVia, Restored, Role, Snapshot, Standing,
+    BugEffect, ChangeRefusal, Event, FollowReason, Membership, MembershipChange, Output, Raft,
+    ReadId, ReadVia, Restored, Role, Snapshot, Standing,
 };
 use bytes::Bytes;
 use flotilla_types::{Index, KnownBug, NodeId, Term};
@@ -24,7 +24,7 @@ pub(super) fn with_new_server() -> Cluster {
     let now = cluster.now;
     cluster
         .servers
-        .push(start(N4, (config, 4), Restored::default(), now));
+        .push(Raft::new(N4, (config, 4), Restored::default(), now));
     cluster.outputs.push(Output::default());
     cluster.elect(N1);
     cluster.wake(N1);
@@ -248,7 +248,7 @@ fn a_removed_server_may_still_have_to_lead_the_change() {
     cluster.deliver_to(N2);
     cluster.messages.clear();
     let now = cluster.now;
-    *cluster.server(N1) = start(N1, (Arc::new(default_config()), 1), restored, now);
+    *cluster.server(N1) = Raft::new(N1, (Arc::new(default_config()), 1), restored, now);
     assert_eq!(cluster.server(N2).standing(), Standing::NonMember);
 
     cluster.now = now + default_config().election_timeout_min;

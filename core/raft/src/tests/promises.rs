@@ -4,7 +4,7 @@ use super::membership::{change, wanted, with_new_server};
 use super::rejoin::{heartbeat, leading, start_empty};
 use super::{Cluster, N1, N2, N3, N4, default_config};
 use crate::Role;
-use flotilla_types::{Duration, Incarnation, KnownBug, NodeId, Release};
+use flotilla_types::{Duration, Incarnation, KnownBug, NodeId};
 
 /// A promise that is longer than the leader needs, and one that is shorter.
 const LONG: Duration = Duration::secs(4);
@@ -163,19 +163,6 @@ fn a_promise_is_made_only_for_a_term_that_is_on_the_disk() {
 
     assert!(!cluster.server(N2).may_promise_for(term));
     assert!(!cluster.server(N2).may_promise_for(term.next()));
-}
-
-/// Old scenarios replay with this mistake.
-#[test]
-fn in_release_0_9_a_lease_outlives_the_voters_that_promised_it() {
-    let mut cluster = leading();
-    cluster.server(N1).set_release(Release::V0_9);
-    promise(&mut cluster, &[(N2, LONG), (N3, SHORT)]);
-    heartbeat(&mut cluster, 1);
-
-    assert_eq!(change(&mut cluster, wanted(&[N1, N3], &[])), Ok(()));
-
-    assert_eq!(lease(&mut cluster), full_lease());
 }
 
 #[test]

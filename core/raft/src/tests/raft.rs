@@ -1,7 +1,7 @@
 //! Behavior that does not depend on the role.
 
-use super::{Cluster, N1, N2, N3, default_config, entries, start};
-use crate::{Membership, ReadId, ReadOutcome, ReadVia, Restored, Role};
+use super::{Cluster, N1, N2, N3, default_config, entries};
+use crate::{Membership, Raft, ReadId, ReadOutcome, ReadVia, Restored, Role};
 use flotilla_types::{Index, Instant};
 use std::sync::Arc;
 
@@ -25,7 +25,8 @@ fn restored_data_is_unsynced_until_the_first_record_is_durable() {
         };
         let mut cluster = Cluster::new(&[&[], &[], &[]]);
         cluster.fast_disks = false;
-        *cluster.server(N1) = start(N1, (Arc::new(default_config()), 1), restored, Instant::ZERO);
+        *cluster.server(N1) =
+            Raft::new(N1, (Arc::new(default_config()), 1), restored, Instant::ZERO);
         let server = cluster.server(N1);
         let proven = if unsynced { Index::ZERO } else { Index(2) };
         assert_eq!(

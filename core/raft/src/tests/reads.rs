@@ -2,7 +2,7 @@
 
 use super::{Cluster, N1, N2, N3, paper_config};
 use crate::{Event, Message, ReadId, ReadIndexResponse, ReadOutcome, ReadTag, ReadVia, Role};
-use flotilla_types::{Address, Duration, Incarnation, Index, Level, NodeId, Term};
+use flotilla_types::{Address, Duration, Incarnation, Index, NodeId, Term};
 
 fn read(cluster: &mut Cluster, node: NodeId, read: u64) {
     cluster.with(node, |server, now, out| {
@@ -206,14 +206,5 @@ fn a_read_index_commits_only_entries_that_are_known_to_be_the_leaders() {
             commit,
             "{log:?} {foreign_from:?}"
         );
-    }
-}
-
-#[test]
-fn at_level_one_a_read_index_commits_nothing() {
-    for (level, commit) in [(Level::ONE, 0), (Level::TWO, 1)] {
-        let mut cluster = Cluster::new(&[&[2], &[2]]);
-        cluster.server(N2).set_level(level);
-        assert_eq!(commit_after_read_index(&mut cluster, 1), commit);
     }
 }

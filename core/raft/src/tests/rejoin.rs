@@ -1,10 +1,10 @@
 //! Voters that return after they lost data.
 
-use super::{Cluster, N1, N2, N3, N4, at, default_config, start};
+use super::{Cluster, N1, N2, N3, N4, at, default_config};
 use crate::{
     AppendOutcome, AppendResponse, CampaignType, Conflict, Event, MemberIncarnation, Membership,
-    MembershipChange, Message, Output, PreVoteRequest, PreVoteResponse, Progress, Restored, Role,
-    Standing, VoteRefusal, VoteRequest, VoteResponse,
+    MembershipChange, Message, Output, PreVoteRequest, PreVoteResponse, Progress, Raft, Restored,
+    Role, Standing, VoteRefusal, VoteRequest, VoteResponse,
 };
 use flotilla_types::{Address, Incarnation, Index, Instant, NodeId, Term};
 use std::sync::Arc;
@@ -52,7 +52,7 @@ pub(super) fn start_empty(cluster: &mut Cluster, node: NodeId, incarnation: Inca
         ..Restored::default()
     };
     let setup = (Arc::new(default_config()), incarnation.0);
-    *cluster.server(node) = start(node, setup, restored, cluster.now);
+    *cluster.server(node) = Raft::new(node, setup, restored, cluster.now);
 }
 
 /// Delivers a message that only shows the incarnation of its sender.
@@ -229,7 +229,7 @@ fn three_voters_bear_one_vote_on_hold_but_not_two() {
     let lost = Event::TooManyVotesOnHold { on_hold, needed };
     assert!(cluster.events(N1).contains(&lost));
 
-    let joining = start(
+    let joining = Raft::new(
         N4,
         (Arc::new(default_config()), 4),
         Restored::default(),
@@ -352,7 +352,7 @@ fn a_new_voter_gets_its_vote_under_its_present_incarnation() {
             incarnation,
             ..Restored::default()
         };
-        let newcomer = start(N4, (Arc::new(default_config()), 4), restored, cluster.now);
+        let newcomer = Raft::new(N4, (Arc::new(default_config()), 4), restored, cluster.now);
         cluster.servers.push(newcomer);
         cluster.outputs.push(Output::default());
 

@@ -1,12 +1,12 @@
 //! How logs become equal, and when an entry is committed.
 
-use super::{Cluster, N1, N2, N3, at, entries, paper_config, snapshot, start};
+use super::{Cluster, N1, N2, N3, at, entries, paper_config, snapshot};
 use crate::{
     AppendOutcome, AppendRequest, AppendResponse, BugEffect, CommittedConflict, Config, Event,
     Membership, Message, Raft, Restored, Role,
 };
 use bytes::Bytes;
-use flotilla_types::{Index, Instant, KnownBug, NodeId, Release, Term};
+use flotilla_types::{Index, Instant, KnownBug, NodeId, Term};
 use std::sync::Arc;
 
 #[test]
@@ -48,7 +48,7 @@ fn with_snapshot(id: NodeId) -> Raft {
         commit: Index(9),
         ..Restored::default()
     };
-    start(id, (Arc::new(paper_config()), 7), restored, Instant::ZERO)
+    Raft::new(id, (Arc::new(paper_config()), 7), restored, Instant::ZERO)
 }
 
 #[test]
@@ -318,7 +318,7 @@ fn a_leader_does_not_ask_a_follower_that_lost_its_log_in_a_loop() {
         ..Restored::default()
     };
     let now = cluster.now;
-    *cluster.server(N2) = start(N2, (Arc::new(paper_config()), 1), empty, now);
+    *cluster.server(N2) = Raft::new(N2, (Arc::new(paper_config()), 1), empty, now);
 
     cluster.wake(N1);
     cluster.deliver();
@@ -508,13 +508,13 @@ fn the_answers_that_wait_for_a_hanging_disk_are_bounded() {
     assert_eq!(waiting, crate::paper::durability::MAX_WAITING);
 }
 
-/// Old scenarios replay with this mistake.
 #[test]
-fn in_release_0_8_a_snapshot_ahead_of_the_leader_goes_unnoticed() {
-    let mut server = with_snapshot(N3);
-    assert!(server.conflict_with(N1, at(3, 4), None).is_some());
-    server.set_release(Release::V0_8);
-    assert_eq!(server.conflict_with(N1, at(3, 4), None), None);
+fn a_snapshot_ahead_of_the_leader_is_a_conflict() {
+    assert!(
+        with_snapshot(N3)
+            .conflict_with(N1, at(3, 4), None)
+            .is_some()
+    );
 }
 
 #[test]

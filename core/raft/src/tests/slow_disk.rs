@@ -3,7 +3,7 @@
 use super::{Cluster, N1, N2, at};
 use crate::AppendOutcome::{self, Storing};
 use crate::{AppendRequest, Message};
-use flotilla_types::{Index, Level, Position, Term};
+use flotilla_types::{Index, Position, Term};
 
 /// N2 has received entry 2 from N1, and has not stored it yet.
 fn storing() -> Cluster {
@@ -44,12 +44,11 @@ fn answers(cluster: &mut Cluster, term: Term, previous: Position) -> (Vec<Append
 }
 
 #[test]
-fn at_level_one_the_answer_to_a_heartbeat_waits_for_the_log() {
-    for (level, expected) in [(Level::ONE, (vec![], 2)), (Level::TWO, (vec![Storing], 1))] {
-        let mut cluster = storing();
-        cluster.server(N2).set_level(level);
-        assert_eq!(answers(&mut cluster, Term(1), at(1, 2)), expected);
-    }
+fn a_heartbeat_is_confirmed_before_the_log_is_stored() {
+    assert_eq!(
+        answers(&mut storing(), Term(1), at(1, 2)),
+        (vec![Storing], 1)
+    );
 }
 
 #[test]
@@ -75,13 +74,10 @@ fn a_confirmed_heartbeat_is_answered_again_unless_the_same_acknowledgement_waits
 }
 
 #[test]
-fn no_election_timer_ends_while_a_vote_is_stored_except_at_level_one() {
-    for (level, term) in [(Level::NEWEST, 1), (Level::TWO, 1), (Level::ONE, 2)] {
-        let mut cluster = Cluster::new(&[&[], &[], &[]]);
-        cluster.fast_disks = false;
-        cluster.server(N1).set_level(level);
-        cluster.wake(N1);
-        cluster.wake(N1);
-        assert_eq!(cluster.server(N1).term(), Term(term), "level {level}");
-    }
+fn no_election_timer_ends_while_a_vote_is_stored() {
+    let mut cluster = Cluster::new(&[&[], &[], &[]]);
+    cluster.fast_disks = false;
+    cluster.wake(N1);
+    cluster.wake(N1);
+    assert_eq!(cluster.server(N1).term(), Term(1));
 }

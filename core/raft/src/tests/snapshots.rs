@@ -6,7 +6,7 @@ use crate::{
     SnapshotResponse, SnapshotTransfer,
 };
 use bytes::Bytes;
-use flotilla_types::{Duration, Index, Instant, Position, Release, Rope, Term};
+use flotilla_types::{Duration, Index, Instant, KnownBug, Position, Rope, Term};
 use std::sync::Arc;
 
 /// A bandwidth that is high enough that no piece waits.
@@ -584,11 +584,10 @@ fn a_follower_that_has_installed_an_older_snapshot_still_gets_the_present_one() 
     );
 }
 
-/// Old scenarios replay with this mistake. A silent follower gets only an empty piece.
+/// A silent follower gets only an empty piece.
 #[test]
-fn in_release_0_3_each_heartbeat_repeats_the_unacknowledged_pieces() {
-    let mut cluster = sending(1_000, UNBOUNDED);
-    cluster.server(N1).set_release(Release::V0_3);
+fn the_known_bug_that_restarts_snapshots_repeats_pieces_with_each_heartbeat() {
+    let mut cluster = sending(1_000, UNBOUNDED).with_mutant(KnownBug::SnapshotRestarts);
 
     let sent = [(); 3].map(|()| {
         cluster.messages.clear();

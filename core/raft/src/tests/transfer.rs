@@ -1,9 +1,9 @@
 //! Transfers of leadership, and limits on what a leader accepts.
 
-use super::{Cluster, N1, N2, N3, default_config, paper_config, start};
+use super::{Cluster, N1, N2, N3, default_config, paper_config};
 use crate::{
-    Config, Event, LeaseRefusal, Message, Output, ProposeRefusal, ReadId, ReadVia, Restored, Role,
-    TimeoutNow, TransferRefusal,
+    Config, Event, LeaseRefusal, Message, Output, ProposeRefusal, Raft, ReadId, ReadVia, Restored,
+    Role, TimeoutNow, TransferRefusal,
 };
 use bytes::Bytes;
 use flotilla_types::{NodeId, Term};
@@ -251,7 +251,7 @@ fn a_successor_waits_until_every_entry_is_committed() {
 #[test]
 fn a_non_member_ignores_the_request_to_take_over() {
     let mut cluster = leading();
-    let non_member = start(
+    let non_member = Raft::new(
         NodeId(4),
         (Arc::new(default_config()), 4),
         Restored::default(),

@@ -6,7 +6,7 @@ use flotilla_raft::{
     CommittedConflict, Config, Entry, Event, Membership, Message, Output, Payload, Persist, Raft,
     ReadId, ReadOutcome, Restored, Snapshot,
 };
-use flotilla_types::{Address, Incarnation, Index, Instant, Level, NodeId, Position, Rope, Term};
+use flotilla_types::{Address, Incarnation, Index, Instant, NodeId, Position, Rope, Term};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
@@ -150,9 +150,7 @@ impl Cluster {
                 .collect(),
             snapshot: disk.snapshot,
         };
-        let mut server = Raft::new(id, (config, seed), restored, now);
-        server.set_level(Level::NEWEST);
-        machine.server = Some(server);
+        machine.server = Some(Raft::new(id, (config, seed), restored, now));
     }
 
     pub fn machine(&mut self, id: NodeId) -> &mut Machine {
