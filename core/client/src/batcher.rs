@@ -9,7 +9,6 @@
 mod admission;
 mod cost;
 mod lane;
-mod level_one;
 mod reads;
 mod reply_budget;
 mod windowed_max;
@@ -20,13 +19,10 @@ pub use reads::ReadKind;
 
 use crate::{CallError, CallId, CallResult, Client, ConnectionId, Event, Output, Reply};
 use admission::{Load, WriteWindow};
-use flotilla_cache::{Answer, Command, Config, Found, Operation, Query, Raise, Refusal};
+use flotilla_cache::{Answer, Command, Config, Operation, Query, Raise, Refusal};
 use flotilla_replica::monitoring::ClientWrites;
 use flotilla_replica::{Consistency, Outcome, Replica, Request, RequestBody, Response};
-use flotilla_types::{
-    CalendarTime, Duration, FormerBehavior, Index, Instant, Level, NodeId, Release, SmallMap,
-    earlier,
-};
+use flotilla_types::{Duration, Index, Instant, Level, NodeId, SmallMap, earlier};
 use lane::Lane;
 use reply_budget::ReplyBudget;
 use std::collections::VecDeque;
@@ -81,12 +77,15 @@ pub struct Answered<W> {
 pub struct Calls<W> {
     client: Client,
     consistency: Consistency,
-    /// The cache's limits, as far as this server knows. From level 2 on they may be outdated, so a
-    /// write that seems too large is checked against the cluster's own limits.
+    /// The cache's limits, as far as this server knows. They may be outdated, so a write that seems
+    /// too large is checked against the cluster's own limits.
     limits: Config,
     /// The limits that this server's replica had at the last call of `follow`.
     replica_limits: Config,
+    /// The level that this server has reached, but at least [`Level::OLDEST`].
     level: Level,
+    /// See [`Calls::awaits_raise`].
+    awaits_raise: bool,
     leader: Option<NodeId>,
     /// This server, and the last entry that it has applied.
     local_replica: Option<(NodeId, Index)>,
@@ -111,10 +110,6 @@ pub struct Calls<W> {
     shed_writes: u64,
     /// See [`ClientWrites::uncertain`].
     uncertain_writes: u64,
-    /// See [`Calls::as_in_old_scenarios`].
-    is_old_scenario: bool,
-    /// See [`FormerBehavior::OnlyLeaderReplies`].
-    only_leader_replies: bool,
     output: Output,
     events: Vec<Event>,
     answers: Vec<Answered<W>>,
@@ -155,7 +150,8 @@ impl<W> Calls<W> {
             consistency,
             replica_limits: limits.clone(),
             limits,
-            level: Level::ONE,
+            level: Level::OLDEST,
+            awaits_raise: false,
             leader: None,
             local_replica: None,
             writes: Default::default(),
@@ -169,39 +165,26 @@ impl<W> Calls<W> {
             answered_writes: 0,
             shed_writes: 0,
             uncertain_writes: 0,
-            is_old_scenario: false,
-            only_leader_replies: false,
             output: Output::default(),
             events: Vec::new(),
             answers: Vec::new(),
         }
     }
 
-    /// Selects the behavior of [`FormerBehavior::SimplerConnections`].
-    #[must_use]
-    pub fn as_in_old_scenarios(mut self) -> Calls<W> {
-        self.is_old_scenario = true;
-        self.only_leader_replies = true;
-        self
-    }
-
-    /// Selects the behavior of a server of `release`. See
+    /// Selects the behavior of a server. See
     /// [`ConnectionsConfig::has_reliable_links`](crate::ConnectionsConfig::has_reliable_links).
     #[must_use]
-    pub fn as_in_server(mut self, release: Release, has_reliable_links: bool) -> Calls<W> {
-        self.only_leader_replies = release.has(FormerBehavior::OnlyLeaderReplies);
-        if !release.has(FormerBehavior::RefusalsEndWrites) {
-            self.client.doubt_refusals();
-        }
+    pub fn as_in_server(mut self, has_reliable_links: bool) -> Calls<W> {
+        self.client.doubt_refusals();
         if has_reliable_links {
-            self.client.trust_connections(release);
-            self.window = Some(WriteWindow::new(self.client.config(), release));
+            self.client.trust_connections();
+            self.window = Some(WriteWindow::new(self.client.config()));
         }
         self
     }
 
-    /// Queues a question. `now` has this server's monotonic time and its calendar time.
-    pub fn ask(&mut self, now: (Instant, CalendarTime), asked: Asked, waiter: W) {
+    /// Queues a question.
+    pub fn ask(&mut self, now: Instant, asked: Asked, waiter: W) {
         self.ask_for(None, Index::ZERO, now, asked, waiter);
     }
 
@@ -211,18 +194,12 @@ impl<W> Calls<W> {
         &mut self,
         connection: Option<ConnectionId>,
         after: Index,
-        (since, calendar): (Instant, CalendarTime),
+        since: Instant,
         asked: Asked,
         waiter: W,
     ) {
-        let is_level_one = self.level == Level::ONE;
         match asked {
-            Asked::Write(mut parts) => {
-                if is_level_one {
-                    parts
-                        .iter_mut()
-                        .for_each(|operation| level_one::operation(operation, calendar));
-                }
+            Asked::Write(parts) => {
                 self.ask_writes(Question {
                     parts,
                     since,
@@ -231,10 +208,7 @@ impl<W> Calls<W> {
                     waiter,
                 });
             }
-            Asked::Read(mut parts) => {
-                if is_level_one {
-                    parts.iter_mut().for_each(level_one::query);
-                }
+            Asked::Read(parts) => {
                 self.ask_reads(Question {
                     parts,
                     since,
@@ -250,9 +224,11 @@ impl<W> Calls<W> {
     /// steps, and completes the forwarded writes that it has applied. Open requests move to a new
     /// leader at once, because the former one may be paused or cut off, and never redirect them.
     pub fn follow(&mut self, now: Instant, replica: &Replica) {
-        self.level = replica.level();
-        self.local_replica = Some((replica.id(), replica.applied().index));
-        if self.level > Level::ONE {
+        let applied = replica.applied().index;
+        self.local_replica = Some((replica.id(), applied));
+
+        self.follow_level(replica.level(), applied);
+        if replica.level() >= Level::OLDEST {
             self.client.read_at(now, replica);
         }
 
@@ -300,9 +276,16 @@ impl<W> Calls<W> {
         }
     }
 
+    /// Notes this server's level. Until it has applied an entry, as in a new cluster, that says
+    /// nothing about the cluster's.
+    pub(crate) fn follow_level(&mut self, level: Level, applied: Index) {
+        self.level = level.max(Level::OLDEST);
+        self.awaits_raise = level < Level::OLDEST && applied > Index::ZERO;
+    }
+
     /// Returns the answers that [`Calls::follow`] takes from this replica.
     pub(crate) fn local_answers(&self, replica: &Replica) -> Vec<Response> {
-        if self.only_leader_replies || !may_answer_locally(replica) {
+        if !may_answer_locally(replica) {
             return Vec::new();
         }
         self.client.answers_in(replica.cache())
@@ -312,12 +295,10 @@ impl<W> Calls<W> {
         MAX_COMBINED.min(self.limits.batch_operations as usize)
     }
 
-    /// Answers a query for the settings locally, because at level 1 each server has its own.
-    fn own_settings(&self) -> Answers {
-        Ok(vec![Answer::Found(Found::Settings(
-            self.level,
-            self.limits.named(),
-        ))])
+    /// Tells whether this server's data is still below [`Level::OLDEST`]. No question is sent
+    /// meanwhile, because the rules of that level would answer it.
+    pub(crate) fn awaits_raise(&self) -> bool {
+        self.awaits_raise
     }
 
     /// Sends the questions that have arrived, as far as the client's window allows.
@@ -327,7 +308,7 @@ impl<W> Calls<W> {
             window.advance(now);
         }
         self.change_lanes();
-        while self.client.has_room() {
+        while self.client.has_room() && !self.awaits_raise {
             let has_sent = self.send_limits(now) || self.send_oldest(now);
             if !has_sent {
                 break;
@@ -344,16 +325,12 @@ impl<W> Calls<W> {
         let read = if self.reply_budget.is_exceeded() {
             self.reply_budget.held_at = reads.next().map(|_| now);
             None
-        } else if self.is_old_scenario {
-            reads.next()
         } else {
             reads.min()
         };
 
         match (self.next_write(), read) {
-            (Some((write_since, _)), Some((since, kind)))
-                if since <= write_since && !self.is_old_scenario =>
-            {
+            (Some((write_since, _)), Some((since, kind))) if since <= write_since => {
                 self.send_reads(now, kind)
             }
             (None, Some((_, kind))) => self.send_reads(now, kind),
@@ -568,11 +545,10 @@ fn answers(result: CallResult) -> (Answers, Index) {
 }
 
 /// Whether a server may answer its clients' writes from its own session table. A leader need not,
-/// because it replies in the step that applies a write. At level 1, a follower's result may differ
-/// from the leader's, because each server has its own settings. So may that of a returning
-/// follower, until the leader has confirmed its history.
+/// because it replies in the step that applies a write. The result of a returning follower may
+/// differ from the leader's, until the leader has confirmed its history.
 #[must_use]
 pub fn may_answer_locally(replica: &Replica) -> bool {
     let leads = replica.raft().leader() == Some(replica.id());
-    !leads && replica.cache().level() > Level::ONE && replica.is_confirmed()
+    !leads && replica.cache().level() >= Level::OLDEST && replica.is_confirmed()
 }

@@ -19,7 +19,7 @@ use bytes::Bytes;
 use fairness::Fairness;
 use flotilla_cache::{Answer, Cache, Notice, Operation, Query, RedisCommand, StreamId};
 use flotilla_redis::{Blocking, Error, Value, Version};
-use flotilla_types::{Index, Instant, Level, earlier};
+use flotilla_types::{Index, Instant, earlier};
 use queues::{Claim, Key, Queues};
 use std::collections::{BTreeMap, BTreeSet};
 use streams::GroupReview;
@@ -49,8 +49,6 @@ pub struct Waits<W> {
     due: BTreeMap<Index, Vec<Due>>,
     questions: Vec<WaitQuestion>,
     ended: Vec<(W, Answers, Index)>,
-    /// The feature level that this server has applied.
-    level: Level,
 }
 
 #[derive(Clone, Debug)]
@@ -149,7 +147,6 @@ impl<W> Default for Waits<W> {
             due: BTreeMap::new(),
             questions: Vec::new(),
             ended: Vec::new(),
-            level: Level::ONE,
         }
     }
 }
@@ -362,7 +359,6 @@ impl<W> Waits<W> {
     /// Runs deferred actions, wakes the waits that can succeed, and handles timeouts. `cache` has
     /// applied the entries up to `applied`.
     pub fn advance(&mut self, now: Instant, cache: &Cache, applied: Index) {
-        self.level = cache.level();
         let mut to_check = Vec::new();
         while let Some(due) = self.due.first_entry().filter(|due| *due.key() <= applied) {
             for action in due.remove() {
@@ -518,10 +514,7 @@ impl<W> Waits<W> {
         };
         wait.key_status = KeyStatus::Asked;
         let keys = wait.blocking.keys.iter().cloned();
-        let exists = wait.probe(
-            self.level,
-            ["EXISTS".into()].into_iter().chain(keys).collect(),
-        );
+        let exists = wait.probe(["EXISTS".into()].into_iter().chain(keys).collect());
         self.ask(
             number,
             Purpose::Exists,
@@ -585,10 +578,10 @@ impl<W> Waits<W> {
 
 impl<W> Wait<W> {
     /// Builds a read that this server sends by itself to learn about the awaited keys.
-    fn probe(&self, level: Level, words: Vec<Bytes>) -> Query {
+    fn probe(&self, words: Vec<Bytes>) -> Query {
         let mut command = self.command.clone();
         command.words = words.into();
-        command.is_probe = level >= Level::EIGHT;
+        command.is_probe = true;
         Query::Redis(vec![command])
     }
 }

@@ -9,7 +9,7 @@ use super::call::{Call, CallError, CallId, CallResult, Config, Event, Output, Re
 use super::in_flight::{InFlight, Purpose};
 use flotilla_cache::{Answer, Operation, Refusal, Sequence, SessionId};
 use flotilla_replica::{Busy, ClientId, Outcome, Request, Response};
-use flotilla_types::{Duration, FormerBehavior, Index, Instant, List, NodeId, Rng, SmallMap};
+use flotilla_types::{Duration, Index, Instant, List, NodeId, Rng, SmallMap};
 use local_reads::LocalReads;
 use reliable_transport::Connected;
 
@@ -258,7 +258,7 @@ impl Client {
         out: &mut Output,
     ) {
         let request = response.id;
-        let counts_full_sessions = self.is_connected_without(FormerBehavior::WindowOfBytes);
+        let counts_full_sessions = self.connected.is_some();
         let Some(sent) = self.requests.get_mut(&request) else {
             return;
         };

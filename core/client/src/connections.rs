@@ -27,7 +27,7 @@ mod waiting;
 
 pub use host::{
     Caller, Closing, CommandNumber, ConnectionHost, ConnectionId, ConnectionOutput,
-    ConnectionState, Finished, Handled, Sent, Translated,
+    ConnectionState, Finished, Handled, Sent,
 };
 pub use pending_command::transaction_undone;
 pub use pipeline::OVERLOADED;
@@ -36,7 +36,7 @@ pub use tracking::TrackingStats;
 
 use crate::blocking::{WaitTicket, Waits};
 use crate::subscribers::{SubscriberTicket, Subscribers};
-use crate::{Answered, Asked, Calls, Client, Config, Event};
+use crate::{Answered, Asked, CallError, Calls, Client, Config, Event};
 use bytes::Bytes;
 use connection::Connection;
 use flotilla_cache::{ClusterSettings, Notice, Scripts};
@@ -44,10 +44,9 @@ use flotilla_raft::Standing;
 use flotilla_redis::{Error, Value};
 use flotilla_replica::monitoring::{ClientWrites, Health};
 use flotilla_replica::{ClientId, Consistency, Outcome, Replica, Request, Response};
-use flotilla_types::{
-    CalendarTime, Duration, FormerBehavior, Index, Instant, Level, NodeId, Release, Rng,
-};
+use flotilla_types::{Duration, Index, Instant, Level, NodeId, Rng};
 use pause_recovery::Unread;
+use pending_command::awaits_raise;
 use sentinel::Sentinel;
 use std::collections::{BTreeMap, BTreeSet};
 use tracking::{Arrived, Tracking};
@@ -74,7 +73,6 @@ pub struct ConnectionsConfig {
     pub request_timeout: Duration,
     /// The master's name, which clients of Sentinel ask for.
     pub master_name: String,
-    pub release: Release,
     /// Whether the host forwards requests over connections such as TCP's: it duplicates none, and
     /// it calls [`Connections::on_disconnected`] if it may have lost a request or an answer. Only
     /// then can an overloaded leader be told from a lost request.
@@ -95,7 +93,6 @@ impl ConnectionsConfig {
             reads: Consistency::Quorum,
             request_timeout: ConnectionsConfig::REQUEST_TIMEOUT,
             master_name: ConnectionsConfig::MASTER_NAME.into(),
-            release: Release::NEWEST,
             has_reliable_links: false,
             has_tracking: false,
         }
@@ -131,7 +128,6 @@ pub struct Connections<H> {
     /// While this is set, no blocking pop is sent: its reply might never reach the client.
     is_shutting_down: bool,
     has_neighbors: bool,
-    release: Release,
     applies_nothing: bool,
 }
 
@@ -152,8 +148,8 @@ struct Shared {
     unread: Unread,
     rng: Rng,
     now: Instant,
-    calendar: CalendarTime,
-    /// The cluster's level. While this server has no entries, it assumes the newest.
+    /// The level by which commands are judged: the cluster's, but at least [`Level::OLDEST`].
+    /// Until this server has applied an entry, it assumes the newest.
     level: Level,
     /// The last entry that this server has applied.
     applied: Index,
@@ -184,6 +180,14 @@ enum Waiter {
 }
 
 impl Shared {
+    /// Returns the reply to a command for which the cluster gave no answer.
+    fn failure(&self, error: CallError) -> Error {
+        if self.calls.awaits_raise() && !error.is_uncertain() {
+            return awaits_raise();
+        }
+        error.into()
+    }
+
     /// Queues a question. Even a stale read sees the entry `after`.
     fn ask(&mut self, after: Index, asked: Asked, waiter: Waiter) {
         let connection = match waiter {
@@ -191,7 +195,7 @@ impl Shared {
             Waiter::Wait(_) | Waiter::Subscriber(_) | Waiter::Freshness | Waiter::CatchUp => None,
         };
         self.calls
-            .ask_for(connection, after, (self.now, self.calendar), asked, waiter);
+            .ask_for(connection, after, self.now, asked, waiter);
     }
 }
 
@@ -212,16 +216,14 @@ impl<H: ConnectionHost> Connections<H> {
         )
         .with_first_request(rng.between(1 << 32, 1 << 52));
         let calls = Calls::new(client, config.limits.clone(), config.reads)
-            .as_in_server(config.release, config.has_reliable_links);
-        let mut subscribers = Subscribers::new(config.server);
-        subscribers.release = config.release;
+            .as_in_server(config.has_reliable_links);
 
         Connections {
             by_id: BTreeMap::new(),
             shared: Shared {
                 calls,
                 waits: Waits::default(),
-                subscribers,
+                subscribers: Subscribers::new(config.server),
                 sentinel: Sentinel::new(config),
                 tracking: Tracking::new(config),
                 timers: BTreeSet::new(),
@@ -229,12 +231,10 @@ impl<H: ConnectionHost> Connections<H> {
                 unread: Unread::default(),
                 rng,
                 now: Instant::ZERO,
-                calendar: CalendarTime(0),
                 level: Level::NEWEST,
                 limits: config.limits.clone().into(),
                 scripts: Scripts::default(),
-                reads_transactions: config.reads != Consistency::Stale
-                    && !(config.release).has(FormerBehavior::ReadingTransactionsLogged),
+                reads_transactions: config.reads != Consistency::Stale,
                 voters: config.servers as usize,
                 applied: Index::ZERO,
                 applied_level: Level::ONE,
@@ -247,7 +247,6 @@ impl<H: ConnectionHost> Connections<H> {
             next_review: Instant::ZERO,
             is_shutting_down: false,
             has_neighbors: false,
-            release: config.release,
             applies_nothing: false,
         }
     }
@@ -357,13 +356,8 @@ impl<H: ConnectionHost> Connections<H> {
 
         // Until it has applied an entry, a server doesn't know the level, and assumes the newest.
         // The cluster refuses what is too new for it.
-        let known = if self.release.has(FormerBehavior::LowLevelBeforeFirstEntry) {
-            replica.raft().log().last()
-        } else {
-            replica.applied()
-        };
-        if known.index > Index::ZERO {
-            shared.level = replica.level();
+        if replica.applied().index > Index::ZERO {
+            shared.level = replica.level().max(Level::OLDEST);
         }
         shared.subscribers.level = shared.level;
         shared.limits = cache.settings();
@@ -442,10 +436,8 @@ impl<H: ConnectionHost> Connections<H> {
     }
 
     /// Handles timers and answers, begins the commands that can run, and builds requests.
-    /// `calendar` is what this server's calendar clock shows.
-    pub fn advance(&mut self, now: Instant, calendar: CalendarTime, replica: &Replica) {
+    pub fn advance(&mut self, now: Instant, replica: &Replica) {
         self.shared.now = now;
-        self.shared.calendar = calendar;
         self.on_time(replica);
         self.advance_sentinel(replica);
 

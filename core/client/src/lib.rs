@@ -41,6 +41,6 @@ pub use client::Client;
 pub use connections::{
     Announcement, Caller, Closing, CommandNumber, ConnectionHost, ConnectionId, ConnectionOutput,
     ConnectionState, Connections, ConnectionsConfig, Finished, Handled, OVERLOADED, Sent,
-    TrackingStats, Translated, transaction_undone,
+    TrackingStats, transaction_undone,
 };
 pub use large_answers::fit_response;

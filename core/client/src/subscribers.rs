@@ -17,7 +17,7 @@ use cleanup::Cleanups;
 use flotilla_cache::{Answer, Notice, Operation, Scope, SessionId};
 use flotilla_cache::{SubscriptionChange as Change, Subscriptions};
 use flotilla_redis::{Error, Value, Version};
-use flotilla_types::{Level, NodeId, Release};
+use flotilla_types::{Level, NodeId};
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 /// What a connection keeps for a subscription besides its name, roughly.
@@ -29,7 +29,6 @@ pub struct Subscribers<W> {
     server: NodeId,
     /// The cluster's level, for the texts of errors.
     pub(crate) level: Level,
-    pub(crate) release: Release,
     /// The subscribers with a subscription or a pending change.
     all: BTreeMap<u64, Subscriber<W>>,
     /// The subscribers' ids, by scope and name.
@@ -181,8 +180,7 @@ impl<W: Clone> Subscribers<W> {
     pub fn new(server: NodeId) -> Subscribers<W> {
         Subscribers {
             server,
-            level: Level::TWO,
-            release: Release::NEWEST,
+            level: Level::NEWEST,
             all: BTreeMap::new(),
             by_name: Default::default(),
             changes: 0,

@@ -17,13 +17,11 @@
 //! given up or has got the answer from its own server. It keeps its room until that reply arrives,
 //! so the replies that are queued at the leader stay bounded.
 
-mod former;
-
 use super::cost::{Costs, Flow};
 use super::lane::{Lane, LaneEstimator, SendState};
 use crate::{CallId, Event, RetryReason};
 use flotilla_cache::Answer;
-use flotilla_types::{Duration, FormerBehavior, Instant, Release, SmallMap};
+use flotilla_types::{Duration, Instant, SmallMap};
 
 /// The window's first size, which takes a quarter of a second at 1 Mbit/s.
 pub(super) const FIRST_BYTES: u64 = 32 << 10;
@@ -61,7 +59,6 @@ fn allowed_delay(request_timeout: Duration, alone: Duration, slow_writes: u64) -
 
 #[derive(Clone, Debug)]
 pub(super) struct WriteWindow {
-    release: Release,
     request_timeout: Duration,
     /// The limit on large requests in flight, and on those with scripts or pops. The client's other
     /// requests are for small writes and reads.
@@ -77,7 +74,6 @@ pub(super) struct WriteWindow {
     /// When the latest write was answered.
     answered_at: Option<Instant>,
     in_flight: SmallMap<CallId, Write>,
-    former: former::Former,
 }
 
 /// A request in flight, with the state of the window when it was sent.
@@ -91,7 +87,6 @@ struct Write {
     /// The flow of each operation. It is empty in the lane of small writes, which are all plain.
     flows: Vec<Option<Flow>>,
     send_state: SendState,
-    former: former::SendState,
     /// The request's number, if it is abandoned. Such a write still uses links and disks.
     abandoned: Option<u64>,
     /// Whether this server has applied the write, so that only the leader's reply is outstanding.
@@ -99,28 +94,22 @@ struct Write {
 }
 
 impl WriteWindow {
-    pub(super) fn new(config: &crate::Config, release: Release) -> WriteWindow {
-        let window = WriteWindow {
-            release,
+    pub(super) fn new(config: &crate::Config) -> WriteWindow {
+        WriteWindow {
             request_timeout: config.deadline,
             max_slow_requests: config.window as usize * 3 / 4,
             bytes: FIRST_BYTES,
             estimators: Lane::ALL.map(|lane| LaneEstimator::new(lane, config.deadline)),
-            costs: Costs::new(release),
+            costs: Costs::default(),
             shortest_delay: Duration::ZERO,
             awaits_first_answer: true,
             answered_at: None,
             in_flight: SmallMap::new(),
-            former: former::Former::default(),
-        };
-        window.with_former_values()
+        }
     }
 
     /// Forgets what old answers have shown.
     pub(super) fn advance(&mut self, now: Instant) {
-        if self.is_former() {
-            return self.advance_as_formerly(now);
-        }
         for lane in Lane::ALL {
             let is_drained = || self.in_flight.values().all(|write| write.lane != lane);
             self.estimators[lane as usize].advance(now, is_drained);
@@ -144,7 +133,7 @@ impl WriteWindow {
         let has_bytes = bytes < self.bytes;
         match (lane, self.in_lane(lane).count()) {
             (_, 0) => true,
-            (_, MAX_REQUESTS..) if !self.release.has(FormerBehavior::OnlyLeaderReplies) => false,
+            (_, MAX_REQUESTS..) => false,
             (Lane::Small, _) => has_bytes,
             (Lane::Large, _) if self.awaits_first_answer => false,
             (Lane::Large, count) => {
@@ -171,9 +160,6 @@ impl WriteWindow {
     }
 
     pub(super) fn operation_room(&self, lane: Lane) -> OperationRoom {
-        if self.is_former() {
-            return self.former.operation_room(self.load().operations);
-        }
         let estimator = &self.estimators[lane as usize];
         let in_flight: u64 = self.in_lane(lane).map(|write| write.load.operations).sum();
 
@@ -195,18 +181,12 @@ impl WriteWindow {
     }
 
     fn standing_delay(&self, lane: Lane) -> Duration {
-        if self.is_former() {
-            return self.former.sustained_delay.get();
-        }
         self.estimators[lane as usize].standing_delay()
     }
 
     /// How long a write may wait for room. If it were sent later, it would hardly get its answer in
     /// time.
     pub(super) fn longest_wait(&self, lane: Lane) -> Duration {
-        if self.is_former() {
-            return self.longest_wait_as_formerly();
-        }
         self.estimators[lane as usize].longest_wait()
     }
 
@@ -247,7 +227,6 @@ impl WriteWindow {
             ahead: self.load(),
             flows,
             send_state: self.estimators[lane as usize].send_state(),
-            former: self.former.send_state(),
             abandoned: None,
             is_applied: false,
         };
@@ -259,7 +238,6 @@ impl WriteWindow {
     /// load, so it stays in the measurement.
     pub(super) fn on_held_up(&mut self, now: Instant, event: &Event) {
         match *event {
-            _ if self.counts_only_bytes() => self.on_held_up_as_formerly(now, event),
             Event::Retried {
                 call: Some(call),
                 why,
@@ -281,7 +259,6 @@ impl WriteWindow {
         if let Some(write) = self.in_flight.get_mut(&call) {
             write.sent_at = now;
             write.send_state = self.estimators[write.lane as usize].send_state();
-            self.former.restart(&mut write.former);
         }
     }
 
@@ -290,9 +267,6 @@ impl WriteWindow {
         let Some(write) = self.in_flight.remove(&call) else {
             return;
         };
-        if self.is_former() {
-            return self.adapt_as_formerly(now, &write, answer);
-        }
         let delay = now.since(write.sent_at);
         self.answered_at = Some(now);
         self.awaits_first_answer = false;
@@ -301,7 +275,7 @@ impl WriteWindow {
             Answer::Series(all) => &all[..],
             only => std::slice::from_ref(only),
         };
-        let former_lane = self.present_lane(&write);
+        let lane_before = self.present_lane(&write);
         if write.load.operations > 0 {
             self.costs.learn(now, &write.flows, answers);
         }
@@ -321,7 +295,7 @@ impl WriteWindow {
         self.bytes = self.fitting_bytes(&write, delay).max(min_bytes);
 
         // Operations that have moved to another lane say nothing about those that remain.
-        let has_stayed = former_lane.is_none_or(|lane| lane == write.lane);
+        let has_stayed = lane_before.is_none_or(|lane| lane == write.lane);
         if write.load.operations > 0 && (write.lane == Lane::Large || has_stayed) {
             let allowed = self.allowed_operation_delay();
             let estimator = &mut self.estimators[write.lane as usize];
@@ -341,7 +315,6 @@ impl WriteWindow {
         write.lane == Lane::Costly
             && self.present_lane(write) == Some(Lane::Cheap)
             && self.estimators[write.lane as usize].latest_delay() > delay.times(2)
-            && !self.release.has(FormerBehavior::CheapRepliesAdmitCostly)
     }
 
     fn note_shortest_delay(&mut self, write: &Write, delay: Duration) {
@@ -387,7 +360,7 @@ impl WriteWindow {
         self.in_flight.retain(|_, write| write.abandoned.is_none());
     }
 
-    /// Frees the room of very old writes, because a leader of an older release may never answer.
+    /// Frees the room of very old writes, whose answers may never come.
     pub(super) fn forget_unanswered(&mut self, now: Instant) {
         let longest = self.request_timeout.0.saturating_mul(4);
         self.in_flight
@@ -397,7 +370,7 @@ impl WriteWindow {
 
 #[cfg(test)]
 mod tests {
-    use super::{Answer, CallId, Duration, Instant, Lane, Load, Release, WriteWindow};
+    use super::{Answer, CallId, Duration, Instant, Lane, Load, WriteWindow};
     use crate::ConnectionId;
     use crate::testing::command;
     use flotilla_cache::Operation;
@@ -413,8 +386,7 @@ mod tests {
     /// Returns a window with a request timeout of 1 s, after writes of 100 kB have taken these
     /// milliseconds, one after the other.
     fn after(delays: &[u64]) -> WriteWindow {
-        let mut window =
-            WriteWindow::new(crate::testing::calls().client().config(), Release::NEWEST);
+        let mut window = WriteWindow::new(crate::testing::calls().client().config());
         for delay in delays {
             send_plain(&mut window, CallId(1), Lane::Large, 100_000);
             window.on_applied(Instant(1_000 * delay), CallId(1), &Answer::Advanced);

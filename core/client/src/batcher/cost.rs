@@ -9,7 +9,7 @@ use crate::ConnectionId;
 use bytes::Bytes;
 use flotilla_cache::{Answer, Operation};
 use flotilla_redis::{Family, Flag, find};
-use flotilla_types::{Duration, FormerBehavior, Instant, Release, StableHash};
+use flotilla_types::{Duration, Instant, StableHash};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The largest reply of a cheap operation.
@@ -32,24 +32,23 @@ struct Kind {
 
 impl Kind {
     /// Returns `None` for a plain write: a command with [`Flag::Plain`], or a `SET` without `GET`.
-    fn of(operation: &Operation, release: Release) -> Option<Kind> {
+    fn of(operation: &Operation) -> Option<Kind> {
         match operation {
             Operation::Batch(all) => {
-                let kinds = all.iter().filter_map(|part| Kind::of(part, release));
+                let kinds = all.iter().filter_map(Kind::of);
                 kinds.reduce(|left, right| Kind {
                     hash: StableHash::of(left.hash).number(right.hash).finish(),
                     takes_element: left.takes_element || right.takes_element,
                 })
             }
-            Operation::Redis(command) => Kind::of_command(&command.words, release),
+            Operation::Redis(command) => Kind::of_command(&command.words),
             Operation::Read(_) | Operation::Series(_) => Some(Kind::default()),
             // The cache's other typed operations each change one key or setting.
             _ => None,
         }
     }
 
-    fn of_command(words: &[Bytes], release: Release) -> Option<Kind> {
-        let has_only_lists = release.has(FormerBehavior::OnlyListsAreQueues);
+    fn of_command(words: &[Bytes]) -> Option<Kind> {
         let family = match words {
             [] => return None,
             [name, _key, _value, options @ ..] if name.eq_ignore_ascii_case(b"SET") => {
@@ -61,7 +60,7 @@ impl Kind {
             _ => match find(words) {
                 Ok(row) if row.flags.contains(&Flag::Plain) => return None,
                 // All commands that take from one queue get the same elements.
-                Ok(row) if row.flags.contains(&Flag::Takes) && !has_only_lists => {
+                Ok(row) if row.flags.contains(&Flag::Takes) => {
                     return Some(Kind {
                         hash: hash_of(row.keys(words).take(1)),
                         takes_element: true,
@@ -77,7 +76,7 @@ impl Kind {
         };
         Some(Kind {
             hash: hash_of(words.iter().take(significant)),
-            takes_element: has_only_lists && family == Some(Family::List),
+            takes_element: false,
         })
     }
 }
@@ -97,7 +96,6 @@ pub(super) struct Flow {
 /// What replies have shown about the cost of each kind of operation.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Costs {
-    release: Release,
     kinds: BTreeMap<Kind, CheapFor>,
     /// How many connections were added since `kinds` was last emptied.
     added_connections: usize,
@@ -116,20 +114,13 @@ enum CheapFor {
 }
 
 impl Costs {
-    pub(super) fn new(release: Release) -> Costs {
-        Costs {
-            release,
-            ..Costs::default()
-        }
-    }
-
     /// Returns the flow of an operation, or `None` for a plain write.
     pub(super) fn flow(
         &self,
         operation: &Operation,
         connection: Option<ConnectionId>,
     ) -> Option<Flow> {
-        Kind::of(operation, self.release).map(|kind| Flow { kind, connection })
+        Kind::of(operation).map(|kind| Flow { kind, connection })
     }
 
     pub(super) fn lane(&self, flow: Flow) -> Lane {
@@ -150,7 +141,7 @@ impl Costs {
     /// Learns from the answers to a series. `flows` has an element for each of its operations.
     pub(super) fn learn(&mut self, now: Instant, flows: &[Option<Flow>], answers: &[Answer]) {
         if self.kinds.len() + self.added_connections >= MAX_REMEMBERED {
-            *self = Costs::new(self.release);
+            *self = Costs::default();
         }
 
         for (position, (flow, answer)) in flows.iter().zip(answers).enumerate() {
@@ -173,7 +164,7 @@ impl Costs {
     fn note_cheap(&mut self, now: Instant, flow: Flow) {
         match self.kinds.entry(flow.kind).or_insert(CheapFor::Everyone) {
             CheapFor::Only { connections, until } if now < *until => {
-                if !flow.kind.takes_element || self.release.has(FormerBehavior::OnlyLeaderReplies) {
+                if !flow.kind.takes_element {
                     self.added_connections += usize::from(connections.insert(flow.connection));
                 }
             }
@@ -210,21 +201,17 @@ mod tests {
     fn a_cost_is_known_only_if_the_request_shows_it() {
         let of = |line| Operation::Redis(command(line));
         for line in ["SET get get EX 1", "rpush list a"] {
-            assert!(Kind::of(&of(line), Release::NEWEST).is_none(), "{line}");
+            assert!(Kind::of(&of(line)).is_none(), "{line}");
         }
         for line in ["SET k v NX get", "LPOP list", "EVAL s 0", "GET k"] {
             let transaction = Operation::Batch(vec![of("INCR n"), of(line)]);
-            assert!(Kind::of(&transaction, Release::NEWEST).is_some(), "{line}");
+            assert!(Kind::of(&transaction).is_some(), "{line}");
         }
     }
 
     fn flow(line: &str, connection: i64) -> Flow {
-        flow_in(&Costs::default(), line, connection)
-    }
-
-    fn flow_in(costs: &Costs, line: &str, connection: i64) -> Flow {
         let operation = Operation::Redis(command(line));
-        let flow = costs.flow(&operation, Some(ConnectionId(connection)));
+        let flow = Costs::default().flow(&operation, Some(ConnectionId(connection)));
         flow.expect("it is not plain")
     }
 
@@ -257,24 +244,17 @@ mod tests {
     fn one_large_job_makes_its_queue_costly_for_all_connections() {
         let large = "x".repeat(2_000);
         let group = "XREADGROUP GROUP g c STREAMS jobs >";
-        for (release, [one, other], lane) in [
-            (Release::NEWEST, ["LPOP jobs", "RPOP jobs"], Lane::Costly),
-            (Release::NEWEST, ["SPOP jobs"; 2], Lane::Costly),
-            (Release::NEWEST, [group; 2], Lane::Costly),
-            (
-                Release::NEWEST,
-                ["ZPOPMIN jobs", "ZMPOP 1 jobs MIN"],
-                Lane::Costly,
-            ),
-            (Release::V0_8, ["LPOP jobs"; 2], Lane::Costly),
-            (Release::V0_8, ["ZPOPMIN jobs"; 2], Lane::Cheap),
-            (Release::V0_7, ["LPOP jobs"; 2], Lane::Cheap),
+        for [one, other] in [
+            ["LPOP jobs", "RPOP jobs"],
+            ["SPOP jobs"; 2],
+            [group; 2],
+            ["ZPOPMIN jobs", "ZMPOP 1 jobs MIN"],
         ] {
-            let mut costs = Costs::new(release);
-            let [first, second] = [flow_in(&costs, one, 1), flow_in(&costs, other, 2)];
+            let mut costs = Costs::default();
+            let [first, second] = [flow(one, 1), flow(other, 2)];
             learn(&mut costs, Instant::ZERO, first, &[&large, "+OK"]);
             learn(&mut costs, Instant::ZERO, second, &["x", "+OK"]);
-            assert_eq!(costs.lane(second), lane, "{other}");
+            assert_eq!(costs.lane(second), Lane::Costly, "{other}");
             assert_eq!(costs.lane(flow("LPOP mail", 1)), Lane::Untried);
 
             learn(

@@ -5,7 +5,7 @@ use super::{Calls, InFlight, Question, answers};
 use crate::{Call, CallError, CallResult, Reply};
 use flotilla_cache::{Answer, Found, Query};
 use flotilla_replica::{ClientId, Consistency};
-use flotilla_types::{Index, Instant, Level, NodeId};
+use flotilla_types::{Index, Instant, NodeId};
 use std::ops::Range;
 
 /// The most bytes in the queries of several connections, so that their request fits into a message
@@ -39,20 +39,9 @@ impl<W> Calls<W> {
     /// Queues as many of a connection's reads as fit into one request.
     pub(super) fn ask_reads(&mut self, mut question: Question<Query, W>) {
         let parts = &mut question.parts;
-        let refusal = self.limits.query_refusal(&parts[0]);
-        let kind = match (self.level, refusal) {
-            (Level::ONE, Some(refusal)) => {
-                return self.answer(
-                    question.waiter,
-                    Ok(vec![Answer::Refused(refusal)]),
-                    Index::ZERO,
-                );
-            }
-            (Level::ONE, None) if parts[0] == Query::Settings => {
-                return self.answer(question.waiter, self.own_settings(), Index::ZERO);
-            }
-            (_, Some(_)) => ReadKind::Other,
-            (_, None) => ReadKind::of(&parts[0]),
+        let kind = match self.limits.query_refusal(&parts[0]) {
+            Some(_) => ReadKind::Other,
+            None => ReadKind::of(&parts[0]),
         };
 
         let max_keys = self.max_combined();
@@ -249,7 +238,7 @@ mod tests {
     use crate::Asked;
     use crate::testing::calls;
     use flotilla_cache::{Query, RedisCommand};
-    use flotilla_types::{CalendarTime, Instant};
+    use flotilla_types::Instant;
 
     #[test]
     fn long_reads_do_not_share_one_request() {
@@ -257,7 +246,7 @@ mod tests {
         let mut calls = calls();
         let words = vec!["SISMEMBER".into(), "k".into(), vec![0; 15 << 20].into()];
         let read = Asked::Read(vec![Query::Redis(vec![RedisCommand::new(words)])]);
-        (0..6).for_each(|waiter| calls.ask((now, CalendarTime(0)), read.clone(), waiter));
+        (0..6).for_each(|waiter| calls.ask(now, read.clone(), waiter));
         calls.send(now);
         assert_eq!(calls.take_requests().len(), 3);
     }

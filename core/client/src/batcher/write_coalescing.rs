@@ -6,7 +6,7 @@ use super::{Calls, InFlight, Lane, Load, MAX_SERIES_BYTES, Writers};
 use crate::Call;
 use flotilla_cache::Operation;
 use flotilla_redis::{ALL_COMMANDS, operation_level};
-use flotilla_types::{Instant, Level};
+use flotilla_types::Instant;
 
 /// The writes that will share one log entry.
 struct Series<W> {
@@ -121,10 +121,9 @@ impl<W> Calls<W> {
         let Some(window) = &self.window else {
             return false;
         };
-        let can_probe = self.level > Level::ONE && !window.is_former();
         let is_congested = !self.writes[lane as usize].is_empty() || window.is_overloaded(lane);
         let overlaps_untried = lane == Lane::Untried && !window.is_idle(lane);
-        can_probe && (is_congested || overlaps_untried) && Lane::BY_COST.contains(&lane)
+        (is_congested || overlaps_untried) && Lane::BY_COST.contains(&lane)
     }
 
     /// Ends a series with a `PING`, if that fits. The cluster skips it if the operation before it

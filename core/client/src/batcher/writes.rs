@@ -11,12 +11,9 @@ use super::{
     Question, Writers, answers,
 };
 use crate::{Call, CallError, CallResult, Event, Reply};
-use flotilla_cache::{
-    Answer, Found, Operation, Query, RedisCommand, Refusal, Sequence, SessionId, later_policy,
-    with_policy_of,
-};
+use flotilla_cache::{Answer, Found, Operation, Query, RedisCommand, Refusal, Sequence, SessionId};
 use flotilla_replica::Consistency;
-use flotilla_types::{Duration, Index, Instant, Level};
+use flotilla_types::{Duration, Index, Instant};
 use std::collections::VecDeque;
 use std::ops::Range;
 
@@ -42,27 +39,13 @@ impl<W> Calls<W> {
     /// checks its limits again, but only once the request is in the log of every server.
     pub(super) fn ask_writes(&mut self, mut question: Question<Operation, W>) {
         let parts = &mut question.parts;
-        let is_settings = |operation: &Operation| *operation == Operation::Read(Query::Settings);
-        if self.level == Level::ONE && parts.first().is_some_and(is_settings) {
-            return self.answer(question.waiter, self.own_settings(), Index::ZERO);
-        }
-
-        // The cluster may have higher limits, or a higher level, than this server knows. So from
-        // level 2 on, a write that seems to exceed them waits in `too_large` until they were read
-        // anew.
-        let lacks_policy = |operation: &Operation| {
-            matches!(operation, Operation::Configure(changes)
-                if later_policy(changes).is_some_and(|policy| policy.at(self.level) != policy))
-        };
-        let first_rejected = parts.iter().position(|operation| {
-            self.limits.rejection(operation).is_some() || lacks_policy(operation)
-        });
+        // The cluster may have higher limits than this server knows. So a write that seems to
+        // exceed them waits in `too_large` until they were read anew.
+        let is_rejected = |operation| self.limits.rejection(operation).is_some();
+        let first_rejected = parts.iter().position(is_rejected);
         if first_rejected == Some(0) {
             parts.truncate(1);
-            return match self.level {
-                Level::ONE => self.refuse_or_write(question, Level::ONE),
-                _ => self.too_large.push_back(question),
-            };
+            return self.too_large.push_back(question);
         }
 
         parts.truncate(first_rejected.unwrap_or(parts.len()));
@@ -77,16 +60,16 @@ impl<W> Calls<W> {
     /// The most operations in a series. Costly operations don't shorten the series of cheap ones.
     pub(super) fn series_length_in(&self, lane: Lane) -> usize {
         match (&self.window, lane) {
-            (Some(window), Lane::Small | Lane::Cheap) if !window.is_former() => MAX_COMBINED,
+            (Some(_), Lane::Small | Lane::Cheap) => MAX_COMBINED,
             _ => self.series_length,
         }
     }
 
     /// Tells whether the operation counts for the window's limit on operations.
     pub(super) fn is_counted(&self, operation: &Operation) -> bool {
-        self.window.as_ref().is_some_and(|window| {
-            !window.counts_only_bytes() && window.costs.flow(operation, None).is_some()
-        })
+        self.window
+            .as_ref()
+            .is_some_and(|window| window.costs.flow(operation, None).is_some())
     }
 
     /// Returns the lane for the size of a question and its most costly operation.
@@ -98,9 +81,6 @@ impl<W> Calls<W> {
             return Lane::Large;
         }
 
-        if window.counts_only_bytes() {
-            return Lane::Small;
-        }
         let lanes = question
             .flows(&window.costs)
             .flatten()
@@ -259,10 +239,7 @@ impl<W> Calls<W> {
     }
 
     /// Refuses a question's only write if it exceeds the limits, and otherwise queues it first.
-    fn refuse_or_write(&mut self, mut question: Question<Operation, W>, level: Level) {
-        if let Operation::Configure(changes) = &mut question.parts[0] {
-            *changes = with_policy_of(level, core::mem::take(changes));
-        }
+    fn refuse_or_write(&mut self, question: Question<Operation, W>) {
         match self.limits.rejection(&question.parts[0]) {
             Some(answer) => self.answer(question.waiter, Ok(vec![answer]), Index::ZERO),
             None => self.queue_for(&question).push_front(question),
@@ -287,9 +264,7 @@ impl<W> Calls<W> {
         } else if answers.len() >= self.series_length {
             self.series_length = MAX_COMBINED.min(2 * self.series_length);
         }
-        if self.level > Level::ONE
-            && answers.iter().map(Answer::found_bytes).sum::<u64>() >= LARGE_ANSWER_BYTES
-        {
+        if answers.iter().map(Answer::found_bytes).sum::<u64>() >= LARGE_ANSWER_BYTES {
             self.acknowledge_at = Some(now + ACKNOWLEDGE_AFTER);
         }
     }
@@ -302,7 +277,7 @@ impl<W> Calls<W> {
         result: CallResult,
     ) {
         let Writers { waiters, is_series } = writers;
-        if result == Err(NOT_SENT) && !self.only_leader_replies {
+        if result == Err(NOT_SENT) {
             for (count, waiter) in waiters {
                 self.refuse(now, waiter, count);
             }
@@ -323,7 +298,6 @@ impl<W> Calls<W> {
         };
         if let Ok(answers) = &answers
             && is_applied
-            && !self.is_old_scenario
         {
             self.adapt(now, sent, answers);
         }
@@ -419,23 +393,20 @@ impl<W> Calls<W> {
         questions: Vec<Question<Operation, W>>,
         result: CallResult,
     ) {
-        let mut level = self.level;
         if let Ok(Reply::Found {
-            found: Found::Settings(reached, settings),
+            found: Found::Settings(_, settings),
             ..
         }) = &result
+            && let Ok(limits) = self.limits.with(settings)
         {
-            level = *reached;
-            if let Ok(limits) = self.limits.with(settings) {
-                self.limits = limits;
-            }
+            self.limits = limits;
         }
         for question in questions {
             match &result {
                 Err(error @ CallError::DeadlineExceeded { .. }) => {
                     self.answer(question.waiter, Err(error.clone()), Index::ZERO);
                 }
-                _ => self.refuse_or_write(question, level),
+                _ => self.refuse_or_write(question),
             }
         }
     }
@@ -447,7 +418,7 @@ mod tests {
     use crate::{Asked, Calls};
     use flotilla_cache::{Answer, Command, Operation, SessionId};
     use flotilla_replica::{Outcome, RequestBody, Response};
-    use flotilla_types::{CalendarTime, Index, Instant, NodeId, Release};
+    use flotilla_types::{Index, Instant, NodeId};
 
     fn put(bytes: usize) -> Operation {
         Operation::Put {
@@ -458,7 +429,7 @@ mod tests {
     }
 
     fn ask(calls: &mut Calls<u32>, now: Instant, writes: Vec<Operation>) {
-        calls.ask((now, CalendarTime(0)), Asked::Write(writes), 0);
+        calls.ask(now, Asked::Write(writes), 0);
     }
 
     /// Sends what was asked at first, and answers the request for a session at `now`.
@@ -507,7 +478,7 @@ mod tests {
     /// The window has 32,768 bytes, and a series ends at 4,096.
     #[test]
     fn pipelines_get_shares_until_the_rest_fits_into_the_window() {
-        let mut calls = calls().as_in_server(Release::NEWEST, true);
+        let mut calls = calls().as_in_server(true);
         let hundred_bytes = put(100 - put(0).size() as usize);
         for length in [vec![10; 6], vec![1; 280]].concat() {
             ask(
@@ -522,7 +493,7 @@ mod tests {
 
     #[test]
     fn a_request_that_expired_before_it_left_frees_its_room() {
-        let mut calls = calls().as_in_server(Release::NEWEST, true);
+        let mut calls = calls().as_in_server(true);
         calls.client.set_leader(Some(NodeId(1)));
         ask(&mut calls, Instant::ZERO, vec![put(100_000)]);
         let late = Instant(1_000_000);

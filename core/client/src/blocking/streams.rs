@@ -45,7 +45,7 @@ impl<W> Waits<W> {
             if id == "$" {
                 let mut words = ["XREVRANGE", "", "+", "-", "COUNT", "1"].map(Bytes::from);
                 words[1] = wait.blocking.keys[at].clone();
-                queries.push(wait.probe(self.level, words.into()));
+                queries.push(wait.probe(words.into()));
             } else {
                 // An invalid id needs no error here, because the attempt below gets one.
                 wait.keys[at].1 = flotilla_redis::stream_id(id, 0).unwrap_or(StreamId::MIN);

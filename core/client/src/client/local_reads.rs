@@ -5,7 +5,7 @@ use super::Client;
 use crate::call::CallId;
 use crate::in_flight::{InFlight, Purpose};
 use flotilla_replica::{ClientId, Replica};
-use flotilla_types::{Duration, FormerBehavior, Index, Instant, NodeId};
+use flotilla_types::{Duration, Index, Instant, NodeId};
 
 #[derive(Clone, Copy, Debug)]
 pub(super) struct LocalReads {
@@ -33,11 +33,11 @@ impl Client {
     /// Returns the client's own server, if the next attempt of this request goes there.
     pub(super) fn local_server_for(&self, now: Instant, sent: &InFlight) -> Option<NodeId> {
         let local = self.local.filter(|local| local.server != self.target)?;
-        let is_eligible = if self.is_connected_without(FormerBehavior::SlowReadsPassedOn) {
+        let is_eligible = if self.connected.is_some() {
             !sent.was_redirected && self.leader().is_some() && !self.lags(now, local, sent)
         } else {
             // Over unreliable links, a slow read may be a lost one. So only the first attempt goes
-            // here, and none soon after a timeout. Older releases always did that.
+            // here, and none soon after a timeout.
             sent.attempts == 0 && local.avoided_until <= now
         };
         let is_read = matches!(sent.purpose, Purpose::Read { server: None, .. });

@@ -9,11 +9,10 @@ use super::{Client, Waiting};
 use crate::call::{Call, CallId, Output};
 use crate::in_flight::{InFlight, Purpose};
 use flotilla_cache::{Sequence, SessionId};
-use flotilla_types::{Duration, FormerBehavior, Instant, NodeId, Release, SmallMap};
+use flotilla_types::{Duration, Instant, NodeId, SmallMap};
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Connected {
-    release: Release,
     /// The leader that the client's own server follows.
     leader: Option<NodeId>,
     /// The newest write that was given up, and may still be applied.
@@ -25,18 +24,8 @@ pub(super) struct Connected {
 impl Client {
     /// Promises that the host duplicates no request, and calls [`Client::on_disconnected`] if it
     /// may have lost one, or an answer.
-    pub(crate) fn trust_connections(&mut self, release: Release) {
-        self.connected = Some(Connected {
-            release,
-            ..Connected::default()
-        });
-    }
-
-    /// Tells whether the client trusts its connections, and its release no longer has `former`.
-    pub(super) fn is_connected_without(&self, former: FormerBehavior) -> bool {
-        self.connected
-            .as_ref()
-            .is_some_and(|connected| !connected.release.has(former))
+    pub(crate) fn trust_connections(&mut self) {
+        self.connected = Some(Connected::default());
     }
 
     pub(super) fn leader(&self) -> Option<NodeId> {
@@ -78,7 +67,7 @@ impl Client {
     pub(super) fn is_too_late_to_retry(&self, now: Instant, sent: &InFlight) -> bool {
         let round_trip = Duration(now.since(sent.first_sent).0 / sent.attempts);
         let answered_by = now + self.config.backoff_max + round_trip.times(2);
-        self.is_connected_without(FormerBehavior::OnlyLeaderReplies)
+        self.connected.is_some()
             && !sent.may_be_applied()
             && answered_by > sent.since + self.config.deadline
     }

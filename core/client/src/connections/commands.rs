@@ -16,7 +16,7 @@ use flotilla_cache::{Answer, Operation, Query, RedisCommand};
 use flotilla_redis::{
     Command, Error, Flag, Run, ServerCommand, Value, Version, blocking, database, integer,
 };
-use flotilla_types::{Duration, Index, Instant, Level};
+use flotilla_types::{Duration, Index, Instant};
 use std::sync::Arc;
 
 /// What a command has led to.
@@ -32,7 +32,7 @@ impl<H: ConnectionHost> Connection<H> {
         let mut command = RedisCommand::new(words);
         command.database = self.database;
         command.resp3 = self.version == Version::Resp3;
-        command.no_touch = self.no_touch && shared.applied_level >= Level::THREE;
+        command.no_touch = self.no_touch;
         let number = self.open(Some((row, Arc::clone(&command.words))), shared.now);
         self.slot(number).is_silent = self.replies.take_skip();
 

@@ -54,9 +54,6 @@ pub(super) struct Connection<H> {
     pub in_flight: usize,
     /// Whether a WAIT is pausing before it asks again.
     pub awaits_poll_timer: bool,
-    /// Whether the cluster has refused a command because it is still at level 1, which this server
-    /// did not know. The queued commands must then be translated for that level.
-    pub was_too_new: bool,
 
     /// It has read, written, waited or subscribed, and has sent no FLOTILLA or MONITOR since. Only
     /// such a connection is closed when this server is cut off.
@@ -136,7 +133,6 @@ impl<H: ConnectionHost> Connection<H> {
             pending: VecDeque::new(),
             in_flight: 0,
             awaits_poll_timer: false,
-            was_too_new: false,
             needs_cluster: false,
             leaves_at_cut_off: false,
             has_input_ended: false,
@@ -159,15 +155,11 @@ impl<H: ConnectionHost> Connection<H> {
         if matches!(self.closing, None | Some(Closing::Finished)) && !self.is_unread() {
             self.refuse_late_commands(shared);
             self.begin_commands(shared);
-            while self.translate(shared) {
-                self.begin_commands(shared);
-            }
             self.close_if_cut_off(shared);
             self.ask_next(shared);
         }
 
         self.release_output(&mut shared.tracking);
-        self.release_as_formerly(&mut shared.tracking);
         let closing = self
             .closing
             .filter(|closing| *closing != Closing::Finished || self.slots.is_empty());

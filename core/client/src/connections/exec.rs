@@ -13,7 +13,6 @@ use super::waiting::is_unblock;
 use bytes::Bytes;
 use flotilla_cache::Answer;
 use flotilla_redis::{Command, Error, Run, ServerCommand, Value};
-use flotilla_types::Level;
 use std::vec;
 
 /// An EXEC whose reply is not complete.
@@ -164,11 +163,10 @@ pub(super) fn check_queued(row: &Command, words: &[Bytes], shared: &Shared) -> R
         // These would run after the transaction's reads, too late to have them tracked.
         Run::Server(Client) if changes_tracking(&words[1..], shared) => Err(not_in_transaction()),
         Run::Server(Config) if words[1].eq_ignore_ascii_case(b"GET") => Ok(()),
-        Run::Server(Info | Wait | WaitAof) if shared.level >= Level::THREE => Ok(()),
-        Run::Server(
-            Config | Flotilla | Hello | Info | Monitor | Subscribe(_) | Unsubscribe(_) | Wait
-            | WaitAof,
-        ) => Err(not_in_transaction()),
+        Run::Server(Info | Wait | WaitAof) => Ok(()),
+        Run::Server(Config | Flotilla | Hello | Monitor | Subscribe(_) | Unsubscribe(_)) => {
+            Err(not_in_transaction())
+        }
         _ => Ok(()),
     }
 }

@@ -1,10 +1,9 @@
 //! The interface between a connection and its host, which is the real server or the simulator.
 
 use bytes::Bytes;
-use flotilla_cache::{Answer, ClusterSettings, NamedSettings, Operation, RedisCommand};
+use flotilla_cache::{ClusterSettings, NamedSettings, Operation, RedisCommand};
 use flotilla_redis::{Command, Error, ServerCommand, Value, Version};
 use flotilla_types::{Duration, Index, Level, NodeId};
-use std::sync::Arc;
 
 /// A connection's id, as CLIENT ID shows it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -52,12 +51,6 @@ pub trait ConnectionHost {
 
     /// Reports that the client has sent RESET.
     fn reset(&mut self) {}
-
-    /// Translates an operation for a cluster at level 1. With `None` it is asked as it is, and the
-    /// cluster may refuse it.
-    fn translate(&self, _operation: &Operation, _version: Version) -> Option<Translated> {
-        None
-    }
 }
 
 /// The connection that has sent a command to its host.
@@ -73,7 +66,7 @@ pub struct Caller {
     pub version: Version,
     /// The host sets this to close the connection after this command.
     pub closes: bool,
-    /// The cluster's level, as far as this server knows it.
+    /// The cluster's level, as far as this server knows it, but at least [`Level::OLDEST`].
     pub level: Level,
     /// The level that this server has applied. The cluster's is at least as high.
     pub applied_level: Level,
@@ -120,29 +113,6 @@ pub struct Finished<'a> {
     pub reply: &'a [u8],
     /// How long the command took, without the time for which it was blocked.
     pub took: Duration,
-}
-
-/// A command, or a transaction, in the operations of level 1.
-#[derive(Clone)]
-#[non_exhaustive]
-pub enum Translated {
-    /// The cluster need not be asked.
-    Answer(Answer),
-    Ask {
-        operation: Operation,
-        writes: bool,
-        /// Turns the answer to `operation` into the one that level 2 would have given.
-        answer: Arc<dyn Fn(Answer) -> Answer + Send + Sync + std::panic::RefUnwindSafe>,
-    },
-}
-
-impl std::fmt::Debug for Translated {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        match self {
-            Translated::Answer(answer) => answer.fmt(f),
-            Translated::Ask { operation, .. } => operation.fmt(f),
-        }
-    }
 }
 
 /// What has changed for one connection.

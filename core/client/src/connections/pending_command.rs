@@ -1,9 +1,8 @@
 //! What a connection asks the cluster for one command, and the reply if that fails.
 
-use super::host::Translated;
 use crate::CallError;
 use bytes::Bytes;
-use flotilla_cache::{Answer, Operation, Query, RedisCommand};
+use flotilla_cache::{Answer, Operation, Query, RedisCommand, Refusal};
 use flotilla_redis::{Command, Error, Value, Version};
 use flotilla_types::{Instant, Level};
 use std::sync::Arc;
@@ -22,8 +21,6 @@ pub(super) struct PendingCommand {
     pub purpose: Purpose,
     /// Whether CLIENT TRACKING covers the keys that it reads.
     pub is_tracked: bool,
-    /// What is asked in its place at level 1.
-    pub translation: Option<Box<Translated>>,
 }
 
 /// What becomes of the answer.
@@ -69,7 +66,6 @@ impl PendingCommand {
             writes: true,
             purpose,
             is_tracked: false,
-            translation: None,
         }
     }
 
@@ -94,14 +90,6 @@ impl PendingCommand {
         }
     }
 
-    /// Returns the operation to send: the translation for level 1, or else the original.
-    pub fn asked(&self) -> &Operation {
-        match self.translation.as_deref() {
-            Some(Translated::Ask { operation, .. }) => operation,
-            Some(Translated::Answer(_)) | None => &self.operation,
-        }
-    }
-
     /// Returns the operations of a transaction, or else the only one.
     pub fn operations(&self) -> &[Operation] {
         match &self.operation {
@@ -112,7 +100,7 @@ impl PendingCommand {
 
     /// Returns the command as a read outside the log. `None` if it writes.
     pub fn query(&self) -> Option<Query> {
-        match self.asked() {
+        match &self.operation {
             _ if self.writes => None,
             Operation::Redis(command) => Some(Query::Redis(vec![command.clone()])),
             Operation::Batch(operations) if self.is_transaction() => {
@@ -120,14 +108,6 @@ impl PendingCommand {
             }
             Operation::Read(query) => Some(query.clone()),
             _ => None,
-        }
-    }
-
-    /// Returns the answer to `operation`, given the one to [`PendingCommand::asked`].
-    pub fn answer(&self, given: Answer) -> Answer {
-        match self.translation.as_deref() {
-            Some(Translated::Ask { answer, .. }) => answer(given),
-            Some(Translated::Answer(_)) | None => given,
         }
     }
 }
@@ -151,6 +131,15 @@ impl From<CallError> for Error {
             _ => Error(format!("CLUSTERDOWN {error}")),
         }
     }
+}
+
+/// Returns the error of a server whose data is still below [`Level::OLDEST`].
+pub(super) fn awaits_raise() -> Error {
+    Error(format!(
+        "CLUSTERDOWN this server waits until the cluster has raised its level to {}, which needs \
+         a majority: the command had no effect",
+        Level::OLDEST
+    ))
 }
 
 /// Returns the reply to EXEC if a command has failed. `command` counts from 1.
@@ -181,6 +170,9 @@ pub(super) fn plain(answer: Answer, version: Version, level: Level) -> Bytes {
     let reply = match answer {
         Answer::Reply(reply) => return reply,
         Answer::Configured => Value::OK,
+        Answer::Refused(Refusal::Level { needed }) if needed <= Level::OLDEST => {
+            awaits_raise().into()
+        }
         Answer::Refused(refusal) => Error::refused(refusal, level).into(),
         other => Error(format!("UNCERTAIN unexpected answer {other:?}")).into(),
     };

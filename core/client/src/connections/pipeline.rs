@@ -2,14 +2,14 @@
 //! as can go together are sent as one batch, and the next batch waits for their answers.
 
 use super::connection::{Connection, Pause};
-use super::host::{ConnectionHost, Translated};
+use super::host::ConnectionHost;
 use super::pending_command::{PendingCommand, Purpose, plain, unfinished_move};
 use super::{Shared, Waiter};
 use crate::{Answers, Asked, CallError, ReadKind};
 use bytes::Bytes;
 use flotilla_cache::{Answer, Found, Operation, Query, Raise, Refusal};
 use flotilla_redis::{Error, Value};
-use flotilla_types::{Duration, Index, Level};
+use flotilla_types::{Duration, Index};
 
 /// The most commands that the cluster answers at once. So a longer pipeline of writes takes several
 /// entries and syncs.
@@ -43,7 +43,7 @@ impl<H: ConnectionHost> Connection<H> {
                 let last_write_at = upcoming.clone().rposition(|command| command.writes);
                 self.in_flight = last_write_at.map_or(1, |index| index + 1);
                 let batch = upcoming.take(self.in_flight);
-                Asked::Write(batch.map(|command| command.asked().clone()).collect())
+                Asked::Write(batch.map(|command| command.operation.clone()).collect())
             }
             Some(kind) => {
                 let max_len = if kind == ReadKind::Other {
@@ -69,44 +69,6 @@ impl<H: ConnectionHost> Connection<H> {
 
         self.track_question(shared);
         shared.ask(self.last_write, asked, Waiter::Connection(self.id));
-    }
-
-    /// At level 1, lets the host translate the next commands. Returns whether that has answered
-    /// one.
-    pub(super) fn translate(&mut self, shared: &mut Shared) -> bool {
-        if self.in_flight > 0 {
-            return false;
-        }
-        let was_too_new = std::mem::take(&mut self.was_too_new);
-        let is_level_one = was_too_new || shared.level == Level::ONE;
-        if !is_level_one {
-            return false;
-        }
-
-        let queued_before = self.pending.len();
-        for mut command in std::mem::take(&mut self.pending) {
-            match self.translated(&command) {
-                Some(Translated::Answer(answer)) => {
-                    self.answered(command, answer, shared);
-                    continue;
-                }
-                Some(ask @ Translated::Ask { writes, .. }) => {
-                    command.writes = writes;
-                    command.translation = Some(ask.into());
-                }
-                None => {}
-            }
-            self.pending.push_back(command);
-        }
-        self.pending.len() < queued_before
-    }
-
-    fn translated(&mut self, command: &PendingCommand) -> Option<Translated> {
-        let version = self.slot(command.number).version;
-        if command.translation.is_some() {
-            return None;
-        }
-        self.host.translate(&command.operation, version)
     }
 
     /// Turns the cluster's answers into replies. The cluster may answer only the first commands,
@@ -146,13 +108,12 @@ impl<H: ConnectionHost> Connection<H> {
                 return self.pending.push_front(command);
             }
 
-            let answer = command.answer(answer);
             self.answered(command, answer, shared);
         }
     }
 
-    /// Prepares a retry if the command needs translating for level 1, or WAIT has too few copies.
-    /// Returns whether it did. Such an answer is always the only one of its batch.
+    /// Prepares a retry if WAIT has too few copies. Returns whether it did. Such an answer is
+    /// always the only one of its batch.
     fn prepare_retry(
         &mut self,
         command: &PendingCommand,
@@ -160,10 +121,6 @@ impl<H: ConnectionHost> Connection<H> {
         shared: &mut Shared,
     ) -> bool {
         match (&command.purpose, answer) {
-            (_, Answer::Refused(Refusal::Level { .. })) => {
-                self.was_too_new = self.translated(command).is_some();
-                self.was_too_new
-            }
             (Purpose::Wait(wanted), Answer::Found(Found::Copies(copies))) => {
                 // One copy stands for Redis's primary, so `replicas` copies are still one too few.
                 let lacks_copies = *copies as i64 <= wanted.replicas;
@@ -224,14 +181,17 @@ impl<H: ConnectionHost> Connection<H> {
 
     fn fail(&mut self, sent_count: usize, error: &CallError, shared: &mut Shared) {
         self.leaves_at_cut_off = true;
+        let of_write = shared.failure(error.clone());
+        // A read that went through the log with writes has changed nothing.
+        let of_read = shared.failure(CallError::DeadlineExceeded {
+            may_have_been_applied: false,
+        });
+
         let error_of = |command: &PendingCommand| {
             if command.writes {
-                Error::from(error.clone())
+                of_write.clone()
             } else {
-                // A read that went through the log with writes has changed nothing.
-                Error::from(CallError::DeadlineExceeded {
-                    may_have_been_applied: false,
-                })
+                of_read.clone()
             }
         };
         self.fail_first(sent_count, error_of, shared);

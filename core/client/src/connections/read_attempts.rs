@@ -10,7 +10,6 @@ use super::pending_command::{PendingCommand, Purpose};
 use bytes::Bytes;
 use flotilla_cache::{Answer, Found, Operation};
 use flotilla_redis::{Command, Run, is_reading_script};
-use flotilla_types::Level;
 
 impl Shared {
     /// Tells whether a command about data is tried outside the log.
@@ -18,9 +17,7 @@ impl Shared {
         match row.run {
             Run::Read(_) | Run::Alone(_) => true,
             Run::Script(_) => {
-                self.level >= Level::THREE
-                    && self.scripts.count() > 0
-                    && is_reading_script(row, words, &self.scripts)
+                self.scripts.count() > 0 && is_reading_script(row, words, &self.scripts)
             }
             _ => false,
         }
@@ -61,18 +58,14 @@ impl PendingCommand {
             || limits.rejection(&self.operation).is_some()
     }
 
-    /// Tells whether this is a transaction of Redis commands, and not its translation for level 1.
     pub(super) fn is_transaction(&self) -> bool {
-        matches!(self.purpose, Purpose::Exec(_)) && self.translation.is_none()
+        matches!(self.purpose, Purpose::Exec(_))
     }
 
-    /// Drops the answer of a read, so that the command is sent again. From level 8 on, the commands
-    /// that have already run are marked, so that their hits and misses are not counted twice.
+    /// Drops the answer of a read, so that the command is sent again. The commands that have already
+    /// run are marked, so that their hits and misses are not counted twice.
     pub(super) fn discard_read(&mut self, answer: &Answer, shared: &Shared) {
         self.writes = self.needs_log(answer, shared);
-        if shared.applied_level < Level::EIGHT {
-            return;
-        }
 
         let operations = match &mut self.operation {
             Operation::Batch(operations) => operations,

@@ -26,7 +26,7 @@ use bytes::Bytes;
 use flotilla_raft::Standing;
 use flotilla_redis::{Error, Outcome, Value};
 use flotilla_replica::Replica;
-use flotilla_types::{FormerBehavior, Instant, NodeId, Release, Term};
+use flotilla_types::{Instant, NodeId, Term};
 use std::collections::BTreeMap;
 use substitute::Substitutes;
 
@@ -84,7 +84,6 @@ impl Announcement {
 pub(super) struct Sentinel {
     server: NodeId,
     name: String,
-    release: Release,
     announced: BTreeMap<NodeId, Announcement>,
     substitutes: Substitutes,
     members: Vec<NodeId>,
@@ -114,7 +113,6 @@ impl Sentinel {
         Sentinel {
             server: config.server,
             name: config.master_name.clone(),
-            release: config.release,
             announced: BTreeMap::new(),
             substitutes: Substitutes::default(),
             members: Vec::new(),
@@ -200,7 +198,7 @@ impl Sentinel {
     /// Picks another member to name while there is no master. The former leader has the last turn,
     /// because it may be the one that has failed.
     fn substitute(&mut self, now: Instant) -> Option<NodeId> {
-        if self.master().is_some() || self.release.has(FormerBehavior::NamesNoMaster) {
+        if self.master().is_some() {
             return None;
         }
         let mut others = self.members.clone();
@@ -275,7 +273,6 @@ impl Sentinel {
         let subcommand = args[0].to_ascii_uppercase();
         // Valkey 8 has a second name for each of these.
         let subcommand: &[u8] = match &subcommand[..] {
-            given if self.release.has(FormerBehavior::NoPrimaryNames) => given,
             b"PRIMARIES" => b"MASTERS",
             b"PRIMARY" => b"MASTER",
             b"GET-PRIMARY-ADDR-BY-NAME" => b"GET-MASTER-ADDR-BY-NAME",

@@ -1,22 +1,19 @@
 //! One connection without a cluster: commands go in, questions and replies come out. Random runs
 //! test the rest.
 
+mod raise;
 mod tracking;
 
-use super::{
-    Caller, ConnectionHost, ConnectionId, Connections, ConnectionsConfig, Handled, Translated,
-};
+use super::{Caller, ConnectionHost, ConnectionId, Connections, ConnectionsConfig, Handled};
 use crate::subscribers::Delivery;
 use crate::{Answers, CallError};
 use bytes::Bytes;
-use flotilla_cache::{Answer, Config, Found, NamedSettings, Operation, Refusal, Seen};
+use flotilla_cache::{Answer, Config, Found, NamedSettings, Refusal, Seen};
 use flotilla_redis::{Error, ServerCommand, Value, Version, split_line};
 use flotilla_types::{Duration, Index, Level, NodeId, Rng};
-use std::sync::Arc;
 
 const ID: ConnectionId = ConnectionId(1);
 
-/// A mock host that can translate INCR for level 1.
 struct Host;
 
 impl ConnectionHost for Host {
@@ -26,15 +23,6 @@ impl ConnectionHost for Host {
 
     fn settings(&self, _: &[Bytes], _: Level, _: &NamedSettings) -> Value {
         Value::Nil
-    }
-
-    fn translate(&self, operation: &Operation, _: Version) -> Option<Translated> {
-        let key = operation.to_string().strip_prefix("INCR ")?.to_owned();
-        Some(Translated::Ask {
-            operation: Operation::Delete { key: key.into() },
-            writes: true,
-            answer: Arc::new(|_| Answer::Reply(":1\r\n".into())),
-        })
     }
 }
 
@@ -75,7 +63,7 @@ impl Client {
             } else {
                 "read"
             };
-            let all = Vec::from_iter(all.map(|command| command.asked().to_string()));
+            let all = Vec::from_iter(all.map(|command| command.operation.to_string()));
             self.asks = Some(format!("{kind} {}", all.join(", ")));
         }
 
@@ -263,24 +251,6 @@ fn an_smove_that_stops_between_its_two_sets_is_uncertain() {
 }
 
 #[test]
-fn a_server_that_does_not_know_the_level_tries_the_newest_first() {
-    let mut client = Client::new();
-    let too_new = || Ok(vec![Answer::Refused(Refusal::Level { needed: Level::TWO })]);
-    assert_eq!(
-        client.send("INCR k\nFLUSHALL\n").asks(),
-        "write INCR k, FLUSHALL"
-    );
-    assert_eq!(client.answer(too_new()).asks(), "write delete k, FLUSHALL");
-    let deleted = Answer::Deleted { existed: true };
-    assert_eq!(client.answer(Ok(vec![deleted])).asks(), "write FLUSHALL");
-    let replies = client.answer(too_new()).replies();
-    assert!(
-        replies.starts_with(":1 -ERR this needs level 2") && replies.contains("CONFIG SET level 2"),
-        "{replies}"
-    );
-}
-
-#[test]
 fn a_transaction_with_info_waits_for_the_host_and_one_with_wait_does_not() {
     let mut client = Client::new();
     client.connections.shared.voters = 5;
@@ -299,12 +269,4 @@ fn a_transaction_with_info_waits_for_the_host_and_one_with_wait_does_not() {
     };
     client.connections.reply(exec, &Value::status("facts"));
     assert_eq!(client.send("").replies(), "*4 :1 +facts :2 :2 +PONG ");
-
-    client.connections.shared.level = Level::TWO;
-    assert!(
-        client
-            .send("MULTI\nINFO\nEXEC\n")
-            .replies()
-            .contains("-EXECABORT")
-    );
 }

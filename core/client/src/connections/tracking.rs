@@ -20,7 +20,6 @@
 mod broadcast;
 mod commands;
 mod expiry;
-mod former;
 mod freshness;
 mod messages;
 mod questions;
@@ -36,7 +35,7 @@ use crate::Asked;
 use broadcast::{Batch, Prefixes};
 use expiry::Expiry;
 use flotilla_cache::{AccessKind, ChangedKeys, Notice, Query, RedisCommand};
-use flotilla_types::{FormerBehavior, Index, Instant};
+use flotilla_types::{Index, Instant};
 use freshness::Freshness;
 use messages::Invalidation;
 use questions::{Held, Own};
@@ -51,8 +50,6 @@ const CHANGES_MISSED: &str =
 pub(super) struct Tracking {
     /// See [`ConnectionsConfig::has_tracking`].
     is_supported: bool,
-    /// See [`FormerBehavior::UnorderedInvalidations`].
-    is_former: bool,
     /// All connections, because any may be the target of a redirect. A running command can't see
     /// `Connections::by_id`, which lends it its own connection.
     pub open: BTreeSet<ConnectionId>,
@@ -90,7 +87,6 @@ impl Tracking {
     pub fn new(config: &ConnectionsConfig) -> Tracking {
         Tracking {
             is_supported: config.has_tracking,
-            is_former: config.release.has(FormerBehavior::UnorderedInvalidations),
             ..Tracking::default()
         }
     }
@@ -134,7 +130,6 @@ impl<H: ConnectionHost> Connections<H> {
     pub(super) fn invalidate_for(&mut self, notice: &Notice, applied: Index) {
         match notice {
             _ if self.shared.tracking.clients.is_empty() => {}
-            _ if self.shared.tracking.is_former => self.invalidate_as_formerly(notice),
             Notice::Changed(changes) => self.follow_entry(changes),
             Notice::ScriptsRead(reads) => self.follow_scripts(reads),
             Notice::Skipped => self.on_gap(applied),

@@ -6,7 +6,6 @@ use super::pending_command::{PendingCommand, Purpose, Words, transaction_undone}
 use bytes::Bytes;
 use flotilla_cache::{Operation, RedisCommand, Refusal, Seen};
 use flotilla_redis::{Command, Error, Run, ServerCommand, Value, database};
-use flotilla_types::Level;
 use std::collections::BTreeMap;
 
 /// The size limit of a transaction. More would not fit into one entry of the log.
@@ -97,17 +96,12 @@ impl Transaction {
         mut command: RedisCommand,
         shared: &Shared,
     ) -> Result<Value, Error> {
-        let level = shared.level;
         let queued = self.open.get_or_insert_default();
         let given = (queued.bytes + command.size()) as u64;
         let limit = MAX_BYTES;
-        if given > limit && level >= Level::THREE {
-            return Err(Error::refused(
-                Refusal::BatchTooLarge { given, limit },
-                level,
-            ));
-        } else if given > limit {
-            return Err(Error::new("so much data can't be part of a transaction"));
+        if given > limit {
+            let refusal = Refusal::BatchTooLarge { given, limit };
+            return Err(Error::refused(refusal, shared.level));
         }
 
         queued.bytes += command.size();
@@ -147,7 +141,6 @@ impl Transaction {
 
         let queued = open.unwrap_or_default();
         let is_read = shared.reads_transactions
-            && shared.applied_level >= Level::TWO
             && !queued.writes
             && !queued.operations.is_empty()
             && watched.is_empty();

@@ -5,7 +5,7 @@ use super::commands::Begun;
 use super::connection::{Connection, Pause};
 use super::host::{Closing, ConnectionHost, Sent};
 use super::pause_recovery::Lateness;
-use super::pending_command::plain;
+use super::pending_command::{awaits_raise, plain};
 use super::{Shared, Waiter};
 use crate::Answers;
 use crate::subscribers::{Delivery, Subscribed, Subscribing};
@@ -48,6 +48,10 @@ impl<H: ConnectionHost> Connection<H> {
         blocking: Blocking,
         shared: &mut Shared,
     ) -> Result<Begun, Error> {
+        // A wait watches this server's own data, which an old level's rules still govern.
+        if shared.calls.awaits_raise() {
+            return Err(awaits_raise());
+        }
         check_count(blocking.keys.len(), shared)?;
         if blocking.pops {
             self.check_in_time(shared)?;
@@ -121,7 +125,7 @@ impl<H: ConnectionHost> Connection<H> {
             Ok(None) => Vec::new(),
             Ok(Some(Answer::Found(Found::Replies(all)))) => all.concat(),
             Ok(Some(answer)) => vec![plain(answer, self.version, shared.level)],
-            Err(error) => vec![Value::from(Error::from(error)).encoded(self.version)],
+            Err(error) => vec![Value::from(shared.failure(error)).encoded(self.version)],
         };
         // Without a reply, close: the client would take the next reply for this command's.
         if reply.is_empty() {
@@ -138,10 +142,15 @@ impl<H: ConnectionHost> Connection<H> {
         wanted: Subscribing,
         shared: &mut Shared,
     ) -> Result<Begun, Error> {
-        check_count(wanted.names.len(), shared)?;
-        self.needs_cluster = true;
         let only_sentinel = self.host.is_only_sentinel();
-        shared.sentinel.has_clients |= only_sentinel || wanted.adds_only_sentinel();
+        let is_for_sentinel = only_sentinel || wanted.adds_only_sentinel();
+        if wanted.adds && !is_for_sentinel && shared.calls.awaits_raise() {
+            return Err(awaits_raise());
+        }
+        check_count(wanted.names.len(), shared)?;
+
+        self.needs_cluster = true;
+        shared.sentinel.has_clients |= is_for_sentinel;
         // As in Redis, confirmations count as messages, so CLIENT REPLY does not turn them off.
         self.slot(number).is_silent = false;
         match &mut self.pause {

@@ -4,7 +4,7 @@
 use super::{Change, SubscriberTicket, Subscribers};
 use crate::Answers;
 use flotilla_cache::{SessionId, Subscriptions};
-use flotilla_types::{FormerBehavior, NodeId};
+use flotilla_types::NodeId;
 use std::collections::{BTreeSet, VecDeque};
 
 #[derive(Clone, Debug, Default)]
@@ -30,7 +30,7 @@ impl<W: Clone> Subscribers<W> {
         was_removed: impl Fn(NodeId) -> bool,
     ) {
         let has_returned = std::mem::take(&mut self.cleanups.is_cut_off);
-        if has_returned && !self.has_simple_cleanup() {
+        if has_returned {
             let connected = BTreeSet::from_iter(self.all.keys().copied());
             self.remove_all_but(&connected, session, subscriptions);
         }
@@ -83,7 +83,6 @@ impl<W: Clone> Subscribers<W> {
     /// overloaded for good, in which they time out. So only one is in flight after failures, and
     /// each success makes room for two.
     pub(super) fn on_cleanup_answer(&mut self, ticket: SubscriberTicket, answers: &Answers) {
-        let repeats_at_once = self.has_simple_cleanup();
         let cleanups = &mut self.cleanups;
         cleanups.in_flight = cleanups.in_flight.saturating_sub(1);
 
@@ -96,7 +95,7 @@ impl<W: Clone> Subscribers<W> {
         }
 
         let room = if has_failed {
-            usize::from(cleanups.in_flight == 0 || repeats_at_once)
+            usize::from(cleanups.in_flight == 0)
         } else {
             2
         };
@@ -105,9 +104,5 @@ impl<W: Clone> Subscribers<W> {
                 self.send_cleanup(next);
             }
         }
-    }
-
-    fn has_simple_cleanup(&self) -> bool {
-        self.release.has(FormerBehavior::SimpleSubscriptionCleanup)
     }
 }

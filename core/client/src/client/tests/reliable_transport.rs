@@ -2,7 +2,6 @@
 
 use super::*;
 use flotilla_cache::Sequence;
-use flotilla_types::Release;
 
 fn connected() -> Bench {
     let mut bench = Bench::with_session(Config {
@@ -10,7 +9,7 @@ fn connected() -> Bench {
         deadline: Duration::secs(4),
         ..CONFIG
     });
-    bench.client.trust_connections(Release::NEWEST);
+    bench.client.trust_connections();
     bench.client.set_leader(Some(N1));
     bench
 }

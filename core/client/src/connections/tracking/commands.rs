@@ -7,9 +7,7 @@ use crate::connections::Shared;
 use crate::connections::connection::Connection;
 use crate::connections::host::{ConnectionHost, ConnectionId, ConnectionState};
 use bytes::Bytes;
-use flotilla_cache::Refusal;
 use flotilla_redis::{Error, Outcome, Value, integer, quoted};
-use flotilla_types::Level;
 
 fn is_any(word: &Bytes, names: [&str; 2]) -> bool {
     (names.iter()).any(|name| word.eq_ignore_ascii_case(name.as_bytes()))
@@ -29,8 +27,7 @@ pub(in crate::connections) fn is_tracking(args: &[Bytes], shared: &Shared) -> bo
 /// Tells whether the arguments of CLIENT begin with TRACKING, which waits for all earlier replies.
 /// So each command has one set of options from its beginning to its reply.
 pub(in crate::connections) fn waits_for_replies(args: &[Bytes], shared: &Shared) -> bool {
-    let tracking = &shared.tracking;
-    tracking.is_supported && !tracking.is_former && args[0].eq_ignore_ascii_case(b"TRACKING")
+    shared.tracking.is_supported && args[0].eq_ignore_ascii_case(b"TRACKING")
 }
 
 /// The options of CLIENT TRACKING.
@@ -191,10 +188,8 @@ impl<H: ConnectionHost> Connection<H> {
         match (&args[0].to_ascii_uppercase()[..], &args[1..]) {
             (b"TRACKING", [switch, options @ ..]) => {
                 let options = Options::parse(options, shared)?;
-                if !shared.tracking.is_former {
-                    // The former options still apply to what is queued.
-                    self.release_output(&mut shared.tracking);
-                }
+                // The former options still apply to what is queued.
+                self.release_output(&mut shared.tracking);
                 match &switch.to_ascii_uppercase()[..] {
                     b"ON" => self.start_tracking(number, options, shared)?,
                     b"OFF" => self.stop_tracking(shared),
@@ -215,10 +210,6 @@ impl<H: ConnectionHost> Connection<H> {
         options: Options,
         shared: &mut Shared,
     ) -> Result<(), Error> {
-        if shared.level < Level::TWO {
-            return Err(Refusal::Level { needed: Level::TWO }.into());
-        }
-
         let mode = options.mode(self.tracker.as_ref().map(|tracker| tracker.mode))?;
         let mut new = Box::new(Tracker::new(self.id));
         if mode == Mode::Broadcast {
@@ -232,9 +223,6 @@ impl<H: ConnectionHost> Connection<H> {
         tracker.is_redirect_broken = false;
         tracker.no_loop = options.no_loop;
         tracker.on_enabled(number);
-        if shared.tracking.is_former {
-            tracker.former.get_or_insert_default().last_begun = number;
-        }
         if shared.tracking.clients.is_empty() {
             shared.tracking.freshness.restart(shared.now);
         }

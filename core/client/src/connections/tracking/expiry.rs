@@ -76,7 +76,7 @@ impl<H: ConnectionHost> Connections<H> {
     pub(in crate::connections) fn invalidate_expired(&mut self, replica: &Replica) {
         let cache = replica.cache();
         let tracking = &mut self.shared.tracking;
-        if tracking.clients.is_empty() || tracking.is_former || cache.next_expiry().is_none() {
+        if tracking.clients.is_empty() || cache.next_expiry().is_none() {
             tracking.expiry = Expiry::past(cache.time());
             return;
         }

@@ -117,9 +117,6 @@ impl Tracker {
     /// Decides whether the reads of a command that begins are tracked.
     pub fn on_begin(&mut self, command: &mut PendingCommand) {
         command.is_tracked = self.tracks_next_read();
-        if let Some(former) = &mut self.former {
-            former.on_begin(command);
-        }
     }
 
     /// Handles a command that may block. A later invalidation can't wait for its reply, which may
@@ -193,7 +190,7 @@ impl<H: ConnectionHost> Connection<H> {
 
     /// Returns how many of the next `max` commands may form a question, which is at least one.
     pub(in crate::connections) fn trackable(&self, max: usize) -> usize {
-        if (self.tracker.as_ref()).is_none_or(|own| own.former.is_some()) {
+        if self.tracker.is_none() {
             return max;
         }
         let mut words = 0;
@@ -207,7 +204,7 @@ impl<H: ConnectionHost> Connection<H> {
 
     /// Notes the keys of the commands in flight, as they are asked.
     pub(in crate::connections) fn track_question(&mut self, shared: &mut Shared) {
-        let Some(tracker) = self.tracker.as_mut().filter(|own| own.former.is_none()) else {
+        let Some(tracker) = &mut self.tracker else {
             return;
         };
         let is_in_log = self.pending.front().is_some_and(|first| first.writes);
@@ -234,9 +231,7 @@ impl<H: ConnectionHost> Connection<H> {
 
     /// Turns answers into replies, or holds them.
     pub(in crate::connections) fn on_arrived(&mut self, arrived: Arrived, shared: &mut Shared) {
-        if shared.tracking.is_former {
-            self.track_as_formerly(&arrived, shared.applied);
-        } else if arrived.index > shared.applied
+        if arrived.index > shared.applied
             && self.tracker.as_deref().is_some_and(Tracker::needs_entry)
         {
             let held = &mut shared.tracking.held;
@@ -278,7 +273,7 @@ impl<H: ConnectionHost> Connection<H> {
             self.on_answers(answers, index, shared);
         }
 
-        if let Some(tracker) = self.tracker.as_mut().filter(|own| own.former.is_none()) {
+        if let Some(tracker) = &mut self.tracker {
             let unanswered = self.pending.front().map_or(u64::MAX, |next| next.number);
             let end = if has_failed { 0 } else { unanswered };
             tracker.on_answered(end, index, shared.applied, &mut shared.tracking.readers);

@@ -1,6 +1,5 @@
 //! One connection's tracking: its options, and the keys that its client may have cached.
 
-use super::former::FormerTracker;
 use super::messages::{Invalidation, Queue};
 use super::questions::{Own, Question};
 use super::readers::{Key, Readers};
@@ -34,7 +33,6 @@ pub(in crate::connections) struct Tracker {
     last_cached: u64,
     pub(super) question: Question,
     pub(super) queue: Queue,
-    pub(super) former: Option<Box<FormerTracker>>,
 }
 
 /// Which reads are tracked.
@@ -74,7 +72,6 @@ impl Tracker {
             last_cached: 0,
             question: Question::default(),
             queue: Queue::default(),
-            former: None,
         }
     }
 
@@ -191,9 +188,6 @@ impl Tracker {
 
     /// Names all tracked keys, as if `entry` had changed them. BCAST has none to name.
     pub(super) fn invalidate_all(&mut self, entry: Index, readers: &mut Readers) {
-        if let Some(former) = &mut self.former {
-            return former.invalidate_all_at_once();
-        }
         for (key, cached) in self.take_all(entry, readers) {
             self.queue.push(cached.number, Invalidation::of(&[&key]));
         }
