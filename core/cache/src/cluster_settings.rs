@@ -3,7 +3,7 @@
 
 use crate::config::{AddedConfig, CAPACITIES, Config, level_needed};
 use crate::policy::EvictionPolicy;
-use crate::{NamedSettings, Refusal};
+use crate::{NamedSettings, OldRule, Refusal};
 use flotilla_types::{ConfigError, Level, Settings, check_range, nearest};
 
 /// A value of `capacity_bytes`, from level 3 on, that makes it `maxmemory`, but at least 1 GiB.
@@ -155,13 +155,13 @@ impl ClusterSettings {
     }
 
     fn set(&mut self, level: Level, name: &str, value: &str) -> Result<(), ConfigError> {
-        if level >= Level::THREE && name == CAPACITY {
+        if !OldRule::NoAutoCapacity.holds_at(level) && name == CAPACITY {
             self.has_auto_capacity = value.trim().eq_ignore_ascii_case(AUTO_CAPACITY);
             if self.has_auto_capacity {
                 return Ok(());
             }
         }
-        if level >= EvictionPolicy::LATER_LEVEL && name == POLICY {
+        if !OldRule::NoVolatileLru.holds_at(level) && name == POLICY {
             let policy = EvictionPolicy::read(level, value)
                 .map_err(|accepted| ConfigError::unread(name, value, accepted))?;
             self.config.policy = policy.nearest();
@@ -194,7 +194,7 @@ impl Config {
     pub fn validate_at(&self, level: Level) -> Result<(), ConfigError> {
         let max_operations = MAX_OPERATIONS_AT_LEVEL_TWO;
         match check_range(OPERATIONS, self.batch_operations, 1, max_operations) {
-            Err(error) if level < Level::THREE => {
+            Err(error) if OldRule::SmallBatches.holds_at(level) => {
                 // Report the first wrong field, which may be an earlier one. The invalid 0 stops
                 // `validate` at this field, so that it can't report a later one.
                 let mut wrong = self.clone();
@@ -213,7 +213,7 @@ impl Config {
     #[must_use]
     pub fn nearest_at(&self, level: Level) -> Config {
         let mut config = self.clone();
-        if level < Level::THREE {
+        if OldRule::SmallBatches.holds_at(level) {
             config.batch_operations = config.batch_operations.min(MAX_OPERATIONS_AT_LEVEL_TWO);
         }
         config

@@ -33,6 +33,7 @@ pub(super) use snapshot::{Cursor, Kept, Remnant};
 pub use training_samples::{Feedback, Outcome, Sample};
 
 use super::{EntryId, PolicyKind};
+use crate::OldRule;
 use flotilla_types::{Level, SmallSet};
 use history::History;
 use lru::Lru;
@@ -283,10 +284,10 @@ impl Eviction {
 
     /// Returns the bytes that ghosts and the usage history count towards `maxmemory`.
     pub(super) fn memory(&self, level: Level) -> u64 {
-        let uncounted = if level >= Level::THREE {
-            UNCOUNTED_HISTORY
-        } else {
+        let uncounted = if OldRule::AllHistoryCounts.holds_at(level) {
             0
+        } else {
+            UNCOUNTED_HISTORY
         };
         GHOST_MEMORY * self.active.as_policy().ghosts()
             + self

@@ -1,4 +1,9 @@
-//! The eviction policy in the form that log entries, snapshots and recordings store.
+//! What old data needs: the rules of earlier levels (`rules.rs`), and the eviction policy in the
+//! form that log entries, snapshots and recordings store.
+
+mod rules;
+
+pub use rules::OldRule;
 
 use crate::policy::EvictionPolicy;
 use core::fmt;

@@ -34,7 +34,7 @@ pub struct Founding {
     pub level: Level,
 }
 
-/// At level 2, the hash must equal that of release 0.2.0, whose recordings have digests of it.
+/// Hashes the level as the entry stores it: only if it is above 2.
 impl Hash for Founding {
     fn hash<H: Hasher>(&self, state: &mut H) {
         (self.id, self.epoch, &self.settings).hash(state);
@@ -188,9 +188,10 @@ impl Operation {
     #[must_use]
     pub fn level(&self) -> Level {
         match self {
-            Operation::Batch(all) | Operation::Series(all) => {
-                all.iter().map(Operation::level).max().unwrap_or_default()
-            }
+            Operation::Batch(all) | Operation::Series(all) => all
+                .iter()
+                .map(Operation::level)
+                .fold(Level::ONE, Level::max),
             Operation::Read(query) => query.level(),
             // The settings of level 3 don't count, because level 2 refuses them in the log.
             Operation::Configure(changes) => {
@@ -233,6 +234,16 @@ impl Query {
 mod tests {
     use crate::{Cache, Config, Founding, RestoreError, StampedCommand};
     use flotilla_types::{CalendarTime, Index, Level};
+
+    #[test]
+    fn an_empty_batch_needs_no_level() {
+        assert_eq!(crate::Operation::Batch(Vec::new()).level(), Level::ONE);
+    }
+
+    #[test]
+    fn an_empty_cache_begins_at_level_one() {
+        assert_eq!(Cache::new(Config::default()).level(), Level::ONE);
+    }
 
     fn founding(level: Level) -> StampedCommand {
         let mut founding = Founding::new(1, CalendarTime(0), &Config::default());

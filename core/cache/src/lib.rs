@@ -43,6 +43,7 @@
 //! | Snapshots, and the digest that servers compare | `snapshot.rs`, `content_digest.rs` |
 //! | Encoding of commands | `codec.rs`, `nesting_limit.rs`, `redis_command.rs` |
 //! | A reference implementation, and injected bugs | `naive.rs`, `mutants.rs` |
+//! | Rules of earlier levels | `legacy/rules.rs` |
 //! | Formats of earlier releases | `legacy.rs`, `snapshot/legacy.rs`, `eviction/legacy.rs` |
 
 mod candidate;
@@ -96,7 +97,7 @@ pub use config::{
 };
 pub use content_digest::FrozenContents;
 pub use key_index::HashSecret;
-pub use legacy::PolicyKind;
+pub use legacy::{OldRule, PolicyKind};
 pub use level::{Calendar, Founding, NamedSettings, Restarted};
 pub use log_command::{Command, Raise, StampedCommand};
 pub use notification::{KeyEvent, Notification, NotifyFlags};

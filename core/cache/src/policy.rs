@@ -1,6 +1,6 @@
 //! The names of the eviction policies, and what each may evict.
 
-use crate::legacy::PolicyKind;
+use crate::legacy::{OldRule, PolicyKind};
 use core::fmt;
 use flotilla_types::Level;
 use serde::Serialize;
@@ -32,7 +32,7 @@ pub enum EvictionPolicy {
 
 impl EvictionPolicy {
     /// The level that a [later](Self::is_later) policy needs.
-    pub const LATER_LEVEL: Level = Level::FOUR;
+    pub const LATER_LEVEL: Level = OldRule::NoVolatileLru.ended_by();
 
     /// Returns the name that settings use.
     #[must_use]
@@ -61,10 +61,10 @@ impl EvictionPolicy {
     /// Returns the policy that a cluster of this level uses for this one.
     #[must_use]
     pub fn at(self, level: Level) -> EvictionPolicy {
-        if level >= EvictionPolicy::LATER_LEVEL {
-            self
-        } else {
+        if OldRule::NoVolatileLru.holds_at(level) {
             self.nearest().into()
+        } else {
+            self
         }
     }
 

@@ -26,6 +26,7 @@ use super::session::Session;
 use super::state::{Cache, State};
 use super::state::{Limits, Removals};
 use super::store::{Apart, DATABASES, Entry, Store, entries_after, key_hash};
+use crate::OldRule;
 use bytes::Bytes;
 use collections::{ItemWriter, OpenKey};
 use flotilla_types::{Level, LogTime, NumberMap};
@@ -444,7 +445,7 @@ impl SnapshotReader {
         let fits =
             self.cache.bytes() <= self.cache.capacity() || self.cache.policy().nearest().refuses();
         let has_settings = self.cache.calendar().is_some();
-        let needs_settings = self.cache.level() > Level::ONE;
+        let needs_settings = !self.cache.follows(OldRule::LocalSettings);
         let is_policy_consistent = self.cache.state.eviction.is_consistent()
             && self.cache.parameters().is_some() == self.cache.wants_parameters()
             && self.cache.state.eviction.is_volatile_lru()
@@ -576,7 +577,7 @@ impl SnapshotReader {
             } => {
                 // From level 2 on, keep the policy's stored capacity: `maxmemory` may have made it
                 // lower than the cache's.
-                if state.level == Level::ONE {
+                if state.follows(OldRule::LocalSettings) {
                     eviction.set_capacity(capacity);
                 }
                 state.time = time;
@@ -618,7 +619,7 @@ impl SnapshotReader {
             }
             Row::Encoding(encoding) => {
                 let open = self.open.as_mut();
-                state.level >= Level::SEVEN
+                !state.follows(OldRule::NoCompactCollections)
                     && open.is_some_and(|open| open.collection.restore_encoding(encoding))
             }
             Row::Dense => {
@@ -637,7 +638,7 @@ impl SnapshotReader {
                 value,
             } => {
                 let open = self.open.as_mut();
-                state.level >= Level::THREE
+                !state.follows(OldRule::NoStreamRecords)
                     && open.is_some_and(|open| open.collection.restore_record(section, name, value))
                     && self.close_key()
             }

@@ -20,6 +20,7 @@ use super::session::{Lookup, Session, Sessions};
 use super::store::{Entry, KeyCount, Store, entries_after};
 use super::subscriptions::Subscriptions;
 use super::wakeups::Notice;
+use crate::OldRule;
 use bytes::Bytes;
 use core::cmp::Reverse;
 use core::hash::{Hash, Hasher};
@@ -210,11 +211,11 @@ impl Cache {
             Command::Configure(change) => self.configure(*change, &mut out),
             Command::Found(founding) => self.apply_founding(founding, &mut out),
             Command::Restarted(restarted) => self.change_settings(&restarted.agreed, &mut out),
-            Command::SetParameters(new) if self.level() >= Level::THREE => {
+            Command::SetParameters(new) if !self.follows(OldRule::NoPolicyParameters) => {
                 self.state.eviction.set_parameters(*new);
                 Answer::Configured
             }
-            // Below level 3 this is refused as an unknown setting, as older releases refuse it.
+            // That rule refuses them as unknown settings.
             Command::SetParameters(new) => self.change_settings(&new.named(), &mut out),
             Command::Ahead(by) => self.set_ahead(*by),
         };
@@ -626,7 +627,7 @@ impl Cache {
         assert!(entries.all(|entry| entry.is_in_right_queue(&self.state.eviction)));
 
         // From level 2 on, limits may be lower than when a session was opened.
-        let limits = (self.level() == Level::ONE).then_some(&self.config);
+        let limits = self.follows(OldRule::LocalSettings).then_some(&self.config);
         self.state.sessions.check_invariants(limits);
 
         let bytes = self.bytes();

@@ -5,7 +5,7 @@ use crate::resp::Value;
 use bytes::Bytes;
 use core::fmt::Display;
 use core::ops::Range;
-use flotilla_cache::{DATABASES, Refusal};
+use flotilla_cache::{DATABASES, OldRule, Refusal};
 use flotilla_types::Level;
 
 /// A reply that begins with a code in capital letters, like `ERR`.
@@ -24,7 +24,7 @@ impl Error {
     #[must_use]
     pub fn refused(refusal: Refusal, level: Level) -> Error {
         match refusal.setting() {
-            Some(setting) if level >= Level::THREE => {
+            Some(setting) if !OldRule::ErrorsOmitSetting.holds_at(level) => {
                 Error(format!("{} ({setting})", Error::from(refusal).0))
             }
             _ => refusal.into(),
@@ -161,12 +161,15 @@ pub(crate) const VALID_CURSORS: Range<u64> = 1 << 32..1 << 53;
 pub(crate) fn cursor(level: Level, word: &[u8]) -> Result<u64, Error> {
     let text = core::str::from_utf8(word).ok();
     // Lua's `tostring` rounds a cursor to 14 digits, as in `1.2345678901235e+15`.
-    let is_number = || number(word).is_some() || (level >= Level::EIGHT && float(word).is_ok());
+    let may_be_rounded = !OldRule::RoundedCursorsUnexplained.holds_at(level);
+    let is_number = || number(word).is_some() || (may_be_rounded && float(word).is_ok());
+
+    let is_unchecked = OldRule::UncheckedCursors.holds_at(level);
     match text.and_then(|text| text.parse().ok()) {
-        Some(cursor) if level < Level::SIX || cursor == 0 || VALID_CURSORS.contains(&cursor) => {
+        Some(cursor) if is_unchecked || cursor == 0 || VALID_CURSORS.contains(&cursor) => {
             Ok(cursor)
         }
-        None if level < Level::SIX || !is_number() => Err(Error::new("invalid cursor")),
+        None if is_unchecked || !is_number() => Err(Error::new("invalid cursor")),
         _ => Err(Error::new(
             "invalid cursor: a cursor has up to 53 bits, so keep it in 64 bits or in a string",
         )),

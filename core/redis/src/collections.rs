@@ -1,13 +1,14 @@
 //! What the commands of all collections share: replies with many items, scans, and random members.
 
 use crate::arguments::{Error, Options, Outcome, VALID_CURSORS, cursor, integer};
+use crate::double::double_text;
 use crate::interpreter::check_reply_size;
 use crate::keys::{CURSOR_BASE, ScanOptions, is_match};
 use crate::resp::Value;
 use bytes::Bytes;
 use core::ops::Range;
-use flotilla_cache::{Collection, ItemRef, Keyspace, Kind, MAX_PACKED_ITEMS, Refusal};
-use flotilla_types::{Level, NumberMap};
+use flotilla_cache::{Collection, ItemRef, Keyspace, Kind, MAX_PACKED_ITEMS, OldRule, Refusal};
+use flotilla_types::NumberMap;
 
 /// The work charged for finding an item by its name or its rank.
 pub(crate) const FIND_WORK: u64 = 20;
@@ -33,10 +34,10 @@ pub(crate) fn value(item: ItemRef<'_>) -> Value {
 
 /// Returns a function that formats a member's score as the cluster's level does.
 pub(crate) fn score(keyspace: &Keyspace<'_>) -> fn(ItemRef<'_>) -> Value {
-    if keyspace.level() >= Level::THREE {
-        |item| Value::double_at(Level::THREE, item.score())
-    } else {
+    if keyspace.follows(OldRule::PrintfFloats) {
         |item| Value::double(item.score())
+    } else {
+        |item| Value::Double(double_text(item.score()))
     }
 }
 
@@ -50,7 +51,7 @@ pub(crate) fn listed(
     for value in values {
         bytes += value.size();
         check_reply_size(keyspace, bytes)?;
-        keyspace.count_from_level_eleven(COPY_WORK);
+        keyspace.count_memory_access(COPY_WORK);
         keyspace.charge(VISIT_WORK)?;
         elements.push(value);
     }
@@ -217,7 +218,7 @@ fn page_bytes(item: ItemRef<'_>) -> usize {
 pub(crate) fn scan(keyspace: &Keyspace<'_>, args: &[Bytes], kind: Kind) -> Outcome {
     let from = cursor(keyspace.level(), &args[1])?;
     // A cursor below 2^32 would look truncated, so clients get it with `CURSOR_BASE` added.
-    let offsets_low_cursors = keyspace.level() >= Level::SIX;
+    let offsets_low_cursors = !keyspace.follows(OldRule::UncheckedCursors);
     let from = if offsets_low_cursors {
         from % CURSOR_BASE
     } else {
@@ -246,7 +247,8 @@ pub(crate) fn scan(keyspace: &Keyspace<'_>, args: &[Bytes], kind: Kind) -> Outco
     };
     let obeys_count = !is_one_page && collection.len() > SINGLE_PAGE_ITEMS;
     // A packed sorted set is ordered by score, so each page hashes and sorts all its members.
-    let may_be_packed = keyspace.level() >= Level::NINE && collection.len() <= MAX_PACKED_ITEMS;
+    let may_be_packed =
+        !keyspace.follows(OldRule::UnpackingIsFree) && collection.len() <= MAX_PACKED_ITEMS;
     if obeys_count && kind == Kind::SortedSet && may_be_packed {
         keyspace.charge(FIND_WORK * collection.len() as u64)?;
     }

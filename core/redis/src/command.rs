@@ -5,7 +5,7 @@ use crate::script_engine::ScriptEngine;
 use crate::streams::{Reader, Reading};
 use crate::table::{COMMANDS, LACKING, LACKING_NEWER, REPLACED};
 use bytes::Bytes;
-use flotilla_cache::{Keyspace, Scope};
+use flotilla_cache::{Keyspace, OldRule, Scope};
 use flotilla_types::Level;
 
 #[derive(Debug)]
@@ -216,7 +216,8 @@ fn unknown(level: Level, words: &[Bytes]) -> Error {
             .split(' ')
             .any(|known| known.eq_ignore_ascii_case(&name))
     };
-    if level >= Level::SIX && is_among("asking cluster") {
+    let has_all_hints = !OldRule::FewHintsForUnknownCommands.holds_at(level);
+    if has_all_hints && is_among("asking cluster") {
         return Error::new("This instance has cluster support disabled");
     }
 
@@ -229,9 +230,9 @@ fn unknown(level: Level, words: &[Bytes]) -> Error {
         text += &format!("'{}' ", quoted(word));
     }
 
-    if level >= Level::SIX && is_among("bgrewriteaof bgsave psync save sync") {
+    if has_all_hints && is_among("bgrewriteaof bgsave psync save sync") {
         text += "(Flotilla stores every write; `flotilla export` writes an RDB file)";
-    } else if is_among(LACKING) || (level >= Level::SIX && is_among(LACKING_NEWER)) {
+    } else if is_among(LACKING) || (has_all_hints && is_among(LACKING_NEWER)) {
         text += "(Redis has this command, and Flotilla does not)";
     }
     Error::new(text)

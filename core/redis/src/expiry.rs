@@ -3,8 +3,8 @@
 use crate::arguments::{Error, Options, Outcome, integer, quoted};
 use crate::resp::Value;
 use bytes::Bytes;
-use flotilla_cache::{HIGHEST_TTL_MAX, Keyspace, Refusal};
-use flotilla_types::{CalendarTime, Level};
+use flotilla_cache::{HIGHEST_TTL_MAX, Keyspace, OldRule, Refusal};
+use flotilla_types::CalendarTime;
 
 /// How a command counts time. The constants have the names of SET's options.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -67,7 +67,7 @@ impl Scale {
 
         // Programs write "for ever" as 9999999999 seconds, which is above the setting's range. So
         // from level 6 on, the highest `ttl_max` means no limit.
-        let has_limit = keyspace.level() < Level::SIX || limit < HIGHEST_TTL_MAX.0;
+        let has_limit = keyspace.follows(OldRule::TtlAlwaysLimited) || limit < HIGHEST_TTL_MAX.0;
         match u64::try_from(micros) {
             Ok(given) if self.from_now && given > limit && has_limit => Err(keyspace
                 .refuse(Refusal::TimeToLiveTooLong { given, limit })

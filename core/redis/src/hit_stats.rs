@@ -5,8 +5,7 @@
 
 use crate::command::{Command, Run};
 use bytes::Bytes;
-use flotilla_cache::Keyspace;
-use flotilla_types::Level;
+use flotilla_cache::{Keyspace, OldRule};
 
 /// Begins to count the lookups of a command that is about to run.
 pub(crate) fn begin(keyspace: &Keyspace<'_>, row: &Command, words: &[Bytes]) {
@@ -24,7 +23,7 @@ pub(crate) fn begin(keyspace: &Keyspace<'_>, row: &Command, words: &[Bytes]) {
 
         "memory" => {}
         // Below level 8, a client's EXISTS can't be told from the probe of a blocking command.
-        "exists" if keyspace.level() < Level::EIGHT => {}
+        "exists" if keyspace.follows(OldRule::ExistsUncounted) => {}
 
         "bitop" | "getdel" | "getset" | "pfmerge" | "sdiffstore" | "sinterstore" | "sort"
         | "sunionstore" | "zrangestore" => keyspace.set_counts_lookups(true),

@@ -8,8 +8,8 @@ use crate::resp::{Value, Version};
 use crate::script_engine::ScriptEngine;
 use crate::scripts::is_eval;
 use bytes::Bytes;
-use flotilla_cache::{Cache, Keyspace, RedisCommand, Refusal};
-use flotilla_types::{Level, LogTime};
+use flotilla_cache::{Cache, Keyspace, OldRule, RedisCommand, Refusal};
+use flotilla_types::LogTime;
 
 /// Runs a command whose entry is applied, and returns the encoded reply. Without an engine, scripts
 /// get an error.
@@ -43,7 +43,7 @@ pub fn read_with_scripts(
 ) -> Vec<Bytes> {
     let words = &command.words;
     let outcome = find_at(keyspace.level(), words).and_then(|row| {
-        if is_eval(row) && keyspace.level() >= Level::THREE {
+        if is_eval(row) && !keyspace.follows(OldRule::NoReadingScripts) {
             run(keyspace, row, words, engine)
         } else {
             run_read(keyspace, row, words)
@@ -77,7 +77,7 @@ pub(crate) fn run(
             // Charge for the reply too, because GETEX or LMOVE copies a whole value into it,
             // however little the command has written.
             if let Value::Bulk(value) = &reply
-                && keyspace.level() >= Level::FIVE
+                && !keyspace.follows(OldRule::WriteRepliesAreFree)
             {
                 keyspace.count_bytes(value.len());
             }

@@ -6,9 +6,8 @@ use crate::pattern::matches_with_work;
 use crate::resp::Value;
 use bytes::Bytes;
 use flotilla_cache::{
-    Collection, Encoding, Entry, EntryId, KeyEvent, Keyspace, Kind, MAX_WORK, Refusal,
+    Collection, Encoding, Entry, EntryId, KeyEvent, Keyspace, Kind, MAX_WORK, OldRule, Refusal,
 };
-use flotilla_types::Level;
 
 pub(crate) fn del(keyspace: &mut Keyspace<'_>, keys: &[Bytes]) -> Outcome {
     Ok(keys
@@ -282,7 +281,7 @@ pub(crate) fn is_match(
 ) -> Result<bool, Error> {
     let (is_match, work) = matches_with_work(pattern, name);
     // The matcher has given up, so the command must fail even if its own limit is higher.
-    let is_undecided = work >= MAX_WORK && keyspace.level() >= Level::ELEVEN;
+    let is_undecided = work >= MAX_WORK && !keyspace.follows(OldRule::UndecidedPatternsPass);
     keyspace.charge(if is_undecided { u64::MAX } else { work })?;
     Ok(is_match)
 }
@@ -397,7 +396,9 @@ impl<'a> ScanOptions<'a> {
                     _ => return Err(Error::syntax()),
                 },
                 (b"TYPE", None) => read.type_filter = Some(options.value()?),
-                (b"NOVALUES", Some(Kind::Hash)) if keyspace.level() >= Level::THREE => {
+                (b"NOVALUES", Some(Kind::Hash))
+                    if !keyspace.follows(OldRule::NoScanWithoutValues) =>
+                {
                     read.with_values = false
                 }
                 _ => return Err(Error::syntax()),

@@ -38,8 +38,7 @@ pub fn operation_level(operation: &Operation) -> Level {
         Operation::Batch(operations) | Operation::Series(operations) => operations
             .iter()
             .map(operation_level)
-            .max()
-            .unwrap_or_default(),
+            .fold(Level::ONE, Level::max),
         Operation::Redis(command) => command_level(command),
         Operation::Read(query) => query_level(query),
         other => other.level(),
@@ -83,6 +82,11 @@ mod tests {
                 Operation::Batch(lines.split(';').map(|line| tester.command(line)).collect());
             assert_eq!(operation_level(&batch).number(), level, "{lines}");
         }
+    }
+
+    #[test]
+    fn an_empty_batch_needs_no_level() {
+        assert_eq!(operation_level(&Operation::Batch(Vec::new())), Level::ONE);
     }
 
     #[test]

@@ -68,7 +68,7 @@ pub use arguments::{Error, Outcome, database, integer, number, quoted, setting_v
 pub use blocking::{Blocking, blocking};
 pub use command::{Command, Family, Flag, Run, ServerCommand, commands_at, find};
 pub use double::double_text;
-pub use flotilla_cache::MAX_WORK;
+pub use flotilla_cache::{MAX_WORK, OldRule};
 pub use inline_parser::{is_config_set, join_line, split_line};
 pub use interpreter::{execute, expires_by, keys_of, read, read_with_scripts};
 pub use levels::{ALL_COMMANDS, operation_level, query_level};

@@ -8,8 +8,7 @@
 use crate::arguments::Error;
 use crate::command::{Command, Flag, Run};
 use bytes::Bytes;
-use flotilla_cache::{Keyspace, MIN_EXCESS, Refusal};
-use flotilla_types::Level;
+use flotilla_cache::{Keyspace, MIN_EXCESS, OldRule, Refusal};
 
 /// Tells whether a full cache refuses this command.
 fn is_denied_when_full(row: &Command, words: &[Bytes]) -> bool {
@@ -21,7 +20,7 @@ fn is_denied_when_full(row: &Command, words: &[Bytes]) -> bool {
 /// Lets a write outside a script exceed the limits, unless it is one that a full cache refuses.
 /// Such a write adds at most one key.
 pub(crate) fn before_command(keyspace: &mut Keyspace<'_>, row: &Command, words: &[Bytes]) {
-    if keyspace.level() >= Level::THREE
+    if !keyspace.follows(OldRule::NoExcess)
         && matches!(row.run, Run::Write(_))
         && !is_denied_when_full(row, words)
         && keyspace.beyond_excess() == 0
@@ -50,7 +49,8 @@ pub(crate) struct Room {
 
 impl Room {
     pub(crate) fn new(keyspace: &mut Keyspace<'_>, declared: Declared) -> Result<Room, Error> {
-        let initial_excess = (keyspace.level() >= Level::THREE).then(|| keyspace.beyond_excess());
+        let initial_excess =
+            (!keyspace.follows(OldRule::NoExcess)).then(|| keyspace.beyond_excess());
         if initial_excess.is_some() && declared == Declared::Writes && keyspace.is_over_limit() {
             return Err(keyspace.refuse(Refusal::OutOfMemory).into());
         }

@@ -5,7 +5,7 @@ use crate::arguments::number;
 use crate::double::{double_text, level_two_text};
 use bytes::Bytes;
 use core::fmt::{self, Display, Formatter};
-use flotilla_cache::{RedisCommand, text};
+use flotilla_cache::{OldRule, RedisCommand, text};
 use flotilla_types::Level;
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -117,10 +117,10 @@ impl Value {
 
     #[must_use]
     pub fn double_at(level: Level, number: f64) -> Value {
-        if level >= Level::THREE {
-            Value::Double(double_text(number))
-        } else {
+        if OldRule::PrintfFloats.holds_at(level) {
             Value::double(number)
+        } else {
+            Value::Double(double_text(number))
         }
     }
 

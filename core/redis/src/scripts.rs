@@ -8,7 +8,7 @@ use crate::oom::{Declared, Room};
 use crate::resp::{Value, Version};
 use crate::script_engine::{Script, ScriptContext, ScriptEngine, ScriptError, Stopped};
 use bytes::Bytes;
-use flotilla_cache::{Keyspace, MAX_WORK, Scripts};
+use flotilla_cache::{Keyspace, MAX_WORK, OldRule, Scripts};
 use flotilla_types::Level;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -226,7 +226,11 @@ fn script_error(error: ScriptError, max_work: u64, level: Level) -> Error {
             (format!("{limit} bytes of memory"), " (cache.script_bytes)")
         }
     };
-    let setting = if level >= Level::THREE { setting } else { "" };
+    let setting = if OldRule::ErrorsOmitSetting.holds_at(level) {
+        ""
+    } else {
+        setting
+    };
     Error::new(format_args!(
         "the script was stopped and undone: it needs more than {limit}{setting}"
     ))
@@ -303,12 +307,16 @@ impl<'a, 'b> Context<'a, 'b> {
                 self.keyspace.select(database(&words[1])?);
                 Ok(Value::OK)
             }
-            Run::Server(ServerCommand::Info) if self.keyspace.level() >= Level::THREE => {
+            Run::Server(ServerCommand::Info)
+                if !self.keyspace.follows(OldRule::NoServerCommandsInScripts) =>
+            {
                 Ok(crate::server::replicated_info(self.keyspace, &words[1..]))
             }
             // As in Redis, WAIT does not block in a script. It replies 0, because servers would
             // disagree on the real number of copies.
-            Run::Server(ServerCommand::Wait) if self.keyspace.level() >= Level::THREE => {
+            Run::Server(ServerCommand::Wait)
+                if !self.keyspace.follows(OldRule::NoServerCommandsInScripts) =>
+            {
                 Ok(Value::Integer(0))
             }
             Run::Script(_) | Run::Server(_) | Run::Sentinel => {

@@ -7,8 +7,7 @@ use crate::arguments::{Error, Options, Outcome, at_least, counted_keys, float, n
 use crate::collections::{FIND_WORK, reply, score};
 use crate::sets;
 use bytes::Bytes;
-use flotilla_cache::{Collection, Encoding, ItemRef, Keyspace, Kind, Refusal};
-use flotilla_types::Level;
+use flotilla_cache::{Collection, Encoding, ItemRef, Keyspace, Kind, OldRule, Refusal};
 
 #[derive(Clone, Copy, PartialEq)]
 pub(crate) enum Combination {
@@ -137,7 +136,7 @@ impl<'a> Sources<'a> {
 
     /// Tells whether the result is a set whose order follows Redis.
     fn keeps_order(&self) -> bool {
-        self.kind == Kind::Set && self.keyspace.level() >= Level::SEVEN
+        self.kind == Kind::Set && !self.keyspace.follows(OldRule::NoCompactCollections)
     }
 
     /// Creates an empty result that lists members of the first source in that source's order.
@@ -244,7 +243,7 @@ fn store(
         Kind::Set => how == Combination::Intersection,
         _ => !result.encoding().is_compact(),
     };
-    if is_compacted && keyspace.level() >= Level::SEVEN {
+    if is_compacted && !keyspace.follows(OldRule::NoCompactCollections) {
         result = compacted(&result);
     }
 

@@ -5,8 +5,7 @@ use crate::collections::{FIND_WORK, growth, listed, name, random_ranks, remove, 
 use crate::resp::Value;
 use bytes::Bytes;
 use flotilla_cache::Encoding;
-use flotilla_cache::{Collection, Keyspace, Kind::Set};
-use flotilla_types::Level;
+use flotilla_cache::{Collection, Keyspace, Kind::Set, OldRule};
 
 pub(crate) fn sadd(keyspace: &mut Keyspace<'_>, args: &[Bytes]) -> Outcome {
     let members = &args[1..];
@@ -43,7 +42,7 @@ pub(crate) fn smove(keyspace: &mut Keyspace<'_>, args: &[Bytes]) -> Outcome {
     }
 
     let removal = [source.clone(), member.clone()];
-    if keyspace.level() >= Level::SEVEN {
+    if !keyspace.follows(OldRule::MoveAddsFirst) {
         // Remove first, because Redis emits the events in that order.
         keyspace.all_or_nothing(|keyspace| {
             remove(keyspace, &removal, Set, "srem")?;

@@ -8,7 +8,7 @@ use crate::lists::End;
 use crate::resp::Value;
 use bytes::Bytes;
 use core::ops::Range;
-use flotilla_cache::{Collection, ItemRef, Keyspace, Kind::Stream, StreamId};
+use flotilla_cache::{Collection, ItemRef, Keyspace, Kind::Stream, OldRule, StreamId};
 use flotilla_types::{Duration, Level};
 
 /// The number of entries in a block. Trimming with `~` removes whole blocks, as in Redis, and by
@@ -184,7 +184,7 @@ impl TrimOptions {
 
 /// Removes the oldest entries. From level 3 on, the stream remembers that it had them.
 fn trim(stream: &mut Collection, count: usize, level: Level) {
-    let keeps_history = count > 0 && level >= Level::THREE;
+    let keeps_history = count > 0 && !OldRule::NoStreamRecords.holds_at(level);
     let added = keeps_history.then(|| stream.entries_added());
     (0..count).for_each(|_| stream.remove_at(0));
     if let Some(added) = added {
@@ -273,7 +273,7 @@ pub(crate) fn xdel(keyspace: &mut Keyspace<'_>, args: &[Bytes]) -> Outcome {
     keyspace.change_and_notify(&args[0], Stream, 0, "xdel", &mut |stream| {
         let added = stream.entries_added();
         ids.retain(|id| stream.remove(&id.name()));
-        if level >= Level::THREE
+        if !OldRule::NoStreamRecords.holds_at(level)
             && let Some(highest) = ids.iter().max()
         {
             stream.set_history(added, stream.max_deleted_id().max(*highest));

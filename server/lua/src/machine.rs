@@ -9,7 +9,9 @@ use crate::state::{self, Run, State, compiling_units};
 use crate::value::Value;
 use crate::{library, reply};
 use bytes::Bytes;
-use flotilla_redis::{Script, ScriptContext, ScriptError, Stopped, Value as Reply, Version};
+use flotilla_redis::{
+    OldRule, Script, ScriptContext, ScriptError, Stopped, Value as Reply, Version,
+};
 use flotilla_types::Level;
 use mlua_sys::lua_State;
 use std::cell::Cell;
@@ -165,7 +167,7 @@ impl Machine {
     }
 
     fn library(&self, level: Level) -> &[u8] {
-        &self.libraries[usize::from(level >= Level::THREE)]
+        &self.libraries[usize::from(!OldRule::NoServerGlobal.holds_at(level))]
     }
 
     fn restore(&self, image: &[u8]) {

@@ -7,6 +7,7 @@
 use crate::error::{Error, Result};
 use crate::layout::{self, Node, Slot};
 use crate::meter::Meter;
+use flotilla_redis::OldRule;
 use flotilla_types::Level;
 use mlua_sys as ffi;
 use std::ops::Deref;
@@ -151,7 +152,7 @@ impl Text {
     /// difference, so from level 3 on, it is free unless their first 128 bytes are equal.
     fn comparing_units(self, other: Text, level: Level) -> usize {
         match self.get(..128) {
-            _ if level < Level::THREE => self.len() / 128,
+            _ if OldRule::ComparisonsCostFullLength.holds_at(level) => self.len() / 128,
             Some(start) if other.starts_with(start) => self.len() / 256,
             _ => 0,
         }

@@ -13,6 +13,7 @@
 
 use super::packed::Limits;
 use super::{Collection, Kind};
+use crate::OldRule;
 use flotilla_types::Level;
 
 /// The bytes that an empty collection counts, and the overhead of each item in a tree.
@@ -26,10 +27,10 @@ const DENSE_EMPTY_BYTES: u64 = 80;
 pub(crate) const DENSE_ITEM_BYTES: u64 = 8;
 
 fn dense_limits(level: Level) -> Limits {
-    if level >= Level::NINE {
-        Limits::WIDE
-    } else {
+    if OldRule::NarrowDenseCollections.holds_at(level) {
         Limits::NARROW
+    } else {
+        Limits::WIDE
     }
 }
 
@@ -69,7 +70,8 @@ impl Collection {
 
     /// Marks a new collection as dense if its items are within the limits, however it was built.
     pub(crate) fn mark_dense_if_small(&mut self, level: Level) {
-        self.is_dense = level >= Level::EIGHT && self.pack(dense_limits(level));
+        self.is_dense =
+            !OldRule::NoDenseCollections.holds_at(level) && self.pack(dense_limits(level));
     }
 
     /// Makes a change during which a dense collection has the limits of this level.

@@ -8,9 +8,9 @@ use super::{Cache, Output, RemovalReason, State};
 use crate::command::EntryId;
 use crate::policy::EvictionPolicy;
 use crate::refusal::Refusal;
-use crate::{AddedConfig, ClusterSettings};
+use crate::{AddedConfig, ClusterSettings, OldRule};
 use core::hash::{Hash, Hasher};
-use flotilla_types::{Level, Set};
+use flotilla_types::Set;
 
 /// What a key needs besides its bytes: its entry, and its places in the index, the policy and the
 /// order of expiry. The formula decides what is evicted, so it changes only with the level.
@@ -95,7 +95,7 @@ impl State {
     fn memory(&self, size: Size) -> u64 {
         // From level 4 on, sessions don't count, so that the replies which they remember evict no
         // keys.
-        let sessions = if self.level < Level::FOUR {
+        let sessions = if self.follows(OldRule::SessionsCountAsMemory) {
             self.sessions.memory()
         } else {
             0

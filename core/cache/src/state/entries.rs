@@ -4,9 +4,9 @@ use super::capacity::{Size, WhenFull};
 use super::{Output, RemovalReason, Removed, State};
 use crate::notification::KeyEvent;
 use crate::store::{Apart, Content, Entry, LONG_BYTES, Patch, key_hash};
-use crate::{Answer, Collection, Config, EntryId, Kind, Query, Refusal, TimeToLive};
+use crate::{Answer, Collection, Config, EntryId, Kind, OldRule, Query, Refusal, TimeToLive};
 use bytes::Bytes;
-use flotilla_types::{CalendarTime, Duration, Level, LogTime};
+use flotilla_types::{CalendarTime, Duration, LogTime};
 use std::borrow::Cow;
 use std::sync::Arc;
 
@@ -166,7 +166,7 @@ impl State {
         // string copies it, so later patches count only their growth.
         let mut is_counted = false;
         if matches!(value, NewValue::Patched(..))
-            && self.level >= Level::FIVE
+            && !self.follows(OldRule::PartsCountAsWhole)
             && let Some(id) = overwritten
         {
             let is_first_patch = self.store.patched.insert(id);

@@ -20,8 +20,8 @@ use crate::notification::KeyEvent;
 use crate::policy::EvictionPolicy;
 use crate::store::{Entry, ReadKeys};
 use crate::{
-    AddedConfig, Answer, Config, EntryId, KeyCount, Notice, RedisCommand, Refusal, Scope, Scripts,
-    Subscriptions,
+    AddedConfig, Answer, Config, EntryId, KeyCount, Notice, OldRule, RedisCommand, Refusal, Scope,
+    Scripts, Subscriptions,
 };
 use bytes::Bytes;
 use core::cell::{Cell, RefCell};
@@ -136,12 +136,17 @@ impl<'a> Keyspace<'a> {
         }
     }
 
-    /// Returns the cluster's level, but at least 2, the first with Redis commands. Code whose
-    /// reply, cost or effect differs between levels asks this, so that older entries are applied as
-    /// they always were.
+    /// Returns the cluster's level, but at least 2, the first with Redis commands.
     #[must_use]
     pub fn level(&self) -> Level {
         self.state().level.max(Level::TWO)
+    }
+
+    /// Tells whether the running entry is applied by this rule of an earlier level.
+    #[must_use]
+    #[inline]
+    pub fn follows(&self, rule: OldRule) -> bool {
+        rule.holds_at(self.level())
     }
 
     #[must_use]
@@ -212,7 +217,7 @@ impl<'a> Keyspace<'a> {
     #[must_use]
     pub fn random(&self) -> u64 {
         // Most draws choose a key or an item to read. A script's seed is charged the same.
-        self.count_from_level_eleven(2 * MISS_WORK);
+        self.count_memory_access(2 * MISS_WORK);
         self.seed.set(StableHash::of(self.seed.get()).finish());
         self.seed.get()
     }
@@ -235,10 +240,10 @@ impl<'a> Keyspace<'a> {
             .set(self.work_left.get().saturating_sub(work));
     }
 
-    /// Counts work that earlier levels leave out. Without it, a command could run long enough to
-    /// cause an election under the higher default limit of level 11.
-    pub fn count_from_level_eleven(&self, work: u64) {
-        if self.level() >= Level::ELEVEN {
+    /// Counts the work of reading or copying scattered data. Without it, a command could run long
+    /// enough to cause an election.
+    pub fn count_memory_access(&self, work: u64) {
+        if !self.follows(OldRule::MemoryAccessIsFree) {
             self.count(work);
         }
     }
@@ -250,7 +255,7 @@ impl<'a> Keyspace<'a> {
 
     fn find(&self, key: &[u8]) -> Option<(EntryId, &Entry)> {
         self.count(LOOKUP_WORK);
-        self.count_from_level_eleven(MISS_WORK);
+        self.count_memory_access(MISS_WORK);
         self.count_bytes(key.len());
         let found = self.state().store.find(self.database, key);
         found.filter(|(_, entry)| self.is_visible(entry))
@@ -285,10 +290,10 @@ impl<'a> Keyspace<'a> {
     /// Redis, so a lock that others ask for is not evicted.
     #[must_use]
     pub fn before_write(&self, key: &[u8]) -> Option<&Entry> {
-        if self.level() >= Level::FOUR {
-            self.get(key)
-        } else {
+        if self.follows(OldRule::ConditionsAreNoUse) {
             self.peek(key)
+        } else {
+            self.get(key)
         }
     }
 
@@ -383,7 +388,7 @@ impl Keyspace<'_> {
     /// Converts an expiry that a key is about to get, and counts the work of indexing it.
     fn new_expiry(&self, at: Option<CalendarTime>) -> Option<LogTime> {
         if at.is_some() {
-            self.count_from_level_eleven(3 * MISS_WORK);
+            self.count_memory_access(3 * MISS_WORK);
         }
         self.log_time(at)
     }
@@ -511,11 +516,15 @@ impl Keyspace<'_> {
 }
 
 impl State {
+    pub(crate) fn follows(&self, rule: OldRule) -> bool {
+        rule.holds_at(self.level)
+    }
+
     pub(super) fn step_bytes(&self, config: &Config) -> u64 {
-        if self.level >= Level::THREE {
-            config.found_bytes.min(STEP_BYTES)
-        } else {
+        if self.follows(OldRule::LargeSteps) {
             config.found_bytes
+        } else {
+            config.found_bytes.min(STEP_BYTES)
         }
     }
 

@@ -7,9 +7,9 @@ use super::keyspace::{Compiled, Interpreter, Lookups, STEP_WORK};
 use super::{Output, State};
 use crate::notification::KeyEvent;
 use crate::store::{Entry, Patch};
-use crate::{Answer, Condition, Config, Expiry, Operation, Refusal, SessionId};
+use crate::{Answer, Condition, Config, Expiry, OldRule, Operation, Refusal, SessionId};
 use bytes::Bytes;
-use flotilla_types::{Index, KnownBug, Level, LogTime, Mutants};
+use flotilla_types::{Index, KnownBug, LogTime, Mutants};
 
 /// The answer to an operation. `Err` means that it failed, and so fails its batch as a whole.
 pub(super) type Executed = Result<Answer, Answer>;
@@ -236,7 +236,7 @@ impl State {
         let mut answers = Vec::with_capacity(operations.len());
         let mut found = 0;
 
-        let defers = has_commands && self.level >= Level::THREE;
+        let defers = has_commands && !self.follows(OldRule::NoExcess);
         // As in Redis, a transaction that begins within the limits may finish.
         let exceeds = defers && !self.is_over_limit();
         applying.when_full = WhenFull { exceeds, defers };
@@ -284,7 +284,7 @@ impl State {
     /// Does the evictions that a script or a transaction has put off. `written` is the value of
     /// `Store::written` at its start.
     pub(super) fn end_deferral(&mut self, when_full: WhenFull, written: u64, out: &mut Output) {
-        if when_full.defers && (self.level < Level::FOUR || self.store.written > written) {
+        if when_full.defers && (self.follows(OldRule::ReadsEvict) || self.store.written > written) {
             self.make_room(Size::default(), None, out);
         }
     }

@@ -5,7 +5,7 @@ use super::capacity::{Limits, Size};
 use super::{Cache, Output, State};
 use crate::eviction::Parameters;
 use crate::policy::EvictionPolicy;
-use crate::{Answer, Calendar, ClusterSettings, Config, Configure, Founding, PolicyKind};
+use crate::{Answer, Calendar, ClusterSettings, Config, Configure, Founding, OldRule, PolicyKind};
 use flotilla_types::{Duration, Level};
 
 impl State {
@@ -29,6 +29,10 @@ impl Cache {
     #[must_use]
     pub fn level(&self) -> Level {
         self.state.level
+    }
+
+    pub(crate) fn follows(&self, rule: OldRule) -> bool {
+        self.state.follows(rule)
     }
 
     /// Returns how log time maps to calendar time, or `None` at level 1.
@@ -58,7 +62,7 @@ impl Cache {
             && !self.state.eviction.is_volatile_lru();
 
         self.config.policy = nearest;
-        if self.level() > Level::ONE {
+        if !self.follows(OldRule::LocalSettings) {
             self.state.limits.refusing = nearest.refuses().then_some(policy);
         }
 
@@ -100,7 +104,7 @@ impl Cache {
             self.state.eviction.set_capacity(capacity);
             self.state.limits.has_auto_capacity = false;
         }
-        if self.level() > Level::ONE {
+        if !self.follows(OldRule::LocalSettings) {
             self.state.limits = Limits::of(&self.settings());
         }
         self.state.make_room(Size::default(), None, out);

@@ -183,8 +183,8 @@ impl Sentinel {
         self.has_changed = true;
     }
 
-    /// Returns the leader's address, unless there has been no leader for too long. A leader of
-    /// release 0.1.0 announces nothing, so this server takes its place.
+    /// Returns the leader's address, unless there has been no leader for too long. If the leader
+    /// has announced nothing, this server takes its place.
     fn master(&self) -> Option<&Announcement> {
         let (_, leader) = self.leader?;
         if self.without_leader >= GIVES_UP_LEADER_AFTER {

@@ -4,11 +4,12 @@
 //! the manual and the playground, shows the current summaries of `table.rs`.
 
 use crate::command::Command;
+use flotilla_cache::OldRule;
 use flotilla_types::Level;
 
 /// Returns the summary of a row as `COMMAND DOCS` words it at `level`.
 pub(crate) fn summary(level: Level, row: &Command) -> &'static str {
-    if level >= Level::NINE {
+    if !OldRule::FormerSummaries.holds_at(level) {
         return row.summary;
     }
     let former = SUMMARIES_BELOW_NINE

@@ -7,8 +7,7 @@ use crate::number::PRINTING_UNITS;
 use crate::reply;
 use crate::state::State;
 use crate::value::{Table, Value};
-use flotilla_redis::{Value as Reply, Version, double_text};
-use flotilla_types::Level;
+use flotilla_redis::{OldRule, Value as Reply, Version, double_text};
 
 /// The work charged for each word of a command, besides its bytes.
 const WORD_UNITS: usize = 4;
@@ -91,7 +90,7 @@ fn run_command(lua: &State) -> Result<Reply> {
 /// Formats a number as an argument of a command. From level 3 on, it has the shortest form, as in
 /// Redis 7.2.
 fn word(lua: &State, number: f64) -> Result<String> {
-    if lua.run.level < Level::THREE {
+    if OldRule::PrintfFloats.holds_at(lua.run.level) {
         return lua.print(number, reply::EXACT_DIGITS);
     }
     lua.meter.charge(PRINTING_UNITS)?;

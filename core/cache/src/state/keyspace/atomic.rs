@@ -1,7 +1,8 @@
 //! Makes a script atomic: its changes can be undone, and no key is evicted while it runs.
 
 use super::{Access, Keyspace};
-use flotilla_types::{Fingerprint, Level};
+use crate::OldRule;
+use flotilla_types::Fingerprint;
 
 /// A script that runs several times in one log entry is charged the work of compiling only once.
 /// This is the most bytes of source per entry that get this discount. It is small enough for the
@@ -76,7 +77,7 @@ impl Keyspace<'_> {
 
     pub fn note_compiled(&mut self, name: &str, source_bytes: usize) {
         let bytes = self.compiled.bytes + source_bytes;
-        if self.level() >= Level::THREE
+        if !self.follows(OldRule::EachCallCompiles)
             && bytes <= COMPILED_BYTES
             && self.compiled.names.insert(Fingerprint::of(name))
         {

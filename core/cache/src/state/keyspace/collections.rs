@@ -6,8 +6,8 @@ use crate::collection::{EMPTY, Encoding};
 use crate::notification::KeyEvent;
 use crate::state::entries::NewValue;
 use crate::store::Apart;
-use crate::{Collection, Entry, Kind, Notice, Refusal};
-use flotilla_types::{CalendarTime, Level};
+use crate::{Collection, Entry, Kind, Notice, OldRule, Refusal};
+use flotilla_types::CalendarTime;
 
 /// The work for an item that is added, changed or removed.
 const CHANGE_WORK: u64 = 30;
@@ -31,10 +31,10 @@ impl Keyspace<'_> {
     /// Creates an empty collection, which is compact from level 7 on.
     #[must_use]
     pub fn new_collection(&self, kind: Kind) -> Collection {
-        if self.level() >= Level::SEVEN {
-            Collection::with_encoding(kind, Encoding::initial(kind))
-        } else {
+        if self.follows(OldRule::NoCompactCollections) {
             Collection::new(kind)
+        } else {
+            Collection::with_encoding(kind, Encoding::initial(kind))
         }
     }
 
@@ -83,7 +83,7 @@ impl Keyspace<'_> {
             let was_dense = collection.is_dense();
             let len = collection.len() as u64;
             let events = collection.change_at(level, &mut *change);
-            if was_dense && !collection.is_dense() && level >= Level::NINE {
+            if was_dense && !collection.is_dense() && !OldRule::UnpackingIsFree.holds_at(level) {
                 unpacked_items = len;
             }
             events

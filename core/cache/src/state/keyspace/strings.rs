@@ -4,16 +4,16 @@
 use super::{Keyspace, WRITE_WORK};
 use crate::state::entries::NewValue;
 use crate::store::Patch;
-use crate::{Entry, Refusal};
-use flotilla_types::{CalendarTime, Level};
+use crate::{Entry, OldRule, Refusal};
+use flotilla_types::CalendarTime;
 
 impl Keyspace<'_> {
     /// Counts the bytes that a command has `touched`. Below level 5, it counts the `whole` instead.
     pub fn count_part(&self, touched: usize, whole: usize) {
-        self.count_bytes(if self.level() >= Level::FIVE {
-            touched
-        } else {
+        self.count_bytes(if self.follows(OldRule::PartsCountAsWhole) {
             whole
+        } else {
+            touched
         });
     }
 
