@@ -3,31 +3,34 @@
 use core::fmt;
 use serde::{Deserialize, Serialize};
 
-/// Which commands, messages and formats a cluster may use. It is replicated state, and only rises.
+/// Which commands, results, messages and formats a cluster may use. It is replicated state, and
+/// only rises. The default is the newest level.
+///
+/// Servers serve clients from [`Level::OLDEST`] on. The lower levels remain in stored data, whose
+/// entries are applied by the rules of their level: see `OldRule` in `flotilla_cache`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct Level(u8);
 
 impl Level {
-    /// What release 0.1.0 can do. Its servers can be members.
+    /// Release 0.1.0, and a cache that has applied no founding: each server has its own settings.
     pub const ONE: Level = Level(1);
-    /// Settings are replicated, log time follows the calendar, and servers compare their state.
+    /// Release 0.2.0: replicated settings, Redis commands, and log time that follows the calendar.
     pub const TWO: Level = Level(2);
-    /// Further commands and corrected results. Servers of release 0.2.0 can't be members.
+    /// Release 0.3.0: further commands and corrected results.
     pub const THREE: Level = Level(3);
-    /// The policy `volatile-lru`, and reads that evict nothing. Servers of release 0.3.0 can't be
-    /// members.
+    /// Release 0.4.0: the policy `volatile-lru`, and reads that evict nothing.
     pub const FOUR: Level = Level(4);
-    /// Partial writes count as less work. Servers of release 0.4.0 can't be members.
+    /// Release 0.5.0: partial writes count as less work.
     pub const FIVE: Level = Level(5);
-    /// `OBJECT`, and times to live above 100 years. Servers of release 0.5.0 can't be members.
+    /// Release 0.6.0: `OBJECT`, and times to live above 100 years.
     pub const SIX: Level = Level(6);
-    /// Keyspace notifications and compact collections. Servers of release 0.6.0 can't be members.
+    /// Release 0.7.0: keyspace notifications and compact collections.
     pub const SEVEN: Level = Level(7);
-    /// Small collections count less memory. Servers of release 0.7.0 can't be members.
+    /// Release 0.8.0: small collections count less memory.
     pub const EIGHT: Level = Level(8);
-    /// Promises for leases, and confirmed followers. Servers of release 0.8.0 can't be members.
+    /// Release 0.9.0: promises for leases, and confirmed followers.
     pub const NINE: Level = Level(9);
-    /// Appends prove the leader's history. Servers of release 0.9.0 can't be members.
+    /// Release 0.10.0: appends prove the leader's history. Its servers can still be members.
     pub const TEN: Level = Level(10);
     /// What release 0.11.0 adds. Servers of release 0.10.0 can't be members.
     pub const ELEVEN: Level = Level(11);

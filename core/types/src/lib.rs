@@ -7,8 +7,8 @@
 //! - Data: `collections/` has ordered maps and lists, and `rope.rs` bytes that arrive in pieces.
 //! - Settings: `settings.rs` declares them, `units.rs` parses values such as `64mb`, and `error.rs`
 //!   and `toml_hints.rs` explain bad input.
-//! - Compatibility: `level.rs` says which features a cluster may use, `release.rs` keeps the
-//!   behavior of old scenarios, and `legacy.rs` helps to repeat their digests.
+//! - Compatibility: `level.rs` says which features a cluster may use, and `header.rs` has the first
+//!   line of a scenario at the newest level.
 //! - Teaching: `mutants.rs` switches injected bugs on, and `custom_rules.rs` replaces Raft's rules.
 //! - Files: `file_kinds.rs` recognizes the kinds of files that commands read and write.
 //! - Output: `words.rs` formats parts of sentences, and `terminal.rs` escapes untrusted text.
@@ -21,11 +21,10 @@ mod custom_rules;
 mod error;
 pub mod file_kinds;
 mod fingerprint;
+mod header;
 mod ids;
-pub mod legacy;
 mod level;
 mod mutants;
-mod release;
 mod rng;
 mod rope;
 mod settings;
@@ -40,10 +39,10 @@ pub use collections::{List, Map, NumberMap, Set, SmallMap, SmallSet, prefetch, r
 pub use custom_rules::{Expression, ExpressionError, RuleKind, Rules};
 pub use error::{ConfigError, check_range, did_you_mean, misplaced, nearest, similar};
 pub use fingerprint::{Fingerprint, StableHash};
+pub use header::HEADER;
 pub use ids::{Address, ClusterId, Incarnation, Index, NodeId, Position, Term};
 pub use level::Level;
 pub use mutants::{KnownBug, Mutants, Subject};
-pub use release::{FormerBehavior, HEADER, Release};
 pub use rng::Rng;
 pub use rope::Rope;
 pub use settings::{Setting, SettingKind, SettingValue, Settings, prose};

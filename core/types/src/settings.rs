@@ -139,9 +139,9 @@ pub trait Settings {
 /// documentation of a field is shown to people, so it is plain prose, and says neither default nor
 /// range: both are added where it is read.
 ///
-/// Release 0.1.0 reads its settings by position, so a later one ends with `=> skip` and is not
-/// encoded. It is 0 by default, which means what that release does. `=> non_exhaustive` behind its
-/// name makes a table open.
+/// Stored data has the settings of release 0.1.0 by position, so a later one ends with `=> skip`
+/// and is not encoded. It is 0 by default, which means what that release did. `=> non_exhaustive`
+/// behind its name makes a table open.
 #[macro_export]
 macro_rules! settings {
     (
