@@ -27,8 +27,7 @@ pub struct Config {
     pub digest: DigestConfig,
     pub model: ModelConfig,
     pub alerts: AlertsConfig,
-    /// The level at which a new cluster starts. It is not encoded, because release 0.1.0 reads
-    /// these settings by position.
+    /// The level at which a new cluster starts. One below [`Level::OLDEST`] is taken as that.
     #[serde(skip)]
     pub level: Level,
     /// The secret of the cache's hash function. A host with real clients draws it at random.
@@ -61,10 +60,7 @@ impl Config {
     /// [`CacheOverrides::for_servers`](crate::CacheOverrides::for_servers).
     #[must_use]
     pub fn for_servers() -> Config {
-        let mut config = Config {
-            level: Level::NEWEST,
-            ..Config::default()
-        };
+        let mut config = Config::default();
 
         // After one of three servers was killed, the others answer again within one election
         // timeout.
@@ -122,6 +118,10 @@ impl Config {
         config
     }
 
+    pub(crate) fn level_of_new_cluster(&self) -> Level {
+        self.level.max(Level::OLDEST)
+    }
+
     /// Returns each group of settings, with the name of its table in files.
     pub fn tables(&mut self) -> [(&'static str, &mut dyn Settings); 8] {
         [
@@ -155,7 +155,7 @@ impl Config {
         self.storage
             .validate()
             .map_err(|error| error.within("storage"))?;
-        let cache = self.cache.validate_at(self.level);
+        let cache = self.cache.validate();
         cache.map_err(|error| error.within("cache"))?;
         let log_time = self.log_time.check_ranges();
         log_time.map_err(|error| error.within("log_time"))?;

@@ -224,7 +224,9 @@ impl Replica {
 
         self.release_writes(now, out);
         self.advance_time_if_due(now);
-        self.eviction.ask_model_if_due(&self.shared, now, out);
+        if self.shared.has_serving_level() {
+            self.eviction.ask_model_if_due(&self.shared, now, out);
+        }
         let needs_entry = self.snapshots.replace_refused(&mut self.shared, out);
         if needs_entry {
             self.propose_own(now, Command::Advance);

@@ -188,8 +188,8 @@ impl Replica {
         now: Instant,
         change: Configure,
     ) -> Result<(), OperatorRefusal> {
-        let needed = Command::Configure(change).level();
-        let too_new = (needed > self.level()).then_some(Refusal::Level { needed });
+        let needed = Level::OLDEST;
+        let too_new = (self.shared.awaits_first_raise()).then_some(Refusal::Level { needed });
         if let Some(refusal) = too_new.or(flotilla_cache::Config::configure_refusal(&change)) {
             return Err(OperatorRefusal::Configure(refusal));
         }

@@ -1,6 +1,6 @@
-//! From level 2 on, the leader asks each member for its status once a second: its calendar clock,
-//! its settings and its digest. It also asks before it raises the level, at level 1 too: see
-//! `level_upgrade.rs`.
+//! The leader asks each member for its status once a second: its calendar clock, its settings and
+//! its digest. It also asks before it raises the level: at an operator's request in
+//! `level_upgrade.rs`, and by itself in `first_raise.rs`.
 //!
 //! Statuses connect the parts of different servers, so these files implement [`Replica`]. Start
 //! with [`Replica::advance_status`]. `encoding.rs` has the messages, `rounds.rs` the leader's side
@@ -10,6 +10,7 @@
 mod answering;
 mod conflicts;
 mod encoding;
+mod first_raise;
 mod level_upgrade;
 mod request_hold;
 mod rounds;
@@ -178,14 +179,14 @@ impl Replica {
     /// own, because heartbeats cause steps more often.
     pub(crate) fn advance_status(&mut self, now: Instant, out: &mut Effects) {
         self.note_leadership();
-        if self.status.leads.is_none() || self.shared.shutdown.is_some() {
+        let is_leading = self.status.leads.is_some() && self.shared.shutdown.is_none();
+        if !is_leading || self.shared.awaits_first_raise() {
             for request in self.status.take_waiting() {
                 self.shared.redirect(RequestOrigin::of(&request), out);
             }
-        } else {
-            if self.level() > Level::ONE || self.status.raising.is_some() {
-                self.lead_status(now, out);
-            }
+        }
+        if is_leading {
+            self.lead_status(now, out);
             self.flush_reads_if_due(now, out);
         }
         if let (None, Some(leader)) = (self.status.leads, self.shared.raft.leader()) {

@@ -79,6 +79,11 @@ impl BootstrapState {
         }
     }
 
+    /// Tells whether the founding has raised the cluster from level 1.
+    pub(crate) fn has_left_level_one(&self) -> bool {
+        self.entry.id & IS_FIRST == 0
+    }
+
     /// Makes the founding of a cluster that begins with `cache`, the state of another one. Its
     /// identity covers the cache's settings, so servers that restored other ones refuse each other.
     pub(crate) fn restored(
@@ -142,7 +147,7 @@ fn founding_at(
     config: &Config,
     overrides: Option<&CacheOverrides>,
 ) -> Founding {
-    let mut founding = Founding::new(id, epoch, &config.nearest_at(level));
+    let mut founding = Founding::new(id, epoch, config);
     founding.level = level;
     if let Some(overrides) = overrides.filter(|overrides| overrides.apply_at(level)) {
         founding.settings = known_at(level, overrides.of_new_cluster_at(level, config).named());
@@ -157,7 +162,7 @@ pub(crate) fn given_founding(setup: &Setup) -> Founding {
     let id = part_of(cluster) | Foundings::new(cluster.0, None).drawn | IS_FIRST;
     let config = &setup.config;
     founding_at(
-        config.level,
+        config.level_of_new_cluster(),
         id,
         CalendarTime::default(),
         &config.cache,
@@ -256,7 +261,7 @@ impl Shared {
         self.find_founding();
         let is_new = self.raft.log().last() == Position::ZERO;
         self.raft.set_level(if is_new {
-            self.config.level
+            self.config.level_of_new_cluster()
         } else {
             self.level()
         });

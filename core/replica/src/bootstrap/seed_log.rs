@@ -7,11 +7,11 @@ use crate::persistence::codec;
 use flotilla_cache::StampedCommand;
 use flotilla_raft::{Entry, Payload};
 use flotilla_storage::{Disk, HardState, Identity, Record, RecoveryError, recover};
-use flotilla_types::{Index, Level, Position, Term};
+use flotilla_types::{Index, Position, Term};
 
 /// Writes the log of a follower in `term` that has not voted, and knows of no commit, to an empty
-/// disk. `entries` has the term of each entry. The first bootstraps the cluster, as in every log
-/// from level 2 on, and the others are empty.
+/// disk. `entries` has the term of each entry. The first bootstraps the cluster, and the others
+/// are empty.
 ///
 /// # Errors
 /// The disk fails.
@@ -24,9 +24,7 @@ pub fn write_given_log(
     let mut records = vec![Record::HardState(HardState { term, vote: None })];
     for (term, index) in entries.iter().zip(1..) {
         let payload = match index {
-            1 if setup.config.level > Level::ONE => {
-                Payload::Command(StampedCommand::from(given_founding(setup)).encode())
-            }
+            1 => Payload::Command(StampedCommand::from(given_founding(setup)).encode()),
             _ => Payload::Noop,
         };
         let position = Position::new(*term, Index(index));
@@ -42,9 +40,7 @@ pub fn write_given_log(
     let mut ops = wal.append(&records);
     // A later write shows recovery that the first one was durable.
     ops.extend(wal.append(&[]));
-    if setup.config.level >= Level::NINE {
-        ops.extend(first_marker(&setup.config.raft));
-    }
+    ops.extend(first_marker(&setup.config.raft));
     let written = ops.iter().try_for_each(|op| op.execute(disk));
     written.map_err(RecoveryError::Disk)
 }

@@ -60,6 +60,20 @@ impl BootstrapState {
         recorded.map_or(&self.settings, |(_, settings)| settings)
     }
 
+    /// Returns the list against which a server's `reported` settings count as edits.
+    ///
+    /// Level 1 has recorded no settings, and those of the founding that ends it can differ from
+    /// every server's own. So a server's first report after that edits no setting of level 1.
+    fn settings_before(&self, node: NodeId, reported: &NamedSettings) -> NamedSettings {
+        let is_recorded = self.servers.iter().any(|(server, _)| *server == node);
+        if is_recorded || !self.has_left_level_one() {
+            return self.settings_of(node).clone();
+        }
+        let mut unchanged = known_at(Level::ONE, reported.clone());
+        unchanged.retain(|(name, _)| name != MARK_NAME);
+        unchanged
+    }
+
     pub(crate) fn apply(&mut self, restarted: &Restarted) {
         for (node, settings) in &restarted.servers {
             self.servers.retain(|(server, _)| server != node);
@@ -91,7 +105,7 @@ impl BootstrapState {
         for (node, settings) in &servers {
             // The earlier list may be from a lower level, which must not count as an edit. So add
             // the defaults of the settings that it lacks, and spell the new policy as it would.
-            let mut before = self.settings_of(*node).clone();
+            let mut before = self.settings_before(*node, settings);
             let mut lacking = AddedConfig::default().named();
             lacking.retain(|(name, _)| before.iter().all(|(listed, _)| listed != name));
             before.extend(lacking);

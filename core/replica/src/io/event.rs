@@ -291,6 +291,15 @@ pub enum Event {
         server: NodeId,
         index: Index,
     },
+    /// The cluster's level is too old to serve clients, so the leader has proposed the entry that
+    /// raises it. This can't be undone. [`Event::LevelReached`] follows on each server.
+    FirstRaiseBegan {
+        from: Level,
+        to: Level,
+        /// Whether the raise sets `maxmemory` to 0, because the cache is larger. Level 1 ignored
+        /// that limit, which would now evict keys.
+        disables_maxmemory: bool,
+    },
 }
 
 /// Why a server that doesn't lead sends a linearizable read to the leader.

@@ -5,7 +5,7 @@ use crate::io::peer_report::PeerReport;
 use crate::leadership::disk_stall::STALL;
 use crate::server::Replica;
 use flotilla_raft::{Role, Standing};
-use flotilla_types::{Duration, Index, Instant, Level};
+use flotilla_types::{Duration, Index, Instant};
 use std::collections::VecDeque;
 
 /// A server has caught up if it has applied what the leader had committed this many reports ago, or
@@ -37,6 +37,8 @@ pub enum NotReady {
     NoProgress,
     /// Its history has not matched a leader's since its start, or for an election timeout.
     Unconfirmed,
+    /// It has not applied the entry that raises an old cluster's level.
+    LevelTooOld,
 }
 
 impl NotReady {
@@ -54,6 +56,7 @@ impl NotReady {
             NotReady::LeaderUnreachable => "it can't reach its leader",
             NotReady::NoProgress => "its work makes no progress",
             NotReady::Unconfirmed => "the leader has not confirmed its data yet",
+            NotReady::LevelTooOld => "it waits for the cluster to raise its feature level",
         }
     }
 }
@@ -159,17 +162,10 @@ impl Readiness {
             metrics.leader.is_none() || metrics.leaderless_for.is_some()
         };
 
-        // A leader of release 0.1.0 sends no reports, so at level 1 a follower is ready without
-        // any.
-        let default_target = (replica.level() == Level::ONE).then_some(Index::ZERO);
         let target = match replica.raft().role() {
             // A leader answers no request before it has applied the first entry of its term.
             Role::Leader(leader) => Some(leader.first_of_term),
-            _ => self
-                .reports
-                .front()
-                .map(|report| report.commit)
-                .or(default_target),
+            _ => self.reports.front().map(|report| report.commit),
         };
         let has_caught_up =
             metrics.applied > Index::ZERO && target.is_some_and(|target| metrics.applied >= target);
@@ -182,6 +178,8 @@ impl Readiness {
             Some(NotReady::DiskStalled)
         } else if lacks_leader {
             Some(NotReady::NoLeader)
+        } else if replica.shared.awaits_first_raise() {
+            Some(NotReady::LevelTooOld)
         } else if metrics.standing != Standing::Voter || !has_caught_up {
             Some(NotReady::CatchesUp)
         } else {

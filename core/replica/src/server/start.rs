@@ -27,7 +27,7 @@ use flotilla_cache::{Cache, StampedCommand};
 use flotilla_raft::{EventLevel, Log, Membership, Output, Raft, Restored, Snapshot};
 use flotilla_storage::{Disk, Quarantine, Recovered};
 use flotilla_types::{
-    CalendarTime, FormerBehavior, Incarnation, Instant, KnownBug, Level, Position, Release,
+    CalendarTime, FormerBehavior, Incarnation, Instant, KnownBug, Position, Release,
 };
 use std::sync::Arc;
 
@@ -140,9 +140,10 @@ impl Replica {
     /// used only if the server becomes the first leader.
     fn prepare_founding(&mut self) {
         let shared = &mut self.shared;
-        let Config { level, cache, .. } = &*shared.config;
-        if *level > Level::ONE && shared.raft.log().last() == Position::ZERO {
-            let founding = shared.draw_founding(*level, CalendarTime::default(), cache);
+        if shared.raft.log().last() == Position::ZERO {
+            let level = shared.config.level_of_new_cluster();
+            let founding =
+                shared.draw_founding(level, CalendarTime::default(), &shared.config.cache);
             let command = StampedCommand::from(founding).encode();
             shared.raft.set_founding_command(command);
         }

@@ -8,10 +8,9 @@ use super::{HeldRequests, INTERVAL};
 use crate::io::{Effects, Outcome, Request, RequestBody};
 use crate::server::Replica;
 use crate::serving::pending_requests::RequestOrigin;
-use bytes::Bytes;
-use flotilla_cache::{Command, Raise, Refusal, Restarted, StampedCommand};
+use flotilla_cache::{Command, Raise, Refusal, StampedCommand};
 use flotilla_raft::Role;
-use flotilla_types::{CalendarTime, Duration, Instant, Level, NodeId};
+use flotilla_types::{Duration, Instant, Level, NodeId};
 
 /// The level that a request asks for.
 fn wanted(request: &Request) -> Option<Level> {
@@ -60,12 +59,9 @@ impl Replica {
         let until = now + self.raise_timeout();
         let (_, waiting) = self.status.raising.get_or_insert((until, Vec::new()));
         waiting.push(request);
-        // Ask now, because the next round of statuses may be a second away. At level 1, rounds run
-        // only for a raise, and as often as heartbeats, so there is no need.
-        if self.level() > Level::ONE {
-            for member in self.members_below(level, until) {
-                self.ask_status(now, member, None);
-            }
+        // Ask now, because the next round of statuses may be a second away.
+        for member in self.members_below(level, until) {
+            self.ask_status(now, member, None);
         }
         None
     }
@@ -101,7 +97,7 @@ impl Replica {
             return;
         }
         match self.members_below(level, until).first() {
-            None => self.raise_level(now, level),
+            None => _ = self.raise_level(now, level),
             Some(&member) if now >= until => self.refuse_raise(member, out),
             Some(_) => {}
         }
@@ -131,73 +127,32 @@ impl Replica {
             out.answers
                 .push(RequestOrigin::of(&request).response(refused));
         }
-        if self.level() == Level::ONE {
-            self.forget_time();
-        }
     }
 
-    fn raise_level(&mut self, now: Instant, level: Level) {
+    /// Proposes the entry that raises the level. Returns false if the leader can't yet.
+    pub(super) fn raise_level(&mut self, now: Instant, level: Level) -> bool {
         // Wait until all entries of earlier terms are applied: they may change log time or the
         // level.
         let Role::Leader(leader) = self.shared.raft.role() else {
-            return;
+            return false;
         };
         if self.shared.applied.index < leader.first_of_term {
-            return;
+            return false;
         }
 
-        let commands = match self.shared.cache.calendar() {
-            Some(calendar) => {
-                let founding =
-                    self.shared
-                        .draw_founding(level, calendar.epoch, self.shared.cache.config());
-                vec![StampedCommand::from(founding).encode()]
-            }
+        let cache = &self.shared.cache;
+        let founding = match cache.calendar() {
+            Some(calendar) => (self.shared).draw_founding(level, calendar.epoch, cache.config()),
             None => self.leave_level_one(now, level),
         };
 
-        if let Ok(position) = self
-            .shared
-            .raft
-            .propose(now, &commands, &mut self.shared.output)
-        {
-            self.status.proposed = position.index;
-            if self.level() == Level::ONE {
-                self.status.held = HeldRequests::of(self.status.take_waiting());
-                self.shared.note_founding();
-            }
-        }
-    }
-
-    /// Returns the commands that raise the cluster from level 1. Keys keep the lifetimes that they
-    /// have left, and what each server was started with changes no setting.
-    fn leave_level_one(&mut self, now: Instant, level: Level) -> Vec<Bytes> {
-        let calendar = self
-            .time
-            .majority_calendar(&self.shared, now)
-            .or(self.own_calendar(now));
-        let epoch = calendar
-            .unwrap_or_default()
-            .0
-            .saturating_sub(self.time.exact_log_time(&self.shared, now).0);
-        let founding =
-            self.shared
-                .draw_founding(level, CalendarTime(epoch), self.shared.cache.config());
-
-        let reported = self.status.settings(self.shared.member.node);
-        let differing = reported.filter(|(_, settings)| **settings != founding.settings);
-        let servers: Vec<_> = differing
-            .map(|(node, settings)| (node, settings.clone()))
-            .collect();
-
-        let mut commands = vec![StampedCommand::from(founding).encode()];
-        if !servers.is_empty() {
-            let restarted = Restarted::new(servers, Vec::new());
-            commands.push(
-                self.stamped(now, Command::Restarted(Box::new(restarted)))
-                    .encode(),
-            );
-        }
-        commands
+        let commands = [StampedCommand::from(founding).encode()];
+        let shared = &mut self.shared;
+        let Ok(position) = shared.raft.propose(now, &commands, &mut shared.output) else {
+            return false;
+        };
+        self.status.proposed = position.index;
+        shared.note_founding();
+        true
     }
 }

@@ -1,10 +1,12 @@
 //! A new leader holds back requests until a majority has answered. Before that it does not know the
 //! time, so it could return a key that has expired, or give a new one too short a life.
+//!
+//! A server that awaits the first raise (`first_raise.rs`) redirects every request.
 
 use crate::io::{Consistency, Effects, Request, RequestBody};
 use crate::server::Replica;
 use crate::serving::pending_requests::{MAX_HELD, MAX_HELD_BYTES, RequestOrigin, command_size};
-use flotilla_types::{FormerBehavior, Instant, Level};
+use flotilla_types::Instant;
 
 /// The requests that wait, oldest first.
 #[derive(Clone, Debug, Default, serde::Serialize, serde::Deserialize)]
@@ -45,8 +47,9 @@ impl Replica {
     ) -> Option<Request> {
         self.note_leadership();
         let leads = self.status.leads.is_some();
-        if self.level() == Level::ONE {
-            return self.hold_raise(now, request);
+        if self.shared.awaits_first_raise() {
+            self.shared.redirect(RequestOrigin::of(&request), out);
+            return None;
         }
 
         let knows_time = match request.body {
@@ -56,22 +59,17 @@ impl Replica {
             } => self.time.was_known(),
             // A change of members in this step may have made another majority necessary, so check
             // again that a majority has answered.
-            _ if leads
-                && !(self.shared.release.has(FormerBehavior::WritesDuringChange)
-                    && self.level() < Level::THREE)
-                && self.shared.raft.membership_index() > self.shared.raft.commit() =>
-            {
+            _ if leads && self.shared.raft.membership_index() > self.shared.raft.commit() => {
                 self.time.is_known() && self.may_know_time(now)
             }
             _ => self.time.is_known(),
         };
-        if knows_time || (!self.time.has_calendar() && self.shared.bootstrap_state.is_some()) {
+        if self.shared.has_serving_level() && (knows_time || !self.time.has_calendar()) {
             return self.hold_raise(now, request);
         }
 
         let held = &mut self.status.held;
-        let is_unbounded = (self.shared.release).has(FormerBehavior::HoldsRequestsInOrder);
-        if leads && held.len() < MAX_HELD && (held.bytes < MAX_HELD_BYTES || is_unbounded) {
+        if leads && held.len() < MAX_HELD && held.bytes < MAX_HELD_BYTES {
             held.bytes += size(&request);
             held.requests.push(request);
         } else {

@@ -93,6 +93,7 @@ impl Replica {
     pub(super) fn lead_status(&mut self, now: Instant, out: &mut Effects) {
         // Called to fill `status.own_settings`, which the steps below read.
         self.own_settings();
+        self.advance_first_raise(now, out);
         self.advance_raise(now, out);
 
         // The leader knows the time only while a majority answers.
@@ -157,9 +158,15 @@ impl Replica {
         }
     }
 
-    /// Tells whether this leader can know the time. The state must have the founding and the latest
-    /// time, and a majority must have answered.
+    /// Tells whether this leader can know the time. It doesn't before the first raise, so it serves
+    /// no request until then, and changes no setting.
     pub(super) fn may_know_time(&self, now: Instant) -> bool {
+        self.shared.has_serving_level() && self.is_established(now)
+    }
+
+    /// Tells whether this leader has applied the entries of earlier terms, and a majority has
+    /// answered it recently.
+    pub(super) fn is_established(&self, now: Instant) -> bool {
         let Role::Leader(leader) = self.shared.raft.role() else {
             return false;
         };
@@ -167,8 +174,7 @@ impl Replica {
         let has_answered = |node| {
             node == self.shared.member.node || self.status.heard.get(&node).is_some_and(is_recent)
         };
-        self.shared.bootstrap_state.is_some()
-            && self.shared.applied.index >= leader.first_of_term
+        self.shared.applied.index >= leader.first_of_term
             && self
                 .shared
                 .raft

@@ -1,0 +1,84 @@
+//! A cluster below [`Level::OLDEST`], from old directories or a backup, raises itself to that level
+//! through its log. No server converts its own files, because it can't know what is committed.
+//!
+//! 1. The servers open their directories unchanged, and elect a leader.
+//! 2. The leader commits and applies the entries of earlier terms, by the rules of their level.
+//! 3. Once a majority has told it their calendar times, it proposes the raise, as one entry.
+//! 4. Each server serves clients once it has applied that entry.
+//!
+//! Nothing but the log records the progress. After a crash, the next leader either has the entry
+//! and applies it in step 2, or lacks it and proposes its own, which replaces it.
+
+use crate::io::Effects;
+use crate::io::event::Event;
+use crate::server::Replica;
+use crate::shared::Shared;
+use flotilla_cache::{Cache, Config, Founding};
+use flotilla_types::{CalendarTime, Index, Instant, Level};
+
+impl Shared {
+    /// Tells whether the applied state has a level at which clients are served. That of a new
+    /// cluster has none before its first entry.
+    pub(crate) fn has_serving_level(&self) -> bool {
+        self.cache.level() >= Level::OLDEST
+    }
+
+    /// Tells whether this server has applied entries of an old level, and not the raise yet.
+    pub(crate) fn awaits_first_raise(&self) -> bool {
+        !self.has_serving_level() && self.applied.index > Index::ZERO
+    }
+}
+
+impl Replica {
+    /// Proposes the raise, if the cluster needs it and this leader can.
+    pub(super) fn advance_first_raise(&mut self, now: Instant, out: &mut Effects) {
+        let is_proposed = self.status.proposed > self.shared.applied.index;
+        if !self.shared.awaits_first_raise() || is_proposed || !self.is_established(now) {
+            return;
+        }
+
+        let cache = &self.shared.cache;
+        let began = Event::FirstRaiseBegan {
+            from: cache.level(),
+            to: Level::OLDEST,
+            disables_maxmemory: cache.calendar().is_none() && exceeds_maxmemory(cache),
+        };
+        if self.raise_level(now, Level::OLDEST) {
+            out.events.push(began);
+        }
+    }
+
+    /// Returns the founding that raises the cluster from level 1, where each server had settings of
+    /// its own, and log time followed no calendar. Keys keep the lifetimes that they have left.
+    pub(super) fn leave_level_one(&self, now: Instant, level: Level) -> Founding {
+        let calendar = self
+            .time
+            .majority_calendar(&self.shared, now)
+            .or(self.own_calendar(now));
+        let epoch = calendar
+            .unwrap_or_default()
+            .0
+            .saturating_sub(self.time.exact_log_time(&self.shared, now).0);
+
+        let settings = settings_that_fit(&self.shared.cache);
+        self.shared
+            .draw_founding(level, CalendarTime(epoch), &settings)
+    }
+}
+
+/// Returns the settings of a cache at level 1, without a limit that would evict keys at once.
+fn settings_that_fit(cache: &Cache) -> Config {
+    let mut config = cache.config().clone();
+    if exceeds_maxmemory(cache) {
+        config.maxmemory = 0;
+    }
+    if cache.bytes() > config.capacity_bytes {
+        config.capacity_bytes = cache.capacity();
+    }
+    config
+}
+
+/// Level 1 ignores `maxmemory`, so its cache can be larger.
+fn exceeds_maxmemory(cache: &Cache) -> bool {
+    (1..cache.memory()).contains(&cache.config().maxmemory)
+}
