@@ -62,12 +62,6 @@ impl Bootstrap {
         self.missing.remove(&from);
     }
 
-    /// Notes that a server of release 0.1.0 has answered. That release never waits for reports, so
-    /// its cluster exists already.
-    pub fn on_first_release(&mut self) {
-        self.cluster_exists = true;
-    }
-
     /// The listed servers that have not reported.
     pub fn missing(&self) -> impl Iterator<Item = NodeId> {
         self.missing.iter().copied()
@@ -169,17 +163,13 @@ mod tests {
     }
 
     #[test]
-    fn one_server_with_entries_or_of_the_first_release_shows_that_the_cluster_exists() {
-        let mut with_entries = first_of(3);
-        let mut with_old = first_of(3);
-        with_entries.on_report(NodeId(2), &report(1));
-        with_old.on_first_release();
-        for mut bootstrap in [with_entries, with_old] {
-            assert_eq!(bootstrap.is_new_cluster(), Some(false));
-            bootstrap.on_report(NodeId(2), &report(0));
-            bootstrap.on_report(NodeId(3), &report(0));
-            assert_eq!(bootstrap.is_new_cluster(), Some(false));
-        }
+    fn one_server_with_entries_shows_that_the_cluster_exists() {
+        let mut bootstrap = first_of(3);
+        bootstrap.on_report(NodeId(2), &report(1));
+        assert_eq!(bootstrap.is_new_cluster(), Some(false));
+        bootstrap.on_report(NodeId(2), &report(0));
+        bootstrap.on_report(NodeId(3), &report(0));
+        assert_eq!(bootstrap.is_new_cluster(), Some(false));
     }
 
     #[test]

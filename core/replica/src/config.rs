@@ -10,8 +10,7 @@ use crate::time::LogTimeConfig;
 use cache_overrides::CacheOverrides;
 use flotilla_redis::ScriptEngine;
 use flotilla_types::{
-    ClusterId, ConfigError, Duration, FormerBehavior, Incarnation, Level, Mutants, NodeId, Release,
-    Settings, settings,
+    ClusterId, ConfigError, Duration, Incarnation, Level, Mutants, NodeId, Settings, settings,
 };
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
@@ -38,13 +37,13 @@ pub struct Config {
 settings! {
     /// When a server takes snapshots, and how it writes them.
     pub struct SnapshotConfig {
-        /// The number of applied entries that triggers a snapshot. At feature level 3 or later, the
-        /// threshold for a large cache is this many entries per 64 MiB of data.
+        /// The number of applied entries that triggers a snapshot. The threshold for a large cache
+        /// is this many entries per 64 MiB of data.
         entries: u64 = 1_000, in 1..=100_000_000, "entries";
         /// A server also takes a snapshot after applying this many payload bytes, which bounds the
-        /// replay at startup. At feature level 2 or later, the threshold is raised by 4/9 of the
-        /// largest snapshot's size, and writes are throttled during a snapshot so that the log
-        /// grows by little more than the threshold.
+        /// replay at startup. The threshold is raised by 4/9 of the largest snapshot's size, and
+        /// writes are throttled during a snapshot so that the log grows by little more than the
+        /// threshold.
         log_bytes: u64 = 1 << 30, in 1_024..=1 << 40, "bytes";
         /// A snapshot is encoded and written in chunks of this size, one at a time, so that a step
         /// copies at most one chunk and one value.
@@ -104,17 +103,6 @@ impl Config {
         config.cache.batch_bytes = 8 << 20;
         config.cache.found_bytes = 16 << 20;
         config.cache.sessions = 10_000;
-        config
-    }
-
-    /// Returns the defaults that real servers of `release` had.
-    #[must_use]
-    pub fn for_servers_of(release: Release) -> Config {
-        let mut config = Config::for_servers();
-        if release.has(FormerBehavior::OneAppendSize) {
-            config.raft.append_bytes = 512 << 10;
-            config.snapshot.sync_bytes = 16 << 20;
-        }
         config
     }
 
@@ -205,8 +193,6 @@ pub struct Setup {
     /// The cache's settings that depend on the level. Either all servers of a cluster have some, or
     /// none.
     pub overrides: CacheOverrides,
-    /// The release whose behavior the server has. Only simulations and replays name an earlier one.
-    pub release: Release,
 }
 
 impl Setup {
@@ -218,7 +204,6 @@ impl Setup {
             seed,
             scripts: None,
             overrides: CacheOverrides::default(),
-            release: Release::NEWEST,
         }
     }
 }

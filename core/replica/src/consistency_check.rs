@@ -1,4 +1,4 @@
-//! From level 2 on, servers compare the digests of what they have applied up to the same index.
+//! Servers compare the digests of what they have applied up to the same index.
 //!
 //! The leader names the index, collects the digests, and tells each server that differs. Only a
 //! server with the right entries and other results than a majority can be repaired: it quarantines

@@ -21,7 +21,7 @@ use crate::shared::Shared;
 use bytes::Bytes;
 use flotilla_cache::eviction::Shadows;
 use flotilla_cache::{Command, EntryId, Query, ReadCount};
-use flotilla_types::{Instant, Level};
+use flotilla_types::Instant;
 use flush::MAX_FLUSH_KEYS;
 
 /// One half, in parts per million.
@@ -45,12 +45,9 @@ impl Eviction {
         }
     }
 
-    /// The leader records its reads, so that its next entry can report them to all servers. From
-    /// level 2 on, a follower does too, and reports them to the leader.
+    /// The leader records its reads, so that its next entry can report them to all servers. A
+    /// follower does too, and reports them to the leader.
     pub(crate) fn record_read(&mut self, shared: &Shared, now: Instant, query: &Query) {
-        if shared.leads_in().is_none() && shared.level() == Level::ONE {
-            return self.read_digest.clear();
-        }
         self.record_requested_keys(shared, || query.keys());
         let keys = query.keys();
         let found = keys.iter().filter_map(|key| shared.cache.entry_of(key));
@@ -111,7 +108,7 @@ impl Eviction {
 
     /// The reads that a follower sends its leader now.
     pub(crate) fn take_report(&mut self, shared: &Shared, now: Instant) -> Vec<ReadCount> {
-        if shared.level() == Level::ONE || self.read_digest.len() == 0 {
+        if self.read_digest.len() == 0 {
             return Vec::new();
         }
 
@@ -168,7 +165,6 @@ impl Eviction {
     ) -> Vec<ReadCount> {
         let mut keys = shared.config.digest.keys_per_entry as usize;
         if let Command::Apply(apply) = command
-            && shared.level() >= Level::THREE
             && shared.cache.bytes_to_free(HALF_PPM) > 0
         {
             // The cache is more than half full, so scale the limit by the entry's

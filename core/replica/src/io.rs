@@ -42,9 +42,8 @@ pub enum Input {
     Model(ModelResponse),
     /// The host could not read the entries of an [`EntryRead`], or a piece of a snapshot.
     ReadFailed(ReadError),
-    /// What the machine's calendar clock shows now. At level 2, a host passes it in at the
-    /// start and whenever the clock was set, as [`Inputs`](crate::Inputs) does, or
-    /// else never.
+    /// What the machine's calendar clock shows now. A host passes it in at the start and whenever
+    /// the clock was set, as [`Inputs`](crate::Inputs) does, or else never.
     Calendar(CalendarTime),
     /// The progress of another server, from
     /// [`Health::take_inputs`](crate::monitoring::Health::take_inputs).
@@ -186,7 +185,7 @@ impl Effects {
 /// A message between two servers, with its sender and its receiver.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Envelope {
-    /// The sender's cluster. A server rejects messages of another cluster. From level 2 on, this
+    /// The sender's cluster. A server rejects messages of another cluster. After the founding, it
     /// identifies the sender's history within that cluster, and a host must pass it on unchanged.
     pub cluster: ClusterId,
     pub from: NodeId,

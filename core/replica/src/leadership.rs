@@ -3,7 +3,6 @@
 //! `promise.rs` has the opposite: for how long a server leaves leadership to its leader.
 
 pub(crate) mod disk_stall;
-mod former_stalls;
 pub(crate) mod promise;
 mod stale_timeout_now;
 pub(crate) mod stall_detector;

@@ -52,7 +52,7 @@ use flotilla_cache::Command;
 use flotilla_raft::{Message, Output, ReadOutcome};
 use flotilla_redis::ScriptEngine;
 use flotilla_storage::{DiskError, Quarantine, Record};
-use flotilla_types::{Address, CalendarTime, FormerBehavior, Instant, KnownBug, earlier};
+use flotilla_types::{Address, CalendarTime, Instant, KnownBug, earlier};
 use std::iter::Peekable;
 use std::sync::Arc;
 
@@ -216,12 +216,7 @@ impl Replica {
     /// Begins the work that no input has asked for. It may give consensus more to do, so it comes
     /// before `process_output`.
     fn begin_due_work(&mut self, now: Instant, out: &mut Effects) {
-        if self.shared.release.has(FormerBehavior::StallsByCause) {
-            self.transfer_if_disk_stalled(now, out)
-        } else {
-            self.make_way_if_stalled(now, out)
-        }
-
+        self.make_way_if_stalled(now, out);
         self.release_writes(now, out);
         self.advance_time_if_due(now);
         if self.shared.has_serving_level() {

@@ -13,7 +13,7 @@ use crate::leadership::stall_detector::Work;
 use crate::server::Replica;
 use flotilla_cache::{Command, Configure, Found, Query, Refusal, StampedCommand};
 use flotilla_raft::{EventLevel, ProposeRefusal, ReadVia, Role};
-use flotilla_types::{FormerBehavior, Index, Instant, Level, LogTime, Position};
+use flotilla_types::{Index, Instant, Level, LogTime, Position};
 use pending_requests::RequestOrigin;
 
 /// After so many bytes of replies, confirmed reads wait for the next step. The host counts and
@@ -45,15 +45,8 @@ impl Replica {
                 }
             }
             RequestBody::Read { query, consistency } => {
-                // Replicated limits may be outdated here until the read is confirmed. So only level
-                // 1, where limits are local, refuses now. Otherwise `answer_read` checks them.
-                if self.level() == Level::ONE
-                    && let Some(refusal) = self.shared.cache.config().query_refusal(&query)
-                {
-                    let refused = Outcome::Refused(refusal);
-                    return out.answers.push(origin.response(refused));
-                }
-
+                // The limits may be outdated until the read is confirmed, so `answer_read` checks
+                // them.
                 self.monitoring.count_read_request(consistency);
                 let via = match consistency {
                     Consistency::Quorum => ReadVia::Quorum,
@@ -82,13 +75,7 @@ impl Replica {
                 ..
             }
         );
-        let redirects_stale_reads = self
-            .shared
-            .release
-            .has(FormerBehavior::TooNewStaleReadsWait);
-        if self.shared.leads_in().is_some()
-            || (is_stale && self.level() > Level::ONE && !redirects_stale_reads)
-        {
+        if self.shared.leads_in().is_some() || is_stale {
             let refused = Outcome::Refused(Refusal::Level { needed });
             out.answers.push(origin.response(refused));
         } else {
@@ -141,10 +128,7 @@ impl Replica {
     /// the leader knows the time again. Otherwise a key would expire early.
     pub(super) fn may_release_writes(&self) -> bool {
         let shared = &self.shared;
-        let needs_time = shared.leads_in().is_some()
-            && shared.shutdown.is_none()
-            && self.level() > Level::ONE
-            && !shared.release.has(FormerBehavior::HeldWritesIgnoreTime);
+        let needs_time = shared.leads_in().is_some() && shared.shutdown.is_none();
         self.snapshots.may_release(shared) && !(needs_time && self.lacks_time())
     }
 
@@ -249,7 +233,6 @@ impl Replica {
 
     fn has_room_for_replies(&self) -> bool {
         self.reads.answered_bytes < STEP_REPLY_BYTES
-            || self.shared.release.has(FormerBehavior::ReadsAnsweredAtOnce)
     }
 
     /// How many servers have the entry on their disks. `None` unless this one leads.
@@ -276,9 +259,9 @@ impl Replica {
     ) {
         let index = self.shared.applied.index;
         let time = self.log_time(now);
-        // A stale read can't wait for the log to expire keys, so from level 2 on it hides those
-        // that have expired by this server's time. `LogTime::ZERO` hides none.
-        let is_stale = staleness.is_some() && self.shared.bootstrap_state.is_some();
+        // A stale read can't wait for the log to expire keys, so it hides those that have expired
+        // by this server's time. `LogTime::ZERO` hides none.
+        let is_stale = staleness.is_some();
         let found = match (self.shared.cache.config().query_refusal(&query), &query) {
             (Some(refusal), _) => Err(refusal),
             (None, Query::Redis(commands)) => Ok(self.read_commands(

@@ -14,7 +14,7 @@ use crate::server::shutdown::Shutdown;
 use crate::serving::pending_requests::RequestOrigin;
 use flotilla_cache::Cache;
 use flotilla_raft::{EventLevel, Output, Raft, Role};
-use flotilla_types::{Incarnation, Instant, KnownBug, Position, Release, Term};
+use flotilla_types::{Incarnation, Instant, KnownBug, Position, Term};
 use std::sync::Arc;
 
 #[derive(Clone, Debug)]
@@ -22,7 +22,6 @@ pub(super) struct Shared {
     pub(super) config: Arc<Config>,
     pub(super) overrides: Arc<CacheOverrides>,
     pub(super) member: Member,
-    pub(super) release: Release,
     pub(super) raft: Raft,
     /// The output of consensus. Kept so that its buffers are reused.
     pub(super) output: Output,
@@ -39,7 +38,7 @@ pub(super) struct Shared {
     /// The units of work of the commands that the latest step has applied. It decides no effect.
     pub(super) step_work: u64,
     /// The applied state of the founding (`bootstrap/bootstrap_id.rs`). `None` until it has applied
-    /// the entry that begins level 2.
+    /// that entry.
     pub(super) bootstrap_state: Option<Arc<BootstrapState>>,
     pub(super) foundings: Foundings,
     /// Identifies the entries of the log, for comparisons with a leader's.

@@ -2,9 +2,8 @@
 //! entry, and every server estimates it to answer reads.
 //!
 //! This module doesn't know how readings of other clocks travel (`status/`), and proposes no entry
-//! itself. Start with [`Time::log_time`]. It takes the latest of three sources: `log_clock.rs` at
-//! every level, `calendar.rs` from level 2 on, and `follower.rs` from level 3 on. `advance.rs` lets
-//! keys expire while no client writes.
+//! itself. Start with [`Time::log_time`]. It takes the latest of three sources: `log_clock.rs`,
+//! `calendar.rs` and `follower.rs`. `advance.rs` lets keys expire while no client writes.
 
 mod advance;
 mod calendar;
@@ -92,7 +91,8 @@ impl Time {
         estimate.max(self.calendar_log_time(shared, now).unwrap_or_default())
     }
 
-    fn follows_calendar(&self, shared: &Shared) -> bool {
+    /// Tells whether log time follows the calendar. A follower then measures it by round trips.
+    pub(crate) fn follows_calendar(&self, shared: &Shared) -> bool {
         self.calendar.is_some() && shared.bootstrap_state.is_some()
     }
 

@@ -10,7 +10,8 @@ use super::history_name::{BINDS, HistoryName};
 use crate::config::Setup;
 use crate::config::cache_overrides::CacheOverrides;
 use crate::io::error::StopError;
-use flotilla_types::{FormerBehavior, StableHash};
+use crate::legacy_rules::{FOUNDED, UNFOUNDED};
+use flotilla_types::StableHash;
 
 use crate::config::replicated_settings::marked;
 use crate::consistency_check::term_history::TermHistory;
@@ -29,7 +30,7 @@ pub(super) const OF_CLUSTER: u64 = !(u64::MAX >> 24);
 /// The bit of an identity which says that the founding is the first entry of its log.
 const IS_FIRST: u64 = 2;
 
-/// What the log decides from level 2 on, beside the cache. The head of a snapshot has it too.
+/// What the log decides from its founding on, beside the cache. The head of a snapshot has it too.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct BootstrapState {
     pub(crate) entry: FoundingEntry,
@@ -185,8 +186,8 @@ impl Replica {
 impl Shared {
     /// See [`Replica::level`](crate::Replica::level).
     pub(crate) fn level(&self) -> Level {
-        let later = |_| self.cache.level().max(Level::TWO);
-        self.foundings.in_log.map_or(Level::ONE, later)
+        let later = |_| self.cache.level().max(FOUNDED);
+        self.foundings.in_log.map_or(UNFOUNDED, later)
     }
 
     /// The identity of the founding that binds this server.
@@ -255,21 +256,9 @@ impl Shared {
         }
     }
 
-    /// Updates the founding and the level from the records that consensus has just produced. A
-    /// second call changes nothing.
+    /// Finds the founding among the records that consensus has just produced, and tells consensus
+    /// which entries are foreign to the leader's. A second call changes nothing.
     pub(crate) fn note_founding(&mut self) {
-        self.find_founding();
-        let is_new = self.raft.log().last() == Position::ZERO;
-        self.raft.set_level(if is_new {
-            self.config.level_of_new_cluster()
-        } else {
-            self.level()
-        });
-    }
-
-    /// Finds the founding in the log, and tells consensus which entries are foreign to the
-    /// leader's.
-    fn find_founding(&mut self) {
         let in_log = &mut self.foundings.in_log;
         if let Some(state) = &self.bootstrap_state {
             *in_log = Some(state.entry);
@@ -391,17 +380,9 @@ impl Shared {
             return true;
         };
 
-        let difference = if self.release.has(FormerBehavior::HistoriesUnproven) {
-            let own = self.bootstrap_state.as_ref();
-            own.and_then(|own| {
-                own.terms
-                    .first_difference(self.applied.index, &theirs.terms)
-            })
-        } else {
-            self.extend_history();
-            let shared = self.raft.commit().min(covers.index);
-            self.history.terms().first_difference(shared, &theirs.terms)
-        };
+        self.extend_history();
+        let shared = self.raft.commit().min(covers.index);
+        let difference = self.history.terms().first_difference(shared, &theirs.terms);
         if let Some(index) = difference {
             let commit = self.raft.commit();
             self.stop(StopError::SnapshotConflict { index, commit }, out);

@@ -18,7 +18,7 @@ pub(crate) enum HistoryName {
     Unfounded,
     /// The founding in the sender's log, which binds the sender once it is committed.
     Founding { id: u64, binds: bool },
-    /// The leader's history up to the entry before an append, from level 10 on.
+    /// The leader's history up to the entry before an append.
     Proof(Proof),
 }
 

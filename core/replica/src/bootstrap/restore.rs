@@ -6,6 +6,7 @@ use crate::config::Setup;
 use crate::consistency_check::applied_digest::AppliedDigest;
 use crate::io::Effects;
 use crate::io::error::StopError;
+use crate::legacy_rules::Rule;
 use crate::persistence::codec::{SnapshotEncoder, SnapshotHead};
 use crate::server::Replica;
 use flotilla_cache::Cache;
@@ -13,7 +14,7 @@ use flotilla_raft::Membership;
 use flotilla_storage::{
     Disk, DiskOp, HardState, Identity, Record, RecoveryError, SnapshotFileWriter, recover,
 };
-use flotilla_types::{Incarnation, Index, Level, Position, Term};
+use flotilla_types::{Incarnation, Index, Position, Term};
 use std::sync::Arc;
 
 const PIECE_BYTES: usize = 1 << 20;
@@ -41,7 +42,7 @@ pub fn restore_disk(
     let mut wal = recover(disk, identity, &config.storage)?.wal;
 
     let digest = AppliedDigest::of_founding(member.cluster.0, cache);
-    let bootstrap_state = if cache.level() > Level::ONE {
+    let bootstrap_state = if Rule::Founded.holds_at(cache.level()) {
         let state = BootstrapState::restored(setup, index, digest.effects, cache);
         Some(Arc::new(state))
     } else {

@@ -4,6 +4,7 @@
 //! from there keeps its limits, so other defaults hold only in one that was bootstrapped at level 3
 //! or later. Level 11 changes some defaults in every cluster.
 
+use crate::legacy_rules::Rule;
 use flotilla_cache::{
     AUTO_CAPACITY, ClusterSettings, Config, HIGHEST_TTL_MAX, NamedSettings, PolicyKind,
     later_policy, level_of_list,
@@ -62,7 +63,7 @@ impl CacheOverrides {
     /// below level 11.
     #[must_use]
     pub fn of_new_cluster(&self, config: &Config) -> ClusterSettings {
-        self.of_new_cluster_at(Level::THREE, config)
+        self.of_new_cluster_at(Rule::Overrides.since(), config)
     }
 
     /// Returns the settings at `level` of a cluster that was bootstrapped at level 3 or later.
@@ -88,7 +89,7 @@ impl CacheOverrides {
 
     /// Tells whether there are overrides, and they count at this level.
     pub(crate) fn apply_at(&self, level: Level) -> bool {
-        level >= Level::THREE && *self != CacheOverrides::default()
+        Rule::Overrides.holds_at(level) && *self != CacheOverrides::default()
     }
 
     /// Returns the overrides as strings, which recordings keep beside
@@ -139,5 +140,5 @@ fn changed(config: &Config, changes: &[(String, String)]) -> ClusterSettings {
 /// Whether these settings of a founding or a server were made with overrides. Only those have the
 /// settings of level 3.
 pub(crate) fn are_overridden(settings: &NamedSettings) -> bool {
-    level_of_list(settings) >= Level::THREE
+    Rule::Overrides.holds_at(level_of_list(settings))
 }

@@ -1,5 +1,5 @@
-//! From level 2 on, the cache's settings are in the log. A server's own settings change them only
-//! if they are new since its last start, and all voters name the same value.
+//! The cache's settings are in the log. A server's own settings change them only if they are new
+//! since its last start, and all voters name the same value.
 //!
 //! The log remembers what each server was last started with. So a restart with unchanged settings
 //! does not undo what a client has set meanwhile.
@@ -15,6 +15,7 @@ use super::cache_overrides::are_overridden;
 use crate::bootstrap::bootstrap_id::BootstrapState;
 use crate::io::Effects;
 use crate::io::event::Event;
+use crate::legacy_rules::{FOUNDED, UNFOUNDED};
 use crate::server::Replica;
 use flotilla_cache::{
     AddedConfig, Command, EvictionPolicy, NamedSettings, Restarted, known_at, level_of_list,
@@ -69,7 +70,7 @@ impl BootstrapState {
         if is_recorded || !self.has_left_level_one() {
             return self.settings_of(node).clone();
         }
-        let mut unchanged = known_at(Level::ONE, reported.clone());
+        let mut unchanged = known_at(UNFOUNDED, reported.clone());
         unchanged.retain(|(name, _)| name != MARK_NAME);
         unchanged
     }
@@ -112,7 +113,7 @@ impl BootstrapState {
             let as_before = if mark_of(&before).is_some() {
                 settings.clone()
             } else {
-                with_policy_of(Level::THREE, settings.clone())
+                with_policy_of(FOUNDED, settings.clone())
             };
 
             // A new default replaces only the former default.

@@ -3,6 +3,7 @@
 //! From level 2 on, they cover the bytes that files and messages have, so that every release and
 //! every target gets the same ones.
 
+use crate::legacy_rules::Rule;
 use flotilla_cache::{Applied, Cache};
 use flotilla_raft::{Entry, Payload};
 use flotilla_types::{Fingerprint, Level};
@@ -31,7 +32,7 @@ impl AppliedDigest {
     }
 
     pub(crate) fn add_entry(&mut self, entry: &Entry, level: Level) {
-        if level == Level::ONE {
+        if !Rule::Founded.holds_at(level) {
             self.entries = Fingerprint::of(&(self.entries, entry));
             return;
         }
@@ -47,7 +48,7 @@ impl AppliedDigest {
     }
 
     pub(crate) fn add_effects(&mut self, applied: &Applied, level: Level) {
-        self.effects = if level == Level::ONE {
+        self.effects = if !Rule::Founded.holds_at(level) {
             Fingerprint::of(&(self.effects, applied))
         } else {
             let removed = (&applied.removed, &applied.sessions_expired);

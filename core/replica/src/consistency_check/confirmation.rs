@@ -1,13 +1,13 @@
-//! From level 9 on, a follower answers from its own state only once its history has matched that
-//! of its present leader. Until then, it passes reads on, and repeats no session's reply.
+//! A follower answers from its own state only once its history has matched that of its present
+//! leader. Until then, it passes reads on, and repeats no session's reply.
 //!
 //! While a server is away, the others may return from old copies of their disks, and use a term
 //! again. Equal terms then prove nothing. So a follower needs a new match after its start, after an
 //! election timeout without a leader, and with each new leader.
 //!
-//! From level 10 on, an append that covers its whole log is such a match (`history_proof.rs`).
-//! Without one, the follower sends a [`Claim`] in a status, and the leader compares that with its
-//! own history. This also exposes a leader whose log is only a prefix of the follower's.
+//! An append that covers its whole log is such a match (`history_proof.rs`). Without one, the
+//! follower sends a [`Claim`] in a status, and the leader compares that with its own history. This
+//! also exposes a leader whose log is only a prefix of the follower's.
 //!
 //! With an injected bug, the same messages are sent, so that a run differs only where the bug
 //! shows. But nothing waits for them, and every claim is confirmed.
@@ -16,8 +16,9 @@ use super::term_history::Mark;
 use crate::io::Effects;
 use crate::io::error::StopError;
 use crate::io::event::Event;
+use crate::legacy_rules::Rule;
 use crate::shared::Shared;
-use flotilla_types::{Duration, FormerBehavior, Index, Instant, Level, NodeId, Term};
+use flotilla_types::{Duration, Index, Instant, NodeId, Term};
 use serde::{Deserialize, Serialize};
 
 /// The [work](flotilla_cache::MAX_WORK) from which a step counts as long: about 10 ms.
@@ -25,10 +26,6 @@ const LONG_STEP_WORK: u64 = 1_000_000;
 
 /// How long a follower waits for a ruling before it sends its claim again.
 const RETRY_AFTER: Duration = Duration::millis(250);
-
-/// How much longer than an append a claim may take: it follows the leader's first commit, and a
-/// round of statuses.
-const CLAIM_DELAY: Duration = Duration::millis(500);
 
 /// A follower's statement of what it has applied.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -92,21 +89,15 @@ impl Confirmation {
     }
 
     fn has_new_leader(&self, shared: &Shared) -> bool {
-        shared.raft.leader().is_some()
-            && shared.raft.term() != self.led_term
-            && !shared.release.has(FormerBehavior::HistoriesUnproven)
+        shared.raft.leader().is_some() && shared.raft.term() != self.led_term
     }
 
     /// Tells whether the server has been without a match since its start, or for too long to be
     /// ready. The time before `busy_until`, the end of its latest long step, doesn't count.
     pub(crate) fn is_overdue(&self, shared: &Shared, now: Instant, busy_until: Instant) -> bool {
-        let mut limit = shared.config.raft.election_timeout_max;
-        if shared.level() < Level::TEN {
-            limit = limit + CLAIM_DELAY;
-        }
+        let limit = shared.config.raft.election_timeout_max;
         let is_recent = |at: Instant| now.since(at.max(busy_until)) <= limit;
-        let is_excused = self.times.matched_at.is_some_and(is_recent)
-            && !shared.release.has(FormerBehavior::HistoriesUnproven);
+        let is_excused = self.times.matched_at.is_some_and(is_recent);
         !self.is_confirmed(shared) && !is_excused
     }
 
@@ -141,7 +132,7 @@ impl Confirmation {
         // Only the start of a silence makes a claim due. A server that gets rulings but no appends,
         // as after its removal, would otherwise answer each ruling with a new claim.
         let was_silent = self.is_silent(shared, shared.called_at);
-        if !was_silent || shared.release.has(FormerBehavior::HistoriesUnproven) {
+        if !was_silent {
             self.next_claim = now;
         }
     }
@@ -152,7 +143,7 @@ impl Confirmation {
         self.heard_at = shared.raft.heard_at().unwrap_or(self.heard_at);
 
         // A server that returns with the lost history can depose the restored leader, and win
-        // before any follower's timeout. Release 0.9.0 noticed that only if it skipped a term.
+        // before any follower's timeout.
         if shared.raft.leader().is_some() {
             let is_new = self.has_new_leader(shared) || shared.raft.term() > self.led_term.next();
             self.led_term = shared.raft.term();
@@ -163,7 +154,7 @@ impl Confirmation {
             }
         }
 
-        // A follower that has caught up below level 9 stays ready when the level rises.
+        // A follower that has caught up before its level requires a match needs none then.
         let is_exempt = !is_required(shared) && self.suffices(shared, shared.applied.index);
         if is_exempt || shared.leads_in().is_some() {
             self.returned_with = None;
@@ -182,8 +173,7 @@ impl Confirmation {
     /// Tells whether a ruling of the leader of `term` answers a claim of the present return. The
     /// claim was sent at `asked`.
     pub(crate) fn is_ruling_current(&self, shared: &Shared, term: Term, asked: Instant) -> bool {
-        (term == self.led_term && asked >= self.times.returned_at)
-            || shared.release.has(FormerBehavior::HistoriesUnproven)
+        term == self.led_term && asked >= self.times.returned_at
     }
 
     /// Tells whether a claim up to `applied` covers all that is left of the log at the return.
@@ -262,7 +252,7 @@ fn claim_at(shared: &Shared, applied: Index) -> Option<Claim> {
 }
 
 fn is_required(shared: &Shared) -> bool {
-    shared.level() >= Level::NINE
+    Rule::Confirmation.holds_at(shared.level())
 }
 
 #[cfg(test)]

@@ -1,6 +1,5 @@
-//! From level 3 on, servers also compare what their caches contain. The digests of
-//! `applied_digest.rs` miss a value that was restored wrongly and is only read, because no entry's
-//! result depends on it.
+//! Servers also compare what their caches contain. The digests of `applied_digest.rs` miss a value
+//! that was restored wrongly and is only read, because no entry's result depends on it.
 //!
 //! The leader begins a round with an entry. Each server freezes its contents where it applies that
 //! entry, and reads them over many steps. From then on, each of its answers to the leader has the
@@ -11,9 +10,10 @@ use super::ConsistencyCheck;
 use super::applied_digest::AppliedDigest;
 use crate::io::event::{ComparisonReason, Event};
 use crate::io::{Discarded, Effects};
+use crate::legacy_rules::Rule;
 use crate::shared::Shared;
 use flotilla_cache::{Cache, FrozenContents};
-use flotilla_types::{Duration, Index, Instant, Level, NodeId};
+use flotilla_types::{Duration, Index, Instant, NodeId};
 use serde::{Deserialize, Serialize};
 
 /// A server reads this much [work](FrozenContents::work) in each interval, which is 26 MB/s.
@@ -59,7 +59,7 @@ pub(crate) struct Contents {
     pub(super) own: Option<(Index, AppliedDigest)>,
     /// Whether the cache came from a snapshot, and was not read to its end since.
     is_restored: bool,
-    /// Since when no round has kept this server busy. `None` before its first step at level 3.
+    /// Since when no round has kept this server busy. `None` until its level has comparisons.
     idle_since: Option<Instant>,
     /// For a leader: whether a member has restored a snapshot that the newest round did not read.
     is_wanted: bool,
@@ -94,7 +94,7 @@ impl Contents {
     /// Returns the state for a cache that came from a snapshot.
     pub(super) fn restored(cache: &Cache) -> Contents {
         Contents {
-            is_restored: cache.level() >= Level::THREE,
+            is_restored: Rule::ContentsCompared.holds_at(cache.level()),
             ..Contents::default()
         }
     }
@@ -188,7 +188,7 @@ impl ConsistencyCheck {
 
     /// Reads the part of the frozen contents that is due, and keeps the digest after the last one.
     pub(crate) fn read_contents(&mut self, shared: &Shared, now: Instant, out: &mut Effects) {
-        if shared.level() < Level::THREE {
+        if !Rule::ContentsCompared.holds_at(shared.level()) {
             return;
         }
 

@@ -1,5 +1,5 @@
-//! From level 10 on, each append proves the leader's history up to its previous entry. The follower
-//! compares that with its own log before it stores anything, so it never mixes two histories.
+//! Each append proves the leader's history up to its previous entry. The follower compares that
+//! with its own log before it stores anything, so it never mixes two histories.
 //!
 //! | the first difference is | the follower |
 //! |---|---|
@@ -8,7 +8,7 @@
 //! | in a snapshot's past that has no marks left | follows, and quarantines its old files |
 //!
 //! Asking the leader instead could deadlock: a ruling needs a commit, which may need this follower.
-//! Below level 10, only the entries that an append repeats, and snapshots, can be compared.
+//! Before the first raise, only the entries that an append repeats, and snapshots, can be compared.
 //!
 //! `log_history.rs` has the digests, and `bootstrap/history_name.rs` says how a message carries
 //! one.
@@ -21,7 +21,7 @@ use crate::io::event::Event;
 use crate::server::Replica;
 use crate::shared::Shared;
 use flotilla_raft::{AppendRequest, Message, Persist};
-use flotilla_types::{Address, FormerBehavior, Index, Instant, Level, Position};
+use flotilla_types::{Address, Index, Instant, Position};
 
 /// What an append shows about the entries that Raft takes to be equal in both logs.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -76,19 +76,10 @@ impl Replica {
 }
 
 impl Shared {
-    /// Tells whether this server keeps the history of its whole log, and compares it with leaders'.
-    pub(crate) fn compares_histories(&self) -> bool {
-        self.has_guards() && !self.release.has(FormerBehavior::HistoriesUnproven)
-    }
-
-    fn has_proofs(&self) -> bool {
-        self.level() >= Level::TEN && !self.release.has(FormerBehavior::HistoriesUnproven)
-    }
-
     /// Brings the history in line with the log.
     pub(crate) fn extend_history(&mut self) {
         if let Some(founding) = self.founding_in_log()
-            && self.compares_histories()
+            && self.has_guards()
         {
             let log = self.raft.log();
             self.history
@@ -104,7 +95,7 @@ impl Shared {
 
     /// Returns the proof for an append that follows the entry `previous`, if the level has one.
     pub(crate) fn proof_for(&self, previous: Index) -> Option<Proof> {
-        if !self.has_proofs() || !self.has_guards() {
+        if !self.has_serving_level() || !self.has_guards() {
             return None;
         }
         let mark = self.history.mark_for(previous)?;
@@ -114,13 +105,10 @@ impl Shared {
     fn compare_append(&mut self, name: HistoryName, request: &AppendRequest) -> Finding {
         // With an injected bug every append counts as proof, so that a run differs only where the
         // bug shows.
-        if !self.has_guards() && self.has_proofs() {
+        if !self.has_guards() && self.has_serving_level() {
             return Finding::Same;
         }
-        if !self.compares_histories()
-            || self.is_founding_foreign()
-            || request.term < self.raft.term()
-        {
+        if !self.has_guards() || self.is_founding_foreign() || request.term < self.raft.term() {
             return Finding::Unknown;
         }
 
@@ -161,7 +149,7 @@ impl Shared {
     /// marks the entries that differ as foreign. Returns false if the snapshot's history begins
     /// after all that is committed here, so that it may lack any of that.
     pub(crate) fn reaches_snapshot(&mut self, covers: Position, theirs: &LogHistory) -> bool {
-        if !self.compares_histories() {
+        if !self.has_guards() {
             return true;
         }
 

@@ -10,8 +10,9 @@
 use super::applied_digest::AppliedDigest;
 use super::term_history::{MAX_MARKS, Mark, TermHistory};
 use crate::bootstrap::bootstrap_id::{BootstrapState, FoundingEntry};
+use crate::legacy_rules::FOUNDED;
 use flotilla_raft::{Entry, Log};
-use flotilla_types::{Index, Level, Position};
+use flotilla_types::{Index, Position};
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 
@@ -92,7 +93,7 @@ impl LogHistory {
             _ => (applied, digest),
         };
         for entry in log.range(known, log.last().index) {
-            digest.add_entry(entry, Level::TWO);
+            digest.add_entry(entry, FOUNDED);
             if entry.position.index == founding.index {
                 digest.entries = founding.id;
             }
@@ -132,7 +133,7 @@ impl LogHistory {
                 && !before.is_command
             {
                 let mut digest = before.chain();
-                digest.add_entry(entry, Level::TWO);
+                digest.add_entry(entry, FOUNDED);
                 if digest.entries != own.digest {
                     return Some(index);
                 }

@@ -15,7 +15,7 @@ use crate::server::Replica;
 use crate::shared::Shared;
 use flotilla_cache::{Command, EvictionPolicy};
 use flotilla_raft::EventLevel;
-use flotilla_types::{Duration, FormerBehavior, Instant, Level};
+use flotilla_types::{Duration, Instant};
 use serde::{Deserialize, Serialize};
 
 /// A cache is nearly full if less than this share of a limit is free.
@@ -39,8 +39,7 @@ pub(super) fn is_enabled(shared: &Shared) -> bool {
         shared.cache.policy(),
         EvictionPolicy::NoEviction | EvictionPolicy::VolatileTtl
     );
-    !shared.release.has(FormerBehavior::ReadsWaitForWrites)
-        && config.keys_per_entry > 0
+    config.keys_per_entry > 0
         && config.keys_waiting > 0
         && !ignores_use
         && shared.cache.bytes_to_free(FREE_PPM) > 0
@@ -90,7 +89,7 @@ impl Replica {
             && !self.consistency.has_diverged()
             && shared.raft.handing_over_to().is_none()
             && self.status.proposed <= shared.applied.index
-            && (self.time.is_known() || self.level() == Level::ONE)
+            && self.time.is_known()
             && !self.snapshots.holds_back_writes(shared);
         if !is_due {
             return;

@@ -2,9 +2,8 @@
 //!
 //! A lease read or a quorum read changes no state, so other servers would not learn that its key is
 //! in use. The leader records a sample of its reads and adds a digest to the entries that it
-//! proposes. All servers apply the same digest, so their eviction agrees. From level 2 on,
-//! followers send it a sample of their own. Records may get lost: this costs hits, but never
-//! agreement.
+//! proposes. All servers apply the same digest, so their eviction agrees. Followers send it a
+//! sample of their own. Records may get lost: this costs hits, but never agreement.
 
 use flotilla_cache::{EntryId, ReadCount};
 use flotilla_types::{Index, Instant, NumberMap, settings};
@@ -17,9 +16,9 @@ settings! {
         /// The sampling rate: the leader records one in this many reads.
         one_in: u32 = 1, in 1..=1_000_000, "reads";
         /// The maximum number of recently read keys that are attached to a log entry. 0 disables
-        /// the read digest. At feature level 3 or later, the limit applies to each command in the
-        /// entry once the cache is half full. When the cache is nearly full, the leader may exceed
-        /// the limit to replicate its buffered keys sooner.
+        /// the read digest. The limit applies to each command in the entry once the cache is half
+        /// full. When the cache is nearly full, the leader may exceed the limit to replicate its
+        /// buffered keys sooner.
         keys_per_entry: u32 = 32, in 0..=4_096, "keys";
         /// The number of recently read keys that a server buffers for the next log entry. When the
         /// buffer is full, reads of other keys are not recorded. When the cache is nearly full, a

@@ -4,12 +4,13 @@ use crate::bootstrap::bootstrap_id::FoundingEntry;
 use crate::consistency_check::applied_digest::AppliedDigest;
 use crate::consistency_check::term_history::TermHistory;
 use crate::io::error::StartError;
+use crate::legacy_rules::{FOUNDED, UNFOUNDED};
 use crate::persistence::codec;
 use crate::persistence::snapshots::read_head;
 use flotilla_cache::{Command, StampedCommand};
 use flotilla_raft::{Entry, Membership, Payload};
 use flotilla_storage::{Config, Disk, Identity, recover};
-use flotilla_types::{Address, Incarnation, Index, Level, LogTime, NodeId, Position, Term};
+use flotilla_types::{Address, Incarnation, Index, LogTime, NodeId, Position, Term};
 
 /// The entries on a disk, reduced to what a comparison needs.
 #[derive(Clone, Debug)]
@@ -89,7 +90,7 @@ impl DiskHistory {
 
     /// Extends the history by an entry, with the digest and the marks that applying it would give.
     fn add(&mut self, entry: &Entry, digest: &mut AppliedDigest) {
-        digest.add_entry(entry, self.founding.map_or(Level::ONE, |_| Level::TWO));
+        digest.add_entry(entry, self.founding.map_or(UNFOUNDED, |_| FOUNDED));
         if self.founding.is_none()
             && let Some(founding) = FoundingEntry::of(entry)
         {

@@ -223,19 +223,6 @@ pub enum Event {
         server: NodeId,
         index: Index,
     },
-    /// The leader's disk has stored nothing of the log for `waited`. The leader appends an
-    /// entry as a probe, to see how fast the other disks are.
-    DisksProbed {
-        index: Index,
-        waited: Duration,
-    },
-    /// A majority has stored the probe much sooner than the leader's disk ends one write. The
-    /// leader transfers leadership.
-    OwnDiskStalled {
-        index: Index,
-        own: Duration,
-        others: Duration,
-    },
     /// The server has just stood still, so it does not follow this leader's request to take
     /// over.
     LateTransferIgnored {

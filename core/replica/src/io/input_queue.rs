@@ -3,7 +3,7 @@
 use super::{Envelope, Input};
 use crate::server::Replica;
 use flotilla_raft::Message;
-use flotilla_types::{CalendarTime, FormerBehavior, Instant};
+use flotilla_types::{CalendarTime, Instant};
 use std::collections::VecDeque;
 
 /// How far the calendar clock may move from the monotonic one before the replica is told of it
@@ -56,17 +56,12 @@ impl Inputs {
     /// Whether the leader may soon take the waiting pieces for lost.
     fn is_disk_behind(&self, replica: &Replica, now: Instant) -> bool {
         now.since(self.piece_taken_at).times(2) >= replica.config().raft.election_timeout_min
-            && !replica
-                .shared
-                .release
-                .has(FormerBehavior::WaitingPiecesRepeated)
     }
 }
 
 /// Clears the round of a heartbeat that overtakes waiting pieces. If its answer named the round,
-/// the leader would send the pieces again, and the copies would fill the memory. Leaders of earlier
-/// releases have no answer for "the pieces are queued", so the answer names round 0, from which a
-/// leader concludes nothing.
+/// the leader would send the pieces again, and the copies would fill the memory. So the answer names
+/// round 0, from which a leader concludes nothing.
 fn forget_round(input: &mut Input) {
     if let Input::Message(envelope) = input
         && let Message::SnapshotRequest(heartbeat) = &mut envelope.message

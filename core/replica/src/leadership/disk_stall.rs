@@ -1,6 +1,5 @@
 //! A disk that hangs reports no error, so a server measures how long its writes take.
 
-use super::former_stalls::Probing;
 use crate::server::Replica;
 use flotilla_types::{Duration, Instant};
 use serde::{Deserialize, Serialize};
@@ -13,8 +12,6 @@ pub(crate) const STALL: Duration = Duration::secs(2);
 pub(crate) struct DiskStall {
     pub(crate) log: WriteTime,
     snapshot: WriteTime,
-    /// The state that only the behavior of release 0.4.0 uses.
-    pub(crate) former: Probing,
 }
 
 /// A stopwatch for the writes of one disk queue.
@@ -27,17 +24,14 @@ pub(crate) struct WriteTime {
 }
 
 impl WriteTime {
-    /// Adds `span`, given the write that is now in progress. Returns whether a write has begun or
-    /// ended.
-    fn advance(&mut self, span: Duration, number: Option<u64>) -> bool {
-        let has_changed = self.number != number;
-        self.number = number;
-        self.lasting = if has_changed {
-            Duration::ZERO
-        } else {
+    /// Adds `span`, given the write that is now in progress.
+    fn advance(&mut self, span: Duration, number: Option<u64>) {
+        self.lasting = if self.number == number {
             Duration(self.lasting.0.saturating_add(span.0))
+        } else {
+            Duration::ZERO
         };
-        has_changed
+        self.number = number;
     }
 
     pub(crate) fn in_progress(self) -> Option<Duration> {
@@ -67,10 +61,7 @@ impl Replica {
         stall
             .snapshot
             .advance(span, self.snapshots.write_in_progress());
-        let has_log_write_changed = stall.log.advance(span, shared.log_queue.in_progress());
-        if has_log_write_changed {
-            stall.former.is_slower = false;
-        }
+        stall.log.advance(span, shared.log_queue.in_progress());
     }
 
     /// Returns how long the oldest write in progress has taken. A server without a timer takes no

@@ -1,17 +1,18 @@
-//! From level 9 on, a server tells its leader what it promises for leases, and keeps that promise
-//! across restarts. `flotilla_raft` has the rest, in `extensions/promises.rs`.
+//! A server tells its leader what it promises for leases, and keeps that promise across restarts.
+//! `flotilla_raft` has the rest, in `extensions/promises.rs`.
 //!
 //! Invariant: the disk never names a shorter promise than one that a leader may still count on.
 
+use crate::legacy_rules::Rule;
 use crate::server::Replica;
 use crate::shared::Shared;
 use flotilla_cache::{Command, Raise, StampedCommand};
 use flotilla_raft::{Config, Entry, Payload};
 use flotilla_storage::{Disk, DiskOp, promise_marker};
-use flotilla_types::{Duration, FormerBehavior, Index, Level, NodeId, Term};
+use flotilla_types::{Duration, Index, NodeId, Term};
 use serde::{Deserialize, Serialize};
 
-/// What a disk at level 9 names if it has no marker: the promise of 150 ms with 1% of drift. So a
+/// What a disk names if it has no marker: the promise of 150 ms with 1% of drift. So a
 /// cluster with the core's default settings needs no further write before its first lease.
 const WITHOUT_MARKER: Duration = Duration::micros(148_514);
 
@@ -20,7 +21,7 @@ pub(crate) struct StoredPromise {
     marker: Option<Duration>,
     /// The number of the write that replaces the marker, and the new promise.
     storing: Option<(u64, Duration)>,
-    /// Whether the next run is sure to find level 9 on the disk, and so to keep the promise.
+    /// Whether the next run is sure to find a level with promises on the disk, and so to keep them.
     is_level_durable: bool,
 }
 
@@ -52,19 +53,18 @@ impl Replica {
     pub(crate) fn restore_promise(&mut self, disk: &dyn Disk) {
         self.promise.marker = promise_marker::find(disk);
         let shared = &mut self.shared;
-        if shared.has_promises_at(shared.raft.log().last().index) && shared.heeds_promises() {
+        if shared.has_promises_at(shared.raft.log().last().index) {
             shared.raft.keep_promise(self.promise.durable());
         }
     }
 
-    /// Switches promises on with level 9, and brings the marker in line with the settings.
+    /// Switches promises on once the level has them, and brings the marker in line with the settings.
     pub(crate) fn advance_promise(&mut self) {
         // A new cluster has its first lease before the founding is applied.
         let shared = &mut self.shared;
         let needed = shared.applied.index.max(shared.founding_index());
         let has_promises = shared.has_promises_at(needed);
-        let counts = has_promises && shared.heeds_promises();
-        shared.raft.count_promises(counts);
+        shared.raft.count_promises(has_promises);
 
         let stored = &mut self.promise;
         stored.is_level_durable |= shared.raft.durable_last() >= needed;
@@ -72,7 +72,7 @@ impl Replica {
 
         let promise = shared.config.raft.promise();
         let may_replace = has_promises
-            && shared.level() >= Level::NINE
+            && Rule::Promises.holds_at(shared.level())
             && stored.storing.is_none()
             && shared.raft.earlier_promise().is_none();
         if may_replace && promise != stored.durable() {
@@ -96,19 +96,15 @@ impl Replica {
 }
 
 impl Shared {
-    /// Tells whether the cluster has level 9 once the entries up to `index` are applied.
+    /// Tells whether the cluster has promises once the entries up to `index` are applied.
     fn has_promises_at(&self, index: Index) -> bool {
         let applied = self.applied.index;
         let mut pending = self.raft.log().range(applied, index.max(applied));
-        self.level() >= Level::NINE || pending.any(begins_level_nine)
-    }
-
-    fn heeds_promises(&self) -> bool {
-        !(self.member.mutants.has_bugs() && self.release.has(FormerBehavior::BugsDisablePromises))
+        Rule::Promises.holds_at(self.level()) || pending.any(begins_promises)
     }
 }
 
-fn begins_level_nine(entry: &Entry) -> bool {
+fn begins_promises(entry: &Entry) -> bool {
     let Payload::Command(bytes) = &entry.payload else {
         return false;
     };
@@ -117,5 +113,5 @@ fn begins_level_nine(entry: &Entry) -> bool {
         Ok(Command::Apply(apply)) => Raise::of(&apply.operation).map(|Raise(level)| level),
         _ => None,
     };
-    level >= Some(Level::NINE)
+    level.is_some_and(|level| Rule::Promises.holds_at(level))
 }

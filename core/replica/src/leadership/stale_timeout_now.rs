@@ -6,7 +6,7 @@
 
 use crate::server::Replica;
 use flotilla_raft::{ClockJump, Event};
-use flotilla_types::{FormerBehavior, Instant};
+use flotilla_types::Instant;
 
 impl Replica {
     /// Whether the messages that arrive now may have waited during a standstill.
@@ -17,8 +17,7 @@ impl Replica {
             _ => None,
         });
         let jump = in_this_step.or(self.monitoring.clock_jump());
-        let was_just_paused = matches!(jump, Some((at, ClockJump::Forward { .. }))
-            if now.since(at) < shared.config.raft.election_timeout_min);
-        was_just_paused && !shared.release.has(FormerBehavior::LateTransfersCount)
+        matches!(jump, Some((at, ClockJump::Forward { .. }))
+            if now.since(at) < shared.config.raft.election_timeout_min)
     }
 }

@@ -10,9 +10,7 @@ use crate::io::Effects;
 use crate::io::event::{BugEffect, Event};
 use crate::server::Replica;
 use flotilla_raft::{AppendOutcome, Leader, Message, Progress, ProgressState, Role};
-use flotilla_types::{
-    Duration, Fingerprint, FormerBehavior, Index, Instant, KnownBug, NodeId, SmallMap, Term,
-};
+use flotilla_types::{Duration, Fingerprint, Index, Instant, KnownBug, NodeId, SmallMap, Term};
 use serde::{Deserialize, Serialize};
 
 /// How long a leader's work may stall before it makes way. With the election that follows, it fits
@@ -281,7 +279,6 @@ impl Replica {
     pub(crate) fn awaits_end_of_stall(&self, node: NodeId) -> bool {
         let stall = self.stalls.peers.get(&node).and_then(Peer::present_stall);
         stall.is_some_and(|stall| stall.lasting > Duration::ZERO)
-            && !self.shared.release.has(FormerBehavior::StallReportsLinger)
     }
 
     /// Remembers that a leader has stalled, for longer than that leader abstains from elections.
@@ -354,12 +351,7 @@ impl Replica {
             .stalls
             .stall()
             .is_some_and(|(_, lasting)| lasting >= STALL);
-        if !is_stalled
-            && !self
-                .shared
-                .release
-                .has(FormerBehavior::TransfersIgnoreQueue)
-        {
+        if !is_stalled {
             self.shared.raft.prolong_transfer(now);
         }
     }

@@ -245,9 +245,7 @@ alerts! {
         "For {FALLBACK_SECONDS} seconds, most lease reads have waited for a quorum because the \
          leader had no valid lease. They are still linearizable. The leader raises this alert.",
         "The alert names the cause and the remedy. Usually the lease is too short for the \
-         round-trip time, and all servers need longer election timeouts. Below feature level 9, \
-         first restart all servers with `reads = \"quorum\"`, then all with the new timeouts, and \
-         only then return to leases.";
+         round-trip time, and all servers need longer election timeouts.";
     ModelUnavailable { lasting: Duration }:
         "model-unavailable", Warning, "evicting without the model",
         "The [eviction model](eviction.md#the-machine-learning-model) has been unreachable, late \

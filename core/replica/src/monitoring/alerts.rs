@@ -5,7 +5,7 @@ use super::alert_table::{Alert, DiskUsage, QuorumCount};
 use super::{Impaired, Monitoring};
 use crate::shared::Shared;
 use flotilla_raft::{Leader, Membership, Progress, Role, Standing};
-use flotilla_types::{Duration, FormerBehavior, Instant, NodeId};
+use flotilla_types::{Duration, Instant, NodeId};
 
 impl Monitoring {
     /// Returns the alerts that hold now. `answered` says when a follower was last heard.
@@ -158,9 +158,7 @@ impl Monitoring {
             && quorum.failures_tolerated(|_| true) > Some(0)
         {
             let mut count = count_voters(membership, is_able);
-            if !shared.release.has(FormerBehavior::EitherEndBlamed) {
-                count.silent = missing.certain;
-            }
+            count.silent = missing.certain;
             alerts.push(Alert::QuorumAtRisk(count));
         }
     }

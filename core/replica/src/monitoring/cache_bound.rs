@@ -1,7 +1,7 @@
 //! Which of a cache's two limits it reaches first: the capacity, or `maxmemory`.
 
+use crate::legacy_rules::Rule;
 use flotilla_cache::Cache;
-use flotilla_types::Level;
 
 /// A limit of the cache's size, and how much of it is used.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, serde::Serialize)]
@@ -29,7 +29,7 @@ impl CacheBound {
             used: cache.memory(),
         };
 
-        if cache.level() == Level::ONE || memory.bytes == 0 {
+        if !Rule::Founded.holds_at(cache.level()) || memory.bytes == 0 {
             return capacity;
         }
         // `maxmemory` counts more for each key, so small keys can reach it first although it is

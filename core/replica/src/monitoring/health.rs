@@ -16,7 +16,7 @@ use crate::server::Replica;
 use core::fmt;
 use flotilla_raft::Standing;
 use flotilla_types::words::list;
-use flotilla_types::{Duration, Fingerprint, FormerBehavior, Index, Instant, NodeId};
+use flotilla_types::{Duration, Fingerprint, Index, Instant, NodeId};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
@@ -179,13 +179,9 @@ impl Health {
     /// server may have a history that the cluster has lost.
     fn commit_to_reach(&self, replica: &Replica) -> Option<Index> {
         let peers = || self.peers_within(PeerReport::LIFE);
-        let trusts_all = replica
-            .shared
-            .release
-            .has(FormerBehavior::HistoriesUnproven);
         match peers().find(|(node, _)| Some(*node) == replica.raft().leader()) {
-            Some((_, leader)) if !trusts_all => Some(leader.commit),
-            _ => peers().map(|(_, peer)| peer.commit).max(),
+            Some((_, leader)) => Some(leader.commit),
+            None => peers().map(|(_, peer)| peer.commit).max(),
         }
     }
 
@@ -222,9 +218,6 @@ impl Health {
         // Cap the span, so that a pause or a long command does not count as a stall.
         let span = now.since(std::mem::replace(&mut self.updated_at, now));
         let span = span.min(RECENT);
-        if replica.shared.release.has(FormerBehavior::StallsByCause) {
-            return;
-        }
 
         let id = replica.id();
         let raft = replica.raft();
@@ -359,10 +352,6 @@ impl Health {
     }
 
     pub(super) fn alerts(&self, replica: &Replica, seen: &Connectivity) -> Vec<Alert> {
-        if replica.shared.release.has(FormerBehavior::StallsByCause) {
-            return Vec::new();
-        }
-
         let members = replica.raft().membership().members();
         let timeout = replica.config().raft.election_timeout_max;
         let far = (seen.round_trips.iter()).filter(|(server, round_trip)| {
@@ -435,11 +424,7 @@ impl Health {
         // The others may not have connected yet to a server that has just started, so links to it
         // don't count as cut.
         let has_run = |node: &&NodeId| self.has_run_since(**node, Instant::ZERO);
-        let blames_either_end = replica.shared.release.has(FormerBehavior::EitherEndBlamed);
-        let witnesses = all
-            .clone()
-            .filter(|(node, _)| *node != own || !blames_either_end);
-        let cuts = witnesses.flat_map(|(from, report)| {
+        let cuts = all.clone().flat_map(|(from, report)| {
             let unreachable = report.unreachable.iter().filter(has_run);
             unreachable.map(move |to| (from, *to))
         });
@@ -456,9 +441,7 @@ impl Health {
 /// See [`HealthReport::is_low_on_disk`].
 fn is_low(usage: DiskUsage, replica: &Replica) -> bool {
     let free = usage.capacity.saturating_sub(usage.used);
-    let release = replica.shared.release;
     free < replica.cache().memory() + SPARE_DISK_BYTES
-        && !release.has(FormerBehavior::FlushesIgnoreDiskSpace)
 }
 
 /// Returns a number that changes whenever a follower gets, stores or applies something.

@@ -10,10 +10,11 @@ use super::fallbacks::Fallbacks;
 use super::health::{Connectivity, Health};
 use crate::bootstrap::Bootstrap;
 use crate::io::peer_report::PeerReport;
+use crate::legacy_rules::Rule;
 use crate::server::Replica;
 use flotilla_cache::EvictionPolicy;
 use flotilla_raft::{ClockJump, Progress, Role};
-use flotilla_types::{CalendarTime, Duration, FormerBehavior, Index, Instant, Level, NodeId};
+use flotilla_types::{CalendarTime, Duration, Index, Instant, NodeId};
 use std::collections::BTreeMap;
 use std::ops::Range;
 
@@ -246,10 +247,7 @@ impl Monitor {
     /// quorum. Raft can't detect this if all servers have lost data: none of them starts an
     /// election, so they exchange no Raft messages. A silent server is assumed to have its vote.
     fn reported_data_loss(&self, replica: &Replica, now: Instant) -> Option<Alert> {
-        let release = replica.shared.release;
-        if release.has(FormerBehavior::ReportedVotesOnHoldIgnored)
-            || !replica.raft().is_vote_on_hold()
-        {
+        if !replica.raft().is_vote_on_hold() {
             return None;
         }
 
@@ -363,14 +361,6 @@ impl Monitor {
     /// Names the members that a conflict has stopped. A supervisor restarts such a server, which
     /// stops again at once. So the alert ends only once that server has run for a while.
     fn conflict_alerts(&mut self, replica: &Replica, alerts: &mut Vec<Alert>) {
-        if replica
-            .shared
-            .release
-            .has(FormerBehavior::HistoriesUnproven)
-        {
-            return;
-        }
-
         let members = replica.raft().membership().members();
         for (&server, &(at, index)) in replica.monitoring.conflicts.iter() {
             if self.health.has_run_since(server, at) || !members.contains(&server) {
@@ -399,7 +389,8 @@ impl Monitor {
             Some(_) => NEARLY_FULL_PERCENT - 5,
             None => NEARLY_FULL_PERCENT,
         };
-        let refuses = cache.level() > Level::ONE && cache.policy() == EvictionPolicy::NoEviction;
+        let refuses =
+            Rule::Founded.holds_at(cache.level()) && cache.policy() == EvictionPolicy::NoEviction;
         let bound = CacheBound::of(cache);
         if refuses && bound.percent() >= threshold {
             alerts.push(Alert::CacheNearlyFull(bound));

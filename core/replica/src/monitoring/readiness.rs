@@ -144,10 +144,7 @@ impl Readiness {
                 .longest_write(now)
                 .is_some_and(|elapsed| elapsed >= limit);
 
-        // `former` has the measurement of release 0.4.0: see `leadership/former_stalls.rs`.
-        let was_measured_slowest =
-            replica.stalls.has_slowest_disk() || replica.disk_stall.former.is_slower;
-        was_measured_slowest || is_stalled_follower
+        replica.stalls.has_slowest_disk() || is_stalled_follower
     }
 
     /// Returns why the server is not ready, or `None` if it is.
@@ -194,35 +191,45 @@ impl Readiness {
 #[cfg(test)]
 mod tests {
     use super::{CATCH_UP_REPORTS, NotReady, PeerReport, Readiness};
+    use crate::bootstrap::history_name::{HistoryName, Proof};
     use crate::testing::bench::{CLUSTER, TestBench};
     use crate::{Envelope, Input, OperatorCommand};
+    use flotilla_cache::StampedCommand;
     use flotilla_raft::{AppendRequest, Entry, Message, Payload};
-    use flotilla_types::{Duration, Incarnation, Index, NodeId, Position, Term};
+    use flotilla_types::{
+        CalendarTime, Duration, Incarnation, Index, Level, NodeId, Position, Term,
+    };
 
-    /// At level 1. It has applied the first entry of n2.
+    /// It has applied the first entry of n2, which a heartbeat has confirmed.
     fn follower() -> TestBench {
         let mut bench = TestBench::new(3, |_| {});
         bench.only_these_respond(&[]);
 
-        let entry = Entry {
-            position: Position::new(Term(1), Index(1)),
-            payload: Payload::Noop,
+        let shared = &bench.replica.shared;
+        let founding = shared.draw_founding(Level::NEWEST, CalendarTime(0), &shared.config.cache);
+        let id = founding.id;
+        let position = Position::new(Term(1), Index(1));
+        let payload = Payload::Command(StampedCommand::from(founding).encode());
+        let mut append = |name: HistoryName, previous, entries| {
+            bench.step(Input::Message(Envelope {
+                cluster: name.encode(CLUSTER),
+                from: NodeId(2),
+                from_incarnation: Incarnation::FIRST,
+                to: NodeId(1),
+                to_incarnation: Incarnation::FIRST,
+                message: Message::AppendRequest(AppendRequest {
+                    term: Term(1),
+                    previous,
+                    entries,
+                    to_read: 0,
+                    commit: Index(1),
+                    round: 0,
+                }),
+            }));
         };
-        bench.step(Input::Message(Envelope {
-            cluster: CLUSTER,
-            from: NodeId(2),
-            from_incarnation: Incarnation::FIRST,
-            to: NodeId(1),
-            to_incarnation: Incarnation::FIRST,
-            message: Message::AppendRequest(AppendRequest {
-                term: Term(1),
-                previous: Position::ZERO,
-                entries: vec![entry],
-                to_read: 0,
-                commit: Index(1),
-                round: 0,
-            }),
-        }));
+        let name = HistoryName::Founding { id, binds: true };
+        append(name, Position::ZERO, vec![Entry { position, payload }]);
+        append(HistoryName::Proof(Proof::new(id, id)), position, Vec::new());
         bench
     }
 
@@ -247,7 +254,7 @@ mod tests {
             ..of_leader(2)
         };
 
-        assert_eq!(after(of_follower), None, "at level 1 no report is needed");
+        assert_eq!(after(of_follower), Some(NotReady::CatchesUp));
         assert_eq!(after(of_leader(1)), None);
         for _ in 1..CATCH_UP_REPORTS {
             assert_eq!(after(of_leader(2)), None);

@@ -12,11 +12,11 @@ use crate::io::{DiskQueue, Effects, Write, WriteId};
 use crate::server::Replica;
 use flotilla_raft::Standing;
 use flotilla_storage::{DiskOp, Quarantine, Record, SnapshotMark, Wal};
-use flotilla_types::{Duration, Index, Instant, Level, Position};
+use flotilla_types::{Duration, Index, Instant, Position};
 use serde::{Deserialize, Serialize};
 
-/// From level 3 on, the commit index waits this long for a write that takes it along, and then gets
-/// one of its own. That leaves 250 ms for the sync, so that the index is durable within a second.
+/// The commit index waits this long for a write that takes it along, and then gets one of its own.
+/// That leaves 250 ms for the sync, so that the index is durable within a second.
 const COMMIT_WRITE_DELAY: Duration = Duration::millis(750);
 
 /// The most snapshots on the disk: the two that are kept, and two that are to replace them.
@@ -38,7 +38,7 @@ pub(crate) struct LogQueue {
     written: u64,
     /// The commit index in the newest write.
     commit_recorded: Index,
-    /// Since when the commit index has been higher than that. Always `None` below level 3.
+    /// Since when the commit index has been higher than that.
     commit_waits_since: Option<Instant>,
     /// The consensus record that names the newest snapshot, until it is durable.
     snapshot_record: Option<SnapshotRecord>,
@@ -254,7 +254,7 @@ impl Replica {
     /// this, it would give up the last write before an idle time to a majority that has lost it.
     pub(crate) fn record_commit_if_idle(&mut self, now: Instant) {
         let commit = self.shared.raft.commit();
-        if commit <= self.shared.log_queue.commit_recorded || self.level() < Level::THREE {
+        if commit <= self.shared.log_queue.commit_recorded {
             return;
         }
 

@@ -9,7 +9,7 @@ use crate::io::error::StartError;
 use crate::server::Replica;
 use flotilla_raft::{EventLevel, Payload};
 use flotilla_storage::{Disk, DiskError, Identity, LogEntry, Recovered, RecoveryError};
-use flotilla_types::{Index, Instant, Level, Release};
+use flotilla_types::{Index, Instant};
 
 pub(crate) fn identity(member: &Member) -> Identity {
     Identity {
@@ -24,16 +24,12 @@ pub(crate) fn identity(member: &Member) -> Identity {
 pub(crate) fn recover(
     config: &Config,
     member: &Member,
-    release: Release,
     disk: &dyn Disk,
 ) -> Result<(Recovered, Index), StartError> {
-    // Entries that are applied from the disk report no events. A host for level 1 may expect those,
-    // so it loads the whole log.
-    let in_parts = config.level > Level::ONE && !member.mutants.any();
-    let bytes = if in_parts {
-        config.raft.memory_bytes
-    } else {
+    let bytes = if member.mutants.any() {
         u64::MAX
+    } else {
+        config.raft.memory_bytes
     };
 
     // The members and the founding are needed before any entry is applied.
@@ -43,7 +39,7 @@ pub(crate) fn recover(
         })
     };
     let limit = (bytes, &is_needed as &dyn Fn(&LogEntry) -> bool);
-    flotilla_storage::recover_in_parts(disk, identity(member), &config.storage, release, limit)
+    flotilla_storage::recover_in_parts(disk, identity(member), &config.storage, limit)
         .map_err(StartError::Recovery)
 }
 

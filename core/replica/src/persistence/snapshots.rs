@@ -25,7 +25,7 @@ use crate::shared::Shared;
 use backpressure::{RECORD_BYTES, entries_interval, snapshot_interval, work_interval};
 use flotilla_raft::{Entry, Membership};
 use flotilla_storage::{Identity, SnapshotMark};
-use flotilla_types::{FormerBehavior, Index, Instant, KnownBug, Level, Position};
+use flotilla_types::{Index, Instant, KnownBug, Position};
 use queue::SnapshotJob;
 use std::sync::Arc;
 
@@ -35,7 +35,7 @@ pub(crate) struct Snapshots {
     taken_at: Index,
     /// Payload bytes of the entries since then.
     applied_bytes: u64,
-    /// Their work, from level 3 on.
+    /// Their work.
     applied_work: u64,
     queue: SnapshotQueue,
     /// Durable snapshot files that the log does not name yet, oldest first.
@@ -47,18 +47,6 @@ pub(crate) struct Snapshots {
     received_state: Option<Box<RestoredState>>,
     /// Whether that snapshot's history was too far from this server's to be compared.
     is_received_uncompared: bool,
-}
-
-/// Whether a former release takes this snapshot however many are on the disk.
-fn piles_up(shared: &Shared, why: &SnapshotReason) -> bool {
-    match why {
-        SnapshotReason::LogBytes { .. }
-        | SnapshotReason::LevelRaised
-        | SnapshotReason::Threshold { .. } => {
-            shared.release.has(FormerBehavior::SnapshotsPileUp) && shared.level() < Level::THREE
-        }
-        _ => shared.release.has(FormerBehavior::OnlyDueSnapshotsWait),
-    }
 }
 
 impl Snapshots {
@@ -150,7 +138,7 @@ impl Snapshots {
         // Old snapshots are removed only once the log has stored the record of a newer one. A
         // leader with a slow log still applies entries, so it must wait, or the files would pile
         // up.
-        if shared.log_queue.has_too_many_snapshots() && !piles_up(shared, &why) {
+        if shared.log_queue.has_too_many_snapshots() {
             return;
         }
 

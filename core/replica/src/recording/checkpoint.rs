@@ -29,7 +29,7 @@ use bytes::Bytes;
 use flotilla_cache::{Cache, SnapshotWriter};
 use flotilla_raft::{Entry, Log, Membership, Output, Raft};
 use flotilla_storage::Quarantine;
-use flotilla_types::{Index, Instant, Mutants, NodeId, Position, Release, Term};
+use flotilla_types::{Index, Instant, Mutants, NodeId, Position, Term};
 use serde::{Deserialize, Serialize};
 use std::iter;
 use std::sync::Arc;
@@ -235,7 +235,6 @@ impl Replica {
                 config: Arc::clone(&config),
                 overrides: Arc::default(),
                 member,
-                release: Release::NEWEST,
                 raft: stored.raft.with_log(checkpoint.head.log()?),
                 output: Output::default(),
                 log_queue: stored.log_queue,

@@ -23,15 +23,15 @@ impl Replica {
         self.shared.member.node
     }
 
-    /// The level that this server has reached. Level 2 counts once its entry is in the log,
-    /// committed or not, because it changes the messages. A higher one counts once its entry is
-    /// applied.
+    /// The level that this server has reached, by the entries that it has applied. It is below
+    /// [`Level::OLDEST`] until the server has applied a new cluster's first entry, or the entry
+    /// that raises an old cluster.
     #[must_use]
     pub fn level(&self) -> Level {
         self.shared.level()
     }
 
-    /// The identity of the founding that binds this server. `None` at level 1.
+    /// The identity of the founding that binds this server. `None` until that is committed.
     #[must_use]
     pub fn founding(&self) -> Option<ClusterId> {
         self.shared.founding()

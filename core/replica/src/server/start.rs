@@ -26,9 +26,7 @@ use crate::time::Time;
 use flotilla_cache::{Cache, StampedCommand};
 use flotilla_raft::{EventLevel, Log, Membership, Output, Raft, Restored, Snapshot};
 use flotilla_storage::{Disk, Quarantine, Recovered};
-use flotilla_types::{
-    CalendarTime, FormerBehavior, Incarnation, Instant, KnownBug, Position, Release,
-};
+use flotilla_types::{CalendarTime, Incarnation, Instant, KnownBug, Position};
 use std::sync::Arc;
 
 impl Replica {
@@ -60,7 +58,7 @@ impl Replica {
     ) -> Result<Replica, StartError> {
         // Recover the disk, and restore the cache from the snapshot.
         let (mut recovered, unloaded) =
-            replay_from_disk::recover(&setup.config, &setup.member, setup.release, disk)?;
+            replay_from_disk::recover(&setup.config, &setup.member, disk)?;
         let mut base = Base::restore(&setup, &recovered, disk)?;
         report_recovery(&setup, disk, &mut recovered, &mut base, out);
 
@@ -91,7 +89,7 @@ impl Replica {
     ) -> Replica {
         let Base { state, applied, .. } = base;
         let commit = raft.commit();
-        let founding = find_founding(setup.release, &state, raft.log());
+        let founding = find_founding(&state, raft.log());
         let quarantined = flotilla_storage::list_quarantine(disk, &recovered.repairs);
         let awaits_repairs = !recovered.repairs.is_empty();
 
@@ -99,7 +97,6 @@ impl Replica {
             config: setup.config,
             overrides: setup.overrides.into(),
             member: setup.member,
-            release: setup.release,
             raft,
             output: Output::default(),
             log_queue: LogQueue::new(recovered.wal, recovered.repairs, commit),
@@ -252,18 +249,15 @@ fn start_raft(
 
     let settings = (Arc::new(config.raft.clone()), setup.seed);
     let mut raft = Raft::new(member.node, settings, restored, now).with_mutants(member.mutants);
-    raft.set_release(setup.release);
     raft.expect_read_ahead();
     Ok(raft)
 }
 
 /// Finds the entry that has bootstrapped the cluster, in the snapshot or else in the log.
-fn find_founding(release: Release, state: &RestoredState, log: &Log) -> Option<FoundingEntry> {
+fn find_founding(state: &RestoredState, log: &Log) -> Option<FoundingEntry> {
     match &state.bootstrap_state {
-        Some(of_snapshot) if !release.has(FormerBehavior::FoundingUnknownAtStart) => {
-            Some(of_snapshot.entry)
-        }
-        _ => {
+        Some(of_snapshot) => Some(of_snapshot.entry),
+        None => {
             let mut entries = log.range(log.base().index, log.last().index);
             entries.find_map(FoundingEntry::of)
         }

@@ -7,6 +7,7 @@ use crate::consistency_check::applied_digest::AppliedDigest;
 use crate::io::error::StopError;
 use crate::io::event::Event;
 use crate::io::{Effects, Outcome};
+use crate::legacy_rules::Rule;
 use crate::server::{Replica, mutants};
 use flotilla_cache::{
     Applied, Applier, Command, Keyspace, Lookups, NamedSettings, Notice, Operation, RedisCommand,
@@ -190,15 +191,13 @@ impl Replica {
         out: &mut Effects,
     ) {
         self.shared.digest.add_effects(applied, level);
-        if level >= Level::THREE {
-            self.snapshots.count_work(work);
-        }
+        self.snapshots.count_work(work);
 
         self.apply_beside_cache(index, command, out);
         self.eviction
             .learn_from_entry(&self.shared, command, applied, out);
         self.consistency.bound_frozen_contents(&self.shared, out);
-        if *command == Command::Compare && level >= Level::THREE {
+        if *command == Command::Compare && Rule::ContentsCompared.holds_at(level) {
             self.consistency.freeze_contents(&self.shared, out);
         }
     }
@@ -249,7 +248,7 @@ impl Replica {
                     .add(entry, self.shared.digest.entries);
             }
             let shared = &mut self.shared;
-            if shared.compares_histories() {
+            if shared.has_guards() {
                 (shared.history).note_applied(entry, shared.digest, shared.raft.log());
             }
             self.consistency.note_applied(shared);

@@ -8,7 +8,7 @@ use crate::server::Replica;
 use flotilla_raft::quorum::Voters;
 use flotilla_raft::{MembershipChange, Role};
 use flotilla_types::words::list;
-use flotilla_types::{FormerBehavior, Instant, Level, NodeId};
+use flotilla_types::{Instant, Level, NodeId};
 use serde::Serialize;
 
 /// The servers to add and to remove, with what the host knows about them.
@@ -34,10 +34,8 @@ pub struct MemberOrder {
 pub enum OrderRefusal {
     #[error("this server no longer leads: try again")]
     NotLeader,
-    #[error(
-        "members change only from level 2 on: upgrade all servers, then use CONFIG SET level 2"
-    )]
-    LevelOne,
+    #[error("the cluster is raising its feature level: try again")]
+    LevelTooOld,
     #[error("{node} is no member; the members are {}", list(.members))]
     NoMember { node: NodeId, members: Vec<NodeId> },
     #[error("{node} is a member already")]
@@ -117,8 +115,8 @@ impl Replica {
         let Role::Leader(leader) = self.shared.raft.role() else {
             return Err(OrderRefusal::NotLeader);
         };
-        if self.level() == Level::ONE {
-            return Err(OrderRefusal::LevelOne);
+        if self.shared.awaits_first_raise() {
+            return Err(OrderRefusal::LevelTooOld);
         }
         let voters = self.voters_after(order)?;
 
@@ -158,7 +156,7 @@ impl Replica {
         let membership = self.shared.raft.membership();
         let wanted = membership.wanted.as_ref().map(|wanted| &wanted.voters);
         let waiting = Vec::from_iter(membership.learners_to_promote());
-        if !waiting.is_empty() && !self.shared.release.has(FormerBehavior::OrdersMerge) {
+        if !waiting.is_empty() {
             // While an earlier order waits for its learners, the only order allowed is to remove
             // exactly those. That cancels the whole earlier order, including its removals.
             let cancels = order.add.is_empty()
@@ -230,17 +228,13 @@ mod tests {
     }
 
     #[test]
-    fn only_a_leader_above_level_one_changes_the_members() {
+    fn only_a_leader_changes_the_members() {
         let follower = TestBench::new(3, |_| {});
         assert_eq!(
             plan(&follower, &[4], &[]),
             OrderRefusal::NotLeader.to_string()
         );
-        assert_eq!(
-            plan(&leader(Level::ONE), &[4], &[]),
-            OrderRefusal::LevelOne.to_string()
-        );
-        assert_eq!(plan(&leader(Level::TWO), &[4], &[2]), "n1, n3 and n4");
+        assert_eq!(plan(&leader(Level::OLDEST), &[4], &[2]), "n1, n3 and n4");
     }
 
     #[test]
@@ -256,7 +250,7 @@ mod tests {
 
     #[test]
     fn a_server_whose_release_lacks_the_level_is_not_added() {
-        let bench = leader(Level::THREE);
+        let bench = leader(Level::ELEVEN);
         let order = MemberOrder {
             add: vec![NodeId(4)],
             connected: vec![NodeId(4)],
@@ -264,7 +258,7 @@ mod tests {
             ..MemberOrder::default()
         };
         let refusal = bench.replica.plan_change(bench.now, &order).unwrap_err();
-        let expected = "n4 runs a release that can't use level 3: upgrade it first";
+        let expected = "n4 runs a release that can't use level 11: upgrade it first";
         assert_eq!(refusal.to_string(), expected);
     }
 

@@ -5,7 +5,7 @@ use crate::server::Replica;
 use bytes::Bytes;
 use flotilla_cache::{Found, Keyspace, Notice, Operation, RedisCommand, Replied, ScriptReads};
 use flotilla_redis::{Run, find, keys_of, read_with_scripts};
-use flotilla_types::{FormerBehavior, Instant, Level, LogTime, StableHash};
+use flotilla_types::{Instant, LogTime, StableHash};
 use std::cell::{Cell, RefCell};
 use std::collections::BTreeMap;
 
@@ -49,14 +49,10 @@ impl Replica {
         let engine = self.scripts.as_deref();
         // A recording tells the runs of a script apart by their seeds, so the seed also depends on
         // the server and on how far it has applied.
-        let seed = if self.level() >= Level::THREE {
-            StableHash::of(now.0)
-                .number(self.shared.applied.index.0)
-                .number(self.shared.member.node.0)
-                .finish()
-        } else {
-            now.0
-        };
+        let seed = StableHash::of(now.0)
+            .number(self.shared.applied.index.0)
+            .number(self.shared.member.node.0)
+            .finish();
 
         let reports_scripts = self.notices.are_changes_wanted;
         let next_position = Cell::new(0);
@@ -81,9 +77,7 @@ impl Replica {
         );
         self.report_script_reads(origin, script_keys.into_inner());
 
-        let has_reading_transactions =
-            !(self.shared.release).has(FormerBehavior::ReadingTransactionsLogged);
-        if has_reading_transactions && may_hide_too_much_work(&replied) {
+        if may_hide_too_much_work(&replied) {
             replied.withhold_last_reply();
         }
 

@@ -3,6 +3,7 @@
 
 use super::encoding::{Addition, Answer, Assurances, Question, Report, Statement};
 use crate::io::Effects;
+use crate::legacy_rules::FOUNDED;
 use crate::server::Replica;
 use crate::time::Source;
 use flotilla_raft::Message;
@@ -40,16 +41,15 @@ impl Replica {
 
         if let Some((time, index)) = question.state {
             self.time.set(time, now);
-            if !self.time.measures_time(&self.shared) {
+            if !self.time.follows_calendar(&self.shared) {
                 self.learn_time(Source::Leader, index);
             }
             self.consistency.want(&self.shared, index);
         }
 
-        let highest = self.shared.release.highest_level();
         let answer = Answer {
             asked: question.asked,
-            highest_level: highest.min(question.level.unwrap_or(Level::TWO)),
+            highest_level: question.level.unwrap_or(FOUNDED).min(Level::NEWEST),
             calendar: self.own_calendar(now),
             settings: self.own_settings().clone(),
         };
@@ -87,7 +87,7 @@ impl Replica {
             // The ruling on a claim comes with the echo, so even a host without a calendar asks.
             addition.asked = addition.asked.or(assurances.claim.map(|_| now));
             Some((addition, assurances))
-        } else if is_asked && self.level() >= Level::THREE {
+        } else if is_asked && self.shared.bootstrap_state.is_some() {
             Some((self.addition(now), assurances))
         } else {
             None
@@ -111,7 +111,7 @@ impl Replica {
         let question = Question::decode(&status.content)?;
         let answer = Answer {
             asked: question.asked,
-            highest_level: question.level.unwrap_or(Level::TWO),
+            highest_level: question.level.unwrap_or(FOUNDED),
             calendar: None,
             settings: super::marked(self.level(), self.started_with()),
         };

@@ -1,5 +1,5 @@
-//! From level 10 on, a server that stops because its history conflicts with another one tells all
-//! members first. They raise an alert, so that the operator doesn't take it for a failed server.
+//! A server that stops because its history conflicts with another one tells all members first. They
+//! raise an alert, so that the operator doesn't take it for a failed server.
 
 use super::encoding::Statement;
 use crate::io::Effects;
@@ -8,7 +8,7 @@ use crate::io::event::Event;
 use crate::server::Replica;
 use crate::server::sending::envelope;
 use flotilla_raft::Message;
-use flotilla_types::{Index, Instant, Level, NodeId};
+use flotilla_types::{Index, Instant, NodeId};
 
 impl Replica {
     /// Sends the notices, if a conflict has stopped this server.
@@ -21,9 +21,6 @@ impl Replica {
             }
             _ => return,
         };
-        if shared.level() < Level::TEN {
-            return;
-        }
 
         let notice = Message::StatusResponse(Statement::Conflict(index).encode(self.term()));
         let members = shared.raft.membership().members().into_iter();

@@ -17,8 +17,7 @@ pub(super) struct Question {
     /// Set once the leader knows the time: its log time, and the index at which it wants a digest.
     pub(super) state: Option<(LogTime, Index)>,
     pub(super) verdict: Option<Judgement>,
-    /// The level to which the leader wants to rise, if it is above 2. It follows the other fields
-    /// only then, so all other questions and answers are those of release 0.2.0.
+    /// The level to which the leader wants to rise. It follows the other fields, if it is set.
     #[serde(skip)]
     pub(super) level: Option<Level>,
     /// The echo of [`Addition::asked`]. It follows the level, and such a question needs no answer.
@@ -31,6 +30,7 @@ pub(super) struct Question {
 
 impl Question {
     pub(super) fn encode(&self, term: Term) -> Status {
+        // An echo needs some level before it, which its receiver ignores.
         let level = self.level.unwrap_or(Level::THREE);
         match (self.level, self.echo, self.ruling) {
             (None, None, _) => encode(term, self),
@@ -54,9 +54,9 @@ impl Question {
 /// What a member says in a status.
 #[expect(clippy::large_enum_variant, reason = "it is never stored")]
 pub(super) enum Statement {
-    /// A report for the leader, with the parts that its level adds.
+    /// A report for the leader, with the parts that may follow it.
     Report(Report, Option<(Addition, Assurances)>),
-    /// From level 10 on: the member stops, because its leader lacks this committed entry.
+    /// The member stops, because its leader lacks this committed entry.
     Conflict(Index),
 }
 
@@ -101,7 +101,7 @@ pub(super) struct Report {
     pub(super) reads: Vec<ReadCount>,
 }
 
-/// What level 3 adds after each report that has an answer or [`Assurances`].
+/// What follows each report that has an answer or [`Assurances`].
 #[derive(Serialize, Deserialize)]
 pub(super) struct Addition {
     /// A reading of the member's monotonic clock, for the leader to echo. See `time/follower.rs`.
@@ -109,7 +109,7 @@ pub(super) struct Addition {
     pub(super) contents: ContentReport,
 }
 
-/// What level 9 adds after the [`Addition`], unless it is empty.
+/// What follows the [`Addition`], unless it is empty.
 #[derive(Default, PartialEq, Serialize, Deserialize)]
 pub(super) struct Assurances {
     /// See `leadership/promise.rs`.

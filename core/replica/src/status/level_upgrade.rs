@@ -6,6 +6,7 @@
 
 use super::{HeldRequests, INTERVAL};
 use crate::io::{Effects, Outcome, Request, RequestBody};
+use crate::legacy_rules::FOUNDED;
 use crate::server::Replica;
 use crate::serving::pending_requests::RequestOrigin;
 use flotilla_cache::{Command, Raise, Refusal, StampedCommand};
@@ -25,7 +26,7 @@ fn wanted(request: &Request) -> Option<Level> {
 /// Turns a request for a level that is reached into one for level 2.
 fn make_harmless(request: &mut Request) {
     if let RequestBody::Command(Command::Apply(apply)) = &mut request.body {
-        apply.operation = Raise(Level::TWO).into();
+        apply.operation = Raise(FOUNDED).into();
     }
 }
 

@@ -12,7 +12,7 @@ use crate::server::Replica;
 use crate::time::{Reading, Source};
 use flotilla_cache::Command;
 use flotilla_raft::{Message, Role};
-use flotilla_types::{FormerBehavior, Instant, Level, NodeId};
+use flotilla_types::{Instant, NodeId};
 use std::sync::Arc;
 
 impl Replica {
@@ -32,9 +32,7 @@ impl Replica {
         let was_slow = now.since(answer.asked.at) > self.shared.config.raft.election_timeout_max;
         if was_slow {
             let known = self.status.heard.get(&from);
-            if known.is_some_and(|heard| heard.tells_time(now))
-                || self.shared.release.has(FormerBehavior::SlowStatusesIgnored)
-            {
+            if known.is_some_and(|heard| heard.tells_time(now)) {
                 return;
             }
         } else {
@@ -99,9 +97,6 @@ impl Replica {
         // The leader knows the time only while a majority answers.
         if !self.may_know_time(now) {
             self.time.lose_majority();
-            if self.steps_down_if_far(now) {
-                return self.advance_status(now, out);
-            }
         } else if !self.time.is_known() {
             self.time.count_downtime(&self.shared, now);
             self.learn_time(Source::Majority, self.shared.raft.commit());
@@ -221,7 +216,7 @@ impl Replica {
             },
             state: self.time.is_known().then_some(state),
             verdict: None,
-            level: self.highest_wanted().filter(|level| *level > Level::TWO),
+            level: self.highest_wanted(),
             echo: None,
             ruling: None,
         }

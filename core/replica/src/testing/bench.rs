@@ -9,7 +9,7 @@ use bytes::Bytes;
 use flotilla_cache::Command;
 use flotilla_raft::{AppendOutcome, AppendResponse, Message, PreVoteResponse, VoteResponse};
 use flotilla_storage::{Disk, DiskError, FileInfo};
-use flotilla_types::{ClusterId, Duration, Incarnation, Index, Instant, Level, Mutants, NodeId};
+use flotilla_types::{ClusterId, Duration, Incarnation, Index, Instant, Mutants, NodeId};
 use std::sync::Arc;
 
 /// An empty disk. It ignores writes, because the bench reports them as durable at once.
@@ -61,10 +61,7 @@ pub(crate) const CLUSTER: ClusterId = ClusterId(7);
 
 impl TestBench {
     pub(crate) fn new(voters: u32, change: impl FnOnce(&mut Config)) -> TestBench {
-        let mut config = Config {
-            level: Level::NEWEST,
-            ..Config::default()
-        };
+        let mut config = Config::default();
         change(&mut config);
         config.validate().expect("can work");
 

@@ -10,7 +10,7 @@ use bytes::Bytes;
 use flotilla_cache::{Answer, Apply, Command, Operation, Query, RedisCommand, Sequence, SessionId};
 use flotilla_raft::Message;
 use flotilla_storage::{Disk, DiskError, FileInfo, read_snapshot_piece, supersede};
-use flotilla_types::{CalendarTime, Duration, Incarnation, Instant, Level, Mutants, NodeId};
+use flotilla_types::{CalendarTime, Duration, Incarnation, Instant, Mutants, NodeId};
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
@@ -66,6 +66,8 @@ pub(crate) struct Server {
     pub(crate) is_paused: bool,
     /// Messages to it are lost.
     pub(crate) is_deaf: bool,
+    /// Appends reach it without their proofs, so only a ruling can confirm it.
+    pub(crate) gets_no_proofs: bool,
     /// If set, the leader's questions to it wait here.
     pub(crate) late_questions: Option<Vec<Envelope>>,
     /// How long its monotonic clock has stood still.
@@ -92,14 +94,7 @@ pub(crate) struct TestCluster {
 impl TestCluster {
     /// Starts a cluster in which server 1 leads.
     pub(crate) fn new(servers: u32) -> TestCluster {
-        TestCluster::at_level(servers, Level::NEWEST)
-    }
-
-    pub(crate) fn at_level(servers: u32, level: Level) -> TestCluster {
-        let mut config = Config {
-            level,
-            ..Config::default()
-        };
+        let mut config = Config::default();
         config.cache.capacity_bytes = 1 << 30;
         config.cache.value_bytes = 16 << 20;
         config.cache.batch_bytes = 32 << 20;
@@ -354,6 +349,10 @@ impl TestCluster {
                 let data = read_snapshot_piece(&self.server(id).disk, whole, part);
                 piece.data = data.unwrap();
                 piece.to_read = 0;
+            }
+
+            if self.server(envelope.to.0).gets_no_proofs {
+                envelope.cluster = self.replica(id).shared.history_name().encode(CLUSTER);
             }
 
             let to = self.server(envelope.to.0);

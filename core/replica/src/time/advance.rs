@@ -108,15 +108,12 @@ impl Time {
         let mut until = self.stamp_time(shared, now);
         if shared.leads_in().is_none() && self.follows_calendar(shared) {
             // A follower's estimate lags behind the leader's time, so add the greatest likely lag.
-            let mut lag = shared.config.raft.election_timeout_min;
-            if self.measures_time(shared) {
-                let Some(measured) = self.time_lag(shared, now) else {
-                    shared.decline_read(origin, ReadObstacle::TimeUnknown, out);
-                    return None;
-                };
-                lag = lag.max(measured);
-            }
-            until = self.log_time(shared, now) + lag;
+            let Some(measured) = self.time_lag(shared, now) else {
+                shared.decline_read(origin, ReadObstacle::TimeUnknown, out);
+                return None;
+            };
+            until =
+                self.log_time(shared, now) + measured.max(shared.config.raft.election_timeout_min);
         }
 
         if !expires_by(&shared.cache, &query, until) {

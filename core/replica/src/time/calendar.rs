@@ -1,5 +1,5 @@
-//! From level 2 on, log time, by which keys expire, follows the latest calendar (wall clock) time
-//! that the clocks of a majority have reached.
+//! Log time, by which keys expire, follows the latest calendar (wall clock) time that the clocks of
+//! a majority have reached.
 //!
 //! A follower reads its clock at some moment between the leader's question and the answer, so the
 //! leader knows a range for each clock. If its own clock lies within the range of the majority, it
@@ -15,7 +15,7 @@ use crate::io::Effects;
 use crate::io::event::Event;
 use crate::shared::Shared;
 use flotilla_cache::Command;
-use flotilla_types::{CalendarTime, Duration, FormerBehavior, Index, Instant, LogTime, NodeId};
+use flotilla_types::{CalendarTime, Duration, Index, Instant, LogTime, NodeId};
 use serde::{Deserialize, Serialize};
 use smallvec::SmallVec;
 
@@ -173,7 +173,6 @@ impl Time {
         let log_time = self.exact_log_time(shared, now);
         if time + SKEW_TOLERANCE < in_log.epoch + Duration(log_time.0)
             && self.majority_shows(shared, now, time)
-            && !shared.release.has(FormerBehavior::DowntimeLostWhileAhead)
         {
             // The log says only to within `SKEW_TOLERANCE` how far it is ahead. Subtract that much,
             // so that no key expires early.

@@ -1,4 +1,4 @@
-//! From level 3 on, a follower knows how late its estimate of log time can be.
+//! A follower knows how late its estimate of log time can be.
 //!
 //! The time in a leader's question says nothing about how long the question was on its way, or
 //! waited while the follower was paused. So the follower adds a reading of its own clock to its
@@ -16,7 +16,7 @@ use super::Time;
 use super::log_clock::LogClock;
 use crate::shared::Shared;
 use crate::status::ANSWER_LASTS;
-use flotilla_types::{CalendarTime, Duration, FormerBehavior, Instant, Level, LogTime};
+use flotilla_types::{CalendarTime, Duration, Instant, LogTime};
 use serde::{Deserialize, Serialize};
 
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
@@ -43,14 +43,9 @@ impl FollowerTime {
 }
 
 impl Time {
-    /// Tells whether this server, as a follower, measures the time by round trips.
-    pub(crate) fn measures_time(&self, shared: &Shared) -> bool {
-        self.follows_calendar(shared) && shared.level() >= Level::THREE
-    }
-
     /// The reading that the leader is to return, if this server measures.
     pub(crate) fn ask(&mut self, shared: &Shared, now: Instant) -> Option<Instant> {
-        if !self.measures_time(shared) {
+        if !self.follows_calendar(shared) {
             return None;
         }
         self.follower.asked = Some(now);
@@ -75,9 +70,7 @@ impl Time {
 
         if is_quick {
             follower.measured = Some((sent_at, now));
-        } else if shared.release.has(FormerBehavior::SlowStatusesIgnored)
-            || (follower.clock.is_some() && follower.estimate(now) >= time)
-        {
+        } else if follower.clock.is_some() && follower.estimate(now) >= time {
             return false;
         }
         self.set_follower_clock(shared, time, now);
@@ -114,7 +107,7 @@ impl Time {
         now: Instant,
         before: Option<CalendarTime>,
     ) {
-        if !self.measures_time(shared) {
+        if !self.follows_calendar(shared) {
             return;
         }
         let Some((before, calendar)) = before.zip(self.own_calendar(now)) else {

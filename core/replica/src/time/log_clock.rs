@@ -6,7 +6,7 @@
 //! what they show, and a new leader continues where the last one was (LogCabin's cluster time;
 //! dissertation, section 6.3). Log time stops while no server runs.
 //!
-//! From level 2 on, the calendar decides (`calendar.rs`), and this estimate only keeps log time
+//! If the host has a calendar, that decides (`calendar.rs`), and this estimate only keeps log time
 //! running when clocks are set back. It then runs as slowly as a correct clock may, so that it
 //! never gets ahead.
 

@@ -1,6 +1,6 @@
 use crate::testing::cluster::TestCluster;
 use crate::{Input, NotReady, PeerReport, Readiness};
-use flotilla_types::{Duration, Level};
+use flotilla_types::Duration;
 
 /// Lets n3 miss the leader's messages for longer than an election timeout.
 fn cut_off_n3(cluster: &mut TestCluster) {
@@ -22,7 +22,8 @@ fn an_append_confirms_a_returning_follower_without_any_status() {
 
 #[test]
 fn a_ruling_from_an_earlier_return_confirms_nothing() {
-    let mut cluster = TestCluster::at_level(3, Level::NINE);
+    let mut cluster = TestCluster::new(3);
+    cluster.server(3).gets_no_proofs = true;
     let rulings_of_return = |cluster: &mut TestCluster| {
         cut_off_n3(cluster);
         cluster.server(3).late_questions = Some(Vec::new());
@@ -43,7 +44,8 @@ fn a_ruling_from_an_earlier_return_confirms_nothing() {
 
 #[test]
 fn a_follower_needs_a_match_with_the_leader_of_the_very_next_term() {
-    let mut cluster = TestCluster::at_level(3, Level::NINE);
+    let mut cluster = TestCluster::new(3);
+    cluster.server(3).gets_no_proofs = true;
     let term = cluster.replica(3).term();
     cluster.server(3).late_questions = Some(Vec::new());
     cluster.let_lead(2);

@@ -1,6 +1,6 @@
 use crate::testing::cluster::TestCluster;
 use crate::{Consistency, Event, Input};
-use flotilla_types::{Duration, Release};
+use flotilla_types::Duration;
 use std::ops::Range;
 
 const KEYS: u32 = 2_000;
@@ -68,11 +68,8 @@ fn keys_that_were_read_survive_a_batch_of_writes() {
 }
 
 #[test]
-fn reads_append_nothing_with_room_without_eviction_or_in_release_0_7() {
-    let mut former = filled("lru", 99);
-    former.server(1).replica.as_mut().unwrap().shared.release = Release::V0_7;
-
-    for mut cluster in [filled("lru", 70), filled("noeviction", 99), former] {
+fn reads_append_nothing_with_room_or_without_eviction() {
+    for mut cluster in [filled("lru", 70), filled("noeviction", 99)] {
         let before = cluster.replica(1).applied();
         read(&mut cluster, 1, 2);
         read(&mut cluster, 2, 2);

@@ -1,5 +1,4 @@
-//! From level 2 on, writers are slowed when snapshots fall behind, so that disk and memory stay
-//! within bounds.
+//! Writers are slowed when snapshots fall behind, so that disk and memory stay within bounds.
 //!
 //! While a server writes a snapshot, its log can't shrink, and values that the snapshot has can't
 //! be freed. So both may grow only in step with the snapshot's progress. A leader holds back
@@ -12,7 +11,7 @@ use crate::serving::pending_requests::{MAX_HELD, MAX_HELD_BYTES, RequestOrigin, 
 use crate::shared::Shared;
 use flotilla_cache::{Cache, Command};
 use flotilla_raft::{Message, Role};
-use flotilla_types::{FormerBehavior, Level, List};
+use flotilla_types::List;
 use serde::{Deserialize, Serialize};
 
 /// The most bytes that an entry needs in a segment besides its payload.
@@ -31,7 +30,7 @@ const SNAPSHOT_WORK: u64 = 300_000_000;
 /// of the time, however large they are.
 const WORK_PER_BYTE: u64 = 4;
 
-/// From level 3 on, `snapshot.entries` counts for each so many bytes of the cache.
+/// `snapshot.entries` counts for each so many bytes of the cache.
 const BYTES_PER_THRESHOLD: u64 = 64 << 20;
 
 /// A write is small if so many of them fit into an append of the usual size.
@@ -72,10 +71,6 @@ fn snapshot_bytes(cache: &Cache) -> u64 {
 /// Returns after how many bytes of entries the next snapshot begins. Large ones are rarer, or the
 /// disk would write little else.
 pub(super) fn snapshot_interval(shared: &Shared) -> u64 {
-    if shared.bootstrap_state.is_none() {
-        return shared.config.snapshot.log_bytes;
-    }
-
     let snapshots = shared.log_queue.wal().snapshots();
     let largest = snapshots.map(|mark| mark.len).max();
     // `log_allowance` is 9/8 of this, so 4/9 lets the log grow by half of the largest snapshot.
@@ -84,11 +79,7 @@ pub(super) fn snapshot_interval(shared: &Shared) -> u64 {
 
 /// Returns after how many entries the next snapshot begins.
 pub(super) fn entries_interval(shared: &Shared) -> u64 {
-    let times = if shared.level() >= Level::THREE {
-        snapshot_bytes(&shared.cache) / BYTES_PER_THRESHOLD
-    } else {
-        1
-    };
+    let times = snapshot_bytes(&shared.cache) / BYTES_PER_THRESHOLD;
     shared.config.snapshot.entries * times.max(1)
 }
 
@@ -133,9 +124,8 @@ impl Snapshots {
     /// Whether a leader proposes nothing for its clients now. Its followers can commit without its
     /// own disk, so that must not fall behind either.
     pub(crate) fn holds_back_writes(&self, shared: &Shared) -> bool {
-        shared.level() > Level::ONE
-            && (shared.log_queue.queued_bytes() > shared.config.raft.uncommitted_bytes
-                || self.is_behind(shared))
+        shared.log_queue.queued_bytes() > shared.config.raft.uncommitted_bytes
+            || self.is_behind(shared)
     }
 
     /// Whether consensus would refuse this large command as too much. If so, the leader queues it.
@@ -150,15 +140,13 @@ impl Snapshots {
         bytes > shared.raft.usual_append_bytes()
             && leader.uncommitted_bytes > 0
             && leader.uncommitted_bytes + bytes > config.uncommitted_bytes
-            && !shared.release.has(FormerBehavior::LargeWritesRefused)
     }
 
     /// Whether a follower begins no write to its log now.
     pub(crate) fn delays_log(&self, shared: &Shared) -> bool {
         let is_answer =
             |(_, _, message): &(_, _, Message)| matches!(message, Message::AppendResponse(_));
-        shared.level() > Level::ONE
-            && shared.leads_in().is_none()
+        shared.leads_in().is_none()
             && shared.shutdown.is_none()
             && self.is_behind(shared)
             && shared.log_queue.has_only_entries()
@@ -252,8 +240,7 @@ impl Snapshots {
         } else {
             command_size(oldest)
         };
-        let may_overtake =
-            small + reserved < room && !shared.release.has(FormerBehavior::HoldsRequestsInOrder);
+        let may_overtake = small + reserved < room;
 
         let mut sizes = self
             .backpressure

@@ -12,7 +12,7 @@ use crate::io::event::SnapshotReason;
 use crate::io::{Effects, Envelope};
 use crate::shared::Shared;
 use flotilla_raft::{Message, ProgressState, Role, SnapshotOutcome};
-use flotilla_types::{FormerBehavior, Index, Position};
+use flotilla_types::{Index, Position};
 use serde::{Deserialize, Serialize};
 
 /// After this many refusals, a snapshot counts as corrupt. One proves nothing: a follower also
@@ -84,7 +84,7 @@ impl Snapshots {
         if count < MAX_REFUSALS || covers.index != self.taken_at {
             return false;
         }
-        if shared.applied == covers && !shared.release.has(FormerBehavior::SnapshotsNotRewritten) {
+        if shared.applied == covers {
             self.rewrite(shared, out);
         } else {
             self.take(shared, SnapshotReason::Damaged, out);

@@ -8,7 +8,7 @@ use crate::io::event::{BugEffect, Event};
 use crate::io::{Discarded, Effects};
 use crate::shared::Shared;
 use flotilla_raft::{IncomingSnapshot, Snapshot};
-use flotilla_types::{FormerBehavior, Index, Instant, KnownBug, Position};
+use flotilla_types::{Index, Instant, KnownBug, Position};
 
 /// How many bytes must have arrived before a snapshot's head, which lists the members, is read. No
 /// head is this long.
@@ -168,10 +168,9 @@ impl Snapshots {
 /// Compares a snapshot's history with the server's own, and stops the server if they differ. If it
 /// stored the snapshot first, each restart would add a quarantined copy to its disk.
 fn may_store(shared: &mut Shared, restoration: &Restoration, out: &mut Effects) -> bool {
-    shared.release.has(FormerBehavior::SnapshotsStoredUnchecked)
-        || shared.admits_snapshot(
-            restoration.covers,
-            restoration.bootstrap_state.as_deref(),
-            out,
-        )
+    shared.admits_snapshot(
+        restoration.covers,
+        restoration.bootstrap_state.as_deref(),
+        out,
+    )
 }

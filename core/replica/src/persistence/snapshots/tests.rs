@@ -4,16 +4,12 @@ use crate::testing::bench::TestBench;
 use crate::{AppliedDigest, Config, Event, Input};
 use flotilla_cache::Cache;
 use flotilla_raft::Membership;
-use flotilla_types::{ClusterId, Duration, Index, Level, NodeId, Position, Release, Rope, Term};
+use flotilla_types::{ClusterId, Duration, Index, NodeId, Position, Rope, Term};
 
 /// Its followers have committed 40 entries that its own log has not stored. Before that, it had two
 /// snapshots.
-fn leader_with_stalled_log(level: Level, release: Release) -> TestBench {
-    let mut bench = TestBench::new(3, |config| {
-        config.level = level;
-        config.snapshot.entries = 4;
-    });
-    bench.replica.shared.release = release;
+fn leader_with_stalled_log() -> TestBench {
+    let mut bench = TestBench::new(3, |config| config.snapshot.entries = 4);
     bench.wait(Duration::secs(1));
     bench.write(12);
     assert_eq!(bench.replica.wal().snapshots().count(), 2);
@@ -35,7 +31,7 @@ fn snapshots_taken(bench: &TestBench) -> usize {
 
 #[test]
 fn snapshots_wait_for_a_stalled_log_and_go_on_after_it() {
-    let mut bench = leader_with_stalled_log(Level::NEWEST, Release::NEWEST);
+    let mut bench = leader_with_stalled_log();
     assert_eq!(snapshots_taken(&bench), 2);
     for write in bench.stalled_log.take().expect("it is stalled") {
         bench.step(Input::Durable(write));
@@ -43,15 +39,6 @@ fn snapshots_wait_for_a_stalled_log_and_go_on_after_it() {
     assert_eq!(snapshots_taken(&bench), 3);
     let named = Vec::from_iter(bench.replica.wal().snapshots().map(|mark| mark.position));
     assert_eq!((named.len(), named[1]), (2, bench.replica.shared.applied));
-}
-
-#[test]
-fn only_in_release_0_3_0_snapshots_pile_up_below_level_3() {
-    for (level, then) in [(Level::ONE, 10), (Level::TWO, 10), (Level::THREE, 2)] {
-        let taken = [Release::V0_3, Release::NEWEST]
-            .map(|release| snapshots_taken(&leader_with_stalled_log(level, release)));
-        assert_eq!(taken, [then, 2], "{level}");
-    }
 }
 
 #[test]

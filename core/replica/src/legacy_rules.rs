@@ -1,0 +1,43 @@
+//! What differs in a state below [`Level::OLDEST`]. Any directory may end in entries of an old
+//! level, and a server applies and replicates those until it reaches the first raise
+//! (`status/first_raise.rs`). A server of a new cluster is in such a state before its first entry.
+
+use flotilla_types::Level;
+
+/// A rule that only the states from some level on follow.
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum Rule {
+    /// The log has a founding, and the settings of the cache. `maxmemory` and the policies that
+    /// refuse writes are in force, and digests cover encoded bytes.
+    Founded,
+    /// The overrides of `config/cache_overrides.rs` count.
+    Overrides,
+    /// Servers compare what their caches contain.
+    ContentsCompared,
+    /// Servers keep their promises for leases across restarts.
+    Promises,
+    /// A returning follower needs a match with its leader's history.
+    Confirmation,
+}
+
+impl Rule {
+    /// Returns the first level that has the rule.
+    pub(crate) const fn since(self) -> Level {
+        match self {
+            Rule::Founded => Level::TWO,
+            Rule::Overrides | Rule::ContentsCompared => Level::THREE,
+            Rule::Promises | Rule::Confirmation => Level::NINE,
+        }
+    }
+
+    pub(crate) fn holds_at(self, level: Level) -> bool {
+        level >= self.since()
+    }
+}
+
+/// The level of a log without a founding.
+pub(crate) const UNFOUNDED: Level = Level::ONE;
+
+/// The level that a server's messages have once its log has a founding, whichever level that names.
+/// Every server can use it, so a request for it changes nothing, and statuses leave it out.
+pub(crate) const FOUNDED: Level = Rule::Founded.since();
