@@ -208,16 +208,6 @@ impl Config {
             _ => self.validate(),
         }
     }
-
-    /// Returns the nearest settings that a level accepts.
-    #[must_use]
-    pub fn nearest_at(&self, level: Level) -> Config {
-        let mut config = self.clone();
-        if OldRule::SmallBatches.holds_at(level) {
-            config.batch_operations = config.batch_operations.min(MAX_OPERATIONS_AT_LEVEL_TWO);
-        }
-        config
-    }
 }
 
 #[cfg(test)]

@@ -241,8 +241,12 @@ mod tests {
     }
 
     #[test]
-    fn an_empty_cache_begins_at_level_one() {
-        assert_eq!(Cache::new(Config::default()).level(), Level::ONE);
+    fn an_empty_cache_begins_at_level_one_and_its_snapshot_stays_there() {
+        let cache = Cache::new(Config::default());
+        assert_eq!(cache.level(), Level::ONE);
+
+        let restored = Cache::restore(Config::default(), &cache.snapshot());
+        assert_eq!(restored.map(|cache| cache.level()), Ok(Level::ONE));
     }
 
     fn founding(level: Level) -> StampedCommand {

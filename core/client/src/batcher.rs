@@ -19,9 +19,9 @@ pub use reads::ReadKind;
 
 use crate::{CallError, CallId, CallResult, Client, ConnectionId, Event, Output, Reply};
 use admission::{Load, WriteWindow};
-use flotilla_cache::{Answer, Command, Config, Operation, Query, Raise, Refusal};
+use flotilla_cache::{Answer, Config, Operation, Query};
 use flotilla_replica::monitoring::ClientWrites;
-use flotilla_replica::{Consistency, Outcome, Replica, Request, RequestBody, Response};
+use flotilla_replica::{Consistency, Outcome, Replica, Request, Response};
 use flotilla_types::{Duration, Index, Instant, Level, NodeId, SmallMap, earlier};
 use lane::Lane;
 use reply_budget::ReplyBudget;
@@ -367,38 +367,12 @@ impl<W> Calls<W> {
 
     /// Reports that the request was not sent, because there is no connection to that server.
     pub fn on_unreachable(&mut self, now: Instant, server: NodeId, request: &Request) {
-        self.on_unsent(now, server, request, Outcome::NotLeader { leader: None });
-    }
-
-    /// Reports that the request was not sent, because it needs a level that the server does not
-    /// know.
-    pub fn on_too_old(&mut self, now: Instant, member: NodeId, request: &Request) {
-        let refusal = match &request.body {
-            RequestBody::Command(Command::Apply(apply))
-                if Raise::of(&apply.operation).is_some() =>
-            {
-                Refusal::MemberBelowLevel { member }
-            }
-            body => Refusal::Level {
-                needed: body.level(),
-            },
+        let response = Response {
+            client: request.client,
+            id: request.id,
+            outcome: Outcome::NotLeader { leader: None },
         };
-        self.on_unsent(now, member, request, Outcome::Refused(refusal));
-    }
-
-    /// Handles a request that was never sent as if `server` had answered it with `outcome`.
-    fn on_unsent(&mut self, now: Instant, server: NodeId, request: &Request, outcome: Outcome) {
-        let client = request.client;
-        let id = request.id;
-        self.on_response(
-            now,
-            server,
-            Response {
-                client,
-                id,
-                outcome,
-            },
-        );
+        self.on_response(now, server, response);
     }
 
     /// See [`Client::on_disconnected`].

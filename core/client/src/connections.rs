@@ -400,11 +400,6 @@ impl<H: ConnectionHost> Connections<H> {
         self.shared.calls.on_unreachable(now, server, request);
     }
 
-    /// See [`Calls::on_too_old`].
-    pub fn on_too_old(&mut self, now: Instant, server: NodeId, request: &Request) {
-        self.shared.calls.on_too_old(now, server, request);
-    }
-
     /// See [`Client::on_disconnected`].
     pub fn on_disconnected(&mut self, now: Instant, server: NodeId) {
         self.shared.calls.on_disconnected(now, server);

@@ -2,7 +2,7 @@
 
 use crate::CallError;
 use bytes::Bytes;
-use flotilla_cache::{Answer, Operation, Query, RedisCommand, Refusal};
+use flotilla_cache::{Answer, Operation, Query, RedisCommand};
 use flotilla_redis::{Command, Error, Value, Version};
 use flotilla_types::{Instant, Level};
 use std::sync::Arc;
@@ -170,9 +170,6 @@ pub(super) fn plain(answer: Answer, version: Version, level: Level) -> Bytes {
     let reply = match answer {
         Answer::Reply(reply) => return reply,
         Answer::Configured => Value::OK,
-        Answer::Refused(Refusal::Level { needed }) if needed <= Level::OLDEST => {
-            awaits_raise().into()
-        }
         Answer::Refused(refusal) => Error::refused(refusal, level).into(),
         other => Error(format!("UNCERTAIN unexpected answer {other:?}")).into(),
     };

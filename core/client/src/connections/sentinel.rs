@@ -43,8 +43,6 @@ pub struct Announcement {
     /// Where clients reach it: a name, or an IP address without brackets.
     pub host: String,
     pub port: u16,
-    /// Whether it answers SENTINEL. False for a server of an earlier release.
-    pub is_sentinel: bool,
     /// See [`Connections::has_sentinel_clients`].
     pub has_sentinel_clients: bool,
     /// The host and number of its [port that is only a Sentinel](ConnectionHost::is_only_sentinel).
@@ -57,7 +55,6 @@ impl Announcement {
         Announcement {
             host,
             port,
-            is_sentinel: true,
             has_sentinel_clients: false,
             sentinel_address: None,
         }
@@ -70,7 +67,7 @@ impl Announcement {
                 .as_ref()
                 .map(|(host, port)| (&host[..], *port))
         } else {
-            self.is_sentinel.then_some((&self.host, self.port))
+            Some((&self.host, self.port))
         }
     }
 

@@ -1,8 +1,8 @@
 //! Commands at a server whose cluster has yet to raise itself to `Level::OLDEST`.
 
 use super::{Client, Host};
-use crate::Connections;
-use flotilla_cache::{Answer, Cache, Config, Refusal};
+use crate::{CallError, Connections};
+use flotilla_cache::{Cache, Config};
 use flotilla_types::{Index, Instant, Level};
 
 const WAITS: &str = "-CLUSTERDOWN this server waits until the cluster has raised its level to 10, \
@@ -58,6 +58,18 @@ fn a_command_that_has_waited_in_vain_may_be_repeated() {
     }
 }
 
+/// The write left before this server had applied anything, and so before it knew the level.
+#[test]
+fn a_write_that_may_have_been_applied_stays_uncertain() {
+    let mut client = at(Level::NINE, 5);
+    let may_have_been_applied = true;
+    let error = CallError::DeadlineExceeded {
+        may_have_been_applied,
+    };
+    let reply = client.send("SET k v").answer(Err(error)).replies();
+    assert!(reply.starts_with("-UNCERTAIN"), "{reply}");
+}
+
 #[test]
 fn commands_that_would_wait_for_entries_are_refused_at_once() {
     for command in ["BLPOP k 0", "XREAD BLOCK 0 STREAMS s $", "SUBSCRIBE news"] {
@@ -79,16 +91,5 @@ fn a_new_cluster_is_asked_at_once() {
     for command in ASKING {
         let mut client = at(level, 0);
         assert_eq!(requests(&mut client.send(command).connections), 1);
-    }
-}
-
-/// A server that has applied nothing can't know that its cluster is old.
-#[test]
-fn only_a_refusal_that_the_raise_will_end_may_be_repeated() {
-    for (needed, is_retryable) in [(Level::OLDEST, true), (Level::NEWEST, false)] {
-        let mut client = at(Level::ONE, 0);
-        let refused = Answer::Refused(Refusal::Level { needed });
-        let reply = client.send("GET k").answer(Ok(vec![refused])).replies();
-        assert_eq!(reply == WAITS, is_retryable, "{reply}");
     }
 }
