@@ -172,7 +172,7 @@ impl Confirmation {
 
     /// Tells whether a ruling of the leader of `term` answers a claim of the present return. The
     /// claim was sent at `asked`.
-    pub(crate) fn is_ruling_current(&self, shared: &Shared, term: Term, asked: Instant) -> bool {
+    pub(crate) fn is_ruling_current(&self, term: Term, asked: Instant) -> bool {
         term == self.led_term && asked >= self.times.returned_at
     }
 

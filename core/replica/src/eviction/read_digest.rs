@@ -84,11 +84,6 @@ impl ReadDigest {
         });
         taken.collect()
     }
-
-    /// Drops the reads that were not reported yet.
-    pub(super) fn clear(&mut self) {
-        self.waiting = NumberMap::new();
-    }
 }
 
 #[cfg(test)]

@@ -25,9 +25,7 @@ impl Replica {
         }
 
         if let Some((ruling, asked)) = question.ruling.zip(question.echo)
-            && self
-                .confirmation
-                .is_ruling_current(&self.shared, term, asked)
+            && self.confirmation.is_ruling_current(term, asked)
         {
             self.confirmation
                 .on_ruling(&mut self.shared, leader, ruling, out);
