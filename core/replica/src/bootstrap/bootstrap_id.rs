@@ -28,7 +28,7 @@ use serde::{Deserialize, Serialize};
 pub(super) const OF_CLUSTER: u64 = !(u64::MAX >> 24);
 
 /// The bit of an identity which says that the founding is the first entry of its log.
-const IS_FIRST: u64 = 2;
+pub(crate) const IS_FIRST: u64 = 2;
 
 /// What the log decides from its founding on, beside the cache. The head of a snapshot has it too.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

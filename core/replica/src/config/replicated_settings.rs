@@ -226,13 +226,18 @@ impl Replica {
 #[cfg(test)]
 mod tests {
     use super::{BootstrapState, marked};
+    use crate::bootstrap::bootstrap_id::IS_FIRST;
     use flotilla_cache::{ClusterSettings, Config, Founding, NamedSettings, known_at};
     use flotilla_types::{CalendarTime, Index, Level, NodeId};
 
     /// The one server starts with each of these levels and policies. Returns the policies that the
     /// cluster is given.
     fn changes(starts: &[(Level, &str)]) -> Vec<String> {
-        let founding = Founding::new(0, CalendarTime(0), &Config::default());
+        changes_after_founding(IS_FIRST, starts)
+    }
+
+    fn changes_after_founding(id: u64, starts: &[(Level, &str)]) -> Vec<String> {
+        let founding = Founding::new(id, CalendarTime(0), &Config::default());
         let mut state = BootstrapState::new(Index(1), &founding);
         let mut agreed = Vec::new();
         for &(level, policy) in starts {
@@ -284,6 +289,12 @@ mod tests {
         assert_eq!(raise("s3-fifo", &[unnamed; 3]), new_default);
         assert_eq!(raise("lru", &[unnamed; 3]), []);
         assert_eq!(raise("s3-fifo", &[unnamed, named, unnamed]), []);
+    }
+
+    #[test]
+    fn the_first_report_after_level_1_is_no_edit_and_a_later_one_is() {
+        let starts = ["lru", "lru", "learned"].map(|policy| (Level::OLDEST, policy));
+        assert_eq!(changes_after_founding(0, &starts), ["learned"]);
     }
 
     /// The default would undo a CONFIG SET that has followed the raise.

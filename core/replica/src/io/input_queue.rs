@@ -60,8 +60,8 @@ impl Inputs {
 }
 
 /// Clears the round of a heartbeat that overtakes waiting pieces. If its answer named the round,
-/// the leader would send the pieces again, and the copies would fill the memory. So the answer names
-/// round 0, from which a leader concludes nothing.
+/// the leader would send the pieces again, and the copies would fill the memory. So the answer
+/// names round 0, from which a leader concludes nothing.
 fn forget_round(input: &mut Input) {
     if let Input::Message(envelope) = input
         && let Message::SnapshotRequest(heartbeat) = &mut envelope.message

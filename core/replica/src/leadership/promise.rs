@@ -58,7 +58,7 @@ impl Replica {
         }
     }
 
-    /// Switches promises on once the level has them, and brings the marker in line with the settings.
+    /// Switches promises on with their level, and brings the marker in line with the settings.
     pub(crate) fn advance_promise(&mut self) {
         // A new cluster has its first lease before the founding is applied.
         let shared = &mut self.shared;
