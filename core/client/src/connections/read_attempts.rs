@@ -62,8 +62,8 @@ impl PendingCommand {
         matches!(self.purpose, Purpose::Exec(_))
     }
 
-    /// Drops the answer of a read, so that the command is sent again. The commands that have already
-    /// run are marked, so that their hits and misses are not counted twice.
+    /// Drops the answer of a read, so that the command is sent again. The commands that have
+    /// already run are marked, so that their hits and misses are not counted twice.
     pub(super) fn discard_read(&mut self, answer: &Answer, shared: &Shared) {
         self.writes = self.needs_log(answer, shared);
 
