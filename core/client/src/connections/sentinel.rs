@@ -26,7 +26,7 @@ use bytes::Bytes;
 use flotilla_raft::Standing;
 use flotilla_redis::{Error, Outcome, Value};
 use flotilla_replica::Replica;
-use flotilla_types::{FormerBehavior, Instant, NodeId, Release, Term};
+use flotilla_types::{Instant, NodeId, Term};
 use std::collections::BTreeMap;
 use substitute::Substitutes;
 
@@ -43,8 +43,6 @@ pub struct Announcement {
     /// Where clients reach it: a name, or an IP address without brackets.
     pub host: String,
     pub port: u16,
-    /// Whether it answers SENTINEL. False for a server of an earlier release.
-    pub is_sentinel: bool,
     /// See [`Connections::has_sentinel_clients`].
     pub has_sentinel_clients: bool,
     /// The host and number of its [port that is only a Sentinel](ConnectionHost::is_only_sentinel).
@@ -57,7 +55,6 @@ impl Announcement {
         Announcement {
             host,
             port,
-            is_sentinel: true,
             has_sentinel_clients: false,
             sentinel_address: None,
         }
@@ -70,7 +67,7 @@ impl Announcement {
                 .as_ref()
                 .map(|(host, port)| (&host[..], *port))
         } else {
-            self.is_sentinel.then_some((&self.host, self.port))
+            Some((&self.host, self.port))
         }
     }
 
@@ -84,7 +81,6 @@ impl Announcement {
 pub(super) struct Sentinel {
     server: NodeId,
     name: String,
-    release: Release,
     announced: BTreeMap<NodeId, Announcement>,
     substitutes: Substitutes,
     members: Vec<NodeId>,
@@ -114,7 +110,6 @@ impl Sentinel {
         Sentinel {
             server: config.server,
             name: config.master_name.clone(),
-            release: config.release,
             announced: BTreeMap::new(),
             substitutes: Substitutes::default(),
             members: Vec::new(),
@@ -185,8 +180,8 @@ impl Sentinel {
         self.has_changed = true;
     }
 
-    /// Returns the leader's address, unless there has been no leader for too long. A leader of
-    /// release 0.1.0 announces nothing, so this server takes its place.
+    /// Returns the leader's address, unless there has been no leader for too long. If the leader
+    /// has announced nothing, this server takes its place.
     fn master(&self) -> Option<&Announcement> {
         let (_, leader) = self.leader?;
         if self.without_leader >= GIVES_UP_LEADER_AFTER {
@@ -200,7 +195,7 @@ impl Sentinel {
     /// Picks another member to name while there is no master. The former leader has the last turn,
     /// because it may be the one that has failed.
     fn substitute(&mut self, now: Instant) -> Option<NodeId> {
-        if self.master().is_some() || self.release.has(FormerBehavior::NamesNoMaster) {
+        if self.master().is_some() {
             return None;
         }
         let mut others = self.members.clone();
@@ -275,7 +270,6 @@ impl Sentinel {
         let subcommand = args[0].to_ascii_uppercase();
         // Valkey 8 has a second name for each of these.
         let subcommand: &[u8] = match &subcommand[..] {
-            given if self.release.has(FormerBehavior::NoPrimaryNames) => given,
             b"PRIMARIES" => b"MASTERS",
             b"PRIMARY" => b"MASTER",
             b"GET-PRIMARY-ADDR-BY-NAME" => b"GET-MASTER-ADDR-BY-NAME",

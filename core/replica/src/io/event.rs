@@ -223,19 +223,6 @@ pub enum Event {
         server: NodeId,
         index: Index,
     },
-    /// The leader's disk has stored nothing of the log for `waited`. The leader appends an
-    /// entry as a probe, to see how fast the other disks are.
-    DisksProbed {
-        index: Index,
-        waited: Duration,
-    },
-    /// A majority has stored the probe much sooner than the leader's disk ends one write. The
-    /// leader transfers leadership.
-    OwnDiskStalled {
-        index: Index,
-        own: Duration,
-        others: Duration,
-    },
     /// The server has just stood still, so it does not follow this leader's request to take
     /// over.
     LateTransferIgnored {
@@ -290,6 +277,15 @@ pub enum Event {
     ConflictReported {
         server: NodeId,
         index: Index,
+    },
+    /// The cluster's level is too old to serve clients, so the leader has proposed the entry that
+    /// raises it. This can't be undone. [`Event::LevelReached`] follows on each server.
+    FirstRaiseBegan {
+        from: Level,
+        to: Level,
+        /// Whether the raise sets `maxmemory` to 0, because the cache is larger. Level 1 ignored
+        /// that limit, which would now evict keys.
+        disables_maxmemory: bool,
     },
 }
 

@@ -5,7 +5,7 @@ use crate::io::peer_report::PeerReport;
 use crate::leadership::disk_stall::STALL;
 use crate::server::Replica;
 use flotilla_raft::{Role, Standing};
-use flotilla_types::{Duration, Index, Instant, Level};
+use flotilla_types::{Duration, Index, Instant};
 use std::collections::VecDeque;
 
 /// A server has caught up if it has applied what the leader had committed this many reports ago, or
@@ -37,6 +37,8 @@ pub enum NotReady {
     NoProgress,
     /// Its history has not matched a leader's since its start, or for an election timeout.
     Unconfirmed,
+    /// It has not applied the entry that raises an old cluster's level.
+    LevelTooOld,
 }
 
 impl NotReady {
@@ -54,6 +56,7 @@ impl NotReady {
             NotReady::LeaderUnreachable => "it can't reach its leader",
             NotReady::NoProgress => "its work makes no progress",
             NotReady::Unconfirmed => "the leader has not confirmed its data yet",
+            NotReady::LevelTooOld => "it waits for the cluster to raise its feature level",
         }
     }
 }
@@ -141,10 +144,7 @@ impl Readiness {
                 .longest_write(now)
                 .is_some_and(|elapsed| elapsed >= limit);
 
-        // `former` has the measurement of release 0.4.0: see `leadership/former_stalls.rs`.
-        let was_measured_slowest =
-            replica.stalls.has_slowest_disk() || replica.disk_stall.former.is_slower;
-        was_measured_slowest || is_stalled_follower
+        replica.stalls.has_slowest_disk() || is_stalled_follower
     }
 
     /// Returns why the server is not ready, or `None` if it is.
@@ -159,17 +159,10 @@ impl Readiness {
             metrics.leader.is_none() || metrics.leaderless_for.is_some()
         };
 
-        // A leader of release 0.1.0 sends no reports, so at level 1 a follower is ready without
-        // any.
-        let default_target = (replica.level() == Level::ONE).then_some(Index::ZERO);
         let target = match replica.raft().role() {
             // A leader answers no request before it has applied the first entry of its term.
             Role::Leader(leader) => Some(leader.first_of_term),
-            _ => self
-                .reports
-                .front()
-                .map(|report| report.commit)
-                .or(default_target),
+            _ => self.reports.front().map(|report| report.commit),
         };
         let has_caught_up =
             metrics.applied > Index::ZERO && target.is_some_and(|target| metrics.applied >= target);
@@ -182,6 +175,8 @@ impl Readiness {
             Some(NotReady::DiskStalled)
         } else if lacks_leader {
             Some(NotReady::NoLeader)
+        } else if replica.shared.awaits_first_raise() {
+            Some(NotReady::LevelTooOld)
         } else if metrics.standing != Standing::Voter || !has_caught_up {
             Some(NotReady::CatchesUp)
         } else {
@@ -196,35 +191,45 @@ impl Readiness {
 #[cfg(test)]
 mod tests {
     use super::{CATCH_UP_REPORTS, NotReady, PeerReport, Readiness};
+    use crate::bootstrap::history_name::{HistoryName, Proof};
     use crate::testing::bench::{CLUSTER, TestBench};
     use crate::{Envelope, Input, OperatorCommand};
+    use flotilla_cache::StampedCommand;
     use flotilla_raft::{AppendRequest, Entry, Message, Payload};
-    use flotilla_types::{Duration, Incarnation, Index, NodeId, Position, Term};
+    use flotilla_types::{
+        CalendarTime, Duration, Incarnation, Index, Level, NodeId, Position, Term,
+    };
 
-    /// At level 1. It has applied the first entry of n2.
+    /// It has applied the first entry of n2, which a heartbeat has confirmed.
     fn follower() -> TestBench {
         let mut bench = TestBench::new(3, |_| {});
         bench.only_these_respond(&[]);
 
-        let entry = Entry {
-            position: Position::new(Term(1), Index(1)),
-            payload: Payload::Noop,
+        let shared = &bench.replica.shared;
+        let founding = shared.draw_founding(Level::NEWEST, CalendarTime(0), &shared.config.cache);
+        let id = founding.id;
+        let position = Position::new(Term(1), Index(1));
+        let payload = Payload::Command(StampedCommand::from(founding).encode());
+        let mut append = |name: HistoryName, previous, entries| {
+            bench.step(Input::Message(Envelope {
+                cluster: name.encode(CLUSTER),
+                from: NodeId(2),
+                from_incarnation: Incarnation::FIRST,
+                to: NodeId(1),
+                to_incarnation: Incarnation::FIRST,
+                message: Message::AppendRequest(AppendRequest {
+                    term: Term(1),
+                    previous,
+                    entries,
+                    to_read: 0,
+                    commit: Index(1),
+                    round: 0,
+                }),
+            }));
         };
-        bench.step(Input::Message(Envelope {
-            cluster: CLUSTER,
-            from: NodeId(2),
-            from_incarnation: Incarnation::FIRST,
-            to: NodeId(1),
-            to_incarnation: Incarnation::FIRST,
-            message: Message::AppendRequest(AppendRequest {
-                term: Term(1),
-                previous: Position::ZERO,
-                entries: vec![entry],
-                to_read: 0,
-                commit: Index(1),
-                round: 0,
-            }),
-        }));
+        let name = HistoryName::Founding { id, binds: true };
+        append(name, Position::ZERO, vec![Entry { position, payload }]);
+        append(HistoryName::Proof(Proof::new(id, id)), position, Vec::new());
         bench
     }
 
@@ -249,7 +254,7 @@ mod tests {
             ..of_leader(2)
         };
 
-        assert_eq!(after(of_follower), None, "at level 1 no report is needed");
+        assert_eq!(after(of_follower), Some(NotReady::CatchesUp));
         assert_eq!(after(of_leader(1)), None);
         for _ in 1..CATCH_UP_REPORTS {
             assert_eq!(after(of_leader(2)), None);
