@@ -7,7 +7,6 @@
 pub(crate) mod budget;
 mod config;
 pub(crate) mod connection;
-pub mod level_one;
 pub(crate) mod listener;
 pub(crate) mod registry;
 mod reserved_connections;

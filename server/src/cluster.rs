@@ -7,5 +7,6 @@ pub(crate) mod catch_up;
 pub(crate) mod control_message;
 pub(crate) mod heartbeat_relay;
 pub(crate) mod network;
+pub(crate) mod older_releases;
 pub mod peer;
 pub(crate) mod report;

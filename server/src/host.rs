@@ -33,7 +33,7 @@ use flotilla_replica::monitoring::Alert;
 use flotilla_replica::{
     DiskQueue, Effects, Envelope, Input, Inputs, OperatorCommand, Outcome, Request, Response,
 };
-use flotilla_types::{ClusterId, Duration, Incarnation, Instant, Level, NodeId};
+use flotilla_types::{ClusterId, Duration, Incarnation, Instant, NodeId};
 use instrumented_replica::InstrumentedReplica;
 use std::collections::BTreeMap;
 use std::pin::pin;
@@ -431,10 +431,7 @@ impl Host {
     fn follow_replica(&mut self, now: Instant) {
         let notices = self.core.take_notices();
         self.connections.follow(now, self.core.replica(), &notices);
-        self.admin
-            .network
-            .admission
-            .on_level(self.core.replica().level());
+        self.admin.network.follow_level(self.core.replica());
         let raft = self.core.replica().raft();
         self.threads.relay.follow((raft.term(), raft.leader()));
     }
@@ -444,27 +441,27 @@ impl Host {
         let Some(link) = self.peers.get_mut(&(envelope.to, Traffic::Messages)) else {
             return;
         };
-        if link.knows_level_two() {
-            let replica = self.core.replica();
-            match &envelope.message {
-                Message::AppendRequest(request) if request.entries.is_empty() => {
-                    let is_delayed =
-                        link.is_congested() || replica.raft().is_heartbeat_delayed(envelope.to);
-                    if let Some(heartbeat) = replica.repeatable_heartbeat(envelope.to) {
-                        self.threads.relay.note(heartbeat, is_delayed);
-                    }
-                }
-                Message::AppendResponse(response)
-                    if !matches!(response.outcome, AppendOutcome::Rejected(_)) =>
-                {
-                    self.threads
-                        .relay
-                        .note(envelope.clone(), link.is_congested());
-                }
-                _ => {}
-            }
-        } else if envelope.message.level() > Level::ONE {
+        if !self.admin.network.older_releases.admits(envelope.to) {
             return;
+        }
+
+        let replica = self.core.replica();
+        match &envelope.message {
+            Message::AppendRequest(request) if request.entries.is_empty() => {
+                let is_delayed =
+                    link.is_congested() || replica.raft().is_heartbeat_delayed(envelope.to);
+                if let Some(heartbeat) = replica.repeatable_heartbeat(envelope.to) {
+                    self.threads.relay.note(heartbeat, is_delayed);
+                }
+            }
+            Message::AppendResponse(response)
+                if !matches!(response.outcome, AppendOutcome::Rejected(_)) =>
+            {
+                self.threads
+                    .relay
+                    .note(envelope.clone(), link.is_congested());
+            }
+            _ => {}
         }
         // If it gets lost, the core sends it again.
         let _ = link.send(&Frame::Message(envelope));
@@ -477,9 +474,6 @@ impl Host {
         }
         let now = self.core.now();
         match self.peers.get_mut(&(to, Traffic::Requests)) {
-            Some(link) if !link.knows_level_two() && request.body.level() > Level::ONE => {
-                self.connections.on_too_old(now, to, &request);
-            }
             Some(link) if link.has_room() => {
                 link.send(&Frame::Request(request));
             }

@@ -41,7 +41,7 @@ mod system;
 
 pub use cli::args::main;
 pub use cli::fuzz_entry;
-pub use clients::{level_one, resp};
+pub use clients::resp;
 pub use cluster::peer;
 
 /// Returns a random number that differs between processes, and that no client can guess.

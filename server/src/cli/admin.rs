@@ -61,7 +61,7 @@ fn warn_of_short_lists(status: &Status, add: &[u32], remove: &[u32]) {
             .and_then(|listed| Bootstrap::unsafe_list_alert(node, listed, &members))
         {
             print(&format!("Warning: {}.\n", alerts::text(&alert)));
-        // The server is down, or runs an earlier release.
+        // The server is down.
         } else if server.data_bytes.is_none() && !add.is_empty() {
             print(&format!(
                 "Warning: the settings of {node} are not known. If it has --bootstrap, its `servers` must list all members.\n"

@@ -224,16 +224,7 @@ impl Check<'_> {
     }
 
     fn policy(&mut self) {
-        let Some(name) = &self.settings.policy_name else {
-            return;
-        };
-        // An existing cluster may be at another level than the setting says, so warn for all
-        // levels.
-        if has_data(&self.settings.dir) {
-            self.warnings.extend(policies::substitutions(name));
-        } else {
-            let level = self.settings.core.level;
-            self.warnings.extend(policies::substitution_at(name, level));
-        }
+        let name = self.settings.policy_name.as_deref();
+        self.warnings.extend(name.and_then(policies::substitution));
     }
 }

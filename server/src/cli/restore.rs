@@ -150,13 +150,33 @@ fn bootstrap(cache: &Cache, entry: Index, settings: &ServerSettings) -> Result<(
         );
     }
 
-    let limits = Limits::of(cache, settings.policy_name.as_deref());
-    print(&format!("\n{}\n", sentence(&limits)));
-    for warning in limits.warnings() {
-        print(&format!("Warning: {warning}.\n"));
-    }
+    print(&format!("\n{}", outlook(cache, settings)));
     print(COUNTERS_GO_BACK);
     Ok(())
+}
+
+/// Describes the restored cluster's limits, or the raise that comes first and may change them.
+fn outlook(cache: &Cache, settings: &ServerSettings) -> String {
+    let level = cache.level();
+    if level < Level::OLDEST {
+        let maxmemory = if level == Level::ONE {
+            " `maxmemory` takes effect then, so later writes may evict keys."
+        } else {
+            ""
+        };
+        return format!(
+            "The data is at feature level {level}. At its first start, the cluster raises itself \
+             to level {}, and logs its limits.{maxmemory}\n",
+            Level::OLDEST
+        );
+    }
+
+    let limits = Limits::of(cache, settings.policy_name.as_deref());
+    let mut text = format!("{}\n", sentence(&limits));
+    for warning in limits.warnings() {
+        text += &format!("Warning: {warning}.\n");
+    }
+    text
 }
 
 /// Saves the state in `dir` as the backup `file`, and restores a new server from it. Without

@@ -140,7 +140,7 @@ fn change(pairs: &[[Bytes; 2]], registry: &Registry, caller: &Caller) -> Result<
 
         match name.strip_prefix(TABLE) {
             Some(POLICY) => {
-                substitution = policies::substitution_at(&value, caller.level);
+                substitution = policies::substitution(&value);
                 let policy =
                     EvictionPolicy::from_typed(&value).map_or(value, |policy| policy.to_string());
                 changes.push((POLICY.into(), policy));
@@ -151,8 +151,8 @@ fn change(pairs: &[[Bytes; 2]], registry: &Registry, caller: &Caller) -> Result<
         }
     }
 
-    // A server that has applied nothing doesn't know the capacity, and must not let it fall.
-    if caller.applied_level == Level::ONE || !no_limit::has_chosen_capacity(&caller.settings) {
+    // A server that is far behind doesn't know the capacity, and must not let it fall.
+    if caller.applied_level < Level::OLDEST || !no_limit::has_chosen_capacity(&caller.settings) {
         changes.extend(no_limit::capacity_for(&changes));
     }
 
@@ -186,7 +186,7 @@ fn why_not(name: &str, registry: &Registry) -> String {
 
 /// Turns CONFIG SET of the level into an operation. The cluster has at least the level `reached`.
 fn raise(level: &str, settings: usize, reached: Level) -> Result<Operation, Error> {
-    let lowest = reached.max(Level::TWO);
+    let lowest = reached.max(Level::OLDEST);
     let known = level.parse().ok().and_then(Level::new);
     let Some(level) = known.filter(|level| *level >= lowest) else {
         let range = if lowest == Level::NEWEST {

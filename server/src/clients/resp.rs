@@ -4,7 +4,6 @@
 //! needs no other part of the protocol, so this small parser replaces a library for all of it.
 //! <https://redis.io/docs/latest/develop/reference/protocol-spec/>
 
-pub use super::level_one::reply::Reply;
 use bytes::{Buf, Bytes, BytesMut};
 use flotilla_redis::split_line;
 pub use flotilla_redis::{Version, number};

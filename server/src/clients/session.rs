@@ -1,6 +1,5 @@
 //! The server's part of a connection: its password, its name, and the commands about this server.
 
-use super::level_one::requests;
 use super::registry::{Client, Registry, protocol};
 use super::{REDIS_VERSION, config};
 use crate::backup::Backup;
@@ -8,8 +7,8 @@ use crate::cluster::control_message::AdminCommand;
 use crate::inbox::{Event, Inquiry, ReplyHandle};
 use crate::security::passwords::Right;
 use bytes::Bytes;
-use flotilla_cache::{NamedSettings, Operation, RedisCommand};
-use flotilla_client::{Caller, ConnectionHost, ConnectionState, Finished, Handled, Translated};
+use flotilla_cache::{NamedSettings, RedisCommand};
+use flotilla_client::{Caller, ConnectionHost, ConnectionState, Finished, Handled};
 use flotilla_redis::{
     Command, Error, Outcome, ServerCommand, Value, Version, integer, number, quoted,
 };
@@ -107,10 +106,6 @@ impl ConnectionHost for Session {
         self.client.details().name.clear();
         self.registry.budget.set_spared(self.client.id.0, false);
         self.registry.stop_monitor(&self.client);
-    }
-
-    fn translate(&self, operation: &Operation, version: Version) -> Option<Translated> {
-        requests::translate(operation, version)
     }
 }
 

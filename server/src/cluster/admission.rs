@@ -33,9 +33,9 @@ impl Admission {
         self.trusts_certificates.store(trusts, Ordering::Relaxed);
     }
 
-    /// Notes that the cluster has at least this level.
-    pub fn on_level(&self, level: Level) {
-        if level >= PROOF_LEVEL {
+    /// Notes that the cluster has at least the level with this number, which this release may lack.
+    pub fn on_level(&self, level: u8) {
+        if level >= PROOF_LEVEL.number() {
             self.trusts_certificates.store(false, Ordering::Relaxed);
         }
     }

@@ -1,13 +1,12 @@
 //! The address by which SENTINEL names a server, and how it travels in reports.
 
-use super::report::Report;
 use crate::settings::ServerSettings;
 use crate::settings::values::host_and_port;
 use flotilla_client::Announcement;
 use serde::{Deserialize, Serialize};
 use std::net::SocketAddr;
 
-/// A server's address for clients, as it reports it to the others. Release 0.2.0 sends none.
+/// A server's address for clients, as it reports it to the others.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct SentinelReport {
@@ -15,7 +14,7 @@ pub struct SentinelReport {
     pub port: u16,
     /// Whether clients use this server as a Sentinel.
     pub has_clients: bool,
-    /// Where clients reach `sentinel.listen`. Releases before 0.4.0 neither send nor read it.
+    /// Where clients reach `sentinel.listen`.
     pub own_port: Option<(String, u16)>,
 }
 
@@ -47,18 +46,6 @@ impl SentinelReport {
     }
 }
 
-/// Extracts a server's address for clients from its report. Returns `None` while it bootstraps.
-pub fn announcement(report: &Report) -> Option<Announcement> {
-    if let Some(sentinel) = &report.sentinel {
-        return Some(sentinel.announcement());
-    }
-    // The sender is of release 0.2.0: it serves clients, but is no Sentinel.
-    let listen: SocketAddr = report.listen.parse().ok()?;
-    let mut announcement = Announcement::new(default_host(listen, &report.address), listen.port());
-    announcement.is_sentinel = false;
-    Some(announcement)
-}
-
 /// Returns the IP address of `listen`, or for a wildcard the server's own host in `servers`.
 fn default_host(listen: SocketAddr, in_servers: &str) -> String {
     match host_and_port(in_servers) {
@@ -69,15 +56,13 @@ fn default_host(listen: SocketAddr, in_servers: &str) -> String {
 
 #[cfg(test)]
 mod tests {
-    use super::announcement;
+    use super::default_host;
 
     #[test]
-    fn a_server_of_release_0_2_can_be_the_master_and_is_no_sentinel() {
+    fn a_server_that_listens_on_all_addresses_is_named_as_in_servers() {
         for (listen, host) in [("0.0.0.0:7", "db1"), ("[::]:7", "db1"), ("[::1]:7", "::1")] {
-            let report = format!(r#"{{"address": "db1:7101", "listen": "{listen}"}}"#);
-            let found = announcement(&serde_json::from_str(&report).expect("a report"));
-            let found = found.map(|found| (found.host, found.port, found.is_sentinel));
-            assert_eq!(found, Some((host.into(), 7, false)));
+            let listen = listen.parse().expect("an address");
+            assert_eq!(default_host(listen, "db1:7101"), host);
         }
     }
 }

@@ -32,11 +32,9 @@ pub enum AdminCommand {
 }
 
 impl ControlMessage {
-    /// Sends the message, which may get lost. Release 0.1.0 gets none.
+    /// Sends the message, which may get lost.
     pub fn send(&self, link: &mut Link) {
-        if link.knows_level_two() {
-            link.send(&self.frame());
-        }
+        link.send(&self.frame());
     }
 
     pub fn frame(&self) -> Frame {

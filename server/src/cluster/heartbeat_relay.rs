@@ -12,7 +12,7 @@
 
 use super::control_message::ControlMessage;
 use super::network::Network;
-use super::peer::{self, FIRST_RELEASED, Frame, PROVEN};
+use super::peer::{self, Frame, PROVEN};
 use crate::inbox::LONGEST_STEP;
 use crate::security::tls::Writer;
 use flotilla_replica::{Envelope, PATIENCE};
@@ -151,7 +151,7 @@ impl Latest {
             if keeps_alive && version >= PROVEN {
                 frames.push(ControlMessage::KeepAlive.frame());
             }
-            (version > FIRST_RELEASED && !frames.is_empty()).then_some(Repeated {
+            (!frames.is_empty()).then_some(Repeated {
                 to,
                 version,
                 frames,
@@ -230,7 +230,7 @@ async fn send(
 #[cfg(test)]
 mod tests {
     use super::*;
-    use bytes::BytesMut;
+    use crate::cluster::peer::{Traffic, WITHOUT_PROOF};
     use flotilla_raft::{AppendOutcome, AppendResponse, Message};
     use flotilla_types::{ClusterId, Incarnation, Index};
     use std::io::Read as _;
@@ -260,24 +260,20 @@ mod tests {
         let other = TcpListener::bind("127.0.0.1:0")?;
         let network = Network::new(ClusterId(1), NodeId(2), None, Default::default());
         network.set_address(NodeId(1), &other.local_addr()?.to_string());
-        network.set_version(NodeId(1), 3);
+        network.set_version(NodeId(1), WITHOUT_PROOF);
+        let hello = network.hello(NodeId(1), Traffic::Messages);
         let relay = HeartbeatRelay::start(network, Duration::from_millis(20))?;
 
         let answer = answer();
         relay.note(answer.clone(), false);
-        let mut socket = other.accept()?.0;
-        let mut bytes = [0; 200];
-        socket.read_exact(&mut bytes)?;
-
-        let mut input = BytesMut::from(&bytes[peer::MAGIC.len()..]);
-        assert!(matches!(
-            peer::decode(&mut input),
-            Ok(Some(Frame::Hello(_)))
-        ));
+        let mut expected = peer::greeting(hello, WITHOUT_PROOF);
         let frames = [Frame::Message(answer), ControlMessage::Busy.frame()];
         for frame in frames.iter().chain(&frames) {
-            assert_eq!(peer::decode(&mut input), Ok(Some(frame.clone())));
+            peer::encode_in(WITHOUT_PROOF, frame, &mut expected);
         }
+        let mut bytes = vec![0; expected.len()];
+        other.accept()?.0.read_exact(&mut bytes)?;
+        assert_eq!(bytes, expected);
 
         relay.follow((Term(2), None));
         assert!(lock(&relay.0).messages.is_empty());

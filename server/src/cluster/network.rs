@@ -3,13 +3,15 @@
 //! of the others.
 
 use super::admission::Admission;
+use super::older_releases::OlderReleases;
 use super::peer::{self, Hello, Traffic};
 use crate::inbox::Inbox;
 use crate::security::tls::{self, Reader, Tls, Writer};
 use crate::settings::ServerSettings;
 use crate::system::dns::Lookup;
 use crate::system::{accept, lock};
-use flotilla_types::{ClusterId, NodeId};
+use flotilla_replica::Replica;
+use flotilla_types::{ClusterId, Index, NodeId};
 use std::collections::{BTreeMap, BTreeSet};
 use std::io;
 use std::net::SocketAddr;
@@ -36,6 +38,7 @@ pub struct Network {
     pub node: NodeId,
     pub tls: Option<Arc<Tls>>,
     pub admission: Admission,
+    pub older_releases: OlderReleases,
     addresses: Mutex<BTreeMap<NodeId, Destination>>,
     failures: Mutex<BTreeMap<u32, NoConnection>>,
     /// The version of the protocol that the latest connection to each server has agreed on.
@@ -81,12 +84,22 @@ impl Network {
             node,
             tls,
             admission,
+            older_releases: OlderReleases::default(),
             addresses: Mutex::default(),
             failures: Mutex::default(),
             versions: Mutex::default(),
             working: Mutex::default(),
             long_steps: Mutex::default(),
         })
+    }
+
+    /// Notes this server's level, which decides what its peers must be and prove.
+    pub fn follow_level(&self, replica: &Replica) {
+        if replica.applied().index > Index::ZERO {
+            let level = replica.cache().level();
+            self.admission.on_level(level.number());
+            self.older_releases.on_applied(level);
+        }
     }
 
     /// Sets a server's address, and returns whether it had one already.
@@ -142,8 +155,16 @@ impl Network {
         };
     }
 
+    /// Returns the servers that this one can't reach, or that it refuses for their release.
     pub fn failures(&self) -> BTreeMap<u32, NoConnection> {
-        lock(&self.failures).clone()
+        let mut all = lock(&self.failures).clone();
+        for (node, why) in self.older_releases.refusals() {
+            all.entry(node.0).or_insert(NoConnection {
+                why,
+                is_refusal: true,
+            });
+        }
+        all
     }
 
     pub fn set_version(&self, to: NodeId, version: u8) {

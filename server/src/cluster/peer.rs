@@ -5,13 +5,13 @@
 //! its clients, and their answers come back the same way. So when the second connection ends, the
 //! server knows that the outstanding answers will not come.
 //!
-//! A connection begins with a version and a [`Frame::Hello`]. If the other server is too old for
-//! that version, the next connection offers the one before. `framing.rs` has the bytes. A checksum
-//! that does not match closes the connection, and the core expects that messages get lost.
+//! A connection begins with a version and a [`Frame::Hello`]. `framing.rs` has the bytes. A
+//! checksum that does not match closes the connection, and the core expects that messages get lost.
 //! A server with a password offers version 5, in which both ends then prove that they know it
-//! (`proof.rs`).
+//! (`proof.rs`), and any other offers version 4. `older_releases.rs` decides which releases may
+//! take part.
 //!
-//! Since version 3, both sides send [`Frame::Echo`] four times a second. After a partition, TCP
+//! Both sides send [`Frame::Echo`] four times a second. After a partition, TCP
 //! would wait for up to two minutes before it tries again, so a server replaces a connection that
 //! stays silent for a second. A server in a long step sends no echoes. But another thread
 //! (`heartbeat_relay.rs`) tells the other servers of that step, so they keep the connections.
@@ -21,7 +21,9 @@ mod greeting;
 mod outgoing;
 mod proof;
 
+use super::control_message::ControlMessage;
 use super::network::Network;
+use super::older_releases::Verdict;
 use crate::inbox::{Event, Inbox};
 use crate::security::tls::{self, Caller};
 use crate::system::{accept, lock};
@@ -30,13 +32,13 @@ use flotilla_replica::{
     Envelope, Outcome, Request, Response, SLOW_MESSAGE, encoded_size, has_room_behind,
 };
 use flotilla_types::{ClusterId, NodeId};
-pub(crate) use framing::encode_in;
-use framing::{Damaged, decode_in};
-pub use framing::{decode, encode};
+use framing::{Damaged, UNAGREED};
+pub use framing::{decode, decode_in, encode, encode_in, greeting};
 pub(crate) use greeting::introduce;
 pub(crate) use outgoing::{compare_passwords, connect};
 pub(crate) use proof::PROVEN;
 use serde::{Deserialize, Serialize};
+use std::collections::BTreeMap;
 use std::fmt::Display;
 use std::io;
 use std::ops::RangeInclusive;
@@ -51,18 +53,11 @@ use tokio::task::AbortHandle;
 use tokio::time::{Instant, Interval, MissedTickBehavior, interval_at, timeout};
 use tracing::warn;
 
-/// Begins a connection whose frames are those of [`encode`]. The last byte is their version. A
-/// server itself first offers a later version in `READABLE`.
-pub const MAGIC: &[u8; 9] = b"FLOTILLA\x03";
-/// The versions that this server reads. Servers are upgraded one at a time, so every released
-/// version stays here.
-///
-/// Version 1 is refused: its servers skip commands that they don't know, and their data would
-/// differ.
-pub const READABLE: RangeInclusive<u8> = 2..=5;
+/// The versions that this server reads. A rolling upgrade needs that of the previous release.
+pub const READABLE: RangeInclusive<u8> = WITHOUT_PROOF..=PROVEN;
 
-/// The version of release 0.1.0, which has level 1 only and refuses every other greeting.
-pub(super) const FIRST_RELEASED: u8 = 2;
+/// The version of servers without a password, and of release 0.10.0.
+pub const WITHOUT_PROOF: u8 = 4;
 
 /// The longest frame in bytes. It exceeds the largest message, an append of one entry with the
 /// largest batch.
@@ -92,10 +87,10 @@ pub enum Frame {
     Response(Response),
     /// Says why the connection ends, if it did not begin well.
     Refused(String),
-    /// Follows the greeting since version 3. It comes back if the greeting was accepted. Later ones
-    /// show that the connection works.
+    /// Follows the greeting. It comes back if the greeting was accepted. Later ones show that the
+    /// connection works.
     Echo,
-    /// A control message in JSON, since version 3: see `control_message.rs`.
+    /// A control message in JSON: see `control_message.rs`.
     Note(String),
     /// The sender's random contribution to the proofs of a password, since version 5.
     Challenge(proof::Nonce),
@@ -174,11 +169,6 @@ impl Link {
     /// Tells whether a heartbeat would wait behind a large entry.
     pub(crate) fn is_congested(&self) -> bool {
         self.waiting_bytes() > CONGESTED_BYTES
-    }
-
-    /// Tells whether the other server is newer than release 0.1.0, and so reads control messages.
-    pub(crate) fn knows_level_two(&self) -> bool {
-        self.version > FIRST_RELEASED
     }
 
     pub fn flush(&mut self) {
@@ -323,12 +313,12 @@ impl Reader {
         }
     }
 
-    /// Reads the answer to a greeting. An older server's refusal has no checksums and so looks
-    /// corrupted. Such bytes are read again in the old format.
+    /// Reads the answer to a greeting. The refusal of a version has no checksums and so looks
+    /// corrupted. Such bytes are read again without them.
     async fn first_answer(&mut self) -> io::Result<Option<Frame>> {
         let answer = self.next().await;
         if answer.as_ref().is_err_and(Damaged::is_cause_of) {
-            self.version = FIRST_RELEASED;
+            self.version = UNAGREED;
             let unchecked = timeout(2 * ECHO_INTERVAL, self.next()).await;
             if let Ok(refusal @ Ok(Some(Frame::Refused(_)))) = unchecked {
                 return refusal;
@@ -362,8 +352,8 @@ pub(crate) async fn accept(
     listener: TcpListener,
     inbox: Inbox,
 ) {
-    // The reason for the refusal that was logged last, and when.
-    let logged = Arc::new(Mutex::new((String::new(), Instant::now())));
+    // The reasons of the refusals that were logged lately, and when.
+    let logged = Arc::new(Mutex::new(BTreeMap::<String, Instant>::new()));
     let permits = Arc::new(Semaphore::new(connections));
 
     for connection in (1..).map(Connection) {
@@ -380,13 +370,13 @@ pub(crate) async fn accept(
                     // then.
                     let why = error.to_string();
                     let mut logged = lock(&logged);
-                    let (last_reason, logged_at) = &*logged;
-                    if *last_reason != why || logged_at.elapsed() > REFUSAL_LOG_PAUSE {
+                    logged.retain(|_, at| at.elapsed() <= REFUSAL_LOG_PAUSE);
+                    if !logged.contains_key(&why) {
                         warn!(
                             %address, reason = %why, event = "peer-refused",
                             "incoming peer connection closed"
                         );
-                        *logged = (why, Instant::now());
+                        logged.insert(why, Instant::now());
                     }
                 }
                 Ok(()) | Err(_) => {}
@@ -412,17 +402,16 @@ async fn receive(
     )
     .await??;
 
-    // Until there is a common version, a refusal has the form that every release reads.
-    let mut reader = Reader::new(socket, FIRST_RELEASED);
+    let mut reader = Reader::new(socket, UNAGREED);
     let Hello { from, traffic, .. } = greeting::accept(network, &mut reader, &mut writer).await?;
 
     if traffic == Traffic::Messages {
         network.heard_from(from);
     }
     reader.watcher = Some((Arc::clone(network), from));
-    reader.silence = (reader.version > FIRST_RELEASED).then_some(SILENCE_ACCEPTED);
+    reader.silence = Some(SILENCE_ACCEPTED);
     let mut next = reader.next().await?;
-    // Only a sender that begins with an echo gets echoes. Release 0.1.0 and the relay don't.
+    // Only a sender that begins with an echo gets echoes. The relay does not.
     let echoes = next == Some(Frame::Echo);
     let mut link = start_writer(writer, echoes, &mut reader);
     if echoes {
@@ -430,7 +419,7 @@ async fn receive(
         link.flush();
     }
     // Keep the link, because dropping it closes the connection.
-    let _link = match traffic {
+    let link = match traffic {
         Traffic::Messages => Some(link),
         Traffic::Requests => {
             inbox.send(Event::Accepted {
@@ -443,25 +432,55 @@ async fn receive(
     };
 
     while let Some(frame) = next {
-        let is_running = match (traffic, frame) {
-            (_, Frame::Echo) => true,
-            (Traffic::Messages, Frame::Message(envelope)) => inbox.send(Event::Message(envelope)),
-            (Traffic::Messages, Frame::Note(json)) => serde_json::from_str(&json)
-                .map_or(true, |message| inbox.send(Event::Control(from, message))),
-            (Traffic::Requests, Frame::Request(request)) => inbox.send(Event::Request(request)),
-            _ => return Err(io::Error::other("it sent a frame of the wrong kind")),
-        };
-        if !is_running {
-            break;
+        if let Some(event) = event_of(traffic, from, frame)? {
+            if let Event::Control(_, ControlMessage::Report(report)) = &event {
+                network.older_releases.on_report(from, report);
+            }
+            match network.older_releases.verdict(from) {
+                Verdict::Refused(why) => return Err(refuse(link, &mut reader, why).await),
+                // Only the relay sends messages before a report, and those are copies.
+                Verdict::Unknown if traffic == Traffic::Messages => {}
+                Verdict::Admitted | Verdict::Unknown => {
+                    if !inbox.send(event) {
+                        break;
+                    }
+                }
+            }
         }
         next = reader.next().await?;
     }
     Ok(())
 }
 
+/// Returns what the main loop must hear of a frame on an accepted connection, if anything.
+fn event_of(traffic: Traffic, from: NodeId, frame: Frame) -> io::Result<Option<Event>> {
+    Ok(match (traffic, frame) {
+        (_, Frame::Echo) => None,
+        (Traffic::Messages, Frame::Message(envelope)) => Some(Event::Message(envelope)),
+        (Traffic::Messages, Frame::Note(json)) => serde_json::from_str(&json)
+            .ok()
+            .map(|message| Event::Control(from, message)),
+        (Traffic::Requests, Frame::Request(request)) => Some(Event::Request(request)),
+        _ => return Err(io::Error::other("it sent a frame of the wrong kind")),
+    })
+}
+
+/// Tells the dialer why its connection ends, and returns that as an error. It waits for the dialer
+/// to close first, because closing a socket with unread input can discard what was sent.
+async fn refuse(link: Option<Link>, reader: &mut Reader, why: String) -> io::Error {
+    if let Some(mut link) = link {
+        link.send(&Frame::Refused(why.clone()));
+        link.flush();
+        let until_closed = async { while let Ok(Some(_)) = reader.next().await {} };
+        let _ = timeout(ECHO_INTERVAL * SILENCE_CONNECTED, until_closed).await;
+    }
+    io::Error::other(why)
+}
+
 #[cfg(test)]
 mod tests {
-    use super::{Frame, Link, MAX_BEFORE_SMALL_ANSWER, MAX_FRAME, Outcome, Response, decode};
+    use super::{Frame, Link, MAX_BEFORE_SMALL_ANSWER, MAX_FRAME, Outcome, Response};
+    use super::{WITHOUT_PROOF, decode_in};
     use flotilla_cache::Answer;
     use flotilla_replica::{ClientId, MAX_UNSENT};
     use flotilla_types::Index;
@@ -472,7 +491,7 @@ mod tests {
             buffer: Vec::new(),
             to_writer: tokio::sync::mpsc::unbounded_channel().0,
             unsent: Arc::new(unsent.into()),
-            version: 3,
+            version: WITHOUT_PROOF,
         };
         link.answer(Response {
             client: ClientId(1),
@@ -482,7 +501,7 @@ mod tests {
                 answer: Answer::Reply(vec![0; reply_bytes].into()),
             },
         });
-        match decode(&mut link.buffer[..].into()) {
+        match decode_in(WITHOUT_PROOF, &mut link.buffer[..].into()) {
             Ok(Some(Frame::Response(response))) => response.outcome != Outcome::Unknown,
             other => panic!("{other:?}"),
         }

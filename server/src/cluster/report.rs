@@ -22,7 +22,7 @@ pub struct Report {
     pub sentinel: Option<SentinelReport>,
     pub version: String,
     pub level: u8,
-    /// The highest level that its release can use. Release 0.2.0 does not say it.
+    /// The highest level that its release can use. `None` for a server that has not reported.
     pub highest_level: Option<u8>,
     /// How many servers founded its cluster.
     pub founders: u32,
@@ -47,7 +47,7 @@ pub struct Report {
     pub is_changing: bool,
     /// On a leader, how many entries each follower lacks.
     pub lags: BTreeMap<u32, u64>,
-    /// On a leader, the followers that are far behind. Releases before 0.4.0 don't say it.
+    /// On a leader, the followers that are far behind.
     pub catching_up: BTreeMap<u32, CatchUp>,
     pub removed: Vec<u32>,
     /// Why it has no connection to these servers.
@@ -66,7 +66,6 @@ pub struct Report {
     /// The longer election timeout that it promised before its restart, while that still binds it.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub earlier_promise_ms: Option<u64>,
-    /// Releases before 0.5.0 report neither `health` nor `times`.
     pub health: Option<HealthReport>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub times: Option<Times>,

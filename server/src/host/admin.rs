@@ -5,7 +5,6 @@ use super::data_dir::{self, DirectoryWatch};
 use super::known_members::KnownMembers;
 use super::{Host, TURN_TIME};
 use crate::backup::Backup;
-use crate::cluster::announce::announcement;
 use crate::cluster::catch_up::CatchUps;
 use crate::cluster::control_message::ControlMessage;
 use crate::cluster::network::Network;
@@ -116,8 +115,9 @@ impl Admin {
         self.monitor
             .update(replica, self.readiness.judged_at(now), facts);
 
-        // At an earlier level, the directory has only the files of that level's release.
-        if replica.level() >= Level::FIVE {
+        // Until the cluster has raised itself, the directory may return to a release without this
+        // file.
+        if replica.level() >= Level::OLDEST {
             self.known_members.store_if_changed();
         }
 
@@ -240,10 +240,7 @@ impl Host {
 
     /// Sends a control message to another server. Returns false if there is no connection.
     pub(super) fn tell(&mut self, to: NodeId, message: &ControlMessage) -> bool {
-        let link = self
-            .peers
-            .get_mut(&(to, Traffic::Messages))
-            .filter(|link| link.knows_level_two());
+        let link = self.peers.get_mut(&(to, Traffic::Messages));
         link.map(|link| message.send(link)).is_some()
     }
 
@@ -277,10 +274,7 @@ impl Host {
         }
 
         // A server that is catching up learns the cluster's level here first.
-        admin
-            .network
-            .admission
-            .on_level(Level::new(report.level).unwrap_or_default());
+        admin.network.admission.on_level(report.level);
 
         // The settings of a server that has moved name its present address.
         admin.network.learn(from, &report.address, &admin.inbox);
@@ -288,6 +282,7 @@ impl Host {
         admin.duplicates.on_report(now, from, &report.address);
         if let Some(sentinel) = &report.sentinel {
             admin.known_members.on_report(from.0, sentinel);
+            self.connections.announce(from, sentinel.announcement());
         }
 
         let health = report.health.clone();
@@ -303,9 +298,6 @@ impl Host {
 
         let mut peer = PeerReport::from(&report);
         peer.has_removed_receiver = report.removed.contains(&self.node.0);
-        if let Some(announcement) = announcement(&report) {
-            self.connections.announce(from, announcement);
-        }
         if let Some(other) = Founders::new(admin.founders).corrected_by(&peer, last) {
             admin.other_founders = Some(other.count());
         }
@@ -431,8 +423,7 @@ impl Host {
             founding: replica.founding().map(|id| id.to_string()),
             founded_at: admin.founded_at,
             data_bytes: Some(replica.cache().bytes()),
-            limits: (metrics.applied > Index::ZERO)
-                .then(|| admin.limits.limits_of(replica.cache())),
+            limits: admin.limits.in_force(replica),
             certificate_end: facts.certificate_end.map(|end| end.0 / 1_000_000),
             earlier_promise_ms: raft.earlier_promise().map(|wait| wait.0 / 1_000),
             health: Some(admin.monitor.health.report().clone()),
@@ -458,23 +449,11 @@ impl Host {
         let silent = Vec::from_iter(
             members.filter(|node| servers.iter().all(|report| report.node != *node)),
         );
-        servers.extend(silent.into_iter().map(|node| {
-            let is_old = self
-                .peers
-                .get(&(NodeId(node), Traffic::Messages))
-                .is_some_and(|link| !link.knows_level_two());
-            let (role, version) = if is_old {
-                ("unknown", "0.1.0")
-            } else {
-                ("unreachable", "")
-            };
-            Report {
-                node,
-                address: admin.network.address(NodeId(node)),
-                role: role.into(),
-                version: version.into(),
-                ..Report::default()
-            }
+        servers.extend(silent.into_iter().map(|node| Report {
+            node,
+            address: admin.network.address(NodeId(node)),
+            role: "unreachable".into(),
+            ..Report::default()
         }));
 
         servers.sort_by_key(|report| report.node);

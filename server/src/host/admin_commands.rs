@@ -8,7 +8,7 @@ use crate::observability::advice::NO_MAJORITY;
 use flotilla_raft::MembershipChange;
 use flotilla_redis::{Error, Value};
 use flotilla_replica::{Input, OperatorCommand};
-use flotilla_types::{Duration, Instant, Level, NodeId};
+use flotilla_types::{Duration, Instant, NodeId};
 use std::collections::BTreeMap;
 
 /// How long to wait for the leader's answer to a forwarded command.
@@ -81,9 +81,7 @@ impl Host {
         if is_sent {
             self.admin.commands.forwarded.insert(id, (now, handle));
         } else {
-            let why = format!(
-                "this server can't reach the leader {leader}, or that has an older release"
-            );
+            let why = format!("this server can't reach the leader {leader}");
             reply(handle, Err(why));
         }
     }
@@ -137,11 +135,7 @@ impl Host {
     fn change(&self, add: &[u32], remove: &[u32]) -> Result<MembershipChange, String> {
         let now = self.core.now();
         let nodes = |numbers: &[u32]| Vec::from_iter(numbers.iter().copied().map(NodeId));
-        let highest_level = |node| {
-            let report = self.admin.report_of(node, now)?;
-            // Only release 0.2.0, which has level 2, reports no highest level.
-            Some(report.highest_level.unwrap_or(Level::TWO.number()))
-        };
+        let highest_level = |node| self.admin.report_of(node, now)?.highest_level;
         let request = self.core.replica().member_order(
             &nodes(add),
             &nodes(remove),

@@ -56,11 +56,6 @@ pub async fn is_new_cluster(
         };
         for event in arrived {
             match event {
-                // A server of release 0.1.0 sends no reports, so its connection has to stand for
-                // one.
-                Event::Connected { link, .. } if !link.knows_level_two() => {
-                    bootstrap.on_first_release()
-                }
                 Event::Connected {
                     to,
                     traffic,

@@ -34,7 +34,7 @@ use flotilla_raft::EventLevel;
 use flotilla_replica::monitoring::{Alert, Monitor};
 use flotilla_replica::{Config, Founders, Replica, StartError};
 use flotilla_storage::{Directory, DirectoryError, DiskError, DiskOp, Identity, RecoveryError};
-use flotilla_types::{ClusterId, Incarnation, Level, NodeId, Rng};
+use flotilla_types::{ClusterId, Incarnation, Index, Level, NodeId, Rng};
 use std::collections::BTreeMap;
 use std::io;
 use std::net::SocketAddr;
@@ -301,7 +301,8 @@ async fn run(
     let replica = replica.map_err(ServeError::Start)?;
     let level = starting_level(settings, replica.replica());
     network.admission.start_at(level, network.tls.is_some());
-    warn_of_ignored(settings, level);
+    network.follow_level(replica.replica());
+    announce_raise(replica.replica());
     let connections = connections(settings);
 
     let disk = DiskThreads::start(disk, &inbox, settings.core.storage.segment_bytes)?;
@@ -372,7 +373,7 @@ async fn run(
 
 /// Returns the level in the server's log, or the one in its settings if it has no entries.
 fn starting_level(settings: &ServerSettings, replica: &Replica) -> Level {
-    let is_new = replica.raft().log().last().index.0 == 0;
+    let is_new = replica.raft().log().last().index == Index::ZERO;
     if is_new {
         settings.core.level
     } else {
@@ -380,13 +381,17 @@ fn starting_level(settings: &ServerSettings, replica: &Replica) -> Level {
     }
 }
 
-fn warn_of_ignored(settings: &ServerSettings, level: Level) {
-    let cache = &settings.core.cache;
-    if level == Level::ONE && (cache.maxmemory > 0 || cache.policy.refuses()) {
+/// Warns if the server's data is below the oldest level, so that its cluster will raise itself.
+fn announce_raise(replica: &Replica) {
+    let level = replica.level_in_log();
+    if replica.raft().log().last().index > Index::ZERO && level < Level::OLDEST {
         warn!(
-            event = "maxmemory-ignored",
-            "at feature level 1, `maxmemory` is ignored, and any key may be evicted: raise the \
-             level, then use CONFIG SET"
+            feature_level = level.number(),
+            event = "level-raise-pending",
+            "the data is at feature level {level}. Once a majority runs this release, the cluster \
+             raises itself to level {oldest}. This can't be undone: releases without level \
+             {oldest} can't use the data afterward",
+            oldest = Level::OLDEST
         );
     }
 }

@@ -205,8 +205,7 @@ fn lease_advice(cause: LeaseObstacle) -> String {
             advised,
         } => format!(
             "the lease of {} ms is too short for a round trip of {} ms. Restart all servers with \
-             {}. Below feature level 9, first restart all servers with reads=quorum, and return \
-             to leases only once all have the new timeouts",
+             {}",
             lease.0 / 1_000,
             round_trip.0 / 1_000,
             timeouts(advised)

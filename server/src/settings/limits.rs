@@ -22,7 +22,7 @@ pub struct Limits {
     pub bound_setting: String,
     pub bound_bytes: u64,
     pub capacity_bytes: u64,
-    /// The setting `maxmemory` in bytes, or 0 if it is not in force.
+    /// The setting `maxmemory` in bytes, or 0 if there is none.
     pub maxmemory: u64,
     pub policy: String,
     /// Whether the policy is the one that levels below 11 have by default, and this server's
@@ -38,11 +38,7 @@ impl Limits {
             bound_setting: bound.setting.into(),
             bound_bytes: bound.bytes,
             capacity_bytes: cache.capacity(),
-            maxmemory: if cache.level() > Level::ONE {
-                cache.config().maxmemory
-            } else {
-                0
-            },
+            maxmemory: cache.config().maxmemory,
             policy: cache.policy().to_string(),
             evicts_by_default: cache.level() < Level::ELEVEN
                 && cache.policy() == EvictionPolicy::S3Fifo
@@ -76,7 +72,7 @@ pub fn low_capacity(capacity: u64, maxmemory: u64) -> Option<String> {
     (capacity < maxmemory).then(|| {
         format!(
             "`maxmemory` is {}, but `cache.capacity_bytes` limits keys and values to {}. Raise it too, or \
-             from level 3 on use CONFIG SET cache.capacity_bytes auto",
+             use CONFIG SET cache.capacity_bytes auto",
             size(maxmemory),
             size(capacity)
         )
@@ -100,24 +96,27 @@ impl LimitsLog {
         }
     }
 
-    pub fn limits_of(&self, cache: &Cache) -> Limits {
-        Limits::of(cache, self.policy_name.as_deref())
+    /// Returns the cluster's limits. `None` until the server has applied its first entry and has
+    /// reached the oldest level, because the cache may have other settings until then.
+    pub fn in_force(&self, replica: &Replica) -> Option<Limits> {
+        let cache = replica.cache();
+        let has_settings = replica.applied().index > Index::ZERO && cache.level() >= Level::OLDEST;
+        has_settings.then(|| Limits::of(cache, self.policy_name.as_deref()))
     }
 
     pub fn follow(&mut self, replica: &Replica) {
-        // Wait for the first entry, because the cache lacks the cluster's settings until then.
-        if replica.applied().index == Index::ZERO {
+        let Some(limits) = self.in_force(replica) else {
             return;
-        }
-        let limits = self.limits_of(replica.cache());
+        };
         if self.logged.as_ref() != Some(&limits) {
             info!(event = "cache-limit", "{limits}");
             for warning in limits.warnings() {
                 warn!(event = "cache-limit-warning", "{warning}");
             }
-            let name = self.policy_name.as_ref();
-            let running = replica.cache().policy();
-            if let Some(text) = name.and_then(|name| policies::substitution(name, running)) {
+            if let Some(name) = &self.policy_name
+                && EvictionPolicy::from_typed(name) == Ok(replica.cache().policy())
+                && let Some(text) = policies::substitution(name)
+            {
                 warn!(event = "policy-substituted", "{text}");
             }
         }

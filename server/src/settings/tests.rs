@@ -381,10 +381,7 @@ fn what_has_no_effect_is_named() {
             "`model.url` has no effect",
         ),
         ("model.failures = 7", "`model.failures` has no effect"),
-        (
-            "level = 2\ncache.subscriptions = 5000",
-            "`cache.subscriptions` has no effect",
-        ),
+        ("level = 9", "`level` is 9, and is taken as 10"),
     ] {
         let said = warnings(more, &[]);
         assert!(

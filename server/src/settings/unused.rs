@@ -2,9 +2,9 @@
 
 use super::{Given, ServerSettings};
 use crate::security::passwords::Right;
-use flotilla_cache::{PolicyKind, level_needed};
+use flotilla_cache::PolicyKind;
 use flotilla_replica::{Config, Consistency};
-use flotilla_types::{Level, Settings as _};
+use flotilla_types::Settings as _;
 
 impl Given {
     /// Returns a warning for each setting without effect. `settings` were read from `self`.
@@ -28,7 +28,7 @@ impl Given {
         }
 
         let without_model = match core.cache.policy {
-            PolicyKind::Learned if cache.added.model_scores || core.level < Level::THREE => None,
+            PolicyKind::Learned if cache.added.model_scores => None,
             PolicyKind::Learned => Some("while `cache.model_scores` is false"),
             _ => Some("unless the cluster's policy is `learned`"),
         };
@@ -43,14 +43,6 @@ impl Given {
                 if setting.given != default.given {
                     unused(&format!("model.{}", setting.name), when);
                 }
-            }
-        }
-
-        for name in self.texts.keys() {
-            if let Some(needed) = name.strip_prefix("cache.").and_then(level_needed)
-                && core.level < needed
-            {
-                unused(name, &format!("below level {needed}"));
             }
         }
 
@@ -75,6 +67,17 @@ impl Given {
                     &format!("while it is the same as `{}`", as_given(other)),
                 );
             }
+        }
+
+        if let Some((text, source)) = self.texts.get("level")
+            && text
+                .parse()
+                .is_ok_and(|given: u8| given < core.level.number())
+        {
+            all.push(format!(
+                "{source}: `level` is {text}, and is taken as {}, the lowest at which servers run",
+                core.level
+            ));
         }
         all
     }

@@ -52,9 +52,12 @@ pub(super) fn cluster_format() -> String {
     )
 }
 
+/// Reads a feature level. One below the oldest is taken as that.
 pub(super) fn level(text: &str) -> Result<Level, String> {
     let level = text.parse().ok().and_then(Level::new);
-    level.ok_or_else(|| format!("between 1 and {}", Level::NEWEST))
+    level
+        .map(|level| level.max(Level::OLDEST))
+        .ok_or_else(|| format!("between {} and {}", Level::OLDEST, Level::NEWEST))
 }
 
 pub(super) fn is_json(text: &str) -> Result<bool, String> {

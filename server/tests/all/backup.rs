@@ -2,7 +2,8 @@
 
 use crate::common::contents::{add_collections, assert_same, contents};
 use crate::common::{
-    Connection, ask, operate, output, program, refused, stop_all, three, wait_for_keys, write,
+    Connection, ask, level_one, operate, output, program, refused, stop_all, three, unstarted,
+    wait_for_keys, wait_for_status, write,
 };
 use anyhow::{Result, ensure};
 use flotilla_types::Level;
@@ -86,14 +87,22 @@ fn a_backup_founds_a_new_cluster_that_the_former_servers_cannot_join() -> Result
 
 #[test]
 fn rescue_saves_the_one_folder_that_is_left() -> Result<()> {
-    for level in [Level::ONE, Level::TWO, Level::THREE, Level::NEWEST] {
-        let level = format!("level={level}");
-        let (mut cluster, place) = three(&["snapshot.entries=15", &level])?;
-        write(&cluster, 1, "k", 20)?;
-        wait_for_keys(&cluster, 20)?;
+    for level in [Level::ONE, Level::OLDEST, Level::NEWEST] {
+        let set = ["snapshot.entries=15", &format!("level={level}")];
+        let (mut cluster, place) = unstarted(3, &set)?;
+        if level == Level::ONE {
+            let keys = Vec::from_iter((0..20).map(|number| format!("k{number}")));
+            let pairs = Vec::from_iter(keys.iter().map(|key| (key.as_str(), "1")));
+            level_one::write_logs(&cluster, &pairs)?;
+        } else {
+            cluster.start_all()?;
+            cluster.wait_until_whole()?;
+            write(&cluster, 1, "k", 20)?;
+            wait_for_keys(&cluster, 20)?;
+            cluster.nodes().try_for_each(|node| cluster.kill(node))?;
+        }
         let left = cluster.folder(2);
         let file = place.path().join("rescued");
-        cluster.nodes().try_for_each(|node| cluster.kill(node))?;
         ensure!(output(program().arg("inspect").arg(&left))?.contains("Sound"));
         cluster.rename("00000000000000e0", &place.path().join("new"))?;
         let rescue = |flags: &[&str]| {
@@ -108,12 +117,16 @@ fn rescue_saves_the_one_folder_that_is_left() -> Result<()> {
         };
         refused(rescue(&[]), "What may be lost");
         ensure!(!file.exists() && !cluster.folder(1).exists());
-        rescue(&["--yes"])?;
+        let said = rescue(&["--yes"])?;
+        let announces_raise = said.contains("the cluster raises itself to level 10");
+        ensure!(announces_raise == (level < Level::OLDEST), "{said}");
         [2, 3]
             .into_iter()
             .try_for_each(|node| output(cluster.command("restore", node).arg(&file)).map(drop))?;
         cluster.start_all()?;
         cluster.wait_until_whole()?;
+        let reached = level.max(Level::OLDEST);
+        wait_for_status(&cluster, 2, &format!("at feature level {reached},"))?;
         write(&cluster, 2, "new", 20)?;
         wait_for_keys(&cluster, 40)?;
 

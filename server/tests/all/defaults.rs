@@ -1,6 +1,8 @@
 //! With default settings a server evicts nothing, and a raise to level 11 brings those defaults.
 
-use crate::common::{Connection, ask, operate, restart, servers, three, wait_for_status};
+use crate::common::{
+    Connection, ask, level_one, operate, restart, servers, three, unstarted, wait_for_status,
+};
 use anyhow::{Result, ensure};
 use flotilla_soak::cluster::{Cluster, wait_for};
 
@@ -53,8 +55,13 @@ fn removing_the_policy_from_the_settings_never_turns_eviction_on() -> Result<()>
 
 #[test]
 fn the_raise_brings_the_new_defaults_before_it_replies() -> Result<()> {
-    for level in ["level=1", "level=2", "level=10"] {
-        let (mut cluster, _place) = three(&[level])?;
+    for level in [1, 10] {
+        let (mut cluster, _place) = unstarted(3, &["level=10"])?;
+        if level == 1 {
+            level_one::write_logs(&cluster, &[])?;
+        }
+        cluster.start_all()?;
+        cluster.wait_until_whole()?;
         wait_for_status(&cluster, 1, "a full cache evicts keys by default")?;
 
         assert_eq!(ask(&cluster, 2, "CONFIG SET level 11")?, "OK");

@@ -190,15 +190,12 @@ fn no_write_waits_for_a_model_service_that_stalls_ends_or_lies() -> Result<()> {
 #[test]
 fn a_policy_that_runs_as_another_is_named_by_check_and_in_the_log() -> Result<()> {
     let lru = "runs as volatile-lru, which evicts the least recently used";
-    let ttl = "runs as volatile-ttl, which evicts the key that expires first";
-    for (level, name, running, said) in [
-        (4, "allkeys-lfu", "s3-fifo", Some("runs as s3-fifo")),
-        (4, "Volatile-LRU", "volatile-lru", None),
-        (4, "volatile-random", "volatile-lru", Some(lru)),
-        (3, "volatile-lru", "volatile-ttl", Some(ttl)),
+    for (name, running, said) in [
+        ("allkeys-lfu", "s3-fifo", Some("runs as s3-fifo")),
+        ("Volatile-LRU", "volatile-lru", None),
+        ("volatile-random", "volatile-lru", Some(lru)),
     ] {
-        let set = [format!("level={level}"), format!("maxmemory-policy={name}")];
-        let (cluster, place) = servers(1, &[&set[0], &set[1]])?;
+        let (cluster, place) = servers(1, &[&format!("maxmemory-policy={name}")])?;
         let in_force = || ask(&cluster, 1, "CONFIG GET maxmemory-policy");
         assert_eq!(in_force()?, format!("maxmemory-policy {running}"));
         cluster.wait_for_log(1, &format!("the policy {running}"))?;
@@ -213,20 +210,10 @@ fn a_policy_that_runs_as_another_is_named_by_check_and_in_the_log() -> Result<()
             None => ensure!(!(checked + &cluster.log(1)?).contains("runs as")),
         }
 
-        if level == 3 {
-            ensure!(output(&mut cluster.command("check", 1))?.contains("below level 4"));
-            for (line, running) in [
-                ("maxmemory-policy volatile-lfu", "volatile-ttl"),
-                ("level 4", "volatile-ttl"),
-                ("maxmemory-policy volatile-lfu", "volatile-lru"),
-            ] {
-                assert_eq!(ask(&cluster, 1, &format!("CONFIG SET {line}"))?, "OK");
-                assert_eq!(in_force()?, format!("maxmemory-policy {running}"));
-            }
-            for said in [ttl, lru] {
-                cluster.wait_for_log(1, &format!("CONFIG SET: `volatile-lfu` {said}"))?;
-            }
-        }
+        let reply = ask(&cluster, 1, "CONFIG SET maxmemory-policy volatile-lfu")?;
+        assert_eq!(reply, "OK");
+        assert_eq!(in_force()?, "maxmemory-policy volatile-lru");
+        cluster.wait_for_log(1, &format!("CONFIG SET: `volatile-lfu` {lru}"))?;
     }
     Ok(())
 }

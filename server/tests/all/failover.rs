@@ -6,8 +6,8 @@ use flotilla_redis::Value;
 use flotilla_soak::cluster::wait_for;
 
 #[test]
-fn servers_are_named_as_they_announce_themselves_also_at_level_one() -> Result<()> {
-    let (mut cluster, _place) = three(&["level=1", "sentinel.name=jobs", "announce=localhost"])?;
+fn servers_are_named_as_they_announce_themselves() -> Result<()> {
+    let (mut cluster, _place) = three(&["sentinel.name=jobs", "announce=localhost"])?;
     restart(&mut cluster, 2, &["announce=[::1]:7"])?;
     let mut client = Connection::to(cluster.port(1))?;
 

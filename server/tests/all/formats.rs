@@ -2,7 +2,7 @@
 
 use anyhow::{Result, ensure};
 use bytes::Bytes;
-use flotilla::peer::{Frame, MAGIC, READABLE, decode};
+use flotilla::peer::{Frame, READABLE, decode};
 use flotilla_cache::Founding;
 use flotilla_soak::cluster::{free_ports, wait_for};
 use flotilla_storage::{Config, Directory, HardState, Identity, LogEntry, Record, recover};
@@ -84,14 +84,14 @@ fn servers_of_other_versions_learn_which_one_to_upgrade() -> Result<()> {
     let mut server = serve(place.path(), port, peer_port).spawn()?;
 
     let cases = [
-        (READABLE.start() - 1, "upgrade the other server"),
+        (READABLE.start() - 1, "start them with the new release"),
         (READABLE.end() + 1, "upgrade it first"),
     ];
     for (version, advice) in cases {
         let mut socket = wait_for("the server to listen", || {
             TcpStream::connect(("127.0.0.1", peer_port)).ok()
         })?;
-        socket.write_all(&[&MAGIC[..8], &[version]].concat())?;
+        socket.write_all(&[&b"FLOTILLA"[..], &[version]].concat())?;
         let mut answer = Vec::new();
         socket.read_to_end(&mut answer)?;
         let refused = decode(&mut answer[..].into())?;

@@ -1,16 +1,14 @@
 //! Who a server is after it has lost its data, and whose request an answer belongs to.
 
+use crate::common::mock_peer::MockPeer;
 use anyhow::{Context, Result, bail, ensure};
-use bytes::BytesMut;
-use flotilla::peer::{Frame, Hello, MAGIC, Traffic, decode, encode};
+use flotilla::peer::{Frame, Hello, Traffic};
 use flotilla_cache::{Answer, Command};
 use flotilla_replica::{ClientId, Outcome, Request, RequestBody, Response};
 use flotilla_soak::client::Reply;
-use flotilla_soak::cluster::{Cluster, PATIENCE, wait_for};
+use flotilla_soak::cluster::{Cluster, wait_for};
 use flotilla_types::{ClusterId, NodeId};
 use std::fs;
-use std::io::{Read, Write};
-use std::net::{Ipv4Addr, TcpStream};
 use std::path::Path;
 
 const PROGRAM: &str = env!("CARGO_BIN_EXE_flotilla");
@@ -101,31 +99,12 @@ fn a_list_without_all_founders_is_refused() -> Result<()> {
     Ok(())
 }
 
-/// A mock of another server.
-struct Peer {
-    socket: TcpStream,
-    input: BytesMut,
-}
+/// A mock of another server, which forwards requests.
+struct Forwarder(MockPeer);
 
-impl Peer {
-    fn connect(port: u16, hello: Hello) -> Result<Peer> {
-        let mut socket = TcpStream::connect((Ipv4Addr::LOCALHOST, port))?;
-        socket.set_read_timeout(Some(PATIENCE))?;
-        socket.write_all(MAGIC)?;
-        let input = BytesMut::new();
-        let mut peer = Peer { socket, input };
-        peer.send(&Frame::Hello(hello))?;
-        Ok(peer)
-    }
-
-    fn send(&mut self, frame: &Frame) -> Result<()> {
-        let mut bytes = Vec::new();
-        encode(frame, &mut bytes);
-        Ok(self.socket.write_all(&bytes)?)
-    }
-
+impl Forwarder {
     fn ask(&mut self, id: u64, command: Command) -> Result<()> {
-        self.send(&Frame::Request(Request {
+        self.0.send(&Frame::Request(Request {
             client: ClientId(3),
             id,
             body: RequestBody::Command(command),
@@ -134,27 +113,20 @@ impl Peer {
 
     /// The next answer, and the number of its request.
     fn answer(&mut self) -> Result<(u64, Answer)> {
-        loop {
-            if let Some(frame) = decode(&mut self.input)? {
-                let Frame::Response(Response {
-                    client,
-                    id,
-                    outcome,
-                }) = frame
-                else {
-                    bail!("only answers come back, and not {frame:?}");
-                };
-                assert_eq!(client, ClientId(3));
-                let Outcome::Applied { answer, .. } = outcome else {
-                    bail!("it was not applied: {outcome:?}");
-                };
-                return Ok((id, answer));
-            }
-            let mut bytes = [0; 4_096];
-            let read = self.socket.read(&mut bytes)?;
-            ensure!(read > 0, "the connection was closed");
-            self.input.extend_from_slice(&bytes[..read]);
-        }
+        let frame = self.0.receive()?;
+        let Frame::Response(Response {
+            client,
+            id,
+            outcome,
+        }) = frame
+        else {
+            bail!("only answers come back, and not {frame:?}");
+        };
+        assert_eq!(client, ClientId(3));
+        let Outcome::Applied { answer, .. } = outcome else {
+            bail!("it was not applied: {outcome:?}");
+        };
+        Ok((id, answer))
     }
 }
 
@@ -179,7 +151,7 @@ fn answers_reach_a_server_that_has_connected_again() -> Result<()> {
         traffic: Traffic::Requests,
     };
     let port = cluster.peer_port(leader);
-    let connect = || Peer::connect(port, hello);
+    let connect = || MockPeer::connect(port, hello).map(Forwarder);
 
     let mut peer = connect()?;
     peer.ask(1, Command::OpenSession)?;

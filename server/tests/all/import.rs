@@ -122,19 +122,3 @@ fn what_only_newer_releases_have_is_imported_or_listed() -> Result<()> {
     assert_eq!(client.text("HMGET plain a b")?, r#"["x" "y"]"#);
     Ok(())
 }
-
-#[test]
-fn a_cluster_of_an_earlier_level_takes_what_it_can() -> Result<()> {
-    let (cluster, _place) = servers(1, &["level=1"])?;
-    let mut client = Connection::to(cluster.port(1))?;
-    import(&cluster, &(dump("shard-redis-8.8") + " --partial"))?;
-    assert_eq!(client.text("GET a")?, "1");
-    run_all(&mut client, &["CONFIG SET level 2"])?;
-    refused(
-        import(&cluster, &(dump("redis-8.8") + " --replace")),
-        "2 consumer groups of \"stream:deleted\" of database 0: they need level 3",
-    );
-    assert_eq!(client.text("XLEN stream:deleted")?, "3");
-    assert_eq!(client.text("XADD stream:deleted 560000-* a b")?, "560000-1");
-    Ok(())
-}

@@ -1,12 +1,9 @@
-//! Level 3 on real servers: how a cluster gets there, and what it adds.
+//! Feature levels on real servers: how a cluster gets to one, and what some have added.
 
 use crate::common::{Connection, ask, number, restart, stop_all, three, write};
 use anyhow::{Result, ensure};
 use flotilla_soak::cluster::{Cluster, wait_for};
 use std::thread;
-
-const SWAP: &str = "EVAL \"return redis.call('swapdb', 0, 1)\" 0";
-const RANK: &str = "EVAL \"return redis.call('zrank', 'z', 'ann', 'withscore')\" 0";
 
 fn wait_for_level(cluster: &Cluster, level: &str) -> Result<()> {
     let has = |node| cluster.info(node, "raft_level").as_deref() == Some(level);
@@ -16,70 +13,46 @@ fn wait_for_level(cluster: &Cluster, level: &str) -> Result<()> {
 }
 
 #[test]
-fn new_commands_wait_for_their_level_which_outlasts_restarts() -> Result<()> {
+fn the_level_rises_only_if_all_members_can_use_it_and_outlasts_restarts() -> Result<()> {
     let (mut cluster, _place) =
         three(&["level=2", "snapshot.entries=20", "raft.trailing_entries=5"])?;
+    cluster.wait_for_log(1, "`level` is 2, and is taken as 10")?;
     let mut client = Connection::to(cluster.port(1))?;
-    client.ask("ZADD z 1.5 ann")?;
-    for (line, error) in [
-        ("SWAPDB 0 1", "CONFIG SET level 3"),
-        ("ZRANK z ann WITHSCORE", "CONFIG SET level 3"),
-        (SWAP, "unknown command 'swapdb'"),
-        (RANK, "wrong number of arguments"),
-        ("CONFIG SET level 12", "between 2 and 11"),
-    ] {
-        let reply = client.text(line)?;
-        ensure!(reply.contains(error), "{line}: {reply}");
+    for level in [9, 12] {
+        let refusal = client.text(&format!("CONFIG SET level {level}"))?;
+        ensure!(refusal.contains("between 10 and 11"), "{refusal}");
     }
-    assert_eq!(client.text("CONFIG SET level 2")?, "OK");
+    assert_eq!(client.text("CONFIG SET level 10")?, "OK");
 
     cluster.stop(3)?;
-    let refusal = client.text("CONFIG SET level 3")?;
+    let refusal = client.text("CONFIG SET level 11")?;
     ensure!(refusal.contains("n3 has not said"), "{refusal}");
-    assert_eq!(ask(&cluster, 1, "CONFIG GET level")?, "level 2");
+    assert_eq!(ask(&cluster, 1, "CONFIG GET level")?, "level 10");
     cluster.start(3)?;
     // With a new entry, n3 is whole only once the leader reaches it again.
     ask(&cluster, 3, "DEL absent")?;
     cluster.wait_until_whole()?;
     for _ in 0..2 {
-        assert_eq!(client.text("CONFIG SET level 3")?, "OK");
+        assert_eq!(client.text("CONFIG SET level 11")?, "OK");
     }
-    wait_for_level(&cluster, "3")?;
-    let refusal = client.text("CONFIG SET level 2")?;
+    wait_for_level(&cluster, "11")?;
+    let refusal = client.text("CONFIG SET level 10")?;
     ensure!(
-        refusal.contains("between 3 and 11, because a level only rises"),
+        refusal.contains("11, because a level only rises"),
         "{refusal}"
     );
-    for line in ["ZRANK z ann WITHSCORE", RANK] {
-        assert_eq!(client.text(line)?, "[0 \"1.5\"]");
-    }
-    assert_eq!(client.text(SWAP)?, "OK");
 
     // First from the log, then from a snapshot, and then from the leader's snapshot.
     for entries in [0, 50] {
         write(&cluster, 1, "key", entries)?;
         stop_all(&mut cluster)?;
         cluster.start_all()?;
-        wait_for_level(&cluster, "3")?;
+        wait_for_level(&cluster, "11")?;
     }
     cluster.stop(3)?;
     std::fs::remove_dir_all(cluster.folder(3))?;
     cluster.start(3)?;
-    wait_for_level(&cluster, "3")?;
-    assert_eq!(ask(&cluster, 3, "SWAPDB 1 0")?, "OK");
-    assert_eq!(ask(&cluster, 2, "ZRANK z ann WITHSCORE")?, "0 1.5");
-    Ok(())
-}
-
-#[test]
-fn a_cluster_rises_from_level_1_in_one_step() -> Result<()> {
-    let (cluster, _place) = three(&["level=1"])?;
-    ask(&cluster, 1, "SET k 1 EX 1000")?;
-    ensure!(ask(&cluster, 2, "SWAPDB 0 1")?.ends_with("CONFIG SET level 3"));
-    assert_eq!(ask(&cluster, 2, "CONFIG SET level 3")?, "OK");
-    assert_eq!(ask(&cluster, 3, "CONFIG GET level")?, "level 3");
-    ensure!((900..=1000).contains(&ask(&cluster, 1, "TTL k")?.parse::<u32>()?));
-    Ok(())
+    wait_for_level(&cluster, "11")
 }
 
 #[test]

@@ -1,14 +1,12 @@
 //! A password also protects the port for other servers.
 
+use crate::common::mock_peer::MockPeer;
 use crate::common::{Connection, operate, output, program, unstarted};
 use anyhow::{Result, ensure};
-use bytes::BytesMut;
-use flotilla::peer::{self, Frame, Hello, Traffic};
+use flotilla::peer::{Frame, Hello, Traffic};
 use flotilla_soak::cluster::{Cluster, wait_for};
 use flotilla_types::{ClusterId, NodeId};
 use std::fs;
-use std::io::{Read as _, Write as _};
-use std::net::TcpStream;
 use std::path::{Path, PathBuf};
 
 const UNPROVEN: &str = "it says that it is n2, but it has not proved";
@@ -91,24 +89,18 @@ fn a_refusal_is_the_same_whatever_the_stranger_has_guessed() -> Result<()> {
     cluster.start(1)?;
     wait_for_ok(&cluster, 1, "secret", "SET key 1")?;
 
-    let refusal = |id: u64| -> Result<Option<Frame>> {
+    let refusal = |id: u64| -> Result<Frame> {
         let hello = Hello {
             cluster: ClusterId(id),
             from: NodeId(2),
             to: NodeId(1),
             traffic: Traffic::Requests,
         };
-        let mut bytes = peer::MAGIC.to_vec();
-        peer::encode(&Frame::Hello(hello), &mut bytes);
-        let mut socket = TcpStream::connect(("127.0.0.1", cluster.peer_port(1)))?;
-        socket.write_all(&bytes)?;
-        let mut answer = Vec::new();
-        socket.read_to_end(&mut answer)?;
-        Ok(peer::decode(&mut BytesMut::from(&answer[..]))?)
+        MockPeer::connect(cluster.peer_port(1), hello)?.receive()
     };
 
     let of_wrong_id = refusal(0)?;
-    ensure!(matches!(&of_wrong_id, Some(Frame::Refused(why)) if why.starts_with(REFUSED)));
+    ensure!(matches!(&of_wrong_id, Frame::Refused(why) if why.starts_with(REFUSED)));
     assert_eq!(refusal(std::process::id().into())?, of_wrong_id);
     Ok(())
 }

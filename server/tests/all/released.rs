@@ -5,6 +5,7 @@ mod clusters;
 mod contents;
 mod files;
 mod metrics;
+mod peers;
 mod programs;
 mod promises;
 mod recordings;

@@ -56,12 +56,12 @@ fn the_crate_redis_goes_on_when_its_master_and_first_sentinel_is_killed() -> Res
 }
 
 #[test]
-fn it_says_that_it_is_a_sentinel_and_carries_no_data_also_at_level_one() -> Result<()> {
-    let (cluster, ports, _place) = start(2, &["level=1"])?;
+fn it_says_that_it_is_a_sentinel_and_carries_no_data() -> Result<()> {
+    let (cluster, ports, _place) = start(2, &[])?;
     make_master(&cluster, 3, ports[0])?;
     let mut client = Connection::to(ports[0])?;
 
-    // n3 has no such port, as a server of an earlier release.
+    // n3 has no such port.
     let others = format!(
         r#"[["name" "n2" "ip" "127.0.0.1" "port" "{}" "flags" "sentinel"]]"#,
         ports[1]

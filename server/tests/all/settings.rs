@@ -1,12 +1,14 @@
 //! What decides a result is in the log, and a server that differs is noticed.
 
 use crate::common::{
-    ask, operate, restart, stop_all, three, wait_for_keys, wait_for_status, write,
+    ask, level_one, operate, restart, stop_all, three, unstarted, wait_for_keys, wait_for_status,
+    write,
 };
 use anyhow::{Result, ensure};
 use flotilla_soak::cluster::{Cluster, wait_for};
 
 const SMALL: &str = "cache.value_bytes=20";
+const LARGE: &str = "cache.value_bytes=500";
 
 fn set_long(cluster: &Cluster, node: usize, key: &str) -> Result<String> {
     ask(cluster, node, &format!("SET {key} {}", "x".repeat(100)))
@@ -119,23 +121,18 @@ fn the_capacity_of_a_new_cluster_follows_maxmemory_and_a_new_disk_undoes_no_sett
 
 #[test]
 fn a_cluster_that_rises_keeps_its_limits_and_gets_the_settings_of_its_files() -> Result<()> {
-    let (mut cluster, _place) = three(&[
-        "level=2",
-        "cache.work_units=5000000",
-        "raft.election_timeout_max=1s",
-    ])?;
-    cluster
-        .nodes()
-        .try_for_each(|node| restart(&mut cluster, node, &["level=3"]))?;
-    assert_eq!(setting(&cluster, "work_units")?, "");
+    let (mut cluster, _place) = unstarted(3, &["cache.work_units=5000000"])?;
+    level_one::write_logs(&cluster, &[])?;
+    cluster.start_all()?;
+    wait_for_status(&cluster, 1, "at feature level 10,")?;
 
-    // The leader must reach n3 again, which has restarted last.
-    write(&cluster, 3, "key", 2)?;
-    wait_for_keys(&cluster, 2)?;
-    for change in ["level 3", "maxmemory 4gb cache.subscriptions 7"] {
-        assert_eq!(ask(&cluster, 1, &format!("CONFIG SET {change}"))?, "OK");
-    }
-    wait_for("the setting of level 3", || {
+    let reply = ask(
+        &cluster,
+        1,
+        "CONFIG SET maxmemory 4gb cache.subscriptions 7",
+    )?;
+    assert_eq!(reply, "OK");
+    wait_for("a setting that level 1 lacks", || {
         setting(&cluster, "work_units")
             .ok()
             .filter(|value| value == "5000000")
@@ -152,27 +149,21 @@ fn a_cluster_that_rises_keeps_its_limits_and_gets_the_settings_of_its_files() ->
     Ok(())
 }
 
-/// Starts servers with different limits. At level 1, each server still applies entries with its own
-/// limits.
-fn differing(limits: &[&str]) -> Result<(Cluster, tempfile::TempDir)> {
-    let (mut cluster, place) = three(&["level=1"])?;
-    assert_eq!(set_long(&cluster, 1, "long")?, "OK");
-    assert_eq!(
-        ask(&cluster, 1, &format!("SET medium {}", "x".repeat(50)))?,
-        "OK"
-    );
-    ensure!(ask(&cluster, 1, "CONFIG SET cache.value_bytes 500")?.contains("needs level 2"));
-    for (limit, node) in limits.iter().zip([3, 2]) {
-        restart(&mut cluster, node, &[limit])?;
+/// Starts servers with different limits on a log of level 1, whose entries each server applies with
+/// its own limits. They compare their states once the cluster has raised itself.
+fn differing(limits: [&str; 3]) -> Result<(Cluster, tempfile::TempDir)> {
+    let (mut cluster, place) = unstarted(3, &[])?;
+    let [long, medium] = [100, 50].map(|bytes| "x".repeat(bytes));
+    level_one::write_logs(&cluster, &[("long", &long), ("medium", &medium)])?;
+    for (node, limit) in cluster.nodes().zip(limits) {
+        cluster.start_with(node, &["--set", limit])?;
     }
-    assert_eq!(cluster.info(3, "cache_keys").as_deref(), Some("0"));
     Ok((cluster, place))
 }
 
 #[test]
 fn a_server_with_other_results_takes_the_snapshot_of_the_majority() -> Result<()> {
-    let (cluster, _place) = differing(&[SMALL])?;
-    ask(&cluster, 1, "CONFIG SET level 2")?;
+    let (cluster, _place) = differing([LARGE, LARGE, SMALL])?;
     cluster.wait_for_log(3, "local state has diverged")?;
     cluster.wait_for_log(3, "quarantining all data")?;
     ensure!(!cluster.log(3)?.contains("is outdated"));
@@ -184,39 +175,12 @@ fn a_server_with_other_results_takes_the_snapshot_of_the_majority() -> Result<()
 
 #[test]
 fn without_a_majority_that_agrees_the_servers_stop() -> Result<()> {
-    let (mut cluster, _place) = differing(&[SMALL, "cache.value_bytes=60"])?;
-    // The server may stop before it replies.
-    let _ = ask(&cluster, 1, "CONFIG SET level 2");
+    let (mut cluster, _place) = differing([LARGE, "cache.value_bytes=60", SMALL])?;
     for node in cluster.nodes() {
         cluster.wait_for_log(node, "no majority agrees")?;
         ensure!(!cluster.process(node)?.wait()?.success());
         ensure!(!cluster.log(node)?.contains("quarantin"));
     }
-    Ok(())
-}
-
-#[test]
-fn the_level_rises_only_if_all_members_can_use_it() -> Result<()> {
-    let (mut cluster, _place) = three(&["level=1"])?;
-    assert_eq!(ask(&cluster, 1, "SET token 1 EX 3600")?, "OK");
-
-    cluster.stop(3)?;
-    ensure!(ask(&cluster, 1, "CONFIG SET level 2")?.contains("n3 has not said"));
-    assert_eq!(ask(&cluster, 1, "CONFIG GET level")?, "level 1");
-
-    cluster.start(3)?;
-    cluster.wait_until_whole()?;
-    assert_eq!(ask(&cluster, 1, "CONFIG SET level 2")?, "OK");
-    let left: u32 = ask(&cluster, 1, "TTL token")?.parse()?;
-    ensure!((3_000..=3_600).contains(&left), "{left} s are left");
-
-    cluster.wait_until_whole()?;
-    let bootstrap_id = |node| {
-        cluster
-            .info(node, "raft_founding")
-            .filter(|id| id != "none")
-    };
-    ensure!(bootstrap_id(1).is_some() && bootstrap_id(1) == bootstrap_id(3));
     Ok(())
 }
 

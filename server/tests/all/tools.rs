@@ -112,25 +112,3 @@ fn keys_and_flushall_on_a_million_keys_cause_no_election() -> Result<()> {
     );
     Ok(())
 }
-
-#[test]
-fn at_level_1_a_new_command_says_how_to_raise_the_level() -> Result<()> {
-    let (cluster, _place) = three(&["level=1"])?;
-    let mut client = Connection::to(cluster.port(2))?;
-    assert_eq!(
-        (client.text("INCR k")?, client.text("SELECT 1")?),
-        ("1".into(), "OK".into())
-    );
-
-    for line in ["INCR k", "KEYS *", "EVAL 'return 1' 0"] {
-        let reply = client.text(line)?;
-        ensure!(reply.ends_with("CONFIG SET level 2"), "{reply}");
-    }
-
-    assert_eq!(
-        (client.text("CONFIG SET level 2")?, client.text("MOVE k 0")?),
-        ("OK".into(), "0".into())
-    );
-    assert_eq!(ask(&cluster, 3, "INCRBYFLOAT k 0.5")?, "1.5");
-    Ok(())
-}

@@ -4,6 +4,8 @@
 
 pub mod contents;
 pub mod import;
+pub mod level_one;
+pub mod mock_peer;
 pub mod waiting;
 
 use anyhow::{Context, Result, ensure};

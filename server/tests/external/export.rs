@@ -146,7 +146,7 @@ fn small_collections_keep_their_order_on_the_way_to_redis_and_back() -> Result<(
 
 #[test]
 fn a_backup_of_each_level_is_exported_without_a_server() -> Result<()> {
-    for level in [Level::ONE, Level::TWO, Level::THREE, Level::NEWEST] {
+    for level in [Level::OLDEST, Level::NEWEST] {
         let level = format!("level={level}");
         let (mut cluster, place) = servers(1, &[&level])?;
         let [backup, file] = ["one.backup", "dump.rdb"].map(|name| place.path().join(name));

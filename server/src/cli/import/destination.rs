@@ -23,8 +23,6 @@ const BATCH_KEYS: usize = 5_000;
 pub struct Destination {
     client: RedisClient,
     pub value_bytes: u64,
-    pub has_groups: bool,
-    databases: u64,
     evicted_before: u64,
 }
 
@@ -43,13 +41,6 @@ impl Destination {
         Ok(Destination {
             client,
             value_bytes: limit.unwrap_or(ASSUMED_VALUE_BYTES),
-            has_groups: info.has_groups(),
-            // Level 1 has only database 0.
-            databases: if info.number("raft_level") == Some(1) {
-                1
-            } else {
-                DATABASES.into()
-            },
             evicted_before: info.number("evicted_keys").unwrap_or(0),
         })
     }
@@ -63,7 +54,7 @@ impl Destination {
     /// data.
     pub fn count_keys(&mut self) -> Result<u64> {
         let mut keys = 0_u64;
-        for database in 0..self.databases {
+        for database in 0..DATABASES.into() {
             let replies = self.ask(database, &transaction([command("DBSIZE", [])]))?;
             if let Some(Value::Array(counts)) = replies.last()
                 && let [Value::Integer(count)] = counts[..]

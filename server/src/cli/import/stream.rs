@@ -52,7 +52,6 @@ pub struct Builder {
     placeholders: Vec<StreamId>,
     first_entry: Option<StreamId>,
     entries: u64,
-    has_xsetid: bool,
 }
 
 impl Builder {
@@ -64,16 +63,6 @@ impl Builder {
             placeholders: Vec::new(),
             first_entry: None,
             entries: 0,
-            has_xsetid: true,
-        }
-    }
-
-    /// Creates a builder for level 2, where a stream can learn its last id only from an entry.
-    pub fn without_groups(last_id: StreamId) -> Builder {
-        Builder {
-            needed: BTreeSet::from_iter((last_id >= FIRST).then_some(last_id)),
-            has_xsetid: false,
-            ..Builder::new(Stream::default())
         }
     }
 
@@ -145,7 +134,7 @@ impl Builder {
             .into_iter()
             .chain(groups)
             .chain(removals)
-            .chain(self.has_xsetid.then_some(("XSETID", ids)))
+            .chain([("XSETID", ids)])
     }
 }
 

@@ -219,15 +219,7 @@ impl Writer {
                 "the XADD idempotency IDs of {key}: Flotilla does not support IDMP"
             ));
         }
-        if self.destination.has_groups {
-            return Builder::new(stream);
-        }
-        if let groups @ 1.. = stream.groups.len() {
-            self.leave_out_other(&format!(
-                "{groups} consumer groups of {key}: they need level 3"
-            ));
-        }
-        Builder::without_groups(stream.last_id)
+        Builder::new(stream)
     }
 
     /// Leaves the open key out if `word` is too long. The check can't be left to the server, which

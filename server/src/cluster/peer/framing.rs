@@ -1,20 +1,26 @@
-//! How frames become bytes, in each version of the protocol.
+//! How frames become bytes.
 //!
-//! | version | a connection begins with | each frame is |
-//! |---|---|---|
-//! | 2, 3 | `FLOTILLA`, version | length, body |
-//! | 4, 5 | `FLOTILLA`, version, checksum | length, checksum, body, checksum |
+//! | part | bytes |
+//! |---|---|
+//! | the beginning of a connection | `FLOTILLA`, version, checksum |
+//! | a frame | length, checksum, body, checksum |
+//! | the refusal of a version, which every release reads | length, body |
 //!
 //! A body is a [`Frame`] in postcard's format. Lengths and checksums are four little-endian bytes,
 //! and each checksum is the CRC-32C of the part before it. The length has its own, because a reader
 //! would otherwise wait for bytes that never come.
 
-use super::{Frame, FrameError, Hello, MAGIC, MAX_FRAME, READABLE};
+use super::{Frame, FrameError, Hello, MAX_FRAME, READABLE};
 use bytes::{Buf, BytesMut};
 use std::io;
 
-/// The first version that has checksums.
-pub(super) const CHECKSUMMED: u8 = 4;
+const MAGIC: &[u8; 8] = b"FLOTILLA";
+
+/// The bytes of [`MAGIC`] and a version.
+const OPENING_BYTES: usize = MAGIC.len() + 1;
+
+/// Stands for the version until both ends have agreed on one. Its frames have no checksums.
+pub(super) const UNAGREED: u8 = 0;
 
 /// The bytes of a length with its checksum.
 const HEADER_BYTES: usize = 8;
@@ -30,12 +36,12 @@ impl Damaged {
     }
 }
 
-/// Appends a frame to `out`, as version 3 writes it.
+/// Appends a frame without checksums to `out`.
 pub fn encode(frame: &Frame, out: &mut Vec<u8>) {
-    encode_in(MAGIC[8], frame, out);
+    encode_in(UNAGREED, frame, out);
 }
 
-/// Removes the next frame of version 2 or 3 from `input`. Returns `None` if it is not complete.
+/// Removes the next frame without checksums from `input`. Returns `None` if it is not complete.
 pub fn decode(input: &mut BytesMut) -> Result<Option<Frame>, FrameError> {
     let Some(len) = length(input)?.filter(|len| input.len() >= 4 + len) else {
         return Ok(None);
@@ -45,7 +51,7 @@ pub fn decode(input: &mut BytesMut) -> Result<Option<Frame>, FrameError> {
 }
 
 /// Appends a frame to `out`, as `version` writes it.
-pub(crate) fn encode_in(version: u8, frame: &Frame, out: &mut Vec<u8>) {
+pub fn encode_in(version: u8, frame: &Frame, out: &mut Vec<u8>) {
     let len = postcard::serialized_size(frame).expect("every frame can be encoded");
     out.reserve(HEADER_BYTES + len + 4);
 
@@ -55,9 +61,12 @@ pub(crate) fn encode_in(version: u8, frame: &Frame, out: &mut Vec<u8>) {
     append_checksum(version, len, out);
 }
 
-/// Like [`decode`], for any version. A [`Damaged`] frame stays in `input`.
-pub(super) fn decode_in(version: u8, input: &mut BytesMut) -> io::Result<Option<Frame>> {
-    if version < CHECKSUMMED {
+/// Like [`decode`], for a frame of `version`.
+///
+/// # Errors
+/// The frame is too long, unreadable or corrupted. It then stays in `input`.
+pub fn decode_in(version: u8, input: &mut BytesMut) -> io::Result<Option<Frame>> {
+    if version == UNAGREED {
         return decode(input).map_err(io::Error::other);
     }
 
@@ -75,7 +84,8 @@ pub(super) fn decode_in(version: u8, input: &mut BytesMut) -> io::Result<Option<
 }
 
 /// Returns the bytes that a connection begins with.
-pub(super) fn greeting(hello: Hello, version: u8) -> Vec<u8> {
+#[must_use]
+pub fn greeting(hello: Hello, version: u8) -> Vec<u8> {
     let mut bytes = magic(version);
     encode_in(version, &Frame::Hello(hello), &mut bytes);
     bytes
@@ -84,17 +94,17 @@ pub(super) fn greeting(hello: Hello, version: u8) -> Vec<u8> {
 /// Removes the part of a greeting before its frame from `input`, and returns the version. Returns
 /// `None` if that part is not complete.
 pub(super) fn decode_version(input: &mut BytesMut) -> io::Result<Option<u8>> {
-    let Some((found, rest)) = input.split_at_checked(MAGIC.len()) else {
+    let Some((found, rest)) = input.split_at_checked(OPENING_BYTES) else {
         return Ok(None);
     };
     let version = found[8];
 
-    // Compare the greeting and its checksum separately with those of each version that has one. If
+    // Compare the greeting and its checksum separately with those of each readable version. If
     // just one matches, the other was corrupted. If neither does, this is another version or
     // program.
-    for known in CHECKSUMMED..=*READABLE.end() {
+    for known in READABLE {
         let checksummed = magic(known);
-        let (expected, checksum) = checksummed.split_at(MAGIC.len());
+        let (expected, checksum) = checksummed.split_at(OPENING_BYTES);
         match (found == expected, rest.starts_with(checksum)) {
             (true, true) => {
                 input.advance(checksummed.len());
@@ -106,25 +116,25 @@ pub(super) fn decode_version(input: &mut BytesMut) -> io::Result<Option<u8>> {
         }
     }
 
-    if found[..8] != MAGIC[..8] {
+    if !found.starts_with(MAGIC) {
         return Err(io::Error::other(
             "it is not a Flotilla server, or only one of both has `tls.dir`; \
              Redis clients use the port in `listen`",
         ));
     }
-    input.advance(MAGIC.len());
+    input.advance(OPENING_BYTES);
     Ok(Some(version))
 }
 
 fn magic(version: u8) -> Vec<u8> {
-    let mut bytes = [&MAGIC[..8], &[version]].concat();
-    append_checksum(version, MAGIC.len(), &mut bytes);
+    let mut bytes = [&MAGIC[..], &[version]].concat();
+    append_checksum(version, OPENING_BYTES, &mut bytes);
     bytes
 }
 
 /// Appends the checksum of the last `len` bytes, if the version has checksums.
 fn append_checksum(version: u8, len: usize, out: &mut Vec<u8>) {
-    if version >= CHECKSUMMED {
+    if version != UNAGREED {
         let checksum = crc32c::crc32c(&out[out.len() - len..]);
         out.extend_from_slice(&checksum.to_le_bytes());
     }
@@ -198,7 +208,7 @@ mod tests {
 
     #[test]
     fn every_flipped_bit_is_noticed_without_further_bytes() {
-        let bytes = greeting(HELLO, CHECKSUMMED);
+        let bytes = greeting(HELLO, *READABLE.start());
         for bit in 0..8 * bytes.len() {
             let mut bytes = bytes.clone();
             bytes[bit / 8] ^= 1 << (bit % 8);

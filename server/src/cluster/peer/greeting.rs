@@ -4,6 +4,7 @@ use super::framing::{Damaged, decode_version, greeting};
 use super::proof::{self, PROVEN};
 use super::{Frame, HELLO_TIMEOUT, Hello, READABLE, Reader, Traffic, send_now};
 use crate::cluster::network::Network;
+use crate::cluster::older_releases::UPGRADE_STEP;
 use crate::security::tls;
 use flotilla_types::NodeId;
 use std::io;
@@ -153,8 +154,8 @@ async fn read_version(reader: &mut Reader) -> io::Result<()> {
         )
     } else if version < *READABLE.start() {
         format!(
-            "the accepting server no longer reads version {version} of the protocol: upgrade the \
-             other server"
+            "the accepting server no longer reads version {version} of the protocol, so a rolling \
+             upgrade is not possible: {UPGRADE_STEP}"
         )
     } else {
         reader.version = version;

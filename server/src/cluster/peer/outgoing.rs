@@ -3,10 +3,11 @@
 use super::greeting::{self, UNPROVEN, too_old_for};
 use super::proof::{self, PROVEN};
 use super::{
-    DIAL_TIMEOUT, Damaged, ECHO_INTERVAL, FIRST_RELEASED, Frame, Hello, Link, Reader,
-    SILENCE_CONNECTED, Traffic, is_refusal, report_corruption, start_writer,
+    DIAL_TIMEOUT, Damaged, ECHO_INTERVAL, Frame, Hello, Link, Reader, SILENCE_CONNECTED, Traffic,
+    WITHOUT_PROOF, is_refusal, report_corruption, start_writer,
 };
 use crate::cluster::network::{Network, NoConnection};
+use crate::cluster::older_releases::UPGRADE_STEP;
 use crate::inbox::{Event, Inbox};
 use crate::security::tls;
 use flotilla_types::NodeId;
@@ -59,7 +60,7 @@ impl Failure {
     }
 
     /// Tells whether the other server is too old for the version that was sent. If it names another
-    /// one, the greeting was corrupted, and that is no reason to give up checksums.
+    /// one, the greeting was corrupted.
     fn refuses_version(&self, sent: u8) -> bool {
         matches!(self, Failure::Refused(why) if why.contains(&too_old_for(sent)))
     }
@@ -185,14 +186,11 @@ async fn open_newest(hello: Hello, network: &Network) -> Result<(Link, Reader), 
         }
     }
 
-    let mut version = PROVEN - 1;
-    loop {
-        match open(hello, network, version).await {
-            Err(failure) if failure.refuses_version(version) && version > FIRST_RELEASED => {
-                version -= 1
-            }
-            opened => return opened,
-        }
+    match open(hello, network, WITHOUT_PROOF).await {
+        Err(failure) if failure.refuses_version(WITHOUT_PROOF) => Err(Failure::Refused(format!(
+            "its release is too old for a rolling upgrade: {UPGRADE_STEP}"
+        ))),
+        opened => opened,
     }
 }
 
@@ -232,12 +230,7 @@ async fn greet(
     mut writer: tls::Writer,
 ) -> Result<(Link, Reader), Failure> {
     let mut reader = greeting::begin(network, hello, version, socket, &mut writer).await?;
-    let mut link = start_writer(writer, version > FIRST_RELEASED, &mut reader);
-    // Release 0.1.0 does not confirm a greeting, so there is no answer to wait for.
-    if version == FIRST_RELEASED {
-        return Ok((link, reader));
-    }
-
+    let mut link = start_writer(writer, true, &mut reader);
     link.send(&Frame::Echo);
     link.flush();
     reader.silence = Some(SILENCE_CONNECTED);
@@ -278,14 +271,14 @@ async fn take_responses(to: NodeId, mut reader: Reader, inbox: &Inbox) -> Failur
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::cluster::peer::encode_in;
+    use crate::cluster::peer::{encode, encode_in};
     use flotilla_types::ClusterId;
     use std::io::{Read as _, Write as _};
     use std::net::TcpListener;
 
-    /// Returns the version that is agreed with a server which reads versions up to `newest`, and to
-    /// which each version seems higher by `damage`.
-    fn agreed(newest: u8, damage: u8) -> io::Result<Option<u8>> {
+    /// Dials a server which reads versions up to `newest`, and to which each version seems higher
+    /// by `damage`. Returns the reason if it refuses.
+    fn refusal(newest: u8, damage: u8) -> io::Result<Option<String>> {
         let other = TcpListener::bind("127.0.0.1:0")?;
         let network = Network::new(ClusterId(1), NodeId(2), None, Default::default());
         network.set_address(NodeId(1), &other.local_addr()?.to_string());
@@ -298,7 +291,7 @@ mod tests {
                 let why = format!("n1 is too old for version {version} of the protocol: upgrade");
                 let mut answer = Vec::new();
                 if version > newest {
-                    encode_in(FIRST_RELEASED, &Frame::Refused(why), &mut answer)
+                    encode(&Frame::Refused(why), &mut answer)
                 } else {
                     encode_in(version, &Frame::Echo, &mut answer)
                 }
@@ -309,16 +302,24 @@ mod tests {
 
         let hello = network.hello(NodeId(1), Traffic::Messages);
         let opened = crate::runtime()?.block_on(open_newest(hello, &network));
-        Ok(opened.ok().map(|(link, _)| link.version))
+        match opened {
+            Ok(_) => Ok(None),
+            Err(Failure::Refused(why)) => Ok(Some(why)),
+            Err(_) => Err(io::Error::other("it has neither accepted nor refused")),
+        }
     }
 
     #[test]
-    fn a_server_falls_back_one_version_at_a_time_if_the_refusal_names_its_own() -> io::Result<()> {
-        for newest in FIRST_RELEASED..PROVEN {
-            assert_eq!(agreed(newest, 0)?, Some(newest));
-        }
-        assert_eq!(agreed(4, 8)?, None);
-        assert_eq!(agreed(4, 40)?, None, "44 only begins like 4");
+    fn the_upgrade_step_is_advised_if_a_refusal_names_the_offered_version() -> io::Result<()> {
+        let advises = |why: String| why.ends_with(UPGRADE_STEP);
+        assert_eq!(refusal(4, 0)?, None);
+        assert_eq!(refusal(3, 0)?.map(advises), Some(true));
+        assert_eq!(refusal(4, 8)?.map(advises), Some(false));
+        assert_eq!(
+            refusal(4, 40)?.map(advises),
+            Some(false),
+            "44 only begins like 4"
+        );
         Ok(())
     }
 }

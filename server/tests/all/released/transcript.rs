@@ -7,11 +7,12 @@ use flotilla_cache::{
     StampedCommand,
 };
 use flotilla_lua::Lua;
-use flotilla_replica::{Config, Effects, Input, Member, Replica, Setup};
+use flotilla_replica::{Config, Effects, Founders, Input, Member, Replica, Setup};
 use flotilla_storage::{DirectoryReader, Recovered, recover};
 use flotilla_types::crc32c::crc32c_append;
-use flotilla_types::{ClusterId, Incarnation, Index, Instant, Mutants, NodeId};
+use flotilla_types::{Incarnation, Index, Instant, Mutants};
 use std::collections::BTreeMap;
+use std::fs;
 use std::path::Path;
 use std::sync::Arc;
 
@@ -29,18 +30,21 @@ fn recovered(folder: &Path) -> Result<Recovered> {
     Ok(recover(&disk, owner, &Default::default())?)
 }
 
-/// Starts n1 from the directory at time 0. It never writes to the directory.
+/// Starts the directory's server at time 0. It never writes to the directory.
 pub fn start_replica(folder: &Path, config: Config) -> Result<Replica> {
+    let disk = DirectoryReader::open(folder)?;
+    let owner = flotilla_storage::survey(&disk)?.owner();
+    let owner = owner.context("the folder names no server")?;
+    let founders = fs::read_to_string(folder.join("servers"))?.parse()?;
     let member = Member {
-        cluster: ClusterId(0xf2),
-        node: NodeId(1),
+        cluster: owner.cluster,
+        node: owner.node,
         incarnation: Incarnation(2),
-        voters: vec![NodeId(1), NodeId(2)],
+        voters: Founders::new(founders).voters(),
         mutants: Mutants::default(),
         snapshots_in_files: false,
     };
 
-    let disk = DirectoryReader::open(folder)?;
     let mut effects = Effects::default();
     let setup = Setup {
         scripts: Some(Arc::new(Lua)),
