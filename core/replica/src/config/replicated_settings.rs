@@ -1,5 +1,5 @@
-//! From level 2 on, the cache's settings are in the log. A server's own settings change them only
-//! if they are new since its last start, and all voters name the same value.
+//! The cache's settings are in the log. A server's own settings change them only if they are new
+//! since its last start, and all voters name the same value.
 //!
 //! The log remembers what each server was last started with. So a restart with unchanged settings
 //! does not undo what a client has set meanwhile.
@@ -15,6 +15,7 @@ use super::cache_overrides::are_overridden;
 use crate::bootstrap::bootstrap_id::BootstrapState;
 use crate::io::Effects;
 use crate::io::event::Event;
+use crate::legacy_rules::{FOUNDED, UNFOUNDED};
 use crate::server::Replica;
 use flotilla_cache::{
     AddedConfig, Command, EvictionPolicy, NamedSettings, Restarted, known_at, level_of_list,
@@ -60,6 +61,20 @@ impl BootstrapState {
         recorded.map_or(&self.settings, |(_, settings)| settings)
     }
 
+    /// Returns the list against which a server's `reported` settings count as edits.
+    ///
+    /// Level 1 has recorded no settings, and those of the founding that ends it can differ from
+    /// every server's own. So a server's first report after that edits no setting of level 1.
+    fn settings_before(&self, node: NodeId, reported: &NamedSettings) -> NamedSettings {
+        let is_recorded = self.servers.iter().any(|(server, _)| *server == node);
+        if is_recorded || !self.has_left_level_one() {
+            return self.settings_of(node).clone();
+        }
+        let mut unchanged = known_at(UNFOUNDED, reported.clone());
+        unchanged.retain(|(name, _)| name != MARK_NAME);
+        unchanged
+    }
+
     pub(crate) fn apply(&mut self, restarted: &Restarted) {
         for (node, settings) in &restarted.servers {
             self.servers.retain(|(server, _)| server != node);
@@ -91,14 +106,14 @@ impl BootstrapState {
         for (node, settings) in &servers {
             // The earlier list may be from a lower level, which must not count as an edit. So add
             // the defaults of the settings that it lacks, and spell the new policy as it would.
-            let mut before = self.settings_of(*node).clone();
+            let mut before = self.settings_before(*node, settings);
             let mut lacking = AddedConfig::default().named();
             lacking.retain(|(name, _)| before.iter().all(|(listed, _)| listed != name));
             before.extend(lacking);
             let as_before = if mark_of(&before).is_some() {
                 settings.clone()
             } else {
-                with_policy_of(Level::THREE, settings.clone())
+                with_policy_of(FOUNDED, settings.clone())
             };
 
             // A new default replaces only the former default.
