@@ -3,7 +3,6 @@
 use super::invariant_list::Check;
 use super::invariants::Checker;
 use flotilla_sim::{Expectation, World};
-use flotilla_types::Release;
 
 /// Evaluates the scenario's expectations about the cluster and the checks. The checker may be ahead
 /// of `world`, and its failures in later steps are ignored.
@@ -37,8 +36,8 @@ pub fn unexpected(world: &World, checker: &Checker) -> Vec<Check> {
     let expected = &scenario.expect.broken;
     // A file of 0.3.0 that shows a failure on purpose can't name a check that came later, so that
     // check may fail too.
-    let may_lack_later =
-        scenario.release == Release::V0_3 && (scenario.mutants.any() || !expected.is_empty());
+    let may_lack_later = scenario.origin.predates_reply_invariant()
+        && (scenario.mutants.any() || !expected.is_empty());
     let seen = checker.violations().iter().map(|violation| violation.check);
     let seen = seen.filter(|check| !(may_lack_later && *check == Check::RepliesAreRight));
     seen.filter(|check| !expected.iter().any(|name| name == check.name()))

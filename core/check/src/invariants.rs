@@ -202,9 +202,7 @@ impl Observer for Checker {
                     failures.push((Check::KnowsItsFiles, vec![*node], seen));
                 }
                 (Place::Client(client), SimEventKind::Client(ClientEvent::Invoked(operation))) => {
-                    let running = world.nodes().iter().filter_map(|node| node.replica());
-                    self.history
-                        .follow_servers(running.map(|replica| replica.level()).min());
+                    self.history.follow_servers();
                     self.history
                         .begin(step.time, *client, Arc::clone(operation));
                     let began = (*client, step.time);

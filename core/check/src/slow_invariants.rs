@@ -10,7 +10,6 @@ pub(crate) mod disk_usage;
 pub(crate) mod expiry;
 pub(crate) mod fallback_alerts;
 pub(crate) mod leases;
-pub(crate) mod log_time;
 pub(crate) mod majority_data_loss;
 pub(crate) mod message_durability;
 pub(crate) mod reads;

@@ -13,7 +13,8 @@ mod membership;
 mod remap_nodes;
 
 use super::client::Client;
-use super::network::MessageId;
+use super::network::message_name::MessageName;
+use super::network::{InFlight, MessageId};
 use super::node::{Node, Status};
 use super::scenario::{Action, Keep, Operation, Workload, sent_value};
 use super::world::World;
@@ -58,8 +59,12 @@ pub(super) fn act(world: &mut World, action: &Action) {
             let cuts = world.network.heal() as u64;
             world.record(Place::World, SimEventKind::NetworkHealed { cuts });
         }
-        Action::Drop { message } => world.drop_by_hand(*message),
-        Action::Delay { message, by } => world.delay_message(*message, *by),
+        Action::Drop { message } => world.with_message(*message, |world, id| {
+            world.drop_message(id, LossReason::ByHand);
+        }),
+        Action::Delay { message, by } => {
+            world.with_message(*message, |world, id| world.delay_message(id, *by))
+        }
         Action::Write {
             client,
             keys,
@@ -107,14 +112,7 @@ pub(super) fn act(world: &mut World, action: &Action) {
             forward,
             back,
         } => world.jump_clock(*node, *forward, *back),
-        Action::Duplicate { message } if world.is_in_connection(*message) => {
-            world.refuse(ActionRefusal::InConnection);
-        }
-        Action::Duplicate { message } => {
-            if !world.duplicate(*message, DuplicationReason::ByHand) {
-                world.refuse(ActionRefusal::NotInFlight { message: *message });
-            }
-        }
+        Action::Duplicate { message } => world.with_message(*message, World::duplicate_by_hand),
         Action::Mend { from, to } => world.mend(*from, *to),
         Action::SetLink { .. } | Action::SetConnection { .. } => {
             if let Some(change) = action.link_change() {
@@ -159,7 +157,7 @@ pub(super) fn act(world: &mut World, action: &Action) {
         Action::Ask { client, operation } => {
             let mut sent = operation.clone();
             if let Operation::SetSetting { name, value } = &mut sent {
-                *value = sent_value(world.scenario().release, name, value);
+                *value = sent_value(name, value);
             }
             world.enqueue(*client, [sent]);
         }
@@ -195,7 +193,7 @@ pub(super) fn act(world: &mut World, action: &Action) {
         Action::SpreadTimers {} => world.spread_timers(),
         // This action only ends the replay of a recording, which every action has done by now.
         Action::Simulate {} => {}
-        Action::Deliver { message } => world.deliver_now(*message),
+        Action::Deliver { message } => world.with_message(*message, World::deliver_now),
     }
 }
 
@@ -250,10 +248,19 @@ impl World {
         }
     }
 
-    fn drop_by_hand(&mut self, id: MessageId) {
-        if !self.drop_message(id, LossReason::ByHand) {
-            self.refuse(ActionRefusal::NotInFlight { message: id });
+    /// Calls `act` with the id of the named message. Refuses if the message is not in flight.
+    fn with_message(&mut self, message: MessageName, act: impl FnOnce(&mut World, MessageId)) {
+        match self.network.find(message) {
+            Some(&InFlight { id, .. }) => act(self, id),
+            None => self.refuse(ActionRefusal::NotInFlight { message }),
         }
+    }
+
+    fn duplicate_by_hand(&mut self, id: MessageId) {
+        if self.is_in_connection(id) {
+            return self.refuse(ActionRefusal::InConnection);
+        }
+        self.duplicate(id, DuplicationReason::ByHand);
     }
 
     /// Drops a message and records its loss. Returns false if the message is not in flight.
@@ -267,9 +274,7 @@ impl World {
     }
 
     fn delay_message(&mut self, id: MessageId, by: Duration) {
-        let Some((before, until)) = self.network.delay(id, by) else {
-            return self.refuse(ActionRefusal::NotInFlight { message: id });
-        };
+        let (before, until) = self.network.delay(id, by).expect("it is in flight");
         self.reschedule(id, before, until);
         self.record(
             Place::World,
@@ -279,9 +284,7 @@ impl World {
 
     fn deliver_now(&mut self, id: MessageId) {
         let now = self.now();
-        let Some(instead_of) = self.network.deliver_now(id, now) else {
-            return self.refuse(ActionRefusal::NotInFlight { message: id });
-        };
+        let instead_of = self.network.deliver_now(id, now).expect("it is in flight");
         self.reschedule(id, instead_of, now);
         let message = id;
         let delivered = SimEventKind::MessageDeliveredNow {

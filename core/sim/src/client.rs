@@ -23,7 +23,6 @@ use std::sync::Arc;
 use workload::RunningWorkload;
 
 pub use flotilla_client::RetryReason;
-pub(crate) use protocol::Behavior;
 pub use result::OperationResult;
 
 settings! {
@@ -191,20 +190,15 @@ pub struct ClientOutput {
 
 impl Client {
     /// Creates a client. Client 1 asks server 1 first, client 2 asks server 2, and so on.
-    #[must_use]
-    pub fn new(id: ClientId, config: &ClientConfig, servers: u32, rng: Rng) -> Client {
-        Client::with_behavior(id, config, servers, rng, Behavior::default())
-    }
-
-    pub(crate) fn with_behavior(
+    pub(crate) fn new(
         id: ClientId,
         config: &ClientConfig,
         servers: u32,
         rng: Rng,
-        behavior: Behavior,
+        has_reliable_links: bool,
     ) -> Client {
         Client {
-            protocol: Protocol::new(id, config, servers, rng, behavior),
+            protocol: Protocol::new(id, config, servers, rng, has_reliable_links),
             protocol_deadline: None,
             queue: List::new(),
             deferred: None,

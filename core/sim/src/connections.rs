@@ -19,7 +19,7 @@ pub(crate) use broken::BrokenConnections;
 pub(crate) use client_connections::ClientConnections;
 pub use scripts::CallList;
 
-use crate::client::{Behavior, ClientOutput};
+use crate::client::ClientOutput;
 use crate::network::{Address, MessageId, Payload};
 use crate::node::Status;
 use crate::scenario::Action;
@@ -30,7 +30,7 @@ use flotilla_cache::Notice;
 use flotilla_client::ConnectionState;
 use flotilla_replica::monitoring::ClientWrites;
 use flotilla_replica::{ClientId, Response};
-use flotilla_types::{Duration, FormerBehavior, Index, Instant, NodeId, Rng, SmallMap, StableHash};
+use flotilla_types::{Duration, Index, Instant, NodeId, Rng, SmallMap, StableHash};
 use serde::Serialize;
 use std::sync::Arc;
 
@@ -139,13 +139,12 @@ impl World {
 
     pub(crate) fn act_on_connection(&mut self, client: ClientId, action: &Action) {
         let now = self.now();
-        let release = self.scenario().release;
         let seed = self.scenario().seed;
         let stream = StableHash::of(seed).text("connections").number(client.0);
         let rng = Rng::new(stream.finish());
-        let has_reliable_links = self.has_reliable_links();
+        let has_reliable_links = self.scenario().has_reliable_links();
         let connections = self.connections.get_or_insert_with(client, || {
-            ClientConnections::new(client, rng, release, has_reliable_links, seed).into()
+            ClientConnections::new(client, rng, has_reliable_links, seed).into()
         });
         let events = &mut self.connection_events;
         if let Err(node) = Arc::make_mut(connections).act(now, action, &self.nodes, events) {
@@ -187,10 +186,6 @@ impl World {
             })
     }
 
-    fn has_reliable_links(&self) -> bool {
-        Behavior::of(self.scenario()).has_reliable_links
-    }
-
     /// Returns the client for which a server forwards this request or gets this answer, if the
     /// message travels over a reliable connection.
     fn forwarded_for(&self, payload: &Payload) -> Option<ClientId> {
@@ -199,11 +194,9 @@ impl World {
             Payload::Response(response) => (response.client, response.id),
             Payload::Peer(_) | Payload::Question(_) | Payload::Advice(_) => return None,
         };
-        let are_clients_proxied = self.scenario().clients.connections > 0
-            && !self.has(FormerBehavior::SimplerConnections)
-            && !self.is_replay();
+        let are_clients_proxied = self.scenario().clients.connections > 0 && !self.is_replay();
         let is_forwarded = are_clients_proxied || self.server_of_request(client, request).is_some();
-        (is_forwarded && self.has_reliable_links()).then_some(client)
+        (is_forwarded && self.scenario().has_reliable_links()).then_some(client)
     }
 
     /// Tells whether a message travels over a reliable connection, which never duplicates it.

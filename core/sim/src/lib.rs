@@ -11,14 +11,12 @@
 //! - Its inputs: a `scenario`, random faults from the `nemesis`, the `replay` of a real cluster's
 //!   recording, or a user's `log_table`. `actions` carries out each action.
 //! - Its results: `expect` compares a run with its expectations, and `timeline` goes back in time.
-//!   `legacy` computes the fingerprints of earlier releases' runs.
 
 mod actions;
 mod client;
 mod connections;
 mod disk;
 mod expect;
-mod legacy;
 pub mod log_table;
 mod model_service;
 mod nemesis;
@@ -50,6 +48,7 @@ pub use nemesis::{
 };
 pub use network::latency::Latency;
 pub use network::message_kind::MessageKind;
+pub use network::message_name::MessageName;
 pub use network::{
     Address, Bandwidth, InFlight, LinkLimits, LinkUsage, MessageId, Network, NetworkConfig,
     Payload, Route, STALL_LASTS, Sites,
@@ -64,7 +63,7 @@ pub use node::{Failure, LastCrash, Node, Status};
 pub use replay::{OpenError, Recording, Rerun, RerunResult};
 pub use scenario::{
     Action, Answer, Application, AsCommand, DiskConfig, DiskPart, Distribution, Exercise, Expect,
-    Field, FieldKind, Gaps, Keep, LinkChange, Operation, Question, ReadPath, Scenario,
+    Field, FieldKind, Gaps, Keep, LinkChange, Operation, Origin, Question, ReadPath, Scenario,
     ScenarioError, ScenarioFile, Story, StoryStage, StoryStep, SyntaxError, Task, TimedAction,
     VERSION, Verb, Warning, WhatIf, Workload, bounds, editing, own_actions,
 };

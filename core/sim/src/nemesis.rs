@@ -132,9 +132,10 @@ impl FaultyRun {
     }
 
     /// Like `new`, with a given level. `level` is the highest that the cluster reaches, and at
-    /// least 2. At 2, some clusters begin at level 1.
+    /// least [`Level::OLDEST`].
     #[must_use]
     pub fn at_level(mode: RunMode, seed: u64, level: Level, mutants: Mutants) -> FaultyRun {
+        assert!(level >= Level::OLDEST, "no cluster runs at level {level}");
         let stream = StableHash::default().text("nemesis").text(mode.name());
         let mut rng = Rng::new(stream.number(seed).finish());
         let (mut scenario, nemesis) = if mode == RunMode::Swarm {

@@ -10,6 +10,7 @@ mod delivery;
 pub(crate) mod latency;
 mod limits;
 pub(crate) mod message_kind;
+pub(crate) mod message_name;
 mod queues;
 mod stalls;
 mod usage;
@@ -29,6 +30,7 @@ use flotilla_types::{
 };
 use latency::Latency;
 use limits::Limits;
+use message_kind::MessageKind;
 use queues::{Queues, Traffic, Unsent};
 use serde::{Deserialize, Serialize};
 use stalls::Stalls;
@@ -162,6 +164,8 @@ impl Payload {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct InFlight {
     pub id: MessageId,
+    /// Its place among the messages of its kind on its link, from 1. Duplicates count too.
+    pub number: u32,
     pub from: Address,
     pub to: Address,
     pub payload: Payload,
@@ -203,9 +207,17 @@ struct Link {
     /// The stream for messages that keep no order, for the same reason.
     reordering: Rng,
     newest_arrival: Instant,
+    /// The number of messages sent so far, for each kind.
+    sent: [u32; MessageKind::ALL.len()],
 }
 
 impl Link {
+    /// Counts a message, and returns its [`InFlight::number`].
+    fn count(&mut self, payload: &Payload) -> u32 {
+        let sent = &mut self.sent[payload.kind() as usize];
+        *sent += 1;
+        *sent
+    }
     /// Delays an arrival as needed, so that the message overtakes no earlier one.
     fn keep_order(&mut self, arrival: Instant) -> Instant {
         self.newest_arrival = self.newest_arrival.max(arrival);
@@ -364,6 +376,7 @@ impl Network {
             copies: Rng::new(stream.text("copies").finish()),
             reordering: Rng::new(stream.text("disorder").finish()),
             newest_arrival: Instant::ZERO,
+            sent: [0; _],
         };
         let link = self.links.get_or_insert_with((from, to), new_link);
 
@@ -398,6 +411,7 @@ impl Network {
         }
         let message = Box::new(InFlight {
             id,
+            number: link.count(&payload),
             from,
             to,
             payload,
@@ -431,6 +445,7 @@ impl Network {
         self.sent += 1;
         let message = InFlight {
             id: MessageId(self.sent),
+            number: link.count(&payload),
             from,
             to,
             payload,

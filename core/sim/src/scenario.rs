@@ -9,7 +9,7 @@
 //! `write.rs` writes it, and `setting_paths.rs` finds settings by their paths. `exercise.rs` and
 //! `story.rs` have what a teacher adds, and `editing/` what an editor needs. `aliases.rs`
 //! translates units and other names. `file.rs` opens all of a file, with the warnings of
-//! `lints.rs`.
+//! `lints.rs`. `migrate.rs` has all that concerns the files of earlier releases.
 
 mod action;
 mod aliases;
@@ -21,6 +21,7 @@ mod exercise;
 mod file;
 mod links;
 mod lints;
+mod migrate;
 mod model;
 mod operation;
 mod parse;
@@ -61,6 +62,7 @@ pub(crate) use cache_settings::set_cache_setting;
 pub use exercise::{Answer, Exercise, Question, Task, own_actions};
 pub use file::{ScenarioFile, Warning};
 pub use links::LinkChange;
+pub use migrate::Origin;
 pub use model::{DiskConfig, Expect, Scenario, bounds};
 pub use operation::Operation;
 pub use parse::{ScenarioError, VERSION};

@@ -20,7 +20,7 @@ pub(crate) mod step;
 
 use super::actions::election_timers::Timers;
 use super::actions::machine_faults::SavedDisk;
-use super::client::{Behavior, Client, ClientOutput};
+use super::client::{Client, ClientOutput};
 use super::connections::{ClientConnections, ConnectionEvent};
 use super::model_service::{ModelService, ServiceMode};
 use super::network::{Address, MessageId, Network, Payload};
@@ -31,7 +31,7 @@ use cardinality::DistinctCounter;
 use flotilla_cache::Execution;
 use flotilla_replica::{ClientId, DiskQueue, Replica};
 use flotilla_types::{
-    ClusterId, Duration, Fingerprint, FormerBehavior, Instant, NodeId, Rng, SmallMap, StableHash,
+    ClusterId, Duration, Fingerprint, Instant, NodeId, Rng, SmallMap, StableHash,
 };
 use hit_history::{HitCount, HitHistory};
 use std::hash::Hasher;
@@ -117,13 +117,12 @@ impl World {
         };
         let clients = (1..=scenario.clients.count).map(|id| {
             let stream = stream("client", id);
-            let behavior = Behavior::of(&scenario);
-            Client::with_behavior(
+            Client::new(
                 ClientId(id),
                 &scenario.clients,
                 scenario.nodes,
                 stream,
-                behavior,
+                scenario.has_reliable_links(),
             )
         });
 
@@ -201,11 +200,7 @@ impl World {
         };
 
         // The fingerprint covers hidden events too, so that hiding them does not change it.
-        if self.has(FormerBehavior::FingerprintOfReleasedEvents) {
-            crate::legacy::hash_as_in_0_3(&step, &mut self.fingerprint);
-        } else {
-            step.add_to_fingerprint(self.scenario.release, &mut self.fingerprint);
-        }
+        step.add_to_fingerprint(&mut self.fingerprint);
         if self.hides_bugs {
             step.events.retain(|event| !event.names_a_bug());
         }
@@ -320,11 +315,6 @@ impl World {
         }
     }
 
-    /// Tells whether this run keeps a behavior of an earlier release.
-    pub(super) fn has(&self, behavior: FormerBehavior) -> bool {
-        self.scenario.release.has(behavior)
-    }
-
     pub(super) fn schedule(&mut self, at: Instant, due: Due) {
         self.scheduled += 1;
         self.queue.insert((at, self.scheduled), due);
@@ -390,7 +380,7 @@ impl World {
             // Client n begins at server n. Servers boot one after the other, so wait for that one,
             // or all clients would pick server 1.
             let home_server = &self.nodes[index % self.nodes.len()];
-            if home_server.runs() == 0 && !self.has(FormerBehavior::ClientsBeginAtFirstServer) {
+            if home_server.runs() == 0 {
                 continue;
             }
             let mut out = ClientOutput::default();
@@ -442,9 +432,7 @@ impl World {
         // Servers get their settings when the world is made, so other settings need a new world.
         // That happens only at step 0, because such branches share no step.
         if self.steps() == 0
-            && (scenario.server != self.scenario.server
-                || scenario.release != self.scenario.release
-                || scenario.logs != self.scenario.logs)
+            && (scenario.server != self.scenario.server || scenario.logs != self.scenario.logs)
         {
             *self = World {
                 hides_bugs: self.hides_bugs,

@@ -9,8 +9,7 @@ use super::history::{HistoryEvent, Topic};
 use super::{Applications, progress};
 use flotilla_cache::RemovalReason;
 use flotilla_replica::Event;
-use flotilla_sim::{Action, Cause, SimEventKind, Step, World};
-use flotilla_types::Level;
+use flotilla_sim::{Action, Cause, SimEventKind, Step};
 use std::sync::Arc;
 
 /// The checks keep all traffic, so they end after so many commands, replies and messages.
@@ -52,14 +51,12 @@ impl ScenarioApplications {
     }
 
     /// Checks a step, and describes the violation, if any. A violation ends the checks.
-    pub(crate) fn observe(&mut self, world: &World, step: &Step) -> Option<String> {
+    pub(crate) fn observe(&mut self, step: &Step) -> Option<String> {
         if self.has_ended {
             return None;
         }
-        // Below level 3, a full cache may stop a script between two writes.
-        let is_too_old = world.scenario().server.level < Level::THREE;
         self.events += step.traffic().count();
-        let goes_on = if is_too_old || self.events > MAX_EVENTS || disturbs(step) {
+        let goes_on = if self.events > MAX_EVENTS || disturbs(step) {
             Ok(false)
         } else {
             self.judge(step)

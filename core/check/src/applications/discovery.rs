@@ -7,7 +7,7 @@ use bytes::Bytes;
 use flotilla_raft::Standing;
 use flotilla_replica::ClientId;
 use flotilla_sim::{ClosedBy, ConnectionEvent, Step, Traffic, World};
-use flotilla_types::{Duration, FormerBehavior, Instant, NodeId};
+use flotilla_types::{Duration, Instant, NodeId};
 use std::collections::{BTreeMap, VecDeque};
 
 /// How soon a server must name a new leader. This and the following times are those of
@@ -103,8 +103,6 @@ impl Discovery {
 
     pub(crate) fn observe(&mut self, world: &World, step: &Step) -> Option<String> {
         let now = world.now();
-        let release = world.scenario().release;
-        let names_substitutes = !release.has(FormerBehavior::NamesNoMaster);
         for node in world.nodes() {
             let server = self.servers.entry(node.id()).or_default();
             if let Some(replica) = node.replica() {
@@ -115,7 +113,7 @@ impl Discovery {
                 raft.standing() == Standing::Voter && !node.input_queue().is_paused()
             });
             let has_others = raft.is_some_and(|raft| raft.membership().all_voters().len() > 1);
-            server.substitutes_for = (has_others && names_substitutes).then_some(node.id());
+            server.substitutes_for = has_others.then_some(node.id());
 
             let leader = raft.and_then(|raft| raft.recent_leader());
             if server.leader != leader || raft.is_none() {

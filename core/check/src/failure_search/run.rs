@@ -13,7 +13,6 @@ use crate::slow_invariants::disk_usage;
 use crate::slow_invariants::expiry::Expiry;
 use crate::slow_invariants::fallback_alerts::Fallbacks;
 use crate::slow_invariants::leases::Leases;
-use crate::slow_invariants::log_time::LogTimes;
 use crate::slow_invariants::majority_data_loss::DataLossChecker;
 use crate::slow_invariants::message_durability::DurabilityChecker;
 use crate::slow_invariants::reads::Reads;
@@ -56,7 +55,6 @@ pub struct CheckedRun {
     liveness: Option<Box<LivenessChecker>>,
     deadlines: DeadlineChecker,
     leases: Leases,
-    log_times: LogTimes,
     durability: DurabilityChecker,
     terms: TermsAndVotes,
     reads: Reads,
@@ -140,7 +138,6 @@ impl CheckedRun {
             rejoin: RejoinChecker::default(),
             deadlines: DeadlineChecker::default(),
             leases: Leases::default(),
-            log_times: LogTimes::default(),
             durability: DurabilityChecker::of(mode),
             terms: TermsAndVotes::default(),
             reads: Reads::default(),
@@ -331,7 +328,6 @@ impl CheckedRun {
             ("Promises", if is_survivable { durability } else { None }),
             ("Messages", if clocks_keep_bound { terms } else { None }),
             ("Leases", if clocks_keep_bound { leases } else { None }),
-            ("Log time", self.log_times.observe(world, step)),
             ("Late", self.deadlines.observe(world, step, clocks)),
             ("Reads", if is_survivable { reads } else { None }),
             ("Calm", calm),

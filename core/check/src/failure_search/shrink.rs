@@ -147,7 +147,7 @@ impl<F: FnMut(&Scenario) -> Option<Instant>> Shrinking<F> {
     fn default_settings(&mut self) {
         let default = Scenario::new("usual", 0, 1);
         self.try_with(|scenario| {
-            // A lower level lacks guarantees, so it could fail in the same way for another reason.
+            // At another level, it could fail in the same way for another reason.
             let level = scenario.server.level;
             scenario.server = default.server.clone();
             scenario.server.level = level;

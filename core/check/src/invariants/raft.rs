@@ -7,7 +7,7 @@ use crate::invariant_list::Check;
 use flotilla_raft::{AppendOutcome, Entry, Fit, InstalledLog, Message, Role};
 use flotilla_replica::Replica;
 use flotilla_sim::{MessageId, Node, Payload, Place, SimEventKind, Step, World};
-use flotilla_types::{Fingerprint, Incarnation, Index, Level, NodeId, Position, Term};
+use flotilla_types::{Fingerprint, Incarnation, Index, NodeId, Position, Term};
 
 impl Checker {
     pub(super) fn on_raft(
@@ -296,7 +296,7 @@ impl Checker {
         let index = replica.applied().index;
         let digest = replica.cache().digest();
         // Before its first entry, a cache has the settings of its server, so caches may differ.
-        if index == Index::ZERO && world.scenario().server.level > Level::ONE {
+        if index == Index::ZERO {
             return;
         }
         let recorded = &mut self.facts(index).cache;

@@ -326,14 +326,7 @@ impl State {
             Operation::Touch { key, ttl } => {
                 self.touch(context, key, context.expiry(*ttl), response)
             }
-            Operation::ExpireAt { key, .. } => {
-                // At level 1, a time in the past deletes the key.
-                let deleted = response.and_then(|response| match response {
-                    Response::Deleted(existed) => Some(Response::Touched(*existed)),
-                    _ => None,
-                });
-                self.touch(context, key, Expiry::Unknown, deleted.as_ref().or(response))
-            }
+            Operation::ExpireAt { key, .. } => self.touch(context, key, Expiry::Unknown, response),
             Operation::PutWhen {
                 key,
                 value,

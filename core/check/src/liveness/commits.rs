@@ -1,5 +1,5 @@
-//! Checks that, from feature level 3 on, a server stores its commit index once that has not changed
-//! for a second. After a power cut, it protects only the entries that its disk marks as committed.
+//! Checks that a server stores its commit index once that has not changed for a second. After a
+//! power cut, it protects only the entries that its disk marks as committed.
 
 use super::health::{Health, times};
 use crate::slow_invariants::recoverability::recovered;
@@ -33,7 +33,7 @@ impl Commits {
         let node = world.node(id);
         let replica = node
             .replica()
-            .filter(|replica| replica.level() >= Level::THREE)?;
+            .filter(|replica| replica.level() >= Level::OLDEST)?;
         let commit = replica.raft().commit();
         let run = node.runs();
         let timer = self.0.get_or_default(id);

@@ -41,7 +41,7 @@ impl ClockJumps {
 mod tests {
     use super::ClockJumps;
     use flotilla_sim::{Action, Scenario, TimedAction, World};
-    use flotilla_types::{Duration, Instant, Level, NodeId};
+    use flotilla_types::{Duration, Instant, NodeId};
     use std::sync::Arc;
 
     #[test]
@@ -54,7 +54,6 @@ mod tests {
             back: None,
         };
         let mut scenario = Scenario::new("jump", 1, 3);
-        scenario.server.level = Level::NEWEST;
         scenario.end = Instant(2_000_000);
         scenario.actions = vec![TimedAction { at, action }];
         let mut world = World::new(Arc::new(scenario));

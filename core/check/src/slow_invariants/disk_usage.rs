@@ -1,9 +1,9 @@
-//! Checks that the log in a server's data directory stays within its bound from feature level 2 on,
-//! and that no half-written snapshot is left behind.
+//! Checks that the log in a server's data directory stays within its bound, and that no half-written
+//! snapshot is left behind.
 
 use flotilla_replica::Event;
 use flotilla_sim::{Node, Place, SimEventKind, Step, World};
-use flotilla_types::{Level, NodeId};
+use flotilla_types::NodeId;
 
 /// An upper bound for the size of a request's entry in a run without faults.
 pub(crate) const ENTRY_BYTES: u64 = 400;
@@ -15,11 +15,6 @@ pub(crate) fn observe(
     entry_bytes: u64,
     is_bounded: impl Fn(NodeId) -> bool,
 ) -> Option<String> {
-    let is_paced = world.scenario().server.level > Level::ONE;
-    if !is_paced {
-        return None;
-    }
-
     step.events
         .iter()
         .find_map(|event| match (event.place, &event.kind) {

@@ -1,11 +1,11 @@
-//! Compares log time, the cluster's clock for expiry, with true time from feature level 2 on: keys
-//! expire neither early nor late. From level 3 on, that also holds for the time by which a follower
-//! answers reads.
+//! Compares log time, the cluster's clock for expiry, with true time: keys expire neither early
+//! nor late. That also holds for the time by which a follower answers reads.
 
-use flotilla_cache::Command;
+use flotilla_cache::{Command, StampedCommand};
+use flotilla_raft::{Entry, Payload};
 use flotilla_replica::{Event, Replica};
 use flotilla_sim::{Place, SimEventKind, Step, World};
-use flotilla_types::{Duration, Index, Instant, Level, NodeId, SmallMap, SmallSet};
+use flotilla_types::{Duration, Index, Instant, NodeId, SmallMap, SmallSet};
 
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Expiry {
@@ -26,6 +26,13 @@ const PRECISION: Duration = Duration::millis(1);
 
 /// A server uses a reading of another clock for this long.
 const READING_LIFETIME: Duration = Duration::millis(3_100);
+
+pub(super) fn command(entry: &Entry) -> Option<StampedCommand> {
+    match &entry.payload {
+        Payload::Command(bytes) => StampedCommand::decode(bytes).ok(),
+        Payload::Noop | Payload::Membership(_) => None,
+    }
+}
 
 impl Expiry {
     /// Returns which entry or read has a wrong time.
@@ -94,11 +101,8 @@ impl Expiry {
     fn late_read(&self, world: &World, node: NodeId) -> Option<String> {
         let replica = world.node(node).replica()?;
         let epoch = replica.cache().calendar()?.epoch;
-        let is_shifted = epoch.0 > 0 && !self.ahead.is_empty();
-        if replica.level() < Level::THREE
-            || replica.raft().leader().is_none_or(|leader| leader == node)
+        if replica.raft().leader().is_none_or(|leader| leader == node)
             || self.is_unreliable
-            || is_shifted
             || !self.behind.is_empty()
         {
             return None;
@@ -133,15 +137,12 @@ impl Expiry {
             .range(before, last)
             .filter(|entry| entry.position.term == raft.term());
         proposed_entries.find_map(|entry| {
-            let stamped = super::log_time::command(entry)?;
+            let stamped = command(entry)?;
             let time = Instant((epoch + Duration(stamped.time.0)).0);
             let is_early = time > world.now() + tolerance && !may_be_early;
             let is_late = time + tolerance < world.now() && self.behind.is_empty();
             let is_request = matches!(stamped.command, Command::Apply(_));
-            // An epoch above 0 was read from a calendar after a start at level 1. If any calendar
-            // was wrong, the epoch may be too, and the times can't be compared.
-            let is_shifted = epoch.0 > 0 && !(self.ahead.is_empty() && self.behind.is_empty());
-            if is_request && !is_shifted && (is_early || is_late) {
+            if is_request && (is_early || is_late) {
                 return Some(format!(
                     "{id} gives entry {} the time {time}",
                     entry.position.index

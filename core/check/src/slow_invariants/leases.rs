@@ -89,7 +89,7 @@ mod tests {
     use super::Leases;
     use crate::slow_invariants::clock_jumps::ClockJumps;
     use flotilla_sim::{Action, Scenario, TimedAction, World};
-    use flotilla_types::{Instant, Level, NodeId, Term};
+    use flotilla_types::{Instant, NodeId, Term};
     use std::sync::Arc;
 
     /// The time of the actions. The answers to a heartbeat have just renewed the lease then.
@@ -98,7 +98,6 @@ mod tests {
     /// Which lease is worth nothing, and the leader after a second.
     fn observe(actions: Vec<Action>, gave_up: Option<(NodeId, Term)>) -> (Option<String>, World) {
         let mut scenario = Scenario::new("leases", 1, 3);
-        scenario.server.level = Level::NEWEST;
         scenario.end = Instant(2_000_000);
         let timed = |action| TimedAction {
             at: RENEWED,

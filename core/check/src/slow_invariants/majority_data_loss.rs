@@ -1,10 +1,10 @@
 //! Checks what must hold even after an operator has made a majority lose its data: a server that
 //! still has committed entries keeps them, and does not follow a leader that lacks them.
-//! From level 9 on, it doesn't answer a single read for such a leader.
+//! It doesn't answer a single read for such a leader.
 
 use flotilla_replica::{AppliedDigest, Event, Replica};
 use flotilla_sim::{Place, SimEventKind, Step, World};
-use flotilla_types::{Duration, Fingerprint, Index, Instant, Level, List, NodeId, SmallMap};
+use flotilla_types::{Duration, Fingerprint, Index, Instant, List, NodeId, SmallMap};
 
 /// A digest of each applied entry, from the first on.
 type History = List<u64>;
@@ -68,7 +68,7 @@ impl DataLossChecker {
     fn wrong_read(&self, world: &World, node: NodeId) -> Option<String> {
         let replica = world.node(node).replica()?;
         let lacking = self.lacking_leader(world, replica)?;
-        (replica.level() >= Level::NINE).then(|| format!("{node} answers a read, and {lacking}"))
+        Some(format!("{node} answers a read, and {lacking}"))
     }
 
     fn misled_for_long(&mut self, world: &World) -> Option<String> {
@@ -80,7 +80,7 @@ impl DataLossChecker {
 
         for node in world.nodes() {
             let id = node.id();
-            let replica = node.replica().filter(|replica| must_notice(world, replica));
+            let replica = node.replica();
             let lacking = replica.and_then(|replica| self.lacking_leader(world, replica));
             let Some(lacking) = lacking.filter(|_| world.not_ready(id).is_none()) else {
                 self.misled_since.remove(&id);
@@ -114,9 +114,6 @@ impl DataLossChecker {
         let before = self.applied.remove(&node)?;
         let replica = world.node(node).replica()?;
         let after = self.by_digest.get(&replica.applied_digest())?;
-        if replica.level() <= Level::ONE {
-            return None;
-        }
 
         let index = first_difference(&before, after)?;
         Some(format!(
@@ -160,7 +157,7 @@ impl DataLossChecker {
         let mut followers = running.filter(|replica| replica.raft().leader() == Some(leader));
         followers.find_map(|replica| {
             let lacking = self.lacking_leader(world, replica)?;
-            (replica.level() > Level::ONE).then(|| format!("{} runs, and {lacking}", replica.id()))
+            Some(format!("{} runs, and {lacking}", replica.id()))
         })
     }
 }
@@ -170,17 +167,6 @@ fn leader_of<'w>(world: &'w World, follower: &Replica) -> Option<&'w Replica> {
     let id = follower.raft().leader()?;
     let leader = world.node(id).replica()?;
     (leader.raft().leader() == Some(id) && leader.term() == follower.term()).then_some(leader)
-}
-
-/// Tells whether a follower must notice at once if its leader lacks its entries. Below level 9,
-/// only the terms show that quickly: the leader's log is too short, and ends in a later term.
-fn must_notice(world: &World, follower: &Replica) -> bool {
-    let applied = follower.applied();
-    let shows_by_term = leader_of(world, follower).is_some_and(|leader| {
-        let last = leader.raft().log().last();
-        last.index < applied.index && last.term > applied.term
-    });
-    follower.level() >= Level::NINE || shows_by_term
 }
 
 fn first_difference(one: &History, other: &History) -> Option<usize> {

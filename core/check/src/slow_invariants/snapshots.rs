@@ -5,7 +5,7 @@
 //! The bytes come from the server's disk. The two caches are compared field by field, and neither
 //! is encoded for that.
 
-use super::log_time::command;
+use super::expiry::command;
 use crate::Checker;
 use flotilla_cache::{
     Cache, Command, Config, Keyspace, RedisCommand, SnapshotReader, StampedCommand,
@@ -51,12 +51,8 @@ impl Snapshots {
                 Event::SnapshotAbandoned { covers } => drop(self.sources.remove(&(node, *covers))),
                 Event::SnapshotTaken { covers, .. } => {
                     let replica = world.node(node).replica()?;
-                    // Skip runs with injected bugs below level 3. Their seeds are there to test
-                    // other checks, so this one must not fail first.
-                    if replica.level() >= Level::THREE || !world.scenario().mutants.any() {
-                        let source = Source::of(replica, covers.index)?;
-                        self.sources.insert((node, *covers), source);
-                    }
+                    let source = Source::of(replica, covers.index)?;
+                    self.sources.insert((node, *covers), source);
                 }
                 Event::SnapshotDurable { covers } => {
                     let source = self.sources.remove(&(node, *covers))?;
@@ -105,13 +101,13 @@ impl Source {
     }
 
     fn restore(&self, bytes: &[u8]) -> Result<Cache, flotilla_cache::RestoreError> {
-        let first_level = self.cache.level() == Level::ONE
+        let precedes_founding = self.cache.level() < Level::OLDEST
             || self
                 .later
                 .iter()
                 .any(|(_, stamped)| matches!(stamped.command, Command::Found(_)));
-        // From level 2 on, the settings must come from the snapshot.
-        let mut reader = SnapshotReader::new(if first_level {
+        // Once the cluster is founded, the settings must come from the snapshot.
+        let mut reader = SnapshotReader::new(if precedes_founding {
             self.cache.config().clone()
         } else {
             Config::default()

@@ -6,7 +6,7 @@ use crate::world::World;
 use crate::world::step::{Place, SimEventKind};
 use flotilla_replica::ClientId;
 use flotilla_storage::{Disk, Identity, open_snapshot, save_snapshot};
-use flotilla_types::{FormerBehavior, Index, Instant, NodeId, Position};
+use flotilla_types::{Index, Instant, NodeId, Position};
 use std::sync::Arc;
 
 /// How many entries the snapshot is ahead of every server.
@@ -29,9 +29,6 @@ impl World {
     /// Makes a write that gives the key of this run's latest `SET` another value, so that a server
     /// that trusts the snapshot shows a wrong one.
     fn rival_write(&self) -> Option<TimedAction> {
-        if self.has(FormerBehavior::ForeignKeysUnrelated) {
-            return None;
-        }
         let done = self.scenario().actions[..self.actions_done()].iter();
         let (key, own_value) = done.rev().find_map(|timed| timed.action.as_set())?;
         let value = if own_value == "goat" { "yak" } else { "goat" };

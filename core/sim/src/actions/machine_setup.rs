@@ -4,11 +4,8 @@
 use crate::scenario::{set_cache_setting, set_own_setting};
 use crate::world::World;
 use crate::world::step::{ActionRefusal, Place, SimEventKind};
-use flotilla_cache::later_policy;
 use flotilla_replica::{CacheOverrides, Config};
-use flotilla_types::{
-    CalendarTime, ClusterId, Duration, FormerBehavior, Instant, NodeId, Settings,
-};
+use flotilla_types::{CalendarTime, ClusterId, Duration, Instant, NodeId};
 use std::sync::Arc;
 
 /// How a machine differs from the others.
@@ -66,16 +63,11 @@ impl World {
     fn edit_cache_setting(&mut self, id: NodeId, name: &str, value: &str) -> bool {
         let shared = Arc::clone(&self.config);
         let overrides = Arc::new(self.scenario().overrides.clone());
-        // In the former behavior, an edit changes only `config`, so a policy in `overrides` stays
-        // in force.
-        let policy_stays = self.has(FormerBehavior::LaterPolicyStays)
-            && later_policy(&overrides.from_level_three).is_some();
         let setup = &mut self.node_mut(id).setup;
         let config = Arc::make_mut(setup.config.get_or_insert(shared));
         let overrides = Arc::make_mut(setup.overrides.get_or_insert(overrides));
-        let is_set = policy_stays && config.cache.set(name, value).is_ok();
         // A valid scenario has no action for which this fails.
-        is_set || set_cache_setting(&mut config.cache, overrides, name, value).is_ok()
+        set_cache_setting(&mut config.cache, overrides, name, value).is_ok()
     }
 
     /// Edits a setting outside `[cache]`, and tells whether it fits the machine's other settings.

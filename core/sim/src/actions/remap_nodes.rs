@@ -59,6 +59,10 @@ impl Action {
                 ..
             } => node.iter_mut().collect(),
             Action::LimitMessages { node, to, .. } => [node].into_iter().chain(to).collect(),
+            Action::Drop { message }
+            | Action::Delay { message, .. }
+            | Action::Deliver { message }
+            | Action::Duplicate { message } => message.servers_mut(),
             Action::Partition { groups } => groups.iter_mut().flatten().collect(),
             Action::RecreateCluster { except } => except.iter_mut().collect(),
             Action::ChangeMembership {
@@ -75,10 +79,6 @@ impl Action {
             | Action::ReleaseTimers {}
             | Action::SpreadTimers {}
             | Action::Heal {}
-            | Action::Drop { .. }
-            | Action::Delay { .. }
-            | Action::Deliver { .. }
-            | Action::Duplicate { .. }
             | Action::Write { .. }
             | Action::PauseClient { .. }
             | Action::RestClient { .. }

@@ -3,16 +3,13 @@
 use super::ClientConfig;
 use crate::Node;
 use crate::connections::BrokenConnections;
-use crate::scenario::Scenario;
 use flotilla_cache::Answer;
 use flotilla_client::{
     Answered, Asked, Call, CallError, CallId, Calls, Client, Event, Output, Reply,
 };
 use flotilla_replica::monitoring::ClientWrites;
 use flotilla_replica::{ClientId, Consistency, Response};
-use flotilla_types::{
-    CalendarTime, FormerBehavior, Instant, KnownBug, NodeId, Release, Rng, SmallMap, earlier,
-};
+use flotilla_types::{CalendarTime, Instant, NodeId, Rng, SmallMap, earlier};
 
 #[derive(Clone, Debug)]
 pub(super) enum Protocol {
@@ -26,7 +23,8 @@ pub(super) enum Protocol {
 pub(super) struct Proxied {
     calls: Calls<CallId>,
     config: ClientConfig,
-    behavior: Behavior,
+    /// See [`flotilla_client::ConnectionsConfig::has_reliable_links`].
+    has_reliable_links: bool,
     rng: Rng,
     /// The server in use and its count of starts. `None` until a server runs.
     server: Option<(NodeId, u64)>,
@@ -37,38 +35,14 @@ pub(super) struct Proxied {
     open: SmallMap<CallId, Asked>,
 }
 
-/// How the servers of a run serve their connections.
-#[derive(Clone, Copy, Debug, Default)]
-pub(crate) struct Behavior {
-    pub release: Release,
-    /// See [`flotilla_client::ConnectionsConfig::has_reliable_links`].
-    pub has_reliable_links: bool,
-}
-
-impl Behavior {
-    pub(crate) fn of(scenario: &Scenario) -> Behavior {
-        let mut bugs = scenario.mutants.bugs();
-        Behavior {
-            release: scenario.release,
-            has_reliable_links: !scenario.release.has(FormerBehavior::RepeatsUnderLoad)
-                && bugs.all(|bug| bug != KnownBug::RepeatsUnderLoad),
-        }
-    }
-
-    /// Tells whether the run has the connections of release 0.5.0 or earlier, without a write
-    /// window.
-    fn lacks_write_window(self) -> bool {
-        self.release.has(FormerBehavior::SimplerConnections)
-    }
-
-    fn calls(self, client: Client, limits: flotilla_cache::Config) -> Calls<CallId> {
-        let calls = Calls::new(client, limits, Consistency::Quorum);
-        if self.lacks_write_window() {
-            calls.as_in_old_scenarios()
-        } else {
-            calls.as_in_server(self.release, self.has_reliable_links)
-        }
-    }
+/// Creates the calls of a server's connections.
+fn calls(
+    client: Client,
+    limits: flotilla_cache::Config,
+    has_reliable_links: bool,
+) -> Calls<CallId> {
+    Calls::new(client, limits, Consistency::Quorum)
+        .as_in_server(Default::default(), has_reliable_links)
 }
 
 impl Protocol {
@@ -77,16 +51,20 @@ impl Protocol {
         config: &ClientConfig,
         servers: u32,
         rng: Rng,
-        behavior: Behavior,
+        has_reliable_links: bool,
     ) -> Protocol {
         let client = Client::new(id, config.for_one_client(), servers, rng.clone());
         if config.connections == 0 {
             return Protocol::Direct(Box::new(client));
         }
         Protocol::Proxied(Box::new(Proxied {
-            calls: behavior.calls(client, flotilla_cache::Config::default()),
+            calls: calls(
+                client,
+                flotilla_cache::Config::default(),
+                has_reliable_links,
+            ),
             config: config.clone(),
-            behavior,
+            has_reliable_links,
             rng,
             server: None,
             runs: vec![None; servers as usize],
@@ -113,9 +91,7 @@ impl Protocol {
     /// Returns the writes that count for the health of this server.
     pub(super) fn client_writes(&self, server: NodeId) -> Option<ClientWrites> {
         match self {
-            Protocol::Proxied(proxied)
-                if self.server() == Some(server) && !proxied.behavior.lacks_write_window() =>
-            {
+            Protocol::Proxied(proxied) if self.server() == Some(server) => {
                 Some(proxied.calls.client_writes())
             }
             Protocol::Proxied(_) | Protocol::Direct(_) => None,
@@ -123,9 +99,7 @@ impl Protocol {
     }
 
     pub(super) fn on_loss(&mut self, now: Instant, server: NodeId) {
-        if let Protocol::Proxied(proxied) = self
-            && !proxied.behavior.lacks_write_window()
-        {
+        if let Protocol::Proxied(proxied) = self {
             proxied.broken.on_loss(now, server);
         }
     }
@@ -264,9 +238,8 @@ impl Proxied {
         let first_request = self.rng.below(1 << 52);
         let client = Client::new(id, self.config.for_one_client(), nodes.len() as u32, rng);
         let limits = replica.cache().config().clone();
-        self.calls = self
-            .behavior
-            .calls(client.with_first_request(first_request), limits);
+        let client = client.with_first_request(first_request);
+        self.calls = calls(client, limits, self.has_reliable_links);
         self.broken = BrokenConnections::default();
         self.server = Some((node.id(), node.runs()));
     }
@@ -275,9 +248,7 @@ impl Proxied {
     fn flush(&mut self, now: Instant, out: &mut Output) {
         // A slow answer shortens the time for which the other writes may wait, so their deadline
         // may have passed already.
-        if !self.behavior.lacks_write_window()
-            && self.calls.deadline().is_some_and(|due| due <= now)
-        {
+        if self.calls.deadline().is_some_and(|due| due <= now) {
             self.calls.on_deadline(now);
         }
         self.calls.send(now);

@@ -19,7 +19,7 @@ impl Bench {
             ..ClientConfig::default()
         };
         Bench {
-            client: Client::new(ClientId(1), &config, 3, Rng::new(1)),
+            client: Client::new(ClientId(1), &config, 3, Rng::new(1), false),
             now: Instant::ZERO,
             out: ClientOutput::default(),
         }

@@ -28,7 +28,7 @@ pub(crate) use wakeups::WAITERS;
 use crate::scenario::{Action, Application};
 use flotilla_redis::Value;
 use flotilla_replica::ClientId;
-use flotilla_types::{Duration, FormerBehavior, Instant, Release, Rng};
+use flotilla_types::{Duration, Instant, Rng};
 use local_cache::LocalCache;
 
 /// How often a program tries its last reads.
@@ -65,8 +65,6 @@ pub(super) struct Program {
 #[derive(Clone, Debug)]
 struct Draw {
     rng: Rng,
-    /// The release whose commands may be drawn.
-    release: Release,
     /// The run's seed, for what all of its programs must draw alike.
     seed: u64,
     client: ClientId,
@@ -187,7 +185,6 @@ impl Program {
         number: u32,
         index: u32,
         mut rng: Rng,
-        release: Release,
         seed: u64,
     ) -> Option<Program> {
         let &Action::RunApplication {
@@ -215,15 +212,11 @@ impl Program {
             final_read_attempts: 0,
             cache: LocalCache::default(),
             // Every other run has long strings, on one connection. More would fill a small cache.
-            has_long_strings: seed % 2 == 1
-                && index == 0
-                && !release.has(FormerBehavior::NoLongStrings),
+            has_long_strings: seed % 2 == 1 && index == 0,
             uses_sentinel_port: application == Application::Discovery
-                && !release.has(FormerBehavior::NoSentinelPort)
                 && discovery::uses_sentinel_port(index, &mut rng),
             draw: Draw {
                 rng,
-                release,
                 seed,
                 client,
                 name: format!("{client}.{number}"),

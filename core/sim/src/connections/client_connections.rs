@@ -17,9 +17,7 @@ use flotilla_client::{
 use flotilla_redis::split_line;
 use flotilla_replica::monitoring::ClientWrites;
 use flotilla_replica::{ClientId, Consistency, PeerReport, Response};
-use flotilla_types::{
-    Duration, FormerBehavior, Index, Instant, NodeId, Release, Rng, SmallMap, SmallSet,
-};
+use flotilla_types::{Duration, Index, Instant, NodeId, Rng, SmallMap, SmallSet};
 
 /// [`Connections`] numbers its requests from here on, and a client that asks by itself from 1.
 const FIRST_REQUEST: u64 = 1 << 32;
@@ -32,7 +30,6 @@ const SENTINEL_PORT: u16 = 26379;
 pub(crate) struct ClientConnections {
     client: ClientId,
     rng: Rng,
-    release: Release,
     has_reliable_links: bool,
     /// The seed of the run.
     seed: u64,
@@ -79,11 +76,9 @@ struct Serving {
 
 impl Serving {
     /// Returns how long the server was paused, if `connections` has not been told yet.
-    fn unreported_pause(&self, node: &Node, release: Release) -> Option<Duration> {
+    fn unreported_pause(&self, node: &Node) -> Option<Duration> {
         let queue = node.input_queue();
-        let is_unreported = queue.past_pause() != self.past_pause
-            && !queue.is_paused()
-            && !release.has(FormerBehavior::LateWritesApply);
+        let is_unreported = queue.past_pause() != self.past_pause && !queue.is_paused();
         if !is_unreported {
             return None;
         }
@@ -129,14 +124,12 @@ impl ClientConnections {
     pub(super) fn new(
         client: ClientId,
         rng: Rng,
-        release: Release,
         has_reliable_links: bool,
         seed: u64,
     ) -> ClientConnections {
         ClientConnections {
             client,
             rng,
-            release,
             has_reliable_links,
             seed,
             pinned_server: None,
@@ -240,15 +233,8 @@ impl ClientConnections {
                 for index in 0..connections {
                     self.last_program += 1;
                     let rng = Rng::new(self.rng.below(u64::MAX));
-                    let program = Program::new(
-                        now,
-                        action,
-                        self.last_program,
-                        index,
-                        rng,
-                        self.release,
-                        self.seed,
-                    );
+                    let program =
+                        Program::new(now, action, self.last_program, index, rng, self.seed);
                     if let Some(program) = program {
                         self.programs.insert(self.last_program, program);
                     }
@@ -324,7 +310,7 @@ impl ClientConnections {
             let node = node_of(nodes, serving.server);
             serving.seen_changes != Some(node.changes())
                 || (!serving.inputs.is_empty() && !node.input_queue().is_paused())
-                || serving.unreported_pause(node, self.release).is_some()
+                || serving.unreported_pause(node).is_some()
         };
         self.serving.as_ref().is_some_and(has_work)
             || !nodes.iter().map(run_of).eq(self.runs.iter().copied())
@@ -462,9 +448,8 @@ impl ClientConnections {
         config.client = self.client;
         config.reads = self.reads;
         config.request_timeout = self.request_timeout;
-        config.release = self.release;
         config.has_reliable_links = self.has_reliable_links;
-        config.has_tracking = !self.release.has(FormerBehavior::NoTracking);
+        config.has_tracking = true;
         self.last_server = Some(node.id());
         let mut connections = Connections::new(&config, Rng::new(self.rng.below(u64::MAX)));
         for server in nodes.iter().map(Node::id) {
@@ -505,10 +490,7 @@ impl ClientConnections {
                 .programs
                 .get(&number)
                 .is_some_and(Program::uses_sentinel_port);
-            let host = Host {
-                only_sentinel,
-                release: self.release,
-            };
+            let host = Host { only_sentinel };
             serving.connections.open(id, host);
             let server = serving.server;
             traffic.push(if only_sentinel {
@@ -586,7 +568,7 @@ impl ClientConnections {
             return;
         };
         let node = node_of(nodes, serving.server);
-        let stood = serving.unreported_pause(node, self.release);
+        let stood = serving.unreported_pause(node);
         let connections = &mut serving.connections;
         let Some(replica) = node.replica() else {
             return;

@@ -2,49 +2,42 @@
 
 use crate::scenario::sent_value;
 use bytes::Bytes;
-use flotilla_cache::{NamedSettings, Operation, level_needed, setting_aliases};
+use flotilla_cache::{NamedSettings, Operation, setting_aliases};
 use flotilla_client::{Caller, ConnectionHost, Handled};
 use flotilla_redis::{Error, ServerCommand, Value, matches, quoted, setting_value};
-use flotilla_types::{FormerBehavior, Level, Release};
+use flotilla_types::Level;
 
 /// The host of a simulated connection. It supports CONFIG GET and CONFIG SET for the level and the
 /// cache's settings.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Host {
     pub only_sentinel: bool,
-    pub release: Release,
 }
 
 const LEVEL: &str = "level";
 const TABLE: &str = "cache.";
-
-/// Lists the aliases of the settings that were added up to `level`, each with its setting's name.
-fn aliases(level: Level, release: Release) -> impl Iterator<Item = (&'static str, &'static str)> {
-    let has_oldest = !release.has(FormerBehavior::NoMaxmemoryAliases);
-    let all = setting_aliases().into_iter();
-    all.filter(move |(_, name)| level_needed(name).map_or(has_oldest, |needed| needed <= level))
-}
 
 fn needs_server() -> Error {
     Error::new("this command needs the real server. Start one with \"flotilla dev\"")
 }
 
 /// Translates a CONFIG SET into the operation that replicates it.
-fn change(name: &str, value: &str, release: Release) -> Result<Operation, Error> {
-    let highest_level = release.highest_level();
-    let aliased =
-        aliases(highest_level, release).find_map(|(alias, own)| (alias == name).then_some(own));
+fn change(name: &str, value: &str) -> Result<Operation, Error> {
+    let mut aliases = setting_aliases().into_iter();
+    let aliased = aliases.find_map(|(alias, own)| (alias == name).then_some(own));
     if let Some(name) = aliased.or(name.strip_prefix(TABLE)) {
-        let changes = vec![(name.into(), sent_value(release, name, value))];
+        let changes = vec![(name.into(), sent_value(name, value))];
         flotilla_cache::Config::default().with(&changes)?;
         return Ok(Operation::Configure(changes));
     }
 
     let level = value.parse().ok().and_then(Level::new);
-    match level.filter(|level| name == LEVEL && (Level::TWO..=highest_level).contains(level)) {
+    match level.filter(|level| name == LEVEL && *level >= Level::TWO) {
         Some(level) => Ok(flotilla_cache::Raise(level).into()),
         None => Err(Error::new(format_args!(
-            "a simulated server can set `{LEVEL}` to a number from 2 to {highest_level}, and the settings that `CONFIG GET {TABLE}*` lists"
+            "a simulated server can set `{LEVEL}` to a number up to {}, and the settings that \
+             `CONFIG GET {TABLE}*` lists",
+            Level::NEWEST
         ))),
     }
 }
@@ -63,7 +56,7 @@ impl ConnectionHost for Host {
             }
             (ServerCommand::Config, [verb, name, value]) if is_verb(verb, b"SET") => {
                 let name = quoted(name).to_ascii_lowercase();
-                change(&name, &setting_value(value)?, self.release).map(Handled::Configure)
+                change(&name, &setting_value(value)?).map(Handled::Configure)
             }
             (ServerCommand::Config, [verb, ..]) if is_verb(verb, b"SET") => Err(Error::new(
                 "on a simulated server, CONFIG SET takes one setting and its value",
@@ -88,7 +81,7 @@ impl ConnectionHost for Host {
             let mut patterns = patterns.iter();
             patterns.any(|pattern| matches(&pattern.to_ascii_lowercase(), name.as_bytes()))
         };
-        let of_redis = aliases(Level::NEWEST, self.release).filter_map(|(alias, own)| {
+        let of_redis = setting_aliases().into_iter().filter_map(|(alias, own)| {
             let (_, value) = settings.iter().find(|(name, _)| name == own)?;
             Some((alias.into(), value.clone()))
         });

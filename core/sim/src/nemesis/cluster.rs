@@ -1,7 +1,7 @@
 //! Draws the cluster, its settings, its workload and the kinds of faults from a seed.
 
 use super::mode::{FaultKind, RunMode};
-use super::{commands, pick, production, requests};
+use super::{pick, production, requests};
 use crate::network::latency::Latency;
 use crate::scenario::{Action, Distribution, Expect, ReadPath, Scenario, TimedAction, Workload};
 use flotilla_cache::{EvictionPolicy, PolicyKind};
@@ -77,8 +77,6 @@ pub(super) fn draw(mode: RunMode, seed: u64, level: Level, rng: &mut Rng) -> Dra
         // Most requests to raise the level come while a member is down, and fail. So they are drawn
         // eight times as often as a fault.
         kinds.extend([FaultKind::RaiseLevel; 8]);
-    } else if scenario.server.level == Level::ONE && !kinds.is_empty() && rng.chance(600_000) {
-        kinds.push(FaultKind::RaiseLevel);
     }
     Drawn {
         scenario,
@@ -128,16 +126,9 @@ pub(super) fn has_unnoticed_jumps(kinds: &[FaultKind]) -> bool {
 /// Draws the level, and the ways in which real servers differ from those that the playground starts
 /// with.
 pub(super) fn hosts(mode: RunMode, level: Level, scenario: &mut Scenario, rng: &mut Rng) {
-    if mode == RunMode::Upgrade {
-        let levels = if level > Level::TWO {
-            Vec::from_iter((1..=level.number()).filter_map(Level::new))
-        } else {
-            vec![Level::ONE]
-        };
-        scenario.server.level = pick(rng, &levels).unwrap_or_default();
-    } else if rng.chance(700_000) || level > Level::TWO || commands::are_sent(mode, scenario.seed) {
-        scenario.server.level = level;
-    }
+    // Most runs of `Upgrade` leave it to the nemesis to reach `level`.
+    let starts_low = rng.chance(700_000) && mode == RunMode::Upgrade;
+    scenario.server.level = if starts_low { Level::OLDEST } else { level };
 
     scenario.disk.snapshots_in_files = rng.chance(500_000);
     if rng.chance(400_000) {
@@ -149,9 +140,6 @@ pub(super) fn hosts(mode: RunMode, level: Level, scenario: &mut Scenario, rng: &
     }
     if mode != RunMode::Calm && rng.chance(300_000) {
         scenario.server.cache.page_keys = rng.between(2, 10);
-    }
-    if scenario.server.level == Level::ONE {
-        return;
     }
 
     let server = &mut scenario.server;
@@ -180,10 +168,7 @@ pub(super) fn hosts(mode: RunMode, level: Level, scenario: &mut Scenario, rng: &
         } else {
             PolicyKind::VolatileTtl
         };
-        if cache.policy == PolicyKind::VolatileTtl
-            && level >= Level::FOUR
-            && !scenario.seed.is_multiple_of(4)
-        {
+        if cache.policy == PolicyKind::VolatileTtl && !scenario.seed.is_multiple_of(4) {
             scenario.set_later_policy(EvictionPolicy::VolatileLru);
         }
     }

@@ -16,8 +16,7 @@ pub(super) fn are_sent(mode: RunMode, seed: u64) -> bool {
     mode == RunMode::Upgrade || seed % 16 == 15
 }
 
-/// The collection types, each with the command that adds to it. At level 2, only every other run
-/// with commands has them.
+/// The collection types, each with the command that adds to it.
 const TYPES: [(Family, &str); 5] = [
     (Family::Hash, "hset"),
     (Family::List, "rpush"),
@@ -26,7 +25,7 @@ const TYPES: [(Family, &str); 5] = [
     (Family::Stream, "xadd"),
 ];
 
-/// The families that all runs with commands use.
+/// The other families whose commands are drawn.
 const FAMILIES: [Family; 5] = [
     Family::String,
     Family::Bitmap,
@@ -35,26 +34,17 @@ const FAMILIES: [Family; 5] = [
     Family::Server,
 ];
 
-/// Which rows a run draws.
-#[derive(Clone, Copy)]
-struct Rows {
-    /// The level whose commands are drawn. The cluster may not have reached it.
-    level: Level,
-    has_types: bool,
-}
-
+/// Draws a request with commands of `level`, which the cluster may not have reached.
 pub(super) fn draw(world: &World, level: Level, rng: &mut Rng) -> Option<Action> {
-    let has_types = level > Level::TWO || world.scenario().seed % 32 == 15;
-    let rows = Rows { level, has_types };
     let operation = if rng.chance(100_000) {
         Operation::Batch {
             operations: (0..3)
-                .map(|_| command(rows, ReadPath::default(), rng))
+                .map(|_| command(level, ReadPath::default(), rng))
                 .collect(),
         }
     } else {
         command(
-            rows,
+            level,
             pick(rng, &[ReadPath::Quorum, ReadPath::Quorum, ReadPath::Log])?,
             rng,
         )
@@ -68,17 +58,17 @@ fn is_type(family: Family) -> bool {
 
 /// Draws a command. Most commands on collections read or remove, so a third of the draws are made
 /// to add, or there would be little to find.
-fn row(Rows { level, has_types }: Rows, rng: &mut Rng) -> &'static Command {
+fn row(level: Level, rng: &mut Rng) -> &'static Command {
     // A level's few additions would seldom come up among all rows, so a tenth of the draws take
     // only rows that level 2 lacks.
     let is_new = |row: &&Command| commands_at(Level::TWO).all(|old| !core::ptr::eq(old, *row));
-    let only_new = level > Level::TWO && rng.chance(100_000);
-    let adds = has_types && !only_new && rng.chance(330_000);
+    let only_new = rng.chance(100_000);
+    let adds = !only_new && rng.chance(330_000);
     let is_drawn = |row: &&Command| {
         if adds {
             TYPES.contains(&(row.family, row.name))
         } else {
-            FAMILIES.contains(&row.family) || has_types && is_type(row.family)
+            FAMILIES.contains(&row.family) || is_type(row.family)
         }
     };
     let rows = commands_at(level)
@@ -99,33 +89,30 @@ fn key(family: Family, rng: &mut Rng) -> String {
 }
 
 /// Draws a non-blocking command line, for a connection in database 1 or 2.
-pub(crate) fn random_line(level: Level, rng: &mut Rng) -> String {
-    let has_types = true;
+pub(crate) fn random_line(rng: &mut Rng) -> String {
     loop {
-        let row = row(Rows { level, has_types }, rng);
+        let row = row(Level::NEWEST, rng);
         if !row.flags.contains(&Flag::Blocking) {
-            return line(row, has_types, rng);
+            return line(row, rng);
         }
     }
 }
 
-fn line(row: &Command, has_types: bool, rng: &mut Rng) -> String {
+fn line(row: &Command, rng: &mut Rng) -> String {
     // String commands seldom get a collection's key, because a string would stay there for long and
     // make the collection's commands fail.
-    let takes_types = has_types && (is_type(row.family) || row.family == Family::Generic);
+    let takes_types = is_type(row.family) || row.family == Family::Generic;
     let words = row.random(rng, &mut |name, rng| match name {
         "database" => rng.between(1, 2).to_string(),
-        "key" | "destination" if takes_types || has_types && rng.chance(100_000) => {
-            key(row.family, rng)
-        }
+        "key" | "destination" if takes_types || rng.chance(100_000) => key(row.family, rng),
         _ => random_word(name, rng),
     });
     join_line(words.iter().map(|word| &word[..]))
 }
 
-fn command(rows: Rows, path: ReadPath, rng: &mut Rng) -> Operation {
-    let row = row(rows, rng);
-    let command = line(row, rows.has_types, rng);
+fn command(level: Level, path: ReadPath, rng: &mut Rng) -> Operation {
+    let row = row(level, rng);
+    let command = line(row, rng);
     let path = if matches!(row.run, Run::Read(_)) {
         path
     } else {

@@ -3,7 +3,7 @@
 use super::IDLE_WITHIN;
 use super::mode::{FaultKind, RunMode};
 use crate::scenario::{Action, Expect, ReadPath, Scenario, TimedAction, Workload};
-use flotilla_types::{Duration, Instant, Level, Rng};
+use flotilla_types::{Duration, Instant, Rng};
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Endurance {
@@ -52,7 +52,6 @@ impl Endurance {
 
     pub(super) fn scenario(&self, rng: &mut Rng) -> Scenario {
         let mut scenario = Scenario::new("endurance", self.seed, self.nodes);
-        scenario.server.level = Level::NEWEST;
         scenario.end = Instant(self.duration.as_micros());
         scenario.expect = Expect {
             leader: true,

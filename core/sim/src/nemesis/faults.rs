@@ -174,21 +174,23 @@ pub(super) fn draw(
             })
         }
         FaultKind::Drop => without_undo(Action::Drop {
-            message: in_flight(rng, world)?.id,
+            message: in_flight(rng, world)?.name(),
         }),
         FaultKind::DropSnapshotResponse => without_undo(Action::Drop {
             message: targeted_faults::snapshot_response(world)?,
         }),
         FaultKind::Delay => without_undo(Action::Delay {
-            message: in_flight(rng, world)?.id,
+            message: in_flight(rng, world)?.name(),
             by: Duration::millis(rng.between(1, 1_500)),
         }),
         FaultKind::Duplicate => {
-            let message = in_flight(rng, world)?.id;
-            if world.is_in_connection(message) {
+            let message = in_flight(rng, world)?;
+            if world.is_in_connection(message.id) {
                 return None;
             }
-            without_undo(Action::Duplicate { message })
+            without_undo(Action::Duplicate {
+                message: message.name(),
+            })
         }
         FaultKind::SlowDisk => {
             let node = pick(rng, &servers)?;

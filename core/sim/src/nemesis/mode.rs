@@ -393,13 +393,14 @@ impl RunMode {
     }
 
     /// Returns the highest level of the runs with this seed. Two of three seeds have the newest,
-    /// and the others have the levels from 2 on in turn. `Swarm` always has the newest.
+    /// and the others the oldest. `Upgrade` and `Swarm` always reach the newest.
     #[must_use]
     pub fn level_of(self, seed: u64) -> Level {
-        let older = Vec::from_iter((2..Level::NEWEST.number()).filter_map(Level::new));
-        match seed % 3 {
-            2 if self != RunMode::Swarm => older[(seed / 3 % older.len() as u64) as usize],
-            _ => Level::NEWEST,
+        let is_always_newest = matches!(self, RunMode::Upgrade | RunMode::Swarm);
+        if seed % 3 == 2 && !is_always_newest {
+            Level::OLDEST
+        } else {
+            Level::NEWEST
         }
     }
 

@@ -9,38 +9,32 @@ use flotilla_types::{Duration, Level, NodeId, Rng};
 
 const OLD_COPY: &str = "old";
 
-/// Asks for a level up to `highest`. `None` if the cluster has that one, or has no leader.
+/// Asks for the level `highest`. `None` if the cluster has that one, or has no leader.
 pub(super) fn raise(world: &World, highest: Level, rng: &mut Rng) -> Option<Fault> {
     let leader = world.node(world.leader()?).replica()?;
-    let client = requests::client_without_queue(world, rng)?;
-    let raise = if highest > Level::TWO && rng.chance(800_000) {
-        Operation::SetSetting {
-            name: "level".into(),
-            value: highest.to_string(),
-        }
-    } else {
-        Operation::RaiseLevel {}
-    };
     if leader.level() >= highest {
         return None;
     }
+    let client = requests::client_without_queue(world, rng)?;
+    let raise = Operation::SetSetting {
+        name: "level".into(),
+        value: highest.to_string(),
+    };
     without_undo(raise.asked_by(client))
 }
 
 /// Returns the setting that switches the learned eviction policy to its other way of working
-/// (`model_scores`), if the cluster has that policy and level 3.
+/// (`model_scores`), if the cluster has that policy.
 fn toggle_model_scores(world: &World) -> Option<(String, String)> {
     let cache = world.node(world.leader()?).replica()?.cache();
-    let can_switch = cache.policy() == EvictionPolicy::Learned && cache.level() >= Level::THREE;
-    if !can_switch {
+    if cache.policy() != EvictionPolicy::Learned {
         return None;
     }
     let value = cache.parameters().is_some().to_string();
     Some(("model_scores".into(), value))
 }
 
-/// Asks for `volatile-lru` in a run that began with a policy of that kind. Below level 4, that is
-/// refused.
+/// Asks for `volatile-lru` in a run that began with a policy of that kind.
 fn volatile_lru(world: &World) -> Option<(String, String)> {
     let wanted = EvictionPolicy::VolatileLru;
     let initial_policy = world.scenario().server.cache.policy;
@@ -54,9 +48,6 @@ fn volatile_lru(world: &World) -> Option<(String, String)> {
 /// Draws a fault of this kind, or returns `None` if the world's state doesn't allow one now.
 pub(super) fn draw(kind: FaultKind, world: &World, rng: &mut Rng) -> Option<Fault> {
     let servers: Vec<NodeId> = world.nodes().iter().map(Node::id).collect();
-    // At level 1, nothing protects a cluster from some of these mistakes.
-    let is_level_two = world.scenario().server.level >= Level::TWO;
-
     match kind {
         FaultKind::WrongCalendar => {
             // It is always the same server, so that wrong calendars stay a minority.
@@ -96,7 +87,7 @@ pub(super) fn draw(kind: FaultKind, world: &World, rng: &mut Rng) -> Option<Faul
             let set = Operation::SetSetting { name, value };
             without_undo(set.asked_by(requests::client_without_queue(world, rng)?))
         }
-        FaultKind::EditSetting if is_level_two => {
+        FaultKind::EditSetting => {
             let (name, value) = setting(rng);
             let edited = if rng.chance(300_000) {
                 servers
@@ -116,7 +107,7 @@ pub(super) fn draw(kind: FaultKind, world: &World, rng: &mut Rng) -> Option<Faul
             })
         }
         FaultKind::MistypeCluster if rng.chance(400_000) => mistype(world, rng),
-        FaultKind::InitAgain if is_level_two && rng.chance(100_000) => {
+        FaultKind::InitAgain if rng.chance(100_000) => {
             let kept = pick(rng, &servers)?;
             if servers.len() <= 2 {
                 return None;
@@ -138,10 +129,8 @@ pub(super) fn draw(kind: FaultKind, world: &World, rng: &mut Rng) -> Option<Faul
                 undo: restarts(&[kept]).collect(),
             })
         }
-        FaultKind::OldCopy if is_level_two && servers.len() == 3 => old_copy(world, &servers),
-        FaultKind::OldVolumes if is_level_two && servers.len() > 2 => {
-            old_volumes(world, &servers, rng)
-        }
+        FaultKind::OldCopy if servers.len() == 3 => old_copy(world, &servers),
+        FaultKind::OldVolumes if servers.len() > 2 => old_volumes(world, &servers, rng),
         _ => None,
     }
 }

@@ -4,7 +4,7 @@ use super::faults::Fault;
 use super::{pick, random_subset, swarm};
 use crate::scenario::{Action, Scenario, TimedAction};
 use crate::{Node, World};
-use flotilla_types::{Instant, Level, NodeId, Rng};
+use flotilla_types::{Instant, NodeId, Rng};
 
 /// Which of a server's own settings a run varies.
 #[derive(Clone, Copy, Debug)]
@@ -65,21 +65,18 @@ fn few_values(scenario: &Scenario, rng: &mut Rng) -> Vec<(String, String)> {
         ("digest.keys_waiting", number(2 << rng.below(6))),
     ];
 
-    // Without promises, leases need these to be equal. No value is below the scenario's, to which
-    // the nemesis fits the network and the clocks.
-    if scenario.server.level >= Level::NINE {
-        let raft = &scenario.server.raft;
-        let timeout = raft.election_timeout_min.times(1 << rng.below(3));
-        let drift = raft.clock_drift_ppm + rng.below(3) * 50_000;
-        let jump = raft.clock_jump_bound.times(rng.between(1, 3));
-        values.extend([
-            ("raft.election_timeout", timeout.to_string()),
-            ("raft.clock_drift_ppm", number(drift)),
-            ("raft.clock_jump_bound", jump.to_string()),
-            ("raft.check_quorum", switch(750_000, rng)),
-            ("raft.pre_vote", switch(600_000, rng)),
-        ]);
-    }
+    // No value is below the scenario's, to which the nemesis fits the network and the clocks.
+    let raft = &scenario.server.raft;
+    let timeout = raft.election_timeout_min.times(1 << rng.below(3));
+    let drift = raft.clock_drift_ppm + rng.below(3) * 50_000;
+    let jump = raft.clock_jump_bound.times(rng.between(1, 3));
+    values.extend([
+        ("raft.election_timeout", timeout.to_string()),
+        ("raft.clock_drift_ppm", number(drift)),
+        ("raft.clock_jump_bound", jump.to_string()),
+        ("raft.check_quorum", switch(750_000, rng)),
+        ("raft.pre_vote", switch(600_000, rng)),
+    ]);
 
     let values = values.into_iter().map(|(name, value)| (name.into(), value));
     random_subset(values, 600_000, rng)

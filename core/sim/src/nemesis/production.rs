@@ -31,11 +31,9 @@ pub(super) struct Usage {
 pub(super) fn as_real_servers(level: Level, scenario: &mut Scenario) {
     scenario.server = Config::for_servers();
     scenario.server.level = level;
-    if level >= Level::THREE {
-        let overrides = CacheOverrides::for_servers();
-        scenario.server.cache = overrides.of_new_cluster(&scenario.server.cache).config;
-        scenario.overrides.from_level_three = overrides.from_level_three;
-    }
+    let overrides = CacheOverrides::for_servers();
+    scenario.server.cache = overrides.of_new_cluster(&scenario.server.cache).config;
+    scenario.overrides.from_level_three = overrides.from_level_three;
     scenario.disk.snapshots_in_files = true;
 }
 
@@ -98,8 +96,7 @@ pub(super) fn settings(
     if mode == RunMode::Shipped && rng.chance(400_000) {
         cache.session_timeout = Duration::millis(rng.between(600, 2_000));
     }
-    // Below level 3, a full cache may stop a script between two writes.
-    if rng.chance(400_000) && level >= Level::THREE {
+    if rng.chance(400_000) {
         cache.maxmemory = rng.between(60_000, 120_000);
     }
     if rng.chance(850_000) {
@@ -108,7 +105,7 @@ pub(super) fn settings(
         cache.policy = PolicyKind::Learned;
         // The policy learns only in a full cache, so there must be a limit.
         cache.maxmemory = cache.maxmemory.max(60_000);
-    } else if scenario.seed.is_multiple_of(2) && level >= Level::FOUR {
+    } else if scenario.seed.is_multiple_of(2) {
         scenario.set_later_policy(EvictionPolicy::VolatileLru);
     }
 }
@@ -139,7 +136,7 @@ pub(super) fn applications(
         drawn.push(Application::Wakeups);
     }
     let learns = scenario.server.cache.policy == PolicyKind::Learned;
-    let notifies = scenario.server.level >= Level::SEVEN && scenario.seed % 4 >= 2;
+    let notifies = scenario.seed % 4 >= 2;
     let tracks = scenario.seed % 4 == 1;
     let drawn = suitable
         .into_iter()
@@ -236,12 +233,6 @@ fn suits_run(
     path: ReadPath,
 ) -> bool {
     match application {
-        // Their commands, or what scripts do in a full cache, need level 3.
-        Application::Dialogues | Application::Groups | Application::Load
-            if scenario.server.level < Level::THREE =>
-        {
-            false
-        }
         Application::Messages | Application::Load | Application::Commands => true,
         // This one is not drawn, but added below to each run with the learned policy.
         Application::CacheAside => false,

@@ -13,7 +13,7 @@ use crate::world::World;
 use crate::world::step::{Place, SimEventKind, Step};
 use flotilla_raft::{Event as RaftEvent, RuleAnswer, RuleDecision, RuleQuestion};
 use flotilla_replica::{ClientId, Event};
-use flotilla_types::{Duration, Instant, Level, Mutants, NodeId, Rng, StableHash};
+use flotilla_types::{Duration, Instant, Mutants, NodeId, Rng, StableHash};
 use std::sync::Arc;
 
 /// A world with random faults. They end with one last write, while a majority runs and no link is
@@ -50,7 +50,6 @@ impl RuleRun {
         let nodes = pick(&mut rng, sizes).unwrap_or(3);
         let mut scenario = Scenario::new(format!("rules {seed}"), seed, nodes);
         scenario.mutants = mutants;
-        scenario.server.level = Level::NEWEST;
         scenario.clients.window = 4;
         scenario.clients.timeout = Duration::millis(200);
         if rng.chance(600_000) {
@@ -154,7 +153,7 @@ impl RuleRun {
             let messages = self.world.network().in_flight();
             let from_leader = messages.filter(|message| message.from == Address::Node(leader));
             let delays = from_leader.map(|message| Action::Delay {
-                message: message.id,
+                message: message.name(),
                 by,
             });
             return delays.chain([Action::crash(leader)]).collect();
@@ -174,7 +173,9 @@ impl RuleRun {
             message.from != Address::Node(leader) && message.payload.kind() == MessageKind::Append
         });
         stale
-            .map(|append| Action::Deliver { message: append.id })
+            .map(|append| Action::Deliver {
+                message: append.name(),
+            })
             .collect()
     }
 
@@ -243,7 +244,7 @@ impl RuleRun {
             }],
             _ => {
                 let by = Duration::millis(self.rng.between(20, 600));
-                let message = in_flight(&mut self.rng, &self.world).map(|message| message.id);
+                let message = in_flight(&mut self.rng, &self.world).map(|message| message.name());
                 Vec::from_iter(message.map(|message| Action::Delay { message, by }))
             }
         }

@@ -30,10 +30,8 @@ const LARGER_SNAPSHOTS: u64 = 32;
 
 const OCCASIONAL_REORDERING_PPM: u32 = 100_000;
 
-/// Draws a scenario and its nemesis. The level is at least 9, from which the servers' settings may
-/// differ.
+/// Draws a scenario and its nemesis.
 pub(super) fn draw(seed: u64, level: Level, mut rng: Rng) -> (Scenario, Nemesis) {
-    let level = level.max(Level::NINE);
     let mut kinds = kinds(&mut rng);
     let mut applications = random_subset(Application::ALL.iter().copied(), 120_000, &mut rng);
     let path = pick(

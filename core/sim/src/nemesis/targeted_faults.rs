@@ -1,7 +1,8 @@
 //! Finds the rare moments at which a fault does most harm. Random faults would miss them.
 
 use super::pick;
-use crate::network::{MessageId, Payload};
+use crate::network::message_name::MessageName;
+use crate::network::{InFlight, Payload};
 use crate::scenario::ReadPath;
 use crate::world::World;
 use flotilla_raft::{Leader, Message, ProgressState, Raft, Role, SnapshotOutcome};
@@ -93,13 +94,13 @@ pub(super) fn sticky_voter(world: &World, rng: &mut Rng) -> Option<(NodeId, Node
 }
 
 /// Finds a follower's answer in flight: the follower, the leader and the message.
-pub(super) fn append_response(world: &World) -> Option<(NodeId, NodeId, MessageId)> {
+pub(super) fn append_response(world: &World) -> Option<(NodeId, NodeId, MessageName)> {
     answer_to(world, world.leader()?)
 }
 
 /// Like `append_response`, but only while another server is about to replace the leader, and a
 /// client waits for a read.
-pub(super) fn answer_to_old_leader(world: &World) -> Option<(NodeId, NodeId, MessageId)> {
+pub(super) fn answer_to_old_leader(world: &World) -> Option<(NodeId, NodeId, MessageName)> {
     let leader = outgoing_leader(world)?;
     let candidates = running(world).any(|(_, raft)| matches!(raft.role(), Role::Candidate(_)));
     if !candidates || !is_reading(world, ReadPath::Quorum) {
@@ -109,7 +110,7 @@ pub(super) fn answer_to_old_leader(world: &World) -> Option<(NodeId, NodeId, Mes
 }
 
 /// Finds a follower's response in flight to `leader`, from the latest round of messages.
-fn answer_to(world: &World, leader: NodeId) -> Option<(NodeId, NodeId, MessageId)> {
+fn answer_to(world: &World, leader: NodeId) -> Option<(NodeId, NodeId, MessageName)> {
     let follows = |node| {
         let raft = world.node(node).replica().map(|replica| replica.raft());
         raft.is_some_and(|raft| matches!(raft.role(), Role::Follower(_)))
@@ -125,7 +126,7 @@ fn answer_to(world: &World, leader: NodeId) -> Option<(NodeId, NodeId, MessageId
         if envelope.to != leader || !follows(from) {
             return None;
         }
-        Some((response.round, (from, leader, message.id)))
+        Some((response.round, (from, leader, message.name())))
     });
     let latest = answers.max_by_key(|(round, _)| *round);
     latest.map(|(_, answer)| answer)
@@ -133,14 +134,14 @@ fn answer_to(world: &World, leader: NodeId) -> Option<(NodeId, NodeId, MessageId
 
 /// Finds the answer to one of the first reads that a follower has forwarded since it started: the
 /// follower, the leader and the message.
-pub(super) fn answer_to_reader(world: &World) -> Option<(NodeId, NodeId, MessageId)> {
+pub(super) fn answer_to_reader(world: &World) -> Option<(NodeId, NodeId, MessageName)> {
     world.network().in_flight().find_map(|message| {
         let Payload::Peer(envelope) = &message.payload else {
             return None;
         };
         let is_early = matches!(&envelope.message, Message::ReadIndexResponse(response)
             if response.index.is_some() && response.read.number <= FIRST_READS);
-        is_early.then_some((envelope.to, envelope.from, message.id))
+        is_early.then_some((envelope.to, envelope.from, message.name()))
     })
 }
 
@@ -162,7 +163,7 @@ pub(super) fn changing_leader(world: &World) -> Option<NodeId> {
 }
 
 /// Finds the answer of a follower that has installed a snapshot.
-pub(super) fn snapshot_response(world: &World) -> Option<MessageId> {
+pub(super) fn snapshot_response(world: &World) -> Option<MessageName> {
     let mut in_flight = world.network().in_flight();
     let response = in_flight.find(|message| match &message.payload {
         Payload::Peer(envelope) => matches!(
@@ -172,7 +173,7 @@ pub(super) fn snapshot_response(world: &World) -> Option<MessageId> {
         ),
         _ => false,
     });
-    response.map(|message| message.id)
+    response.map(InFlight::name)
 }
 
 /// Returns the leader if a client waits for a lease read.
@@ -218,13 +219,13 @@ pub(super) fn changing_member(world: &World, rng: &mut Rng) -> Option<NodeId> {
 }
 
 /// Finds the last piece of a snapshot in flight, and the follower that gets it.
-pub(super) fn last_piece(world: &World) -> Option<(NodeId, MessageId)> {
+pub(super) fn last_piece(world: &World) -> Option<(NodeId, MessageName)> {
     world.network().in_flight().find_map(|message| {
         let Payload::Peer(envelope) = &message.payload else {
             return None;
         };
         let is_last = matches!(&envelope.message, Message::SnapshotRequest(piece)
             if !piece.data.is_empty() && piece.offset + piece.data.len() as u64 == piece.total);
-        is_last.then_some((envelope.to, message.id))
+        is_last.then_some((envelope.to, message.name()))
     })
 }

@@ -3,8 +3,10 @@
 use super::Payload;
 use flotilla_raft::Message;
 use serde::Serialize;
+use strum::IntoStaticStr;
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, IntoStaticStr)]
+#[strum(serialize_all = "snake_case")]
 #[cfg_attr(feature = "typescript", derive(tsify::Tsify))]
 #[serde(rename_all = "camelCase")]
 pub enum MessageKind {
@@ -35,8 +37,8 @@ pub enum MessageKind {
 }
 
 impl MessageKind {
-    /// The kinds that a cluster of level 1 uses.
-    pub const ALL: [MessageKind; 17] = [
+    /// All kinds, in the order of their declaration.
+    pub const ALL: [MessageKind; 19] = [
         MessageKind::PreVoteRequest,
         MessageKind::PreVoteResponse,
         MessageKind::TimeoutNow,
@@ -54,12 +56,14 @@ impl MessageKind {
         MessageKind::Response,
         MessageKind::Question,
         MessageKind::Advice,
+        MessageKind::Status,
+        MessageKind::StatusResponse,
     ];
 
-    /// Lists the kinds of all levels, in the order of their declaration.
-    pub fn of_all_levels() -> impl Iterator<Item = MessageKind> {
-        let later = [MessageKind::Status, MessageKind::StatusResponse];
-        MessageKind::ALL.into_iter().chain(later)
+    /// Returns the name that scenario files use.
+    #[must_use]
+    pub fn name(self) -> &'static str {
+        self.into()
     }
 }
 

@@ -15,7 +15,7 @@ use flotilla_replica::monitoring::{
     Alert, AlertKind, DiskUsage, Health, HealthReport, HostFacts, Monitor,
 };
 use flotilla_replica::{NotReady, PeerReport, Readiness, Replica};
-use flotilla_types::{FormerBehavior, Instant, Level, NodeId};
+use flotilla_types::{Instant, NodeId};
 
 /// Returns how full a disk is, unless it has no limit.
 fn usage_of(disk: &SimDisk) -> Option<DiskUsage> {
@@ -139,8 +139,6 @@ impl Alerts {
 
 impl World {
     pub(crate) fn update_alerts(&mut self, now: Instant) {
-        let is_uncorrected = self.has(FormerBehavior::UncorrectedAlerts);
-        let ignores_reported_votes = self.has(FormerBehavior::ReportedVotesOnHoldIgnored);
         for index in 0..self.nodes.len() {
             let node = &self.nodes[index];
             let is_due = node.alerts.is_due(now);
@@ -173,7 +171,7 @@ impl World {
             let clock_now = node.clock.at(now);
             let is_first_check = !alerts.has_begun;
             alerts.has_begun = true;
-            if is_first_check && !is_uncorrected {
+            if is_first_check {
                 alerts.monitor = Monitor::new(replica, clock_now);
             }
             if is_due {
@@ -182,16 +180,12 @@ impl World {
                     .alert_deadline(clock_now)
                     .map(|due| node.clock.when(due));
                 let usage = usage_of(node.device.disk());
-                alerts.of_replica = if is_uncorrected && replica.level() < Level::THREE {
-                    replica.alerts(clock_now, usage)
-                } else {
-                    alerts.monitor.replica_alerts(replica, clock_now, usage)
-                };
+                alerts.of_replica = alerts.monitor.replica_alerts(replica, clock_now, usage);
             }
             if let Some((reports, host)) = reports_and_host {
                 alerts.next_reports = now + PeerReport::PAUSE;
                 alerts.on_reports(replica, clock_now, reports, host);
-                if !ignores_reported_votes && replica.raft().is_vote_on_hold() {
+                if replica.raft().is_vote_on_hold() {
                     alerts.recheck_votes_on_hold(replica, clock_now);
                 }
                 // The health monitor's inputs join the server's next step. A replay drops them,
@@ -203,7 +197,7 @@ impl World {
                     }
                 }
             }
-            if !is_uncorrected && alerts.of_cluster.contains(&Alert::Removed) {
+            if alerts.of_cluster.contains(&Alert::Removed) {
                 alerts.of_replica.clear();
             }
             for kind in alerts.update(now, is_muted) {
@@ -229,7 +223,7 @@ impl World {
     fn host_facts(&self, id: NodeId) -> HostFacts {
         let mut host = HostFacts::default();
         host.bootstraps_with = self.bootstraps_with(id);
-        if self.has(FormerBehavior::StallsByCause) || self.is_replay() {
+        if self.is_replay() {
             return host;
         }
 

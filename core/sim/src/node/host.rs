@@ -10,7 +10,7 @@ use bytes::Bytes;
 use flotilla_raft::{Message, SnapshotRequest};
 use flotilla_replica::{Effects, Envelope, Input, Replica};
 use flotilla_storage::{Disk, read_snapshot_piece};
-use flotilla_types::{Duration, FormerBehavior, Incarnation, NodeId};
+use flotilla_types::{Duration, Incarnation, NodeId};
 use std::sync::Arc;
 
 impl World {
@@ -245,11 +245,7 @@ fn time_for_work(replica: &Replica) -> Option<Duration> {
         .heartbeat_interval
         .min(Duration(raft.clock_jump_bound.0 / 2));
     let span = Duration::millis(replica.step_work() / UNITS_PER_MILLISECOND).min(longest);
-    let is_free = replica
-        .raft()
-        .release()
-        .has(FormerBehavior::WorkTakesNoTime);
-    (span > Duration::ZERO && !is_free).then_some(span)
+    (span > Duration::ZERO).then_some(span)
 }
 
 /// Reads a piece of a snapshot. Returns `None` if the file is gone or corrupt, which acts like a

@@ -101,7 +101,6 @@ impl World {
             .finish();
         Setup {
             scripts: self.scripts(),
-            release: scenario.release,
             overrides: edited.unwrap_or(&scenario.overrides).clone(),
             ..Setup::new(config, member, seed)
         }

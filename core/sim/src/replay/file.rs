@@ -8,7 +8,7 @@ use flotilla_replica::recording::{
     Header, MAX_PAGE_BYTES, MAX_PAGE_SERVERS, Record, RecordingError, Timed, decode, frame_at,
     header,
 };
-use flotilla_types::{Duration, Instant, List, NodeId, Release, SmallMap};
+use flotilla_types::{Duration, Instant, List, NodeId, SmallMap};
 use std::sync::Arc;
 
 /// The recorded inputs of a real cluster's servers. Cloning is cheap.
@@ -196,7 +196,6 @@ impl Recording {
                 .config()
                 .ok_or_else(|| OpenError::Settings(begin.release.clone()))?;
             scenario.voters = Some((begin.voters.len() as u32).clamp(1, servers));
-            scenario.release = Release::of_version(&begin.release);
             like_real_machines(&mut scenario);
             self.scenario = Some(Arc::new(scenario));
         }

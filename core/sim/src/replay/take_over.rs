@@ -7,7 +7,7 @@ use crate::world::step::{Place, SimEventKind};
 use crate::world::{Due, World};
 use flotilla_redis::ScriptEngine;
 use flotilla_replica::DiskQueue;
-use flotilla_types::{FormerBehavior, Level, NodeId};
+use flotilla_types::NodeId;
 use std::sync::Arc;
 
 impl World {
@@ -68,7 +68,6 @@ impl World {
     pub fn scripts(&self) -> Option<Arc<dyn ScriptEngine>> {
         match &self.playback {
             Some(playback) => playback.scripts.engine(),
-            None if self.has(FormerBehavior::NoScripts) && self.config.level < Level::THREE => None,
             None => Some(Arc::new(crate::connections::CallList)),
         }
     }

@@ -10,7 +10,9 @@ use super::value::{Table, Value};
 use super::workload::Workload;
 use super::{Delays, TimeSpan};
 use crate::model_service::ServiceMode;
-use crate::network::{Bandwidth, MessageId};
+use crate::network::message_kind::MessageKind;
+use crate::network::message_name::MessageName;
+use crate::network::{Address, Bandwidth, MessageId};
 use flotilla_cache::PolicyKind;
 use flotilla_client::ConnectionsConfig;
 use flotilla_replica::ClientId;
@@ -72,13 +74,13 @@ described! {
         /// Restores all cut links.
         Heal {},
         /// Drops a message: it never arrives.
-        Drop { message: MessageId },
+        Drop { message: MessageName },
         /// Delays a message.
-        Delay { message: MessageId, by: TimeSpan },
+        Delay { message: MessageName, by: TimeSpan },
         /// Delivers a message now.
-        Deliver { message: MessageId },
+        Deliver { message: MessageName },
         /// Duplicates a message: it arrives twice.
-        Duplicate { message: MessageId },
+        Duplicate { message: MessageName },
         /// A client sets many keys, one after the other.
         Write {
             client: ClientId,
@@ -205,8 +207,8 @@ described! {
         /// Puts a snapshot of another cluster on a server's disk, 1000 entries ahead of all logs.
         /// It has another value for the key that was set last. The server must be down.
         AddForeignSnapshot { node: NodeId },
-        /// Sets a server's wall clock, which is used for key expiry at level 2. Omit both fields to
-        /// restore the correct time.
+        /// Sets a server's wall clock, which is used for key expiry. Omit both fields to restore
+        /// the correct time.
         SetCalendar {
             node: NodeId,
             ahead: Option<TimeSpan> = None,
@@ -260,7 +262,6 @@ described! {
             one_way: bool = false,
         },
         /// An operator tells the leader to add and remove members, as `flotilla member` does.
-        /// Requires feature level 2.
         OrderMembers {
             add: Vec<NodeId> = Vec::new(),
             remove: Vec<NodeId> = Vec::new(),
@@ -269,7 +270,6 @@ described! {
         /// others.
         AlterState { node: NodeId, key: String },
         /// A client pipelines Redis commands over a connection. It connects first if needed.
-        /// Requires feature level 2.
         Send {
             client: ClientId,
             /// The commands in redis-cli syntax, such as `BLPOP jobs 0`.
@@ -288,7 +288,6 @@ described! {
             only_sending: bool = false,
         },
         /// A client runs an application, whose connections send commands and act on the replies.
-        /// Requires feature level 2.
         RunApplication {
             client: ClientId,
             application: Application,
@@ -528,6 +527,89 @@ impl Action {
             } => u64::from(*connections) * (1 + 2 * duration.0 / pause.0.max(1)),
             _ => 0,
         }
+    }
+}
+
+impl FieldValue for MessageName {
+    const KIND: FieldKind = FieldKind::Message;
+
+    fn read(value: &Value) -> Result<MessageName, ReadError> {
+        let Value::Table(fields) = value else {
+            return u64::read(value).map(|id| MessageId(id).into());
+        };
+        let row = Row::table(fields);
+        row.check_names(["from", "to", "kind", "number"])?;
+        Ok(MessageName::OnLink {
+            from: row.field("from", None)?,
+            to: row.field("to", None)?,
+            kind: row.field("kind", None)?,
+            number: row.field("number", None)?,
+        })
+    }
+
+    fn write(&self) -> Option<Value> {
+        match self {
+            MessageName::OnLink {
+                from,
+                to,
+                kind,
+                number,
+            } => Some(Value::Table(table(vec![
+                ("from", from.write()?),
+                ("to", to.write()?),
+                ("kind", kind.write()?),
+                ("number", number.write()?),
+            ]))),
+            MessageName::Id(id) => id.0.write(),
+        }
+    }
+}
+
+impl FieldValue for Address {
+    const KIND: FieldKind = FieldKind::Server;
+
+    fn read(value: &Value) -> Result<Address, ReadError> {
+        if value.as_str() == Some("model") {
+            return Ok(Address::Model);
+        }
+        let server = NodeId::read(value).map(Address::Node);
+        let address = server.or_else(|_| ClientId::read(value).map(Address::Client));
+        address.map_err(|_| {
+            let given = schema::shorten(&value.to_string());
+            ReadError::Inside(format!(
+                "a message's sender or receiver is {given}, but must be a server such as \"n1\", \
+                 a client such as \"c1\", or \"model\""
+            ))
+        })
+    }
+
+    fn write(&self) -> Option<Value> {
+        Some(Value::String(self.to_string()))
+    }
+}
+
+impl FieldValue for MessageKind {
+    const KIND: FieldKind = FieldKind::Text;
+
+    fn read(value: &Value) -> Result<MessageKind, ReadError> {
+        // `Payload::kind` counts the answer to a heartbeat as an `AppendResponse`.
+        let kinds = || {
+            MessageKind::ALL
+                .into_iter()
+                .filter(|kind| *kind != Self::HeartbeatResponse)
+        };
+        let named = kinds().find(|kind| value.as_str() == Some(kind.name()));
+        named.ok_or_else(|| {
+            let given = schema::shorten(&value.to_string());
+            let names = Vec::from_iter(kinds().map(MessageKind::name)).join(", ");
+            ReadError::Inside(format!(
+                "a message's `kind` is {given}, but must be one of {names}"
+            ))
+        })
+    }
+
+    fn write(&self) -> Option<Value> {
+        Some(self.name().into())
     }
 }
 

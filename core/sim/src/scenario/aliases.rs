@@ -8,8 +8,7 @@ use super::value::{Table, Value};
 use crate::network::latency::Latency;
 use flotilla_cache::{AddedConfig, ClusterSettings, EvictionPolicy};
 use flotilla_types::{
-    ConfigError, FormerBehavior, Level, Release, Setting, SettingKind, SettingValue, Settings,
-    misplaced, units,
+    ConfigError, Level, Setting, SettingKind, SettingValue, Settings, misplaced, units,
 };
 
 const TIMEOUT_ENDS: [&str; 2] = ["election_timeout_min", "election_timeout_max"];
@@ -129,9 +128,9 @@ pub(super) fn plain_settings(
     Ok(vec![(setting.name, plain)])
 }
 
-/// Translates the value of a cache setting, such as `64mb`. It stays as typed if a cluster accepts
-/// it so, or if it can't be translated.
-fn plain_cache_value(name: &str, value: &str) -> String {
+/// Translates the value of CONFIG SET or of `set_setting`, such as `64mb`, for the log. It stays as
+/// typed if a cluster accepts it so, or if it can't be translated.
+pub(crate) fn sent_value(name: &str, value: &str) -> String {
     let defaults = ClusterSettings::default();
     let refusal = defaults
         .with(Level::NEWEST, &[(name.into(), value.into())])
@@ -139,15 +138,6 @@ fn plain_cache_value(name: &str, value: &str) -> String {
     let known = known_settings("cache", &defaults.config);
     let plain = refusal.and_then(|_| plain_settings(&known, name, value).ok()?.pop());
     plain.map_or(value.into(), |(_, plain)| plain)
-}
-
-/// Returns the value of CONFIG SET or of `set_setting` as it goes into the log.
-pub(crate) fn sent_value(release: Release, name: &str, value: &str) -> String {
-    if release.has(FormerBehavior::SettingsWithoutUnits) {
-        value.into()
-    } else {
-        plain_cache_value(name, value)
-    }
 }
 
 pub(super) fn given_twice(name: &str, other: &str) -> FieldError {
@@ -174,7 +164,7 @@ pub(super) fn plain_fields(row: Row<'_>, known: &[&str]) -> Result<Table, FieldE
         && let Some(Value::String(name)) = row.fields.get("name")
         && let Some(Value::String(value)) = fields.get_mut("value")
     {
-        *value = plain_cache_value(name, value);
+        *value = sent_value(name, value);
     }
     Ok(fields)
 }

@@ -52,7 +52,6 @@ pub enum Application {
     /// Like `bulk`, but its other connections run scripts that take each server 25 ms.
     CostlyScripts,
     /// Writes keys that expire, and subscribes to their keyspace notifications.
-    /// Requires feature level 7.
     Notifications,
     /// Keeps the values that it has read until its server invalidates them, and writes some.
     LocalCache,

@@ -8,15 +8,13 @@ use super::story::Story;
 use super::syntax::SyntaxError;
 use super::{TimedAction, lints, value};
 use crate::world::World;
-use crate::world::step::{Cause, SimEventKind, Step};
+use crate::world::step::{Cause, Step};
 use core::fmt;
 use core::ops::Range;
-use flotilla_replica::Event;
-use flotilla_types::{ConfigError, Instant, Release, SmallMap};
+use flotilla_types::{ConfigError, Instant, SmallMap};
 use std::sync::Arc;
 
-/// A scenario file of any release, with its sites, all its actions, and the behavior of its
-/// release.
+/// A scenario file of any release, with its story or exercise and its warnings.
 ///
 /// ```
 /// use flotilla_sim::{ScenarioFile, expectations};
@@ -123,7 +121,7 @@ impl ScenarioFile {
     }
 
     fn is_strict(&self) -> bool {
-        self.scenario.release >= Release::V0_5
+        !self.scenario.origin.is_lenient()
     }
 
     fn with_warnings(mut self, text: &str) -> Result<ScenarioFile, ScenarioError> {
@@ -194,13 +192,7 @@ impl ScenarioFile {
         let Cause::Action(action) = &step.cause else {
             return None;
         };
-        let refusal = step.events.iter().find_map(|event| match &event.kind {
-            SimEventKind::ActionRefused { why } => Some(format!("is refused: {why}")),
-            SimEventKind::Replica(Event::OperatorRefused { why }) => {
-                Some(format!("is refused: {why}"))
-            }
-            _ => None,
-        });
+        let refusal = step.refusal().map(|why| format!("is refused: {why}"));
         let what = refusal.or_else(|| {
             let field = world
                 .connections

@@ -10,7 +10,7 @@ use super::{
     Action, Distribution, Exercise, Operation, Scenario, ScenarioFile, TimedAction, Workload,
     sent_value,
 };
-use flotilla_cache::{ClusterSettings, EvictionPolicy, PolicyKind, known_at};
+use flotilla_cache::{ClusterSettings, EvictionPolicy, PolicyKind};
 use flotilla_redis::{is_config_set, split_line};
 use flotilla_replica::monitoring::AlertKind;
 use flotilla_types::{Instant, Level, Settings, SmallSet, did_you_mean};
@@ -227,27 +227,13 @@ impl Findings {
         let cache = root.get("cache");
         self.substitution(&cache.get("policy"));
 
-        // The remaining warnings hold only if level and policy never change.
+        // The remaining warnings hold only if the policy never changes.
         if scenario
             .actions
             .iter()
             .any(|timed| may_configure(&timed.action))
         {
             return;
-        }
-        let level = scenario.server.level;
-        let too_low = format!("needs a higher level than `flotilla = {level}`");
-        for setting in &scenario.overrides.from_level_three {
-            if !known_at(level, vec![setting.clone()]).contains(setting) {
-                self.warn(&cache.get(&setting.0), &too_low);
-            }
-        }
-        if level < Level::TWO {
-            self.warn(&cache.get("maxmemory"), &too_low);
-            self.warn(&root.get("raft").get("break_ties"), &too_low);
-            if scenario.server.cache.policy.refuses() {
-                self.warn(&cache.get("policy"), &too_low);
-            }
         }
         if scenario.server.cache.policy != PolicyKind::Learned {
             let scores = Some(cache.get("model_scores")).filter(|setting| setting.text() == "true");
@@ -396,7 +382,7 @@ impl Findings {
             }
             Operation::SetSetting { name, value } if name != "level" => {
                 self.substitution(&row.get("value"));
-                let change = (name.clone(), sent_value(scenario.release, name, value));
+                let change = (name.clone(), sent_value(name, value));
                 let settings = ClusterSettings::from(scenario.server.cache.clone());
                 if let Err(why) = settings.with(Level::NEWEST, &[change]) {
                     self.add(
@@ -468,13 +454,13 @@ impl Findings {
     }
 }
 
-/// Tells whether an action may raise the level or change the policy.
+/// Tells whether an action may change the policy.
 fn may_configure(action: &Action) -> bool {
     match action {
         Action::Send { lines, .. } => lines.iter().any(|line| is_config_set(line)),
         _ => matches!(
             action.verb(),
-            "raise_level" | "set_setting" | "edit_setting" | "configure_cache"
+            "set_setting" | "edit_setting" | "configure_cache"
         ),
     }
 }

@@ -1,6 +1,7 @@
 //! A scenario after it was read and checked.
 
 use super::action::{Action, TimedAction};
+use super::migrate::Origin;
 use super::schema::described;
 use super::validate::check_text;
 use crate::client::ClientConfig;
@@ -11,7 +12,7 @@ use crate::network::latency::Latency;
 use crate::network::{NetworkConfig, Sites};
 use flotilla_replica::CacheOverrides;
 use flotilla_types::{
-    ConfigError, Duration, Instant, Mutants, NodeId, Release, Settings, SmallMap, check_range,
+    ConfigError, Duration, Instant, KnownBug, Mutants, NodeId, Settings, SmallMap, check_range,
     settings,
 };
 use std::sync::Arc;
@@ -41,15 +42,15 @@ pub struct Scenario {
     pub actions: Vec<TimedAction>,
     /// What must be true at the end.
     pub expect: Expect,
-    /// What was changed when it was read, in sentences; empty if nothing was. It is not
-    /// written.
+    /// Sentences on the release that made it, and on what was changed when it was read. Empty if
+    /// there is nothing to say. It is not written.
     pub notice: String,
-    /// The release whose behavior the servers and the simulation have.
-    pub release: Release,
+    /// The release that made it.
+    pub origin: Origin,
     /// Whether the first voters still have `--bootstrap`, with only themselves in their
     /// settings. It decides an alert.
     pub bootstrap: bool,
-    /// The settings of `[cache]` that need level 3.
+    /// The settings of `[cache]` that `server` has no field for.
     pub overrides: CacheOverrides,
     /// The servers of each data center. The links from one site to another share a connection.
     pub sites: Sites,
@@ -189,12 +190,19 @@ impl Scenario {
             actions: Vec::new(),
             expect: Expect::default(),
             notice: String::new(),
-            release: Release::NEWEST,
+            origin: Origin::CURRENT,
             bootstrap: false,
             overrides: CacheOverrides::default(),
             sites: Sites::new(),
             logs: None,
         }
+    }
+
+    /// See [`flotilla_client::ConnectionsConfig::has_reliable_links`].
+    pub(crate) fn has_reliable_links(&self) -> bool {
+        self.mutants
+            .bugs()
+            .all(|bug| bug != KnownBug::RepeatsUnderLoad)
     }
 
     /// # Errors
@@ -237,8 +245,7 @@ impl Scenario {
         self.network.validate().map_err(|e| e.within("network"))?;
         self.disk.check_ranges().map_err(|e| e.within("disk"))?;
         self.clients.validate().map_err(|e| e.within("clients"))?;
-        // Earlier releases accepted any delay here.
-        if self.release >= Release::V0_5 {
+        if !self.origin.is_lenient() {
             self.service
                 .check_ranges()
                 .map_err(|e| e.within("model_service"))?;

@@ -125,15 +125,15 @@ described! {
             limit: u32 = PAGE,
         },
         /// Changes a cache setting for the whole cluster, as CONFIG SET does.
-        /// Requires feature level 2.
         SetSetting {
-            /// As in `[cache]`, or `level` to raise the cluster above level 2.
+            /// As in `[cache]`, or `level` to raise the cluster's feature level.
             name: String,
             value: String,
         },
-        /// Raises the cluster to feature level 2, if all members respond.
+        /// Raises the cluster to feature level 2, which every cluster is above. To raise the level,
+        /// use `set_setting`.
         RaiseLevel {},
-        /// Sends a Redis command. Requires feature level 2.
+        /// Sends a Redis command.
         Redis {
             /// The command in redis-cli syntax, such as `INCRBY visits 2`.
             command: String,
@@ -143,14 +143,13 @@ described! {
             node: Option<NodeId> = None,
             path: ReadPath = ReadPath::default(),
         },
-        /// Reads the key state that `unchanged` checks, as WATCH does. Requires feature level 2.
+        /// Reads the key state that `unchanged` checks, as WATCH does.
         Watch {
             /// The keys.
             of: Vec<String>,
             database: u32 = 0,
         },
         /// Aborts the enclosing batch if a key has changed since `watch` read it, as EXEC does.
-        /// Requires feature level 2.
         Unchanged {
             key: String,
             database: u32 = 0,

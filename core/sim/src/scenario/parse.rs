@@ -2,23 +2,21 @@
 
 use super::action::{Action, TimedAction};
 use super::aliases::{BEYOND_PAPER, given_twice, known_settings, misplaced_field, plain_settings};
+use super::migrate::{self, Origin};
 use super::model::{Expect, Scenario, bounds};
-use super::schema::{FieldError, FieldKind, Row, shorten};
+use super::schema::{FieldError, FieldKind, Row};
 use super::syntax::SyntaxError;
 use super::validate::check_totals;
 use super::value::{self, Table, Value};
 use super::{exercise, story};
 use crate::log_table::LogTable;
-use flotilla_cache::{EvictionPolicy, PolicyKind};
-use flotilla_types::{
-    ConfigError, Duration, Instant, Level, Mutants, Release, SmallSet, units, words,
-};
+use flotilla_cache::EvictionPolicy;
+use flotilla_types::{ConfigError, Duration, Instant, Level, Mutants, units};
 use std::fmt::Display;
-use std::slice;
 use std::sync::Arc;
 
 /// The newest version of the format. The version of a file is the level at which its cluster
-/// starts.
+/// starts, unless that is below [`Level::OLDEST`].
 pub const VERSION: i64 = Level::NEWEST.number() as i64;
 
 /// Why a scenario can't be read. Each error says what is wrong, where, and what is accepted.
@@ -45,8 +43,8 @@ pub enum ScenarioError {
 /// The top-level fields of a file: name, description and kind.
 #[rustfmt::skip]
 pub(super) const TOP_LEVEL: [(&str, &str, FieldKind); 12] = [
-    ("flotilla", "The file format version, and the feature level at which its cluster starts.", FieldKind::Count),
-    ("release", "The release whose behavior is simulated.", FieldKind::Text),
+    ("flotilla", "The file format version, and the feature level at which its cluster starts. A level below 10 is taken as 10.", FieldKind::Count),
+    ("release", "The release that made the file. Every file runs with today's behavior.", FieldKind::Text),
     ("name", "The title of the run.", FieldKind::Text),
     ("about", "What the run shows.", FieldKind::Text),
     ("seed", "The seed for all random choices.", FieldKind::Count),
@@ -85,16 +83,16 @@ impl Scenario {
             .ok_or(ScenarioError::NoVersion)?;
         let level = u8::try_from(given).ok().and_then(Level::new);
         let level = level.ok_or(ScenarioError::Version { given })?;
-        let release = read_release(Row::table(&file), level).map_err(error_in(""))?;
+        let origin = Origin::read(Row::table(&file), level).map_err(error_in(""))?;
 
-        let notices = replace_removed_policies(&mut file);
+        let replaced = migrate::replace_removed_policies(&mut file);
         // A field in the wrong table causes an error about a missing or unknown field. Replace that
         // error with one that says where the field belongs.
         let cause = |error| misplaced_field(text, &file).map_or(error, ScenarioError::Syntax);
         let scenario = Scenario::read_top_level(Row::table(&file));
         let mut scenario = scenario.map_err(error_in("")).map_err(cause)?;
         scenario.server.level = level.max(Level::OLDEST);
-        scenario.release = release;
+        scenario.origin = origin;
         for (name, value) in &file {
             let Value::Table(table) = value else {
                 continue;
@@ -116,7 +114,7 @@ impl Scenario {
             .map_err(ScenarioError::Impossible)?;
         scenario.read_actions(text, file.remove("actions"))?;
         scenario.check_expect().map_err(ScenarioError::Impossible)?;
-        scenario.notice = Vec::from_iter(notices).join(" ");
+        scenario.notice = migrate::notice(&scenario, level, replaced);
         Ok(scenario)
     }
 
@@ -197,8 +195,7 @@ impl Scenario {
         Ok(())
     }
 
-    /// Sets an eviction policy that needs level 4. Below level 4, the servers use the nearest
-    /// policy.
+    /// Sets an eviction policy that is stored among the overrides, beside its nearest policy.
     pub(crate) fn set_later_policy(&mut self, policy: EvictionPolicy) {
         self.server.cache.policy = policy.nearest();
         let setting = ("policy".into(), policy.name().into());
@@ -267,19 +264,6 @@ fn read_logs(text: &str) -> Result<LogTable, FieldError> {
     Ok(table)
 }
 
-fn read_release(file: Row<'_>, level: Level) -> Result<Release, FieldError> {
-    let given: String = file.field("release", Some(Release::first_with(level).name().into()))?;
-    let known = Release::ALL
-        .into_iter()
-        .find(|release| release.name() == given);
-    known.ok_or_else(|| {
-        let given = shorten(&given);
-        let known = words::list(Release::ALL);
-        let message = format!("`release` is \"{given}\", but this build knows {known}: a later one needs a newer Flotilla");
-        FieldError::new("release", message)
-    })
-}
-
 /// Returns a setting as one text. Earlier versions wrote delays as tables.
 fn text_of(value: &Value) -> String {
     let part = |value: Option<&Value>| value.and_then(Value::as_str).unwrap_or("?").to_owned();
@@ -291,28 +275,4 @@ fn text_of(value: &Value) -> String {
     } else {
         value.get("constant").unwrap_or(value).text()
     }
-}
-
-/// Replaces two policies of earlier versions with S3-FIFO, and returns notices for the user.
-fn replace_removed_policies(file: &mut Table) -> SmallSet<String> {
-    let mut notices = SmallSet::new();
-    for value in file.values_mut() {
-        let rows = match value {
-            Value::Array(rows) => &mut rows[..],
-            table => slice::from_mut(table),
-        };
-        for row in rows {
-            if let Value::Table(row) = row
-                && let Some(policy) = row.get_mut("policy")
-                && let Some(name @ ("sieve" | "w-tiny-lfu")) = policy.as_str()
-            {
-                let successor = PolicyKind::S3Fifo.name();
-                notices.insert(format!(
-                    "Flotilla no longer has the eviction policy {name}: this scenario uses {successor}."
-                ));
-                *policy = successor.into();
-            }
-        }
-    }
-    notices
 }

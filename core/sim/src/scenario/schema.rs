@@ -8,7 +8,6 @@ use super::application::Application;
 use super::value::{Table, Value};
 use super::workload::{Distribution, Gaps};
 use crate::model_service::ServiceMode;
-use crate::network::MessageId;
 use flotilla_cache::PolicyKind;
 use flotilla_replica::ClientId;
 use flotilla_types::{Duration, NodeId, SmallMap, did_you_mean, prose};
@@ -78,7 +77,9 @@ impl FieldKind {
             FieldKind::Servers => "a list of servers, such as [1, 2]",
             FieldKind::Groups => "lists of servers, such as [[1], [2, 3]]",
             FieldKind::Client => "a client, such as 1",
-            FieldKind::Message => "the number of a message, such as 17",
+            FieldKind::Message => {
+                "a message, such as { from = \"n1\", to = \"n2\", kind = \"append\", number = 3 }"
+            }
             FieldKind::Duration => "a duration, such as \"50ms\"",
             FieldKind::Text => "a string, such as \"blue\"",
             FieldKind::Texts => "a list of strings, such as [\"a\", \"b\"]",
@@ -177,7 +178,6 @@ fn numbered(value: &Value, letter: char) -> Option<u32> {
 field_values! {
     NodeId, Server, Servers: |value| numbered(value, 'n').map(NodeId), |node| integer(node.0.into());
     ClientId, Client, Texts: |value| numbered(value, 'c').map(ClientId), |client| integer(client.0.into());
-    MessageId, Message, Texts: |value| count(value).map(MessageId), |message| integer(message.0);
     u8, Count, Texts: count, |number| integer((*number).into());
     u32, Count, Texts: count, |number| integer((*number).into());
     // Only `keep` has lists of numbers.

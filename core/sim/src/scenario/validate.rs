@@ -3,7 +3,8 @@
 
 use super::action::{Action, Keep, TimedAction};
 use super::model::{Scenario, bounds};
-use crate::network::{Bandwidth, MessageId};
+use crate::network::message_name::MessageName;
+use crate::network::{Address, Bandwidth};
 use crate::node::clock::Clock;
 use flotilla_redis::split_line;
 use flotilla_replica::ClientId;
@@ -197,9 +198,9 @@ impl Action {
             | Action::SpreadTimers {} => Ok(()),
             Action::Drop { message }
             | Action::Duplicate { message }
-            | Action::Deliver { message } => check_message(*message),
+            | Action::Deliver { message } => check_message(*message, nodes, clients),
             Action::Delay { message, by } => {
-                check_message(*message)?;
+                check_message(*message, nodes, clients)?;
                 check_span("by", *by)
             }
             Action::Ask {
@@ -405,8 +406,22 @@ fn check_keep(keep: &Keep) -> Result<(), ConfigError> {
     }
 }
 
-fn check_message(message: MessageId) -> Result<(), ConfigError> {
-    check_range("message", message.0, 1, bounds::MESSAGE - 1)
+fn check_message(message: MessageName, nodes: u32, clients: u32) -> Result<(), ConfigError> {
+    let check_address = |field, address| match address {
+        Address::Node(node) => check_range(field, node.0, 1, nodes),
+        Address::Client(client) => check_range(field, client.0, 1, clients),
+        Address::Model => Ok(()),
+    };
+    match message {
+        MessageName::OnLink {
+            from, to, number, ..
+        } => {
+            check_address("message.from", from)?;
+            check_address("message.to", to)?;
+            check_range("message.number", number, 1, u32::MAX)
+        }
+        MessageName::Id(id) => check_range("message", id.0, 1, bounds::MESSAGE - 1),
+    }
 }
 
 /// Checks the delay of a message or the jump of a clock.

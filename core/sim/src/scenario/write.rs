@@ -5,7 +5,6 @@ use super::aliases::BEYOND_PAPER;
 use super::model::Scenario;
 use super::schema::table;
 use flotilla_cache::later_policy;
-use flotilla_types::Release;
 
 use super::value::Value;
 use core::fmt::Write;
@@ -30,12 +29,7 @@ impl Scenario {
         let name = quoted(&self.name);
         let level = self.server.level;
         let _ = writeln!(text, "flotilla = {level}");
-        // Up to 0.3.0, the release is left out if the level implies it.
-        let is_release_implied =
-            self.release <= Release::V0_3 && self.release == Release::first_with(level);
-        if !is_release_implied {
-            let _ = writeln!(text, "release = \"{}\"", self.release);
-        }
+        let _ = writeln!(text, "release = \"{}\"", self.origin.name());
         let _ = writeln!(text, "name = {name}");
         if !self.about.is_empty() {
             let _ = writeln!(text, "about = {}", quoted(&self.about));

@@ -3,16 +3,16 @@
 use crate::client::ClientEvent;
 use crate::connections::ConnectionEvent;
 use crate::disk::LostData;
-use crate::legacy;
 use crate::model_service::ServiceMode;
 use crate::network::message_kind::MessageKind;
+use crate::network::message_name::MessageName;
 use crate::network::{Address, Bandwidth, LinkLimits, MessageId, Route};
 use crate::scenario::{Action, DiskPart};
 use flotilla_replica::monitoring::{Alert, AlertKey};
 use flotilla_replica::{
     ClientId, DiskQueue, Event as ReplicaEvent, OrderRefusal, StartError, StopError, WriteId,
 };
-use flotilla_types::{ClusterId, Duration, Fingerprint, Instant, NodeId, Position, Release};
+use flotilla_types::{ClusterId, Duration, Fingerprint, Instant, NodeId, Position};
 use serde::Serialize;
 use std::hash::Hash;
 
@@ -59,12 +59,23 @@ pub struct SimEvent {
 }
 
 impl Step {
-    /// Adds the step to the fingerprint of a run, without the events that the run's release lacked.
-    pub(crate) fn add_to_fingerprint(&self, release: Release, fingerprint: &mut Fingerprint) {
-        let is_known = |event: &&SimEvent| legacy::is_known(&event.kind, release);
-        let events = self.events.iter().filter(is_known);
-        (self.number, self.time, &self.cause, events.clone().count()).hash(fingerprint);
-        events.for_each(|event| event.hash(fingerprint));
+    /// Adds the step, with all its events, to the fingerprint of a run.
+    pub(crate) fn add_to_fingerprint(&self, fingerprint: &mut Fingerprint) {
+        (self.number, self.time, &self.cause, &self.events).hash(fingerprint);
+    }
+
+    /// Returns why the step's action was refused, by the simulation or by a server.
+    pub(crate) fn refusal(&self) -> Option<String> {
+        if !matches!(self.cause, Cause::Action(_)) {
+            return None;
+        }
+        self.events.iter().find_map(|event| match &event.kind {
+            SimEventKind::ActionRefused { why } => Some(why.to_string()),
+            SimEventKind::Replica(flotilla_replica::Event::OperatorRefused { why }) => {
+                Some(why.to_string())
+            }
+            _ => None,
+        })
     }
 
     /// Returns what happened on the connections of Redis clients.
@@ -529,7 +540,7 @@ pub enum ActionRefusal {
     #[error("{node} is already running.")]
     IsUp { node: NodeId },
     #[error("Message {message} has arrived or was not sent yet.")]
-    NotInFlight { message: MessageId },
+    NotInFlight { message: MessageName },
     #[error("There is no leader right now.")]
     NoLeader,
     #[error("The link from {from} to {to} is not cut.")]

@@ -22,9 +22,6 @@ type Part = (SessionId, Sequence, usize);
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Writes {
-    /// Whether calendar times reach the log as they are. A server at level 1 replaces them by
-    /// durations.
-    keeps_calendar_times: bool,
     /// The writes that no server has applied, by the numbers of their calls.
     unapplied: Map<u64, Write>,
     of_part: Map<Part, u64>,
@@ -56,26 +53,20 @@ pub(super) enum WriteFate {
 
 /// Returns the digest by which a write is recognized in a request. `None` for a read, and if the
 /// log may have the operation in another form.
-fn digest(call: &Call, keeps_calendar_times: bool) -> Option<u64> {
+fn digest(call: &Call) -> Option<u64> {
     if !call.writes() {
         return None;
     }
     let operation = Operation::from(&*call.operation);
-    is_sent_unchanged(&operation, keeps_calendar_times).then(|| Fingerprint::of(&operation))
+    is_sent_unchanged(&operation).then(|| Fingerprint::of(&operation))
 }
 
-fn is_sent_unchanged(operation: &Operation, keeps_calendar_times: bool) -> bool {
+fn is_sent_unchanged(operation: &Operation) -> bool {
     match operation {
-        Operation::Batch(all) => all
-            .iter()
-            .all(|part| is_sent_unchanged(part, keeps_calendar_times)),
+        Operation::Batch(all) => all.iter().all(is_sent_unchanged),
         Operation::ExpireAt { .. }
         | Operation::PutWhen { .. }
-        | Operation::Read(Query::Expiry { .. })
-            if keeps_calendar_times =>
-        {
-            true
-        }
+        | Operation::Read(Query::Expiry { .. }) => true,
         _ => operation.level() == Level::ONE,
     }
 }
@@ -91,7 +82,7 @@ fn parts(apply: &Apply) -> impl Iterator<Item = (Part, &Operation)> {
 
 impl Writes {
     pub(super) fn begin(&mut self, call: &Arc<Call>) {
-        if let Some(digest) = digest(call, self.keeps_calendar_times) {
+        if let Some(digest) = digest(call) {
             let number = call.number();
             let call = Arc::clone(call);
             let part = None;
@@ -166,11 +157,9 @@ impl Writes {
 }
 
 impl History {
-    /// Tracks what servers apply and answer, from the next call on. `lowest_level` is that of the
-    /// running servers, or `None` if all are down.
-    pub(crate) fn follow_servers(&mut self, lowest_level: Option<Level>) {
-        let writes = self.writes.get_or_insert_default();
-        writes.keeps_calendar_times = lowest_level > Some(Level::ONE);
+    /// Tracks what servers apply and answer, from the next call on.
+    pub(crate) fn follow_servers(&mut self) {
+        self.writes.get_or_insert_default();
     }
 
     /// Records that a client sends a request, maybe again.

@@ -4,7 +4,6 @@
 use super::{Draw, Memory, Turn, script, transaction};
 use crate::scenario::Application;
 use flotilla_redis::Value;
-use flotilla_types::{FormerBehavior, Release};
 
 /// Draws the next pipeline. The first connection only appends. For the others, `slow` wraps the
 /// append in a slow write.
@@ -61,9 +60,6 @@ const JOB_ELEMENTS: u64 = 3;
 /// The queue is a fresh copy of a small or a large template, so that only the reply can be large.
 /// The second connection stores the templates, and the later ones wait for that.
 pub(super) fn take_job(draw: &mut Draw, memory: &Memory, replies: &[Value]) -> Turn {
-    if draw.release.has(FormerBehavior::OnlyListsAreQueues) {
-        return take_string(draw);
-    }
     if draw.index == 0 {
         return turn(draw, |push| vec![push]);
     }
@@ -94,22 +90,6 @@ fn store_templates(queue: &Queue) -> Turn {
     };
     let large = (0..JOB_ELEMENTS).flat_map(|number| store("jobs:large", number, &filling));
     Turn::of(large.chain(store("jobs:small", 0, "")))
-}
-
-/// Draws a pipeline that creates a job as a string, and takes it, as releases up to 0.8.0 did.
-fn take_string(draw: &mut Draw) -> Turn {
-    let bytes = if draw.release < Release::V0_8 {
-        Application::BULK_BYTES
-    } else if draw.percent(50) {
-        draw.rng.between(1, 200)
-    } else {
-        draw.rng
-            .between(Application::BULK_BYTES, 3 * Application::BULK_BYTES)
-    };
-    let create = format!("SETRANGE job {} x", bytes - 1);
-    turn(draw, |push| {
-        transaction([create, "GETDEL job".into(), push])
-    })
 }
 
 pub(super) fn costly_script(push: String) -> Vec<String> {

@@ -3,9 +3,9 @@
 //! other one tracks keys in some mode, and reads those that its cache lacks or that it has just
 //! written, in pipelines, transactions and scripts.
 
-use super::{Draw, Turn, is_error, script, transaction};
+use super::{Draw, Turn, is_error, transaction};
 use flotilla_redis::Value;
-use flotilla_types::{Duration, FormerBehavior};
+use flotilla_types::Duration;
 use std::collections::{BTreeSet, VecDeque};
 
 const KEYS: u64 = 6;
@@ -34,10 +34,6 @@ pub(super) fn audit() -> Vec<String> {
     transaction((0..KEYS).map(|number| format!("GET {}", key(number))))
 }
 
-fn is_former(draw: &Draw) -> bool {
-    draw.release.has(FormerBehavior::UnorderedInvalidations)
-}
-
 /// Builds a script that declares the key of its calls.
 fn script_on(key: &str, calls: &[String]) -> String {
     format!("EVAL 'calls: {}' 1 {key}", calls.join("; "))
@@ -48,7 +44,6 @@ fn write(draw: &mut Draw, key: &str) -> Vec<String> {
     match draw.rng.below(6) {
         0 => vec![format!("DEL {key}")],
         1 => vec![format!("{set} PX {}", draw.rng.between(20, 500))],
-        2 if is_former(draw) => vec![script(&[set])],
         2 => vec![script_on(key, &[set])],
         3 => transaction([set]),
         _ => vec![set],
@@ -68,7 +63,7 @@ impl LocalCache {
 
         let mut lines = Vec::new();
         self.add_step(&mut lines, key, options, draw);
-        while !is_former(draw) && lines.len() < 12 && draw.percent(40) {
+        while lines.len() < 12 && draw.percent(40) {
             let key = self::key(draw.rng.below(KEYS));
             self.add_step(&mut lines, key, options, draw);
         }
@@ -77,7 +72,7 @@ impl LocalCache {
 
     fn enable_tracking(&mut self, draw: &mut Draw) -> Turn {
         let mut options = draw.one_of(["", "NOLOOP", "OPTIN", "BCAST PREFIX tracked: NOLOOP"]);
-        if !is_former(draw) && draw.percent(50) {
+        if draw.percent(50) {
             if options.starts_with("BCAST") {
                 options = "BCAST PREFIX tracked:";
             } else {
@@ -104,11 +99,10 @@ impl LocalCache {
             // With NOLOOP, no invalidation follows the connection's own write.
             if options.ends_with("NOLOOP") {
                 self.keys.remove(&key);
-                is_read = true;
             }
-            is_read |= !is_former(draw);
+            is_read = true;
 
-            if !is_former(draw) && draw.percent(40) {
+            if draw.percent(40) {
                 // Write and read at once, in either order.
                 let mut calls = [format!("SET {key} {}", draw.value()), get];
                 if draw.percent(50) {

@@ -4,9 +4,7 @@ use super::{Draw, Turn, transaction};
 
 pub(super) fn turn(draw: &mut Draw) -> Turn {
     let select = format!("SELECT {}", draw.one_of([1, 1, 1, 2]));
-    let level = draw.release.highest_level();
-    let mut lines =
-        Vec::from_iter((0..3).map(|_| crate::nemesis::random_line(level, &mut draw.rng)));
+    let mut lines = Vec::from_iter((0..3).map(|_| crate::nemesis::random_line(&mut draw.rng)));
     if draw.percent(20) {
         lines = transaction(lines);
     }

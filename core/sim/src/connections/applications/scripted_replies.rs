@@ -3,7 +3,6 @@
 //! checks what to expect.
 
 use super::{Draw, Memory, Turn, long_strings};
-use flotilla_types::Release;
 
 const DIALOGUES: &str = include_str!("dialogues.txt");
 
@@ -36,7 +35,7 @@ pub(super) fn fixed(draw: &mut Draw) -> String {
 pub(super) fn fixed_or_long(draw: &mut Draw) -> String {
     if draw.percent(20) {
         long_strings::dialogue(draw)
-    } else if draw.release >= Release::V0_8 && draw.percent(10) {
+    } else if draw.percent(10) {
         outgrown_collection(draw)
     } else {
         fixed(draw)

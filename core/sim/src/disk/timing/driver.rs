@@ -7,7 +7,7 @@ use crate::world::step::{ActionRefusal, Place, SimEventKind};
 use crate::world::{Due, World};
 use flotilla_replica::{DiskQueue, Input, Write};
 use flotilla_storage::DiskOp;
-use flotilla_types::{FormerBehavior, Level, NodeId, SmallSet};
+use flotilla_types::{NodeId, SmallSet};
 
 impl World {
     pub(crate) fn submit(&mut self, id: NodeId, write: Write) {
@@ -60,11 +60,8 @@ impl World {
                     self.record(Place::Node(id), SimEventKind::WriteDurable { write });
                     self.input(id, Input::Durable(write));
                     // If the lane was idle, a write that the input has caused is already driving
-                    // it, so stop here. The former behavior went on, and so scheduled that write's
-                    // sync twice.
-                    let gets_second_timer =
-                        self.has(FormerBehavior::SyncsEndEarly) && self.config.level == Level::ONE;
-                    if is_idle && !gets_second_timer {
+                    // it, so stop here.
+                    if is_idle {
                         return;
                     }
                 }

@@ -239,7 +239,8 @@ impl Cursor<'_> {
             FieldKind::Duration => "\"1s\"",
             FieldKind::Texts | FieldKind::Operations => "[]",
             FieldKind::Values => "{}",
-            FieldKind::Message | FieldKind::Count | FieldKind::Number => "1",
+            FieldKind::Message => r#"{ from = "n1", to = "n2", kind = "append", number = 1 }"#,
+            FieldKind::Count | FieldKind::Number => "1",
             FieldKind::Keep => "\"nothing\"",
             _ => values.first().map_or("\"\"", String::as_str),
         };
