@@ -107,7 +107,7 @@ impl Checker {
         let compared = self.replies.observe(world, step, self.history.record());
         self.comparisons[Check::RepliesAreRight as usize] += compared.count;
         let Some(mut contradiction) = compared.contradiction else {
-            let seen = self.applications.observe(world, step);
+            let seen = self.applications.observe(step);
             return failures.extend(seen.map(|seen| (Check::RepliesAreRight, Vec::new(), seen)));
         };
         // The checks of applications would report the same fault again.

@@ -12,7 +12,7 @@ use std::sync::Arc;
 /// How many entries the snapshot is ahead of every server.
 const AHEAD: u64 = 1_000;
 
-const OTHER_CLUSTER: &str = r#"flotilla = 1
+const OTHER_CLUSTER: &str = r#"flotilla = 10
 name = "Another cluster"
 end = "2s"
 nodes = 1

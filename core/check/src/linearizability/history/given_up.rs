@@ -149,7 +149,7 @@ impl Writes {
             return Some(Arc::clone(call));
         }
         // Only an open call still shows whether it was tracked. Assume the worst of the others.
-        let is_tracked = self.open.contains_key(&call.number()) || digest(call, false).is_some();
+        let is_tracked = self.open.contains_key(&call.number()) || digest(call).is_some();
         let may_still_apply =
             (call.writes() && !is_tracked) || self.unsure.contains_key(&call.number());
         may_still_apply.then(|| Arc::new(call.without_answer()))
