@@ -6,13 +6,13 @@ use crate::world::World;
 use crate::world::step::{Place, SimEventKind};
 use flotilla_replica::ClientId;
 use flotilla_storage::{Disk, Identity, open_snapshot, save_snapshot};
-use flotilla_types::{FormerBehavior, Index, Instant, NodeId, Position};
+use flotilla_types::{Index, Instant, NodeId, Position};
 use std::sync::Arc;
 
 /// How many entries the snapshot is ahead of every server.
 const AHEAD: u64 = 1_000;
 
-const OTHER_CLUSTER: &str = r#"flotilla = 1
+const OTHER_CLUSTER: &str = r#"flotilla = 10
 name = "Another cluster"
 end = "2s"
 nodes = 1
@@ -29,9 +29,6 @@ impl World {
     /// Makes a write that gives the key of this run's latest `SET` another value, so that a server
     /// that trusts the snapshot shows a wrong one.
     fn rival_write(&self) -> Option<TimedAction> {
-        if self.has(FormerBehavior::ForeignKeysUnrelated) {
-            return None;
-        }
         let done = self.scenario().actions[..self.actions_done()].iter();
         let (key, own_value) = done.rev().find_map(|timed| timed.action.as_set())?;
         let value = if own_value == "goat" { "yak" } else { "goat" };
