@@ -24,7 +24,7 @@ use crate::disk::DiskThreads;
 use crate::inbox::{Event, Events};
 use crate::observability::http::Probes;
 use crate::observability::log;
-use crate::system::clock::{Clock, calendar};
+use crate::system::clock::Clock;
 use admin::Admin;
 use eviction_model::ModelThread;
 use flotilla_client::{Connections, fit_response};
@@ -342,8 +342,7 @@ impl Host {
         loop {
             let mut now = self.core.now();
             self.detect_stall(now);
-            self.connections
-                .advance(now, calendar(), self.core.replica());
+            self.connections.advance(now, self.core.replica());
             self.follow_tracking();
             let requests = self.connections.take_requests();
             let had_requests = !requests.is_empty();

@@ -21,7 +21,7 @@ use flotilla_replica::{
     CacheOverrides, Config, Effects, Input, Member, Replica, Setup, StartError,
 };
 use flotilla_storage::{Disk, DiskError, FileInfo};
-use flotilla_types::{ClusterId, Incarnation, Instant, Mutants, NodeId, Release};
+use flotilla_types::{ClusterId, Incarnation, Instant, Mutants, NodeId};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::fs::File;
@@ -342,7 +342,6 @@ impl<'a> Recording<'a> {
     pub fn replay(&self, mut watch: impl FnMut(&mut Effects)) -> Result<Replica, ReplayError> {
         let mut effects = Effects::default();
         let setup = Setup {
-            release: Release::of_version(self.release),
             ..self.start.setup(&self.overrides)
         };
         let replica = self.start.replica_with(setup, &self.start, &mut effects);

@@ -90,7 +90,7 @@ Prepare a release:
     --lasting       Inject persistent faults, such as a hung disk
   fuzz [TARGET]   Fuzz one of the targets in fuzz/fuzz_targets [default: all]
     --seconds N     Duration per target [default: 30]
-  upgrade         Test a rolling upgrade from each earlier release under load
+  upgrade         Test an upgrade from each earlier release under load
   package         Build the server's crates and the npm tarball, install them outside the checkout,
                   and test them and the manual's library examples
     --only PART     Build and test only this part: server, npm, or git (the Rust git dependency)

@@ -14,8 +14,8 @@ use crate::system::files::has_data;
 use anyhow::{Context as _, Error, Result, ensure};
 use flotilla_replica::monitoring::Monitor;
 use flotilla_storage::{DirectoryReader, Finding, Identity, RecoveryError, recover_in_parts};
+use flotilla_types::Incarnation;
 use flotilla_types::terminal::one_line;
-use flotilla_types::{Incarnation, Release};
 use std::io;
 use std::net::ToSocketAddrs as _;
 use std::path::Path;
@@ -124,13 +124,12 @@ impl Check<'_> {
 
         // The entries are not needed, so allow 0 bytes for committed payloads and ask for none.
         let config = &settings.core.storage;
-        let recovered =
-            match recover_in_parts(disk, identity, config, Release::NEWEST, (0, &|_| false)) {
-                // A running server may remove a file while it is being read, which is not
-                // corruption.
-                Err(RecoveryError::Disk(_)) if self.is_running => return Ok(()),
-                recovered => recovered?.0,
-            };
+        let recovered = match recover_in_parts(disk, identity, config, (0, &|_| false)) {
+            // A running server may remove a file while it is being read, which is not
+            // corruption.
+            Err(RecoveryError::Disk(_)) if self.is_running => return Ok(()),
+            recovered => recovered?.0,
+        };
 
         for finding in &recovered.report.steps {
             if let Finding::OtherCluster { cluster } = finding {

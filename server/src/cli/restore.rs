@@ -160,7 +160,7 @@ fn outlook(cache: &Cache, settings: &ServerSettings) -> String {
     let level = cache.level();
     if level < Level::OLDEST {
         let maxmemory = if level == Level::ONE {
-            " `maxmemory` takes effect then, so later writes may evict keys."
+            " `maxmemory` takes effect then, unless the data exceeds it."
         } else {
             ""
         };

@@ -88,6 +88,23 @@ fn replica_event(event: &Event, cluster: ClusterId, replica: &Replica) {
             %node, event = "shutdown-complete",
             "shutdown complete: all data is persisted"
         ),
+        Event::FirstRaiseBegan {
+            from,
+            to,
+            disables_maxmemory,
+        } => {
+            warn!(
+                %node, from = from.number(), to = to.number(), event = "level-raise-started",
+                "raising the cluster's feature level. This can't be undone"
+            );
+            if *disables_maxmemory {
+                warn!(
+                    %node, advice = "Set a limit with CONFIG SET maxmemory",
+                    event = "maxmemory-disabled",
+                    "`maxmemory` is set to 0: level 1 ignored it, and it would now evict keys"
+                );
+            }
+        }
         Event::LevelReached { level, index } => {
             info!(
                 %node, feature_level = level.number(), index = index.0, event = "level-set",

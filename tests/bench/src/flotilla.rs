@@ -3,7 +3,7 @@
 
 use bytes::Bytes;
 use flotilla_core::raft::{Config, EventLevel, Membership, Message, Output, Raft, Restored, Role};
-use flotilla_core::types::{Index, Instant, Level, NodeId};
+use flotilla_core::types::{Index, Instant, NodeId};
 use std::collections::VecDeque;
 use std::sync::Arc;
 
@@ -25,9 +25,7 @@ pub(crate) fn run(level: EventLevel, servers: u64, window: u64, proposals: u64) 
             bootstrap,
             ..Restored::default()
         };
-        let mut server = Raft::new(*id, setup, restored, Instant::ZERO);
-        server.set_level(Level::NEWEST);
-        server
+        Raft::new(*id, setup, restored, Instant::ZERO)
     };
     let servers = ids.iter().map(start).collect();
     let in_flight = VecDeque::new();

@@ -1,7 +1,7 @@
 //! Upgrades a cluster whose cache is full of small collections. Every write then evicts, so servers
 //! that count a collection differently soon have different keys.
 
-use super::{ENTRIES, SERVERS, SETTINGS, ensure_no_divergence, ok, raise};
+use super::{ENTRIES, SERVERS, SETTINGS, ensure_no_divergence, full_stop, ok, raise};
 use anyhow::{Result, ensure};
 use flotilla_soak::client::Reply;
 use flotilla_soak::cluster::{Cluster, wait_for};
@@ -43,10 +43,17 @@ pub fn upgrade(old: &Path, new: &Path, old_level: u8) -> Result<()> {
     let rng = &mut Rng::new(1);
     write(&cluster, rng)?;
 
-    for (node, program) in [(1, new), (2, new), (3, old), (3, new)] {
-        restart(&mut cluster, node, program, rng)?;
+    let is_rolling = old_level >= Level::OLDEST.number();
+    if is_rolling {
+        for (node, program) in [(1, new), (2, new), (3, old), (3, new)] {
+            restart(&mut cluster, node, program, rng)?;
+        }
     }
     let before = agreed_contents(&cluster)?;
+    if !is_rolling {
+        full_stop::replace_all(&mut cluster, new)?;
+        cluster.wait_until_whole()?;
+    }
     ensure!(raise(&cluster, 1, Level::NEWEST.number())? == ok());
     ensure!(
         agreed_contents(&cluster)? == before,

@@ -1,5 +1,6 @@
-//! For `cargo xtask upgrade`: replaces the servers of a release one at a time, under load, goes
-//! back to the release, replaces them again and raises the level.
+//! For `cargo xtask upgrade`: replaces the servers of the latest release one at a time, under load,
+//! goes back to the release, replaces them again and raises the level. `full_stop.rs` upgrades
+//! clusters at lower levels.
 //!
 //! While the cluster has both programs, each of them leads once and sends a snapshot to the other.
 //! One history covers it all, so each program must return what the other one stored. At the end, a
@@ -7,6 +8,7 @@
 //! whole.
 
 mod full_cache;
+mod full_stop;
 
 use anyhow::{Context, Result, bail, ensure};
 use clap::Parser;
@@ -17,7 +19,7 @@ use flotilla_soak::load::{Clock, Load};
 use flotilla_types::Level;
 use std::path::{Path, PathBuf};
 
-/// Replace the servers of a release one at a time under load, and check every answer
+/// Replace the servers of a release under load, and check every answer
 #[derive(Parser)]
 struct Cli {
     /// The program of the release
@@ -43,8 +45,7 @@ const SETTINGS: [&str; 3] = [
 /// The most elections that are tried to make one server lead. It wins about every second one.
 const ELECTIONS: u32 = 40;
 
-/// Stores what a script sees of the additions of level 3. Servers that disagree about it get other
-/// digests.
+/// Stores what a script sees of the commands. Servers that disagree about it get other digests.
 const NEW_COMMANDS: &str = "local seen = { redis.pcall('swapdb', 5, 6), \
     redis.pcall('zrank', 'absent', 'a', 'withscore'), redis.call('command', 'count') } \
     redis.call('set', 'seen', cjson.encode(seen)) return seen[1]";
@@ -54,7 +55,14 @@ const FIELDS: [&str; 4] = ["last", "tokens", "burst", "rate"];
 
 fn main() -> Result<()> {
     let Cli { old, new, level } = Cli::parse();
-    rolling_upgrade(&old, &new, level)?;
+    let oldest = Level::OLDEST.number();
+    if level >= oldest {
+        rolling_upgrade(&old, &new, level)?;
+        let below = oldest - 1;
+        full_stop::upgrade(&old, &new, below, &[&format!("level={below}")])?;
+    } else {
+        full_stop::upgrade(&old, &new, level, &[])?;
+    }
     // Below level 4, sessions count towards `maxmemory`, so even raising the level may evict keys.
     if level >= Level::FOUR.number() {
         full_cache::upgrade(&old, &new, level)?;
@@ -92,11 +100,8 @@ fn rolling_upgrade(old: &Path, new: &Path, old_level: u8) -> Result<()> {
     let load = Load::start(cluster.ports(), CLIENTS, "upgrade", Clock::start());
     wait_for_entries(&cluster)?;
     let last = usize::from(SERVERS);
-    // Each hash must keep its order to the end. Level 1 has no hashes.
-    let mut hashes = Vec::new();
-    if old_level > 1 {
-        hashes.push(("older-hash", write_hash(&cluster, "older-hash")?));
-    }
+    // Each hash must keep its order to the end.
+    let mut hashes = vec![("older-hash", write_hash(&cluster, "older-hash")?)];
 
     for node in cluster.nodes() {
         restart(&mut cluster, &load, node, new)?;
@@ -126,7 +131,7 @@ fn rolling_upgrade(old: &Path, new: &Path, old_level: u8) -> Result<()> {
     );
     for node in cluster.nodes() {
         restart(&mut cluster, &load, node, new)?;
-        for level in old_level.max(2)..=newest {
+        for level in old_level..=newest {
             let reply = raise(&cluster, node, level)?;
             ensure!(
                 (reply == ok()) == (node == last || level == old_level),
@@ -161,7 +166,11 @@ fn rolling_upgrade(old: &Path, new: &Path, old_level: u8) -> Result<()> {
     );
     println!("each server caught up from a snapshot at level {newest}");
     println!("small hashes have kept their order: {hashes:?}");
+    finish(load)
+}
 
+/// Stops the clients, and checks their history.
+fn finish(load: Load) -> Result<()> {
     let verdict = judge(&load.finish());
     verdict.ensure_linearizable()?;
     let Verdict {
@@ -199,13 +208,10 @@ fn ensure_level_stays(cluster: &Cluster, node: usize, level: u8) -> Result<()> {
     }
     for command in [&["SWAPDB", "5", "6"], &["EVAL", NEW_COMMANDS, "0"]] {
         let reply = client.ask(command)?;
-        let is_right = match level {
-            3.. => reply == ok(),
-            _ => {
-                matches!(&reply, Reply::Error(why) if why.contains("needs level") || why.contains("unknown command"))
-            }
-        };
-        ensure!(is_right, "at level {level}, {command:?} gets {reply:?}");
+        ensure!(
+            reply == ok(),
+            "at level {level}, {command:?} gets {reply:?}"
+        );
     }
     Ok(())
 }
@@ -219,6 +225,11 @@ fn downgrade_too_late(old: &Path, new: &Path) -> Result<()> {
             cluster.use_program(program);
             cluster.start_with(1, flags)?;
             cluster.wait_until_whole()?;
+            // A cluster below the oldest level refuses commands until it has raised itself.
+            wait_for("a read", || {
+                let reply = cluster.client(1).ok()?.ask(&["GET", "starts"]).ok()?;
+                (!matches!(reply, Reply::Error(_))).then_some(())
+            })?;
             Ok(cluster.client(1)?.ask(&["INCR", "starts"])?)
         };
     start_and_count(&mut cluster, old, &[])?;
