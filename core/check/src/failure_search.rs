@@ -10,10 +10,10 @@
 mod coverage;
 pub(crate) mod impact;
 #[cfg(test)]
-mod level_tests;
-#[cfg(test)]
 mod mismatch_tests;
 pub(crate) mod run;
+#[cfg(test)]
+mod safeguard_tests;
 pub(crate) mod shrink;
 #[cfg(test)]
 mod tests;

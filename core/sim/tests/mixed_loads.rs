@@ -6,7 +6,7 @@
 use flotilla_client::ConnectionsConfig;
 use flotilla_replica::{ClientId, Config};
 use flotilla_sim::{Action, Bandwidth, Scenario, TimedAction, Traffic, World};
-use flotilla_types::{Duration, HEADER, Instant, NodeId, Release, Rng};
+use flotilla_types::{Duration, HEADER, Instant, Mutants, NodeId, Rng};
 use std::collections::{BTreeMap, VecDeque};
 use std::ops::Range;
 
@@ -19,6 +19,7 @@ const CHEAP_SCRIPT: &str = "EVAL 'calls: INCR count' 0";
 const CHEAP_CONNECTIONS: u32 = 60;
 
 /// Three servers, and what the connections to one of them send.
+#[derive(Clone)]
 struct Load {
     scenario: Scenario,
     server: NodeId,
@@ -109,11 +110,16 @@ impl Load {
         }
     }
 
-    fn run(&self, release: Release) -> Outcome {
+    /// Runs the load with the injected bug that turns admission control off.
+fn run_without_limit(&self) -> Outcome {
+let mut load = self.clone();
+load.scenario.mutants = Mutants::named(&["repeats-under-load"]).expect("it exists");
+load.run()
+}
+
+fn run(&self) -> Outcome {
         let mut scenario = self.scenario.clone();
         scenario.actions.sort_by_key(|timed| timed.at);
-        scenario.release = release;
-        scenario.server.level = release.highest_level();
         let end = scenario.end;
         let mut world = World::new(scenario.into());
 
@@ -215,10 +221,10 @@ fn mixed_load(seed: u64) -> Load {
     load
 }
 
-/// Tells whether release 0.5.0 serves every request within a third of the timeout. Its simulated
-/// scripts take no time, so this holds for more loads than on real servers.
+/// Tells whether servers without admission control serve every request within a third of the
+/// timeout.
 fn is_within_capacity(load: &Load) -> bool {
-    let outcome = load.run(Release::V0_5);
+let outcome = load.run_without_limit();
     let slowest = outcome.cheap.slowest.max(outcome.costly.slowest);
     outcome.errors() == 0 && slowest.times(3) <= TIMEOUT
 }
@@ -231,7 +237,7 @@ fn a_load_within_capacity_gets_no_error() {
         let load = mixed_load(seed);
         if is_within_capacity(&load) {
             judged += 1;
-            let outcome = load.run(Release::NEWEST);
+            let outcome = load.run();
             if outcome.errors() > 0 {
                 failures.push(format!("seed {seed}: {outcome:?}"));
             }
@@ -239,12 +245,6 @@ fn a_load_within_capacity_gets_no_error() {
     }
     assert!(failures.is_empty(), "{failures:#?}");
     assert!(2 * judged >= seeds().end, "only {judged} loads are judged");
-}
-
-#[test]
-fn release_0_6_refuses_loads_within_capacity() {
-    let mut loads = seeds().map(mixed_load).filter(is_within_capacity);
-    assert!(loads.any(|load| load.run(Release::V0_6).cheap.refused > 0));
 }
 
 /// Draws several times as many large replies or slow scripts as the cluster can serve, beside cheap
@@ -277,7 +277,7 @@ fn overload(seed: u64) -> Load {
 fn overload_beside_cheap_scripts_leaves_nothing_uncertain() {
     let mut failures = Vec::new();
     for seed in seeds() {
-        let outcome = overload(seed).run(Release::NEWEST);
+        let outcome = overload(seed).run();
         let Outcome { cheap, costly } = &outcome;
         let are_served = costly.successes >= 10 && cheap.successes > cheap.refused;
         if cheap.uncertain + costly.uncertain > 0 || !are_served {
@@ -296,8 +296,7 @@ fn a_command_that_is_costly_for_one_connection_stays_cheap_for_the_others() {
         load.send(ms, CHEAP_CONNECTIONS + 1, "GETEX huge");
     }
 
-    assert!(load.run(Release::V0_6).cheap.refused > 0);
-    let outcome = load.run(Release::NEWEST);
+    let outcome = load.run();
     assert_eq!(outcome.errors(), 0, "{outcome:?}");
 }
 
@@ -310,7 +309,7 @@ fn a_command_that_has_become_costly_while_idle_leaves_nothing_uncertain() {
         (1..=40).for_each(|connection| load.send(ms, connection, "GETEX job"));
     }
 
-    let replies = load.run(Release::NEWEST).cheap;
+    let replies = load.run().cheap;
 
     assert!(replies.refused > 0, "{replies:?}");
     assert_eq!(replies.uncertain, 0, "{replies:?}");
@@ -322,10 +321,9 @@ fn a_small_burst_of_a_known_script_after_idleness_is_as_fast_as_without_a_limit(
     for (ms, connections) in [(10_000, 10), (15_000, 4)] {
         (1..=connections).for_each(|connection| load.send(ms, connection, CHEAP_SCRIPT));
     }
-    let releases = [Release::V0_5, Release::V0_6, Release::NEWEST];
-    let [unlimited, before, now] = releases.map(|release| load.run(release).cheap.last);
+    let unlimited = load.run_without_limit().cheap.last;
+let now = load.run().cheap.last;
     assert!(now <= unlimited + Duration::millis(5), "{now}, {unlimited}");
-    assert!(before > now + Duration::millis(80), "{before}, {now}");
 }
 
 #[test]
@@ -340,7 +338,6 @@ fn large_writes_wait_for_a_busy_disk() {
     for ms in LOAD_MS.step_by(2_100) {
         (1..=10).for_each(|connection| load.send(ms, connection, &set));
     }
-    assert!(load.run(Release::V0_6).errors() > 0);
-    let outcome = load.run(Release::NEWEST);
+    let outcome = load.run();
     assert_eq!(outcome.errors(), 0, "{outcome:?}");
 }

@@ -227,7 +227,7 @@ fn a_worker_that_is_alone_seldom_waits_for_other_servers() {
 }
 
 #[test]
-fn at_level_3_a_delivered_reply_leaves_a_full_cache_within_a_second() {
+fn a_delivered_reply_leaves_a_full_cache_within_a_second() {
     let actions = [
         send(1_000, (2, 1), &["SETRANGE large 899999 x", "GETDEL large"]),
         send(1_200, (3, 1), &["SETRANGE early 899999 x"]),
@@ -236,7 +236,6 @@ fn at_level_3_a_delivered_reply_leaves_a_full_cache_within_a_second() {
     let full = |config: &mut Config| {
         config.cache.maxmemory = 1 << 20;
         config.cache.policy = PolicyKind::NoEviction;
-        config.level = flotilla_core::types::Level::THREE;
     };
     let replies = run_with(&actions, full).replies(3);
     assert!(
@@ -333,8 +332,7 @@ fn a_kept_script_that_only_reads_needs_no_entry() {
 }
 
 #[test]
-fn costly_commands_cause_snapshots_from_level_3_on() {
+fn costly_commands_cause_snapshots() {
     let actions = [send(1_000, (1, 1), &["EVAL 'calls: LOOP 90000000' 0"; 10])];
-    let snapshots = |level| run_with(&actions, |config| config.level = level).snapshots;
-    assert_eq!([Level::TWO, Level::THREE].map(snapshots), [0, 2]);
+    assert_eq!(run(&actions).snapshots, 2);
 }

@@ -12,7 +12,7 @@ use flotilla_core::sim::{Action, FieldKind, RunMode, Scenario, editing};
 use flotilla_core::storage::cases::{self, Outcome, Row};
 use flotilla_core::trace;
 use flotilla_core::types::{
-    KnownBug, Level, Release, RuleKind, Setting, SettingKind, Settings, units,
+    KnownBug, Level, RuleKind, Setting, SettingKind, Settings, units,
 };
 use generated::check;
 
@@ -79,7 +79,7 @@ fn value(kind: FieldKind) -> String {
         FieldKind::Server => "a server".into(),
         FieldKind::Servers => "a list of servers".into(),
         FieldKind::Client => "a client".into(),
-        FieldKind::Message => "a message number".into(),
+        FieldKind::Message => "a message".into(),
         FieldKind::Duration => "a duration".into(),
         FieldKind::Text => "a string".into(),
         FieldKind::Texts => "a list of strings".into(),
@@ -348,7 +348,7 @@ fn every_alert_is_documented() {
 #[test]
 fn the_manual_and_the_help_name_the_newest_level() {
     let level = Level::NEWEST;
-    let release = Release::NEWEST;
+    let release = flotilla_core::sim::Origin::CURRENT;
     let upgrade = include_str!("../../../docs/operate/upgrade.md");
     let levels = include_str!("../../../docs/reference/levels.md");
     let scenarios = include_str!("../../../docs/experiment/scenarios.md");

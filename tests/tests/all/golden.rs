@@ -13,7 +13,7 @@ use flotilla_core::sim::{
 };
 use flotilla_core::storage::DiskError;
 use flotilla_core::types::{
-    ClusterId, Duration, Index, Instant, Level, NodeId, Position, Release, Term, with_header,
+    ClusterId, Duration, Index, Instant, Level, NodeId, Position, Term, with_header,
 };
 use flotilla_core::view::{CAPTION_WORDS, Explanation, Session, explain};
 use flotilla_tests::{FILES, Run};
@@ -483,7 +483,7 @@ fn all_that_the_page_offers_names_the_newest_level_and_release() {
     let header = format!(
         "flotilla = {}\nrelease = \"{}\"",
         Level::NEWEST,
-        Release::NEWEST
+        flotilla_core::sim::Origin::CURRENT
     );
     for folder in [
         "tests/scenarios",

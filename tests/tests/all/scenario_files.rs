@@ -105,12 +105,6 @@ fn what_the_page_can_write_is_only_a_warning() {
         line 5: `set_setting` does not fit the cache's settings: cache.maxmemroy is no setting, but must be a known name, perhaps maxmemory
         line 7: `actions_at_most` counts only with `allow` and with goals
     "#]].assert_eq(&warnings(&cases, false));
-    let session = Session::parse(&text(
-        2,
-        "cache.work_units = 2000000\ncache.policy = 'volatile-lru'",
-    ));
-    expect!["Line 5: work_units needs a higher level than flotilla = 2. Line 6 has a warning too."]
-        .assert_eq(&session.expect("it opens").scenario().notice);
 }
 
 #[test]

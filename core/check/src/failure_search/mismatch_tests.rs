@@ -1,11 +1,10 @@
-//! Old disks under a majority, and servers whose settings differ: what earlier releases got wrong,
-//! and what servers do now.
+//! Old disks under a majority, and servers whose settings differ.
 
 use super::run::{CheckedRun, Verdict};
 use flotilla_replica::{Event, StopError};
-use flotilla_sim::{FaultyRun, Place, RunMode, Scenario, SimEventKind, World};
+use flotilla_sim::{Place, RunMode, Scenario, SimEventKind, World};
 use flotilla_storage::Disk;
-use flotilla_types::{Duration, HEADER, Instant, Level, Mutants, NodeId, Release};
+use flotilla_types::{Duration, HEADER, Instant, Level, NodeId};
 use std::sync::Arc;
 
 fn scenario(nodes: u32, settings: &str, actions: &str) -> Scenario {
@@ -18,14 +17,9 @@ fn scenario(nodes: u32, settings: &str, actions: &str) -> Scenario {
     scenario
 }
 
-fn as_in_release_0_8(mut scenario: Scenario) -> Scenario {
-    scenario.release = Release::V0_8;
-    at_level_8(scenario)
-}
-
-fn at_level_8(mut scenario: Scenario) -> Scenario {
-    scenario.server.level = Level::EIGHT;
-    scenario
+fn at_oldest_level(mut scenario: Scenario) -> Scenario {
+scenario.server.level = Level::OLDEST;
+scenario
 }
 
 /// Returns what a check has seen, or nothing if all have passed.
@@ -81,11 +75,7 @@ fn a_snapshot_beyond_the_leaders_log_stops_its_server_at_every_level() {
     let snapshot = "{ at = '3s', do = 'take_snapshot', node = 3 }";
     let ahead = old_volumes("raft.trailing_entries = 0", snapshot);
 
-    let former = as_in_release_0_8(ahead.clone());
-    assert_eq!(stop_of_n3(former.clone()), None);
-    assert!(failure(former, RunMode::DisksBeyond).contains("n3 has been ready for"));
-
-    for scenario in [at_level_8(ahead.clone()), ahead] {
+    for scenario in [at_oldest_level(ahead.clone()), ahead] {
         let stop = stop_of_n3(scenario.clone());
         assert!(matches!(stop, Some(StopError::Conflict(_))), "{stop:?}");
         assert_eq!(failure(scenario, RunMode::DisksBeyond), "");
@@ -111,7 +101,6 @@ fn a_follower_answers_no_read_for_a_leader_that_has_reused_its_term() {
         at_n3.filter(|(.., kind)| is_read(kind)).count()
     };
 
-    assert!(reads_at_n3(as_in_release_0_8(reused.clone())) > 0);
 
     assert_eq!(reads_at_n3(reused.clone()), 0);
     let stop = stop_of_n3(reused);
@@ -181,7 +170,7 @@ const N1_IS_CUT_OFF: &str = "{ at = '4s', do = 'transfer_leadership', to = 1 },
     { at = '12s', do = 'heal' }";
 
 #[test]
-fn a_lease_is_safe_with_settings_that_differ_from_level_9_on() {
+fn a_lease_is_safe_with_settings_that_differ() {
     let others = |at, name, value| edit(at, 2, name, value) + &edit(at, 3, name, value);
     let restarts = "{ at = '6001ms', do = 'crash', node = 2 },
         { at = '6001ms', do = 'crash', node = 3 },
@@ -204,14 +193,12 @@ fn a_lease_is_safe_with_settings_that_differ_from_level_9_on() {
 
     for (settings, edits) in table {
         let mixed = scenario(3, settings, &format!("{edits}{N1_IS_CUT_OFF}"));
-        let former = failure(at_level_8(mixed.clone()), RunMode::MixedSettings);
-        assert!(former.contains("n1 has a lease"), "{edits}: {former}");
         assert_eq!(failure(mixed, RunMode::MixedSettings), "", "{edits}");
     }
 }
 
 #[test]
-fn a_lease_ends_with_the_voter_that_promised_it_at_every_level_with_promises() {
+fn a_lease_ends_with_the_voter_that_promised_it_at_every_level() {
     let long_timeouts =
         edit("0s", 1, "election_timeout", "2s") + &edit("0s", 2, "election_timeout", "2s");
     let replaced = String::from("{ at = '6s', do = 'add_server', replaces = 2 },");
@@ -225,17 +212,9 @@ fn a_lease_ends_with_the_voter_that_promised_it_at_every_level_with_promises() {
             "{long_timeouts}{change}{{ at = '1s', do = 'transfer_leadership', to = 1 }},
             {{ at = '6600ms', do = 'isolate', node = 1 }}, {{ at = '9s', do = 'heal' }}"
         );
-        let failure_in = |release, level| {
-            let mut scenario = scenario(3, "", &actions);
-            scenario.release = release;
-            scenario.server.level = level;
-            failure(scenario, RunMode::Swarm)
-        };
-
-        let former = failure_in(Release::V0_9, Level::NINE);
-        assert!(former.contains("n1 has a lease"), "{change}: {former}");
-        for level in [Level::NINE, Level::NEWEST] {
-            assert_eq!(failure_in(Release::NEWEST, level), "", "{change}");
+        let changed = scenario(3, "", &actions);
+for scenario in [at_oldest_level(changed.clone()), changed] {
+assert_eq!(failure(scenario, RunMode::Swarm), "", "{change}");
         }
     }
 }
@@ -243,12 +222,11 @@ fn a_lease_ends_with_the_voter_that_promised_it_at_every_level_with_promises() {
 #[test]
 fn promises_count_under_an_injected_bug() {
     let actions = edit("0s", 1, "election_timeout", "1s") + N1_IS_CUT_OFF;
-    let mut mixed = scenario(3, "mutants = ['watch-is-blind']", &actions);
-    mixed.server.level = Level::NINE;
-    assert_eq!(failure(mixed.clone(), RunMode::Swarm), "");
+    let mixed = |bug| scenario(3, &format!("mutants = ['{bug}']"), &actions);
+assert_eq!(failure(mixed("watch-is-blind"), RunMode::Swarm), "");
 
-    mixed.release = Release::V0_9;
-    assert!(failure(mixed, RunMode::Swarm).contains("n1 has a lease"));
+let broken = failure(mixed("votes-despite-promise"), RunMode::Swarm);
+assert!(broken.contains("n1 has a lease"), "{broken}");
 }
 
 #[test]
@@ -270,25 +248,3 @@ fn a_shorter_promise_is_stored_only_in_a_later_term() {
     assert_eq!(markers_at(9), ["promise-198019"]);
 }
 
-/// Tells whether a random run of the mode fails with these words, if it is repeated as in release
-/// 0.8.0.
-fn is_found_in_release_0_8(mode: RunMode, words: &str) -> bool {
-    (0..300).any(|seed| {
-        let mut run = FaultyRun::at_level(mode, seed, Level::NINE, Mutants::default());
-        while !run.is_over() && run.step().is_some() {}
-        let scenario = (**run.world().scenario()).clone();
-        failure(as_in_release_0_8(scenario), mode).contains(words)
-    })
-}
-
-#[test]
-fn random_runs_find_both_faults_of_release_0_8() {
-    assert!(is_found_in_release_0_8(
-        RunMode::DisksBeyond,
-        "has been ready for"
-    ));
-    assert!(is_found_in_release_0_8(
-        RunMode::MixedSettings,
-        "has a lease"
-    ));
-}

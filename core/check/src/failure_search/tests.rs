@@ -4,7 +4,7 @@ use super::*;
 use flotilla_cache::PolicyKind;
 use flotilla_replica::{ClientId, Event};
 use flotilla_sim::{
-    Action, ClientEvent, Endurance, FaultyRun, Operation, RunMode, Scenario, SimEventKind,
+    Action,  Endurance, FaultyRun, Operation, RunMode, Scenario, SimEventKind,
     TimedAction, World,
 };
 use flotilla_types::{Duration, Instant, Level, Mutants, Rng};
@@ -49,10 +49,9 @@ fn leaders_flush_reads_in_runs_with_faults() {
 
 #[test]
 fn every_mode_begins_at_the_newest_level_or_rises_to_it_for_most_seeds() {
-    // Each older level from 2 on gets 20 seeds. Level 1 is drawn among those of level 2.
-    let seeds = 60 * usize::from(Level::NEWEST.number() - 2);
-    for &mode in RunMode::ALL {
-        let level = |seed| {
+    let seeds = 60;
+for &mode in RunMode::ALL {
+let level = |seed| {
             FaultyRun::new(mode, seed, Mutants::default())
                 .world()
                 .scenario()
@@ -72,62 +71,29 @@ fn every_mode_begins_at_the_newest_level_or_rises_to_it_for_most_seeds() {
             newest == seeds / 3 * 2 || mode == RunMode::Upgrade,
             "{mode:?}: {newest}"
         );
-        // Connections and orders need level 2.
-        let lacks_one = mode.is_shipped() || mode.has_lasting_faults();
-        for level in (1..Level::NEWEST.number()).filter_map(Level::new) {
-            assert!(
-                levels.contains(&level) || (level == Level::ONE && lacks_one),
-                "{mode:?}: {level}"
-            );
-        }
-    }
+        assert!(levels.contains(&Level::OLDEST), "{mode:?}");
+assert!(levels.iter().all(|level| *level >= Level::OLDEST), "{mode:?}");
+}
 }
 
 #[test]
-fn the_mode_upgrade_rises_from_each_level_and_runs_the_new_commands() {
-    let newest = Level::NEWEST.number();
-    let raises = (1..=newest).map(|began| format!("from {began} to {newest}"));
-    let expected =
-        BTreeSet::from_iter(raises.chain(["SWAPDB done".into(), "SWAPDB refused".into()]));
-
-    let mut seen = BTreeSet::new();
-    let mode = RunMode::Upgrade;
-    for seed in 0..100 {
-        let mut run = FaultyRun::new(mode, seed, Mutants::default());
-        let began = run.world().scenario().server.level;
-        while let Some(step) = run.step().filter(|step| step.time < run.ends()) {
-            for event in &step.events {
-                let what = match &event.kind {
-                    SimEventKind::Replica(Event::LevelReached { level, .. })
-                        if *level == Level::NEWEST =>
-                    {
-                        format!("from {began} to {level}")
-                    }
-                    SimEventKind::Client(ClientEvent::Answered(answered))
-                        if answered.operation.to_string().starts_with("SWAPDB") =>
-                    {
-                        match format!("{:?}", answered.result) {
-                            reply if reply.contains("needed: Level(3)") => "SWAPDB refused".into(),
-                            reply if reply.contains("+OK") => "SWAPDB done".into(),
-                            _ => continue,
-                        }
-                    }
-                    _ => continue,
-                };
-                seen.insert(what);
-            }
-        }
-        if seen == expected {
-            break;
-        }
-    }
-    assert_eq!(seen, expected);
+fn the_mode_upgrade_raises_the_level_of_a_running_cluster() {
+let is_raise = |kind: &SimEventKind| {
+matches!(kind, SimEventKind::Replica(Event::LevelReached { level: Level::NEWEST, .. }))
+};
+let runs = (0..20).map(|seed| FaultyRun::new(RunMode::Upgrade, seed, Mutants::default()));
+let mut older = runs.filter(|run| run.world().scenario().server.level == Level::OLDEST);
+assert!(older.any(|mut run| {
+let ends = run.ends();
+let mut steps = std::iter::from_fn(|| run.step().filter(|step| step.time < ends));
+steps.any(|step| step.events.iter().any(|event| is_raise(&event.kind)))
+}));
 }
 
 /// The sweep makes this run, which is in `tests/seeds/failed.txt`.
 #[test]
 fn in_one_stored_run_every_test_for_an_idle_cluster_meets_a_keep_alive() {
-    let run = CheckedRun::at_level(RunMode::Calm, 77_000_471, Level::TWO, Mutants::default());
+    let run = CheckedRun::new(RunMode::Calm, 77_000_471, Mutants::default());
     let keep_alive = run.world().scenario().clients.keep_alive;
     assert_eq!(IDLE_TEST_INTERVAL.0 % keep_alive.0, 0);
 }
@@ -137,7 +103,6 @@ fn in_one_stored_run_every_test_for_an_idle_cluster_meets_a_keep_alive() {
 fn a_cluster_that_lost_half_of_its_disks_need_not_become_idle() {
     for nodes in [2, 3] {
         let mut scenario = Scenario::new("forgets", 1, nodes);
-        scenario.server.level = Level::NEWEST;
         scenario.end = Instant(20_000_000);
         scenario.expect.leader = true;
         let mut world = World::new(Arc::new(scenario.clone()));
@@ -200,7 +165,6 @@ fn a_long_run_uses_constant_memory_and_becomes_idle() {
 /// Returns a scenario with `count` actions, which differ in their keys.
 fn scenario_with(count: usize) -> Scenario {
     let mut scenario = Scenario::new("many", 1, 3);
-    scenario.server.level = Level::NEWEST;
     let put = |n: usize| TimedAction {
         at: Instant(1_000 * n as u64),
         action: Operation::Put {

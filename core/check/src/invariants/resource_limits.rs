@@ -160,7 +160,7 @@ mod tests {
     use super::{MAX_SNAPSHOTS, Measure, measures};
     use flotilla_replica::Event;
     use flotilla_sim::{Place, Scenario, SimEventKind, World};
-    use flotilla_types::{Duration, Instant, NodeId, Release, with_header};
+    use flotilla_types::{Duration, Instant, HEADER, NodeId, with_header};
     use std::sync::Arc;
 
     #[test]
@@ -206,13 +206,11 @@ mod tests {
     }
 
     #[test]
-    fn requested_snapshots_wait_for_a_slow_log_since_release_5() {
-        let most_files = |release: Release| {
-            let level = release.highest_level();
+    fn requested_snapshots_wait_for_a_slow_log() {
             let requests = (10..40)
                 .map(|at| format!("{{ at = '{at}00ms', do = 'take_snapshot', node = 1 }},"));
             let text = format!(
-                "flotilla = {level}\nname = 'x'\nseed = 11\nend = '4s'\nnodes = 3
+                "{HEADER}\nname = 'x'\nseed = 11\nend = '4s'\nnodes = 3
                 actions = [{{ at = '500ms', do = 'workload', rate = 50, keys = 5, reads_percent = 0 }},
                 {{ at = '1s', do = 'hang_disk_part', node = 1, part = 'log' }}, {}]",
                 String::from_iter(requests)
@@ -223,13 +221,7 @@ mod tests {
                     files = files.max(found[0].amount);
                 }
             });
-            files
-        };
-
-        assert_eq!(
-            [Release::V0_4, Release::NEWEST].map(|release| most_files(release) > MAX_SNAPSHOTS),
-            [true, false]
-        );
+            assert!((1..=MAX_SNAPSHOTS).contains(&files), "{files}");
     }
 
     #[test]

@@ -702,13 +702,10 @@ fn undecided_searches_are_counted() {
     assert_eq!(checker.contradictions().len(), 0);
 }
 
-/// At level 1, the write would have been sent with a duration, so the checker can't rule it out.
 #[test]
-fn a_write_with_a_calendar_time_that_no_server_applied_explains_no_read_from_level_2_on() {
-    for (level, expected) in [(1, 0), (2, 1)] {
-        let header = format!("flotilla = {level}");
-        let world = applied_world(&ONE_WRITE.replace(with_header!(), &header));
-        let mut checker = Checker::default();
+fn a_write_with_a_calendar_time_that_no_server_applied_explains_no_read() {
+let world = applied_world(ONE_WRITE);
+let mut checker = Checker::default();
         let write = Operation::PutWhen {
             key: "session".into(),
             value: "open".into(),
@@ -722,8 +719,7 @@ fn a_write_with_a_calendar_time_that_no_server_applied_explains_no_read_from_lev
 
         asks(&mut checker, &world, write, given_up);
         asks(&mut checker, &world, get("session"), found(Some("open"), 0));
-        assert_eq!(checker.contradictions().len(), expected, "level {level}");
-    }
+        assert_eq!(checker.contradictions().len(), 1);
 }
 
 /// Violations stay, as do the disks and clocks. Facts about the old servers do not apply to the new

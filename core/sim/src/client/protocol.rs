@@ -42,7 +42,7 @@ fn calls(
     has_reliable_links: bool,
 ) -> Calls<CallId> {
     Calls::new(client, limits, Consistency::Quorum)
-        .as_in_server(Default::default(), has_reliable_links)
+        .as_in_server(has_reliable_links)
 }
 
 impl Protocol {

@@ -114,3 +114,76 @@ impl Action {
         }
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use crate::{Action, Address, MessageId, MessageKind, Scenario, SimEventKind, World};
+    use expect_test::expect;
+    use flotilla_types::{HEADER, Instant, NodeId};
+
+    fn text(actions: &str) -> String {
+        format!(
+            "{HEADER}\nname = 'x'\nend = '3s'\nnodes = 3\nactions = [
+            {{ at = '1s', do = 'transfer_leadership', to = 1 }}, {actions}]"
+        )
+    }
+
+    /// Runs until n1 has sent n2 the first append after 2 s. Returns that message's id.
+    fn until_append(actions: &str) -> (World, MessageId) {
+        let write = "{ at = '2s', do = 'put', client = 1, key = 'k', value = 'v' }";
+        let scenario = Scenario::parse(&text(&format!("{write}, {actions}")));
+        let mut world = World::new(scenario.expect("well-formed").into());
+        loop {
+            world.step();
+            let append = world.network().in_flight().find(|message| {
+                message.sent_at > Instant(2_000_000)
+                    && message.to == Address::Node(NodeId(2))
+                    && message.payload.kind() == MessageKind::Append
+            });
+            if let Some(id) = append.map(|message| message.id) {
+                return (world, id);
+            }
+        }
+    }
+
+    #[test]
+    fn a_name_survives_other_messages_although_the_id_shifts() {
+        let (world, id) = until_append("");
+        let drop = Action::Drop { message: id.into() };
+        let drop = world.network().name_message(drop);
+
+        let read = "{ at = '1500ms', do = 'get', client = 1, key = 'k', node = 3, path = 'stale' }";
+        let (mut other, shifted) = until_append(read);
+        let scenario = other.scenario().with_action(other.now(), drop);
+        let saved = scenario.expect("it is valid").to_toml();
+        other.set_scenario(Scenario::parse(&saved).expect("it was saved").into());
+        let step = other.step().expect("the action is due");
+
+        assert_ne!(shifted, id);
+        let kind = &step.events[0].kind;
+        assert!(
+            matches!(kind, SimEventKind::MessageLost { message, .. } if *message == shifted),
+            "{kind:?}"
+        );
+    }
+
+    #[test]
+    fn each_wrong_part_of_a_name_has_its_error() {
+        let errors = [
+            "from = 'n4', to = 'model', kind = 'question', number = 1",
+            "from = 1, to = 'c2', kind = 'response', number = 1",
+            "from = 1, to = 'x', kind = 'append', number = 1",
+            "from = 1, to = 2, kind = 'heartbeat_response', number = 1",
+            "from = 1, to = 2, kind = 'append', number = 0",
+            "from = 1, to = 2, kind = 'append'",
+        ]
+        .map(|name| {
+            let drop = format!("{{ at = '2s', do = 'drop', message = {{ {name} }} }}");
+            match Scenario::parse(&text(&drop)) {
+                Err(crate::ScenarioError::Action { error, .. }) => error.message,
+                other => panic!("{other:?}"),
+            }
+        });
+        expect![[""]].assert_eq(&errors.join("\n"));
+    }
+}

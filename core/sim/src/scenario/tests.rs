@@ -3,7 +3,7 @@
 use super::{
     Action, Expect, Keep, Operation, ReadPath, Scenario, ScenarioError, TimedAction, bounds,
 };
-use crate::{Capacity, Latency, MessageId};
+use crate::{Address, Capacity, Latency, MessageId, MessageKind, MessageName};
 use expect_test::{Expect as Golden, expect};
 use flotilla_replica::ClientId;
 use flotilla_types::{
@@ -97,11 +97,11 @@ fn a_scenario_is_written_in_a_readable_form() {
         at(1, Action::Write { client, keys: 30, prefix, first: 1 }),
         at(2, Action::crash(NodeId(2))),
         at(3, Action::Partition { groups }),
-        at(4, Action::Delay { message: MessageId(9), by: Duration::millis(50) }),
+        at(4, Action::Delay { message: MessageId(9).into(), by: Duration::millis(50) }),
         at(4, Action::DriftClock { node: NodeId(2), ppm: -20_000 }),
         at(4, Action::JumpClock { node: NodeId(3), forward: None, back: Some(Duration::millis(400)) }),
         at(4, Action::Mend { from: NodeId(1), to: NodeId(2) }),
-        at(4, Action::Duplicate { message: MessageId(17) }),
+        at(4, Action::Duplicate { message: MessageId(17).into() }),
         at(5, Operation::Get {  key: "a-1".into(), node: Some(NodeId(2)), path: ReadPath::Lease }.asked_by(client)),
         at(6, Action::TransferLeadership { to: None }),
         at(7, Action::ChangeMembership { voters: vec![NodeId(1), NodeId(2)], learners: vec![] }),
@@ -612,7 +612,18 @@ fn node() -> impl Strategy<Value = NodeId> {
 fn action() -> impl Strategy<Value = Action> {
     let client = || (1u32..=4).prop_map(ClientId);
     let maybe = || proptest::option::of(node());
-    let message = || (1u64..1 << 53).prop_map(MessageId);
+    let message = || {
+let id = (1u64..1 << 53).prop_map(|id| MessageId(id).into());
+let address = || prop_oneof![
+(1u32..=3).prop_map(|id| Address::Node(NodeId(id))),
+Just(Address::Client(ClientId(1))),
+Just(Address::Model),
+];
+let kinds = MessageKind::ALL.into_iter().filter(|kind| *kind != MessageKind::HeartbeatResponse);
+let kind = prop::sample::select(Vec::from_iter(kinds));
+let on_link = (address(), address(), kind, 1u32..).prop_map(|(from, to, kind, number)| MessageName::OnLink { from, to, kind, number });
+prop_oneof![id, on_link]
+};
     let first = || 0u64..1 << 53;
     let keys = || 1..=200u64;
 
@@ -705,7 +716,7 @@ fn fault() -> impl Strategy<Value = Action> {
         Just(Action::ReleaseTimers {}),
         node().prop_map(|node| Action::TimeOut { node }),
         Just(Action::SpreadTimers {}),
-        (1u64..1 << 53).prop_map(|id| Action::Deliver { message: MessageId(id) }),
+        (1u64..1 << 53).prop_map(|id| Action::Deliver { message: MessageId(id).into() }),
         (node(), 0u64..=1_000_000).prop_map(|(node, count)| Action::FailSyncs { node, count }),
         (node(), names()).prop_map(|(node, image)| Action::KeepImage { node, image }),
         (node(), names()).prop_map(|(node, image)| Action::RestoreImage { node, image }),
@@ -1014,34 +1025,7 @@ fn an_added_action_follows_those_of_the_same_time() {
 }
 
 #[test]
-fn a_file_keeps_its_release_when_it_is_written_again() {
-    use flotilla_types::Release;
-    let file = |line: &str| {
-        format!("flotilla = 2\n{line}name = \"x\"\nseed = 0\nend = \"1s\"\nnodes = 3\n")
-    };
-
-    for (line, release) in [
-        ("", Release::V0_3),
-        ("release = \"0.4.0\"\n", Release::V0_4),
-    ] {
-        let scenario = Scenario::parse(&file(line)).expect("it is right");
-        assert_eq!(
-            (scenario.release, scenario.to_toml()),
-            (release, file(line))
-        );
-    }
-
-    let error = Scenario::parse(&file("release = \"0.99.0\"\n"))
-        .expect_err("it is unknown")
-        .to_string();
-    assert!(
-        error.contains("line 2") && error.contains("knows 0.3.0, 0.4.0, 0.5.0"),
-        "{error}"
-    );
-}
-
-#[test]
-fn a_setting_of_level_3_in_the_table_of_the_cache_reaches_the_cluster() {
+fn an_override_in_the_table_of_the_cache_reaches_the_cluster() {
     let text = with_header!(
         "name = 'x'\nend = '1s'\nnodes = 1\n[cache]\npolicy = 'learned'\nmodel_scores = false"
     );

@@ -19,7 +19,7 @@ mod timeouts;
 use super::World;
 use crate::scenario::DiskPart;
 use crate::{
-    Action, Cause, Clock, DuplicationReason, Keep, Latency, MessageId, Operation, Place, ReadPath,
+    Action, Cause, Clock, DuplicationReason, Keep, Latency, MessageId, MessageName, Operation, Place, ReadPath,
     Scenario, SimEventKind, Step, TimedAction, Timeline, Workload, expectations,
 };
 use flotilla_replica::ClientId;
@@ -62,9 +62,9 @@ fn any_action(rng: &mut Rng, world: &World) -> Action {
     let nodes = world.scenario().nodes;
     let node = NodeId(rng.between(1, u64::from(nodes)) as u32);
     let client = ClientId(rng.between(1, world.clients().len() as u64) as u32);
-    let flying: Vec<MessageId> = world.network().in_flight().map(|sent| sent.id).collect();
+    let flying: Vec<MessageName> = world.network().in_flight().map(|sent| sent.name()).collect();
     let some = rng.below(flying.len() as u64) as usize;
-    let message = flying.get(some).copied().unwrap_or(MessageId(1));
+    let message = flying.get(some).copied().unwrap_or(MessageId(1).into());
     let key = format!("k{}", rng.below(10));
 
     match rng.below(28) {
@@ -136,7 +136,7 @@ fn any_action(rng: &mut Rng, world: &World) -> Action {
 }
 
 /// An action that pauses, slows or reorders.
-fn any_pace(rng: &mut Rng, node: NodeId, message: MessageId) -> Action {
+fn any_pace(rng: &mut Rng, node: NodeId, message: MessageName) -> Action {
     match rng.below(14) {
         0 | 1 => Action::Pause { node },
         2 | 3 => Action::Resume { node },

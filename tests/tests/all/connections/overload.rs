@@ -2,16 +2,15 @@
 
 use super::{Run, application, run, run_changed, send};
 use flotilla_core::sim::Scenario;
-use flotilla_core::types::Release;
+use flotilla_core::types::Mutants;
 use std::collections::BTreeSet;
 
-/// Runs the actions as in release 0.5.0, and as today.
-fn before_and_now(actions: &[String], change: fn(&mut Scenario)) -> [Run; 2] {
-    [Release::V0_5, Release::NEWEST].map(|release| {
-        run_changed(actions, |scenario| {
-            scenario.release = release;
-            scenario.server.level = release.highest_level();
-            change(scenario);
+/// Runs the actions with the injected bug that turns admission control off, and without it.
+fn unlimited_and_limited(actions: &[String], change: fn(&mut Scenario)) -> [Run; 2] {
+[&["repeats-under-load"][..], &[]].map(|bugs| {
+run_changed(actions, |scenario| {
+scenario.mutants = Mutants::named(bugs).expect("it exists");
+change(scenario);
         })
     })
 }
@@ -51,7 +50,7 @@ fn every_popped_job_reaches_its_worker() {
         actions.extend((1..=30).map(|worker| send(1_500, (2, worker), &[pop])));
         actions.push(send(8_900, (3, 1), &["LLEN jobs"]));
 
-        let [before, now] = before_and_now(&actions, |_| {}).map(|run| {
+        let [before, now] = unlimited_and_limited(&actions, |_| {}).map(|run| {
             let left: usize = run.replies(3)[0][1..].parse().expect("a length");
             let received = count(&run, 2, "$20000") + count(&run, 2, "*2");
             (30 - left, received)
@@ -121,7 +120,7 @@ fn a_follower_answers_reads_whose_index_waits_behind_large_entries() {
     actions.extend((1..=30).map(|reader| send(1_520, (2, reader), &["GET large"])));
     actions.push(send(2_000, (2, 31), &["SET small 1"]));
 
-    let [before, now] = before_and_now(&actions, |_| {})
+    let [before, now] = unlimited_and_limited(&actions, |_| {})
         .map(|run| (count(&run, 2, "$20000"), count(&run, 2, "+OK")));
     assert!(before.0 < 30 && before.1 == 0, "{before:?}");
     assert_eq!(now, (30, 1));
@@ -166,7 +165,7 @@ fn a_transfer_waits_for_the_writes_before_it() {
     let mut actions = slow_links();
     actions.push(application("bulk", 1, 20, "6s"));
     actions.push("{ at = '4s', do = 'transfer_leadership', to = 2 },".into());
-    let leaders = before_and_now(&actions, |_| {}).map(|run| run.leader.map(|leader| leader.0));
+    let leaders = unlimited_and_limited(&actions, |_| {}).map(|run| run.leader.map(|leader| leader.0));
     assert_eq!(leaders, [Some(1), Some(2)]);
 }
 
@@ -175,7 +174,7 @@ fn a_workload_that_goes_through_a_server_has_its_window() {
     let mut actions = slow_links();
     actions.push(workload(50, 20_000));
 
-    let [before, now] = before_and_now(&actions, |scenario| {
+    let [before, now] = unlimited_and_limited(&actions, |scenario| {
         scenario.clients.connections = 30;
         scenario.clients.window = 16;
         scenario.clients.deadline = flotilla_core::types::Duration::secs(4);

@@ -1,8 +1,8 @@
 //! A server wakes, and finds commands whose clients may have given up.
 
-use super::{Run, run, run_changed, send};
+use super::{Run, run, send};
 use flotilla_core::sim::Traffic;
-use flotilla_core::types::{Duration, Release};
+use flotilla_core::types::Duration;
 
 fn pause(node: u32, from_ms: u64, until_ms: u64) -> String {
     format!(
@@ -12,10 +12,6 @@ fn pause(node: u32, from_ms: u64, until_ms: u64) -> String {
 
 fn end_input(at_ms: u64, client: u32) -> String {
     format!("{{ at = '{at_ms}ms', do = 'close', client = {client}, only_sending = true }},")
-}
-
-fn former(actions: &[String]) -> Run {
-    run_changed(actions, |scenario| scenario.release = Release::V0_3)
 }
 
 /// Joins a client's replies, with errors shortened to their code.
@@ -41,7 +37,6 @@ fn a_write_that_was_given_up_does_not_undo_a_newer_one() {
             send(2_100, (3, 1), &["SET order paid", "SET order shipped"]),
             send(8_000, (3, 1), &["GET order"]),
         ];
-        assert_eq!(replies(&former(&actions), 3), "+OK, +OK, $4 paid");
         let run = run(&actions);
         assert_eq!(replies(&run, 3), "+OK, +OK, $7 shipped");
         assert_eq!(replies(&run, paused), "$-1, -CLUSTERDOWN, -CLUSTERDOWN");
@@ -112,7 +107,6 @@ fn a_write_in_flight_is_not_repeated_after_its_deadline() {
         send(3_000, (3, 1), &["SET order shipped"]),
         send(8_000, (3, 1), &["GET order"]),
     ];
-    assert_eq!(replies(&former(&actions), 3), "+OK, $4 paid");
     let run = run(&actions);
     assert_eq!(replies(&run, 2), "+OK, -UNCERTAIN");
     assert_eq!(replies(&run, 3), "+OK, $7 shipped");

@@ -1,7 +1,6 @@
-//! Transactions that only read. Release 0.8.0, which puts all into the log, has the right replies.
+//! Transactions that only read. They must have the same replies as if they went through the log.
 
 use super::{Run, run, run_changed, send};
-use flotilla_core::types::Release;
 
 fn transaction<'a>(lines: &[&'a str]) -> Vec<&'a str> {
     [&["MULTI"], lines, &["EXEC"]].concat()
@@ -16,20 +15,24 @@ fn compared(lines: &[&str]) -> Run {
         "SETRANGE s 329 x",
         "SETRANGE t 199 x",
     ];
-    let actions = [send(1_000, (1, 1), &setup), send(2_000, (2, 1), lines)];
-    let [logged, tried] = [Release::V0_8, Release::NEWEST].map(|release| {
-        let limit = "CONFIG SET cache.work_units 1000000";
-        let actions = [&actions[..], &[send(1_500, (1, 1), &[limit])]].concat();
-        run_changed(&actions, |scenario| {
-            scenario.release = release;
-            scenario.server.level = Release::V0_8.highest_level();
+    let limit = "CONFIG SET cache.work_units 1000000";
+// After WATCH, a transaction goes through the log.
+let watch = "WATCH unused";
+let watched = lines.iter().flat_map(|line| (*line == "MULTI").then_some(watch).into_iter().chain([*line]));
+let watched = Vec::from_iter(watched);
+
+let [logged, tried] = [&watched, lines].map(|lines| {
+let actions = [send(1_000, (1, 1), &setup), send(1_500, (1, 1), &[limit]), send(2_000, (2, 1), lines)];
+run_changed(&actions, |scenario| {
             scenario.server.cache.found_bytes = 65_536;
             scenario.server.cache.batch_operations = 300;
             scenario.server.cache.batch_bytes = 100_000;
             scenario.server.cache.value_bytes = 50_000;
         })
     });
-    assert_eq!(tried.replies(2), logged.replies(2));
+    let logged = logged.replies(2).into_iter().zip(watched);
+let expected = logged.filter_map(|(reply, line)| (line != watch).then_some(reply));
+assert_eq!(tried.replies(2), Vec::from_iter(expected));
     tried
 }
 

@@ -6,7 +6,7 @@ use flotilla_core::check::Checker;
 use flotilla_core::redis::Value;
 use flotilla_core::replica::Event;
 use flotilla_core::sim::{MessageKind, Observer, SimEventKind, Step, Traffic, World};
-use flotilla_core::types::{Duration, Instant, Release, Rng};
+use flotilla_core::types::{Duration, Instant, Rng};
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 const WORKERS: u32 = 60;
@@ -118,8 +118,8 @@ fn draw_jobs(rng: &mut Rng) -> (Vec<String>, BTreeMap<u32, VecDeque<usize>>) {
     (actions, sizes)
 }
 
-fn run(seed: u64, fault: Option<Fault>, release: Release) -> Outcome {
-    println!("seed {seed}, {fault:?}, {release}");
+fn run(seed: u64, fault: Option<Fault>) -> Outcome {
+    println!("seed {seed}, {fault:?}");
     let rng = &mut Rng::new(seed);
     let (mut actions, mut sizes) = draw_jobs(rng);
     actions
@@ -128,8 +128,6 @@ fn run(seed: u64, fault: Option<Fault>, release: Release) -> Outcome {
     actions.push(send(AUDIT_MS, (3, 1), &["INCRBY taken 0"]));
 
     let mut scenario = scenario(&actions);
-    scenario.release = release;
-    scenario.server.level = release.highest_level();
     scenario.server.raft.trailing_entries = 0;
     let mut world = World::new(scenario.into());
     let mut checker = Checker::default();
@@ -174,13 +172,10 @@ fn run(seed: u64, fault: Option<Fault>, release: Release) -> Outcome {
 #[test]
 fn without_a_fault_every_job_reaches_its_worker() {
     for seed in 0..4 {
-        let outcome = run(seed, None, Release::NEWEST);
+        let outcome = run(seed, None);
         assert_eq!(outcome.uncertain, 0);
         assert_eq!(outcome.sources, [Source::Leader, Source::Entry].into());
     }
-
-    let mut before = (0..4).map(|seed| run(seed, None, Release::V0_7));
-    assert!(before.any(|outcome| outcome.taken > outcome.received.len()));
 }
 
 #[test]
@@ -191,7 +186,7 @@ fn with_a_fault_each_command_gets_one_reply_from_either_source() {
         (Fault::LeaderTransfer, Source::Entry),
         (Fault::SkippedEntries, Source::Snapshot),
     ] {
-        let runs = (0..4).map(|seed| run(seed, Some(fault), Release::NEWEST));
+        let runs = (0..4).map(|seed| run(seed, Some(fault)));
         let sources = BTreeSet::from_iter(runs.flat_map(|outcome| outcome.sources));
         assert!(
             sources.is_superset(&[Source::Leader, local_source].into()),

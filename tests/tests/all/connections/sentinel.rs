@@ -3,7 +3,7 @@
 use super::{ClosedBy, Config, Run, Scenario, application, run, run_changed, send};
 use flotilla_core::check::failure_search::{CheckedRun, Verdict};
 use flotilla_core::sim::RunMode;
-use flotilla_core::types::{HEADER, Release};
+use flotilla_core::types::HEADER;
 
 const ASK: &str = "SENTINEL GET-MASTER-ADDR-BY-NAME flotilla";
 
@@ -42,22 +42,6 @@ fn other_subscriptions_work_beside_those_of_sentinel_and_get_none_of_its_message
     let ends = Vec::from_iter(replies.iter().filter_map(|reply| reply.rsplit(' ').next()));
     assert_eq!(ends, [":1", ":2", "6379", "hello", ":1", ":0"]);
     assert_eq!(run.replies(3), [":1", ":0"]);
-}
-
-#[test]
-fn in_release_0_3_a_server_that_is_cut_off_names_no_master_until_it_is_back() {
-    let actions = [
-        "{ at = '2s', do = 'isolate', node = 2 },".into(),
-        send(2_010, (2, 1), &["PSUBSCRIBE [-+]sdown"]),
-        send(2_700, (2, 2), &[ASK]),
-        send(3_500, (2, 2), &[ASK, "SENTINEL MASTERS"]),
-        "{ at = '3600ms', do = 'heal' },".into(),
-        send(5_000, (2, 2), &[ASK]),
-    ];
-    let run = run_changed(&actions, |scenario| scenario.release = Release::V0_3);
-    let expected = [":1", "$2 n1", "+sdown", "*-1", "*0", "-sdown", "$2 n1"];
-    assert_have(&run.replies(2), &expected);
-    assert_eq!(run.closings(2), []);
 }
 
 fn run_newest(nodes: u32, actions: &[String]) -> Run {

@@ -122,7 +122,7 @@ fn the_others_stay_ready_and_name_the_conflict_until_it_is_resolved() {
 
 #[test]
 fn a_handover_between_distant_servers_leaves_no_follower_unconfirmed_for_readiness() {
-    for level in [Level::NINE, Level::NEWEST] {
+    for level in [Level::OLDEST, Level::NEWEST] {
         let handovers = (1..6).map(|round| (round * 3_000, "'transfer_leadership'".into()));
         let mut scenario = scenario("network.latency = '40ms'", handovers.collect());
         scenario.server.level = level;

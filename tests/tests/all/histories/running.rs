@@ -7,7 +7,7 @@ use super::restore::{
 use flotilla_core::replica::{Comparison, Event, Replica, Side};
 use flotilla_core::sim::{Place, Scenario, SimEventKind, World};
 use flotilla_core::storage::Disk as _;
-use flotilla_core::types::{Fingerprint, Level, NodeId, Position, Release};
+use flotilla_core::types::{Fingerprint, NodeId, Position};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
@@ -245,24 +245,3 @@ fn no_restore_after_a_shutdown_mixes_serves_or_destroys_a_history() {
     assert!(check_all(Stop::Shutdown).0 > 100);
 }
 
-#[test]
-fn release_0_9_mixes_histories_and_fills_its_disk() {
-    let failure = |restore: Restore| {
-        let mut scenario = restore.scenario();
-        scenario.release = Release::V0_9;
-        scenario.server.level = Level::NINE;
-        Observer::default().run(scenario).err().unwrap_or_default()
-    };
-    let late = Some(NodeId(3));
-    let restore = Restore::of([Disk::Old, Disk::Old, Disk::Current], Start::All { late });
-
-    assert_eq!(failure(restore), "n3 mixes two histories");
-    let has_snapshots = true;
-    assert_eq!(
-        failure(Restore {
-            has_snapshots,
-            ..restore
-        }),
-        "n3 changes its files by restarting"
-    );
-}

@@ -7,7 +7,7 @@ use flotilla_replica::Event;
 use flotilla_sim::{
     ClientEvent, Observer, OperationResult, Scenario, SimEventKind, Step, Traffic, World,
 };
-use flotilla_types::{HEADER, Release};
+use flotilla_types::HEADER;
 use std::sync::Arc;
 
 /// Runs a scenario with a checker. `change` may falsify each step before the checker sees it.
@@ -131,7 +131,7 @@ fn a_command_that_runs_twice_is_noticed_and_its_released_file_still_passes() {
     let unexpected =
         |scenario: &Scenario| unexpected(&World::new(scenario.clone().into()), &checker);
     assert_eq!(unexpected(&scenario), []);
-    scenario.release = Release::NEWEST;
+    scenario.origin = flotilla_sim::Origin::CURRENT;
     assert!(unexpected(&scenario).contains(&Check::RepliesAreRight));
 }
 

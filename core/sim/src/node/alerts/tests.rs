@@ -4,7 +4,7 @@ mod fallbacks;
 
 use crate::{Action, Cause, Node, Place, Scenario, SimEventKind, Step, TimedAction, World};
 use flotilla_replica::monitoring::{AlertKey, AlertKind};
-use flotilla_types::{Duration, HEADER, Instant, NodeId, Release, Rng};
+use flotilla_types::{Duration, HEADER, Instant, NodeId, Rng};
 use std::sync::Arc;
 
 fn world(actions: &str, settings: &str) -> World {
@@ -254,12 +254,7 @@ const NEW: &str = "nodes = 3";
 fn the_leader_reports_a_wrong_calendar_until_it_is_right() {
     let actions = "{ at = '1s', do = 'transfer_leadership', to = 1 },
         { at = '2s', do = 'set_calendar', node = 2, ahead = '60s' }, { at = '6s', do = 'set_calendar', node = 2 }";
-    for head in [NEW, "release = '0.3.0'\nnodes = 3"] {
-        assert_eq!(
-            raised_after(5, head, actions, ""),
-            ["n1 wall-clock-differs n2"]
-        );
-    }
+    assert_eq!(raised_after(5, NEW, actions, ""), ["n1 wall-clock-differs n2"]);
     assert_eq!(raised_after(9, NEW, actions, ""), [""; 0]);
 }
 
@@ -351,9 +346,8 @@ fn check_alerts_at(world: &mut World, seconds: u64) {
     run(world, seconds * 1_000);
 }
 
-fn of_release(release: Release, nodes: u32) -> World {
-    let level = release.highest_level();
-    let text = format!("flotilla = {level}\nname = 'x'\nend = '20s'\nnodes = {nodes}");
+fn elected(nodes: u32) -> World {
+let text = format!("{HEADER}\nname = 'x'\nend = '20s'\nnodes = {nodes}");
     let mut world = World::new(Scenario::parse(&text).expect("well-formed").into());
     run(&mut world, 1_000);
     world
@@ -377,8 +371,7 @@ fn claims_no_leader_is_possible(steps: &[Step]) -> [bool; 2] {
 
 #[test]
 fn a_wiped_server_does_not_take_a_restored_vote_for_one_on_hold() {
-    for (release, is_claimed) in [(Release::V0_3, true), (Release::NEWEST, false)] {
-        let mut world = of_release(release, 3);
+    let mut world = elected(3);
         wipe(&mut world, NodeId(3));
         act(
             &mut world,
@@ -391,16 +384,12 @@ fn a_wiped_server_does_not_take_a_restored_vote_for_one_on_hold() {
         let steps = wipe(&mut world, NodeId(1));
         assert_eq!(
             claims_no_leader_is_possible(&steps),
-            [is_claimed; 2],
-            "{release}"
-        );
-    }
+            [false; 2]);
 }
 
 #[test]
 fn nor_does_a_server_that_missed_the_restorations_and_cannot_reach_the_leader() {
-    for (release, is_claimed) in [(Release::V0_3, true), (Release::NEWEST, false)] {
-        let mut world = of_release(release, 5);
+    let mut world = elected(5);
         let leader = leader(&world);
         let others: Vec<NodeId> = (1..=5).map(NodeId).filter(|node| *node != leader).collect();
         let lagging = others[0];
@@ -415,17 +404,12 @@ fn nor_does_a_server_that_missed_the_restorations_and_cannot_reach_the_leader() 
             .iter()
             .flat_map(|node| wipe(&mut world, *node))
             .collect();
-        assert_eq!(
-            claims_no_leader_is_possible(&steps)[0],
-            is_claimed,
-            "{release}"
-        );
-    }
+        assert!(!claims_no_leader_is_possible(&steps)[0]);
 }
 
 #[test]
 fn the_last_server_with_data_says_that_no_leader_can_be_elected() {
-    let mut world = of_release(Release::NEWEST, 3);
+    let mut world = elected(3);
     act(&mut world, Action::crash(NodeId(3)));
     wipe(&mut world, NodeId(2));
     wipe(&mut world, NodeId(3));
@@ -436,8 +420,7 @@ fn the_last_server_with_data_says_that_no_leader_can_be_elected() {
 fn servers_that_have_all_lost_data_say_so_but_never_count_a_silent_one() {
     let is_raised =
         |world: &World| kinds(world.node(NodeId(1))).contains(&AlertKind::TooManyVotesOnHold);
-    for (release, is_claimed) in [(Release::V0_6, false), (Release::NEWEST, true)] {
-        let mut world = of_release(release, 3);
+    let mut world = elected(3);
         act(&mut world, Action::crash(NodeId(2)));
         act(&mut world, Action::crash(NodeId(3)));
 
@@ -448,13 +431,12 @@ fn servers_that_have_all_lost_data_say_so_but_never_count_a_silent_one() {
         wipe(&mut world, NodeId(2));
         wipe(&mut world, NodeId(3));
         check_alerts_at(&mut world, 9);
-        assert_eq!(is_raised(&world), is_claimed, "{release}");
+        assert!(is_raised(&world));
 
         act(&mut world, Action::crash(NodeId(2)));
         act(&mut world, Action::crash(NodeId(3)));
         check_alerts_at(&mut world, 12);
         assert!(!is_raised(&world), "their reports have expired");
-    }
 }
 
 #[test]

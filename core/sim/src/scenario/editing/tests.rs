@@ -156,7 +156,7 @@ fn a_completed_action_has_all_that_it_needs() {
 }
 
 const COMMENTED: &str = r#"# For the review
-flotilla = 4
+flotilla = 11
 nodes=3   # one may fail
 name = "Not a # comment"
 about = """two
@@ -184,8 +184,8 @@ fn comments_stay_with_what_they_are_about() {
     assert_eq!(Scenario::parse(&text), Ok(changed));
     expect![[r##"
         # For the review
-        flotilla = 4
-        release = "0.4.0"
+        flotilla = 11
+        release = "0.11.0"
         name = "Not a # comment"
         about = """
         two

@@ -2,13 +2,11 @@
 
 use super::run;
 use crate::{Scenario, SimEventKind, World};
-use flotilla_types::{Duration, Level, NodeId};
+use flotilla_types::{Duration, HEADER, NodeId};
 
-const NEWEST: u8 = Level::NEWEST.number();
-
-fn text(level: u8, actions: &str, tables: &str) -> String {
+fn text( actions: &str, tables: &str) -> String {
     format!(
-        "flotilla = {level}\nname = 'x'\nseed = 11\nend = '6s'\nnodes = 3\nactions = [{actions}]\n{tables}"
+        "{HEADER}\nname = 'x'\nseed = 11\nend = '6s'\nnodes = 3\nactions = [{actions}]\n{tables}"
     )
 }
 
@@ -36,11 +34,11 @@ fn clients_find_a_cluster_whose_servers_were_all_replaced() {
         { at = '2s', do = 'add_server', replaces = 2 },
         { at = '3s', do = 'add_server', replaces = 1 },
         { at = '4s', do = 'put', client = 1, key = 'b', value = '2' }";
-    for (level, connections) in [(1, 0), (NEWEST, 0), (NEWEST, 2)] {
+    for connections in [0, 2] {
         let tables = format!(
             "clients.connections = {connections}\n[expect]\nvoters = [4, 5, 6]\nkeys = 2\nanswered = true"
         );
-        let (world, refusals) = ended(&text(level, actions, &tables));
+        let (world, refusals) = ended(&text( actions, &tables));
         let unmet = Vec::from_iter(
             crate::expectations(&world)
                 .into_iter()
@@ -48,7 +46,7 @@ fn clients_find_a_cluster_whose_servers_were_all_replaced() {
         );
         assert!(
             unmet.is_empty() && refusals.is_empty(),
-            "{level}, {connections}: {unmet:?} {refusals:?}"
+            "{connections}: {unmet:?} {refusals:?}"
         );
     }
 }
@@ -64,7 +62,7 @@ fn a_server_that_is_refused_does_not_exist() {
         .to_owned();
     actions += &", { at = '3s', do = 'add_server' }".repeat(6);
 
-    let (world, refusals) = ended(&text(NEWEST, &actions, ""));
+    let (world, refusals) = ended(&text( &actions, ""));
     assert_eq!(
         refusals,
         [
@@ -77,7 +75,7 @@ fn a_server_that_is_refused_does_not_exist() {
     );
     assert_eq!(world.nodes().len(), 9);
 
-    let early = Scenario::parse(&text(NEWEST, "{ at = '1s', do = 'crash', node = 4 }", ""));
+    let early = Scenario::parse(&text( "{ at = '1s', do = 'crash', node = 4 }", ""));
     assert!(
         early
             .expect_err("no n4")
@@ -100,12 +98,11 @@ fn links_follow_their_servers_from_site_to_site() {
             .is_some()
     };
 
-    let (world, _) = ended(&text(NEWEST, actions, "sites.a = [1, 2, 3]"));
+    let (world, _) = ended(&text( actions, "sites.a = [1, 2, 3]"));
     assert_eq!([2, 3, 4].map(|to| is_slow(&world, to)), [false, true, true]);
 
     let anew = "{ at = '2s', do = 'set_site', name = 'b', nodes = [] }, { at = '2s', do = 'set_site', name = 'b', nodes = [2] }";
     let (world, _) = ended(&text(
-        4,
         &format!("{actions}, {anew}"),
         "sites.a = [1, 2, 3]",
     ));

@@ -3,7 +3,7 @@
 use crate::{Address, ClientEvent, Place, RetryReason, Scenario, SimEventKind, World};
 use flotilla_raft::{Event as RaftEvent, Standing};
 use flotilla_replica::{Config, Event};
-use flotilla_types::{Duration, HEADER, Index, Instant, NodeId, Release};
+use flotilla_types::{Duration, HEADER, Index, Instant, NodeId};
 use std::sync::Arc;
 
 const N3: NodeId = NodeId(3);
@@ -211,11 +211,5 @@ fn a_leader_that_needs_a_follower_to_commit_rewrites_the_corrupt_snapshot_for_it
     let has_recovered = |world: &World| world.member(N3).unwrap().applied().index > Index(4);
 
     let scenario = Scenario::parse(&text).unwrap();
-    let release = Release::V0_9;
-    let former = Scenario {
-        release,
-        ..scenario.clone()
-    };
     assert!(measure(scenario, has_recovered).has_ended);
-    assert!(!measure(former, has_recovered).has_ended);
 }

@@ -10,7 +10,6 @@ use flotilla_replica::monitoring::{Alert, AlertKind, StallCause};
 use flotilla_replica::{ClientId, Event, NotReady, Work};
 use flotilla_types::{Duration, HEADER, Index, Level, NodeId};
 
-const THIS_RELEASE: &str = concat!("release = '", env!("CARGO_PKG_VERSION"), "'");
 const NEWEST: u8 = Level::NEWEST.number();
 const ALL: [NodeId; 3] = [NodeId(1), NodeId(2), NodeId(3)];
 
@@ -78,7 +77,7 @@ fn like_real(level: u8, latency: &str) -> (World, NodeId) {
     elected(
         level,
         &format!(
-            "{THIS_RELEASE}\nclients.count = 2\n[raft]\n{raft}\n[network]\nlatency = '{latency}'"
+            "clients.count = 2\n[raft]\n{raft}\n[network]\nlatency = '{latency}'"
         ),
     )
 }
@@ -124,8 +123,8 @@ fn troubled(world: &World) -> [Vec<NodeId>; 2] {
 
 #[test]
 fn a_leader_whose_disk_hangs_hands_over_at_every_level_and_recovers_with_its_disk() {
-    for level in 1..=NEWEST {
-        let (mut world, node) = elected(level, THIS_RELEASE);
+    for level in Level::OLDEST.number()..=NEWEST {
+        let (mut world, node) = elected(level, "");
         world.add_action(at(1_000, Action::HangDisk { node }));
         write(&mut world, [1_001, 6_000]);
         run(&mut world, Duration::millis(4_800));
@@ -149,21 +148,19 @@ fn a_leader_whose_disk_hangs_hands_over_at_every_level_and_recovers_with_its_dis
 }
 
 #[test]
-fn in_an_old_file_and_with_the_known_bug_it_stays() {
-    for (level, settings) in [(3, ""), (NEWEST, "mutants = ['hanging-leader-stays']")] {
-        let (mut world, node) = elected(level, settings);
+fn with_the_injected_bug_it_stays() {
+let (mut world, node) = elected(NEWEST, "mutants = ['hanging-leader-stays']");
         world.add_action(at(1_000, Action::HangDisk { node }));
         write(&mut world, [1_001]);
         run(&mut world, Duration::secs(8));
-        assert_eq!(world.leader(), Some(node), "{settings}");
-    }
+        assert_eq!(world.leader(), Some(node));
 }
 
 #[test]
 fn it_also_hands_over_if_writes_wait_for_its_snapshot_and_its_log_is_idle() {
     let (mut world, node) = elected(
         NEWEST,
-        &format!("{THIS_RELEASE}\n[snapshot]\nlog_bytes = 1024"),
+        "[snapshot]\nlog_bytes = 1024",
     );
     let is_writing = |world: &World| {
         world
@@ -209,7 +206,7 @@ fn it_also_hands_over_if_writes_wait_for_its_snapshot_and_its_log_is_idle() {
 
 #[test]
 fn a_follower_whose_disk_hangs_is_not_ready_and_never_leads() {
-    let (mut world, leader) = elected(NEWEST, THIS_RELEASE);
+    let (mut world, leader) = elected(NEWEST, "");
     let node = NodeId(leader.0 % 3 + 1);
     world.add_action(at(1_000, Action::HangDisk { node }));
     world.add_action(at(1_001, Action::TransferLeadership { to: Some(node) }));
@@ -220,7 +217,7 @@ fn a_follower_whose_disk_hangs_is_not_ready_and_never_leads() {
         (Some(leader), [vec![node], vec![node]])
     );
 
-    let (mut world, leader) = elected(NEWEST, THIS_RELEASE);
+    let (mut world, leader) = elected(NEWEST, "");
     world.add_action(at(1_000, Action::HangDisk { node }));
     write(&mut world, [1_001]);
     run(&mut world, Duration::secs(4));
@@ -241,7 +238,7 @@ fn a_follower_whose_disk_hangs_is_not_ready_and_never_leads() {
 fn if_all_disks_are_slow_leadership_stays_and_all_stay_ready() {
     let (mut world, leader) = elected(
         NEWEST,
-        &format!("{THIS_RELEASE}\n[disk]\nsync_latency = '1ms to 2ms'"),
+        "[disk]\nsync_latency = '1ms to 2ms'",
     );
     // The leader's disk slows first, so the others store an entry that it lacks for seconds.
     for node in ALL {
@@ -274,7 +271,7 @@ fn if_all_disks_are_slow_leadership_stays_and_all_stay_ready() {
 
 #[test]
 fn if_all_disks_hang_each_server_says_so_and_the_leader_hands_over_once_the_others_resume() {
-    let (mut world, leader) = elected(NEWEST, THIS_RELEASE);
+    let (mut world, leader) = elected(NEWEST, "");
     for node in ALL {
         world.add_action(at(1_000, Action::HangDisk { node }));
         if node != leader {
@@ -306,10 +303,9 @@ fn a_single_server_that_cannot_store_its_vote_says_so() {
 /// As on real servers, it gets further entries only when it has stored the last ones.
 #[test]
 fn a_follower_that_lags_by_one_slow_write_stays_ready_if_commits_are_slow_too() {
-    let settings = format!(
-        "seed = 2\n{THIS_RELEASE}\n[raft]\ninflight_appends = 1\n[clients]\ntimeout = '1s'\n[disk]\nsync_latency = '1700us to 2ms'"
-    );
-    let (mut world, _) = elected(NEWEST, &settings);
+    let settings = "seed = 2\nraft.inflight_appends = 1\nclients.timeout = '1s'
+        disk.sync_latency = '1700us to 2ms'";
+let (mut world, _) = elected(NEWEST, settings);
     for node in ALL {
         world.add_action(at(
             1_100,
@@ -379,7 +375,7 @@ fn a_throttled_leader_makes_way_and_if_all_are_throttled_the_next_change_waits()
         format!("{{ at = '1s', do = 'throttle', node = {node}, runs = '30ms', stands = '90ms' }},")
     };
 
-    for level in 2..=NEWEST {
+    for level in Level::OLDEST.number()..=NEWEST {
         let (mut world, leader) = like_real(level, "20ms");
         let write = "{ at = '2s', do = 'send', client = 1, node = F, lines = ['SET k v'] }";
         plan(&mut world, &(throttle("L") + write));
@@ -454,7 +450,7 @@ fn writes_without_success_raise_an_alert_although_their_bytes_move() {
 fn reads_that_wait_behind_a_slow_entry_cause_no_election() {
     let (mut world, leader) = elected(
         NEWEST,
-        &format!("{THIS_RELEASE}\n[clients]\ncount = 2\nwindow = 16\ntimeout = '10s'"),
+        "[clients]\ncount = 2\nwindow = 16\ntimeout = '10s'",
     );
     let link = "do = 'set_link', from = L, latency = '20ms', bandwidth = '100 kbit/s'";
     let large = "keys = 1, reads_percent = 0, value_least = 60000, value_most = 60000";
@@ -499,7 +495,7 @@ fn followers_that_cannot_reach_each_other_put_the_majority_at_risk() {
 
 #[test]
 fn a_distant_follower_is_named_answers_stale_reads_and_lets_the_level_rise() {
-    let (mut world, leader) = like_real(4, "1ms");
+    let (mut world, leader) = like_real(Level::OLDEST.number(), "1ms");
     plan(
         &mut world,
         "{ at = '1s', do = 'set_link', from = F, to = L, latency = '120ms' },
@@ -507,7 +503,7 @@ fn a_distant_follower_is_named_answers_stale_reads_and_lets_the_level_rise() {
         { at = '1s', do = 'kill', node = F },
         { at = '2s', do = 'restart', node = F },
         { at = '5s', do = 'get', client = 1, key = 'k', node = F, path = 'stale' },
-        { at = '6s', do = 'send', client = 2, node = L, lines = ['CONFIG SET level 5'] }",
+        { at = '6s', do = 'send', client = 2, node = L, lines = ['CONFIG SET level 11'] }",
     );
 
     run(&mut world, Duration::millis(5_100));

@@ -22,11 +22,11 @@ fn duplicated() -> (MessageId, MessageId, Vec<Step>) {
     let flying = reference.network().in_flight().last();
     let message = flying.expect("the client writes").id;
     let mut world = world(|scenario| {
-        let duplicate = Action::Duplicate { message };
+        let duplicate = Action::Duplicate { message: message.into() };
         scenario.actions.push(at(1_200, duplicate));
     });
     let after = run(&mut world, Duration::secs(2));
-    let duplicate = Cause::Action(Box::new(Action::Duplicate { message }));
+    let duplicate = Cause::Action(Box::new(Action::Duplicate { message: message.into() }));
     let step = after.iter().find(|step| step.cause == duplicate);
     let event = &step.expect("the action was due").events[0];
     assert_eq!(event.place, Place::World);
@@ -56,7 +56,7 @@ fn a_duplicate_is_delivered_like_the_original() {
 
 #[test]
 fn only_messages_in_flight_can_be_duplicated() {
-    let message = MessageId(1);
+    let message = MessageId(1).into();
     let mut world = world(|scenario| {
         scenario.actions = vec![at(2_000, Action::Duplicate { message })];
     });

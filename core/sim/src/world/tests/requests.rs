@@ -7,7 +7,7 @@ use crate::{
 };
 use flotilla_cache::{Answer, PolicyKind, Refusal};
 use flotilla_replica::{ClientId, OperatorRefusal};
-use flotilla_types::{Duration, Release};
+use flotilla_types::Duration;
 
 const C1: ClientId = ClientId(1);
 
@@ -365,25 +365,3 @@ fn a_client_gives_up_at_its_deadline() {
     );
 }
 
-#[test]
-fn a_follower_refuses_a_stale_read_that_needs_a_higher_level() {
-    let is_answered = |release: &str| {
-        let read = |node| {
-            format!(
-                "{{ at = '2s', do = 'redis', client = 1, command = 'XPENDING s g', path = 'stale', node = {node} }},"
-            )
-        };
-        let actions = [1, 2, 3].map(read).concat();
-        let text = format!(
-            "flotilla = 2\nrelease = '{release}'\nname = 'x'\nend = '3s'\nnodes = 3\nactions = [{actions}]"
-        );
-        let scenario = crate::Scenario::parse(&text).expect("a scenario");
-        let mut world = crate::World::new(scenario.into());
-        while world.step().is_some_and(|step| step.time.0 < 2_200_000) {}
-        world.clients()[0].current().is_none()
-    };
-    assert_eq!(
-        ["0.3.0", Release::NEWEST.name()].map(is_answered),
-        [false, true]
-    );
-}

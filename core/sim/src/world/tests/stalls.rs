@@ -2,7 +2,7 @@
 
 use super::run;
 use crate::{ActionRefusal, Place, Scenario, SimEventKind, Step, World};
-use flotilla_types::{Duration, NodeId, with_header};
+use flotilla_types::{Duration, HEADER, NodeId, with_header};
 
 const N1: NodeId = NodeId(1);
 
@@ -113,10 +113,10 @@ fn what_has_no_effect_or_no_sense_is_refused() {
     assert!(error.to_string().contains("runs"), "{error}");
 }
 
-/// As in release 0.4.0, n1 leads from 1 s on, whatever happens to it.
+/// Runs three servers, which n1 leads from 1 s on.
 fn led_by_n1(actions: &str, settings: &str, ms: u64) -> Vec<Step> {
     let text = format!(
-        "flotilla = 4\nrelease = '0.4.0'\nname = 'x'\nend = '30s'\nnodes = 3
+        "{HEADER}\nname = 'x'\nend = '30s'\nnodes = 3
         actions = [{{ at = '700ms', do = 'transfer_leadership', to = 1 }}, {actions}]\n{settings}"
     );
     let mut world = World::new(Scenario::parse(&text).expect("well-formed").into());

@@ -6,7 +6,6 @@ use flotilla_replica::ClientId;
 use flotilla_replica::monitoring::AlertKind;
 use flotilla_types::{Duration, Level, NodeId};
 
-const THIS_RELEASE: &str = concat!("release = '", env!("CARGO_PKG_VERSION"), "'");
 const NEWEST: u8 = Level::NEWEST.number();
 
 /// From 1 s on, all run for 75 ms and stand for 250, each `apart` ms after the one before. Also
@@ -33,9 +32,9 @@ fn alerts(world: &World, node: NodeId) -> Vec<AlertKind> {
 
 #[test]
 fn they_elect_a_leader_at_every_level_even_if_no_two_run_together() {
-    for (level, seed) in (1..=NEWEST).zip(1..) {
+    for (level, seed) in (Level::OLDEST.number()..=NEWEST).cycle().zip(1..=11) {
         for apart in [0, 30, 108] {
-            let (mut world, leader) = throttled(THIS_RELEASE, level, seed, apart);
+            let (mut world, leader) = throttled("", level, seed, apart);
             world.add_action(at(3_000, Action::crash(leader)));
             run(&mut world, Duration::secs(8));
             assert!(world.leader().is_some(), "level {level}, {apart} ms apart");
@@ -55,7 +54,7 @@ fn they_elect_a_leader_at_every_level_even_if_no_two_run_together() {
             let leader = world.node(world.leader().expect("it stays")).replica();
             let keys = leader.expect("it runs").cache().len();
             assert!(
-                keys == 1 || (level > 1 && apart == 108),
+                keys == 1 || apart == 108,
                 "level {level}, {apart} ms apart"
             );
             let made_way = world.elections() - elections;
@@ -68,18 +67,16 @@ fn they_elect_a_leader_at_every_level_even_if_no_two_run_together() {
 }
 
 #[test]
-fn an_old_file_and_the_known_bug_elect_none() {
-    for (level, head) in [(3, ""), (NEWEST, "mutants = ['late-timer-restarts']")] {
-        let (mut world, leader) = throttled(head, level, 1, 0);
+fn with_the_injected_bug_they_elect_none() {
+let (mut world, leader) = throttled("mutants = ['late-timer-restarts']", NEWEST, 1, 0);
         world.add_action(at(3_000, Action::crash(leader)));
         run(&mut world, Duration::secs(8));
-        assert_eq!(world.leader(), None, "{head}");
-    }
+        assert_eq!(world.leader(), None);
 }
 
 #[test]
 fn an_isolated_leader_steps_down_and_its_alerts_name_the_cause() {
-    let (mut world, node) = throttled(THIS_RELEASE, NEWEST, 1, 0);
+    let (mut world, node) = throttled("", NEWEST, 1, 0);
     world.add_action(at(3_000, Action::Isolate { node }));
     run(&mut world, Duration::secs(12));
     let raft = world.node(node).replica().expect("it runs").raft();

@@ -1,25 +1,24 @@
-//! The same mistake at two levels: at level 1 a check fails or keys expire late, and at the
-//! newest level not. The last tests are for what levels 3 and 4 add.
+//! Operators' mistakes, wrong calendars and slow disks, and how a cluster limits their harm.
 
 use super::run::{CheckedRun, Verdict};
 use crate::slow_invariants::disk_usage;
 use flotilla_replica::StopError;
 use flotilla_sim::{Failure, Place, Scenario, SimEventKind, Status, World};
 use flotilla_storage::{Disk, is_snapshot_file};
-use flotilla_types::{HEADER, Level, NodeId, Release};
+use flotilla_types::{HEADER, NodeId};
 use std::sync::Arc;
 
-fn scenario(level: u8, actions: &str) -> Scenario {
+fn scenario(actions: &str) -> Scenario {
     let text = format!(
-        "flotilla = {level}\nname = 'n'\nseed = 3\nend = '30s'\nnodes = 3\nactions = [\n{actions}]\n\
+        "{HEADER}\nname = 'n'\nseed = 3\nend = '30s'\nnodes = 3\nactions = [\n{actions}]\n\
          [snapshot]\nentries = 20\n[raft]\ntrailing_entries = 2\n[cache]\nsession_timeout = '1s'\n"
     );
     Scenario::parse(&text).unwrap_or_else(|error| panic!("{error}"))
 }
 
 /// Runs the scenario to its end, without checks.
-fn end(level: u8, actions: &str) -> World {
-    let scenario = Arc::new(scenario(level, actions));
+fn end(actions: &str) -> World {
+    let scenario = Arc::new(scenario(actions));
     let mut world = World::new(Arc::clone(&scenario));
     while world.next_time().is_some_and(|next| next < scenario.end) {
         world.step();
@@ -51,50 +50,42 @@ fn other_capacity(node: u32, bytes: u32) -> String {
 
 const WRITES: &str =
     "{ at = '1s', do = 'write', client = 1, keys = 100, prefix = 'a-rather-long-key-' },";
-const NEWEST: u8 = Level::NEWEST.number();
-const RAISE: &str = "{ at = '10s', do = 'raise_level', client = 1 },";
 
 #[test]
 fn another_setting_of_one_server_changes_no_result() {
     let actions = other_capacity(2, 1_024) + WRITES;
-    let verdict = |level| CheckedRun::replay(scenario(level, &actions), None).finish();
-    assert!(matches!(verdict(1), Verdict::Failed(_)));
-    assert_eq!(verdict(NEWEST), Verdict::Passed);
+    let verdict = CheckedRun::replay(scenario(&actions), None).finish();
+assert_eq!(verdict, Verdict::Passed);
+}
+
+/// Flips a bit of `key` on a server, and reads it through the log, so that the digests differ.
+fn alter(node: u32, key: &str) -> String {
+format!(
+        "{{ at = '10s', do = 'alter_state', node = {node}, key = '{key}' }},
+        {{ at = '11s', do = 'get', client = 1, key = '{key}', path = 'log' }},"
+)
 }
 
 #[test]
 fn a_server_that_differs_is_repaired_whether_it_leads_or_not() {
-    for leader in [2, 3] {
-        let leads = format!("{{ at = '9s', do = 'transfer_leadership', to = {leader} }},");
-        let actions = other_capacity(2, 1_024) + WRITES + &leads;
-        assert!(keys(&end(1, &actions))[1] < Some(100));
-        // The capacity of the leader counts from then on.
-        let world = end(1, &(actions + RAISE));
-        let repaired = world.node(NodeId(2));
-        assert!(
-            repaired.snapshots_installed() > 0 && repaired.runs() == 3,
-            "{leader} leads"
-        );
-        assert_eq!(keys(&world), [keys(&world)[0]; 3]);
-    }
+for leader in [2, 3] {
+let leads = format!("{{ at = '9s', do = 'transfer_leadership', to = {leader} }},");
+
+let world = end(&(alter(2, "a-rather-long-key-1") + WRITES + &leads));
+
+let repaired = world.node(NodeId(2));
+assert!(repaired.snapshots_installed() > 0 && repaired.runs() == 2, "{leader} leads");
+let digests = [1, 2, 3].map(|id| Some(world.node(NodeId(id)).replica()?.cache().digest()));
+assert!(digests[0].is_some() && digests == [digests[0]; 3], "{digests:?}");
+}
 }
 
 #[test]
 fn servers_stop_if_no_majority_agrees() {
-    let world = end(
-        1,
-        &(other_capacity(2, 1_024)
-            + &other_capacity(3, 1_500)
-            + WRITES
-            + "{ at = '9s', do = 'transfer_leadership', to = 1 },"
-            + RAISE),
-    );
-    for node in 1..=3 {
-        assert!(matches!(
-            stop_of(&world, node),
-            Some(StopError::NoMajorityAgrees { .. })
-        ));
-    }
+let world = end(&(alter(2, "a-rather-long-key-1") + &alter(3, "a-rather-long-key-2") + WRITES + "{ at = '9s', do = 'transfer_leadership', to = 1 },"));
+for node in 1..=3 {
+assert!(matches!(stop_of(&world, node), Some(StopError::NoMajorityAgrees { .. })));
+}
 }
 
 #[test]
@@ -104,15 +95,8 @@ fn a_server_does_not_join_a_cluster_that_began_anew() {
         { at = '2s', do = 'init', node = 2 }, { at = '2s', do = 'init', node = 3 },
         { at = '3s', do = 'restart', node = 2 }, { at = '3s', do = 'restart', node = 3 },
         { at = '5s', do = 'write', client = 1, keys = 40, prefix = 'new' }, { at = '12s', do = 'restart', node = 1 },";
-    let world = end(1, actions);
-    assert!(
-        world
-            .node(NodeId(1))
-            .replica()
-            .is_some_and(|replica| replica.cache().get(b"old1").is_none())
-    );
     assert!(matches!(
-        stop_of(&end(NEWEST, actions), 1),
+        stop_of(&end( actions), 1),
         Some(StopError::OtherFounding { .. })
     ));
 }
@@ -125,15 +109,7 @@ fn a_snapshot_does_not_replace_committed_entries() {
         { at = '3s', do = 'crash', node = 1 }, { at = '3s', do = 'crash', node = 2 }, { at = '3s', do = 'heal' },
         { at = '3s', do = 'restore_image', node = 2, image = 'old' }, { at = '3s', do = 'restart', node = 2 },
         { at = '5s', do = 'write', client = 1, keys = 70, prefix = 'new' }, { at = '15s', do = 'restart', node = 1 },";
-    let world = end(1, actions);
-    assert!(
-        world
-            .node(NodeId(1))
-            .replica()
-            .is_some_and(|replica| replica.cache().get(b"kept1").is_none())
-    );
-
-    let world = end(NEWEST, actions);
+    let world = end( actions);
     assert!(matches!(
         stop_of(&world, 1),
         Some(StopError::SnapshotConflict { .. })
@@ -152,15 +128,14 @@ fn downtime_counts() {
     let actions = TOKEN.to_owned() + &(1..=3).map(|node| {
         format!("{{ at = '2s', do = 'crash', node = {node} }}, {{ at = '28s', do = 'restart', node = {node} }},")
     }).collect::<String>();
-    assert_eq!(keys(&end(1, &actions)), [Some(1); 3]);
-    assert_eq!(keys(&end(NEWEST, &actions)), [Some(0); 3]);
+    assert_eq!(keys(&end( &actions)), [Some(0); 3]);
 }
 
 #[test]
 fn one_clock_that_is_ahead_expires_nothing_even_on_the_leader() {
     let actions = "{ at = '1s', do = 'put', client = 1, key = 'token', value = '1', ttl = '60s' },
         { at = '2s', do = 'set_calendar', node = 2, ahead = '60min' }, { at = '3s', do = 'transfer_leadership', to = 2 },";
-    assert_eq!(keys(&end(NEWEST, actions)), [Some(1); 3]);
+    assert_eq!(keys(&end( actions)), [Some(1); 3]);
 }
 
 #[test]
@@ -175,7 +150,7 @@ fn lifetimes_run_down_while_log_time_is_ahead_of_the_calendar() {
            { at = '5s', do = 'put', client = 1, key = 'long', value = '1', ttl = '40s' },
            { at = '6s', do = 'put_when', client = 1, key = 'by calendar', value = '1', at_time = '50s' },";
 
-    let world = end(NEWEST, &actions);
+    let world = end( &actions);
 
     assert_eq!(keys(&world), [Some(2); 3]);
     assert!(
@@ -238,9 +213,9 @@ fn slow_disks_have_one_leader_also_beside_a_fast_one() {
 }
 
 /// Returns a scenario whose sessions don't expire, so no entry follows the last write.
-fn quiet(level: u8, actions: &str) -> Scenario {
+fn quiet(actions: &str) -> Scenario {
     let text = format!(
-        "flotilla = {level}\nname = 'n'\nseed = 3\nend = '15s'\nnodes = 3\nactions = [
+        "{HEADER}\nname = 'n'\nseed = 3\nend = '15s'\nnodes = 3\nactions = [
         {{ at = '500ms', do = 'transfer_leadership', to = 1 }}, {actions}]"
     );
     Scenario::parse(&text).unwrap_or_else(|error| panic!("{error}"))
@@ -248,8 +223,8 @@ fn quiet(level: u8, actions: &str) -> Scenario {
 
 /// Runs the `quiet` scenario to its end, without checks. Also returns how many writes n1 has issued
 /// to its disk.
-fn quiet_end(level: u8, actions: &str) -> (World, usize) {
-    let scenario = Arc::new(quiet(level, actions));
+fn quiet_end(actions: &str) -> (World, usize) {
+    let scenario = Arc::new(quiet(actions));
     let mut world = World::new(Arc::clone(&scenario));
     let mut writes = 0;
     while let Some(step) = world.step().filter(|step| step.time < scenario.end) {
@@ -273,8 +248,7 @@ fn a_server_keeps_the_last_write_that_it_acknowledged_against_a_majority_that_la
             {{ at = '6s', do = 'heal' }}, {{ at = '6s', do = 'restore_image', node = 2, image = 'old' }},
             {{ at = '6s', do = 'restart', node = 2 }}, {{ at = '9s', do = 'restart', node = 1 }},"
         );
-        assert_eq!(keys(&quiet_end(2, &actions).0), [Some(1); 3]);
-        let (world, _) = quiet_end(NEWEST, &actions);
+        let (world, _) = quiet_end( &actions);
         assert!(
             matches!(
                 world.node(NodeId(1)).status(),
@@ -291,7 +265,9 @@ fn the_commit_index_costs_one_sync_after_the_last_write_and_none_between_writes(
     let put =
         |at| format!("{{ at = '{at}ms', do = 'put', client = 1, key = 'k', value = '{at}' }},");
     let actions: String = (1..=20).map(|half| put(500 + half * 500)).collect();
-    assert_eq!(quiet_end(3, &actions).1, quiet_end(2, &actions).1 + 1);
+    let (_, idle) = quiet_end("");
+// The session's entry, each write, and the commit index.
+assert_eq!(quiet_end(&actions).1, idle + 1 + 20 + 1);
 }
 
 #[test]
@@ -301,40 +277,22 @@ fn a_follower_that_was_paused_answers_by_the_present_time() {
         { at = '3s', do = 'pause', node = 2 }, { at = '4100ms', do = 'cut', from = 1, to = 2 },
         { at = '7s', do = 'heal' }, { at = '7s', do = 'resume', node = 2 },
         { at = '7050ms', do = 'redis', client = 1, command = 'PTTL k', node = 2, path = 'quorum' },";
-    let verdict = CheckedRun::replay(quiet(NEWEST, actions), None).finish();
+    let verdict = CheckedRun::replay(quiet( actions), None).finish();
     assert_eq!(verdict, Verdict::Passed);
 }
 
 #[test]
-fn volatile_lru_holds_where_it_is_asked_for_at_level_4() {
-    let release = Release::NEWEST;
-    let policies = |level: u8, commands: &[(u32, &str)]| {
-        let actions = commands.iter().zip(1..).map(|((node, command), second)| {
-            format!("{{ at = '{second}s', do = 'send', client = {node}, node = {node}, lines = ['CONFIG SET {command}'] }},")
-        });
-        let text = format!(
-            "flotilla = {level}\nrelease = '{release}'\nname = 'n'\nend = '9s'\nnodes = 3\n\
-             actions = [{}]\nclients.count = 2\ncache.policy = 'volatile-lru'",
-            String::from_iter(actions)
-        );
-        let scenario = Scenario::parse(&text).unwrap_or_else(|error| panic!("{error}"));
-        assert_eq!(Scenario::parse(&scenario.to_toml()).as_ref(), Ok(&scenario));
+fn volatile_lru_holds_whether_a_file_or_a_client_asks_for_it() {
+let ask = "{ at = '1s', do = 'send', client = 1, lines = ['CONFIG SET cache.policy volatile-lru'] }";
+for setting in ["cache.policy = 'volatile-lru'", &format!("actions = [{ask}]")] {
+let text = format!("{HEADER}\nname = 'n'\nend = '3s'\nnodes = 3\n{setting}");
+let scenario = Scenario::parse(&text).unwrap_or_else(|error| panic!("{error}"));
+assert_eq!(Scenario::parse(&scenario.to_toml()).as_ref(), Ok(&scenario));
 
-        let mut world = World::new(Arc::new(scenario));
-        while world.step().is_some_and(|step| step.time.0 < 9_000_000) {}
-        let cache = world.node(NodeId(3)).replica().unwrap().cache();
-        (cache.level().number(), cache.policy().name())
-    };
-    let raise = (1, "level 4");
-    let ask = (2, "cache.policy volatile-lru");
+let mut world = World::new(Arc::new(scenario));
+while world.step().is_some_and(|step| step.time.0 < 3_000_000) {}
 
-    assert_eq!(policies(4, &[]), (4, "volatile-lru"));
-    assert_eq!(
-        policies(3, &[(1, "cache.policy lru"), ask]),
-        (3, "volatile-ttl")
-    );
-    for level in 1..=3 {
-        assert_eq!(policies(level, &[raise]), (4, "volatile-ttl"));
-        assert_eq!(policies(level, &[raise, ask]), (4, "volatile-lru"));
-    }
+let cache = world.node(NodeId(3)).replica().expect("it runs").cache();
+assert_eq!(cache.policy().name(), "volatile-lru");
+}
 }
