@@ -12,7 +12,7 @@ use crate::server::Replica;
 use crate::time::{Reading, Source};
 use flotilla_cache::Command;
 use flotilla_raft::{Message, Role};
-use flotilla_types::{FormerBehavior, Instant, Level, NodeId};
+use flotilla_types::{Instant, NodeId};
 use std::sync::Arc;
 
 impl Replica {
@@ -32,9 +32,7 @@ impl Replica {
         let was_slow = now.since(answer.asked.at) > self.shared.config.raft.election_timeout_max;
         if was_slow {
             let known = self.status.heard.get(&from);
-            if known.is_some_and(|heard| heard.tells_time(now))
-                || self.shared.release.has(FormerBehavior::SlowStatusesIgnored)
-            {
+            if known.is_some_and(|heard| heard.tells_time(now)) {
                 return;
             }
         } else {
@@ -93,14 +91,12 @@ impl Replica {
     pub(super) fn lead_status(&mut self, now: Instant, out: &mut Effects) {
         // Called to fill `status.own_settings`, which the steps below read.
         self.own_settings();
+        self.advance_first_raise(now, out);
         self.advance_raise(now, out);
 
         // The leader knows the time only while a majority answers.
         if !self.may_know_time(now) {
             self.time.lose_majority();
-            if self.steps_down_if_far(now) {
-                return self.advance_status(now, out);
-            }
         } else if !self.time.is_known() {
             self.time.count_downtime(&self.shared, now);
             self.learn_time(Source::Majority, self.shared.raft.commit());
@@ -157,9 +153,15 @@ impl Replica {
         }
     }
 
-    /// Tells whether this leader can know the time. The state must have the founding and the latest
-    /// time, and a majority must have answered.
+    /// Tells whether this leader can know the time. It doesn't before the first raise, so it serves
+    /// no request until then, and changes no setting.
     pub(super) fn may_know_time(&self, now: Instant) -> bool {
+        self.shared.has_serving_level() && self.is_established(now)
+    }
+
+    /// Tells whether this leader has applied the entries of earlier terms, and a majority has
+    /// answered it recently.
+    pub(super) fn is_established(&self, now: Instant) -> bool {
         let Role::Leader(leader) = self.shared.raft.role() else {
             return false;
         };
@@ -167,8 +169,7 @@ impl Replica {
         let has_answered = |node| {
             node == self.shared.member.node || self.status.heard.get(&node).is_some_and(is_recent)
         };
-        self.shared.bootstrap_state.is_some()
-            && self.shared.applied.index >= leader.first_of_term
+        self.shared.applied.index >= leader.first_of_term
             && self
                 .shared
                 .raft
@@ -215,7 +216,7 @@ impl Replica {
             },
             state: self.time.is_known().then_some(state),
             verdict: None,
-            level: self.highest_wanted().filter(|level| *level > Level::TWO),
+            level: self.highest_wanted(),
             echo: None,
             ruling: None,
         }
