@@ -111,13 +111,13 @@ impl Load {
     }
 
     /// Runs the load with the injected bug that turns admission control off.
-fn run_without_limit(&self) -> Outcome {
-let mut load = self.clone();
-load.scenario.mutants = Mutants::named(&["repeats-under-load"]).expect("it exists");
-load.run()
-}
+    fn run_without_limit(&self) -> Outcome {
+        let mut load = self.clone();
+        load.scenario.mutants = Mutants::named(&["repeats-under-load".into()]).expect("it exists");
+        load.run()
+    }
 
-fn run(&self) -> Outcome {
+    fn run(&self) -> Outcome {
         let mut scenario = self.scenario.clone();
         scenario.actions.sort_by_key(|timed| timed.at);
         let end = scenario.end;
@@ -224,7 +224,7 @@ fn mixed_load(seed: u64) -> Load {
 /// Tells whether servers without admission control serve every request within a third of the
 /// timeout.
 fn is_within_capacity(load: &Load) -> bool {
-let outcome = load.run_without_limit();
+    let outcome = load.run_without_limit();
     let slowest = outcome.cheap.slowest.max(outcome.costly.slowest);
     outcome.errors() == 0 && slowest.times(3) <= TIMEOUT
 }
@@ -322,7 +322,7 @@ fn a_small_burst_of_a_known_script_after_idleness_is_as_fast_as_without_a_limit(
         (1..=connections).for_each(|connection| load.send(ms, connection, CHEAP_SCRIPT));
     }
     let unlimited = load.run_without_limit().cheap.last;
-let now = load.run().cheap.last;
+    let now = load.run().cheap.last;
     assert!(now <= unlimited + Duration::millis(5), "{now}, {unlimited}");
 }
 

@@ -1,7 +1,6 @@
 //! Fuzz targets for what the native server reads from its connections.
 
 use bytes::{Bytes, BytesMut};
-use flotilla::level_one::{Task, translate};
 use flotilla::peer::{Frame, FrameError, Hello, Traffic, decode, encode};
 use flotilla::resp::{Parser, ProtocolError, Reply, Version};
 use flotilla_core::cache::{
@@ -15,7 +14,7 @@ use flotilla_core::types::{CalendarTime, ClusterId, Index, Level, NodeId};
 type Command = Vec<Bytes>;
 
 /// Checks that a stream of a Redis client has the same commands, however it is cut into pieces.
-/// Each command is run, translated for level 1 or refused, and reads back if it is written.
+/// Each command is run or refused, and reads back if it is written.
 pub fn resp(bytes: &[u8]) {
     let (commands, end) = commands(bytes, bytes.len());
     let piece = bytes.first().map_or(1, |first| usize::from(*first));
@@ -23,9 +22,6 @@ pub fn resp(bytes: &[u8]) {
     run(&commands);
     for words in commands {
         assert!(!words.is_empty());
-        if let Task::Reply(reply) = translate(&words) {
-            reply.encode(Version::Resp2, &mut Vec::new());
-        }
         let mut written = Vec::new();
         let array = words.iter().cloned().map(Reply::Bulk).collect();
         Reply::Array(array).encode(Version::Resp2, &mut written);

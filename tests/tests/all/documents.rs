@@ -11,9 +11,7 @@ use flotilla_core::replica::monitoring::AlertKind;
 use flotilla_core::sim::{Action, FieldKind, RunMode, Scenario, editing};
 use flotilla_core::storage::cases::{self, Outcome, Row};
 use flotilla_core::trace;
-use flotilla_core::types::{
-    KnownBug, Level, RuleKind, Setting, SettingKind, Settings, units,
-};
+use flotilla_core::types::{KnownBug, Level, RuleKind, Setting, SettingKind, Settings, units};
 use generated::check;
 
 /// Formats a Markdown table. `head` and each row have their cells between ` | `.

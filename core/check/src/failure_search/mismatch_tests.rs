@@ -18,8 +18,8 @@ fn scenario(nodes: u32, settings: &str, actions: &str) -> Scenario {
 }
 
 fn at_oldest_level(mut scenario: Scenario) -> Scenario {
-scenario.server.level = Level::OLDEST;
-scenario
+    scenario.server.level = Level::OLDEST;
+    scenario
 }
 
 /// Returns what a check has seen, or nothing if all have passed.
@@ -100,7 +100,6 @@ fn a_follower_answers_no_read_for_a_leader_that_has_reused_its_term() {
         let is_read = |kind: &_| matches!(kind, SimEventKind::Replica(Event::ReadServed { .. }));
         at_n3.filter(|(.., kind)| is_read(kind)).count()
     };
-
 
     assert_eq!(reads_at_n3(reused.clone()), 0);
     let stop = stop_of_n3(reused);
@@ -213,8 +212,8 @@ fn a_lease_ends_with_the_voter_that_promised_it_at_every_level() {
             {{ at = '6600ms', do = 'isolate', node = 1 }}, {{ at = '9s', do = 'heal' }}"
         );
         let changed = scenario(3, "", &actions);
-for scenario in [at_oldest_level(changed.clone()), changed] {
-assert_eq!(failure(scenario, RunMode::Swarm), "", "{change}");
+        for scenario in [at_oldest_level(changed.clone()), changed] {
+            assert_eq!(failure(scenario, RunMode::Swarm), "", "{change}");
         }
     }
 }
@@ -223,10 +222,10 @@ assert_eq!(failure(scenario, RunMode::Swarm), "", "{change}");
 fn promises_count_under_an_injected_bug() {
     let actions = edit("0s", 1, "election_timeout", "1s") + N1_IS_CUT_OFF;
     let mixed = |bug| scenario(3, &format!("mutants = ['{bug}']"), &actions);
-assert_eq!(failure(mixed("watch-is-blind"), RunMode::Swarm), "");
+    assert_eq!(failure(mixed("watch-is-blind"), RunMode::Swarm), "");
 
-let broken = failure(mixed("votes-despite-promise"), RunMode::Swarm);
-assert!(broken.contains("n1 has a lease"), "{broken}");
+    let broken = failure(mixed("votes-despite-promise"), RunMode::Swarm);
+    assert!(broken.contains("n1 has a lease"), "{broken}");
 }
 
 #[test]
@@ -247,4 +246,3 @@ fn a_shorter_promise_is_stored_only_in_a_later_term() {
     assert_eq!(markers_at(7), ["promise-990099"]);
     assert_eq!(markers_at(9), ["promise-198019"]);
 }
-

@@ -55,37 +55,49 @@ const WRITES: &str =
 fn another_setting_of_one_server_changes_no_result() {
     let actions = other_capacity(2, 1_024) + WRITES;
     let verdict = CheckedRun::replay(scenario(&actions), None).finish();
-assert_eq!(verdict, Verdict::Passed);
+    assert_eq!(verdict, Verdict::Passed);
 }
 
 /// Flips a bit of `key` on a server, and reads it through the log, so that the digests differ.
 fn alter(node: u32, key: &str) -> String {
-format!(
+    format!(
         "{{ at = '10s', do = 'alter_state', node = {node}, key = '{key}' }},
         {{ at = '11s', do = 'get', client = 1, key = '{key}', path = 'log' }},"
-)
+    )
 }
 
 #[test]
 fn a_server_that_differs_is_repaired_whether_it_leads_or_not() {
-for leader in [2, 3] {
-let leads = format!("{{ at = '9s', do = 'transfer_leadership', to = {leader} }},");
+    for leader in [2, 3] {
+        let leads = format!("{{ at = '9s', do = 'transfer_leadership', to = {leader} }},");
 
-let world = end(&(alter(2, "a-rather-long-key-1") + WRITES + &leads));
+        let world = end(&(alter(2, "a-rather-long-key-1") + WRITES + &leads));
 
-let repaired = world.node(NodeId(2));
-assert!(repaired.snapshots_installed() > 0 && repaired.runs() == 2, "{leader} leads");
-let digests = [1, 2, 3].map(|id| Some(world.node(NodeId(id)).replica()?.cache().digest()));
-assert!(digests[0].is_some() && digests == [digests[0]; 3], "{digests:?}");
-}
+        let repaired = world.node(NodeId(2));
+        assert!(
+            repaired.snapshots_installed() > 0 && repaired.runs() == 2,
+            "{leader} leads"
+        );
+        let digests = [1, 2, 3].map(|id| Some(world.node(NodeId(id)).replica()?.cache().digest()));
+        assert!(
+            digests[0].is_some() && digests == [digests[0]; 3],
+            "{digests:?}"
+        );
+    }
 }
 
 #[test]
 fn servers_stop_if_no_majority_agrees() {
-let world = end(&(alter(2, "a-rather-long-key-1") + &alter(3, "a-rather-long-key-2") + WRITES + "{ at = '9s', do = 'transfer_leadership', to = 1 },"));
-for node in 1..=3 {
-assert!(matches!(stop_of(&world, node), Some(StopError::NoMajorityAgrees { .. })));
-}
+    let world = end(&(alter(2, "a-rather-long-key-1")
+        + &alter(3, "a-rather-long-key-2")
+        + WRITES
+        + "{ at = '9s', do = 'transfer_leadership', to = 1 },"));
+    for node in 1..=3 {
+        assert!(matches!(
+            stop_of(&world, node),
+            Some(StopError::NoMajorityAgrees { .. })
+        ));
+    }
 }
 
 #[test]
@@ -96,7 +108,7 @@ fn a_server_does_not_join_a_cluster_that_began_anew() {
         { at = '3s', do = 'restart', node = 2 }, { at = '3s', do = 'restart', node = 3 },
         { at = '5s', do = 'write', client = 1, keys = 40, prefix = 'new' }, { at = '12s', do = 'restart', node = 1 },";
     assert!(matches!(
-        stop_of(&end( actions), 1),
+        stop_of(&end(actions), 1),
         Some(StopError::OtherFounding { .. })
     ));
 }
@@ -109,7 +121,7 @@ fn a_snapshot_does_not_replace_committed_entries() {
         { at = '3s', do = 'crash', node = 1 }, { at = '3s', do = 'crash', node = 2 }, { at = '3s', do = 'heal' },
         { at = '3s', do = 'restore_image', node = 2, image = 'old' }, { at = '3s', do = 'restart', node = 2 },
         { at = '5s', do = 'write', client = 1, keys = 70, prefix = 'new' }, { at = '15s', do = 'restart', node = 1 },";
-    let world = end( actions);
+    let world = end(actions);
     assert!(matches!(
         stop_of(&world, 1),
         Some(StopError::SnapshotConflict { .. })
@@ -128,14 +140,14 @@ fn downtime_counts() {
     let actions = TOKEN.to_owned() + &(1..=3).map(|node| {
         format!("{{ at = '2s', do = 'crash', node = {node} }}, {{ at = '28s', do = 'restart', node = {node} }},")
     }).collect::<String>();
-    assert_eq!(keys(&end( &actions)), [Some(0); 3]);
+    assert_eq!(keys(&end(&actions)), [Some(0); 3]);
 }
 
 #[test]
 fn one_clock_that_is_ahead_expires_nothing_even_on_the_leader() {
     let actions = "{ at = '1s', do = 'put', client = 1, key = 'token', value = '1', ttl = '60s' },
         { at = '2s', do = 'set_calendar', node = 2, ahead = '60min' }, { at = '3s', do = 'transfer_leadership', to = 2 },";
-    assert_eq!(keys(&end( actions)), [Some(1); 3]);
+    assert_eq!(keys(&end(actions)), [Some(1); 3]);
 }
 
 #[test]
@@ -150,7 +162,7 @@ fn lifetimes_run_down_while_log_time_is_ahead_of_the_calendar() {
            { at = '5s', do = 'put', client = 1, key = 'long', value = '1', ttl = '40s' },
            { at = '6s', do = 'put_when', client = 1, key = 'by calendar', value = '1', at_time = '50s' },";
 
-    let world = end( &actions);
+    let world = end(&actions);
 
     assert_eq!(keys(&world), [Some(2); 3]);
     assert!(
@@ -248,7 +260,7 @@ fn a_server_keeps_the_last_write_that_it_acknowledged_against_a_majority_that_la
             {{ at = '6s', do = 'heal' }}, {{ at = '6s', do = 'restore_image', node = 2, image = 'old' }},
             {{ at = '6s', do = 'restart', node = 2 }}, {{ at = '9s', do = 'restart', node = 1 }},"
         );
-        let (world, _) = quiet_end( &actions);
+        let (world, _) = quiet_end(&actions);
         assert!(
             matches!(
                 world.node(NodeId(1)).status(),
@@ -266,8 +278,8 @@ fn the_commit_index_costs_one_sync_after_the_last_write_and_none_between_writes(
         |at| format!("{{ at = '{at}ms', do = 'put', client = 1, key = 'k', value = '{at}' }},");
     let actions: String = (1..=20).map(|half| put(500 + half * 500)).collect();
     let (_, idle) = quiet_end("");
-// The session's entry, each write, and the commit index.
-assert_eq!(quiet_end(&actions).1, idle + 1 + 20 + 1);
+    // The session's entry, each write, and the commit index.
+    assert_eq!(quiet_end(&actions).1, idle + 1 + 20 + 1);
 }
 
 #[test]
@@ -277,22 +289,26 @@ fn a_follower_that_was_paused_answers_by_the_present_time() {
         { at = '3s', do = 'pause', node = 2 }, { at = '4100ms', do = 'cut', from = 1, to = 2 },
         { at = '7s', do = 'heal' }, { at = '7s', do = 'resume', node = 2 },
         { at = '7050ms', do = 'redis', client = 1, command = 'PTTL k', node = 2, path = 'quorum' },";
-    let verdict = CheckedRun::replay(quiet( actions), None).finish();
+    let verdict = CheckedRun::replay(quiet(actions), None).finish();
     assert_eq!(verdict, Verdict::Passed);
 }
 
 #[test]
 fn volatile_lru_holds_whether_a_file_or_a_client_asks_for_it() {
-let ask = "{ at = '1s', do = 'send', client = 1, lines = ['CONFIG SET cache.policy volatile-lru'] }";
-for setting in ["cache.policy = 'volatile-lru'", &format!("actions = [{ask}]")] {
-let text = format!("{HEADER}\nname = 'n'\nend = '3s'\nnodes = 3\n{setting}");
-let scenario = Scenario::parse(&text).unwrap_or_else(|error| panic!("{error}"));
-assert_eq!(Scenario::parse(&scenario.to_toml()).as_ref(), Ok(&scenario));
+    let ask =
+        "{ at = '1s', do = 'send', client = 1, lines = ['CONFIG SET cache.policy volatile-lru'] }";
+    for setting in [
+        "cache.policy = 'volatile-lru'",
+        &format!("actions = [{ask}]"),
+    ] {
+        let text = format!("{HEADER}\nname = 'n'\nend = '3s'\nnodes = 3\n{setting}");
+        let scenario = Scenario::parse(&text).unwrap_or_else(|error| panic!("{error}"));
+        assert_eq!(Scenario::parse(&scenario.to_toml()).as_ref(), Ok(&scenario));
 
-let mut world = World::new(Arc::new(scenario));
-while world.step().is_some_and(|step| step.time.0 < 3_000_000) {}
+        let mut world = World::new(Arc::new(scenario));
+        while world.step().is_some_and(|step| step.time.0 < 3_000_000) {}
 
-let cache = world.node(NodeId(3)).replica().expect("it runs").cache();
-assert_eq!(cache.policy().name(), "volatile-lru");
-}
+        let cache = world.node(NodeId(3)).replica().expect("it runs").cache();
+        assert_eq!(cache.policy().name(), "volatile-lru");
+    }
 }

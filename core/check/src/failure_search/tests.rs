@@ -4,8 +4,7 @@ use super::*;
 use flotilla_cache::PolicyKind;
 use flotilla_replica::{ClientId, Event};
 use flotilla_sim::{
-    Action,  Endurance, FaultyRun, Operation, RunMode, Scenario, SimEventKind,
-    TimedAction, World,
+    Action, Endurance, FaultyRun, Operation, RunMode, Scenario, SimEventKind, TimedAction, World,
 };
 use flotilla_types::{Duration, Instant, Level, Mutants, Rng};
 use proptest::prelude::*;
@@ -50,8 +49,8 @@ fn leaders_flush_reads_in_runs_with_faults() {
 #[test]
 fn every_mode_begins_at_the_newest_level_or_rises_to_it_for_most_seeds() {
     let seeds = 60;
-for &mode in RunMode::ALL {
-let level = |seed| {
+    for &mode in RunMode::ALL {
+        let level = |seed| {
             FaultyRun::new(mode, seed, Mutants::default())
                 .world()
                 .scenario()
@@ -72,22 +71,31 @@ let level = |seed| {
             "{mode:?}: {newest}"
         );
         assert!(levels.contains(&Level::OLDEST), "{mode:?}");
-assert!(levels.iter().all(|level| *level >= Level::OLDEST), "{mode:?}");
-}
+        assert!(
+            levels.iter().all(|level| *level >= Level::OLDEST),
+            "{mode:?}"
+        );
+    }
 }
 
 #[test]
 fn the_mode_upgrade_raises_the_level_of_a_running_cluster() {
-let is_raise = |kind: &SimEventKind| {
-matches!(kind, SimEventKind::Replica(Event::LevelReached { level: Level::NEWEST, .. }))
-};
-let runs = (0..20).map(|seed| FaultyRun::new(RunMode::Upgrade, seed, Mutants::default()));
-let mut older = runs.filter(|run| run.world().scenario().server.level == Level::OLDEST);
-assert!(older.any(|mut run| {
-let ends = run.ends();
-let mut steps = std::iter::from_fn(|| run.step().filter(|step| step.time < ends));
-steps.any(|step| step.events.iter().any(|event| is_raise(&event.kind)))
-}));
+    let is_raise = |kind: &SimEventKind| {
+        matches!(
+            kind,
+            SimEventKind::Replica(Event::LevelReached {
+                level: Level::NEWEST,
+                ..
+            })
+        )
+    };
+    let runs = (0..20).map(|seed| FaultyRun::new(RunMode::Upgrade, seed, Mutants::default()));
+    let mut older = runs.filter(|run| run.world().scenario().server.level == Level::OLDEST);
+    assert!(older.any(|mut run| {
+        let ends = run.ends();
+        let mut steps = std::iter::from_fn(|| run.step().filter(|step| step.time < ends));
+        steps.any(|step| step.events.iter().any(|event| is_raise(&event.kind)))
+    }));
 }
 
 /// The sweep makes this run, which is in `tests/seeds/failed.txt`.

@@ -160,7 +160,7 @@ mod tests {
     use super::{MAX_SNAPSHOTS, Measure, measures};
     use flotilla_replica::Event;
     use flotilla_sim::{Place, Scenario, SimEventKind, World};
-    use flotilla_types::{Duration, Instant, HEADER, NodeId, with_header};
+    use flotilla_types::{Duration, HEADER, Instant, NodeId, with_header};
     use std::sync::Arc;
 
     #[test]
@@ -207,21 +207,21 @@ mod tests {
 
     #[test]
     fn requested_snapshots_wait_for_a_slow_log() {
-            let requests = (10..40)
-                .map(|at| format!("{{ at = '{at}00ms', do = 'take_snapshot', node = 1 }},"));
-            let text = format!(
+        let requests =
+            (10..40).map(|at| format!("{{ at = '{at}00ms', do = 'take_snapshot', node = 1 }},"));
+        let text = format!(
                 "{HEADER}\nname = 'x'\nseed = 11\nend = '4s'\nnodes = 3
                 actions = [{{ at = '500ms', do = 'workload', rate = 50, keys = 5, reads_percent = 0 }},
                 {{ at = '1s', do = 'hang_disk_part', node = 1, part = 'log' }}, {}]",
                 String::from_iter(requests)
             );
-            let mut files = 0;
-            each(&text, |_, _, event, found| {
-                if let Event::SnapshotTaken { .. } = event {
-                    files = files.max(found[0].amount);
-                }
-            });
-            assert!((1..=MAX_SNAPSHOTS).contains(&files), "{files}");
+        let mut files = 0;
+        each(&text, |_, _, event, found| {
+            if let Event::SnapshotTaken { .. } = event {
+                files = files.max(found[0].amount);
+            }
+        });
+        assert!((1..=MAX_SNAPSHOTS).contains(&files), "{files}");
     }
 
     #[test]

@@ -704,22 +704,22 @@ fn undecided_searches_are_counted() {
 
 #[test]
 fn a_write_with_a_calendar_time_that_no_server_applied_explains_no_read() {
-let world = applied_world(ONE_WRITE);
-let mut checker = Checker::default();
-        let write = Operation::PutWhen {
-            key: "session".into(),
-            value: "open".into(),
-            exists: None,
-            ttl: None,
-            at_time: Some(Duration::secs(60)),
-        };
-        let given_up = OperationResult::GivenUp {
-            may_have_been_applied: true,
-        };
+    let world = applied_world(ONE_WRITE);
+    let mut checker = Checker::default();
+    let write = Operation::PutWhen {
+        key: "session".into(),
+        value: "open".into(),
+        exists: None,
+        ttl: None,
+        at_time: Some(Duration::secs(60)),
+    };
+    let given_up = OperationResult::GivenUp {
+        may_have_been_applied: true,
+    };
 
-        asks(&mut checker, &world, write, given_up);
-        asks(&mut checker, &world, get("session"), found(Some("open"), 0));
-        assert_eq!(checker.contradictions().len(), 1);
+    asks(&mut checker, &world, write, given_up);
+    asks(&mut checker, &world, get("session"), found(Some("open"), 0));
+    assert_eq!(checker.contradictions().len(), 1);
 }
 
 /// Violations stay, as do the disks and clocks. Facts about the old servers do not apply to the new

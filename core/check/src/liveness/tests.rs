@@ -8,15 +8,20 @@ use std::sync::Arc;
 
 /// The first failure of the check with this name. The others don't end the run.
 fn failure(scenario: Scenario, name: &str, until: Instant) -> Option<String> {
-forged_failure(scenario, name, until, |_| {})
+    forged_failure(scenario, name, until, |_| {})
 }
 
 /// Like `failure`, but `forge` changes each step before the checks see it.
-fn forged_failure(scenario: Scenario, name: &str, until: Instant, forge: impl Fn(&mut Step)) -> Option<String> {
+fn forged_failure(
+    scenario: Scenario,
+    name: &str,
+    until: Instant,
+    forge: impl Fn(&mut Step),
+) -> Option<String> {
     let mut liveness = LivenessChecker::of(&scenario);
     let mut world = World::new(Arc::new(scenario));
     while let Some(mut step) = world.step().filter(|step| step.time < until) {
-forge(&mut step);
+        forge(&mut step);
         if let Some((_, seen)) = liveness
             .observe(&world, &step)
             .filter(|(failed, _)| *failed == name)
@@ -29,117 +34,163 @@ forge(&mut step);
 
 /// Asserts that some seed of the mode fails the check `name`, if the servers have the injected bug.
 fn assert_found(bug: &str, mode: RunMode, name: &str, words: &str) {
-let is_found = (0..40).any(|seed| {
-let mut run = FaultyRun::new(mode, seed, Mutants::named(&[bug]).expect("it exists"));
-while run.world().now() < run.ends() && run.step().is_some() {}
-let scenario = (**run.world().scenario()).clone();
-failure(scenario, name, run.ends()).is_some_and(|seen| seen.contains(words))
-});
-assert!(is_found, "{name}: {words}");
+    let is_found = (0..40).any(|seed| {
+        let mut run = FaultyRun::new(mode, seed, Mutants::named(&[bug.into()]).expect("it exists"));
+        while run.world().now() < run.ends() && run.step().is_some() {}
+        let scenario = (**run.world().scenario()).clone();
+        failure(scenario, name, run.ends()).is_some_and(|seen| seen.contains(words))
+    });
+    assert!(is_found, "{name}: {words}");
 }
 
 /// Asserts that the actions pass the check `name`, and that they fail it with forged steps.
 fn assert_found_if_forged(scenario: &Scenario, name: &str, words: &str, forge: impl Fn(&mut Step)) {
-let until = Instant(15_000_000);
-assert_eq!(failure(scenario.clone(), name, until), None);
-let seen = forged_failure(scenario.clone(), name, until, forge).unwrap_or_default();
-assert!(seen.contains(words), "{name}: {seen}");
+    let until = Instant(15_000_000);
+    assert_eq!(failure(scenario.clone(), name, until), None);
+    let seen = forged_failure(scenario.clone(), name, until, forge).unwrap_or_default();
+    assert!(seen.contains(words), "{name}: {seen}");
 }
 
 /// Replaces each reply to a Redis client that begins with `start`.
 fn forge_replies(step: &mut Step, start: &str, forged: &'static str) {
-for event in &mut step.events {
-if let SimEventKind::Connection(event) = &mut event.kind
-&& let Traffic::Reply(reply) = &mut event.traffic
-&& reply.starts_with(start.as_bytes()) {
-*reply = forged.into();
-}
-}
+    for event in &mut step.events {
+        if let SimEventKind::Connection(event) = &mut event.kind
+            && let Traffic::Reply(reply) = &mut event.traffic
+            && reply.starts_with(start.as_bytes())
+        {
+            *reply = forged.into();
+        }
+    }
 }
 
 #[test]
 fn zz_matrix() {
-for (bug, mode) in [("hanging-leader-stays", RunMode::HalfBroken), ("repeats-under-load", RunMode::Overload),("repeats-under-load", RunMode::SlowLinks), ("late-timer-restarts", RunMode::HalfBroken), ("snapshot-restarts", RunMode::SlowLinks)] {
-let mut all = BTreeMap::new();
-for seed in 0..14 {
-let mut run = FaultyRun::new(mode, seed, Mutants::named(&[bug]).expect("it exists"));
-let mut liveness = LivenessChecker::of(run.world().scenario());
-while run.world().now() < run.ends() && let Some(step) = run.step() {
-if let Some((name, seen)) = liveness.observe(run.world(), &step) { all.entry((name, seen.replace(char::is_numeric, ""))).or_insert(seed); }
-}}
-for a in all { println!("{bug} {mode:?} {a:?}"); }
-}
-panic!();
+    for (bug, mode) in [
+        ("hanging-leader-stays", RunMode::HalfBroken),
+        ("repeats-under-load", RunMode::Overload),
+        ("repeats-under-load", RunMode::SlowLinks),
+        ("late-timer-restarts", RunMode::HalfBroken),
+        ("snapshot-restarts", RunMode::SlowLinks),
+    ] {
+        let mut all = BTreeMap::new();
+        for seed in 0..14 {
+            let mut run = FaultyRun::new(mode, seed, Mutants::named(&[bug.into()]).expect("it exists"));
+            let mut liveness = LivenessChecker::of(run.world().scenario());
+            while run.world().now() < run.ends()
+                && let Some(step) = run.step()
+            {
+                if let Some((name, seen)) = liveness.observe(run.world(), &step) {
+                    all.entry((name, seen.replace(char::is_numeric, "")))
+                        .or_insert(seed);
+                }
+            }
+        }
+        for a in all {
+            println!("{bug} {mode:?} {a:?}");
+        }
+    }
+    panic!();
 }
 
 #[test]
 fn a_snapshot_that_is_sent_again_and_again_is_found() {
-let bug = "snapshot-restarts";
-assert_found(bug, RunMode::SlowLinks, "Bounded work", "has sent");
-assert_found(bug, RunMode::SlowLinks, "Catch-up", "has only");
+    let bug = "snapshot-restarts";
+    assert_found(bug, RunMode::SlowLinks, "Bounded work", "has sent");
+    assert_found(bug, RunMode::SlowLinks, "Catch-up", "has only");
 }
 
 #[test]
 fn a_leader_whose_disk_hangs_is_found() {
-let bug = "hanging-leader-stays";
-assert_found(bug, RunMode::Minority, "Elections", "still leads");
-assert_found(bug, RunMode::Minority, "Service", "has waited");
-assert_found(bug, RunMode::HalfBroken, "Writes", "write has succeeded");
+    let bug = "hanging-leader-stays";
+    assert_found(bug, RunMode::Minority, "Elections", "still leads");
+    assert_found(bug, RunMode::Minority, "Service", "has waited");
+    assert_found(bug, RunMode::HalfBroken, "Writes", "write has succeeded");
 }
 
 #[test]
 fn throttled_servers_that_elect_no_leader_are_found() {
-let bug = "late-timer-restarts";
-assert_found(bug, RunMode::Throttled, "Elections", "has elected no leader");
+    let bug = "late-timer-restarts";
+    assert_found(
+        bug,
+        RunMode::Throttled,
+        "Elections",
+        "has elected no leader",
+    );
 }
 
 #[test]
 fn a_cluster_that_does_less_work_for_more_clients_is_found() {
-let bug = "repeats-under-load";
-assert_found(bug, RunMode::Overload, "Overload", "writes done");
-assert_found(bug, RunMode::Overload, "Overload", "`large_replies` are uncertain");
+    let bug = "repeats-under-load";
+    assert_found(bug, RunMode::Overload, "Overload", "writes done");
+    assert_found(
+        bug,
+        RunMode::Overload,
+        "Overload",
+        "`large_replies` are uncertain",
+    );
 }
 
 #[test]
 fn an_election_without_a_reason_is_found() {
-let transfer = "{ at = '10s', do = 'transfer_leadership', to = 2 }";
-assert_found_if_forged(&led_by_n1(transfer, ""), "Elections", "has led a healthy majority", |step| {
-if matches!(step.cause, Cause::Action(_)) {
-step.cause = Cause::Deadline(NodeId(1));
-step.events.clear();
-}
-});
+    let transfer = "{ at = '10s', do = 'transfer_leadership', to = 2 }";
+    assert_found_if_forged(
+        &led_by_n1(transfer, ""),
+        "Elections",
+        "has led a healthy majority",
+        |step| {
+            if matches!(step.cause, Cause::Action(_)) {
+                step.cause = Cause::Deadline(NodeId(1));
+                step.events.clear();
+            }
+        },
+    );
 }
 
 #[test]
 fn an_order_with_another_result_is_found() {
-let order = "{ at = '2s', do = 'order_members', remove = [3] }";
-assert_found_if_forged(&led_by_n1(order, ""), "Orders", "has asked for the voters", |step| {
-for event in &mut step.events {
-if let SimEventKind::OrderAccepted { remove, .. } = &mut event.kind {
-*remove = vec![NodeId(2)];
-}
-}
-});
+    let order = "{ at = '2s', do = 'order_members', remove = [3] }";
+    assert_found_if_forged(
+        &led_by_n1(order, ""),
+        "Orders",
+        "has asked for the voters",
+        |step| {
+            for event in &mut step.events {
+                if let SimEventKind::OrderAccepted { remove, .. } = &mut event.kind {
+                    *remove = vec![NodeId(2)];
+                }
+            }
+        },
+    );
 }
 
 #[test]
 fn a_false_alert_is_found() {
-let wipe = "{ at = '2s', do = 'crash', node = 3 }, { at = '2s', do = 'wipe_disk', node = 3 },
+    let wipe = "{ at = '2s', do = 'crash', node = 3 }, { at = '2s', do = 'wipe_disk', node = 3 },
         { at = '2s', do = 'set_link', from = 1, to = 3, latency = '2s' },
         { at = '2s', do = 'restart', node = 3 }";
-assert_found_if_forged(&led_by_n1(wipe, ""), "True alerts", "it has lost no data", |step| {
-step.events.retain(|event| !matches!(event.kind, SimEventKind::DiskWiped { .. }));
-});
+    assert_found_if_forged(
+        &led_by_n1(wipe, ""),
+        "True alerts",
+        "it has lost no data",
+        |step| {
+            step.events
+                .retain(|event| !matches!(event.kind, SimEventKind::DiskWiped { .. }));
+        },
+    );
 }
 
 #[test]
 fn a_write_that_its_client_gave_up_is_found() {
-let actions = "{ at = '1s', do = 'pause', node = 2 },
+    let actions = "{ at = '1s', do = 'pause', node = 2 },
         { at = '1100ms', do = 'send', client = 2, node = 2, lines = ['SET k v'] },
         { at = '2s', do = 'close', client = 2, only_sending = true },
         { at = '7s', do = 'resume', node = 2 }";
-assert_found_if_forged(&led_by_n1(actions, ""), "Late writes", "is applied after it", |step| forge_replies(step, "-CLUSTERDOWN", "+OK\r\n"));
+    assert_found_if_forged(
+        &led_by_n1(actions, ""),
+        "Late writes",
+        "is applied after it",
+        |step| forge_replies(step, "-CLUSTERDOWN", "+OK\r\n"),
+    );
 }
 
 /// Returns a scenario of three servers, which n1 leads from 1 s on.

@@ -9,7 +9,7 @@ use flotilla_client::{
 };
 use flotilla_replica::monitoring::ClientWrites;
 use flotilla_replica::{ClientId, Consistency, Response};
-use flotilla_types::{CalendarTime, Instant, NodeId, Rng, SmallMap, earlier};
+use flotilla_types::{Instant, NodeId, Rng, SmallMap, earlier};
 
 #[derive(Clone, Debug)]
 pub(super) enum Protocol {
@@ -41,8 +41,7 @@ fn calls(
     limits: flotilla_cache::Config,
     has_reliable_links: bool,
 ) -> Calls<CallId> {
-    Calls::new(client, limits, Consistency::Quorum)
-        .as_in_server(has_reliable_links)
+    Calls::new(client, limits, Consistency::Quorum).as_in_server(has_reliable_links)
 }
 
 impl Protocol {
@@ -208,8 +207,7 @@ impl Protocol {
 impl Proxied {
     fn ask(&mut self, now: Instant, call: CallId) {
         if let Some(asked) = self.open.get(&call) {
-            self.calls
-                .ask((now, CalendarTime(now.0)), asked.clone(), call);
+            self.calls.ask(now, asked.clone(), call);
         }
     }
 

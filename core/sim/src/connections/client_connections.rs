@@ -613,7 +613,7 @@ impl ClientConnections {
         }
         connections.set_neighbors(has_neighbors);
         connections.follow_health(node.alerts.health());
-        connections.advance(server_time, node.setup.calendar(now), replica);
+        connections.advance(server_time, replica);
         serving.deadline = connections.deadline();
 
         for output in connections.take_output() {

@@ -19,8 +19,8 @@ mod timeouts;
 use super::World;
 use crate::scenario::DiskPart;
 use crate::{
-    Action, Cause, Clock, DuplicationReason, Keep, Latency, MessageId, MessageName, Operation, Place, ReadPath,
-    Scenario, SimEventKind, Step, TimedAction, Timeline, Workload, expectations,
+    Action, Cause, Clock, DuplicationReason, Keep, Latency, MessageId, MessageName, Operation,
+    Place, ReadPath, Scenario, SimEventKind, Step, TimedAction, Timeline, Workload, expectations,
 };
 use flotilla_replica::ClientId;
 use flotilla_storage::Disk;
@@ -62,7 +62,11 @@ fn any_action(rng: &mut Rng, world: &World) -> Action {
     let nodes = world.scenario().nodes;
     let node = NodeId(rng.between(1, u64::from(nodes)) as u32);
     let client = ClientId(rng.between(1, world.clients().len() as u64) as u32);
-    let flying: Vec<MessageName> = world.network().in_flight().map(|sent| sent.name()).collect();
+    let flying: Vec<MessageName> = world
+        .network()
+        .in_flight()
+        .map(|sent| sent.name())
+        .collect();
     let some = rng.below(flying.len() as u64) as usize;
     let message = flying.get(some).copied().unwrap_or(MessageId(1).into());
     let key = format!("k{}", rng.below(10));

@@ -7,10 +7,10 @@ use std::collections::BTreeSet;
 
 /// Runs the actions with the injected bug that turns admission control off, and without it.
 fn unlimited_and_limited(actions: &[String], change: fn(&mut Scenario)) -> [Run; 2] {
-[&["repeats-under-load"][..], &[]].map(|bugs| {
-run_changed(actions, |scenario| {
-scenario.mutants = Mutants::named(bugs).expect("it exists");
-change(scenario);
+    [&["repeats-under-load".into()][..], &[]].map(|bugs| {
+        run_changed(actions, |scenario| {
+            scenario.mutants = Mutants::named(bugs).expect("it exists");
+            change(scenario);
         })
     })
 }
@@ -165,7 +165,8 @@ fn a_transfer_waits_for_the_writes_before_it() {
     let mut actions = slow_links();
     actions.push(application("bulk", 1, 20, "6s"));
     actions.push("{ at = '4s', do = 'transfer_leadership', to = 2 },".into());
-    let leaders = unlimited_and_limited(&actions, |_| {}).map(|run| run.leader.map(|leader| leader.0));
+    let leaders =
+        unlimited_and_limited(&actions, |_| {}).map(|run| run.leader.map(|leader| leader.0));
     assert_eq!(leaders, [Some(1), Some(2)]);
 }
 

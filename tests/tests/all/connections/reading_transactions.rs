@@ -16,14 +16,23 @@ fn compared(lines: &[&str]) -> Run {
         "SETRANGE t 199 x",
     ];
     let limit = "CONFIG SET cache.work_units 1000000";
-// After WATCH, a transaction goes through the log.
-let watch = "WATCH unused";
-let watched = lines.iter().flat_map(|line| (*line == "MULTI").then_some(watch).into_iter().chain([*line]));
-let watched = Vec::from_iter(watched);
+    // After WATCH, a transaction goes through the log.
+    let watch = "WATCH unused";
+    let watched = lines.iter().flat_map(|line| {
+        (*line == "MULTI")
+            .then_some(watch)
+            .into_iter()
+            .chain([*line])
+    });
+    let watched = Vec::from_iter(watched);
 
-let [logged, tried] = [&watched, lines].map(|lines| {
-let actions = [send(1_000, (1, 1), &setup), send(1_500, (1, 1), &[limit]), send(2_000, (2, 1), lines)];
-run_changed(&actions, |scenario| {
+    let [logged, tried] = [&watched, lines].map(|lines| {
+        let actions = [
+            send(1_000, (1, 1), &setup),
+            send(1_500, (1, 1), &[limit]),
+            send(2_000, (2, 1), lines),
+        ];
+        run_changed(&actions, |scenario| {
             scenario.server.cache.found_bytes = 65_536;
             scenario.server.cache.batch_operations = 300;
             scenario.server.cache.batch_bytes = 100_000;
@@ -31,8 +40,8 @@ run_changed(&actions, |scenario| {
         })
     });
     let logged = logged.replies(2).into_iter().zip(watched);
-let expected = logged.filter_map(|(reply, line)| (line != watch).then_some(reply));
-assert_eq!(tried.replies(2), Vec::from_iter(expected));
+    let expected = logged.filter_map(|(reply, line)| (line != watch).then_some(reply));
+    assert_eq!(tried.replies(2), Vec::from_iter(expected));
     tried
 }
 

@@ -244,4 +244,3 @@ fn no_restore_after_an_early_crash_mixes_serves_or_destroys_a_history() {
 fn no_restore_after_a_shutdown_mixes_serves_or_destroys_a_history() {
     assert!(check_all(Stop::Shutdown).0 > 100);
 }
-

@@ -26,22 +26,36 @@ const PARTS: [(&str, &str); 8] = [
 /// These fields come first in a line, and the others follow by name.
 const LEADING_FIELDS: [&str; 4] = ["title", "at", "do", "ask"];
 
+/// Lists the names of all released scenarios and links.
+pub(super) fn names() -> Vec<String> {
+    let list = read("contents/scenarios.txt");
+    let names = list.lines().filter_map(|line| line.strip_prefix("file "));
+    let names = Vec::from_iter(names.map(String::from));
+    assert_eq!(names.len(), SCENARIOS);
+    names
+}
+
 /// Reads a scenario file, or unpacks the link at `FILE#POINTER`, where the pointer is JSON's.
-fn scenario(name: &str) -> Option<String> {
-    let Some((file, pointer)) = name.split_once('#') else {
-        return Some(read(name));
-    };
+pub(super) fn scenario(name: &str) -> String {
+    match name.split_once('#') {
+        Some((file, pointer)) => link(file, pointer).unwrap_or_else(|| panic!("{name} is no link")),
+        None => read(name),
+    }
+}
+
+fn link(file: &str, pointer: &str) -> Option<String> {
     let json: Value = read(file).parse().ok()?;
     let (_, fragment) = json.pointer(pointer)?.as_str()?.split_once("#s1=")?;
     let packed = URL_SAFE_NO_PAD.decode(fragment.split('&').next()?).ok()?;
     io::read_to_string(DeflateDecoder::new(&*packed)).ok()
 }
 
-/// Opens a scenario, saves it, and lists what the saved file has.
+/// Opens a scenario, saves it, and lists what the saved file has. That file must open too.
 fn contents(name: &str) -> Vec<String> {
-    let text = scenario(name).unwrap_or_else(|| panic!("{name} is no link"));
-    let session = Session::parse(&text).unwrap_or_else(|error| panic!("{name}: {error}"));
-    let saved: Value = toml::from_str(&session.toml()).expect(name);
+    let open = |text: &str| Session::parse(text).unwrap_or_else(|error| panic!("{name}: {error}"));
+    let saved = open(&scenario(name)).toml();
+    assert_eq!(open(&saved).toml(), saved, "{name}");
+    let saved: Value = toml::from_str(&saved).expect(name);
 
     let mut lines = Vec::new();
     for (part, word) in PARTS {

@@ -254,7 +254,10 @@ const NEW: &str = "nodes = 3";
 fn the_leader_reports_a_wrong_calendar_until_it_is_right() {
     let actions = "{ at = '1s', do = 'transfer_leadership', to = 1 },
         { at = '2s', do = 'set_calendar', node = 2, ahead = '60s' }, { at = '6s', do = 'set_calendar', node = 2 }";
-    assert_eq!(raised_after(5, NEW, actions, ""), ["n1 wall-clock-differs n2"]);
+    assert_eq!(
+        raised_after(5, NEW, actions, ""),
+        ["n1 wall-clock-differs n2"]
+    );
     assert_eq!(raised_after(9, NEW, actions, ""), [""; 0]);
 }
 
@@ -347,7 +350,7 @@ fn check_alerts_at(world: &mut World, seconds: u64) {
 }
 
 fn elected(nodes: u32) -> World {
-let text = format!("{HEADER}\nname = 'x'\nend = '20s'\nnodes = {nodes}");
+    let text = format!("{HEADER}\nname = 'x'\nend = '20s'\nnodes = {nodes}");
     let mut world = World::new(Scenario::parse(&text).expect("well-formed").into());
     run(&mut world, 1_000);
     world
@@ -372,39 +375,37 @@ fn claims_no_leader_is_possible(steps: &[Step]) -> [bool; 2] {
 #[test]
 fn a_wiped_server_does_not_take_a_restored_vote_for_one_on_hold() {
     let mut world = elected(3);
-        wipe(&mut world, NodeId(3));
-        act(
-            &mut world,
-            Action::TransferLeadership {
-                to: Some(NodeId(3)),
-            },
-        );
-        run(&mut world, 3_000);
-        assert_eq!(leader(&world), NodeId(3));
-        let steps = wipe(&mut world, NodeId(1));
-        assert_eq!(
-            claims_no_leader_is_possible(&steps),
-            [false; 2]);
+    wipe(&mut world, NodeId(3));
+    act(
+        &mut world,
+        Action::TransferLeadership {
+            to: Some(NodeId(3)),
+        },
+    );
+    run(&mut world, 3_000);
+    assert_eq!(leader(&world), NodeId(3));
+    let steps = wipe(&mut world, NodeId(1));
+    assert_eq!(claims_no_leader_is_possible(&steps), [false; 2]);
 }
 
 #[test]
 fn nor_does_a_server_that_missed_the_restorations_and_cannot_reach_the_leader() {
     let mut world = elected(5);
-        let leader = leader(&world);
-        let others: Vec<NodeId> = (1..=5).map(NodeId).filter(|node| *node != leader).collect();
-        let lagging = others[0];
-        act(
-            &mut world,
-            Action::Cut {
-                from: leader,
-                to: lagging,
-            },
-        );
-        let steps: Vec<Step> = others[1..]
-            .iter()
-            .flat_map(|node| wipe(&mut world, *node))
-            .collect();
-        assert!(!claims_no_leader_is_possible(&steps)[0]);
+    let leader = leader(&world);
+    let others: Vec<NodeId> = (1..=5).map(NodeId).filter(|node| *node != leader).collect();
+    let lagging = others[0];
+    act(
+        &mut world,
+        Action::Cut {
+            from: leader,
+            to: lagging,
+        },
+    );
+    let steps: Vec<Step> = others[1..]
+        .iter()
+        .flat_map(|node| wipe(&mut world, *node))
+        .collect();
+    assert!(!claims_no_leader_is_possible(&steps)[0]);
 }
 
 #[test]
@@ -421,22 +422,22 @@ fn servers_that_have_all_lost_data_say_so_but_never_count_a_silent_one() {
     let is_raised =
         |world: &World| kinds(world.node(NodeId(1))).contains(&AlertKind::TooManyVotesOnHold);
     let mut world = elected(3);
-        act(&mut world, Action::crash(NodeId(2)));
-        act(&mut world, Action::crash(NodeId(3)));
+    act(&mut world, Action::crash(NodeId(2)));
+    act(&mut world, Action::crash(NodeId(3)));
 
-        wipe(&mut world, NodeId(1));
-        check_alerts_at(&mut world, 5);
-        assert!(!is_raised(&world), "the others are only silent");
+    wipe(&mut world, NodeId(1));
+    check_alerts_at(&mut world, 5);
+    assert!(!is_raised(&world), "the others are only silent");
 
-        wipe(&mut world, NodeId(2));
-        wipe(&mut world, NodeId(3));
-        check_alerts_at(&mut world, 9);
-        assert!(is_raised(&world));
+    wipe(&mut world, NodeId(2));
+    wipe(&mut world, NodeId(3));
+    check_alerts_at(&mut world, 9);
+    assert!(is_raised(&world));
 
-        act(&mut world, Action::crash(NodeId(2)));
-        act(&mut world, Action::crash(NodeId(3)));
-        check_alerts_at(&mut world, 12);
-        assert!(!is_raised(&world), "their reports have expired");
+    act(&mut world, Action::crash(NodeId(2)));
+    act(&mut world, Action::crash(NodeId(3)));
+    check_alerts_at(&mut world, 12);
+    assert!(!is_raised(&world), "their reports have expired");
 }
 
 #[test]

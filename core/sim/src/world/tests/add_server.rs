@@ -4,7 +4,7 @@ use super::run;
 use crate::{Scenario, SimEventKind, World};
 use flotilla_types::{Duration, HEADER, NodeId};
 
-fn text( actions: &str, tables: &str) -> String {
+fn text(actions: &str, tables: &str) -> String {
     format!(
         "{HEADER}\nname = 'x'\nseed = 11\nend = '6s'\nnodes = 3\nactions = [{actions}]\n{tables}"
     )
@@ -38,7 +38,7 @@ fn clients_find_a_cluster_whose_servers_were_all_replaced() {
         let tables = format!(
             "clients.connections = {connections}\n[expect]\nvoters = [4, 5, 6]\nkeys = 2\nanswered = true"
         );
-        let (world, refusals) = ended(&text( actions, &tables));
+        let (world, refusals) = ended(&text(actions, &tables));
         let unmet = Vec::from_iter(
             crate::expectations(&world)
                 .into_iter()
@@ -62,7 +62,7 @@ fn a_server_that_is_refused_does_not_exist() {
         .to_owned();
     actions += &", { at = '3s', do = 'add_server' }".repeat(6);
 
-    let (world, refusals) = ended(&text( &actions, ""));
+    let (world, refusals) = ended(&text(&actions, ""));
     assert_eq!(
         refusals,
         [
@@ -75,7 +75,7 @@ fn a_server_that_is_refused_does_not_exist() {
     );
     assert_eq!(world.nodes().len(), 9);
 
-    let early = Scenario::parse(&text( "{ at = '1s', do = 'crash', node = 4 }", ""));
+    let early = Scenario::parse(&text("{ at = '1s', do = 'crash', node = 4 }", ""));
     assert!(
         early
             .expect_err("no n4")
@@ -98,13 +98,10 @@ fn links_follow_their_servers_from_site_to_site() {
             .is_some()
     };
 
-    let (world, _) = ended(&text( actions, "sites.a = [1, 2, 3]"));
+    let (world, _) = ended(&text(actions, "sites.a = [1, 2, 3]"));
     assert_eq!([2, 3, 4].map(|to| is_slow(&world, to)), [false, true, true]);
 
     let anew = "{ at = '2s', do = 'set_site', name = 'b', nodes = [] }, { at = '2s', do = 'set_site', name = 'b', nodes = [2] }";
-    let (world, _) = ended(&text(
-        &format!("{actions}, {anew}"),
-        "sites.a = [1, 2, 3]",
-    ));
+    let (world, _) = ended(&text(&format!("{actions}, {anew}"), "sites.a = [1, 2, 3]"));
     assert_eq!([2, 3, 4].map(|to| is_slow(&world, to)), [false; 3]);
 }

@@ -76,9 +76,7 @@ fn like_real(level: u8, latency: &str) -> (World, NodeId) {
     let raft = format!("{raft}\nclock_jump_bound = '50ms'\ninflight_appends = 1");
     elected(
         level,
-        &format!(
-            "clients.count = 2\n[raft]\n{raft}\n[network]\nlatency = '{latency}'"
-        ),
+        &format!("clients.count = 2\n[raft]\n{raft}\n[network]\nlatency = '{latency}'"),
     )
 }
 
@@ -149,19 +147,16 @@ fn a_leader_whose_disk_hangs_hands_over_at_every_level_and_recovers_with_its_dis
 
 #[test]
 fn with_the_injected_bug_it_stays() {
-let (mut world, node) = elected(NEWEST, "mutants = ['hanging-leader-stays']");
-        world.add_action(at(1_000, Action::HangDisk { node }));
-        write(&mut world, [1_001]);
-        run(&mut world, Duration::secs(8));
-        assert_eq!(world.leader(), Some(node));
+    let (mut world, node) = elected(NEWEST, "mutants = ['hanging-leader-stays']");
+    world.add_action(at(1_000, Action::HangDisk { node }));
+    write(&mut world, [1_001]);
+    run(&mut world, Duration::secs(8));
+    assert_eq!(world.leader(), Some(node));
 }
 
 #[test]
 fn it_also_hands_over_if_writes_wait_for_its_snapshot_and_its_log_is_idle() {
-    let (mut world, node) = elected(
-        NEWEST,
-        "[snapshot]\nlog_bytes = 1024",
-    );
+    let (mut world, node) = elected(NEWEST, "[snapshot]\nlog_bytes = 1024");
     let is_writing = |world: &World| {
         world
             .node(node)
@@ -236,10 +231,7 @@ fn a_follower_whose_disk_hangs_is_not_ready_and_never_leads() {
 
 #[test]
 fn if_all_disks_are_slow_leadership_stays_and_all_stay_ready() {
-    let (mut world, leader) = elected(
-        NEWEST,
-        "[disk]\nsync_latency = '1ms to 2ms'",
-    );
+    let (mut world, leader) = elected(NEWEST, "[disk]\nsync_latency = '1ms to 2ms'");
     // The leader's disk slows first, so the others store an entry that it lacks for seconds.
     for node in ALL {
         let ms = if node == leader { 1_000 } else { 1_200 };
@@ -305,7 +297,7 @@ fn a_single_server_that_cannot_store_its_vote_says_so() {
 fn a_follower_that_lags_by_one_slow_write_stays_ready_if_commits_are_slow_too() {
     let settings = "seed = 2\nraft.inflight_appends = 1\nclients.timeout = '1s'
         disk.sync_latency = '1700us to 2ms'";
-let (mut world, _) = elected(NEWEST, settings);
+    let (mut world, _) = elected(NEWEST, settings);
     for node in ALL {
         world.add_action(at(
             1_100,
@@ -448,10 +440,7 @@ fn writes_without_success_raise_an_alert_although_their_bytes_move() {
 
 #[test]
 fn reads_that_wait_behind_a_slow_entry_cause_no_election() {
-    let (mut world, leader) = elected(
-        NEWEST,
-        "[clients]\ncount = 2\nwindow = 16\ntimeout = '10s'",
-    );
+    let (mut world, leader) = elected(NEWEST, "[clients]\ncount = 2\nwindow = 16\ntimeout = '10s'");
     let link = "do = 'set_link', from = L, latency = '20ms', bandwidth = '100 kbit/s'";
     let large = "keys = 1, reads_percent = 0, value_least = 60000, value_most = 60000";
     plan(

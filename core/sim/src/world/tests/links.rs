@@ -22,11 +22,15 @@ fn duplicated() -> (MessageId, MessageId, Vec<Step>) {
     let flying = reference.network().in_flight().last();
     let message = flying.expect("the client writes").id;
     let mut world = world(|scenario| {
-        let duplicate = Action::Duplicate { message: message.into() };
+        let duplicate = Action::Duplicate {
+            message: message.into(),
+        };
         scenario.actions.push(at(1_200, duplicate));
     });
     let after = run(&mut world, Duration::secs(2));
-    let duplicate = Cause::Action(Box::new(Action::Duplicate { message: message.into() }));
+    let duplicate = Cause::Action(Box::new(Action::Duplicate {
+        message: message.into(),
+    }));
     let step = after.iter().find(|step| step.cause == duplicate);
     let event = &step.expect("the action was due").events[0];
     assert_eq!(event.place, Place::World);

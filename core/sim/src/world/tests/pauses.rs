@@ -282,8 +282,12 @@ fn a_message_delivered_now_arrives_in_the_next_step() {
     let (mut world, message, would) = flying(|scenario| scenario.network.loss_ppm = 1_000_000 / 4);
     let now = world.now();
 
-    let name = world.network().get(message).expect("it is in flight").name();
-let action = Action::Deliver { message: name };
+    let name = world
+        .network()
+        .get(message)
+        .expect("it is in flight")
+        .name();
+    let action = Action::Deliver { message: name };
     world.add_action(at(0, action.clone()));
     let step = world.step().expect("the action");
     assert_eq!(step.cause, Cause::Action(Box::new(action)));
@@ -304,7 +308,10 @@ let action = Action::Deliver { message: name };
 
     world.add_action(at(0, Action::Deliver { message: name }));
     let step = world.step().expect("the action");
-    assert_eq!(refusals(&[step]), [ActionRefusal::NotInFlight { message: name }]);
+    assert_eq!(
+        refusals(&[step]),
+        [ActionRefusal::NotInFlight { message: name }]
+    );
 }
 
 /// When each server would start an election.

@@ -364,4 +364,3 @@ fn a_client_gives_up_at_its_deadline() {
         "no session was opened in time"
     );
 }
-

@@ -53,10 +53,7 @@ fn they_elect_a_leader_at_every_level_even_if_no_two_run_together() {
             run(&mut world, Duration::secs(14));
             let leader = world.node(world.leader().expect("it stays")).replica();
             let keys = leader.expect("it runs").cache().len();
-            assert!(
-                keys == 1 || apart == 108,
-                "level {level}, {apart} ms apart"
-            );
+            assert!(keys == 1 || apart == 108, "level {level}, {apart} ms apart");
             let made_way = world.elections() - elections;
             assert!(
                 made_way == 0 || (keys, made_way) == (0, 1),
@@ -68,10 +65,10 @@ fn they_elect_a_leader_at_every_level_even_if_no_two_run_together() {
 
 #[test]
 fn with_the_injected_bug_they_elect_none() {
-let (mut world, leader) = throttled("mutants = ['late-timer-restarts']", NEWEST, 1, 0);
-        world.add_action(at(3_000, Action::crash(leader)));
-        run(&mut world, Duration::secs(8));
-        assert_eq!(world.leader(), None);
+    let (mut world, leader) = throttled("mutants = ['late-timer-restarts']", NEWEST, 1, 0);
+    world.add_action(at(3_000, Action::crash(leader)));
+    run(&mut world, Duration::secs(8));
+    assert_eq!(world.leader(), None);
 }
 
 #[test]
