@@ -9,7 +9,7 @@ use crate::inbox::{Event, Events, FromSocket, ToSocket, inbox};
 use bytes::Buf;
 use flotilla_client::{ConnectionId, Connections, ConnectionsConfig};
 use flotilla_replica::{Config, Effects, Member, Replica, Setup};
-use flotilla_types::{CalendarTime, ClusterId, Incarnation, Instant, NodeId, Rng};
+use flotilla_types::{ClusterId, Incarnation, Instant, NodeId, Rng};
 
 const ID: ConnectionId = ConnectionId(1);
 
@@ -84,8 +84,7 @@ impl Client {
             }
         }
 
-        self.connections
-            .advance(Instant::ZERO, CalendarTime(0), &self.replica);
+        self.connections.advance(Instant::ZERO, &self.replica);
         for output in self.connections.take_output() {
             let needs_auth = false;
             self.connection
