@@ -1,87 +1,43 @@
-//! Events in the form of release 0.3.0, which stored digests cover: those in files of
-//! `flotilla serve --record`, and the fingerprints of that release's scenarios.
+//! What differs in a state below [`Level::OLDEST`]. Any directory may end in entries of an old
+//! level, and a server applies and replicates those until it reaches the first raise
+//! (`status/first_raise.rs`). A server of a new cluster is in such a state before its first entry.
 
-use crate::{Effects, Event};
-use flotilla_cache::eviction::Parameters;
-use flotilla_cache::{Command, RemovalReason};
-use flotilla_raft::Event as RaftEvent;
-use flotilla_types::Fingerprint;
-use flotilla_types::legacy::{is_among_first, is_in_0_3};
-use std::borrow::Cow;
+use flotilla_types::Level;
 
-// How many variants each enum had in 0.3.0, and the last of them.
-const EVENTS: usize = 39; // Diverged
-const BUG_EFFECTS: usize = 11; // SnapshotNotSynced
-const RAFT_EVENTS: usize = 43; // RuleDiffers
-const RAFT_BUG_EFFECTS: usize = 25; // EarlierAnswerTaken
-
-/// Returns the digest that a file of `--record` stores for a step, whichever release writes it.
-#[must_use]
-pub fn effects_digest(effects: &Effects) -> u64 {
-    let Effects {
-        messages,
-        reads,
-        writes,
-        answers,
-        questions,
-        events,
-        discarded,
-    } = effects;
-    let events = Vec::from_iter(events.iter().filter_map(event_in_0_3));
-    Fingerprint::of(&(
-        messages, reads, writes, answers, questions, events, discarded,
-    ))
+/// A rule that only the states from some level on follow.
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum Rule {
+    /// The log has a founding, and the settings of the cache. `maxmemory` and the policies that
+    /// refuse writes are in force, and digests cover encoded bytes.
+    Founded,
+    /// The overrides of `config/cache_overrides.rs` count.
+    Overrides,
+    /// Servers compare what their caches contain.
+    ContentsCompared,
+    /// Servers keep their promises for leases across restarts.
+    Promises,
+    /// A returning follower needs a match with its leader's history.
+    Confirmation,
 }
 
-/// Returns the event as release 0.3.0 reported it, or `None` if it had no such event.
-#[must_use]
-pub fn event_in_0_3(event: &Event) -> Option<Cow<'_, Event>> {
-    if let Some(former) = former_form(event) {
-        return Some(Cow::Owned(former));
+impl Rule {
+    /// Returns the first level that has the rule.
+    pub(crate) const fn since(self) -> Level {
+        match self {
+            Rule::Founded => Level::TWO,
+            Rule::Overrides | Rule::ContentsCompared => Level::THREE,
+            Rule::Promises | Rule::Confirmation => Level::NINE,
+        }
     }
-    let is_known = match event {
-        Event::Raft(RaftEvent::KnownBug { mutant, effect }) => {
-            is_in_0_3(*mutant) && is_among_first(RAFT_BUG_EFFECTS, effect)
-        }
-        Event::Raft(event) => is_among_first(RAFT_EVENTS, event),
-        Event::KnownBug { mutant, effect } => {
-            is_in_0_3(*mutant) && is_among_first(BUG_EFFECTS, effect)
-        }
-        Event::ForeignSnapshotTrusted { mutant, .. } => is_in_0_3(*mutant),
-        event => is_among_first(EVENTS, event),
-    };
-    is_known.then_some(Cow::Borrowed(event))
+
+    pub(crate) fn holds_at(self, level: Level) -> bool {
+        level >= self.since()
+    }
 }
 
-/// Converts the events that release 0.3.0 reported in another form. Returns `None` for all others.
-fn former_form(event: &Event) -> Option<Event> {
-    Some(match event {
-        Event::Applied {
-            index,
-            command: command @ (Command::Compare | Command::SetParameters(_)),
-            taken,
-        } => Event::Applied {
-            index: *index,
-            command: command.stored().into_owned(),
-            taken: *taken,
-        },
-        Event::KeysRemoved { index, removed } => {
-            let mut removed = removed.clone();
-            for key in &mut removed {
-                if let RemovalReason::Evicted(policy) = &mut key.why {
-                    *policy = policy.nearest().into();
-                }
-            }
-            Event::KeysRemoved {
-                index: *index,
-                removed,
-            }
-        }
-        Event::ParametersChanged { parameters } => Event::SettingChanged {
-            name: Parameters::SETTING.into(),
-            value: parameters.to_string(),
-        },
-        &Event::ContentsDiffer { server, index } => Event::ServerDiffers { server, index },
-        _ => return None,
-    })
-}
+/// The level of a log without a founding.
+pub(crate) const UNFOUNDED: Level = Level::ONE;
+
+/// The level that a server's messages have once its log has a founding, whichever level that names.
+/// Every server can use it, so a request for it changes nothing, and statuses leave it out.
+pub(crate) const FOUNDED: Level = Rule::Founded.since();

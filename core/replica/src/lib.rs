@@ -30,7 +30,7 @@
 //! | `time`, `eviction` | log time and expiry; the reads and learning that drive eviction |
 //! | `status`, `consistency_check` | polling members and raising the feature level; divergence |
 //! | `leadership`, [`monitoring`] | stalled leaders; metrics, alerts, health and readiness |
-//! | `legacy_rules` | what differs in the entries and states of old feature levels |
+//! | `legacy` | what differs in the entries and states of old feature levels |
 //! | [`recording`] | the format of recordings, their replay, and what they show without one |
 //!
 //! Five *parts* can each be read alone: time, snapshots, the consistency check, eviction and
@@ -44,8 +44,7 @@ mod eviction;
 mod histories;
 mod io;
 mod leadership;
-pub mod legacy;
-mod legacy_rules;
+mod legacy;
 pub mod monitoring;
 mod persistence;
 pub mod recording;

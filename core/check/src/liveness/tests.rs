@@ -35,7 +35,11 @@ fn forged_failure(
 /// Asserts that some seed of the mode fails the check `name`, if the servers have the injected bug.
 fn assert_found(bug: &str, mode: RunMode, name: &str, words: &str) {
     let is_found = (0..40).any(|seed| {
-        let mut run = FaultyRun::new(mode, seed, Mutants::named(&[bug.into()]).expect("it exists"));
+        let mut run = FaultyRun::new(
+            mode,
+            seed,
+            Mutants::named(&[bug.into()]).expect("it exists"),
+        );
         while run.world().now() < run.ends() && run.step().is_some() {}
         let scenario = (**run.world().scenario()).clone();
         failure(scenario, name, run.ends()).is_some_and(|seen| seen.contains(words))
@@ -74,7 +78,11 @@ fn zz_matrix() {
     ] {
         let mut all = BTreeMap::new();
         for seed in 0..14 {
-            let mut run = FaultyRun::new(mode, seed, Mutants::named(&[bug.into()]).expect("it exists"));
+            let mut run = FaultyRun::new(
+                mode,
+                seed,
+                Mutants::named(&[bug.into()]).expect("it exists"),
+            );
             let mut liveness = LivenessChecker::of(run.world().scenario());
             while run.world().now() < run.ends()
                 && let Some(step) = run.step()

@@ -10,7 +10,7 @@ use super::history_name::{BINDS, HistoryName};
 use crate::config::Setup;
 use crate::config::cache_overrides::CacheOverrides;
 use crate::io::error::StopError;
-use crate::legacy_rules::{FOUNDED, UNFOUNDED};
+use crate::legacy::{FOUNDED, UNFOUNDED};
 use flotilla_types::StableHash;
 
 use crate::config::replicated_settings::marked;

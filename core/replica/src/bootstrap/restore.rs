@@ -6,7 +6,7 @@ use crate::config::Setup;
 use crate::consistency_check::applied_digest::AppliedDigest;
 use crate::io::Effects;
 use crate::io::error::StopError;
-use crate::legacy_rules::Rule;
+use crate::legacy::Rule;
 use crate::persistence::codec::{SnapshotEncoder, SnapshotHead};
 use crate::server::Replica;
 use flotilla_cache::Cache;

@@ -4,7 +4,7 @@
 //! from there keeps its limits, so other defaults hold only in one that was bootstrapped at level 3
 //! or later. Level 11 changes some defaults in every cluster.
 
-use crate::legacy_rules::Rule;
+use crate::legacy::Rule;
 use flotilla_cache::{
     AUTO_CAPACITY, ClusterSettings, Config, HIGHEST_TTL_MAX, NamedSettings, PolicyKind,
     later_policy, level_of_list,

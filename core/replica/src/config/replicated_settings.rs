@@ -15,7 +15,7 @@ use super::cache_overrides::are_overridden;
 use crate::bootstrap::bootstrap_id::BootstrapState;
 use crate::io::Effects;
 use crate::io::event::Event;
-use crate::legacy_rules::{FOUNDED, UNFOUNDED};
+use crate::legacy::{FOUNDED, UNFOUNDED};
 use crate::server::Replica;
 use flotilla_cache::{
     AddedConfig, Command, EvictionPolicy, NamedSettings, Restarted, known_at, level_of_list,

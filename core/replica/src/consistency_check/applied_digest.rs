@@ -3,7 +3,7 @@
 //! From level 2 on, they cover the bytes that files and messages have, so that every release and
 //! every target gets the same ones.
 
-use crate::legacy_rules::Rule;
+use crate::legacy::Rule;
 use flotilla_cache::{Applied, Cache};
 use flotilla_raft::{Entry, Payload};
 use flotilla_types::{Fingerprint, Level};

@@ -16,7 +16,7 @@ use super::term_history::Mark;
 use crate::io::Effects;
 use crate::io::error::StopError;
 use crate::io::event::Event;
-use crate::legacy_rules::Rule;
+use crate::legacy::Rule;
 use crate::shared::Shared;
 use flotilla_types::{Duration, Index, Instant, NodeId, Term};
 use serde::{Deserialize, Serialize};

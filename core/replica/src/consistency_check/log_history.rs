@@ -10,7 +10,7 @@
 use super::applied_digest::AppliedDigest;
 use super::term_history::{MAX_MARKS, Mark, TermHistory};
 use crate::bootstrap::bootstrap_id::{BootstrapState, FoundingEntry};
-use crate::legacy_rules::FOUNDED;
+use crate::legacy::FOUNDED;
 use flotilla_raft::{Entry, Log};
 use flotilla_types::{Index, Position};
 use serde::{Deserialize, Serialize};

@@ -4,7 +4,7 @@ use crate::bootstrap::bootstrap_id::FoundingEntry;
 use crate::consistency_check::applied_digest::AppliedDigest;
 use crate::consistency_check::term_history::TermHistory;
 use crate::io::error::StartError;
-use crate::legacy_rules::{FOUNDED, UNFOUNDED};
+use crate::legacy::{FOUNDED, UNFOUNDED};
 use crate::persistence::codec;
 use crate::persistence::snapshots::read_head;
 use flotilla_cache::{Command, StampedCommand};

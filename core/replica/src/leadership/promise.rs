@@ -3,7 +3,7 @@
 //!
 //! Invariant: the disk never names a shorter promise than one that a leader may still count on.
 
-use crate::legacy_rules::Rule;
+use crate::legacy::Rule;
 use crate::server::Replica;
 use crate::shared::Shared;
 use flotilla_cache::{Command, Raise, StampedCommand};

@@ -1,6 +1,6 @@
 //! Which of a cache's two limits it reaches first: the capacity, or `maxmemory`.
 
-use crate::legacy_rules::Rule;
+use crate::legacy::Rule;
 use flotilla_cache::Cache;
 
 /// A limit of the cache's size, and how much of it is used.

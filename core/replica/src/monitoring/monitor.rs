@@ -10,7 +10,7 @@ use super::fallbacks::Fallbacks;
 use super::health::{Connectivity, Health};
 use crate::bootstrap::Bootstrap;
 use crate::io::peer_report::PeerReport;
-use crate::legacy_rules::Rule;
+use crate::legacy::Rule;
 use crate::server::Replica;
 use flotilla_cache::EvictionPolicy;
 use flotilla_raft::{ClockJump, Progress, Role};

@@ -7,7 +7,7 @@ use crate::consistency_check::applied_digest::AppliedDigest;
 use crate::io::error::StopError;
 use crate::io::event::Event;
 use crate::io::{Effects, Outcome};
-use crate::legacy_rules::Rule;
+use crate::legacy::Rule;
 use crate::server::{Replica, mutants};
 use flotilla_cache::{
     Applied, Applier, Command, Keyspace, Lookups, NamedSettings, Notice, Operation, RedisCommand,

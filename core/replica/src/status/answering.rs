@@ -3,7 +3,7 @@
 
 use super::encoding::{Addition, Answer, Assurances, Question, Report, Statement};
 use crate::io::Effects;
-use crate::legacy_rules::FOUNDED;
+use crate::legacy::FOUNDED;
 use crate::server::Replica;
 use crate::time::Source;
 use flotilla_raft::Message;

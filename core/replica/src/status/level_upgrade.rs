@@ -6,7 +6,7 @@
 
 use super::{HeldRequests, INTERVAL};
 use crate::io::{Effects, Outcome, Request, RequestBody};
-use crate::legacy_rules::FOUNDED;
+use crate::legacy::FOUNDED;
 use crate::server::Replica;
 use crate::serving::pending_requests::RequestOrigin;
 use flotilla_cache::{Command, Raise, Refusal, StampedCommand};
