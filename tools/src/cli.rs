@@ -89,6 +89,9 @@ pub enum Command {
     Logs(LogsArgs),
     /// Grade students' submissions by replaying them against your copy of an exercise
     ///
+    /// If another release saved a submission, and its run fails in this one, it is marked "check by
+    /// hand", unless it failed for the student too.
+    ///
     /// Exit status: 0 if every submission was graded, whether right or wrong, 1 if some could not
     /// be graded, 2 if the exercise or the directory can't be read.
     #[command(after_help = examples(&["grade homework.toml answers --csv grades.csv"]))]

@@ -35,6 +35,12 @@ pub fn warn(text: &str) {
     anstream::eprintln!("{label} {}", terminal::message(text));
 }
 
+/// Like [`warn`], for something that needs no correction.
+pub fn note(text: &str) {
+    let label = console::style("note:").for_stderr().bold();
+    anstream::eprintln!("{label} {}", terminal::message(text));
+}
+
 pub fn error(text: &str) {
     let label = console::style("error:").for_stderr().red().bold();
     anstream::eprintln!("{label} {}", terminal::message(text));

@@ -1,5 +1,6 @@
 //! Many runs at once on several threads, with the same result as one after the other.
 
+use crate::output;
 use crate::verdict_counts::VerdictCounts;
 use anyhow::{Context, Error, ensure};
 use flotilla_core::check::failure_search::{CheckedRun, Coverage, Failure, JudgedTime, Verdict};
@@ -37,7 +38,7 @@ impl Job {
     }
 }
 
-/// Formats a job like `storm 17`, or `storm 17 3` if the level is not that of the seed.
+/// Formats a job like `storm 17`, or `storm 17 10` if the level is not that of the seed.
 impl fmt::Display for Job {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{} {}", self.mode.name(), self.seed)?;
@@ -49,15 +50,16 @@ impl fmt::Display for Job {
     }
 }
 
+/// Parses a feature level. One that no cluster runs at any more is taken as the oldest that does.
 pub fn read_level(text: &str) -> Result<Level, String> {
     let level = text.trim().parse().ok().and_then(Level::new);
-    let wrong = || {
-        format!(
-            "the feature level must be from 2 to {}, but is `{text}`",
-            Level::NEWEST
-        )
-    };
-    level.filter(|level| *level >= Level::TWO).ok_or_else(wrong)
+    let (oldest, newest) = (Level::OLDEST, Level::NEWEST);
+    let wrong = || format!("the feature level must be from {oldest} to {newest}, but is `{text}`");
+    let level = level.ok_or_else(wrong)?;
+    if level < oldest {
+        output::note(&format!("feature level {level} is taken as {oldest}"));
+    }
+    Ok(level.max(oldest))
 }
 
 impl FromStr for Job {

@@ -3,7 +3,7 @@
 use crate::cli::{RunArgs, Tell};
 use crate::file::{self, Input};
 use crate::output::println;
-use crate::scenario::{missed_steps, warn};
+use crate::scenario::{missed_steps, note, warn};
 use anyhow::{Context, Result};
 use flotilla_core::check::{self, Check, Checker};
 use flotilla_core::sim::{ScenarioFile, Timeline};
@@ -27,14 +27,12 @@ pub fn run(args: &RunArgs) -> Result<bool> {
     let seed = scenario.seed;
     let servers = scenario.nodes;
     println!("# {name}, seed {seed}, {servers} servers");
-    for line in scenario.notice.lines() {
-        println!("# {line}");
-    }
-
+    let mut refused = Vec::new();
     let end = scenario.end;
     let mut timeline = Timeline::new(scenario, Checker::default());
     timeline.run_until(end, u64::MAX, &mut |world, step| {
         warnings.extend(file.refusal(world, step));
+        refused.extend(world.refused_action(step).cloned());
         let explanation = step.events.iter().map(explain);
         for explanation in explanation.filter(|explanation| explanation.weight <= min_weight) {
             println!("{} {}", step.time, explanation.caption);
@@ -50,10 +48,13 @@ pub fn run(args: &RunArgs) -> Result<bool> {
     warnings.extend(file.unreached(world));
     warnings.extend(missed_steps(&file, &text));
     warnings.sort_by_key(|warning| warning.line);
-    // Print warnings beside the verdict, where they don't scroll away.
-    warn(&args.file, &warnings);
-
+    // Print the notice and the warnings beside the verdict, where they don't scroll away.
     let expectations = check::expectations(world, checker);
+    note(
+        &args.file,
+        &file.scenario.notice_after_run(&refused, &expectations),
+    );
+    warn(&args.file, &warnings);
     for expectation in &expectations {
         let met = if expectation.met { "met" } else { "NOT MET" };
         println!("{met}: {} ({})", expectation.what, expectation.found);

@@ -1,4 +1,4 @@
-//! Warns about the parts of a scenario file that have no effect.
+//! Warns about the parts of a scenario file that have no effect, and names the release that made it.
 
 use crate::output;
 use flotilla_core::sim::{ScenarioFile, Warning};
@@ -13,10 +13,18 @@ pub fn warn(path: &Path, warnings: &[Warning]) {
     }
 }
 
-/// Parses a scenario and prints its warnings, for a command that does not follow the file's own
-/// run.
+/// Prints a scenario's notice, if it has one.
+pub fn note(path: &Path, notice: &str) {
+    if !notice.is_empty() {
+        output::note(&format!("{}: {notice}", path.display()));
+    }
+}
+
+/// Parses a scenario and prints its notice and warnings, for a command that does not follow the
+/// file's own run.
 pub fn check(path: &Path, text: &str) -> anyhow::Result<()> {
     let file = ScenarioFile::parse(text)?;
+    note(path, &Session::parse(text)?.origin_notice());
     warn(path, file.warnings());
     warn(path, &refusals(&file));
     Ok(())

@@ -29,6 +29,12 @@ impl Playground {
         Ok(self.0.answer_exercise(answered)?)
     }
 
+    /// Stores in the answer whether it meets the goals, and how the test of its rule went.
+    #[wasm_bindgen(js_name = judgeAnswer)]
+    pub fn judge_answer(&mut self, rule_passed: Option<bool>) {
+        self.0.judge_answer(rule_passed);
+    }
+
     /// Lists the goals that an exercise made from this run could have.
     #[wasm_bindgen(js_name = exerciseChoices, unchecked_return_type = "ExerciseChoices")]
     pub fn exercise_choices(&self, solution: &[u32]) -> Result<JsValue, JsError> {

@@ -259,6 +259,13 @@ impl Playground {
         self.0.begins_again_for(id)
     }
 
+    /// Names the release that made the scenario, and what no longer applies in this one.
+    #[wasm_bindgen(js_name = originNotice)]
+    #[must_use]
+    pub fn origin_notice(&self) -> String {
+        self.0.origin_notice()
+    }
+
     /// Opens the text of a scenario file as a new branch. Returns the former branch's name.
     #[wasm_bindgen(js_name = openAsBranch)]
     pub fn open_as_branch(&mut self, text: &str, name: &str) -> Result<String, JsError> {

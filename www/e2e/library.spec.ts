@@ -5,19 +5,10 @@ import { fileURLToPath, pathToFileURL } from 'node:url';
 import { format } from 'node:util';
 import { runInNewContext } from 'node:vm';
 import { test } from '@playwright/test';
-import {
-  Cluster,
-  CommandError,
-  ConnectionError,
-  type CreateOptions,
-  type Release,
-} from '../library/cluster';
+import { Cluster, CommandError, ConnectionError } from '../library/cluster';
 import { HEADER } from '../src/state/share/newest-level';
 import { ADDRESS } from './browser';
 import { test as browserTest, expect, open } from './cluster';
-
-const createNewest = (options: CreateOptions): Promise<Cluster> =>
-  Cluster.create({ release: HEADER.split('"')[1] as Release, ...options });
 
 test('a write survives a leader crash, and the restarted server catches up @main', async () => {
   const cluster = await Cluster.create({ servers: 3, seed: 7 });
@@ -83,7 +74,7 @@ test('transactions and blocking commands use a connection, whose loss is reporte
 
 test('clients race through a failover, and the same program has the same history', async () => {
   async function race(microtasks: number): Promise<string> {
-    const cluster = await createNewest({ clients: 8, seed: 7 });
+    const cluster = await Cluster.create({ clients: 8, seed: 7 });
     const attempts = Array.from({ length: 8 }, async () => {
       const client = cluster.client();
       const reply = await client.command('SET', 'lock', client.name, 'NX');
@@ -100,7 +91,7 @@ test('clients race through a failover, and the same program has the same history
 });
 
 test('each client has its own transaction, and sends its commands in order', async () => {
-  const cluster = await createNewest({ clients: 2 });
+  const cluster = await Cluster.create({ clients: 2 });
   const clients = [cluster.client(), cluster.client()];
   await Promise.all(clients.map((client) => client.command('WATCH', 'owner')));
   const results = clients.map((client) => {
@@ -113,7 +104,7 @@ test('each client has its own transaction, and sends its commands in order', asy
 });
 
 test('a blocked client wakes at a push, or else times out', async () => {
-  const cluster = await createNewest({ clients: 1, timeout: 1000 });
+  const cluster = await Cluster.create({ clients: 1, timeout: 1000 });
   const client = cluster.client();
   const job = client.command('BLPOP', 'jobs', 0);
   await client.sleep(200);
@@ -123,7 +114,7 @@ test('a blocked client wakes at a push, or else times out', async () => {
 });
 
 test('the rest of a transaction is not sent after its server crashes', async () => {
-  const cluster = await createNewest({ clients: 1 });
+  const cluster = await Cluster.create({ clients: 1 });
   const client = cluster.client();
   const begun = client.command('MULTI');
   const rest = Promise.allSettled([1, 2].map(() => client.command('INCR', 'visits')));
@@ -135,7 +126,7 @@ test('the rest of a transaction is not sent after its server crashes', async () 
 });
 
 test('an error tells whether its command may have taken effect', async () => {
-  const cluster = await createNewest({ clients: 1, timeout: 8000 });
+  const cluster = await Cluster.create({ clients: 1, timeout: 8000 });
   const client = cluster.client();
   const outcome = (name: string, ...args: string[]): Promise<unknown> =>
     client.command(name, ...args).catch((error) => {
@@ -159,7 +150,7 @@ test('an error tells whether its command may have taken effect', async () => {
 });
 
 test('a connection that fails takes simulated time, so a worker outlasts an outage', async () => {
-  const cluster = await createNewest({ servers: 1, clients: 2 });
+  const cluster = await Cluster.create({ servers: 1, clients: 2 });
   const [worker, operator] = [cluster.client(), cluster.client()];
   cluster.command('RPUSH', 'jobs', 'a');
   cluster.crash(1);
@@ -176,7 +167,7 @@ test('a connection that fails takes simulated time, so a worker outlasts an outa
 });
 
 test('every failure lets the event loop run', async () => {
-  const cluster = await createNewest({ servers: 1, clients: 1 });
+  const cluster = await Cluster.create({ servers: 1, clients: 1 });
   const client = cluster.client();
   async function expectToYield(fail: () => Promise<unknown>): Promise<void> {
     let hasRun = false;
@@ -209,7 +200,7 @@ test('waits end although fake timers were on before the import', async () => {
 });
 
 test('sleeps end by deadline and then by age, always take time, and reject at `free`', async () => {
-  const cluster = await createNewest({ clients: 1 });
+  const cluster = await Cluster.create({ clients: 1 });
   const client = cluster.client();
   const start = cluster.time;
   const woken: string[] = [];
@@ -273,7 +264,7 @@ test('a cache lists each type of value as its command does', async () => {
 
 test("`limits: 'server'` allows what the defaults refuse, and `settings` override it", async () => {
   const small = await Cluster.create();
-  const large = await createNewest({ limits: 'server' });
+  const large = await Cluster.create({ limits: 'server' });
   const commands: [string, ...(string | number)[]][] = [
     ['SET', 'k'.repeat(300), 1],
     ['SET', 'key', 'v'.repeat(300_000)],
@@ -293,22 +284,23 @@ test("`limits: 'server'` allows what the defaults refuse, and `settings` overrid
   // Escaping makes this line four times as long as the largest value.
   expect(small.command('SET', 'key', new Uint8Array(64 << 10))).toBe('OK');
 
-  const own = await createNewest({ limits: 'server', settings: { 'cache.key_bytes': 10 } });
+  const own = await Cluster.create({ limits: 'server', settings: { 'cache.key_bytes': 10 } });
   expect(own.command('CONFIG', 'GET', 'cache.key_bytes')).toEqual(['cache.key_bytes', '10']);
 });
 
-test('a cluster has the fingerprint of the first release that had its options', async () => {
-  for (const [options, fingerprint] of [
-    [{}, '9dd1cf8ad8264a91'],
-    [{ clients: 3 }, '6d0026f7db68041e'],
-  ] as const) {
+test('a cluster runs at the newest level, and the option release has no effect', async () => {
+  const fingerprints = new Set<string>();
+  for (const options of [{}, { release: '0.8.0' }, { release: '0.10.0' }]) {
     const cluster = await Cluster.create({ seed: 7, ...options });
-    cluster.advance(500 - cluster.time);
-    expect(cluster.fingerprint).toBe(fingerprint);
+    expect(cluster.command('CONFIG', 'GET', 'level')).toEqual(['level', HEADER.match(/\d+/)?.[0]]);
+    fingerprints.add(cluster.fingerprint);
   }
+  expect(fingerprints.size).toBe(1);
+});
 
-  const newest = await createNewest({});
-  expect(newest.command('CONFIG', 'GET', 'level')).toEqual(['level', HEADER.match(/\d+/)?.[0]]);
+test('a scenario of a lower level runs at level 10', async () => {
+  const cluster = await Cluster.open('flotilla = 1\nname = "Old"\nend = "5s"\nnodes = 3');
+  expect(cluster.command('CONFIG', 'GET', 'level')).toEqual(['level', '10']);
 });
 
 test('a scenario with an injected bug reports its violations', async () => {
@@ -337,7 +329,6 @@ test('a bad argument throws a clear error, and leaves the cluster usable', async
   await expect(Cluster.create({ servers: 10 })).rejects.toThrow('servers is 10, but must be');
   await expect(Cluster.create({ nodes: 5 } as never)).rejects.toThrow('one of: servers, seed');
   await expect(Cluster.create({ limits: 'real' as never })).rejects.toThrow('limits is "real"');
-  await expect(Cluster.create({ release: '0.9' as never })).rejects.toThrow('one of: 0.8.0');
   await expect(Cluster.create({ bugs: ['votes-thrice'] })).rejects.toThrow(
     'a name in bugs is "votes-thrice", but must be an injected bug. Did you mean `votes-twice`?',
   );
@@ -494,7 +485,7 @@ for (const name of ['race.mjs', 'recipes.mjs']) {
 }
 
 browserTest("a cluster's link opens the same history", async ({ page }) => {
-  const cluster = await createNewest({ seed: 7, clients: 2, limits: 'server' });
+  const cluster = await Cluster.create({ seed: 7, clients: 2, limits: 'server' });
   cluster.command('SET', 'color', '"grün"\n');
   // Continue past the end of the scenario that `create` writes.
   cluster.advance(10_000);

@@ -1,9 +1,23 @@
-/** Links that earlier versions made still open the same moment. Never change the recorded links. */
+/**
+ * Links that earlier releases made open at their time, with their content and a notice. Never
+ * change the recorded links.
+ */
 import { readFile } from 'node:fs/promises';
+import type { Page } from '@playwright/test';
 import { storyOfLesson } from '../src/state/lessons/legacy';
-import { atStep, expect, open, seed, step, test, time, title } from './cluster';
+import { fromFragment } from '../src/state/share/link';
+import { atStep, expect, open, seed, test, title } from './cluster';
 import { isAt, type Moment } from './moment';
 import { Tab } from './tab';
+
+declare const flotilla: { toml: () => string };
+
+/** Asserts that the run would be saved with each action of the link. */
+async function hasActionsOf(page: Page, link: string): Promise<void> {
+  const actions = (toml = '') => toml.match(/\bat = "[^"]+", do = "\w+"/g) ?? [];
+  const linked = fromFragment(link.slice(link.indexOf('#')))?.toml;
+  expect(actions(await page.evaluate(() => flotilla.toml()))).toEqual(actions(linked));
+}
 
 interface Golden {
   what: string;
@@ -11,36 +25,24 @@ interface Golden {
   name: string;
   seed: string;
   time: number;
-  step: number;
 }
 const GOLDEN: Golden[] = JSON.parse(
   await readFile(new URL('../../tests/released/0.1.0/links.json', import.meta.url), 'utf8'),
 );
-const FINGERPRINTS = await readFile(
-  new URL('../../tests/fingerprints.txt', import.meta.url),
-  'utf8',
-);
-
 for (const golden of GOLDEN) {
-  test(`a link ${golden.what} opens the same moment as ever`, async ({ page }) => {
-    const recorded = FINGERPRINTS.split('\n').find((line) =>
-      line.startsWith(`link ${golden.what} `),
-    );
-    const fingerprint = recorded?.split(' ').at(-1) ?? 'none is recorded';
+  test(`a link ${golden.what} opens at its time`, async ({ page }) => {
     await open(page, golden.link);
-    await expect.poll(() => time(page)).toBe(golden.time);
-    expect(await step(page)).toBe(golden.step);
+    await isAt(page, golden);
     await expect(title(page)).toHaveText(golden.name);
     expect(await seed(page)).toBe(golden.seed);
-    await page.getByRole('button', { name: 'Share' }).click();
-    await expect(page.locator('[data-fingerprint]')).toHaveText(fingerprint);
+    await hasActionsOf(page, golden.link);
   });
 }
 
 test('a link with a former eviction policy says which one replaces it', async ({ page }) => {
   const golden = GOLDEN.find(({ what }) => what.startsWith('with settings'));
   await open(page, golden?.link);
-  await expect(page.locator('[data-notice]')).toHaveText(
+  await expect(page.locator('[data-notice]')).toContainText(
     'Flotilla no longer has the eviction policy sieve: this scenario uses s3-fifo.',
   );
 });
@@ -48,14 +50,12 @@ test('a link with a former eviction policy says which one replaces it', async ({
 const IN_A_LESSON =
   '?lesson=figure-8#s1=nVTBbtswDL3rKwifNsAI4iTO2gG5DjvvGgSBYtOJVlnyJDluUOzfR8ru4rhrgPUmUY-Pj6TIStugtJawgUwYWSMdkm_q2DqEh0TIg20Dm5JEvFrBVhBOCD9kFaCRDboZmAw0yjN6kAbQBHeJKHQ1ZGANhM6yoVJnBI_ujI6RJRRO-hN6IsihU8YzsUCNRVDkVVnXcyxS6JwKkd4SxA0xZIhKPOtWpsTnCWkGDn2QLngiGOhhTC8i_bJ3s42iCAyxuhwiBAtm-RWM7UBCLX9aknGBk_Tgg3VYggoxTt36QKhALHWtApnhgiGFAxay9Uj5icK2ROu53GTuZRABh7ZUkJhgpPuOVOY3dVxSLrKgvMZCgrXpIJ7D9vVj9dYgZRxOLOSTHxLOZ6vZ4vOMm-mRQlPPM4HkTQ3O5j4RxpbEv4FcyOjB560AeOFKEyifz2ufpFBavjVtoHOhFQllrhSe8MIPByv55Sx1G_-TITUJ_E5HTI-3TNQixQHJcnS2bWLgLTEudilslymsUsh3uylH_hE1VJ6pmPVYTPw-dONiMNEtNsvyMVh5q2XAKzyfwr_c4f4v8GICXtyU8IRST9KaIIZReD-z9fxxBPfadvtS-SeyVPQdaBbJJf_rvbzrXcRuVM7WfS9ojjawmrpkd_VNE16v7lZ-Al_frc3o9d-JvpfnyPGN4Ek7H67QI958Ttpn48_Jbjshto426k7IpqGZ3PP08z7ixaxMpdXxFPb9W28U257P73i19LwiqBqHlZ3TQIstPjc0_cRqfEd7hWc9uJaW7K9W6tcL7e6Slupwi5PCMV6A5V1nRvwB&t=1650817&n=332&l=vZXBbsIwDIbfxeduSkBjVV5jV3PYGAMkcKfBtAPqu892myxpaKpxqDjQpv_vxE7i7wqHd3DwoSR4qKECXr2zFZw4P8f31VZmzYM61xncFeyjkb_Nvjlstio975sfAicztW0Fb9sdN2bRmE4qGbBwZa0xhuWX7Se4pa1Z2wfziidT2-egWC5YsZhQsOTrW6fjp13zenzRHSxYKrg0p6MkHZESqUclBlYiIHla8rP8aC5iIs2ITKT5mIk0FzSRpqjpNzWQk6uu6ERhp3wJ9OST8IdPpNARsAMo-raAAi15y6mF2hnkm-cWKkZRmkUSUkkah_QslbEJmA4CMU7vXRtX78bShKtRRD1l8h4BKDF0cI0cfZOPPNJjBx6BZmGW_zuEJKlDSRo5hCh5vpmsv0rFlJWbkSfgSMbGwFsOwfBVc07fgU_4W1xuXgmFcHGHMs9qunKJZKQC4wVI3HkS2QGoYz2jOTnmgc3-mKt7jYTUAZpvd0ZopFuIVo-HtPaybgZuoQHT3BO0ebCyRzXHT1nNjSaCNVJCa6Qc1-E6IkHb_gI';
 
-test('a link into a replaced lesson opens the same moment as ever, and offers the story', async ({
-  page,
-}) => {
+test('a link into a replaced lesson opens at its time, and offers the story', async ({ page }) => {
   await open(page, IN_A_LESSON);
-  await expect.poll(() => time(page)).toBe(1_650_817);
-  expect(await step(page)).toBe(332);
+  await isAt(page, { time: 1_650_817 });
   await page.getByRole('button', { name: 'Open the story' }).click();
   await expect(title(page)).toHaveText('An entry from an older term');
+  await expect(page.locator('[data-notice]')).toHaveCount(0);
 });
 
 test('the address of a replaced lesson opens its subject in the story', async ({ page }) => {
@@ -84,12 +84,13 @@ for (const [release, summary] of [
 ] as const) {
   const links: Link[] = JSON.parse(await readFile(released(`${release}/links.json`), 'utf8'));
   for (const { what, link, lesson, ...moment } of links) {
-    test(`a link of ${release} ${what} opens the same moment`, async ({ page }) => {
+    test(`a link of ${release} ${what} opens at its time`, async ({ page }) => {
       await open(page, link);
+      await isAt(page, moment);
       if (lesson && storyOfLesson(lesson))
         await expect(page.getByText('Open the story')).toBeVisible();
       else if (lesson) await expect(page.locator(`[data-lesson="${lesson}"]`)).toBeVisible();
-      await isAt(page, moment);
+      await hasActionsOf(page, link);
     });
   }
 
@@ -110,7 +111,7 @@ for (const [release, summary] of [
 }
 
 for (const release of ['0.4.0', '0.5.0', '0.6.0', '0.7.0', '0.8.0', '0.9.0', '0.10.0']) {
-  test(`a link of ${release} to a comparison has the same runs`, async ({ page }) => {
+  test(`a link of ${release} to a comparison has all its runs`, async ({ page }) => {
     const comparison = JSON.parse(await readFile(released(`${release}/comparison.json`), 'utf8'));
     await Tab.show(page, `./${comparison.link}`);
     // A ready-made question may fold this measure.
@@ -118,8 +119,7 @@ for (const release of ['0.4.0', '0.5.0', '0.6.0', '0.7.0', '0.8.0', '0.9.0', '0.
     const waits = page.getByRole('listitem', { name: 'Longest wait' });
     // On a busy machine, all 40 runs may take longer than an assertion waits.
     await waits.getByRole('button').nth(39).waitFor();
-    for (const name of comparison.longest_waits)
-      await expect(waits.getByRole('button', { name })).toBeVisible();
+    await hasActionsOf(page, comparison.link);
   });
 
   test(`a link of ${release} to a trace ends with the same failure`, async ({ page }) => {

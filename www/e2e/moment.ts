@@ -2,26 +2,19 @@
 import type { Page } from '@playwright/test';
 import { expect, settled } from './cluster';
 
+/** The files also have a step number and a fingerprint, which hold only within their release. */
 export interface Moment {
   time: number;
-  step: number;
-  fingerprint: string;
 }
 
-declare const flotilla: {
-  time: number;
-  step: number;
-  ask: (query: 'fingerprint') => Promise<string>;
-};
+declare const flotilla: { time: number };
 
-/** Waits for the moment. It reads `window.flotilla`, which is stable, unlike the layout. */
+/**
+ * Waits for the moment's time, and for the notice that another release has made the run. It reads
+ * `window.flotilla`, which is stable, unlike the layout.
+ */
 export async function isAt(page: Page, moment: Moment): Promise<void> {
+  await expect(page.locator('[data-notice]')).toContainText(/Flotilla 0\.\d+\.0/);
   await settled(page);
-  const shown = (): Promise<Moment> =>
-    page.evaluate(async () => ({
-      fingerprint: await flotilla.ask('fingerprint'),
-      time: flotilla.time,
-      step: flotilla.step,
-    }));
-  await expect.poll(shown).toEqual(moment);
+  await expect.poll(() => page.evaluate(() => flotilla.time)).toBe(moment.time);
 }

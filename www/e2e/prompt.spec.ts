@@ -133,21 +133,11 @@ async function openSmall(page: Page, file: string): Promise<void> {
   await useRealSpeed(page);
 }
 
-test('at level 1 the prompt asks before it raises the level', async ({ page }) => {
+test('the prompt sends any command in a scenario that names level 1', async ({ page }) => {
   await openSmall(page, atLevel(1, SMALL));
   await client(page, 1).click();
-  await enter(page, 'SET a 1');
-  await expect(waiting(page)).toContainText('Send CONFIG SET level 2 first?');
-  await button(page, 'Cancel').click();
-  expect(await page.evaluate(() => flotilla.toml())).not.toContain('do = ');
-
-  await enter(page, 'SWAPDB 0 1');
-  await button(page, 'Raise the level').click();
-  await expect(inputs(page)).toHaveText(['c1> CONFIG SET level 2', 'c1> SWAPDB 0 1']);
-  await button(page, 'Skip to reply').click();
-  await expect(replies(page).last()).toContainText('CONFIG SET level 3');
-  await type(page, 'CONFIG SET level 3', 'OK');
   await type(page, 'SWAPDB 0 1', 'OK');
+  await type(page, 'CONFIG GET level', '1) "level"\n2) "10"');
 });
 
 test('the prompt refuses a huge paste, helps by example, and outlasts a reload', async ({
@@ -313,7 +303,7 @@ test('commands go through the cluster, and are actions of the run', async ({ pag
 });
 
 test('commands of all types work, and the cache card shows their members', async ({ page }) => {
-  await openSmall(page, atLevel(2, SMALL));
+  await openSmall(page, SMALL);
   await client(page, 1).click();
   await field(page).fill('zincr');
   await field(page).press('Tab');
@@ -356,20 +346,17 @@ test.describe('on a phone, at the first visit', () => {
     storageState: { cookies: [], origins: [] },
   });
 
-  isolatedTest(
-    'a command needs no other level, and a busy client sends it at once',
-    async ({ page }) => {
-      await open(page);
-      await page.locator('[data-client="1"]').tap();
-      await panel(page).getByRole('button', { name: 'INCR visits' }).tap();
-      await button(page, 'Skip to reply').tap();
-      await expect(replies(page)).toHaveText([/^\(integer\) \d+$/]);
-      await settled(page);
-      await useRealSpeed(page);
-      await type(page, 'EXISTS visits', '(integer) 1');
-      await expect(replies(page).last()).toBeInViewport({ ratio: 1 });
-      await expect(field(page)).toBeInViewport({ ratio: 1 });
-      await fits(page);
-    },
-  );
+  isolatedTest('a busy client sends a command at once', async ({ page }) => {
+    await open(page);
+    await page.locator('[data-client="1"]').tap();
+    await panel(page).getByRole('button', { name: 'INCR visits' }).tap();
+    await button(page, 'Skip to reply').tap();
+    await expect(replies(page)).toHaveText([/^\(integer\) \d+$/]);
+    await settled(page);
+    await useRealSpeed(page);
+    await type(page, 'EXISTS visits', '(integer) 1');
+    await expect(replies(page).last()).toBeInViewport({ ratio: 1 });
+    await expect(field(page)).toBeInViewport({ ratio: 1 });
+    await fits(page);
+  });
 });

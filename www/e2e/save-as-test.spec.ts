@@ -1,8 +1,6 @@
-/**
- * A run becomes a test. The file that the page saves here is in `tests/released`, where a native
- * test runs it.
- */
+/** A run becomes a test. `core/view` tests that such a file passes. */
 import { readFile } from 'node:fs/promises';
+import { HEADER } from '../src/state/share/newest-level';
 import {
   alertOf,
   card,
@@ -19,7 +17,7 @@ import {
 
 test.use(STEPS_OFF);
 
-const START = `flotilla = 1
+const START = `${HEADER}
 name = "Saved from the page"
 about = """
 A run that was played in the page and saved as a test: the leader crashes, a client writes to the next one,
@@ -28,12 +26,10 @@ seed = 5
 end = "6s"
 nodes = 3
 `;
-const KEPT = new URL(
-  '../../tests/released/0.1.0/scenarios/saved-from-the-page.toml',
-  import.meta.url,
-);
 
-test('a run is saved as the very test that the repository has', async ({ page }) => {
+test('a run is saved as a test with its actions, and with what is true at its end', async ({
+  page,
+}) => {
   await open(page);
   await drop(page, 'begun.toml', START);
   await expect(title(page)).toHaveText('Saved from the page');
@@ -66,7 +62,12 @@ test('a run is saved as the very test that the repository has', async ({ page })
   await panel.getByRole('button', { name: 'Save saved-from-the-page.toml' }).click();
   const download = await saved;
   expect(download.suggestedFilename()).toBe('saved-from-the-page.toml');
-  expect(await readFile(await download.path(), 'utf8')).toBe(await readFile(KEPT, 'utf8'));
+  const text = await readFile(await download.path(), 'utf8');
+  expect(text).toContain(`${HEADER}\nname = "Saved from the page"`);
+  expect(text.match(/(?<=do = ")\w+/g)).toEqual(['crash', 'put', 'restart']);
+  const expected = text.split('[expect]')[1];
+  for (const line of ['leader = true', 'answered = true', 'equal = true', 'colour = "blue"'])
+    expect(expected).toContain(line);
 });
 
 test('the page explains that a run is too long for a test', async ({ page }) => {

@@ -4,12 +4,14 @@
  */
 import type { Locator, Page } from '@playwright/test';
 import { arrangeStage } from '../src/drawing/arrangement';
+import { HEADER } from '../src/state/share/newest-level';
 import {
   accessibleInBothThemes,
   atStep,
   cached,
   card,
   command,
+  drop,
   expect,
   FIRST_STORIES,
   goTo,
@@ -206,6 +208,41 @@ test('a step that the reader has prevented says so, and offers the way back', as
   await expect(current(page)).toContainText('this step never comes');
   await button(page, 'Back to the story').click();
   await expect(cached(page, 1, 'color')).toHaveText('red');
+});
+
+test('a story shows the text of each step, even if its event never comes', async ({ page }) => {
+  const file = `${HEADER}
+name = "Missed steps"
+end = "2s"
+nodes = 3
+steps = [
+  { title = "a", text = "It is elected.", event = "leader" },
+  { title = "b", text = "It crashes.", event = "crashed" },
+  { title = "c", text = "It commits.", event = "committed" },
+  { title = "d", text = "It sends.", at = "1s", event = "sent" },
+  { title = "e", text = "It restarts.", event = "crashed" },
+]`;
+  const steps = [
+    ['It is elected.', 0],
+    ['It crashes.', 1],
+    ['It commits.', 1],
+    ['It sends.', 0],
+    ['It restarts.', 1],
+  ] as const;
+  await open(page);
+  await drop(page, 'missed.toml', file);
+
+  for (const [name, order] of [
+    ['Next', steps],
+    ['Back', steps.toReversed()],
+  ] as const) {
+    for (const [index, [text, warnings]] of order.entries()) {
+      if (index > 0) await button(page, name).click();
+      await expect(current(page)).toContainText(text);
+      await expect(current(page).getByText('this step never comes')).toHaveCount(warnings);
+      await settled(page);
+    }
+  }
 });
 
 test('a key is followed from the stage, from a table and by its name', async ({ page }) => {

@@ -11,7 +11,7 @@ import {
   serverId,
 } from './arguments.js';
 import { AsyncClient } from './client.js';
-import { createRun, OPTIONS_OF_0_9 } from './create.js';
+import { CREATE_OPTIONS, createRun } from './create.js';
 import { decodeReply, encodeCommand } from './encoding.js';
 import { load } from './load.js';
 import { Run } from './run.js';
@@ -71,7 +71,7 @@ export class Cluster {
    * returns after a simulated minute, and `leader` may be undefined.
    */
   static async create(options: CreateOptions = {}): Promise<Cluster> {
-    checkOptions(options, ['servers', 'seed', 'release', ...OPTIONS_OF_0_9, ...OPEN_OPTIONS]);
+    checkOptions(options, [...CREATE_OPTIONS, ...OPEN_OPTIONS]);
     const timeout = microseconds('timeout', options.timeout ?? DEFAULT_TIMEOUT);
 
     await load(options.wasm);

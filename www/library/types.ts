@@ -19,18 +19,13 @@ export interface OpenOptions {
   wasm?: WasmSource;
 }
 
-export type Release = '0.8.0' | '0.9.0' | '0.10.0' | '0.11.0';
-
 export interface CreateOptions extends OpenOptions {
   /** The number of servers, from 1 to 9. Defaults to 3. */
   servers?: number;
   /** The seed of all random choices. Defaults to 0. */
   seed?: number;
-  /**
-   * The release whose behavior and feature level to simulate. Defaults to 0.8.0, or to 0.9.0 with
-   * `clients`, `settings`, `bugs` or `limits`, so that an upgrade never changes a history.
-   */
-  release?: Release;
+  /** @deprecated Has no effect: the package simulates the server of its own version. */
+  release?: string;
   /** How many clients `Cluster.client` can return, up to 63. Defaults to 0. */
   clients?: number;
   /** Scenario settings by their paths, such as `{ 'network.latency': '20ms' }`. */

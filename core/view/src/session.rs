@@ -13,6 +13,7 @@
 //! - `story.rs` has the steps of a scenario's story, and `walkthrough.rs` those of any run.
 //! - `incidents.rs` has the run's incidents, and `exercise.rs` a student's task.
 //! - `checks.rs` has invariants, clients' requests and injected bugs.
+//! - `origin.rs` tells what no longer applies in a scenario of another release.
 //! - `library.rs` has what only the npm package needs.
 
 use crate::analysis::causes;
@@ -52,6 +53,7 @@ mod idle;
 mod incidents;
 mod key_history;
 pub(super) mod library;
+mod origin;
 pub(super) mod prompt;
 mod recording;
 mod recovery;
@@ -276,12 +278,14 @@ impl Session {
     }
 
     /// Does something at the moment shown. If the run had gone further, that history is kept as a
-    /// branch, and its name is returned.
+    /// branch, and its name is returned. A message that the action names by its id is stored by its
+    /// sender, receiver, kind and number.
     ///
     /// # Errors
     /// The action names something that does not exist.
     pub fn act(&mut self, action: Action) -> Result<Option<String>, ConfigError> {
         self.check_allowed(self.timeline.cursor(), &action)?;
+        let action = self.timeline.world().network().name_message(action);
         let shown_step = self.timeline.world().steps();
         let former = self.timeline.has_future().then(|| self.current_branch());
         let step = self.timeline.act(action)?;
@@ -474,6 +478,13 @@ impl Session {
                 .collect()
         };
 
+        let is_of_other_release = !scenario.origin.is_current();
+        let changed = if is_of_other_release {
+            ""
+        } else {
+            &scenario.notice
+        };
+
         ScenarioView {
             name: scenario.name.clone(),
             about: scenario.about.clone(),
@@ -481,7 +492,8 @@ impl Session {
             nodes: scenario.nodes,
             actions: self.actions(),
             mutants,
-            notice: format!("{} {}", scenario.notice, self.notice).trim().into(),
+            notice: format!("{changed} {}", self.notice).trim().into(),
+            is_of_other_release,
         }
     }
 

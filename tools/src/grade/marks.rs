@@ -3,7 +3,7 @@
 use super::submissions::File;
 use crate::cli::GradeArgs;
 use crate::file::{self, Input};
-use crate::scenario::warn;
+use crate::scenario::{note, warn};
 use anyhow::{Context, Result, anyhow, bail, ensure};
 use flotilla_core::check::{Checker, RuleFailure, RuleVerdict, test_rules};
 use flotilla_core::sim::{Exercise, Observer, Scenario, ScenarioFile, Warning, World, own_actions};
@@ -27,6 +27,27 @@ pub enum Part {
     Rule(RuleKind),
 }
 
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub enum Mark {
+    Pass,
+    Fail,
+    /// It fails in this release, but may have passed in the student's. It gives no point.
+    CheckByHand,
+}
+
+impl From<bool> for Mark {
+    fn from(is_right: bool) -> Mark {
+        if is_right { Mark::Pass } else { Mark::Fail }
+    }
+}
+
+/// The result of simulating an answer. Unlike an answer that is not allowed, it can change with a
+/// release.
+enum Simulated {
+    Passes,
+    Fails(String),
+}
+
 /// The teacher's copy of the exercise, against which answers are graded.
 pub struct Teacher {
     pub scenario: Scenario,
@@ -43,14 +64,15 @@ pub struct Row {
     pub file: String,
     pub student: String,
     pub predictions: Vec<String>,
-    /// For each part, whether it is right. `None` if the file could not be graded.
-    pub marks: Option<Vec<bool>>,
+    /// The mark of each part. `None` if the file could not be graded.
+    pub marks: Option<Vec<Mark>>,
     pub notes: Vec<String>,
 }
 
 impl Teacher {
     pub fn read(args: &GradeArgs) -> Result<Teacher> {
         let (file, exercise) = parse(&file::read(&args.exercise, Input::Scenario)?)?;
+        note(&args.exercise, &file.scenario.notice);
         warn(&args.exercise, file.warnings());
         let scenario = file.scenario.clone();
         ensure!(
@@ -121,7 +143,7 @@ impl Teacher {
         row
     }
 
-    fn marks(&self, path: &Path, row: &mut Row) -> Result<Vec<bool>> {
+    fn marks(&self, path: &Path, row: &mut Row) -> Result<Vec<Mark>> {
         let (file, Exercise { answer, .. }) = parse(&file::read(path, Input::Scenario)?)?;
         let submitted = &file.scenario;
         row.student = answer.student.trim().into();
@@ -135,6 +157,12 @@ impl Teacher {
         row.notes.extend(self.differences(submitted));
         row.notes.extend(self.new_warnings(file.warnings()));
 
+        let other_release = match &answer.release {
+            Some(release) => (release != env!("CARGO_PKG_VERSION")).then(|| release.clone()),
+            None => (!submitted.origin.is_current()).then(|| submitted.origin.to_string()),
+        };
+        let other_release = other_release.as_deref();
+
         let task = &self.exercise.exercise;
         let judge = |part: &Part| match *part {
             Part::Question(index) => {
@@ -143,17 +171,23 @@ impl Teacher {
                     let number = index + 1;
                     row.notes.push(format!("no answer to question {number}"));
                 }
-                given == self.exercise.questions[index].right.as_ref()
+                Mark::from(given == self.exercise.questions[index].right.as_ref())
             }
-            Part::Goals => passes(self.check_goals(&file, &mut row.notes), &mut row.notes),
-            Part::Rule(kind) => passes(self.check_rule(kind, submitted), &mut row.notes),
+            Part::Goals => {
+                let result = self.check_goals(&file, &mut row.notes);
+                mark(result, answer.goals_met, other_release, &mut row.notes)
+            }
+            Part::Rule(kind) => {
+                let result = self.check_rule(kind, submitted);
+                mark(result, answer.rule_passed, other_release, &mut row.notes)
+            }
             Part::Bug => {
                 let named = match answer.bug.as_str() {
                     "" => Err(anyhow!("names no bug")),
                     bug if Some(bug) == task.hidden_bug(&self.scenario) => Ok(()),
                     bug => Err(anyhow!("names the bug {bug}")),
                 };
-                passes(named, &mut row.notes)
+                Mark::from(named.map_err(|why| row.notes.push(why.to_string())).is_ok())
             }
         };
         Ok(self.parts.iter().map(judge).collect())
@@ -168,6 +202,7 @@ impl Teacher {
         // Take all but the settings from the teacher, so that only those can differ.
         let settings = Scenario {
             about: original.about.clone(),
+            origin: original.origin,
             notice: original.notice.clone(),
             seed: original.seed,
             mutants: original.mutants,
@@ -214,7 +249,7 @@ impl Teacher {
             .map(Warning::to_string)
     }
 
-    fn check_goals(&self, file: &ScenarioFile, notes: &mut Vec<String>) -> Result<()> {
+    fn check_goals(&self, file: &ScenarioFile, notes: &mut Vec<String>) -> Result<Simulated> {
         let submitted = &file.scenario;
         let task = &self.exercise.exercise;
         let mut replay = task.with_answer(&self.scenario, &submitted.actions)?;
@@ -226,8 +261,15 @@ impl Teacher {
         let missed = goals.iter().filter(|goal| !goal.met);
         let missed = missed.map(|goal| format!("{} (found: {})", goal.what, goal.found));
         let missed: Vec<String> = missed.collect();
-        ensure!(missed.is_empty(), "not met: {}", missed.join(", "));
-        Ok(())
+        if missed.is_empty() {
+            return Ok(Simulated::Passes);
+        }
+
+        let why = format!("not met: {}", missed.join(", "));
+        // No release accepts too many actions.
+        let max_actions = task.actions_at_most.unwrap_or(u64::MAX);
+        ensure!(added_actions as u64 <= max_actions, why);
+        Ok(Simulated::Fails(why))
     }
 
     /// Returns the teacher's injected bugs and rules, with the student's version of the rule to
@@ -242,22 +284,23 @@ impl Teacher {
 
     /// Tests the student's rule in random runs. As in the playground, all other rules are Raft's
     /// own.
-    fn check_rule(&self, kind: RuleKind, submitted: &Scenario) -> Result<()> {
+    fn check_rule(&self, kind: RuleKind, submitted: &Scenario) -> Result<Simulated> {
         let text = rule_text(submitted, kind);
         // Without a rule, Raft's own rule would be tested, and would pass.
         ensure!(!text.is_empty(), "has no {} rule", kind.name());
         let mut scenario = self.scenario.clone();
         scenario.mutants = Mutants::default().with_rules(Rules::NONE.with(kind, &text)?)?;
-        match test_rules(&scenario, self.rule_runs) {
-            RuleVerdict::Survived { .. } => Ok(()),
-            RuleVerdict::BlocksProgress { .. } => bail!("the rule blocks progress"),
+        let why = match test_rules(&scenario, self.rule_runs) {
+            RuleVerdict::Survived { .. } => return Ok(Simulated::Passes),
+            RuleVerdict::BlocksProgress { .. } => "the rule blocks progress".into(),
             RuleVerdict::Refuted { runs, example } => match example.failure {
                 RuleFailure::CheckFailed(seen) => {
-                    bail!("{} fails in run {runs}", seen.check.name())
+                    format!("{} fails in run {runs}", seen.check.name())
                 }
-                _ => bail!("the rule demands what no server can do in run {runs}"),
+                _ => format!("the rule demands what no server can do in run {runs}"),
             },
-        }
+        };
+        Ok(Simulated::Fails(why))
     }
 
     /// Runs `scenario` to its end. The warnings name the actions of `file` that had no effect.
@@ -301,8 +344,29 @@ fn rule_text(scenario: &Scenario, kind: RuleKind) -> String {
     rule.map(ToString::to_string).unwrap_or_default()
 }
 
-fn passes(result: Result<()>, notes: &mut Vec<String>) -> bool {
-    result.map_err(|why| notes.push(why.to_string())).is_ok()
+/// Marks a part that is simulated. `passed_before` is the verdict that the student saw, if the file
+/// has it. `other_release` names the student's release, unless it is this one.
+fn mark(
+    result: Result<Simulated>,
+    passed_before: Option<bool>,
+    other_release: Option<&str>,
+    notes: &mut Vec<String>,
+) -> Mark {
+    let (mark, note) = match (result, other_release, passed_before) {
+        (Ok(Simulated::Passes), ..) => return Mark::Pass,
+        (Err(why), ..) => (Mark::Fail, why.to_string()),
+        (Ok(Simulated::Fails(why)), Some(release), Some(true)) => (
+            Mark::CheckByHand,
+            format!("check by hand: it passed in release {release}, but now: {why}"),
+        ),
+        (Ok(Simulated::Fails(why)), Some(release), None) => (
+            Mark::CheckByHand,
+            format!("check by hand: it may have passed in release {release}, but now: {why}"),
+        ),
+        (Ok(Simulated::Fails(why)), ..) => (Mark::Fail, why),
+    };
+    notes.push(note);
+    mark
 }
 
 pub fn note_same_names(rows: &mut [Row]) {

@@ -1,7 +1,7 @@
 //! Formats the grades as a table for the terminal, and as CSV. Much of the text comes from
 //! students, so it is escaped.
 
-use super::marks::{Part, Row, Teacher};
+use super::marks::{Mark, Part, Row, Teacher};
 use console::{Alignment, measure_text_width, pad_str, truncate_str};
 use flotilla_core::types::terminal::is_command;
 
@@ -18,8 +18,25 @@ fn title(part: &Part) -> String {
     }
 }
 
-fn points(marks: &[bool]) -> usize {
-    marks.iter().filter(|is_right| **is_right).count()
+fn word(mark: &Mark) -> String {
+    match mark {
+        Mark::Pass => "pass".into(),
+        Mark::Fail => "fail".into(),
+        Mark::CheckByHand => "check by hand".into(),
+    }
+}
+
+fn points(marks: &[Mark]) -> usize {
+    marks.iter().filter(|mark| **mark == Mark::Pass).count()
+}
+
+/// Formats the points, as a range if some parts are still to be checked.
+fn point_range(marks: &[Mark]) -> String {
+    let least = points(marks);
+    match marks.iter().filter(|mark| **mark != Mark::Fail).count() {
+        most if most == least => least.to_string(),
+        most => format!("{least} to {most}"),
+    }
 }
 
 pub fn text(teacher: &Teacher, rows: &[Row], others: &[String]) -> String {
@@ -36,9 +53,8 @@ pub fn text(teacher: &Teacher, rows: &[Row], others: &[String]) -> String {
         ];
         match &row.marks {
             Some(marks) => {
-                let word = |is_right: &bool| if *is_right { "pass" } else { "fail" }.to_string();
                 cells.extend(marks.iter().map(word));
-                cells.push(format!("{} of {max_points}", points(marks)));
+                cells.push(format!("{} of {max_points}", point_range(marks)));
             }
             None => cells.extend(vec!["-".to_string(); max_points + 1]),
         }
@@ -51,11 +67,19 @@ pub fn text(teacher: &Teacher, rows: &[Row], others: &[String]) -> String {
     lines.extend(aligned(&table));
     let graded = || rows.iter().filter_map(|row| row.marks.as_ref());
     let with_full_marks = graded().filter(|marks| points(marks) == max_points).count();
+    let to_check = graded()
+        .filter(|marks| marks.contains(&Mark::CheckByHand))
+        .count();
     let graded = graded().count();
     let total = rows.len();
     lines.push(format!(
         "\nGraded: {graded} of {total}. Full marks: {with_full_marks}."
     ));
+    if to_check > 0 {
+        lines.push(format!(
+            "Check by hand: {to_check}. A run's timing can change with a release."
+        ));
+    }
 
     for (question, number) in teacher.exercise.questions.iter().zip(1..) {
         if question.right.is_none() {
@@ -100,6 +124,8 @@ fn printable(text: &str, width: usize) -> String {
 }
 
 /// Formats the grades as in RFC 4180, with the byte order mark by which Excel recognizes UTF-8.
+/// Points stay numbers, so that they can be added up. The last column names the parts whose point
+/// is still open.
 pub fn csv(teacher: &Teacher, rows: &[Row]) -> String {
     let max_points = teacher.parts.len();
     let questions = teacher.exercise.questions.len();
@@ -108,7 +134,7 @@ pub fn csv(teacher: &Teacher, rows: &[Row]) -> String {
         .to_vec();
     header.extend(teacher.parts.iter().map(title));
     header.extend((1..=questions).map(|number| format!("answer {number}")));
-    header.push("notes".into());
+    header.extend(["notes".into(), "check by hand".into()]);
 
     let mut text = format!("\u{feff}{}\r\n", header.join(","));
     for row in rows {
@@ -121,10 +147,16 @@ pub fn csv(teacher: &Teacher, rows: &[Row]) -> String {
             number(marks.map(points)),
             max_points.to_string(),
         ];
-        cells.extend((0..max_points).map(|part| number(marks.map(|marks| marks[part].into()))));
+        let point = |part: usize| marks.map(|marks| points(&marks[part..=part]));
+        cells.extend((0..max_points).map(point).map(number));
         let prediction = |index| row.predictions.get(index).map_or("", String::as_str);
         cells.extend((0..questions).map(prediction).map(cell));
         cells.push(cell(&row.notes.join("; ")));
+
+        let parts = teacher.parts.iter().zip(marks.unwrap_or_default());
+        let to_check = parts.filter(|(_, mark)| **mark == Mark::CheckByHand);
+        let to_check = Vec::from_iter(to_check.map(|(part, _)| title(part)));
+        cells.push(cell(&to_check.join("; ")));
         text += &format!("{}\r\n", cells.join(","));
     }
     text

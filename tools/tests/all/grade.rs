@@ -269,6 +269,46 @@ fn a_students_text_stays_text() {
 }
 
 #[test]
+fn an_answer_of_another_release_that_fails_now_is_to_be_checked_by_hand() {
+    let without_verdict = |name| {
+        let text = answer("stale-read", name);
+        let end = text.find("goals_met").unwrap_or(text.len());
+        text[..end].replace(env!("CARGO_PKG_VERSION"), "0.10.0")
+    };
+    let wrong = without_verdict("wrong.toml");
+    let seen =
+        |met: bool, release: &str| format!("{wrong}goals_met = {met}\nrelease = '{release}'");
+    let add = |rows: &str| wrong.replace("actions = [\n", &format!("actions = [\n{rows}"));
+    let files = [
+        ("failed.toml", seen(false, "0.10.0")),
+        (
+            "forbidden.toml",
+            add("{ at = '4s', do = 'crash', node = 2 },"),
+        ),
+        ("passed.toml", seen(true, "0.10.0")),
+        ("right.toml", without_verdict("right.toml")),
+        ("today.toml", seen(true, env!("CARGO_PKG_VERSION"))),
+        (
+            "too-many.toml",
+            add(&"{ at = '4s', do = 'heal' },".repeat(4)),
+        ),
+        ("unknown.toml", wrong.clone()),
+    ];
+    let folder = folder_of(&files.map(|(name, text)| (name, text.replace("student =", "#"))));
+    let csv = folder.path().join("grades.csv");
+    let option = format!("--csv={}", csv.display());
+
+    let (code, text) = grade(&exercise("stale-read"), folder.path(), &[&option]);
+
+    assert_eq!(code, Some(0), "{text}");
+    expect![[r#""#]].assert_eq(&text);
+    let csv = fs::read_to_string(csv).expect("it is written");
+    let to_check = csv.lines().filter(|row| row.ends_with(",\"goals\""));
+    let to_check = Vec::from_iter(to_check.filter_map(|row| row.split('"').nth(1)));
+    assert_eq!(to_check, ["passed.toml", "unknown.toml"], "{csv}");
+}
+
+#[test]
 fn a_teachers_mistakes_are_named() {
     let teachers = exercise("stale-read");
     let folder = answers("stale-read");

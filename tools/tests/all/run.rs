@@ -42,6 +42,21 @@ fn an_action_that_never_happens_is_a_warning() {
 }
 
 #[test]
+fn a_file_of_another_release_has_one_notice() {
+    let text = "flotilla = 6\nname = 'x'\nend = '1s'\nnodes = 1
+        actions = [{ at = '500ms', do = 'restart', node = 1 }]";
+    for command in ["run", "summary"] {
+        let printed = warnings(command, text);
+        let notes = Vec::from_iter(printed.lines().filter(|line| line.starts_with("note: ")));
+        let names = |what| notes[0].contains(what);
+        assert!(
+            notes.len() == 1 && names("0.6.0") && names("restart"),
+            "{printed}"
+        );
+    }
+}
+
+#[test]
 fn a_released_file_runs_although_its_story_is_wrong() {
     let head =
         "flotilla = 4\nname = 'x'\nend = '1s'\nnodes = 1\n[[steps]]\ntitle = 'a'\ntext = 'b'";

@@ -2,7 +2,6 @@
 
 use flotilla_core::check::failure_search::{CheckedRun, Verdict};
 use flotilla_core::sim::{RunMode, Scenario};
-use flotilla_core::types::Release;
 use std::fs;
 use std::process::Command;
 
@@ -60,19 +59,6 @@ fn every_scenario_that_has_once_failed_passes() -> anyhow::Result<()> {
         let verdict = CheckedRun::replay(scenario, Some(mode)).finish();
         assert_eq!(verdict, Verdict::Passed, "{name}");
     }
-    Ok(())
-}
-
-#[test]
-fn a_transfer_for_a_stall_that_has_ended_is_found_in_release_0_6() -> anyhow::Result<()> {
-    let text = fs::read_to_string(format!("{FAILED}/minority-withdrawal.toml"))?;
-    let mut scenario = Scenario::parse(&text)?;
-    scenario.release = Release::V0_6;
-    scenario.server.level = Release::V0_6.highest_level();
-
-    let verdict = CheckedRun::replay(scenario, Some(RunMode::Minority)).finish();
-    let is_found = matches!(&verdict, Verdict::Failed(failure) if failure.name() == "Elections");
-    assert!(is_found, "{verdict:?}");
     Ok(())
 }
 

@@ -75,6 +75,12 @@ described! {
         /// Which of the file's actions are the student's, counted from 1. Grading doesn't rely on
         /// it.
         pub own_actions: Vec<u64> = Vec::new(),
+        /// Whether the playground found all goals met. It gives no points.
+        pub goals_met: Option<bool> = None,
+        /// Whether the student's rule passed its test in the playground. It gives no points.
+        pub rule_passed: Option<bool> = None,
+        /// The release whose playground saved this answer.
+        pub release: Option<String> = None,
     }
 }
 
@@ -164,6 +170,9 @@ impl Exercise {
             })?;
         }
         check_text("answer.student", &answer.student, 0, bounds::NAME)?;
+        if let Some(release) = &answer.release {
+            check_text("answer.release", release, 1, bounds::NAME)?;
+        }
         for prediction in &answer.predictions {
             check_text("a prediction", prediction, 0, bounds::ABOUT)?;
         }

@@ -121,7 +121,7 @@ impl Source<'_> {
             .iter()
             .flat_map(|slice| &slice.arrows)
             .chain(self.in_flight);
-        let mut counts = vec![0; MessageKind::of_all_levels().count()];
+        let mut counts = vec![0; MessageKind::ALL.len()];
         let mut wanted = Vec::new();
         for arrow in arrows.filter(in_window) {
             let kind = arrow.kind_index();
@@ -149,7 +149,7 @@ impl Source<'_> {
             read_to: self.read_to.0,
             lanes: self.lanes,
             servers: self.servers,
-            kinds: MessageKind::of_all_levels().collect(),
+            kinds: MessageKind::ALL.into(),
             counts,
             // 0 means that nothing was merged, so report at least 1 for thinned slices.
             merged_within: merged_within.max(u64::from(self.is_thinned)),

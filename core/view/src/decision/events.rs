@@ -6,17 +6,13 @@ use crate::model::DecisionView;
 use flotilla_raft::rules::{Election, election};
 use flotilla_raft::{
     AppendRefusal, BugEffect, CampaignReason, ChangeRefusal, CommitReason, Event, FollowReason,
-    InstalledLog, LeaseRefusal, Membership, Raft, Role, RuleDecision, RuleQuestion,
-    StickinessReason, VoteRefusal,
+    InstalledLog, LeaseRefusal, Membership, Raft, Role, RuleDecision, RuleQuestion, VoteRefusal,
 };
-use flotilla_types::{FormerBehavior, Index, Instant, KnownBug, Mutants, NodeId, Position, Term};
+use flotilla_types::{Index, Instant, KnownBug, Mutants, NodeId, Position, Term};
 
 const PRE_VOTE: &str = "This is about a pre-vote: a trial election by the same rules, which changes no term and binds nobody.";
 const FOREIGN: &str = "The terms are equal, but the entries are from two histories: servers that lost their data have used that term again. A step after this rule treats that as a conflict.";
 const LONG_LEASE: &str = "An injected bug gives this rule a later end of the lease than is safe.";
-const FORMER_WAIT: &str =
-    "This run behaves as release 0.3.0 did, which began this wait again after every late timer.";
-const FORMER_PIECES: &str = "This run behaves as release 0.3.0 did, whose leaders repeated the pieces of a snapshot after each pause in the answers.";
 
 /// The server that has decided, after its step. It has the numbers that an event lacks.
 pub(super) struct Server<'a> {
@@ -114,13 +110,8 @@ impl Server<'_> {
                 own_last,
             } => Reason::LogBehind.with(self.logs(candidate, candidate_last, own_last)),
             VoteRefusal::Leads { term } => Reason::Leads.with(format!("{id} leads term {term}")),
-            VoteRefusal::SticksToLeader { why, left } => {
-                let is_former = why == StickinessReason::ClockJumped
-                    && self.raft.release().has(FormerBehavior::LateTimerRestarts);
-                let numbers = format!("{id} waits {} longer", ms(left.0));
-                Reason::SticksToLeader
-                    .with(numbers)
-                    .remark_if(is_former, FORMER_WAIT)
+            VoteRefusal::SticksToLeader { left, .. } => {
+                Reason::SticksToLeader.with(format!("{id} waits {} longer", ms(left.0)))
             }
             VoteRefusal::VoteOnHold { incarnation } => {
                 Reason::VoteOnHold.with(format!("{id} is in incarnation {}", incarnation.0))
@@ -208,11 +199,8 @@ impl Server<'_> {
             },
             Event::CommitWithheld { entry, .. } => self.older_term(*entry),
             Event::SnapshotIgnored { covers, commit } => {
-                let is_former = self.raft.release().has(FormerBehavior::SnapshotRestarts);
                 let numbers = format!("it covers {}, {id} has committed {commit}", covers.index);
-                Reason::SnapshotIgnored
-                    .with(numbers)
-                    .remark_if(is_former, FORMER_PIECES)
+                Reason::SnapshotIgnored.with(numbers)
             }
             Event::SnapshotInstalled { covers, log } => {
                 let (reason, last) = match log {

@@ -271,30 +271,6 @@ fn a_commit_by_the_rule_of_a_reader_says_so_and_marks_nothing() {
 }
 
 #[test]
-fn a_wait_that_a_former_behavior_has_restarted_says_so() {
-    for (release, is_former) in [("0.3.0", true), ("0.4.0", false)] {
-        let text = format!(
-            r#"flotilla = 3
-release = "{release}"
-name = "x"
-seed = 11
-end = "2s"
-nodes = 3
-actions = [
-  {{ at = "500ms", do = "pause", node = 3 }},
-  {{ at = "500ms", do = "crash", node = 1 }},
-  {{ at = "1500ms", do = "resume", node = 3 }},
-]"#
-        );
-        let mut all = decisions(&played(&text, 1_700)).into_iter();
-        let (_, wait) = all
-            .rfind(|(_, decision)| decision.reason == "SticksToLeader")
-            .unwrap();
-        assert_eq!(wait.remark.unwrap().contains("release 0.3.0"), is_former);
-    }
-}
-
-#[test]
 fn an_exercise_about_a_rule_shows_none() {
     let text = include_str!("../../../../www/src/state/exercises/files/repair-the-vote.toml");
     let session = played(text, 500);

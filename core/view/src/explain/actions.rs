@@ -8,7 +8,7 @@ use super::{
 };
 use crate::model::MarkerKind;
 use flotilla_cache::{Command, Configure};
-use flotilla_sim::{Action, Application, Place, SimEventKind};
+use flotilla_sim::{Action, Application, MessageName, Place, SimEventKind};
 use flotilla_types::{Duration, NodeId};
 
 /// Returns an action's short label for the timeline: `n3 crashed`.
@@ -182,10 +182,12 @@ pub(crate) fn sentence(action: &Action) -> String {
             operators::order(add, remove)
         ),
         Action::AlterState { node, key } => format!("A bit of {key} flips in {node}'s memory."),
-        Action::Drop { message } => format!("Message {message} is dropped."),
-        Action::Delay { message, by } => format!("Message {message} is delayed by {}.", span(*by)),
-        Action::Deliver { message } => format!("Message {message} arrives at once."),
-        Action::Duplicate { message } => format!("Message {message} is duplicated."),
+        Action::Drop { message } => format!("{} is dropped.", subject(*message)),
+        Action::Delay { message, by } => {
+            format!("{} is delayed by {}.", subject(*message), span(*by))
+        }
+        Action::Deliver { message } => format!("{} arrives at once.", subject(*message)),
+        Action::Duplicate { message } => format!("{} is duplicated.", subject(*message)),
         Action::Write { client, keys, .. } => {
             let keys = key_count(*keys as usize);
             format!("{client} sets {keys}, one after the other.")
@@ -326,6 +328,22 @@ pub(crate) fn sentence(action: &Action) -> String {
             let duration = span(*duration);
             format!("{client} {does} for {duration}, on {connections}.")
         }
+    }
+}
+
+/// Names a message at the start of a sentence: `The vote request number 3 from n1 to n2`.
+fn subject(message: MessageName) -> String {
+    match message {
+        MessageName::OnLink {
+            from,
+            to,
+            kind,
+            number,
+        } => {
+            let kind = kind.name().replace("pre_", "pre-").replace('_', " ");
+            format!("The {kind} number {number} from {from} to {to}")
+        }
+        MessageName::Id(id) => format!("Message {id}"),
     }
 }
 

@@ -32,7 +32,7 @@ pub(crate) fn protects(check: &str) -> String {
         "Within bounds" | "Folder" => {
             "memory and disks: without a bound, a server runs out of them"
         }
-        "Log time" | "Expiry" | "Expired keys" => {
+        "Expiry" | "Expired keys" => {
             "expiry: a client could find a key after its time, or lose a lock too early"
         }
         "Bounded work" | "Overload" | "Catch-up" | "Rest" => {

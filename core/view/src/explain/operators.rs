@@ -1,5 +1,5 @@
 //! Captions for operators' changes to a machine or to the membership, and for how servers compare
-//! their settings, calendars and digests from feature level 2 on.
+//! their settings, calendars and digests.
 
 use super::{Explanation, detail, list, sentence, story, truncate_words};
 use flotilla_replica::{OrderRefusal, StopError};
@@ -136,14 +136,9 @@ pub(super) fn stopped(node: NodeId, error: &StopError) -> Explanation {
 }
 
 pub(super) fn level_reached(node: NodeId, level: Level, index: Index) -> Explanation {
-    let reason = match level {
-        Level::TWO => format!(
-            "Entry {index} has the cluster's identity and settings. {node} follows no leader with another identity."
-        ),
-        _ => format!(
-            "Entry {index} names this level. All servers apply later entries by its rules, and a server of an older release would stop here."
-        ),
-    };
+    let reason = format!(
+        "Entry {index} names this level. All servers apply later entries by its rules, and a server of an older release would stop here."
+    );
     detail(
         "level",
         format!("{node} is at level {level}."),

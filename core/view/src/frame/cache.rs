@@ -46,7 +46,6 @@ pub(crate) fn cache(node: &Node) -> Option<CacheView> {
 pub(crate) fn policy(cache: &Cache) -> PolicyView {
     PolicyView {
         used: cache.policy(),
-        known: EvictionPolicy::all_at(cache.level()).collect(),
     }
 }
 

@@ -28,8 +28,6 @@ border! {
     #[non_exhaustive]
     pub struct PolicyView {
         pub used: EvictionPolicy,
-        /// The policies that the cluster's feature level supports.
-        pub known: Vec<EvictionPolicy>,
     }
 
     pub struct CacheEntryView {

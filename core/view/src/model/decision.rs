@@ -18,8 +18,7 @@ border! {
         pub bug: Option<String>,
         /// Whether that bug has skipped them here.
         pub is_ignored: bool,
-        /// A sentence about anything else that affected the decision, such as a custom rule or a
-        /// former behavior.
+        /// A sentence about anything else that affected the decision, such as a custom rule.
         pub remark: Option<String>,
     }
 

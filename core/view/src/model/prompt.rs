@@ -7,8 +7,6 @@ use serde::Serialize;
 border! {
     #[non_exhaustive]
     pub struct PromptView {
-        /// The highest feature level that a running server knows of; 0 if none runs.
-        pub level: u8,
         /// The newest commands and replies until the moment shown, oldest first.
         pub exchanges: Vec<ExchangeView>,
     }

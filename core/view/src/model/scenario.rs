@@ -29,6 +29,8 @@ border! {
         pub mutants: Vec<String>,
         /// What changed when the file was read, in sentences; empty if nothing did.
         pub notice: String,
+        /// Whether another release made it. `Session::origin_notice` then says what has changed.
+        pub is_of_other_release: bool,
     }
 
     /// The recording of a real cluster.

@@ -7,8 +7,6 @@ use serde::Serialize;
 border! {
     #[non_exhaustive]
     pub struct ConnectionsView {
-        /// The highest feature level that a running server knows of, and at least the scenario's.
-        pub level: u8,
         /// Whether a client has sent a Redis command until the moment shown.
         pub has_redis_commands: bool,
         /// The prompts of the clients that have connected or sent a command.

@@ -126,8 +126,9 @@ pub fn text_with_step(text: &str, time: u64, caption: &str) -> Result<MarkedText
 
     // A story step can't be at time 0, so use the first microsecond.
     let time = time.max(1);
-    let before =
-        expected_times.partition_point(|step_time| step_time.is_some_and(|moment| moment < time));
+    let is_earlier = |step_time: &Option<u64>| step_time.is_some_and(|moment| moment < time);
+    let last_earlier = expected_times.iter().rposition(is_earlier);
+    let before = last_earlier.map_or(0, |index| index + 1);
     let step = StoryStep::at_moment(Duration::micros(time), "A new step", caption);
     let (text, title) = editing::with_step(text, &scenario, before, &step);
     expected_times.insert(before, Some(time));

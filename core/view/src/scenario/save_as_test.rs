@@ -2,7 +2,7 @@
 
 use crate::model::SavedTest;
 use flotilla_check::{Check, Checker};
-use flotilla_sim::{Observer, Scenario, World, observed_expectations};
+use flotilla_sim::{Observer, Origin, Scenario, ScenarioFile, World, observed_expectations};
 use flotilla_types::{ConfigError, Instant};
 use std::sync::Arc;
 
@@ -16,7 +16,7 @@ const MAX_STEPS: u64 = 200_000;
 /// # Errors
 /// The end is too far away for a test.
 pub(crate) fn as_test(scenario: &Scenario, shown: Instant) -> Result<SavedTest, ConfigError> {
-    let mut scenario = scenario.clone();
+    let mut scenario = with_current_origin(scenario);
     let last = scenario
         .actions
         .last()
@@ -42,6 +42,20 @@ pub(crate) fn as_test(scenario: &Scenario, shown: Instant) -> Result<SavedTest, 
         fails: if has_bugs { Vec::new() } else { broken },
         expectations,
     })
+}
+
+/// Returns the scenario as one of this release, for a new file whose expectations come from today's
+/// run. It keeps its origin if it has values that only its own release accepted.
+pub(crate) fn with_current_origin(scenario: &Scenario) -> Scenario {
+    let current = Scenario {
+        origin: Origin::CURRENT,
+        ..scenario.clone()
+    };
+    if scenario.origin.is_current() || ScenarioFile::parse(&current.to_toml()).is_ok() {
+        current
+    } else {
+        scenario.clone()
+    }
 }
 
 pub(crate) fn failed_checks(checker: &Checker) -> Vec<String> {

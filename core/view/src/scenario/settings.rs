@@ -8,15 +8,13 @@ use flotilla_types::{ConfigError, Setting, SettingKind, Settings, units};
 /// change to only one of them would make the range invalid.
 pub(crate) const ELECTION_TIMEOUT: &str = "raft.election_timeout";
 
-/// Returns the run's settings by table. The defaults of a recording are those of real servers of
-/// its release.
+/// Returns the run's settings by table. The defaults of a recording are those of real servers.
 pub(crate) fn of_world(world: &World) -> Vec<SettingsTable> {
     let mut current = tables(world.scenario());
     if let Some(recording) = world.recording() {
-        let recorded = recording.scenario();
         let usual = tables(&Scenario {
-            server: flotilla_replica::Config::for_servers_of(recorded.release),
-            ..recorded
+            server: flotilla_replica::Config::for_servers(),
+            ..recording.scenario()
         });
         let usual = usual.into_iter().flat_map(|table| table.settings);
         for (view, usual) in current

@@ -16,7 +16,6 @@ impl Session {
             .map(|client| self.prompt_state(client.id()));
         let messages = world.network().in_flight();
         ConnectionsView {
-            level: self.level().max(world.scenario().server.level.number()),
             has_redis_commands: self.has_redis_commands(),
             prompts: prompts
                 .filter(|prompt| prompt.changed_at > 0 || prompt.server.is_some())

@@ -19,6 +19,8 @@ pub(super) struct OpenExercise {
     file: Exercise,
     /// The teacher's actions.
     given: Vec<TimedAction>,
+    /// The run that the answer's verdicts are about.
+    judged: Arc<Scenario>,
 }
 
 impl OpenExercise {
@@ -32,7 +34,11 @@ impl OpenExercise {
                 given.push(timed.clone());
             }
         }
-        OpenExercise { file, given }
+        OpenExercise {
+            file,
+            given,
+            judged: Arc::new(scenario.clone()),
+        }
     }
 
     pub(super) fn hides_bug(&self) -> bool {
@@ -82,12 +88,18 @@ impl Session {
         session
     }
 
-    /// Returns the exercise, with the student's actions as they are on this branch.
+    /// Returns the exercise, with the student's actions as they are on this branch. It has no
+    /// verdicts that are about another run.
     pub(super) fn exercise_file(&self) -> Option<Exercise> {
         let open = self.exercise.as_ref()?;
         let mut file = open.file.clone();
-        let actions = &self.timeline.world().scenario().actions;
-        file.answer.own_actions = own_actions(&open.given, actions);
+        let scenario = self.timeline.world().scenario();
+        file.answer.own_actions = own_actions(&open.given, &scenario.actions);
+        if *scenario != open.judged {
+            file.answer.goals_met = None;
+            file.answer.rule_passed = None;
+            file.answer.release = None;
+        }
         Some(file)
     }
 
@@ -115,8 +127,8 @@ impl Session {
         })
     }
 
-    /// Stores the student's answer from `answered`, and ignores its other fields. Predictions can't
-    /// be changed once all are made.
+    /// Stores the student's name, predictions and bug from `answered`, and ignores its other
+    /// fields. Predictions can't be changed once all are made.
     ///
     /// # Errors
     /// A string is too long.
@@ -125,7 +137,9 @@ impl Session {
             return Ok(());
         };
         let mut file = open.file.clone();
-        file.answer = answered.answer;
+        file.answer.student = answered.answer.student;
+        file.answer.predictions = answered.answer.predictions;
+        file.answer.bug = answered.answer.bug;
         let made = &open.file.answer.predictions;
         if made.len() >= file.questions.len() {
             file.answer.predictions.clone_from(made);
@@ -134,6 +148,30 @@ impl Session {
         open.file = file;
         self.changes += 1;
         Ok(())
+    }
+
+    /// Stores this release's verdicts in the answer, so that a teacher with a later release knows
+    /// what the student saw. `rule_passed` is the result of the rule's test, if that has run.
+    pub fn judge_answer(&mut self, rule_passed: Option<bool>) {
+        let (Some(file), Some(open)) = (self.exercise_file(), &mut self.exercise) else {
+            return;
+        };
+        let scenario = self.timeline.world().scenario();
+        let task = &file.exercise;
+        let has_goals = scenario.expect != Expect::default() || !task.bugs.is_empty();
+        let end = has_goals
+            .then(|| save_as_test::run(scenario).ok())
+            .flatten();
+
+        let answer = &mut open.file.answer;
+        answer.goals_met = end.map(|(world, checker)| {
+            let goals = goals(task, file.answer.own_actions.len(), &world, &checker);
+            goals.iter().all(|goal| goal.met)
+        });
+        answer.rule_passed = rule_passed;
+        answer.release = Some(env!("CARGO_PKG_VERSION").into());
+        open.judged = Arc::clone(scenario);
+        self.changes += 1;
     }
 
     /// Refuses to change `what` in an exercise.
@@ -235,7 +273,7 @@ impl Session {
         solution: &[u32],
         goals: &[String],
     ) -> Result<ExerciseFiles, ConfigError> {
-        let mut scenario = self.scenario_without(solution)?;
+        let mut scenario = save_as_test::with_current_origin(&self.scenario_without(solution)?);
         scenario.name = name.into();
         // Drop the description, which would give away how the run ends.
         scenario.about.clear();

@@ -10,7 +10,7 @@ use flotilla_cache::{Answer, Found, Seen};
 use flotilla_redis::{COMMANDS, Error, Flag, Run, Value, Version, find, split_line};
 use flotilla_replica::ClientId;
 use flotilla_sim::{
-    Action, Answered, Cause, ClientEvent, Node, Operation, OperationResult, Place, SimEvent,
+    Action, Answered, Cause, ClientEvent, Operation, OperationResult, Place, SimEvent,
     SimEventKind, Step,
 };
 use std::sync::Arc;
@@ -149,17 +149,7 @@ impl Session {
                 exchanges.insert(0, exchange.view(world.steps()));
             }
         }
-        PromptView {
-            level: self.level(),
-            exchanges,
-        }
-    }
-
-    /// Returns the highest feature level that a running server knows of, or 0 if none runs.
-    pub(super) fn level(&self) -> u8 {
-        let nodes = self.timeline.world().nodes().iter();
-        let levels = nodes.filter_map(|node| Some(Node::replica(node)?.level().number()));
-        levels.max().unwrap_or(0)
+        PromptView { exchanges }
     }
 
     /// Tells whether the client gets a reply or a message in the step shown, begins to wait, or

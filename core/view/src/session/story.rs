@@ -15,6 +15,9 @@ use std::sync::Arc;
 /// The limit of simulator steps for finding a story's moments, because the playground waits
 /// meanwhile. A later event counts as one that never comes.
 const MAX_STEPS: u64 = 100_000;
+/// How many events are searched in vain, each up to the run's end, before all later steps count as
+/// ones that never come.
+const MAX_MISSES: u32 = 3;
 
 #[derive(Debug)]
 pub(super) struct OpenStory {
@@ -68,11 +71,23 @@ impl Session {
         };
 
         let mut world = World::new(Arc::clone(scenario));
-        let mut time = Some(Instant::ZERO);
+        let mut latest = Instant::ZERO;
+        let mut is_after_miss = false;
+        let mut misses = 0;
         let steps = Vec::from_iter(steps.iter().map(|step| {
             let start = world.clone();
-            let found = time.and_then(|before| find_moment(&mut world, step, before));
-            time = found.as_ref().map(|found| found.time);
+            // A step without a time of its own depends on the step before it.
+            let can_come = (!is_after_miss || step.at.is_some()) && misses < MAX_MISSES;
+            let found = can_come
+                .then(|| find_moment(&mut world, step, latest))
+                .flatten();
+            let time = found.as_ref().map(|found| found.time);
+            latest = time.unwrap_or(latest);
+            is_after_miss = time.is_none();
+            if can_come && is_after_miss {
+                misses += 1;
+                world = start.clone();
+            }
             let (event, cause) = found.and_then(|found| found.event).unzip();
 
             let subject = time.map(|time| {

@@ -97,7 +97,7 @@ fn frames_put_together_are_all_messages_in_flight() {
     }
 
     let late = session.timeline.world().network().in_flight().next();
-    let message = late.expect("a message is in flight").id;
+    let message = late.expect("a message is in flight").name();
     let by = Duration(1_000);
     session.act(Action::Delay { message, by }).expect("late");
     update(&mut session);

@@ -40,7 +40,7 @@ fn state(run: &Run, server: &Server) -> LaneState {
 fn arrows(run: &Run, network: &Network) -> Vec<Arrow> {
     // A trace names kinds of messages as they are serialized, so build the table of names through
     // serde.
-    let named = MessageKind::of_all_levels().filter_map(|kind| {
+    let named = MessageKind::ALL.into_iter().filter_map(|kind| {
         let name = serde_json::to_value(kind).ok()?.as_str()?.to_owned();
         Some((name, kind))
     });

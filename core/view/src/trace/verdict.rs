@@ -27,6 +27,7 @@ pub(super) fn scenario(run: &Run) -> ScenarioView {
         actions: Vec::new(),
         mutants: Vec::new(),
         notice: warning.map(words::sentence).unwrap_or_default(),
+        is_of_other_release: false,
     }
 }
 

@@ -62,7 +62,6 @@ const forwardLabel = $derived(story.asks ? 'Skip' : 'Next');
     <button class="quiet" disabled={!story.canGoBack} onclick={() => story.back()}>Back</button>
     <button
       class={story.asks || isAtEnd ? 'quiet' : 'solid'}
-      disabled={story.neverComes}
       bind:this={next}
       onclick={() => (isAtEnd ? startAgain() : story.forward())}
     >

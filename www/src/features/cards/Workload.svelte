@@ -174,8 +174,8 @@ const queued = $derived(shown.clients.reduce((sum, client) => sum + client.queue
         value={policy.current?.used}
         onchange={(event) => evictBy(event.currentTarget.value as EvictionPolicy)}
       >
-        {#each policy.current?.known ?? [] as id (id)}
-          <option value={id}>{POLICIES[id]}</option>
+        {#each Object.entries(POLICIES) as [id, name] (id)}
+          <option value={id}>{name}</option>
         {/each}
       </select>
     </label>

@@ -87,6 +87,7 @@ async function handIn(event: SubmitEvent): Promise<void> {
   const name = stem(`${scenarios.stem} ${student.normalize('NFD').replace(/\p{M}/gu, '')}`);
   await exercises.answer({ student: student.trim() });
   if (!(await exercises.useRule())) return;
+  await exercises.judge();
   try {
     saveToml(name, await session.finalToml());
     saved = `Saved ${name}.toml. Send this file to your teacher.`;

@@ -112,7 +112,7 @@ async function open(): Promise<void> {
     )}
     {#if !session.playback.moving && fingerprint !== ''}
       <p class="soft small">
-        The same run has the same fingerprint everywhere:
+        In this release, the run has the same fingerprint everywhere:
         <code data-fingerprint>{fingerprint}</code>
       </p>
     {/if}

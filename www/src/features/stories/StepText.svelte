@@ -15,13 +15,7 @@ const { story, session } = getPage();
 const isChanged = $derived(story.view?.run === 'changed');
 </script>
 
-{#if story.neverComes}
-  <p class="warn" role="status">
-    {isChanged
-      ? 'After your change, this step never comes.'
-      : 'This step never comes. Check its event and its time in the file.'}
-  </p>
-{:else if story.current && session.shown.trace}
+{#if story.current && session.shown.trace}
   {#if story.showsText}
     <TraceStep current={story.current} />
   {/if}
@@ -56,7 +50,11 @@ const isChanged = $derived(story.view?.run === 'changed');
       onchoose={(chosen) => story.answer(next.ask ?? '', next.choices?.[chosen] ?? '')}
     />
   {/if}
-  {#if isChanged}
+  {#if story.neverComes}
+    <p class="warn" role="status">
+      {isChanged ? 'After your change' : 'In this run'}, this step never comes.
+    </p>
+  {:else if isChanged}
     <p class="warn">You have changed the run, so it may differ from this text.</p>
   {/if}
 {/if}

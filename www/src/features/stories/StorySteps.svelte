@@ -30,8 +30,8 @@ const { story, walkthroughs, recovery, session, scenarios, lessons, panel, views
 const run = $derived(story.view?.run);
 const isOriginalRunOver = $derived(story.isOver && run === 'told');
 const whatIf = $derived(isOriginalRunOver ? story.view?.whatIf : undefined);
-/** Whether the current step doesn't happen in this run, so that Next can't lead to it. */
-const isStepUnreachable = $derived(story.neverComes);
+/** Whether the visitor's change has prevented the current step. The way back then stands out. */
+const isPrevented = $derived(story.neverComes && run === 'changed');
 
 /** The story's subject, if Home lists it. */
 const subject = $derived(
@@ -150,7 +150,7 @@ function done(): void {
         What if it {recovery.view?.trusted ? 'checked' : 'trusted'} the snapshot?
       </button>
     {:else if story.written?.run === 'changed'}
-      <button class="wide {isStepUnreachable ? 'solid' : 'link'}" onclick={returnToStory}>
+      <button class="wide {isPrevented ? 'solid' : 'link'}" onclick={returnToStory}>
         Back to the story
       </button>
     {:else if turn}
@@ -172,11 +172,12 @@ function done(): void {
         {story.predicted ? 'Show me' : 'Next'}
       </button>
     {:else if !story.isOver || whatIf}
-      {#if !isStepUnreachable}
-        <button class="forward {story.asks ? 'quiet' : 'solid'}" onclick={() => story.forward()}>
-          {story.asks ? 'Skip' : 'Next'}
-        </button>
-      {/if}
+      <button
+        class="forward {story.asks || isPrevented ? 'quiet' : 'solid'}"
+        onclick={() => story.forward()}
+      >
+        {story.asks ? 'Skip' : 'Next'}
+      </button>
     {:else if repeatCommand}
       <button class="quiet" onclick={() => copyCommand(repeatCommand)}>
         Copy command to repeat

@@ -74,9 +74,19 @@ export class Exercises {
 
   /** Whether the rule that the exercise asks for has survived its test, as it is typed now. */
   get isRuleRepaired(): boolean {
+    return this.#hasRulePassed === true;
+  }
+
+  /** Undefined if the rule, as it is typed now, has not been tested. */
+  get #hasRulePassed(): boolean | undefined {
     const { test, drafts } = this.rules;
-    if (test?.report === undefined || test.name !== this.rule) return false;
-    return isSameRule(test.text, drafts[test.name]) && test.report.failure === undefined;
+    if (test?.report === undefined || test.name !== this.rule) return undefined;
+    return isSameRule(test.text, drafts[test.name]) ? test.report.failure === undefined : undefined;
+  }
+
+  /** Stores the playground's verdicts in the answer, for a teacher who has another release. */
+  async judge(): Promise<void> {
+    await this.session.playback.execute('judgeAnswer', this.#hasRulePassed);
   }
 
   async toggleTask(): Promise<void> {

@@ -82,7 +82,8 @@ export class LessonRuns {
       const opener = openerOf(lesson, at);
       const shownOpener = this.#shown?.opener;
       if (opener === shownOpener && (toml === undefined || toml === session.toml())) {
-        if (moment && moment.step !== session.shown.step)
+        if (moment && session.isOfOtherRelease) await session.playback.seek(moment.time);
+        else if (moment && moment.step !== session.shown.step)
           await session.playback.seek(moment.time, moment.step);
         return true;
       }
@@ -97,7 +98,8 @@ export class LessonRuns {
 
       this.#shown = { opener, opened: session.shown.opened };
       if (shownOpener !== undefined) session.feedback.notice = '';
-      await this.#runTo(moment?.time ?? opening.at ?? 0, moment?.step);
+      const step = session.isOfOtherRelease ? undefined : moment?.step;
+      await this.#runTo(moment?.time ?? opening.at ?? 0, step);
       return true;
     });
   }

@@ -10,7 +10,7 @@ import type { Story } from '../stories/story.svelte';
 import type { WalkthroughController } from '../walkthrough/controller.svelte';
 import type { CommandRow } from './help';
 import { commandsIn } from './lines';
-import { RAISE_LEVEL, Terminal } from './terminal.svelte';
+import { Terminal } from './terminal.svelte';
 
 const MAX_HISTORY = 100;
 /** The most commands in one paste. Each becomes an action of the run, which takes a while. */
@@ -105,15 +105,6 @@ export class Prompt {
       this.open(client).type(lines);
       await this.#advance();
     });
-  }
-
-  /**
-   * Raises the cluster to the feature level that Redis commands need, after the reader has agreed.
-   */
-  async raiseLevel(client: number): Promise<void> {
-    const terminal = this.open(client);
-    terminal.ahead = [RAISE_LEVEL, ...terminal.ahead];
-    await this.#advance();
   }
 
   /** Goes to the next change at the client's prompt at once. */

@@ -7,13 +7,12 @@
 import type { Action, PromptState, TranscriptLine } from '../../engine/core';
 import { REPLACED } from '../session/replaced';
 import type { Session } from '../session/session.svelte';
-import { type CommandRow, commandOf, helpText } from './help';
+import { type CommandRow, helpText } from './help';
 import { replyText } from './reply';
 
 const MAX_LOCAL_LINES = 200;
 const HELP = /^(?:help|\?)(?:\s+(.*))?$/i;
 const CLEAR = /^clear$/i;
-export const RAISE_LEVEL = 'CONFIG SET level 2';
 
 /** A line of the transcript, with its output as `redis-cli` prints it. */
 export interface Line extends TranscriptLine {
@@ -59,23 +58,9 @@ export class Terminal {
       .sort((a, b) => a.step - b.step);
   }
 
-  /** Whether the next line waits for the reader's consent to raise the cluster's feature level. */
-  get asksForLevel(): boolean {
-    const row = commandOf(this.table(), this.ahead[0] ?? '');
-    const { isReplay } = this.session.shown;
-    const needsLevel = row?.runsHere === true && row.name !== 'config';
-    return needsLevel && this.#isAtFirstLevel && !isReplay && !this.state?.open;
-  }
-
   /** Tells whether the next line can run now. If `pipelines`, it needn't wait for a reply. */
   canAdvance(pipelines: boolean): boolean {
-    const waits = Boolean(this.state?.open) && (!pipelines || this.#isAtFirstLevel);
-    return this.ahead.length > 0 && !waits && !this.asksForLevel;
-  }
-
-  /** Whether the cluster is at level 1, where each line may need consent and so is sent alone. */
-  get #isAtFirstLevel(): boolean {
-    return this.session.shown.connections?.level === 1;
+    return this.ahead.length > 0 && (pipelines || !this.state?.open);
   }
 
   async read(): Promise<void> {
@@ -84,8 +69,7 @@ export class Terminal {
   }
 
   type(lines: readonly string[]): void {
-    // Typing a new line declines to raise the level, and drops the lines that waited for that.
-    this.ahead = [...(this.asksForLevel ? [] : this.ahead), ...lines];
+    this.ahead = [...this.ahead, ...lines];
     this.#lastInputAt = this.session.shown.step;
   }
 
@@ -148,7 +132,7 @@ export class Terminal {
   async #takeCommands(): Promise<string[]> {
     const commands: string[] = [];
     for (const line of this.ahead) {
-      if (this.#isAtFirstLevel || !(await this.#isCommand(line))) break;
+      if (!(await this.#isCommand(line))) break;
       commands.push(line);
     }
     this.ahead = this.ahead.slice(commands.length);
@@ -159,9 +143,7 @@ export class Terminal {
   async #send(lines: readonly string[]): Promise<boolean> {
     const { actions, shown } = this.session;
     const sends = lines.map((line): Action => ({ do: 'send', client: this.client, lines: [line] }));
-    // Steps would pause the run, while the next line waits for this reply.
-    const isAwaited = this.#isAtFirstLevel && this.ahead.length > 0;
-    const isSent = await (isAwaited ? actions.carryOut(...sends) : actions.act(...sends));
+    const isSent = await actions.act(...sends);
     this.#lastInputAt = shown.step;
     return isSent;
   }

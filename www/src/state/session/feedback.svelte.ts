@@ -6,10 +6,29 @@ export interface Problem {
 }
 
 export class Feedback {
-  notice = $state('');
+  #notice = $state('');
+  /**
+   * The notice about a run that another release has made. Commands don't clear it, because a story,
+   * a lesson or a link's steps still move the run after it has opened.
+   */
+  originNotice = $state('');
   /** The name of the branch that was just left, by an action in the past. */
   left: string | undefined = $state();
   problem: Problem | undefined = $state.raw();
+
+  get notice(): string {
+    return this.#notice || this.originNotice;
+  }
+
+  set notice(text: string) {
+    this.#notice = text;
+  }
+
+  /** Removes the notice that is shown. */
+  dismiss(): void {
+    if (this.#notice === '') this.originNotice = '';
+    this.clear();
+  }
 
   /** Clears the notice. A problem stays until the reader closes it. */
   clear(): void {

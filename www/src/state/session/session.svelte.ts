@@ -217,6 +217,7 @@ export class Session {
       // `servers: 0` leaves out the servers' details, which `#showNewRun` fetches once they have
       // started.
       const first = await this.queue.engine.open(content, { servers: 0 });
+      this.feedback.originNotice = '';
       const toml = typeof content === 'string' ? content : undefined;
       provenance.reset({ ...at, origin: origin ?? toml }, first.scenarioFile?.toml);
       this.recordingOrTrace = typeof content === 'string' ? undefined : content;
@@ -237,17 +238,32 @@ export class Session {
     if (opened === undefined) return false;
 
     this.former = former;
+    const step = this.isOfOtherRelease ? undefined : at?.step;
     if (at?.time !== undefined && !at.isNear)
-      await this.playback.seek(Math.min(at.time, this.playback.heldAt ?? at.time), at.step);
+      await this.playback.seek(Math.min(at.time, this.playback.heldAt ?? at.time), step);
     else if (this.shown.exercise && this.shown.exercise.start > this.shown.time)
       await this.playback.seek(this.shown.exercise.start);
+    const aboutOrigin = this.isOfOtherRelease ? await this.#originNotice() : '';
     // The notice is set last, because `seek` clears it.
     if (opened !== this.shown.opened) return true;
     // The playground has written the file of a run with the visitor's actions, so its warnings
     // would name lines that the visitor has never seen.
-    const aboutFile = at?.byHand?.length ? '' : this.shown.scenario?.notice;
-    this.feedback.notice = isUndoIntact ? aboutFile || (former ? RUN_CLOSED : '') : UNDO_DAMAGED;
+    const aboutFile = at?.byHand?.length ? '' : (this.shown.scenario?.notice ?? '');
+    const { feedback } = this;
+    if (aboutOrigin) feedback.originNotice = `${aboutOrigin} ${aboutFile}`.trim();
+    else feedback.notice = aboutFile || (former ? RUN_CLOSED : '');
+    if (!isUndoIntact) feedback.notice = UNDO_DAMAGED;
     return true;
+  }
+
+  /** Whether another release has made the run. Its stored step numbers then mean nothing here. */
+  get isOfOtherRelease(): boolean {
+    return this.shown.scenario?.isOfOtherRelease === true && !this.shown.recording;
+  }
+
+  async #originNotice(): Promise<string> {
+    const notice = await this.queue.whileBusy(() => this.queue.ask('originNotice'));
+    return notice === REPLACED ? '' : notice;
   }
 
   /** Adds frames to a live recording, without interrupting the current command. */

@@ -71,8 +71,9 @@ export class Locator {
 
     if (view) this.views.restore(view);
     if (location.hasBranches) session.feedback.notice = "The run's other branches were not kept.";
-    if (steps !== undefined && !(await this.walkthrough.open(steps)))
-      session.feedback.problem = NO_SUCH_STEPS;
+    const lacksSteps = steps !== undefined && !(await this.walkthrough.open(steps));
+    // The run of another release may have had steps that it no longer has.
+    if (lacksSteps && !session.isOfOtherRelease) session.feedback.problem = NO_SUCH_STEPS;
     return true;
   }
 }

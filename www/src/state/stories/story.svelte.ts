@@ -68,7 +68,7 @@ export class Story implements StepList {
   });
   /** The index of the next step with a question, or -1. */
   readonly #nextQuestion: number = $derived.by(() =>
-    this.steps.findIndex(({ step }, at) => at > this.reached && step.ask),
+    this.steps.findIndex(({ step }, at) => at > this.#passed && step.ask),
   );
   /** Whether a written story is on the screen, and one of its questions is still to come. */
   readonly hasOpenQuestion: boolean = $derived.by(
@@ -117,6 +117,11 @@ export class Story implements StepList {
   readonly current: StoryStepView | undefined = $derived(this.steps[this.#stepIndex]);
   readonly isReached: boolean = $derived(this.#stepIndex <= this.reached);
   readonly neverComes: boolean = $derived(this.current !== undefined && this.current.time == null);
+  /** Like `reached`, but a step that never comes counts once the reader has seen it. */
+  readonly #passed: number = $derived.by(() => {
+    if (this.neverComes) return this.#stepIndex;
+    return this.stoppedAt === undefined ? this.reached : this.stoppedAt - 1;
+  });
   /** Whether the run is on its way to the current step. */
   readonly #isApproached: boolean = $derived.by(
     () =>
@@ -125,7 +130,7 @@ export class Story implements StepList {
   /**
    * Whether the current step's text is shown, which it is from the start of the motion toward it.
    */
-  readonly showsText: boolean = $derived(this.isReached || this.#isApproached);
+  readonly showsText: boolean = $derived(this.isReached || this.#isApproached || this.neverComes);
   /** Whether the story waits for the answer to the current step's question. */
   readonly asks: boolean = $derived(Boolean(this.current?.step.ask) && !this.showsText);
   /** The next step, if its question is open. Generated steps ask beside the step before. */
@@ -134,7 +139,7 @@ export class Story implements StepList {
     return next?.step.ask ? next : undefined;
   });
   readonly canGoBack: boolean = $derived(this.at > 0);
-  readonly isOver: boolean = $derived(this.reached === this.steps.length - 1);
+  readonly isOver: boolean = $derived(this.#passed === this.steps.length - 1);
   /** The step whose very moment is shown. */
   readonly present: StoryStepView | undefined = $derived.by(() => {
     if (this.isPreparing) return undefined;
@@ -261,16 +266,26 @@ export class Story implements StepList {
   async stopAt(at: number): Promise<boolean> {
     await this.#ready;
     await this.#read();
-    if (at !== this.reached + 1 || this.steps[at] === undefined) return false;
+    if (this.steps[at] === undefined || this.#lastThatComesBefore(at) !== this.reached)
+      return false;
     this.#stopped = { at, time: this.session.shown.time };
     return true;
   }
 
+  /** Returns the index of the last step before `at` that has a moment, or -1. */
+  #lastThatComesBefore(at: number): number {
+    return this.steps.findLastIndex(({ time }, index) => index < at && time != null);
+  }
+
+  /** Goes to a step. One that never comes is shown at the moment of the step before it. */
   async show(at: number): Promise<void> {
-    const time = this.steps[at]?.time;
-    this.#chosen = this.steps[at];
-    this.#stopped = undefined;
-    if (time != null) await this.session.playback.seek(time);
+    const { playback, shown } = this.session;
+    const step = this.steps[at];
+    const neverComes = step !== undefined && step.time == null;
+    this.#chosen = neverComes ? this.steps[this.#lastThatComesBefore(at)] : step;
+    const time = this.#chosen?.time ?? (neverComes ? Math.min(shown.time, STARTED_AT) : undefined);
+    this.#stopped = neverComes && time !== undefined ? { at, time } : undefined;
+    if (time !== undefined) await playback.seek(time);
   }
 
   async goTo(index: number): Promise<void> {
@@ -304,7 +319,7 @@ export class Story implements StepList {
     if (this.reached < 0) await this.#ready;
     await this.finishMotion();
 
-    const at = this.reached + 1;
+    const at = this.#passed + 1;
     const next = this.steps[at];
     if (next === undefined) return this.view?.run === 'whatIf' ? undefined : this.openWhatIf();
     if (next.time == null || (next.step.ask && !this.generated && this.#stepIndex < at)) {

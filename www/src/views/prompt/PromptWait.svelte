@@ -5,7 +5,7 @@ import { formatTime } from '../../drawing/format';
  * wait.
  */
 import { getPage } from '../../state/context';
-import { RAISE_LEVEL, type Terminal } from '../../state/prompt/terminal.svelte';
+import type { Terminal } from '../../state/prompt/terminal.svelte';
 
 let { terminal }: { terminal: Terminal } = $props();
 const { session, prompt } = getPage();
@@ -50,18 +50,6 @@ const obstacle = $derived.by((): string => {
       {@render skip('Skip', 'Goes to the answer, or two minutes ahead')}
     {/if}
   </div>
-{:else if terminal.asksForLevel}
-  <div>
-    <pre><span class="soft">{terminal.label}</span> {terminal.ahead[0]}</pre>
-    <p class="small" data-waiting>
-      Not sent yet. This cluster is at level 1, and Redis commands need level 2. Send
-      <code>{RAISE_LEVEL}</code> first?
-    </p>
-    <button class="solid" onclick={() => prompt.raiseLevel(terminal.client)}>
-      Raise the level
-    </button>
-    <button class="quiet" onclick={() => (terminal.ahead = [])}>Cancel</button>
-  </div>
 {:else if terminal.state?.isSubscribed}
   <div>
     <p class="soft small" data-waiting>{waits} for messages. {obstacle}</p>
@@ -75,13 +63,8 @@ div {
   flex-wrap: wrap;
   gap: 6px;
 }
-p,
-pre {
+p {
   width: 100%;
-}
-code {
-  font-size: 12px;
-  white-space: nowrap;
 }
 button {
   height: var(--small);

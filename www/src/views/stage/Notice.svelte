@@ -20,10 +20,7 @@ const Text = $derived(
 
 $effect(() => {
   void feedback.notice;
-  const timer = setTimeout(() => {
-    feedback.notice = '';
-    feedback.left = undefined;
-  }, HIDE_AFTER);
+  const timer = setTimeout(() => feedback.dismiss(), HIDE_AFTER);
   return () => clearTimeout(timer);
 });
 

@@ -309,12 +309,17 @@ fn a_manual_delay_or_delivery_is_a_cause_of_the_arrival() {
     type Done = (fn(MessageId) -> Action, fn(MessageId) -> Reason);
     let delayed: Done = (
         |message| Action::Delay {
-            message,
+            message: message.into(),
             by: Duration::millis(30),
         },
         Reason::Delayed,
     );
-    let delivered_now: Done = (|message| Action::Deliver { message }, Reason::DeliveredNow);
+    let delivered_now: Done = (
+        |message| Action::Deliver {
+            message: message.into(),
+        },
+        Reason::DeliveredNow,
+    );
 
     for (action, reason) in [delayed, delivered_now] {
         let (mut timeline, _) = run(CRASH);

@@ -76,8 +76,8 @@ pub(crate) struct Arrow {
 impl Arrow {
     /// Returns the index of the arrow's kind among all kinds, or one past the last if it has none.
     pub fn kind_index(&self) -> usize {
-        let other = || MessageKind::of_all_levels().count();
-        self.kind.map_or_else(other, |kind| kind as usize)
+        self.kind
+            .map_or(MessageKind::ALL.len(), |kind| kind as usize)
     }
 
     fn new(

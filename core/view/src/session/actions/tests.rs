@@ -285,3 +285,31 @@ fn an_action_that_was_undone_and_repeated_keeps_its_new_id() {
     session.remove_action(6).expect("it exists");
     assert_eq!(last_by_hand(&session), Some(5));
 }
+
+#[test]
+fn an_action_on_a_message_names_its_link_and_not_its_id() {
+    let text = flotilla_types::with_header!("name = 'x'\nend = '1s'\nnodes = 3");
+    let mut session = Session::parse(text).expect("valid");
+    let message = loop {
+        session.step_forward();
+        if let Some(sent) = session.timeline.world().network().in_flight().next() {
+            break sent.id.into();
+        }
+    };
+
+    session.act(Action::Drop { message }).expect("in flight");
+
+    let toml = session.toml();
+    assert!(
+        toml.contains(r#"kind = "pre_vote_request", number = 1"#),
+        "{toml}"
+    );
+    let sentence = &session.scenario().actions[0].sentence;
+    assert!(
+        sentence.starts_with("The pre-vote request number 1 from n"),
+        "{sentence}"
+    );
+    let mut reopened = Session::parse(&toml).expect("it was just written");
+    reopened.run_until(session.timeline.cursor(), u64::MAX);
+    assert_eq!(reopened.fingerprint(), session.fingerprint());
+}

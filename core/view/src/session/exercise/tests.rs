@@ -41,6 +41,23 @@ fn met(session: &Session) -> Vec<bool> {
 }
 
 #[test]
+fn an_answer_has_the_verdict_on_its_run_until_that_changes() {
+    let mut session = open(&format!("{SCENARIO}{TABLES}"), 1_000);
+    session.judge_answer(None);
+    assert_eq!(file(&session).answer.goals_met, Some(false));
+
+    let leader = session.timeline.world().leader().expect("it is elected");
+    session.act(Action::crash(leader)).expect("allowed");
+    assert_eq!(file(&session).answer.goals_met, None);
+
+    session.judge_answer(Some(true));
+    let answer = file(&open(&session.toml(), 0)).answer;
+    assert_eq!(answer.goals_met, Some(true));
+    assert_eq!(answer.rule_passed, Some(true));
+    assert_eq!(answer.release.as_deref(), Some(env!("CARGO_PKG_VERSION")));
+}
+
+#[test]
 fn an_exercise_allows_a_line_at_the_prompt_by_the_action_that_it_was_in_an_earlier_release() {
     for (allow, line, is_allowed) in [
         ("redis", "SET a 1", true),

@@ -141,7 +141,7 @@ fn outcomes(session: &mut Session) -> Vec<String> {
 fn delay(session: &mut Session, by: Duration) {
     let mut messages = session.timeline.world().network().in_flight();
     let request = messages.find(|message| matches!(message.payload, Payload::Request(_)));
-    let message = request.expect("it was just sent").id;
+    let message = request.expect("it was just sent").name();
     drop(messages);
     session
         .act(Action::Delay { message, by })

@@ -139,21 +139,12 @@ fn the_prompt_is_that_of_the_moment_and_the_branch_shown() {
 }
 
 #[test]
-fn a_raised_level_shows() {
-    let mut session = start(&SCENARIO.replace(HEADER, "flotilla = 1"));
-    assert_eq!(session.prompt(1).level, 1);
-    assert_eq!(send(&mut session, 1, Operation::RaiseLevel {}), "+OK");
-    assert_eq!(session.prompt(1).level, 2);
-    assert_eq!(send(&mut session, 1, redis("SET a 1")), "+OK");
-    assert!(send(&mut session, 1, redis("SWAPDB 0 1")).ends_with("CONFIG SET level 3"));
+fn raising_the_level_is_shown_as_a_command() {
+    let mut session = start(&SCENARIO.replace(HEADER, "flotilla = 10"));
     let name = "level".into();
-    let value = "3".into();
-    assert_eq!(
-        send(&mut session, 1, Operation::SetSetting { name, value }),
-        "+OK"
-    );
-    assert_eq!(session.prompt(1).level, 3);
-    assert_eq!(send(&mut session, 1, redis("SWAPDB 0 1")), "+OK");
+    let value = "11".into();
+    let raise = Operation::SetSetting { name, value };
+    assert_eq!(send(&mut session, 1, raise), "+OK");
 }
 
 #[test]

@@ -342,6 +342,25 @@ fn a_change_can_prevent_a_step_and_there_is_a_way_back() {
 }
 
 #[test]
+fn a_story_goes_on_after_a_step_that_never_comes() {
+    let text = flotilla_types::with_header!(
+        r#"name = "x"
+        end = "2s"
+        nodes = 3
+        steps = [
+            { title = "a", text = "Comes.", event = "leader" },
+            { title = "b", text = "Never comes.", event = "crashed" },
+            { title = "c", text = "Follows that.", event = "committed" },
+            { title = "d", text = "Has its own time.", at = "1s", event = "sent" },
+            { title = "e", text = "Follows that.", event = "delivered" },
+        ]"#
+    );
+    let steps = open(text).story().expect("a story").steps;
+    let comes = Vec::from_iter(steps.iter().map(|step| step.time.is_some()));
+    assert_eq!(comes, [true, false, false, true, true]);
+}
+
+#[test]
 fn an_error_says_what_is_wrong_and_in_which_line() {
     let table = [
         (

@@ -234,15 +234,12 @@ fn a_subscriber_gets_messages_until_it_closes() {
 
 #[test]
 fn a_subscriber_learns_of_an_expiry_in_an_idle_cluster() {
-    let mut session = start(&SCENARIO.replace(HEADER, "flotilla = 6\nrelease = '0.7.0'"));
-    let turn_on = "CONFIG SET notify-keyspace-events Ex";
+    let mut session = start(SCENARIO);
     type_lines(
         &mut session,
         1,
         &[
-            turn_on,
-            "CONFIG SET level 7",
-            turn_on,
+            "CONFIG SET notify-keyspace-events Ex",
             "CONFIG GET notify-*",
             "SUBSCRIBE __keyevent@0__:expired",
         ],
@@ -251,8 +248,6 @@ fn a_subscriber_learns_of_an_expiry_in_an_idle_cluster() {
     session.run_until(later(&session, 2_100), u64::MAX);
     expect![[r#"
         Connected to n1.
-        c1> CONFIG SET notify-keyspace-events Ex | -ERR this needs level 7: upgrade all servers, then raise the cluster's level with CONFIG SET level 7
-        c1> CONFIG SET level 7 | +OK
         c1> CONFIG SET notify-keyspace-events Ex | +OK
         c1> CONFIG GET notify-* | *2 $22 notify-keyspace-events $2 xE
         c1> SUBSCRIBE __keyevent@0__:expired | *3 $9 subscribe $22 __keyevent@0__:expired :1
@@ -312,16 +307,15 @@ fn the_prompt_is_that_of_the_moment_and_the_branch_shown() {
 
 #[test]
 fn a_connection_raises_the_level() {
-    let mut session = start(&SCENARIO.replace(HEADER, "flotilla = 1"));
-    assert_eq!(session.connections().level, 1);
-    let lines = ["CONFIG SET level 2", "SET a 1", "EVAL 'return 1' 0"];
-    type_lines(&mut session, 1, &lines);
-    assert_eq!(session.connections().level, 2);
+    let mut session = start(&SCENARIO.replace(HEADER, "flotilla = 10"));
+    let raise = "CONFIG SET level 11";
+    let get = "CONFIG GET level";
+    type_lines(&mut session, 1, &[get, raise, get]);
     expect![[r#"
         Connected to n1.
-        c1> CONFIG SET level 2 | +OK
-        c1> SET a 1 | +OK
-        c1> EVAL 'return 1' 0 | -ERR scripts need the real server
+        c1> CONFIG GET level | *2 $5 level $2 10
+        c1> CONFIG SET level 11 | +OK
+        c1> CONFIG GET level | *2 $5 level $2 11
         c1>"#]]
     .assert_eq(&text(&session, 1));
 }

@@ -18,7 +18,7 @@ use flotilla_sim::{
     Address, ClientEvent, MessageId, MessageKind, Operation, OperationResult, Payload, RetryReason,
     SimEvent, SimEventKind, Traffic, WORD_BYTES,
 };
-use flotilla_types::{FormerBehavior, NodeId};
+use flotilla_types::NodeId;
 use std::sync::Arc;
 
 /// What is known of a request's attempts. Events don't say which request they are about, so an
@@ -427,13 +427,10 @@ impl Request {
         let replica = moment.replica(server)?;
         let index = self.log_progress.committed?.index;
 
-        let release = moment.world.scenario().release;
-        let can_answer =
-            !release.has(FormerBehavior::OnlyLeaderReplies) && may_answer_locally(replica);
         let number = self.number?;
         let session = replica.cache().session(number.session)?;
         let is_first = session.answer(number.sequence).is_some() && !delivers_response(moment);
-        (can_answer && is_first).then_some(Fact::AnswersLocally {
+        (may_answer_locally(replica) && is_first).then_some(Fact::AnswersLocally {
             client,
             server,
             index,

@@ -303,7 +303,9 @@ impl Past {
 
     pub fn was_delayed(&self, id: MessageId) -> bool {
         let mut actions = self.actions.iter();
-        actions.any(|(_, action)| matches!(action, Action::Delay { message, .. } if *message == id))
+        let name = self.messages.get(&id).map(InFlight::name);
+        actions
+            .any(|(_, action)| matches!(action, Action::Delay { .. }) && action.message() == name)
     }
 
     /// Returns the messages that have carried a client's request.
