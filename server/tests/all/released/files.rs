@@ -7,7 +7,9 @@ use anyhow::{Context, Result, bail, ensure};
 use flotilla_core::sim::Recording;
 use flotilla_core::types::Instant;
 use flotilla_core::view::{SentQuery, Session};
+use flotilla_redis::Value;
 use flotilla_soak::cluster::{free_ports, wait_for};
+use flotilla_types::Level;
 use std::fs;
 use std::path::Path;
 use std::process::{Command, Stdio};
@@ -75,6 +77,17 @@ fn while_it_runs(mut serve: Command, check: impl FnOnce() -> Result<()>) -> Resu
     Ok(())
 }
 
+/// Returns a stored reply as it is once the cluster has raised itself to the oldest level.
+fn after_raise(command: &str, stored: &str) -> String {
+    if command == "CONFIG GET level" {
+        return format!(r#"["level" "{}"]"#, Level::OLDEST);
+    }
+    // Level 2 printed these scores with an exponent.
+    stored
+        .replace(r#""1e-05""#, r#""0.00001""#)
+        .replace(r#""1.798e+18""#, r#""1798000000000000000""#)
+}
+
 /// Prepares a cluster of one server with `verb`, and compares its replies with those in the file
 /// `data`.
 fn compare_data(verb: &str, from: &Path, flags: &[&str], data: &Path) -> Result<()> {
@@ -89,9 +102,14 @@ fn compare_data(verb: &str, from: &Path, flags: &[&str], data: &Path) -> Result<
     let (serve, port) = server("serve", place.path(), cluster, 1);
     while_it_runs(serve, || {
         let mut client = wait_for("the server to listen", || Connection::to(port).ok())?;
+        wait_for("the raise", || {
+            let reply = client.ask("DBSIZE").ok()?;
+            matches!(reply, Value::Integer(_)).then_some(())
+        })?;
         for line in fs::read_to_string(data)?.lines() {
-            let (command, expected) = line.split_once(" => ").unwrap_or((line, ""));
+            let (command, stored) = line.split_once(" => ").unwrap_or((line, ""));
             let found = client.ask(command)?.to_string();
+            let expected = after_raise(command, stored);
             assert_eq!(found, expected, "{command} in {}", data.display());
         }
         Ok(())
@@ -120,11 +138,15 @@ fn compare_folder(folder: &Path) -> Result<()> {
     copy_folder(folder, &dir)?;
     let expected = fs::read_to_string(folder.with_extension("digests.txt"))?;
     let last: u64 = expected.split(' ').next().unwrap_or_default().parse()?;
-    let entries = last - newest_snapshot(&dir)?;
-    let (mut serve, _) = server("serve", place.path(), "00000000000000f2", 2);
-    serve.args(["--set", &format!("snapshot.entries={entries}")]);
-    let is_taken = || (newest_snapshot(&dir).ok()? == last).then_some(());
-    while_it_runs(serve, || wait_for("a snapshot", is_taken))?;
+    // Costly entries cause an earlier snapshot, from which the entries are counted anew.
+    while let newest = newest_snapshot(&dir)?
+        && newest < last
+    {
+        let (mut serve, _) = server("serve", place.path(), "00000000000000f2", 2);
+        serve.args(["--set", &format!("snapshot.entries={}", last - newest)]);
+        let is_taken = || (newest_snapshot(&dir).ok()? > newest).then_some(());
+        while_it_runs(serve, || wait_for("a snapshot", is_taken))?;
+    }
     let found = digests(&dir)?.into_iter();
     let found = found.map(|(index, digests)| format!("{index} {digests}\n"));
     assert_eq!(String::from_iter(found), expected, "{}", folder.display());
