@@ -11,10 +11,10 @@
 //! (`proof.rs`), and any other offers version 4. `older_releases.rs` decides which releases may
 //! take part.
 //!
-//! Both sides send [`Frame::Echo`] four times a second. After a partition, TCP
-//! would wait for up to two minutes before it tries again, so a server replaces a connection that
-//! stays silent for a second. A server in a long step sends no echoes. But another thread
-//! (`heartbeat_relay.rs`) tells the other servers of that step, so they keep the connections.
+//! Both sides send [`Frame::Echo`] four times a second. After a partition, TCP would wait for up to
+//! two minutes before it tries again, so a server replaces a connection that stays silent for a
+//! second. A server in a long step sends no echoes. But another thread (`heartbeat_relay.rs`) tells
+//! the other servers of that step, so they keep the connections.
 
 mod framing;
 mod greeting;
