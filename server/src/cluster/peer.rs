@@ -38,7 +38,7 @@ pub(crate) use greeting::introduce;
 pub(crate) use outgoing::{compare_passwords, connect};
 pub(crate) use proof::PROVEN;
 use serde::{Deserialize, Serialize};
-use std::collections::BTreeMap;
+use std::collections::btree_map::{BTreeMap, Entry};
 use std::fmt::Display;
 use std::io;
 use std::ops::RangeInclusive;
@@ -371,12 +371,12 @@ pub(crate) async fn accept(
                     let why = error.to_string();
                     let mut logged = lock(&logged);
                     logged.retain(|_, at| at.elapsed() <= REFUSAL_LOG_PAUSE);
-                    if !logged.contains_key(&why) {
+                    if let Entry::Vacant(new) = logged.entry(why) {
                         warn!(
-                            %address, reason = %why, event = "peer-refused",
+                            %address, reason = %new.key(), event = "peer-refused",
                             "incoming peer connection closed"
                         );
-                        logged.insert(why, Instant::now());
+                        new.insert(Instant::now());
                     }
                 }
                 Ok(()) | Err(_) => {}
