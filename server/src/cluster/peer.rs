@@ -11,10 +11,10 @@
 //! (`proof.rs`), and any other offers version 4. `older_releases.rs` decides which releases may
 //! take part.
 //!
-//! Both sides send [`Frame::Echo`] four times a second. After a partition, TCP
-//! would wait for up to two minutes before it tries again, so a server replaces a connection that
-//! stays silent for a second. A server in a long step sends no echoes. But another thread
-//! (`heartbeat_relay.rs`) tells the other servers of that step, so they keep the connections.
+//! Both sides send [`Frame::Echo`] four times a second. After a partition, TCP would wait for up to
+//! two minutes before it tries again, so a server replaces a connection that stays silent for a
+//! second. A server in a long step sends no echoes. But another thread (`heartbeat_relay.rs`) tells
+//! the other servers of that step, so they keep the connections.
 
 mod framing;
 mod greeting;
@@ -38,7 +38,7 @@ pub(crate) use greeting::introduce;
 pub(crate) use outgoing::{compare_passwords, connect};
 pub(crate) use proof::PROVEN;
 use serde::{Deserialize, Serialize};
-use std::collections::BTreeMap;
+use std::collections::btree_map::{BTreeMap, Entry};
 use std::fmt::Display;
 use std::io;
 use std::ops::RangeInclusive;
@@ -371,12 +371,12 @@ pub(crate) async fn accept(
                     let why = error.to_string();
                     let mut logged = lock(&logged);
                     logged.retain(|_, at| at.elapsed() <= REFUSAL_LOG_PAUSE);
-                    if !logged.contains_key(&why) {
+                    if let Entry::Vacant(new) = logged.entry(why) {
                         warn!(
-                            %address, reason = %why, event = "peer-refused",
+                            %address, reason = %new.key(), event = "peer-refused",
                             "incoming peer connection closed"
                         );
-                        logged.insert(why, Instant::now());
+                        new.insert(Instant::now());
                     }
                 }
                 Ok(()) | Err(_) => {}
