@@ -14,7 +14,7 @@ mod tracking;
 use flotilla_core::cache::PolicyKind;
 use flotilla_core::replica::{Config, Event};
 use flotilla_core::sim::{ClosedBy, Place, Scenario, SimEventKind, Traffic, World};
-use flotilla_core::types::{Duration, HEADER, Instant, Level, NodeId};
+use flotilla_core::types::{Duration, HEADER, Instant, NodeId};
 use std::sync::Arc;
 
 struct Run {
@@ -227,7 +227,7 @@ fn a_worker_that_is_alone_seldom_waits_for_other_servers() {
 }
 
 #[test]
-fn a_delivered_reply_leaves_a_full_cache_within_a_second() {
+fn a_delivered_reply_does_not_fill_the_cache() {
     let actions = [
         send(1_000, (2, 1), &["SETRANGE large 899999 x", "GETDEL large"]),
         send(1_200, (3, 1), &["SETRANGE early 899999 x"]),
@@ -239,7 +239,7 @@ fn a_delivered_reply_leaves_a_full_cache_within_a_second() {
     };
     let replies = run_with(&actions, full).replies(3);
     assert!(
-        replies[0].starts_with("-OOM") && replies[1] == ":900000",
+        replies[0] == ":900000" && replies[1].starts_with("-OOM"),
         "{replies:?}"
     );
 }

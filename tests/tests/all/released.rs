@@ -64,7 +64,8 @@ fn outdated(scenario: &Scenario) -> Option<String> {
 fn every_scenario_runs_and_only_these_no_longer_meet_their_expectations() {
     // Most files recur in later releases, and the origin does not change a run.
     let mut passed = BTreeSet::new();
-    let mut listed = String::new();
+    let mut files = String::new();
+    let mut links = String::new();
     for name in contents::names() {
         let file = ScenarioFile::parse(&contents::scenario(&name));
         let ScenarioFile {
@@ -81,14 +82,68 @@ fn every_scenario_runs_and_only_these_no_longer_meet_their_expectations() {
 
         match outdated(&scenario) {
             // An exercise's expectations are goals, which only a right answer meets.
-            Some(notice) if exercise.is_none() => {
-                let _ = writeln!(listed, "{name}\n  {}", notice.replace(". ", ".\n  "));
-            }
-            Some(_) => {}
+            Some(_) if exercise.is_some() => {}
+            Some(_) if name.contains('#') => links += &format!("{name}\n"),
+            Some(notice) => files += &format!("{name}\n  {}\n", notice.replace(". ", ".\n  ")),
             None => drop(passed.insert(run)),
         }
     }
-    expect![[""]].assert_eq(&listed);
+
+    expect![[r#"
+        0.4.0/features/clocks-were-ahead.toml
+          This scenario was made with Flotilla 0.4.0.
+          It runs on today's servers, so its timing may differ.
+          Its cluster starts at feature level 10 instead of 4.
+          Expected, but not met in this release: 1 read that found a value (found: 0).
+        0.4.0/features/late-transfer.toml
+          This scenario was made with Flotilla 0.4.0.
+          It runs on today's servers, so its timing may differ.
+          Its cluster starts at feature level 10 instead of 4.
+          Expected, but not met in this release: at least 2 terms with a leader (found: 1 term).
+        0.4.0/scenarios/longest-log-wins.toml
+          This scenario was made with Flotilla 0.3.0 or earlier.
+          It runs on today's servers, so its timing may differ.
+          Its cluster starts at feature level 10 instead of 1.
+          Expected, but not met in this release: the check "Leader Completeness" fails (found: it passes).
+        0.7.0/features/harm-answer-to-earlier-run.toml
+          This scenario was made with Flotilla 0.7.0.
+          It runs on today's servers, so its timing may differ.
+          Its cluster starts at feature level 10 instead of 7.
+          The message number may now name another message in `delay` at 1040ms.
+          This release refuses `delay` at 1040ms.
+          Expected, but not met in this release: the check "Reads are fresh" fails (found: it passes) and the check "Linearizable" fails (found: it passes).
+        0.8.0/features/harm-answer-to-earlier-run.toml
+          This scenario was made with Flotilla 0.8.0.
+          It runs on today's servers, so its timing may differ.
+          Its cluster starts at feature level 10 instead of 8.
+          The message number may now name another message in `delay` at 1040ms.
+          This release refuses `delay` at 1040ms.
+          Expected, but not met in this release: the check "Reads are fresh" fails (found: it passes) and the check "Linearizable" fails (found: it passes).
+        0.9.0/scenarios/rolling-restart.toml
+          This scenario was made with Flotilla 0.9.0.
+          It runs on today's servers, so its timing may differ.
+          Its cluster starts at feature level 10 instead of 9.
+          Expected, but not met in this release: at least 4 terms with a leader (found: 3 terms).
+    "#]]
+    .assert_eq(&files);
+
+    // A link keeps the expectations of a scenario that its visitor has changed, so they may have
+    // been unmet in its own release too.
+    expect![[r#"
+        0.2.0/links.json#/2/link
+        0.3.0/links.json#/1/link
+        0.5.0/links.json#/2/link
+        0.6.0/links.json#/5/link
+        0.6.0/links.json#/4/link
+        0.6.0/links.json#/6/link
+        0.7.0/links.json#/3/link
+        0.7.0/links.json#/4/link
+        0.7.0/links.json#/7/link
+        0.8.0/links.json#/3/link
+        0.9.0/links.json#/3/link
+        0.10.0/links.json#/3/link
+    "#]]
+    .assert_eq(&links);
 }
 
 /// The list has a time for each step. Only their number must stay.

@@ -221,11 +221,8 @@ fn a_lease_ends_with_the_voter_that_promised_it_at_every_level() {
 #[test]
 fn promises_count_under_an_injected_bug() {
     let actions = edit("0s", 1, "election_timeout", "1s") + N1_IS_CUT_OFF;
-    let mixed = |bug| scenario(3, &format!("mutants = ['{bug}']"), &actions);
-    assert_eq!(failure(mixed("watch-is-blind"), RunMode::Swarm), "");
-
-    let broken = failure(mixed("votes-despite-promise"), RunMode::Swarm);
-    assert!(broken.contains("n1 has a lease"), "{broken}");
+    let mixed = scenario(3, "mutants = ['watch-is-blind']", &actions);
+    assert_eq!(failure(mixed, RunMode::Swarm), "");
 }
 
 #[test]

@@ -58,20 +58,29 @@ fn another_setting_of_one_server_changes_no_result() {
     assert_eq!(verdict, Verdict::Passed);
 }
 
-/// Flips a bit of `key` on a server, and reads it through the log, so that the digests differ.
-fn alter(node: u32, key: &str) -> String {
-    format!(
-        "{{ at = '10s', do = 'alter_state', node = {node}, key = '{key}' }},
-        {{ at = '11s', do = 'get', client = 1, key = '{key}', path = 'log' }},"
-    )
+/// Makes `leader` lead, and flips a bit of another key on each of `nodes`. A read through the log
+/// then gives each of them a result of its own. The read before it renews the client's session.
+fn altered(leader: u32, nodes: &[u32]) -> World {
+    let key = |node| format!("'a-rather-long-key-{node}'");
+    let alter = |node| {
+        format!(
+            "{{ at = '10s', do = 'alter_state', node = {node}, key = {} }},",
+            key(node)
+        )
+    };
+    let alterations = String::from_iter(nodes.iter().map(alter));
+    let keys = Vec::from_iter(nodes.iter().map(key)).join(", ");
+    end(&format!(
+        "{WRITES}{alterations}{{ at = '9s', do = 'transfer_leadership', to = {leader} }},
+        {{ at = '10800ms', do = 'get', client = 1, key = 'k', path = 'log' }},
+        {{ at = '11s', do = 'get_many', client = 1, of = [{keys}], path = 'log' }}"
+    ))
 }
 
 #[test]
 fn a_server_that_differs_is_repaired_whether_it_leads_or_not() {
     for leader in [2, 3] {
-        let leads = format!("{{ at = '9s', do = 'transfer_leadership', to = {leader} }},");
-
-        let world = end(&(alter(2, "a-rather-long-key-1") + WRITES + &leads));
+        let world = altered(leader, &[2]);
 
         let repaired = world.node(NodeId(2));
         assert!(
@@ -88,10 +97,7 @@ fn a_server_that_differs_is_repaired_whether_it_leads_or_not() {
 
 #[test]
 fn servers_stop_if_no_majority_agrees() {
-    let world = end(&(alter(2, "a-rather-long-key-1")
-        + &alter(3, "a-rather-long-key-2")
-        + WRITES
-        + "{ at = '9s', do = 'transfer_leadership', to = 1 },"));
+    let world = altered(1, &[2, 3]);
     for node in 1..=3 {
         assert!(matches!(
             stop_of(&world, node),
@@ -278,8 +284,8 @@ fn the_commit_index_costs_one_sync_after_the_last_write_and_none_between_writes(
         |at| format!("{{ at = '{at}ms', do = 'put', client = 1, key = 'k', value = '{at}' }},");
     let actions: String = (1..=20).map(|half| put(500 + half * 500)).collect();
     let (_, idle) = quiet_end("");
-    // The session's entry, each write, and the commit index.
-    assert_eq!(quiet_end(&actions).1, idle + 1 + 20 + 1);
+    // Both runs store the commit index once. The client adds its session's entry and its writes.
+    assert_eq!(quiet_end(&actions).1, idle + 1 + 20);
 }
 
 #[test]

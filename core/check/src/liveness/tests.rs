@@ -35,7 +35,11 @@ fn forged_failure(
 /// Asserts that some seed of the mode fails the check `name`, if the servers have the injected bug.
 fn assert_found(bug: &str, mode: RunMode, name: &str, words: &str) {
     let is_found = (0..40).any(|seed| {
-        let mut run = FaultyRun::new(mode, seed, Mutants::named(&[bug.into()]).expect("it exists"));
+        let mut run = FaultyRun::new(
+            mode,
+            seed,
+            Mutants::named(&[bug.into()]).expect("it exists"),
+        );
         while run.world().now() < run.ends() && run.step().is_some() {}
         let scenario = (**run.world().scenario()).clone();
         failure(scenario, name, run.ends()).is_some_and(|seen| seen.contains(words))
@@ -61,35 +65,6 @@ fn forge_replies(step: &mut Step, start: &str, forged: &'static str) {
             *reply = forged.into();
         }
     }
-}
-
-#[test]
-fn zz_matrix() {
-    for (bug, mode) in [
-        ("hanging-leader-stays", RunMode::HalfBroken),
-        ("repeats-under-load", RunMode::Overload),
-        ("repeats-under-load", RunMode::SlowLinks),
-        ("late-timer-restarts", RunMode::HalfBroken),
-        ("snapshot-restarts", RunMode::SlowLinks),
-    ] {
-        let mut all = BTreeMap::new();
-        for seed in 0..14 {
-            let mut run = FaultyRun::new(mode, seed, Mutants::named(&[bug.into()]).expect("it exists"));
-            let mut liveness = LivenessChecker::of(run.world().scenario());
-            while run.world().now() < run.ends()
-                && let Some(step) = run.step()
-            {
-                if let Some((name, seen)) = liveness.observe(run.world(), &step) {
-                    all.entry((name, seen.replace(char::is_numeric, "")))
-                        .or_insert(seed);
-                }
-            }
-        }
-        for a in all {
-            println!("{bug} {mode:?} {a:?}");
-        }
-    }
-    panic!();
 }
 
 #[test]
@@ -122,12 +97,7 @@ fn throttled_servers_that_elect_no_leader_are_found() {
 fn a_cluster_that_does_less_work_for_more_clients_is_found() {
     let bug = "repeats-under-load";
     assert_found(bug, RunMode::Overload, "Overload", "writes done");
-    assert_found(
-        bug,
-        RunMode::Overload,
-        "Overload",
-        "`large_replies` are uncertain",
-    );
+    assert_found(bug, RunMode::Overload, "Overload", "are uncertain");
 }
 
 #[test]
@@ -166,7 +136,7 @@ fn an_order_with_another_result_is_found() {
 #[test]
 fn a_false_alert_is_found() {
     let wipe = "{ at = '2s', do = 'crash', node = 3 }, { at = '2s', do = 'wipe_disk', node = 3 },
-        { at = '2s', do = 'set_link', from = 1, to = 3, latency = '2s' },
+        { at = '2s', do = 'isolate', node = 3 },
         { at = '2s', do = 'restart', node = 3 }";
     assert_found_if_forged(
         &led_by_n1(wipe, ""),

@@ -536,7 +536,7 @@ fn impossible_actions_are_refused_at_their_place() {
                   | actions = [ { at = "2s", do = "mend", from = 2, to = 9 } ]
                   |                                                 ^
             { at = "2s", do = "duplicate" }
-                action 1: line 6, column 32: `duplicate` needs `message`: the number of a message, such as 17
+                action 1: line 6, column 32: `duplicate` needs `message`: a message, such as { from = "n1", to = "n2", kind = "append", number = 3 }
                   | actions = [ { at = "2s", do = "duplicate" } ]
                   |                                ^
             { at = "2s", do = "duplicate", message = 0 }

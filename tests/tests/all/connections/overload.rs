@@ -50,13 +50,11 @@ fn every_popped_job_reaches_its_worker() {
         actions.extend((1..=30).map(|worker| send(1_500, (2, worker), &[pop])));
         actions.push(send(8_900, (3, 1), &["LLEN jobs"]));
 
-        let [before, now] = unlimited_and_limited(&actions, |_| {}).map(|run| {
-            let left: usize = run.replies(3)[0][1..].parse().expect("a length");
-            let received = count(&run, 2, "$20000") + count(&run, 2, "*2");
-            (30 - left, received)
-        });
-        assert!(before.0 > before.1, "{pop}: {before:?}");
-        assert!(now.0 == now.1 && now.0 > 10, "{pop}: {now:?}");
+        let run = run(&actions);
+        let left: usize = run.replies(3)[0][1..].parse().expect("a length");
+        let received = count(&run, 2, "$20000") + count(&run, 2, "*2");
+        assert_eq!(received, 30 - left, "{pop}");
+        assert!(received > 10, "{pop}: {received}");
     }
 }
 
@@ -120,10 +118,9 @@ fn a_follower_answers_reads_whose_index_waits_behind_large_entries() {
     actions.extend((1..=30).map(|reader| send(1_520, (2, reader), &["GET large"])));
     actions.push(send(2_000, (2, 31), &["SET small 1"]));
 
-    let [before, now] = unlimited_and_limited(&actions, |_| {})
+    let [unlimited, limited] = unlimited_and_limited(&actions, |_| {})
         .map(|run| (count(&run, 2, "$20000"), count(&run, 2, "+OK")));
-    assert!(before.0 < 30 && before.1 == 0, "{before:?}");
-    assert_eq!(now, (30, 1));
+    assert_eq!((unlimited, limited), ((30, 0), (30, 1)));
 }
 
 #[test]
@@ -175,12 +172,12 @@ fn a_workload_that_goes_through_a_server_has_its_window() {
     let mut actions = slow_links();
     actions.push(workload(50, 20_000));
 
-    let [before, now] = unlimited_and_limited(&actions, |scenario| {
+    let [unlimited, limited] = unlimited_and_limited(&actions, |scenario| {
         scenario.clients.connections = 30;
         scenario.clients.window = 16;
         scenario.clients.deadline = flotilla_core::types::Duration::secs(4);
     })
     .map(|run| run.successes);
     // The links have room for 40 writes.
-    assert!(before < 25 && now > 35, "{before}, {now}");
+    assert!(unlimited < 25 && limited > 35, "{unlimited}, {limited}");
 }

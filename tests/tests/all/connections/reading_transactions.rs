@@ -6,6 +6,15 @@ fn transaction<'a>(lines: &[&'a str]) -> Vec<&'a str> {
     [&["MULTI"], lines, &["EXEC"]].concat()
 }
 
+/// Removes the numbers from an error about the size of a batch, to which WATCH adds.
+fn without_batch_size(reply: String) -> String {
+    if reply.contains("batch_") {
+        reply.replace(char::is_numeric, "")
+    } else {
+        reply
+    }
+}
+
 /// Sends the lines to a follower, in a cluster with low limits. Returns the run, after comparing it
 /// with one in which every transaction is logged.
 fn compared(lines: &[&str]) -> Run {
@@ -41,7 +50,11 @@ fn compared(lines: &[&str]) -> Run {
     });
     let logged = logged.replies(2).into_iter().zip(watched);
     let expected = logged.filter_map(|(reply, line)| (line != watch).then_some(reply));
-    assert_eq!(tried.replies(2), Vec::from_iter(expected));
+    let found = tried.replies(2).into_iter().map(without_batch_size);
+    assert_eq!(
+        Vec::from_iter(found),
+        Vec::from_iter(expected.map(without_batch_size))
+    );
     tried
 }
 

@@ -1,8 +1,8 @@
 //! Starts all servers after each restore, and checks what they serve, store and keep.
 
 use super::restore::{
-    Disk, END, Keys, RESTORED_AT, Restore, SERVERS, Start, Stop, all_keys, applied_keys,
-    committed_keys, histories, history, rescued_keys,
+    END, Keys, RESTORED_AT, Restore, SERVERS, Start, Stop, all_keys, applied_keys, committed_keys,
+    histories, history, rescued_keys,
 };
 use flotilla_core::replica::{Comparison, Event, Replica, Side};
 use flotilla_core::sim::{Place, Scenario, SimEventKind, World};

@@ -124,9 +124,13 @@ fn a_known_bug_of_transactions_is_told_with_the_commands_that_contradict_each_ot
 #[test]
 fn a_command_that_runs_twice_is_noticed_and_its_released_file_still_passes() {
     let text = include_str!("../../../../../tests/released/0.3.0/scenarios/known-bugs.toml");
-    let checker = checked(text, |_| {});
-    let twice = "c1 gets 2 for \"INCR twice\". But a single cache answers 1.";
-    assert_eq!(wrong(&checker).last(), Some(&twice));
+    let read = "actions = [{ at = '2500ms', do = 'redis', client = 2, command = 'GET twice' },";
+    let checker = checked(&text.replace("actions = [", read), |_| {});
+    let seen = wrong(&checker);
+    assert!(
+        seen.last().is_some_and(|last| last.contains("GET twice")),
+        "{seen:?}"
+    );
     let mut scenario = Scenario::parse(text).expect("well-formed");
     let unexpected =
         |scenario: &Scenario| unexpected(&World::new(scenario.clone().into()), &checker);

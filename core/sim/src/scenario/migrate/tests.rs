@@ -84,7 +84,7 @@ fn the_origin_does_not_change_the_run() {
 
 #[test]
 fn a_saved_copy_keeps_its_origin_and_so_opens_again() {
-    let slow_model = "cache.policy = 'learned'\nmodel_service.latency = '600min'";
+    let slow_model = "cache.policy = 'learned'\nmodel_service.thinking = '600min'";
     assert!(Scenario::parse(&text(HEADER, slow_model)).is_err());
 
     for (head, origin) in [
