@@ -219,14 +219,14 @@ steps = [
   { title = "a", text = "It is elected.", event = "leader" },
   { title = "b", text = "It crashes.", event = "crashed" },
   { title = "c", text = "It commits.", event = "committed" },
-  { title = "d", text = "It sends.", at = "1s", event = "sent" },
-  { title = "e", text = "It restarts.", event = "crashed" },
+  { title = "d", text = "It waits.", at = "1s" },
+  { title = "e", text = "It restarts.", event = "restarted" },
 ]`;
   const steps = [
     ['It is elected.', 0],
     ['It crashes.', 1],
     ['It commits.', 1],
-    ['It sends.', 0],
+    ['It waits.', 0],
     ['It restarts.', 1],
   ] as const;
   await open(page);

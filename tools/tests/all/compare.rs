@@ -36,29 +36,29 @@ fn a_scenario_has_the_same_result_with_any_number_of_threads_and_a_link() {
 
         Longest wait of a client. B is longer for 20 of 20 seeds
            A      519 ms  from 512 ms (seed 13) to 528 ms (seed 20)
-           B       1.2 s  from 669 ms (seed 11) to 2.9 s (seed 19)
+           B       1.2 s  from 670 ms (seed 11) to 2.9 s (seed 19)
 
         Usual time of a read. B is longer for 20 of 20 seeds
            A      519 ms  from 512 ms (seed 13) to 528 ms (seed 20)
-           B       1.2 s  from 669 ms (seed 11) to 2.9 s (seed 19)
+           B       1.2 s  from 670 ms (seed 11) to 2.9 s (seed 19)
 
         Answers per second. B has fewer for 20 of 20 seeds
            A         1.9  from 1.8 (seed 20) to 1.9 (seed 13)
            B         1.3  from 0.8 (seed 19) to 1.7 (seed 11)
 
         Messages per second. B has fewer for 20 of 20 seeds
-           A          84  from 82 (seed 19) to 85 (seed 14)
+           A          83  from 82 (seed 19) to 85 (seed 14)
            B          67  from 41 (seed 19) to 70 (seed 18)
 
         Time without a leader. B is longer for 20 of 20 seeds
            A      219 ms  from 170 ms (seed 6) to 478 ms (seed 19)
            B       1.4 s  from 1.1 s (seed 18) to 2.9 s (seed 19)
 
-        Usual time to answer: A 37 ms, B 37 ms. No clear difference
+        Usual time to answer: A 37 ms, B 36 ms. No clear difference
         Elections: A 1, B 1. The same
         Commands that failed: A 0, B 0. The same
-        Time to catch up: A 40 ms, B 26 ms. No clear difference
-        Usual time of a write: A 37 ms, B 37 ms. No clear difference
+        Time to catch up: A 38 ms, B 25 ms. No clear difference
+        Usual time of a write: A 37 ms, B 36 ms. No clear difference
         Hit rate: A 100%, B 100%. The same
         Failed checks: A 0, B 0. The same
         Data in the cache: A 9 bytes, B 9 bytes. The same

@@ -261,10 +261,10 @@ fn a_students_text_stays_text() {
     let csv = fs::read_to_string(csv).expect("it is written");
     let csv = csv.strip_prefix('\u{feff}').expect("a mark for Excel");
     expect![[r#"
-        file,student,points,of,question 1,question 2,question 3,answer 1,answer 2,answer 3,notes
-        "'=a.toml","'=HYPERLINK(""x"", ""y"")",3,3,1,1,1,"It stores it, but never commits it","Only one of n3, n4 and n5","Blue: c1 sends the write again",""
-        "b.toml","'007",3,3,1,1,1,"It stores it, but never commits it","Only one of n3, n4 and n5","Blue: c1 sends the write again",""
-        "c.toml","Zoë [2J  b.toml, ;' @SUM(1)",3,3,1,1,1,"It stores it, but never commits it","Only one of n3, n4 and n5","Blue: c1 sends the write again",""
+        file,student,points,of,question 1,question 2,question 3,answer 1,answer 2,answer 3,notes,check by hand
+        "'=a.toml","'=HYPERLINK(""x"", ""y"")",3,3,1,1,1,"It stores it, but never commits it","Only one of n3, n4 and n5","Blue: c1 sends the write again","",""
+        "b.toml","'007",3,3,1,1,1,"It stores it, but never commits it","Only one of n3, n4 and n5","Blue: c1 sends the write again","",""
+        "c.toml","Zoë [2J  b.toml, ;' @SUM(1)",3,3,1,1,1,"It stores it, but never commits it","Only one of n3, n4 and n5","Blue: c1 sends the write again","",""
     "#]].assert_eq(&csv.replace("\r\n", "\n"));
 }
 
@@ -301,7 +301,21 @@ fn an_answer_of_another_release_that_fails_now_is_to_be_checked_by_hand() {
     let (code, text) = grade(&exercise("stale-read"), folder.path(), &[&option]);
 
     assert_eq!(code, Some(0), "{text}");
-    expect![[r#""#]].assert_eq(&text);
+    expect![[r#"
+        Cause a stale read
+
+        file            student  question 1  goals          points       notes
+        failed.toml              fail        fail           0 of 2       not met: the same cache on every member (found: different, or not all members run)
+        forbidden.toml           fail        fail           0 of 2       the action is crash, but must be one that this exercise allows: isolate, partition, cut, mend, heal
+        passed.toml              fail        check by hand  0 to 1 of 2  check by hand: it passed in release 0.10.0, but now: not met: the same cache on every member (found: different, or not all members run)
+        right.toml               pass        pass           2 of 2
+        today.toml               fail        fail           0 of 2       not met: the same cache on every member (found: different, or not all members run)
+        too-many.toml            fail        fail           0 of 2       not met: at most 4 actions added (found: 5)
+        unknown.toml             fail        check by hand  0 to 1 of 2  check by hand: it may have passed in release 0.10.0, but now: not met: the same cache on every member (found: different, or not all members run)
+
+        Graded: 7 of 7. Full marks: 1.
+        Check by hand: 2. A run's timing can change with a release.
+    "#]].assert_eq(&text);
     let csv = fs::read_to_string(csv).expect("it is written");
     let to_check = csv.lines().filter(|row| row.ends_with(",\"goals\""));
     let to_check = Vec::from_iter(to_check.filter_map(|row| row.split('"').nth(1)));
@@ -340,7 +354,7 @@ fn a_goal_that_checks_nothing_gives_no_points_for_an_empty_answer() {
     for (other_goal, code, says) in [
         ("", 2, "an empty answer meets all goals"),
         ("expect.equal = true", 2, "the one in line 6"),
-        ("expect.keys = 1", 0, "0 of 1"),
+        ("expect.keys = 1", 0, "0 to 1 of 1"),
     ] {
         let text = format!("{text}{other_goal}");
         let folder = folder_of(&[("teacher.toml", &text), ("empty.toml", &text)]);

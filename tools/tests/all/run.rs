@@ -63,7 +63,9 @@ fn a_released_file_runs_although_its_story_is_wrong() {
     let all =
         ["event", "evnet"].map(|name| warnings("run", &format!("{head}\n{name} = 'crashed'")));
     expect![[r#"
+        note: a.toml: This scenario was made with Flotilla 0.4.0. It runs on today's servers, so its timing may differ. Its cluster starts at feature level 10 instead of 4.
         warning: a.toml: line 5: the moment of step 1 never comes in this run
+        note: a.toml: This scenario was made with Flotilla 0.4.0. It runs on today's servers, so its timing may differ. Its cluster starts at feature level 10 instead of 4.
         warning: a.toml: line 8: step 1: there is no field `evnet`. Did you mean `event`?
     "#]]
     .assert_eq(&all.concat());

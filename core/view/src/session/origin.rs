@@ -80,7 +80,11 @@ mod tests {
         let session = open(OLD);
         assert!(session.scenario().is_of_other_release);
         assert_eq!(session.scenario().notice, "");
-        expect![[r#""#]].assert_eq(&session.origin_notice());
+        expect![[r#"
+            This scenario was made with Flotilla 0.10.0
+            It runs on today's servers, so its timing may differ
+            This release refuses restart at 500ms
+            Expected, but not met in this release: 1 key on every running member (found: n1: 0, n2: 0, n3: 0)."#]].assert_eq(&session.origin_notice().replace(". ", "\n"));
         assert_eq!(
             open(&session.toml()).origin_notice(),
             session.origin_notice()

@@ -347,12 +347,13 @@ fn a_story_goes_on_after_a_step_that_never_comes() {
         r#"name = "x"
         end = "2s"
         nodes = 3
+        actions = [{ at = "1500ms", do = "crash", node = 1 }]
         steps = [
             { title = "a", text = "Comes.", event = "leader" },
-            { title = "b", text = "Never comes.", event = "crashed" },
+            { title = "b", text = "Never comes.", event = "healed" },
             { title = "c", text = "Follows that.", event = "committed" },
-            { title = "d", text = "Has its own time.", at = "1s", event = "sent" },
-            { title = "e", text = "Follows that.", event = "delivered" },
+            { title = "d", text = "Has its own time.", at = "1s" },
+            { title = "e", text = "Follows that.", event = "crashed" },
         ]"#
     );
     let steps = open(text).story().expect("a story").steps;

@@ -68,7 +68,7 @@ fn a_short_time_to_catch_up_can_differ() {
         "../../../../../../tests/released/0.4.0/scenarios/behind-a-compacted-log.toml"
     );
     expect_test::expect![
-        "With entries between snapshots 1000, catching up takes 28 ms instead of 56 ms"
+        "With entries between snapshots 1000, catching up takes 29 ms instead of 60 ms"
     ]
     .assert_eq(&headline(&experiment(
         file,

@@ -60,7 +60,9 @@ fn a_prepared_run_shows_what_its_bug_breaks() {
 
 #[test]
 fn a_run_that_was_written_for_a_bug_does_its_harm_with_any_seed() {
-    for (bug, text) in WRITTEN {
+    // The seed decides when a message is in flight, so a run that names one needs its own seed.
+    let names_no_message = |(_, text): &(KnownBug, &str)| !text.contains("message =");
+    for (bug, text) in WRITTEN.into_iter().filter(names_no_message) {
         let scenario = Scenario::parse(text).expect("it can be read");
         let check = harm(&scenario).map(|failure| failure.name());
         for seed in 0..20 {
