@@ -89,6 +89,9 @@ pub enum Command {
     Logs(LogsArgs),
     /// Grade students' submissions by replaying them against your copy of an exercise
     ///
+    /// If another release saved a submission, and its run fails in this one, it is marked "check by
+    /// hand", unless it failed for the student too.
+    ///
     /// Exit status: 0 if every submission was graded, whether right or wrong, 1 if some could not
     /// be graded, 2 if the exercise or the directory can't be read.
     #[command(after_help = examples(&["grade homework.toml answers --csv grades.csv"]))]
@@ -179,7 +182,7 @@ pub struct SweepArgs {
     #[arg(long, value_name = "MODE", value_parser = mode())]
     pub mode: Vec<RunMode>,
     /// The highest feature level for the runs of --seeds. By default, two seeds in three use the
-    /// newest level, and the rest an older one
+    /// newest level, and the rest level 10. A lower level is taken as 10
     #[arg(long, value_parser = crate::pool::read_level)]
     pub level: Option<Level>,
     /// Add the runs listed in this file, one `MODE SEED [LEVEL]` per line (repeatable)

@@ -42,13 +42,30 @@ fn an_action_that_never_happens_is_a_warning() {
 }
 
 #[test]
+fn a_file_of_another_release_has_one_notice() {
+    let text = "flotilla = 6\nname = 'x'\nend = '1s'\nnodes = 1
+        actions = [{ at = '500ms', do = 'restart', node = 1 }]";
+    for command in ["run", "summary"] {
+        let printed = warnings(command, text);
+        let notes = Vec::from_iter(printed.lines().filter(|line| line.starts_with("note: ")));
+        let names = |what| notes[0].contains(what);
+        assert!(
+            notes.len() == 1 && names("0.6.0") && names("restart"),
+            "{printed}"
+        );
+    }
+}
+
+#[test]
 fn a_released_file_runs_although_its_story_is_wrong() {
     let head =
         "flotilla = 4\nname = 'x'\nend = '1s'\nnodes = 1\n[[steps]]\ntitle = 'a'\ntext = 'b'";
     let all =
         ["event", "evnet"].map(|name| warnings("run", &format!("{head}\n{name} = 'crashed'")));
     expect![[r#"
+        note: a.toml: This scenario was made with Flotilla 0.4.0. It runs on today's servers, so its timing may differ. Its cluster starts at feature level 10 instead of 4.
         warning: a.toml: line 5: the moment of step 1 never comes in this run
+        note: a.toml: This scenario was made with Flotilla 0.4.0. It runs on today's servers, so its timing may differ. Its cluster starts at feature level 10 instead of 4.
         warning: a.toml: line 8: step 1: there is no field `evnet`. Did you mean `event`?
     "#]]
     .assert_eq(&all.concat());
