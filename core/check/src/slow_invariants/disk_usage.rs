@@ -1,5 +1,5 @@
-//! Checks that the log in a server's data directory stays within its bound, and that no half-written
-//! snapshot is left behind.
+//! Checks that the log in a server's data directory stays within its bound, and that no
+//! half-written snapshot is left behind.
 
 use flotilla_replica::Event;
 use flotilla_sim::{Node, Place, SimEventKind, Step, World};

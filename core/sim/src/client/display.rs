@@ -49,8 +49,7 @@ pub(crate) fn operations(body: &RequestBody) -> Vec<Operation> {
     }
 }
 
-/// Converts an operation for display. One that is not a Redis command, as at level 1, is described
-/// in words.
+/// Converts an operation for display. One that is not a Redis command is described in words.
 #[must_use]
 pub fn operation(request: &flotilla_cache::Operation) -> Operation {
     match request {

@@ -1,5 +1,5 @@
-//! Presents the table `[cache]` as one list of settings. A server stores them in two places: those
-//! of cluster levels 1 and 2 in its `Config`, and later ones in `CacheOverrides`.
+//! Presents the table `[cache]` as one list of settings. A server stores them in two places: the
+//! oldest in its `Config`, and later ones in `CacheOverrides`.
 
 use super::model::Scenario;
 use flotilla_cache::{AddedConfig, Config, EvictionPolicy};

@@ -94,6 +94,19 @@ impl fmt::Display for Origin {
     }
 }
 
+/// Returns a setting as one text. Earlier releases wrote delays as tables.
+pub(super) fn setting_text(value: &Value) -> String {
+    let part = |value: Option<&Value>| value.and_then(Value::as_str).unwrap_or("?").to_owned();
+    if let Some(range) = value.get("uniform").and_then(Value::as_array) {
+        format!("{} to {}", part(range.first()), part(range.get(1)))
+    } else if let Some(tail) = value.get("long_tail") {
+        let [min, median, p99] = ["min", "median", "p99"].map(|name| part(tail.get(name)));
+        format!("{min}, median {median}, 99th percentile {p99}")
+    } else {
+        value.get("constant").unwrap_or(value).text()
+    }
+}
+
 /// Replaces two policies of earlier releases with S3-FIFO. Returns a sentence for each.
 pub(super) fn replace_removed_policies(file: &mut Table) -> SmallSet<String> {
     let mut sentences = SmallSet::new();
@@ -206,7 +219,7 @@ impl Scenario {
     /// Returns [`Scenario::notice`], followed by what only a run shows: the actions that were
     /// refused, and the expectations that are not met. Adds nothing for a scenario of this release.
     ///
-    /// [`World::refused_action`] finds the actions. Pass `expectations` only once the run has ended.
+    /// [`World::refused_action`] finds the actions. Pass `expectations` only after the run.
     #[must_use]
     pub fn notice_after_run(
         &self,

@@ -184,7 +184,7 @@ impl Scenario {
                 return Err(field_error(error));
             }
             for (field, text) in
-                plain_settings(&known, given, &text_of(value)).map_err(field_error)?
+                plain_settings(&known, given, &migrate::setting_text(value)).map_err(field_error)?
             {
                 if field != given && table.get(field).is_some() {
                     return Err(given_twice(given, field));
@@ -262,17 +262,4 @@ fn read_logs(text: &str) -> Result<LogTable, FieldError> {
         .check_playable()
         .map_err(|error| field_error(&error))?;
     Ok(table)
-}
-
-/// Returns a setting as one text. Earlier versions wrote delays as tables.
-fn text_of(value: &Value) -> String {
-    let part = |value: Option<&Value>| value.and_then(Value::as_str).unwrap_or("?").to_owned();
-    if let Some(range) = value.get("uniform").and_then(Value::as_array) {
-        format!("{} to {}", part(range.first()), part(range.get(1)))
-    } else if let Some(tail) = value.get("long_tail") {
-        let [min, median, p99] = ["min", "median", "p99"].map(|name| part(tail.get(name)));
-        format!("{min}, median {median}, 99th percentile {p99}")
-    } else {
-        value.get("constant").unwrap_or(value).text()
-    }
 }

@@ -613,17 +613,18 @@ fn action() -> impl Strategy<Value = Action> {
     let client = || (1u32..=4).prop_map(ClientId);
     let maybe = || proptest::option::of(node());
     let message = || {
-let id = (1u64..1 << 53).prop_map(|id| MessageId(id).into());
-let address = || prop_oneof![
-(1u32..=3).prop_map(|id| Address::Node(NodeId(id))),
-Just(Address::Client(ClientId(1))),
-Just(Address::Model),
-];
-let kinds = MessageKind::ALL.into_iter().filter(|kind| *kind != MessageKind::HeartbeatResponse);
-let kind = prop::sample::select(Vec::from_iter(kinds));
-let on_link = (address(), address(), kind, 1u32..).prop_map(|(from, to, kind, number)| MessageName::OnLink { from, to, kind, number });
-prop_oneof![id, on_link]
-};
+        let id = (1u64..1 << 53).prop_map(|id| MessageId(id).into());
+        let address = || prop_oneof![
+            (1u32..=3).prop_map(|id| Address::Node(NodeId(id))),
+            Just(Address::Client(ClientId(1))),
+            Just(Address::Model),
+        ];
+        let mut kinds = MessageKind::ALL.to_vec();
+        kinds.retain(|kind| *kind != MessageKind::HeartbeatResponse);
+        let on_link = (address(), address(), prop::sample::select(kinds), 1u32..)
+            .prop_map(|(from, to, kind, number)| MessageName::OnLink { from, to, kind, number });
+        prop_oneof![id, on_link]
+    };
     let first = || 0u64..1 << 53;
     let keys = || 1..=200u64;
 
