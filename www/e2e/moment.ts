@@ -14,7 +14,9 @@ declare const flotilla: { time: number };
  * `window.flotilla`, which is stable, unlike the layout.
  */
 export async function isAt(page: Page, moment: Moment): Promise<void> {
-  await expect(page.locator('[data-notice]')).toContainText(/Flotilla 0\.\d+\.0/);
+  // The notice needs the whole run, which takes the unoptimized core long on a busy machine.
+  const notice = page.locator('[data-notice]');
+  await expect(notice).toContainText(/Flotilla 0\.\d+\.0/, { timeout: 60_000 });
   await settled(page);
   await expect.poll(() => page.evaluate(() => flotilla.time)).toBe(moment.time);
 }

@@ -34,7 +34,8 @@ impl Session {
             && (has_expectations || world.actions_done() < scenario.actions.len())
             && let Some(step) = world.step()
         {
-            if has_expectations {
+            // Checking is slow, and only `broken` needs it.
+            if has_expectations && !scenario.expect.broken.is_empty() {
                 checker.observe(&world, &step);
             }
             if let Some(timed) = world.refused_action(&step)
