@@ -67,6 +67,11 @@ for (const release of ['0.5.0', '0.6.0', '0.7.0', '0.8.0', '0.9.0', '0.10.0']) {
         await expect(title(page)).toHaveText(run.name);
         await isAt(page, run.moment);
       }
+
+      // This release writes the runs differently, which must not make copies of them.
+      await openHome(page);
+      const listed = page.getByRole('region', { name: 'Your recent runs' }).getByRole('button');
+      await expect(listed).toHaveCount(recent.length);
     });
   });
 }

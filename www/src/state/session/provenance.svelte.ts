@@ -21,18 +21,34 @@ export class Provenance {
   /** The file as it was opened, and those of its story's other runs. */
   uneditedFiles: (string | undefined)[] = [];
 
+  /** The file of a saved run as it was stored, and as this release writes it. */
+  #restored: { stored: string; written: string | undefined } | undefined;
+
   constructor(
     private readonly shown: ShownRun,
     private readonly actions: Actions,
     private readonly branches: Branches,
   ) {}
 
-  /** Starts the record of a newly opened run, whose scenario file is `toml`. */
-  reset({ origin, basis, changed = false }: SavedProvenance, toml: string | undefined): void {
+  /** Starts the record of a run that was opened from `text`, and whose scenario file is `toml`. */
+  reset(
+    { origin, basis, changed = false }: SavedProvenance,
+    text: string | undefined,
+    toml: string | undefined,
+  ): void {
+    this.#restored = changed && text !== undefined ? { stored: text, written: toml } : undefined;
     this.origin = origin;
     this.sourceScenario = basis;
     this.#wasEditedWhenOpened = changed;
     this.uneditedFiles = changed ? [] : [toml];
+  }
+
+  /**
+   * Returns the text under which the browser stores the run with this file. A saved run keeps its
+   * text until it changes, even if this release writes it differently.
+   */
+  storedForm(toml: string): string {
+    return this.#restored?.written === toml ? this.#restored.stored : toml;
   }
 
   /** Whether the run is no longer the one that its scenario describes. */

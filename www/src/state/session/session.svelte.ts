@@ -219,7 +219,7 @@ export class Session {
       const first = await this.queue.engine.open(content, { servers: 0 });
       this.feedback.originNotice = '';
       const toml = typeof content === 'string' ? content : undefined;
-      provenance.reset({ ...at, origin: origin ?? toml }, first.scenarioFile?.toml);
+      provenance.reset({ ...at, origin: origin ?? toml }, toml, first.scenarioFile?.toml);
       this.recordingOrTrace = typeof content === 'string' ? undefined : content;
       this.actions.actOnCluster = undefined;
       this.shown.opened += 1;

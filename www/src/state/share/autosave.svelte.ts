@@ -53,7 +53,9 @@ export class Autosave {
 
   /** Lists the changed runs except the open one, the newest first. */
   async recent(): Promise<SavedRun[]> {
-    return (await this.#read()).filter((run) => run.changed && run.toml !== this.session.toml());
+    const runs = await this.#read();
+    const open = this.session.provenance.storedForm(this.session.toml());
+    return runs.filter((run) => run.changed && run.toml !== open);
   }
 
   /** Finds the newest work on the exercise with this name or text. */
@@ -110,6 +112,7 @@ export class Autosave {
     const kind = session.provenance.sourceScenario === EXAMPLE && isReplay ? 'example' : 'file';
     return {
       ...location,
+      toml: session.provenance.storedForm(location.toml),
       name: scenario.name,
       time,
       // Each try of a lesson's goal would count as a run, and push the visitor's own out.
