@@ -300,6 +300,7 @@ test('a cluster runs at the newest level, and the option release has no effect',
 
 test('a scenario of a lower level runs at level 10', async () => {
   const cluster = await Cluster.open('flotilla = 1\nname = "Old"\nend = "5s"\nnodes = 3');
+  cluster.advance(1000);
   expect(cluster.command('CONFIG', 'GET', 'level')).toEqual(['level', '10']);
 });
 

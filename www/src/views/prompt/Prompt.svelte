@@ -204,7 +204,7 @@ $effect(() => {
     {#if terminal && !(isBelowSteps && terminal.state?.open?.waitsFor === 'reply')}
       <PromptWait {terminal} />
     {/if}
-    {#each ahead.slice(terminal?.asksForLevel ? 1 : 0) as line, place (place)}
+    {#each ahead as line, place (place)}
       <pre class="soft" data-ahead>{line}</pre>
     {/each}
   </div>
