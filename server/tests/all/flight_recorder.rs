@@ -162,9 +162,8 @@ fn it_stays_within_its_size_and_replays_from_checkpoints_with_scripts_snapshots_
 /// The leader's checkpoint then has the follower's window, and a snapshot in flight that is not its
 /// newest.
 #[test]
-fn a_recording_that_begins_during_a_catch_up_replays_at_level_two() -> Result<()> {
+fn a_recording_that_begins_during_a_catch_up_replays() -> Result<()> {
     let (mut cluster, place) = three(&[
-        "level=2",
         "record_size=16mb",
         "storage.segment_bytes=200000",
         "snapshot.log_bytes=600000",

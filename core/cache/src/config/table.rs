@@ -28,8 +28,7 @@ macro_rules! cache_settings {
         )*})*
     ) => {
         settings! {
-            /// Limits that affect command results. At feature level 2 or later, they are
-            /// replicated. At level 1, all servers must use the same values.
+            /// Limits that affect command results. They are replicated.
             pub struct Config {$(
                 $(#[doc = $base_doc])*
                 $base: $base_type = $base_default, in $base_range $(, $base_unit)? $(=> $serde)?;
@@ -81,8 +80,7 @@ cache_settings! {
         /// The maximum length of a value. At least 20 bytes, so that an increment can write any
         /// integer.
         value_bytes: u64 = 64 << 10, in 20..=16 << 20, "bytes";
-        /// The maximum number of operations in a batch, and of keys in one read. Values above
-        /// 65,536 require feature level 3.
+        /// The maximum number of operations in a batch, and of keys in one read.
         batch_operations: u64 = 128, in 1..=1_000_000, "operations";
         /// The maximum size of a batch: the bytes of its keys and values.
         batch_bytes: u64 = 256 << 10, in 1..=32 << 20, "bytes";
@@ -112,24 +110,24 @@ cache_settings! {
         /// unacknowledged request.
         answer_bytes: u64 = 1 << 20, in 1..=1 << 30, "bytes";
         /// The memory limit for keys and values, including their estimated overhead. 0 means no
-        /// limit other than the capacity. Requires feature level 2.
+        /// limit other than the capacity.
         maxmemory as "maxmemory": u64 = 0, in 0..=1 << 44, "bytes" => skip;
     }
     Level::THREE {
         /// The work limit for one command, transaction or script. A unit is about one Lua
-        /// instruction. Requires feature level 3.
+        /// instruction.
         work_units: u64 = MAX_WORK, in 1_000_000..=1_000_000_000, "units";
-        /// The maximum memory that a script may allocate per execution. Requires feature level 3.
+        /// The maximum memory that a script may allocate per execution.
         script_bytes: u64 = 128 << 20, in 1 << 20..=512 << 20, "bytes";
-        /// The maximum number of subscriptions across all servers. Requires feature level 3.
+        /// The maximum number of subscriptions across all servers.
         subscriptions: u64 = 100_000, in 1..=10_000_000, "subscriptions";
         /// Whether the learned policy lets a model score individual keys, as it does with
-        /// `model.url`. Otherwise it tunes the parameters of S3-FIFO. Requires feature level 3.
+        /// `model.url`. Otherwise it tunes the parameters of S3-FIFO.
         model_scores: bool = true;
     }
     Level::SEVEN {
         /// Which keyspace notifications are published, using Redis's flags: `Ex` for expired keys,
-        /// or `KEA` for all writes. Empty means none. Requires feature level 7.
+        /// or `KEA` for all writes. Empty means none.
         notify_keyspace_events as "notify-keyspace-events": NotifyFlags = NotifyFlags::NONE,
             in NotifyFlags::NONE..=NotifyFlags::NONE, "letters of KEAg$lshzxetdn";
     }

@@ -29,6 +29,9 @@ use flotilla_types::{Instant, Level, NodeId};
 /// mark, raising the level would look as if the operator had changed those settings.
 const MARK_NAME: &str = "level";
 
+/// The settings of level 1 whose defaults level 11 changes.
+const CHANGED_AT_ELEVEN: [&str; 2] = ["policy", "batch_operations"];
+
 /// Returns the [mark](MARK_NAME) that a list needs at `level`. Only overrides change at level 11.
 fn mark_at(level: Level, settings: &NamedSettings) -> Option<Level> {
     if level >= Level::ELEVEN && are_overridden(settings) {
@@ -72,6 +75,13 @@ impl BootstrapState {
         }
         let mut unchanged = known_at(UNFOUNDED, reported.clone());
         unchanged.retain(|(name, _)| name != MARK_NAME);
+
+        // If level 11 has come first, its defaults must still replace the founding's.
+        if has_defaults_of_level_eleven(reported) {
+            let is_changed = |(name, _): &(String, String)| CHANGED_AT_ELEVEN.contains(&&**name);
+            unchanged.retain(|setting| !is_changed(setting));
+            unchanged.extend(self.settings.iter().cloned().filter(is_changed));
+        }
         unchanged
     }
 

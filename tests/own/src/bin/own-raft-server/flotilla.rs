@@ -6,7 +6,7 @@ use bytes::Bytes;
 use flotilla_raft::{
     Config, Entry, Membership, Message, Output, Payload, Persist, Raft, Restored, Role, Snapshot,
 };
-use flotilla_types::{Index, Instant, Level, NodeId, Position, Term};
+use flotilla_types::{Index, Instant, NodeId, Position, Term};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use std::sync::Arc;
@@ -94,8 +94,7 @@ impl Host {
             ..Config::default()
         };
         let setup = (Arc::new(config), start.random.to_bits());
-        let mut raft = Raft::new(id(&start.node), setup, restored, Instant(start.now * 1_000));
-        raft.set_level(Level::NEWEST);
+        let raft = Raft::new(id(&start.node), setup, restored, Instant(start.now * 1_000));
 
         let apply = vec![json!([disk.base.index])];
         Host {
