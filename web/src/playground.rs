@@ -259,11 +259,11 @@ impl Playground {
         self.0.begins_again_for(id)
     }
 
-    /// Names the release that made the scenario, and what no longer applies in this one.
-    #[wasm_bindgen(js_name = originNotice)]
-    #[must_use]
-    pub fn origin_notice(&self) -> String {
-        self.0.origin_notice()
+    /// Names the release that made the scenario, and what no longer applies in this one. Each
+    /// call simulates at most `max_steps` steps, and returns undefined if that was not enough.
+    #[wasm_bindgen(js_name = findOriginNotice)]
+    pub fn find_origin_notice(&mut self, max_steps: u32) -> Option<String> {
+        self.0.find_origin_notice(max_steps)
     }
 
     /// Opens the text of a scenario file as a new branch. Returns the former branch's name.

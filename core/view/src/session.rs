@@ -103,6 +103,7 @@ pub struct Session {
     comments: Arc<Comments>,
     /// The warnings of that file, in a line.
     notice: String,
+    trial_run: Option<origin::TrialRun>,
     keys: WantedKeys,
     /// The counter that `Session::changes` returns.
     changes: u64,
@@ -154,6 +155,7 @@ impl Session {
             story: None,
             comments: Arc::default(),
             notice: String::new(),
+            trial_run: None,
             keys: WantedKeys::default(),
             changes: 0,
         }

@@ -2,57 +2,107 @@
 
 use super::Session;
 use flotilla_check::Checker;
-use flotilla_sim::{Expect, Observer, World};
+use flotilla_sim::{Expect, Observer, TimedAction, World};
 use std::sync::Arc;
 
-/// The limit of simulator steps for the notice, because the playground waits meanwhile. It says
-/// nothing about later actions, or about the expectations of a longer run.
+/// The limit of simulator steps for the notice. It says nothing about later actions, or about the
+/// expectations of a longer run.
 const MAX_STEPS: u64 = 100_000;
+
+/// A separate copy of the run, which shows the actions and expectations that no longer apply.
+#[derive(Debug)]
+pub(super) struct TrialRun {
+    world: World,
+    checker: Checker,
+    /// For each action, whether the visitor has done it.
+    by_hand: Vec<bool>,
+    has_expectations: bool,
+    refused: Vec<TimedAction>,
+}
+
+impl TrialRun {
+    fn new(session: &Session) -> TrialRun {
+        let scenario = session.timeline.world().scenario();
+        let numbers = 1..=scenario.actions.len();
+        let by_hand = Vec::from_iter(numbers.map(|number| session.timeline.is_by_hand(number)));
+        // An exercise's goals wait for the student, and a visitor's actions change the outcome.
+        let has_expectations = scenario.expect != Expect::default()
+            && session.exercise.is_none()
+            && !by_hand.contains(&true);
+
+        TrialRun {
+            world: World::new(Arc::clone(scenario)),
+            checker: Checker::default(),
+            by_hand,
+            has_expectations,
+            refused: Vec::new(),
+        }
+    }
+
+    fn has_ended(&self) -> bool {
+        let end = self.world.scenario().end;
+        self.world.next_time().is_none_or(|next| next > end)
+    }
+
+    /// Takes one step. Returns false if the notice needs no more.
+    fn step(&mut self) -> bool {
+        let scenario = self.world.scenario();
+        // Checking is slow, and only `broken` needs it.
+        let is_checked = self.has_expectations && !scenario.expect.broken.is_empty();
+        let is_needed = !scenario.origin.is_current()
+            && (self.has_expectations || self.world.actions_done() < scenario.actions.len());
+        if !is_needed || self.has_ended() || self.world.steps() >= MAX_STEPS {
+            return false;
+        }
+        let Some(step) = self.world.step() else {
+            return false;
+        };
+
+        if is_checked {
+            self.checker.observe(&self.world, &step);
+        }
+        if let Some(timed) = self.world.refused_action(&step)
+            && !self.by_hand[self.world.actions_done() - 1]
+        {
+            self.refused.push(timed.clone());
+        }
+        true
+    }
+
+    fn notice(&self) -> String {
+        let expectations = if self.has_expectations && self.has_ended() {
+            flotilla_check::expectations(&self.world, &self.checker)
+        } else {
+            Vec::new()
+        };
+        let notice = self
+            .world
+            .scenario()
+            .notice_after_run(&self.refused, &expectations);
+        // The playground has no style for code in a notice.
+        notice.replace('`', "")
+    }
+}
 
 impl Session {
     /// Returns the notice that names the scenario's release, and the actions and expectations that
     /// no longer apply. For another release's scenario, it simulates a separate copy of the run.
     #[must_use]
     pub fn origin_notice(&self) -> String {
-        let scenario = self.timeline.world().scenario();
-        if scenario.origin.is_current() {
-            return scenario.notice.clone();
+        let mut trial = TrialRun::new(self);
+        while trial.step() {}
+        trial.notice()
+    }
+
+    /// Finds [`Session::origin_notice`] in parts, each of at most `max_steps` steps. Returns `None`
+    /// until it is complete.
+    pub fn find_origin_notice(&mut self, max_steps: u32) -> Option<String> {
+        let mut trial = self.trial_run.take().unwrap_or_else(|| TrialRun::new(self));
+        if (0..max_steps).all(|_| trial.step()) {
+            self.trial_run = Some(trial);
+            return None;
         }
-
-        // An exercise's goals wait for the student, and a visitor's actions change the outcome.
-        let is_by_hand = |number| self.timeline.is_by_hand(number);
-        let has_expectations = scenario.expect != Expect::default()
-            && self.exercise.is_none()
-            && !(1..=scenario.actions.len()).any(is_by_hand);
-
-        let mut world = World::new(Arc::clone(scenario));
-        let mut checker = Checker::default();
-        let mut refused = Vec::new();
-        let has_ended = |world: &World| world.next_time().is_none_or(|next| next > scenario.end);
-        while !has_ended(&world)
-            && world.steps() < MAX_STEPS
-            && (has_expectations || world.actions_done() < scenario.actions.len())
-            && let Some(step) = world.step()
-        {
-            // Checking is slow, and only `broken` needs it.
-            if has_expectations && !scenario.expect.broken.is_empty() {
-                checker.observe(&world, &step);
-            }
-            if let Some(timed) = world.refused_action(&step)
-                && !is_by_hand(world.actions_done())
-            {
-                refused.push(timed.clone());
-            }
-        }
-
-        let expectations = if has_expectations && has_ended(&world) {
-            flotilla_check::expectations(&world, &checker)
-        } else {
-            Vec::new()
-        };
-        let notice = scenario.notice_after_run(&refused, &expectations);
-        // The playground has no style for code in a notice.
-        notice.replace('`', "")
+        Some(trial.notice())
     }
 }
 
@@ -90,6 +140,14 @@ mod tests {
             open(&session.toml()).origin_notice(),
             session.origin_notice()
         );
+    }
+
+    #[test]
+    fn the_notice_is_the_same_if_it_is_found_in_parts() {
+        let mut session = open(OLD);
+        assert_eq!(session.find_origin_notice(10), None);
+        let found = (0..1_000).find_map(|_| session.find_origin_notice(10));
+        assert_eq!(found, Some(session.origin_notice()));
     }
 
     #[test]

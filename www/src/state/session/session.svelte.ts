@@ -18,7 +18,7 @@ import { CommandQueue, withoutProxies } from './command-queue.svelte';
 import { Feedback, type Problem } from './feedback.svelte';
 import { Playback, STARTED_AT } from './playback.svelte';
 import { Provenance, type SavedProvenance } from './provenance.svelte';
-import { REPLACED } from './replaced';
+import { type OrReplaced, REPLACED } from './replaced';
 import { ALL_SERVERS, type Selected, ShownRun } from './shown-run.svelte';
 import { publish } from './test-access';
 import type { UndoGroup } from './undo-history.svelte';
@@ -59,6 +59,8 @@ export interface KeptRun extends Opening, SavedProvenance {
 
 /** More steps than the servers need to start. */
 const MAX_START_STEPS = 10_000;
+/** How many steps the core simulates at a time for the notice about another release. */
+const TRIAL_STEPS = 250;
 
 /** The notice after another run has replaced one that was changed by hand. */
 export const RUN_CLOSED = 'Your last run is closed.';
@@ -243,14 +245,13 @@ export class Session {
       await this.playback.seek(Math.min(at.time, this.playback.heldAt ?? at.time), step);
     else if (this.shown.exercise && this.shown.exercise.start > this.shown.time)
       await this.playback.seek(this.shown.exercise.start);
-    const aboutOrigin = this.isOfOtherRelease ? await this.#originNotice() : '';
     // The notice is set last, because `seek` clears it.
     if (opened !== this.shown.opened) return true;
     // The playground has written the file of a run with the visitor's actions, so its warnings
     // would name lines that the visitor has never seen.
     const aboutFile = at?.byHand?.length ? '' : (this.shown.scenario?.notice ?? '');
     const { feedback } = this;
-    if (aboutOrigin) feedback.originNotice = `${aboutOrigin} ${aboutFile}`.trim();
+    if (this.isOfOtherRelease) void this.#showOriginNotice(aboutFile);
     else feedback.notice = aboutFile || (former ? RUN_CLOSED : '');
     if (!isUndoIntact) feedback.notice = UNDO_DAMAGED;
     return true;
@@ -261,9 +262,15 @@ export class Session {
     return this.shown.scenario?.isOfOtherRelease === true && !this.shown.recording;
   }
 
-  async #originNotice(): Promise<string> {
-    const notice = await this.queue.whileBusy(() => this.queue.ask('originNotice'));
-    return notice === REPLACED ? '' : notice;
+  /** Shows the notice once the core has tried the run, in parts between the visitor's commands. */
+  async #showOriginNotice(aboutFile: string): Promise<void> {
+    const { opened } = this.shown;
+    let notice: OrReplaced<string | undefined>;
+    do {
+      notice = await this.queue.ask('findOriginNotice', TRIAL_STEPS).catch(() => REPLACED);
+      if (notice === REPLACED || opened !== this.shown.opened) return;
+    } while (notice === undefined);
+    this.feedback.originNotice = `${notice} ${aboutFile}`.trim();
   }
 
   /** Adds frames to a live recording, without interrupting the current command. */
