@@ -211,7 +211,10 @@ fn files_are_read_as_people_save_them() {
     let folder = folder_of::<Vec<u8>>(&[
         ("Ada_17_assignsubmission/answer.TOML", windows.into()),
         ("notepad.toml.txt", utf16),
-        ("cut-off.toml", right[..right.len() - 4].into()),
+        (
+            "cut-off.toml",
+            right[..right.rfind(" 4]").expect("its last action")].into(),
+        ),
         ("empty.toml", Vec::new()),
         ("huge.toml", vec![b'\n'; 2 << 20]),
         ("latin-1.toml", b"# \xe9".into()),
