@@ -1,4 +1,4 @@
-//! Warns about the parts of a scenario file that have no effect, and names the release that made it.
+//! Warns about the parts of a scenario file that have no effect, and prints its notice.
 
 use crate::output;
 use flotilla_core::sim::{ScenarioFile, Warning};
