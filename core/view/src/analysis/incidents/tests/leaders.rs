@@ -24,7 +24,7 @@ fn a_removed_server_is_not_missed_from_the_majority() {
 }
 
 #[test]
-fn a_late_request_to_take_over_is_named_as_the_cause_of_its_election() {
+fn a_late_request_to_take_over_causes_no_election() {
     let actions = [
         (1_000, "'pause', node = 3"),
         (1_100, "'transfer_leadership', to = 3"),
@@ -36,12 +36,8 @@ fn a_late_request_to_take_over_is_named_as_the_cause_of_its_election() {
         n3 was paused (1x)
           For 2 s, it handled no message.
           1 command waited for 562 ms.
-        The leader n1 lost its term (1x)
-          n1 had asked n3 to take over, and had given up waiting. Then n3 followed that old request, and began a new term. There was no leader for 266 ms, and then n2 was elected.
-          No command waited more than 150 ms for it.
-    "#]].assert_eq(&cards(
-        &played_by("release = '0.4.0'\nnodes = 3", &actions, "").summary(),
-    ));
+    "#]]
+    .assert_eq(&cards(&played_by("nodes = 3", &actions, "").summary()));
 }
 
 #[test]
