@@ -119,6 +119,10 @@ mod tests {
                 if !fault.kind.is_outage() || fault.kind == Kind::HungDisk || then.is_empty() {
                     continue;
                 }
+                // The samples are taken between steps, so they can miss an outage of no duration.
+                if fault.until == Some(fault.from) {
+                    continue;
+                }
                 let says_none = summary
                     .leadership(incident)
                     .contains("No majority was left");
