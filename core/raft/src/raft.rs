@@ -278,6 +278,12 @@ impl Raft {
         self.membership().standing(self.id)
     }
 
+    /// Returns the state of flow control and of shortened timers, for tests that compare states.
+    #[must_use]
+    pub fn flow_control(&self) -> impl Serialize {
+        (&self.flow, self.short_timers_until)
+    }
+
     #[must_use]
     pub fn stickiness(&self) -> LeaderStickiness {
         let bound_until = self.bound_until(self.stickiness.until);

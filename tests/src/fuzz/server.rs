@@ -2,7 +2,7 @@
 
 use bytes::{Bytes, BytesMut};
 use flotilla::peer::{Frame, FrameError, Hello, Traffic, decode, encode};
-use flotilla::resp::{Parser, ProtocolError, Reply, Version};
+use flotilla::resp::{Parser, ProtocolError, Version};
 use flotilla_core::cache::{
     self, Answer, Apply, Cache, Config, Founding, Operation, RedisCommand, Sequence, SessionId,
     StampedCommand,
@@ -22,9 +22,8 @@ pub fn resp(bytes: &[u8]) {
     run(&commands);
     for words in commands {
         assert!(!words.is_empty());
-        let mut written = Vec::new();
-        let array = words.iter().cloned().map(Reply::Bulk).collect();
-        Reply::Array(array).encode(Version::Resp2, &mut written);
+        let array = Value::from_iter(words.iter().cloned().map(Value::Bulk));
+        let written = array.encoded(Version::Resp2);
         let read = self::commands(&written, written.len());
         assert_eq!(read, (vec![words], None));
     }

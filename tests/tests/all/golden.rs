@@ -361,15 +361,6 @@ fn rare() -> Vec<SimEvent> {
             bytes: Some(1_000),
         },
         SimEventKind::StalledConnectionClosed { to: second },
-        SimEventKind::Replica(replica::Event::DisksProbed {
-            index: Index(13),
-            waited: Duration::secs(2),
-        }),
-        SimEventKind::Replica(replica::Event::OwnDiskStalled {
-            index: Index(13),
-            own: Duration::millis(2_020),
-            others: Duration::millis(20),
-        }),
         SimEventKind::AlertRaised {
             alert: replica::monitoring::Alert::DiskStalled {
                 lasting: Duration::secs(2),

@@ -3,7 +3,7 @@
 use expect_test::expect;
 use flotilla_core::sim::{Action, ScenarioFile};
 use flotilla_core::types::{Level, Rng};
-use flotilla_core::view::{Session, check_text, text_with_step};
+use flotilla_core::view::{check_text, text_with_step};
 use std::fs;
 use std::path::Path;
 use toml::de::{DeTable, DeValue};
@@ -229,12 +229,12 @@ fn units_and_other_names_mean_the_same_as_plain_values() {
 }
 
 #[test]
-fn a_client_may_give_a_setting_with_a_unit_from_release_0_5_on() {
+fn a_client_may_give_a_setting_with_a_unit_in_a_file_of_any_release() {
     for action in [
         "{ do = 'set_setting', client = 1, name = 'maxmemory', value = '1mb' }",
         "{ do = 'send', client = 1, lines = ['CONFIG SET cache.maxmemory 1mb'] }",
     ] {
-        let limits = [4, 5].map(|level| {
+        let limits = [4, NEWEST].map(|level| {
             let file = open(&text(level, action));
             let mut world = file.world();
             while world.now() < file.end() && world.step().is_some() {}
@@ -245,7 +245,7 @@ fn a_client_may_give_a_setting_with_a_unit_from_release_0_5_on() {
                 .config()
                 .maxmemory
         });
-        assert_eq!(limits, [0, 1 << 20], "{action}");
+        assert_eq!(limits, [1 << 20; 2], "{action}");
     }
 }
 

@@ -58,7 +58,7 @@ pub fn of(server: &Server, clocks: Clocks) -> u64 {
 
     role(raft.role(), clocks, to);
     if clocks == Clocks::Shared {
-        let flow_control = postcard::to_vec(&raft.release_four());
+        let flow_control = postcard::to_vec(&raft.flow_control());
         flow_control.expect("checkpoints store it").hash(to);
     }
 
