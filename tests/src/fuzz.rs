@@ -172,7 +172,9 @@ pub fn scenario(bytes: &[u8]) {
         Ok(scenario) => {
             let again = Scenario::parse(&scenario.to_toml());
             let again = again.unwrap_or_else(|error| panic!("written, then refused: {error}"));
-            assert_eq!(again, scenario);
+            // The notice says what reading has changed, and is not written.
+            let notice = scenario.notice.clone();
+            assert_eq!(Scenario { notice, ..again }, scenario);
         }
         Err(error) => assert!(!error.to_string().is_empty()),
     }

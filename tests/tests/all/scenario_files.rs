@@ -250,17 +250,17 @@ fn a_client_may_give_a_setting_with_a_unit_in_a_file_of_any_release() {
 }
 
 #[test]
-fn an_edited_policy_replaces_volatile_lru_from_release_0_5_on() {
+fn an_edited_policy_replaces_volatile_lru_in_a_file_of_any_release() {
     let edit = "cache.policy = 'volatile-lru'
         actions = [{ at = '0ms', do = 'edit_setting', node = 1, name = 'policy', value = 'volatile-ttl' }]";
-    let policies = [4, 5].map(|level| {
+    let policies = [4, NEWEST].map(|level| {
         let file = open(&text(level, edit).replace("nodes = 3", "nodes = 1"));
         let mut world = file.world();
         while world.now() < file.end() && world.step().is_some() {}
         let server = world.nodes()[0].replica().expect("it runs");
         server.cache().settings().policy().name()
     });
-    assert_eq!(policies, ["volatile-lru", "volatile-ttl"]);
+    assert_eq!(policies, ["volatile-ttl"; 2]);
 }
 
 /// What the page ships, and students' answers to it.
