@@ -100,11 +100,7 @@ pub(super) fn explain(node: NodeId, event: &Event) -> Explanation {
         Event::ContentsDiffer { server, index } => consistency_check::differ(node, *server, *index),
         Event::MakesWay { work, waited } => stalls::makes_way(node, *work, *waited),
         Event::MakesWayFor { follower, waited } => stalls::makes_way_for(node, *follower, *waited),
-        Event::DisksProbed { index, waited } => stalls::probed(node, *index, *waited),
         Event::LateTransferIgnored { leader } => operators::late_transfer(node, *leader),
-        Event::OwnDiskStalled { index, own, others } => {
-            stalls::stalled(node, *index, *own, *others)
-        }
         Event::Diverged { index } => operators::diverged(node, *index),
         Event::ShutDown => story(
             "shut-down",
