@@ -6,6 +6,8 @@ use expect_test::expect_file;
 use flate2::read::DeflateDecoder;
 use flotilla_core::cache::eviction::Parameters;
 use flotilla_core::raft::{self, CommittedConflict, Membership};
+use flotilla_core::replica::monitoring::RoleKind;
+use flotilla_core::replica::recording::{Missing, Observation};
 use flotilla_core::replica::{self, ClientId, StartError, StopError};
 use flotilla_core::sim::{
     Address, ConnectionEvent, DiskPart, Expect, LossReason, MessageId, MessageKind, Place,
@@ -216,6 +218,11 @@ fn rare() -> Vec<SimEvent> {
         SimEventKind::Replica(Replica::ParametersChanged {
             parameters: Parameters::USUAL,
         }),
+        SimEventKind::Replica(Replica::FirstRaiseBegan {
+            from: Level::NINE,
+            to: Level::OLDEST,
+            disables_maxmemory: false,
+        }),
         SimEventKind::Replica(Replica::LevelReached {
             level: Level::TWO,
             index: Index(1),
@@ -307,6 +314,16 @@ fn rare() -> Vec<SimEvent> {
         SimEventKind::RecordingBegins,
         SimEventKind::NotRecorded,
         SimEventKind::RecordingEnds,
+        SimEventKind::Observed(Observation::Role {
+            role: RoleKind::Leader,
+            term: Term(2),
+        }),
+        SimEventKind::Observed(Observation::Committed { to: Index(7) }),
+        SimEventKind::Observed(Observation::CacheStops {
+            applied: Index(7),
+            missing: Missing::Script,
+        }),
+        SimEventKind::Observed(Observation::ShuttingDown),
         SimEventKind::SimulationBegins,
         SimEventKind::ReplayDiffers {
             input: "a message from n2".into(),

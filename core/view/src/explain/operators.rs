@@ -135,6 +135,16 @@ pub(super) fn stopped(node: NodeId, error: &StopError) -> Explanation {
     .by(DIGESTS, SOURCE)
 }
 
+pub(super) fn first_raise(node: NodeId, from: Level, to: Level) -> Explanation {
+    let reason = format!("Servers serve clients only from level {to} on. A majority is enough.");
+    story(
+        "level",
+        format!("{node} raises the cluster from level {from} to {to}."),
+        Some(reason),
+    )
+    .by(SETTINGS, SOURCE)
+}
+
 pub(super) fn level_reached(node: NodeId, level: Level, index: Index) -> Explanation {
     let reason = format!(
         "Entry {index} names this level. All servers apply later entries by its rules, and a server of an older release would stop here."

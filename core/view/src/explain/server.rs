@@ -84,6 +84,7 @@ pub(super) fn explain(node: NodeId, event: &Event) -> Explanation {
         ),
         Event::Stopped(error) => operators::stopped(node, error),
         Event::LevelReached { level, index } => operators::level_reached(node, *level, *index),
+        Event::FirstRaiseBegan { from, to, .. } => operators::first_raise(node, *from, *to),
         Event::ReadsFlushed { index, keys } => eviction::reads_flushed(node, *index, *keys),
         Event::ParametersChanged { parameters } => eviction::new_parameters(node, *parameters),
         Event::SettingChanged { name, value } => operators::setting_changed(node, name, value),

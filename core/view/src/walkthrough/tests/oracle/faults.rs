@@ -11,7 +11,7 @@ pub(super) fn is_on_server(scene: &Scene, server: NodeId, fault: ServerFault) ->
     let runs = node.replica().is_some();
     let failure = match node.status() {
         Status::Failed(failure) => Some(failure),
-        Status::Up(_) | Status::Down => None,
+        Status::Up(_) | Status::Down | Status::Observed => None,
     };
     let has_error = |text| failure.is_some_and(|failure| failure.to_string().contains(text));
     let has_limit = device.disk().capacity().bytes().is_some();
