@@ -404,7 +404,7 @@ impl FlightRecorder {
         self.interval.store(UNKNOWN, Relaxed);
         self.since_checkpoint = 0;
         self.clients.begin_again();
-        self.changes = ChangeTracker::default();
+        self.changes.repeat_status();
         let _ = self.checkpoints.send(Some(Checkpoint {
             number: self.number,
             at: now,

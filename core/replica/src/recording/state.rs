@@ -46,11 +46,17 @@ pub struct Changes {
 #[derive(Debug, Default)]
 pub struct ChangeTracker {
     status: Option<Status>,
+    is_status_due: bool,
     /// The last entry of the log after the previous step.
     last: Index,
 }
 
 impl ChangeTracker {
+    /// Makes the next changes include the status, for a reader that begins at a checkpoint.
+    pub fn repeat_status(&mut self) {
+        self.is_status_due = true;
+    }
+
     /// Returns what has changed since the last call.
     pub fn changes(&mut self, replica: &Replica) -> Changes {
         let state = replica.state();
@@ -69,8 +75,9 @@ impl ChangeTracker {
         let led_term = [Some(status), before].into_iter().flatten().find(leads);
         let is_own = |entry: &&Entry| led_term.is_some_and(|led| entry.position.term == led.term);
         let appended = state.log.range(last_before, last).filter(is_own);
+        let is_status_due = std::mem::take(&mut self.is_status_due) || before != Some(status);
         Changes {
-            status: (before != Some(status)).then_some(status),
+            status: is_status_due.then_some(status),
             appended: appended.cloned().collect(),
         }
     }

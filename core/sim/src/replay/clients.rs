@@ -60,8 +60,10 @@ impl World {
     /// Tells whether the reply follows from nothing in the recording. An observed server only
     /// replies to the writes whose entries are known, and a single one has sent them to no other.
     fn is_reply_unknown(&self, request: &Request) -> bool {
-        self.is_observed()
-            && (matches!(request.body, RequestBody::Read { .. }) || self.nodes.len() == 1)
+        let leader = self.leader().and_then(|id| self.node(id).observed());
+        let applies_nothing = self.nodes.len() == 1
+            || leader.is_some_and(|leader| leader.unknown().next_to_apply.is_some());
+        self.is_observed() && (applies_nothing || matches!(request.body, RequestBody::Read { .. }))
     }
 
     /// Tells whether a read is the EXISTS with which a server polls for a blocking command. The

@@ -178,11 +178,10 @@ export class Actions {
   async #actOnce(action: Action): Promise<boolean> {
     if (this.shown.isReplay && action.do !== 'simulate') {
       if (this.actOnCluster) return this.actOnCluster(action);
-      this.feedback.notice = this.shown.trace
-        ? NOT_OF_TRACES
-        : this.shown.isObserved
-          ? 'This recording only shows what its servers did.'
-          : 'This is a recording. Continue as a simulation to change something.';
+      const ofRecording = this.shown.isObserved
+        ? 'This recording only shows what its servers did.'
+        : 'This is a recording. Continue as a simulation to change something.';
+      this.feedback.notice = this.shown.trace ? NOT_OF_TRACES : ofRecording;
       return false;
     }
 

@@ -518,7 +518,7 @@ function onkeydown(event: KeyboardEvent): void {
             {node}
             name={shown.nameOf(node.id)}
             reported={shown.trace?.fields}
-          isObserved={shown.isObserved}
+            isObserved={shown.isObserved}
             disk={shown.details.find(({ id }) => id === node.id)?.disk}
             machine={shown.stage?.servers[at]}
             note={note?.text}

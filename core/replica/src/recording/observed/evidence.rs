@@ -5,7 +5,7 @@ use crate::recording::checkpoint::Checkpoint;
 use crate::recording::{Record, RecordedScripts, Step, Timed, decode, message_key};
 use crate::{Envelope, Input};
 use bytes::Bytes;
-use flotilla_raft::{Entry, Fit, Log, Message};
+use flotilla_raft::{Fit, Log, Message};
 use flotilla_redis::ScriptEngine;
 use flotilla_types::{Index, Instant, NodeId, Position, Term};
 use std::collections::BTreeMap;
@@ -20,8 +20,7 @@ pub struct Evidence {
     arrivals: Vec<Arrival>,
     /// The highest commit index that the leader of each term has sent.
     commits: BTreeMap<Term, Index>,
-    /// The log of each checkpoint.
-    logs: Vec<Log>,
+    checkpoints: Vec<Known>,
     scripts: RecordedScripts,
     /// An engine that runs every script, in place of the recorded ones.
     engine: Option<Arc<dyn ScriptEngine>>,
@@ -29,6 +28,26 @@ pub struct Evidence {
 
 // It is never changed through a shared reference.
 impl core::panic::RefUnwindSafe for Evidence {}
+
+/// The log and the encoded cache of a checkpoint.
+#[derive(Debug)]
+pub(super) struct Known {
+    pub log: Log,
+    /// The last entry that `cache` contains.
+    pub applied: Position,
+    pub cache: Bytes,
+}
+
+impl Known {
+    fn of(bytes: &Bytes) -> Option<Known> {
+        let Checkpoint { head, cache, .. } = Checkpoint::read(bytes)?;
+        Some(Known {
+            log: head.log()?,
+            applied: head.applied,
+            cache: bytes.slice_ref(cache),
+        })
+    }
+}
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 struct Arrival {
@@ -71,9 +90,8 @@ impl Evidence {
         };
         self.scripts.add(&step.scripts);
         if let Record::Begin(begin) = &timed.record {
-            let checkpoint = begin.checkpoint.as_deref().and_then(Checkpoint::read);
-            self.logs
-                .extend(checkpoint.and_then(|checkpoint| checkpoint.head.log()));
+            self.checkpoints
+                .extend(begin.checkpoint.as_ref().and_then(Known::of));
         }
         for envelope in received(step) {
             self.arrivals.push(Arrival {
@@ -122,18 +140,12 @@ impl Evidence {
         received(step).filter(is_it).last().cloned()
     }
 
-    /// Finds the entries after `last` and up to `wanted` in a checkpoint. A follower's may be later
-    /// than its leader's, and then the appends in between are not recorded.
-    pub(super) fn entries_between(&self, last: Position, wanted: Position) -> Vec<Entry> {
-        let has_them = |log: &&Log| {
-            [last, wanted].map(|position| log.fit(position)) == [Fit::Matches; 2]
-                && log.disk_only() <= last.index
-        };
-        let log = self.logs.iter().find(has_them);
-        let entries = log
-            .into_iter()
-            .flat_map(|log| log.range(last.index, wanted.index));
-        entries.cloned().collect()
+    /// Finds a checkpoint whose log ends with this entry, or has it among its unapplied ones.
+    pub(super) fn checkpoint_with(&self, entry: Position) -> Option<&Known> {
+        self.checkpoints.iter().find(|known| {
+            let settled = known.applied.index.max(known.log.disk_only());
+            known.log.fit(entry) == Fit::Matches && settled <= entry.index
+        })
     }
 
     /// Returns the highest commit index that the leader of `term` ever sent.

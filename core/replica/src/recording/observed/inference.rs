@@ -1,10 +1,11 @@
 //! Concludes a server's term, role, own entries and commit index from its messages, for steps that
 //! don't record them. A change shows only with the first message that proves it.
 
-use super::{Evidence, ObservedServer, Role};
+use super::{Evidence, MAX_INDEX, ObservedServer, Role, Unknown};
 use crate::{Effects, Envelope, Input, Request, RequestBody};
-use flotilla_raft::{AppendOutcome, Message};
-use flotilla_types::{Index, NodeId, Term};
+use flotilla_cache::Cache;
+use flotilla_raft::{AppendOutcome, Fit, Message};
+use flotilla_types::{Index, NodeId, Position, Term};
 
 impl ObservedServer {
     pub(super) fn infer(
@@ -84,14 +85,8 @@ impl ObservedServer {
             }
             Message::AppendRequest(append) => {
                 self.set_role(term, Role::Leader);
-                let last = self.log.last();
-                if last.index < append.previous.index {
-                    self.merge(
-                        None,
-                        last,
-                        &evidence.entries_between(last, append.previous),
-                        out,
-                    );
+                if self.log.fit(append.previous) == Fit::Missing {
+                    self.adopt_checkpoint(append.previous, evidence);
                 }
                 self.skip_to(append.previous);
                 self.merge(None, append.previous, &append.entries, out);
@@ -100,6 +95,23 @@ impl ObservedServer {
             _ if term > self.term => self.set_role(term, Role::Follower),
             _ => {}
         }
+    }
+
+    /// Takes the log up to `last`, and the cache if it is newer, from another server's checkpoint.
+    /// A follower's may be later than its leader's, and the appends in between are not recorded.
+    fn adopt_checkpoint(&mut self, last: Position, evidence: &Evidence) -> Option<()> {
+        let known = evidence
+            .checkpoint_with(last)
+            .filter(|_| last.index < MAX_INDEX)?;
+        if self.applied.index < known.applied.index {
+            self.cache = Cache::restore(self.config.cache.clone(), &known.cache).ok()?;
+            self.applied = known.applied;
+            self.commit = self.commit.max(known.applied.index);
+        }
+        self.log = known.log.clone();
+        self.log.truncate_from(last.index.next());
+        self.unknown = Unknown::default();
+        Some(())
     }
 
     /// Commits what a majority has acknowledged. Whether the leader had stored its own copy by then
