@@ -105,8 +105,10 @@ for (const [release, summary] of [
     await (await chooser).setFiles({ name: 'cluster.flotilla', mimeType, buffer });
     await expect(title(page)).not.toHaveText(before);
     await expect(page.getByRole('region', { name: 'Incidents' })).toContainText(summary);
+    await expect(title(page)).toHaveText('Observed recording');
     await page.keyboard.press('v');
     await expect(page.locator('[data-node]')).toHaveCount(3);
+    await expect(page.getByRole('button', { name: /^(What if…|Why\?)$/ })).toHaveCount(0);
   });
 }
 

@@ -62,8 +62,10 @@ fn errors_are_printed_with_their_first_commands_and_a_value_with_its_place() {
 fn a_recording_of_an_earlier_release_has_a_summary_that_says_what_it_lacks() {
     expect![[r#"
         Clients waited once in these 2 seconds
-        36 commands. Half took at most 1.5 ms.
-        This recording lacks connections and the calls of scripts, which servers record from level 3 on. It lists what servers asked of each other, so clients may have waited longer.
+        36 commands. Half took at most 1.3 ms.
+        Release 0.1.0 made this recording, and this one can't replay it. So it shows what the servers were observed to do, without their timers, disks and reasons, and without messages that never arrived.
+        This recording lacks connections and the calls of scripts, which servers record since release 0.3.0. It lists what servers asked of each other, so clients may have waited longer.
+        This recording may lack the last steps before a kill, so a reply that it shows as lost may have arrived.
 
         1. The leader n3 was killed, at 13:07:44.502 UTC
            There was no leader for 148 ms, and then n1 was elected. n3 started again after 1 s.
@@ -79,13 +81,16 @@ fn the_last_message_of_a_killed_leader_does_not_make_its_receiver_cut_off() {
     let file =
         Path::new(env!("CARGO_MANIFEST_DIR")).join("../tests/released/0.2.0/cluster.flotilla");
     expect![[r#"
-        1 write lost its reply in 442 ms
-        72 commands. Half took at most 2.7 ms.
-        This recording lacks connections and the calls of scripts, which servers record from level 3 on. It lists what servers asked of each other, so clients may have waited longer.
+        2 writes lost their replies in 442 ms
+        71 commands. Half took at most 2.6 ms.
+        Release 0.1.0 made this recording, and this one can't replay it. So it shows what the servers were observed to do, without their timers, disks and reasons, and without messages that never arrived.
+        This recording lacks connections and the calls of scripts, which servers record since release 0.3.0. It lists what servers asked of each other, so clients may have waited longer.
+        This recording may lack the last steps before a kill, so a reply that it shows as lost may have arrived.
 
         1. The leader n3 was killed, at 19:33:05.349 UTC
            There was no leader for 331 ms, and then n1 was elected. n3 started again after 376 ms.
-           1 write was applied without a reply. 6 commands waited, the longest for 338 ms.
+           2 writes were applied without a reply. 5 commands waited, the longest for 342 ms.
+           19:33:05.339 UTC  all clients  PUBLISH news hello -> lost: 6  entry 1188: applied, reply lost
            19:33:05.340 UTC  all clients  BLPOP jobs 1 -> lost: "jobs", "j"  entry 1189: applied, reply lost
     "#]].assert_eq(&summary(&file, &[]));
 }

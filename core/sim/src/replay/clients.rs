@@ -53,6 +53,10 @@ impl World {
                     vec![Ok(Reply::Applied { index, answer }); count],
                     false,
                 );
+                // Remember it, so that a retry is not shown as another command.
+                let calls = Vec::new();
+                let ended = OpenRequest { since: now, calls };
+                self.playback().requests.insert(key, ended);
             }
         }
     }

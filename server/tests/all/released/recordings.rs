@@ -21,6 +21,19 @@ const CACHE_STOPS: [(&str, &str, u64); 7] = [
     ("0.10.0", "n1.recording", 0),
 ];
 
+/// Corrects the list of 0.2.0's cluster for two writes that its leader answered just before it was
+/// killed, and whose commit it told no follower. One reply is unknown. The other was lost, so the
+/// list has that write a second time, for its retry.
+fn without_unannounced_commits(listed: &mut Vec<&str>) {
+    let position = |line| listed.iter().position(|listed| *listed == line);
+    let unknown = position("command n3 PUBLISH news hello => 6").expect("it is listed");
+    listed[unknown] = "command n3 PUBLISH news hello => -";
+    let retry = listed
+        .iter()
+        .rposition(|line| *line == "command n2 HINCRBY hash a 1 => 313");
+    listed.remove(retry.expect("it is listed"));
+}
+
 #[test]
 fn every_recording_has_its_leaders_commands_replies_and_keys() -> Result<()> {
     let mut compared = 0;
@@ -65,6 +78,10 @@ fn compare(version: &str, name: &str, expected: &str) -> Result<()> {
         let is_of_n1 = |line: &&str| line.starts_with("applied n1") || line.starts_with("key ");
         found.retain(|line| !is_of_n1(line));
         listed.retain(|line| !is_of_n1(line));
+    }
+
+    if (version, name) == ("0.2.0", "cluster.flotilla") {
+        without_unannounced_commits(&mut listed);
     }
 
     // Only a replay gave the replies in a file without its clients' connections.

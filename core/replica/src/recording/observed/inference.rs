@@ -115,19 +115,20 @@ impl ObservedServer {
     }
 
     /// Commits what a majority has acknowledged. Whether the leader had stored its own copy by then
-    /// is not recorded, so only entries count that it went on to announce as committed.
+    /// is not recorded, so that copy counts only for entries that it went on to announce as
+    /// committed.
     fn infer_commit(&mut self, evidence: &Evidence) {
-        let last = self.log.last().index;
+        let own = self.log.last().index;
+        let own = own.min(evidence.announced_commit(self.term));
         let matched = |node: NodeId| {
             if node == self.id {
-                return last;
+                return own;
             }
             self.matched.get(&node).copied().unwrap_or_default()
         };
         let acknowledged = self.membership.quorum().committed(matched);
         if self.log.term_at(acknowledged) == Some(self.term) {
-            let announced = evidence.announced_commit(self.term);
-            self.commit = self.commit.max(acknowledged.min(announced));
+            self.commit = self.commit.max(acknowledged);
         }
     }
 }

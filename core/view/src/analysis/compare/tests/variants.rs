@@ -43,11 +43,11 @@ fn each_question_is_answered_from_a_run_without_reads_or_faults() {
         format!("{} {}\n  {shown}\n", question.text, report.headline)
     });
     expect_test::expect![[r#"
-        What does a crash of the leader cost? With a crash of the leader, the longest wait is 523 ms instead of 41 ms
+        What does a crash of the leader cost? With a crash of the leader, the longest wait is 523 ms instead of 39 ms
           Longest wait of a client, Time without a leader
         Are five servers slower than three? Hardly. With 5 servers, a usual read takes 16 ms instead of 15 ms
           Usual time of a read, Usual time of a write, Messages per second
-        Do five servers survive two crashes? Yes, the other three are a majority. With 5 servers, the longest wait is 529 ms instead of 2.8 s
+        Do five servers survive two crashes? Yes, the other three are a majority. With 5 servers, the longest wait is 531 ms instead of 2.8 s
           Longest wait of a client, Time without a leader
         What does a long election timeout cost? With election timeout 1s to 2s, the longest wait is 1.9 s instead of 523 ms
           Longest wait of a client, Time without a leader
