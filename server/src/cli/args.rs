@@ -198,7 +198,7 @@ enum Command {
         #[command(flatten)]
         target: Target,
     },
-    /// Replay a recording, and verify that each step has the recorded effects.
+    /// Replay a recording and verify each step, or read one of another release to its end.
     #[command(after_help = example("replay incident.flotilla"))]
     Replay {
         /// A file written by `flotilla record save` or `flotilla serve --record`.

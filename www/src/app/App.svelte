@@ -87,7 +87,9 @@ const HINTS = ['timer', 'entry'] as const;
 const HINT_TIME = 7000;
 /** The index in `HINTS` of the hint that is shown now, or -1 before the first. */
 let hintIndex = $state(-1);
-const explained = $derived(session.shown.trace ? undefined : HINTS[hintIndex]);
+const explained = $derived(
+  session.shown.trace || session.shown.isObserved ? undefined : HINTS[hintIndex],
+);
 $effect(() => {
   if (!lessons.offered || untrack(() => hintIndex) >= 0) return;
   hintIndex = 0;

@@ -21,13 +21,20 @@ const CACHE_STOPS: [(&str, &str, u64); 7] = [
     ("0.10.0", "n1.recording", 0),
 ];
 
-/// Corrects the list of 0.2.0's cluster for two writes that its leader answered just before it was
-/// killed, and whose commit it told no follower. One reply is unknown. The other was lost, so the
-/// list has that write a second time, for its retry.
+/// Corrects the list of 0.2.0's cluster for three writes that a leader answered just before its
+/// recording ended, and whose commit it told no follower. Two replies are unknown. The third was
+/// lost, so the list has that write a second time, for its retry.
 fn without_unannounced_commits(listed: &mut Vec<&str>) {
-    let position = |line| listed.iter().position(|listed| *listed == line);
-    let unknown = position("command n3 PUBLISH news hello => 6").expect("it is listed");
-    listed[unknown] = "command n3 PUBLISH news hello => -";
+    for (answered, unknown) in [
+        (
+            "command n3 PUBLISH news hello => 6",
+            "command n3 PUBLISH news hello => -",
+        ),
+        ("command n3 DEL ready => 0", "command n3 DEL ready => -"),
+    ] {
+        let line = listed.iter_mut().find(|line| **line == answered);
+        *line.expect("it is listed") = unknown;
+    }
     let retry = listed
         .iter()
         .rposition(|line| *line == "command n2 HINCRBY hash a 1 => 313");
