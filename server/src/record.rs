@@ -10,7 +10,8 @@
 //! A recording is [`MAGIC`], then frames: a length of eight little-endian bytes, and values in
 //! postcard's format. The first frame has a [`Start`], the release, the level of a new cluster and
 //! all settings by name, since those after release 0.1.0 have no position. Each other one has a
-//! [`Step`], and from format 6 on its [`Changes`]. A server that was killed leaves the last one unfinished.
+//! [`Step`], and from format 6 on its [`Changes`]. A server that was killed leaves the last one
+//! unfinished.
 
 use crate::settings::set_core;
 use crate::system::background_writer::BackgroundWriter;

@@ -93,7 +93,7 @@ impl Evidence {
             self.checkpoints
                 .extend(begin.checkpoint.as_ref().and_then(Known::of));
         }
-        for envelope in received(step) {
+        for envelope in received(step).filter(|envelope| envelope.to == timed.node) {
             self.arrivals.push(Arrival {
                 message: (envelope.from, timed.node, message_key(envelope)),
                 time: timed.time,
@@ -135,8 +135,9 @@ impl Evidence {
         let Record::Step(step) = &timed.record else {
             return None;
         };
-        let (from, _, key) = expected.message;
-        let is_it = |envelope: &&Envelope| envelope.from == from && message_key(envelope) == key;
+        let is_it = |envelope: &&Envelope| {
+            (envelope.from, envelope.to, message_key(envelope)) == expected.message
+        };
         received(step).filter(is_it).last().cloned()
     }
 
