@@ -127,8 +127,8 @@ fn every_scenario_runs_and_only_these_no_longer_meet_their_expectations() {
     "#]]
     .assert_eq(&files);
 
-    // A link keeps the expectations of a scenario that its visitor has changed, so they may have
-    // been unmet in its own release too.
+    // A link keeps the expectations of a scenario that its visitor has changed. These were unmet in
+    // their own releases too.
     expect![[r#"
         0.2.0/links.json#/2/link
         0.3.0/links.json#/1/link

@@ -66,12 +66,8 @@ impl Log {
     /// entries after that. Returns `None` if they contradict each other.
     #[must_use]
     pub fn from_parts(terms: &[Position], disk_only: Index, entries: &[Entry]) -> Option<Log> {
-        let terms = Vec::from_iter(
-            terms
-                .iter()
-                .copied()
-                .filter(|first| first.index <= disk_only),
-        );
+        let on_disk = terms.iter().filter(|first| first.index <= disk_only);
+        let terms = Vec::from_iter(on_disk.copied());
         let mut indexes = entries.iter().map(|entry| entry.position.index.0).zip(1..);
         let is_contiguous = indexes.all(|(index, nth)| disk_only.0.checked_add(nth) == Some(index));
         if terms.is_empty() || !terms.is_sorted_by_key(|first| first.index) || !is_contiguous {

@@ -80,7 +80,8 @@ impl BootstrapState {
         if has_defaults_of_level_eleven(reported) {
             let is_changed = |(name, _): &(String, String)| CHANGED_AT_ELEVEN.contains(&&**name);
             unchanged.retain(|setting| !is_changed(setting));
-            unchanged.extend(self.settings.iter().cloned().filter(is_changed));
+            let of_founding = self.settings.iter().filter(|setting| is_changed(setting));
+            unchanged.extend(of_founding.cloned());
         }
         unchanged
     }
