@@ -43,7 +43,7 @@ const NOT_SENT: CallError = CallError::DeadlineExceeded {
 };
 
 /// What a connection asks at once. It is not empty, and reads are of one [`ReadKind`]. A
-/// [`Query::Redis`] with one command gets an [`Answer::Reply`], or [`Found::Replies`] if its reply
+/// [`Query::Redis`] with one command gets an [`Answer::Reply`], or `Found::Replies` if its reply
 /// is in pieces. One with several gets an [`Answer::Batch`] of such answers, which are all from one
 /// entry and may end early.
 #[derive(Clone, Debug, PartialEq, Eq)]
