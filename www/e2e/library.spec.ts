@@ -270,12 +270,12 @@ test("`limits: 'server'` allows what the defaults refuse, and `settings` overrid
     ['SET', 'key', 'v'.repeat(300_000)],
     ['MGET', ...Array.from({ length: 200 }, (_, index) => index)],
     ['SET', 'key', 1, 'EX', 2 * 365 * 86_400],
-    ['CONFIG', 'SET', 'maxmemory-policy', 'noeviction'],
   ];
   for (const command of commands) {
     expect(() => small.command(...command)).toThrow();
     expect(() => large.command(...command)).not.toThrow();
   }
+  expect(small.command('CONFIG', 'SET', 'maxmemory-policy', 'noeviction')).toBe('OK');
   expect(() => large.link(ADDRESS)).toThrow('too large for a link');
   expect(() => large.command('SET', 'key', new Uint8Array(100e6))).toThrow(
     'at most 33554432 bytes',

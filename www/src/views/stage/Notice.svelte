@@ -56,6 +56,8 @@ button {
   p {
     font-size: 13px;
     text-align: left;
+    /* A long notice reaches into the drawing. */
+    background: var(--stage);
   }
 }
 </style>
