@@ -15,11 +15,11 @@ use crate::rules::{
     Read, Stage, Voter,
 };
 use crate::{
-    AppendRequest, CampaignType, ChangeRefusal, CommittedConflict, Conflict, Entry, Event,
+    AppendRequest, CampaignType, ChangeRefusal, CommittedConflict, Conflict, EntryId, Event,
     LeaseRefusal, Membership, MembershipChange, Message, Output, PreVoteRequest, Raft, Role,
     VoteRefusal, VoteRequest,
 };
-use flotilla_types::{Duration, Index, Instant, NodeId, Position};
+use flotilla_types::{Duration, Index, Instant, NodeId};
 use std::sync::Arc;
 
 /// What a server does with a request for its vote.
@@ -174,12 +174,14 @@ impl Raft {
             stickiness: self.stickiness(),
             now,
             lost_data: self.is_vote_on_hold().then_some(self.incarnation),
+            may_have_voted_in: self.may_have_voted_in,
+            report_ahead: self.report_ahead(),
             asks_too: ask.is_pre_vote && self.breaks_tie_with(ask.candidate),
         }
     }
 }
 
-/// Asks the paper's rule for a vote, and the three rules beyond it. All must agree. Their order
+/// Asks the paper's rule for a vote, and the four rules beyond it. All must agree. Their order
 /// only decides which reason a refusal names.
 pub(crate) fn judge(me: &Voter, ask: &Ask) -> Result<(), VoteRefusal> {
     let by_paper = rules::vote(me, ask);
@@ -201,6 +203,7 @@ pub(crate) fn judge(me: &Voter, ask: &Ask) -> Result<(), VoteRefusal> {
     rules::stick_to_leader(me, ask)?;
     rules::hold_vote(me)?;
     by_paper?;
+    rules::heed_reports(me, ask)?;
     rules::break_tie(me, ask)
 }
 
@@ -214,8 +217,8 @@ impl Raft {
         request: &AppendRequest,
         out: &mut Output,
     ) -> Append {
-        let previous = request.previous;
-        let answer = rules::append(&self.log, previous).and(self.check_founding(previous));
+        let previous = request.previous_id();
+        let answer = rules::append(&self.log, previous).and(self.check_comparable(previous));
         let verdict = self.deviate_append(answer, leader, request, out);
 
         // If disks have lost committed entries, the server stops and keeps its copy of them.
@@ -226,9 +229,7 @@ impl Raft {
         }
 
         match verdict {
-            Verdict::Yes | Verdict::ForcedYes(_) => {
-                self.decide_merge(leader, &request.entries, out)
-            }
+            Verdict::Yes | Verdict::ForcedYes(_) => self.decide_merge(leader, request, out),
             Verdict::No(why) => {
                 out.events.push(Event::AppendRejected { leader, why });
                 Append::Reject(self.rejection_hint(previous))
@@ -238,9 +239,9 @@ impl Raft {
     }
 
     /// Decides which entries of an accepted append are new, and whether they replace others.
-    fn decide_merge(&self, leader: NodeId, entries: &[Entry], out: &mut Output) -> Append {
-        let answer = self.replace_foreign(rules::merge(&self.log, entries), entries);
-        let merge = self.deviate_merge(answer, entries, out);
+    fn decide_merge(&self, leader: NodeId, request: &AppendRequest, out: &mut Output) -> Append {
+        let answer = rules::merge(&self.log, request.entry_ids());
+        let merge = self.deviate_merge(answer, &request.entries, out);
         match self.conflict_with_snapshot(leader, merge) {
             Some(conflict) => Append::Stop(conflict),
             None => Append::Accept(merge),
@@ -248,12 +249,13 @@ impl Raft {
     }
 
     /// Describes this log to a leader whose `previous` entry it lacks.
-    fn rejection_hint(&self, previous: Position) -> Conflict {
-        self.foreign_conflict(previous).unwrap_or_else(|| Conflict {
-            previous,
-            last: self.log.last().index,
-            conflicting: self.log.first_of_term_at(previous.index),
-        })
+    fn rejection_hint(&self, previous: EntryId) -> Conflict {
+        self.hint_beyond_terms(previous)
+            .unwrap_or_else(|| Conflict {
+                previous: previous.position,
+                last: self.log.last().index,
+                conflicting: self.log.first_of_term_at(previous.position.index),
+            })
     }
 
     /// Decides how far a follower commits whose log matches the leader's up to `matched`.
@@ -316,13 +318,8 @@ impl Raft {
 /// Snapshots and members.
 impl Raft {
     /// Decides what a leader's snapshot that ends with `covers` does to this log.
-    pub(crate) fn decide_install(&self, covers: Position) -> Install {
-        match rules::install(&self.log, self.commit, covers) {
-            // The rule compares only terms. A foreign entry, which is from an earlier bootstrap of
-            // the cluster (`extensions/bootstrap_id.rs`), differs even if its term is equal.
-            Install::KeepSuffix if self.is_foreign(covers.index) => Install::ReplaceLog,
-            answer => answer,
-        }
+    pub(crate) fn decide_install(&self, covers: EntryId) -> Install {
+        rules::install(&self.log, self.commit, covers)
     }
 
     /// Decides whether a change may begin. Returns the members of its first stage.

@@ -3,7 +3,7 @@
 //! No decision depends on an event. Hosts count and log them, and the playground turns them into
 //! explanations.
 
-use crate::{BugEffect, Membership, RuleDecision, StickinessReason};
+use crate::{BugEffect, LogReport, Membership, ReportedEntry, RuleDecision, StickinessReason};
 use flotilla_types::{Address, Duration, Incarnation, Index, KnownBug, NodeId, Position, Term};
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
@@ -81,7 +81,8 @@ pub enum Event {
         /// The term of the leader's entry at `first`.
         term: Term,
     },
-    /// The leader goes back in its log to find where the follower's log matches.
+    /// The leader goes back in its log to find where the follower's log matches, or forward if the
+    /// follower could not compare the entry.
     FollowerProbed {
         follower: NodeId,
         /// The entry that the follower lacks.
@@ -126,6 +127,11 @@ pub enum Event {
     SnapshotSendFinished {
         follower: NodeId,
         next: Index,
+    },
+    /// A late acknowledgement shows that the leader still has all that the follower needs.
+    SnapshotSendCanceled {
+        follower: NodeId,
+        matched: Index,
     },
     SnapshotReceiveStarted {
         leader: NodeId,
@@ -283,12 +289,50 @@ pub enum Event {
     SnapshotDiscarded {
         covers: Position,
     },
-    /// A follower has committed entries up to `matched`, but this leader's log ends at `last`.
-    /// So a majority has lost data. The leader names its last entry to that follower.
-    AcknowledgedBeyondLog {
+    /// A follower acknowledges an entry that this leader lacks: `matched` is beyond `last`, or has
+    /// another nonce. So a majority has lost data. The leader names its last entry to the follower.
+    ForeignAcknowledgement {
         follower: NodeId,
         matched: Index,
         last: Index,
+    },
+    /// A second server acts as the leader of this term, so disks have lost votes, or servers
+    /// disagree on the voters. This server stays with `leader`, which may be itself.
+    RivalLeader {
+        leader: NodeId,
+        rival: NodeId,
+        term: Term,
+    },
+    /// The server has started, and asks these voters what they have, for at most `wait`.
+    StartCheckBegan {
+        voters: Vec<NodeId>,
+        wait: Duration,
+    },
+    /// A voter's first answer to that question.
+    LogReported {
+        from: NodeId,
+        report: LogReport,
+    },
+    /// The server ignores a message of Raft, because it still waits for reports.
+    IgnoredAtStart {
+        from: NodeId,
+    },
+    /// All voters have answered, or the wait is over. The server casts no new vote in `term`.
+    ReportsCollected {
+        /// The voters that have not answered.
+        silent: Vec<NodeId>,
+        term: Term,
+        /// What its log lacks. `None` ends the check.
+        behind: Option<ReportedEntry>,
+    },
+    /// The server starts no election, because its `last` entry is behind a reported one.
+    CampaignWithheld {
+        last: Position,
+        reported: ReportedEntry,
+    },
+    /// The server's log, which ends with `last`, is no longer behind any report that binds it.
+    StartCheckEnded {
+        last: Position,
     },
 }
 
@@ -361,13 +405,33 @@ pub enum VoteRefusal {
     /// Two servers asked each other for a pre-vote, and this one goes first: see
     /// [`Config::break_ties`](crate::Config::break_ties).
     WinsTie,
+    /// The server has started in this term, and its disk may have forgotten a vote.
+    MayHaveVoted {
+        term: Term,
+    },
+    /// The candidate lacks an entry that a voter has reported since this server started.
+    BehindReport {
+        candidate_last: Position,
+        reported: ReportedEntry,
+    },
 }
 
-/// Why a follower rejects an append: it lacks the `previous` entry, or holds one of another term.
+/// Why a follower rejects an append that follows the entry `previous`.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
 pub enum AppendRefusal {
-    Missing { previous: Position, last: Index },
-    TermConflict { previous: Position, held: Term },
+    Missing {
+        previous: Position,
+        last: Index,
+    },
+    /// It holds another entry there. If that has the same term, the term has had two leaders.
+    TermConflict {
+        previous: Position,
+        held: Term,
+    },
+    /// It can't tell whether it has that entry, usually because a snapshot replaced it long ago.
+    Uncompared {
+        previous: Position,
+    },
 }
 
 /// Why a server has raised its commit index.

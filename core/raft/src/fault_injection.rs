@@ -9,4 +9,5 @@ mod broken_invariants;
 pub(crate) mod bug_effect;
 pub(crate) mod custom_rules;
 pub(crate) mod mutants;
+mod old_disks;
 pub(crate) mod rule_hooks;

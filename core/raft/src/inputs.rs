@@ -17,8 +17,8 @@
 use crate::paper::durability::After;
 use crate::rules::MessageTerm;
 use crate::{
-    AppendOutcome, AppendResponse, Conflict, Event, FollowReason, Message, Output, Raft, Role,
-    SnapshotOutcome, SnapshotResponse,
+    AppendOutcome, AppendResponse, Conflict, Event, FollowReason, Message, Nonce, Output, Raft,
+    Role, SnapshotOutcome, SnapshotResponse,
 };
 use flotilla_types::{Address, Instant, NodeId, earlier};
 
@@ -43,9 +43,14 @@ impl Raft {
             return;
         }
 
+        // Not in the paper: a server that has just started first hears what the other voters have.
+        self.observe_clock(now, out);
+        if self.awaits_reports() {
+            return out.report(|| Event::IgnoredAtStart { from });
+        }
+
         // Two kinds of messages must not even change the term: those from before their sender lost
         // its data, and vote requests that would depose a working leader.
-        self.observe_clock(now, out);
         let is_accepted = self.record_incarnation(now, address, &message, out);
         if !is_accepted {
             return;
@@ -132,6 +137,7 @@ impl Raft {
                     round: 0,
                     clock: self.latest,
                     outcome,
+                    nonce: Nonce::None,
                 };
                 let response = Message::AppendResponse(response);
                 self.send_after(After::HardState, from, response, out);
@@ -142,6 +148,7 @@ impl Raft {
                     round: 0,
                     covers: request.covers,
                     outcome: SnapshotOutcome::Received { bytes: 0 },
+                    nonce: Nonce::None,
                 };
                 let response = Message::SnapshotResponse(response);
                 self.send_after(After::HardState, from, response, out);
@@ -163,7 +170,19 @@ impl Raft {
     /// Returns when the host must call [`Raft::on_deadline`]. Each input may change that time.
     #[must_use]
     pub fn deadline(&self) -> Option<Instant> {
-        earlier(self.deadline_of_role(), self.short_timer())
+        let of_extensions = earlier(self.short_timer(), self.next_question_at());
+        earlier(self.deadline_of_role(), of_extensions)
+    }
+
+    /// Returns the deadline from which a late input counts as a jump of the clock. A question after
+    /// the start gets an election timeout more, because the host's recovery delays the first one.
+    pub(crate) fn deadline_for_lateness(&self) -> Option<Instant> {
+        let question = self.next_question_at();
+        let question = question.map(|at| at + self.config.election_timeout_max);
+        earlier(
+            self.deadline_of_role(),
+            earlier(self.short_timer(), question),
+        )
     }
 
     fn deadline_of_role(&self) -> Option<Instant> {
@@ -192,6 +211,7 @@ impl Raft {
             return self.assert_invariants();
         }
 
+        self.ask_again_if_due(now, out);
         match &self.role {
             Role::Follower(follower) => {
                 let has_timed_out = now >= follower.timer.fires_at;
@@ -248,7 +268,9 @@ impl Raft {
 
     /// Lets a leader continue its work after an input, and checks the invariants.
     pub(crate) fn after_input(&mut self, now: Instant, out: &mut Output) {
+        self.end_start_check_if_caught_up(out);
         if let Role::Leader(_) = &self.role {
+            self.append_nonce_if_due(out);
             self.renew_lease(out);
             self.advance_transfer(out);
             self.advance_membership_change(now, out);

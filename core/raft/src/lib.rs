@@ -96,6 +96,7 @@
 //! | place | what it holds |
 //! |---|---|
 //! | `raft.rs`, `message.rs`, `output.rs` | a server's state, and what goes in and out |
+//! | `encoding.rs` | the stored form of entries and messages |
 //! | `paper/` | elections, replication, changes of members, snapshots and reads |
 //! | `dissertation/` | pre-votes, check-quorum, leases and leadership transfer |
 //! | `extensions/` | what Flotilla adds for lost data, slow disks and links, and jumping clocks |
@@ -134,6 +135,7 @@
 //! | what a snapshot replaces | `install` | `on_snapshot_stored` in `paper/snapshot.rs` |
 //! | how the members change | `change` | `change_membership` in `paper/membership_change.rs` |
 //! | whether a follower must stop | `keep_committed` | `extensions/lost_commits.rs` |
+//! | whom a server supports after its start | `heed_reports` | `extensions/start_check.rs` |
 //!
 //! To follow one write, begin with `propose` in `paper/leader.rs`, and go on to `replication.rs`,
 //! `follower.rs`, `durability.rs` and `commit.rs`. A restart is [`Raft::new`] with what the disk
@@ -148,6 +150,7 @@
 mod config;
 mod decisions;
 mod dissertation;
+mod encoding;
 mod event;
 mod extensions;
 mod fault_injection;
@@ -170,8 +173,11 @@ pub use event::{
     LeaseRefusal, TransferRefusal, VoteRefusal,
 };
 pub use extensions::clock::{ClockRate, ClockReadings};
+pub use extensions::lineage::{EntryId, Lineage, Nonce, nonce_of};
+pub use extensions::lost_commits::HostCheck;
 pub use extensions::read_ahead::StoredEntries;
 pub use extensions::rejoin::MemberIncarnation;
+pub use extensions::start_check::{LogReport, ReportedEntry};
 pub use fault_injection::bug_effect::BugEffect;
 pub use fault_injection::custom_rules::{RuleAnswer, RuleDecision, RuleQuestion};
 pub use message::{

@@ -10,14 +10,17 @@
 //! | [`TimeoutNow`] | leader | dissertation, section 3.10 |
 //!
 //! Each request but the last has a response. Any message may be lost, delayed or repeated.
+//!
+//! A message that relies on an entry also has the `nonce` that tells it from others with the same
+//! position (`extensions/lineage.rs`). `encoding.rs` stores these fields.
 
-use crate::Entry;
+use crate::{Entry, EntryId, Nonce};
 use bytes::Bytes;
 use flotilla_types::{Index, Instant, Position, Term};
 use serde::{Deserialize, Serialize};
 
 /// What one server sends to another. A host may lose, delay, duplicate or reorder messages.
-#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Message {
     PreVoteRequest(PreVoteRequest),
     PreVoteResponse(PreVoteResponse),
@@ -67,6 +70,17 @@ impl Message {
             Message::ReadIndexRequest(message) => message.term,
             Message::ReadIndexResponse(message) => message.term,
             Message::StatusRequest(message) | Message::StatusResponse(message) => message.term,
+        }
+    }
+
+    /// Returns the entry of a leader's log that the receiver compares with its own.
+    #[must_use]
+    pub fn compared_entry(&self) -> Option<EntryId> {
+        match self {
+            Message::AppendRequest(request) => Some(request.previous_id()),
+            Message::SnapshotRequest(request) => Some(request.covers_id()),
+            Message::ReadIndexResponse(response) => response.entry_id(),
+            _ => None,
         }
     }
 
@@ -149,6 +163,9 @@ pub struct AppendRequest {
     pub term: Term,
     /// The entry just before `entries`. The follower's log must have it.
     pub previous: Position,
+    /// That of `previous`.
+    #[serde(skip)]
+    pub nonce: Nonce,
     /// Contiguous, from `previous.index + 1` on. Empty in a heartbeat.
     pub entries: Vec<Entry>,
     /// How many entries the host must still read from its disk into `entries`, before it sends the
@@ -162,6 +179,23 @@ pub struct AppendRequest {
     pub round: u64,
 }
 
+impl AppendRequest {
+    #[must_use]
+    pub fn previous_id(&self) -> EntryId {
+        EntryId {
+            position: self.previous,
+            nonce: self.nonce,
+        }
+    }
+
+    pub fn entry_ids(&self) -> impl Iterator<Item = EntryId> {
+        self.entries.iter().scan(self.previous_id(), |id, entry| {
+            *id = id.followed_by(entry);
+            Some(*id)
+        })
+    }
+}
+
 /// A follower's answer to an append. An acknowledgement leaves only once the entries are durable.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct AppendResponse {
@@ -171,6 +205,9 @@ pub struct AppendResponse {
     /// with it.
     pub clock: Instant,
     pub outcome: AppendOutcome,
+    /// That of the follower's entry at `matched`, if it has accepted the append.
+    #[serde(skip)]
+    pub nonce: Nonce,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
@@ -205,6 +242,9 @@ pub struct SnapshotRequest {
     pub round: u64,
     /// The last entry that the snapshot covers: lastIncludedTerm and lastIncludedIndex.
     pub covers: Position,
+    /// That of `covers`.
+    #[serde(skip)]
+    pub nonce: Nonce,
     /// Where `data` starts in the snapshot, in bytes.
     pub offset: u64,
     /// The size of the whole snapshot in bytes.
@@ -218,12 +258,25 @@ pub struct SnapshotRequest {
     pub to_read: u64,
 }
 
+impl SnapshotRequest {
+    #[must_use]
+    pub fn covers_id(&self) -> EntryId {
+        EntryId {
+            position: self.covers,
+            nonce: self.nonce,
+        }
+    }
+}
+
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct SnapshotResponse {
     pub term: Term,
     pub round: u64,
     pub covers: Position,
     pub outcome: SnapshotOutcome,
+    /// That of the follower's entry at `matched`, if the snapshot is installed.
+    #[serde(skip)]
+    pub nonce: Nonce,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
@@ -267,4 +320,18 @@ pub struct ReadIndexResponse {
     pub read: ReadTag,
     /// What must be applied before the read is answered. `None` if the server does not lead.
     pub index: Option<Index>,
+    /// That of the leader's entry at `index`.
+    #[serde(skip)]
+    pub nonce: Nonce,
+}
+
+impl ReadIndexResponse {
+    /// Returns the entry at the read index, which is always of the leader's term.
+    #[must_use]
+    pub fn entry_id(&self) -> Option<EntryId> {
+        Some(EntryId {
+            position: Position::new(self.term, self.index?),
+            nonce: self.nonce,
+        })
+    }
 }

@@ -42,6 +42,9 @@ pub struct Output {
     pub level: EventLevel,
     /// Set if a majority has lost data. Stop the server, and don't change its disk.
     pub conflict: Option<CommittedConflict>,
+    /// The servers that the host must ask for their [`LogReport`](crate::LogReport). It passes the
+    /// answers to [`Raft::on_log_report`](super::Raft::on_log_report).
+    pub asks_for_reports: Vec<NodeId>,
     /// Set by a host that has more inputs for the same moment: the leader sends nothing to its
     /// followers until [`Raft::complete`](super::Raft::complete).
     pub more_inputs: bool,
@@ -65,9 +68,10 @@ impl Output {
 /// The leader's log contradicts an entry that is committed here.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, thiserror::Error)]
 #[error(
-    "the leader {leader} has entry {sent}, but entry {held} is committed here. Unless a server has a bug, a \
+    "the leader {leader} has entry {sent}, but {} {held} is committed here. Unless a server has a bug, a \
      majority of the servers has lost entries from its disks. This disk has everything up to entry {commit}, \
-     and may be the only one that does. Copy the disks of all servers before anything else"
+     and may be the only one that does. Copy the disks of all servers before anything else",
+    if sent == held { "a different entry" } else { "entry" }
 )]
 pub struct CommittedConflict {
     pub leader: NodeId,

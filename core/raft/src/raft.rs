@@ -5,12 +5,13 @@
 use crate::extensions::flow_control::FlowControl;
 use crate::extensions::promises::EarlierPromise;
 use crate::extensions::slow_disk::VoteTimes;
+use crate::extensions::start_check::StartCheck;
 use crate::paper::durability::Durability;
 use crate::paper::membership_log::Memberships;
 use crate::paper::reads::ForwardedReads;
 use crate::{
-    Config, Entry, Follower, IncomingSnapshot, LeaderStickiness, Log, Membership, Message, Role,
-    Snapshot, Standing, StickinessReason, Timer,
+    Config, Entry, Follower, IncomingSnapshot, LeaderStickiness, Lineage, Log, Membership, Message,
+    Role, Snapshot, Standing, StickinessReason, Timer,
 };
 use bytes::Bytes;
 use flotilla_types::{
@@ -87,9 +88,13 @@ pub struct Raft {
     #[serde(skip)]
     pub(crate) mutants: Mutants,
     /// See [`Raft::set_founding_command`].
-    pub(crate) founding_command: Option<Bytes>,
-    /// See [`Raft::set_foreign_from`].
-    pub(crate) foreign_from: Option<Index>,
+    pub(crate) founding: Option<(Bytes, Level)>,
+    /// See [`Raft::set_level`].
+    pub(crate) level: Level,
+    /// Set from a start until the server trusts its log: see `extensions/start_check.rs`.
+    pub(crate) start_check: Option<StartCheck>,
+    /// The term in which that check has found the cluster. The disk may lack a vote of that term.
+    pub(crate) may_have_voted_in: Term,
     pub(crate) vote_times: VoteTimes,
     pub(crate) flow: FlowControl,
     /// Until when the server wakes up often after a late timer: see `pause_aware_timers.rs`.
@@ -109,14 +114,16 @@ impl Raft {
         let (config, seed) = setup;
 
         // The log begins after the snapshot, which also names the members at that point.
-        let (base, membership) = match &restored.snapshot {
+        let mut snapshot = restored.snapshot;
+        let (base, membership) = match &snapshot {
             Some(snapshot) => (snapshot.covers, Arc::clone(&snapshot.membership)),
             None => (Position::ZERO, Arc::new(restored.bootstrap)),
         };
+        let lineage = (snapshot.as_mut()).map_or(Lineage::of(base, []), Snapshot::take_lineage);
         let is_new = restored.term == Term::ZERO
             && base == Position::ZERO
             && restored.incarnation == Incarnation::FIRST;
-        let log = Log::new(base, restored.entries);
+        let log = Log::after(base, lineage, restored.entries);
         let commit = restored.commit.max(base.index).min(log.last().index);
 
         let timer = Timer {
@@ -150,7 +157,7 @@ impl Raft {
             unsynced: restored.unsynced,
             log,
             commit,
-            snapshot: restored.snapshot,
+            snapshot,
             role: Role::Follower(Follower {
                 leader: None,
                 timer,
@@ -164,8 +171,10 @@ impl Raft {
             incoming: None,
             latest: now,
             mutants: Mutants::default(),
-            founding_command: None,
-            foreign_from: None,
+            founding: None,
+            level: Level::NEWEST,
+            start_check: None,
+            may_have_voted_in: Term::ZERO,
             vote_times: VoteTimes::default(),
             flow: FlowControl::default(),
             short_timers_until: None,
@@ -185,10 +194,6 @@ impl Raft {
     pub fn with_log(self, log: Log) -> Raft {
         Raft { log, ..self }
     }
-
-    /// Tells Raft its cluster's level, which says what all servers understand. It has no effect,
-    /// because Raft's rules and messages are the same at every level.
-    pub fn set_level(&mut self, _level: Level) {}
 
     /// Frees the memory of old entries beyond `memory_bytes`. The host has applied everything up to
     /// `applied`, and reads these entries from its disk if a follower needs them.

@@ -12,10 +12,11 @@
 
 use crate::AppendRefusal::{self, Missing, TermConflict};
 use crate::VoteRefusal::{self, AlreadyVoted, LogBehind, StaleTerm};
-use crate::VoteRefusal::{Leads, SticksToLeader, VoteOnHold, WinsTie};
+use crate::VoteRefusal::{BehindReport, Leads, MayHaveVoted};
+use crate::VoteRefusal::{SticksToLeader, VoteOnHold, WinsTie};
 use crate::quorum::Voters;
-use crate::{ChangeRefusal, Entry, LeaderStickiness, LeaseRefusal, Log};
-use crate::{Membership, MembershipChange};
+use crate::{ChangeRefusal, EntryId, Fit, LeaderStickiness, LeaseRefusal};
+use crate::{Log, Membership, MembershipChange, ReportedEntry};
 use flotilla_types::{Duration, Incarnation, Index, Instant};
 use flotilla_types::{NodeId, Position, Term};
 use std::sync::Arc;
@@ -68,6 +69,10 @@ pub struct Voter {
     pub now: Instant,
     /// Its incarnation, if it has lost data and has not caught up yet.
     pub lost_data: Option<Incarnation>,
+    /// The highest term that it has heard of at its start.
+    pub may_have_voted_in: Term,
+    /// An entry that it has heard of at its start, and still lacks.
+    pub report_ahead: Option<ReportedEntry>,
     /// Whether it waits for this candidate's pre-vote, and breaks ties.
     pub asks_too: bool,
 }
@@ -122,6 +127,23 @@ pub fn hold_vote(me: &Voter) -> Result<(), VoteRefusal> {
     Ok(())
 }
 
+/// Beyond the paper: my disk may be an old copy, which looks complete.
+/// So at my start, I have asked the other voters what they have.
+pub fn heed_reports(me: &Voter, ask: &Ask) -> Result<(), VoteRefusal> {
+    // That term had begun before my start, so I may have voted in it.
+    let is_new_vote = !ask.is_pre_vote && me.voted_for.is_none();
+    if is_new_vote && ask.term <= me.may_have_voted_in {
+        return Err(MayHaveVoted { term: ask.term });
+    }
+    // I may have acknowledged that entry, and forgotten it. So I judge
+    // the candidate as if my log still had it.
+    if let Some(reported) = me.report_ahead && ask.last < reported.entry {
+        return Err(BehindReport { candidate_last: ask.last, reported });
+    }
+    // The reports say nothing against the candidate.
+    Ok(())
+}
+
 /// Beyond the paper: two servers ask each other for pre-votes at once.
 pub fn break_tie(me: &Voter, ask: &Ask) -> Result<(), VoteRefusal> {
     // If we both said yes, each would then vote for itself, and split
@@ -165,15 +187,14 @@ pub fn election(members: &Membership, votes: &[NodeId]) -> Election {
 
 /// Whether I accept the leader's entries. `previous` is the entry
 /// before them in the leader's log: prevLogIndex and prevLogTerm.
-pub fn append(log: &Log, previous: Position) -> Result<(), AppendRefusal> {
+pub fn append(log: &Log, previous: EntryId) -> Result<(), AppendRefusal> {
     // My log ends before that entry, so there would be a gap (§5.3).
-    if log.last().index < previous.index {
+    let (fit, previous) = (log.fit(previous), previous.position);
+    if fit == Fit::Missing {
         return Err(Missing { previous, last: log.last().index });
     }
     // My entry at that index is from another term, so our logs differ.
-    if let Some(held) = log.term_at(previous.index)
-        && held != previous.term
-    {
+    if let Fit::Conflict(held) = fit {
         return Err(TermConflict { previous, held });
     }
     // I have that entry, in my log or in my snapshot. So our logs are
@@ -199,16 +220,16 @@ impl Merge {
 }
 
 /// What the entries of an accepted append do to my log (§5.3).
-pub fn merge(log: &Log, entries: &[Entry]) -> Merge {
-    for sent in entries.iter().map(|entry| entry.position) {
+pub fn merge(log: &Log, entries: impl Iterator<Item = EntryId>) -> Merge {
+    for sent in entries {
         // My log ends here, so I add the rest and remove nothing.
-        if sent.index > log.last().index {
-            return Merge::AppendFrom(sent);
+        if log.fit(sent) == Fit::Missing {
+            return Merge::AppendFrom(sent.position);
         }
         // My entry has the same index but another term. A leader has
         // all committed entries, so I may remove mine and all after it.
-        if log.term_at(sent.index).is_some_and(|held| held != sent.term) {
-            return Merge::ReplaceFrom(sent);
+        if let Fit::Conflict(_) = log.fit(sent) {
+            return Merge::ReplaceFrom(sent.position);
         }
     }
     // I have them all. The append may be a late copy, so I must keep
@@ -219,8 +240,8 @@ pub fn merge(log: &Log, entries: &[Entry]) -> Merge {
 /// What a follower knows of the entries that it has committed.
 pub struct Committed {
     pub commit: Index,
-    /// The term of its entry at the index in question, if it still knows.
-    pub term_there: Option<Term>,
+    /// How the leader's entry fits its log.
+    pub fit: Fit,
     /// The last entry that it has only in its snapshot.
     pub snapshot: Position,
 }
@@ -234,10 +255,8 @@ pub enum Lost {
 /// has all committed entries (§5.4), unless a majority of the disks has
 /// lost some. Then I stop, because I may have the only copy.
 pub fn keep_committed(me: &Committed, sent: Position) -> Result<(), Lost> {
-    // I have committed an entry of another term at that index.
-    if let Some(term) = me.term_there
-        && sent.index <= me.commit && term != sent.term
-    {
+    // I have committed another entry at that index.
+    if let Fit::Conflict(term) = me.fit && sent.index <= me.commit {
         return Err(Lost::OtherTerm(Position { term, index: sent.index }));
     }
     // Terms never fall along a log, so no entry in my snapshot has a
@@ -383,14 +402,14 @@ pub enum Install {
 /// What the leader's snapshot does to my log (§7, figure 13). It is a
 /// copy of the state machine after all entries up to `covers`. The leader
 /// sends it in place of committed entries that it has deleted.
-pub fn install(log: &Log, commit: Index, covers: Position) -> Install {
+pub fn install(log: &Log, commit: Index, covers: EntryId) -> Install {
     // I have committed all of that myself, so it tells me nothing new.
-    if covers.index <= commit {
+    if covers.position.index <= commit {
         return Install::Ignore;
     }
     // I have its last entry, so my log is right up to there. I keep the
     // entries after it, because the leader may count on my copies.
-    if log.term_at(covers.index) == Some(covers.term) {
+    if log.fit(covers) == Fit::Matches {
         return Install::KeepSuffix;
     }
     // My log ends before that entry, or has another one there. Nothing

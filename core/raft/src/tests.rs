@@ -38,6 +38,7 @@ fn entries(terms: &[u64]) -> Vec<Entry> {
     let numbered = terms.iter().zip(1..);
     numbered
         .map(|(term, n)| Entry {
+            nonce: crate::Nonce::None,
             position: at(*term, n),
             payload: command(n),
         })

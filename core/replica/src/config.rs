@@ -69,6 +69,9 @@ impl Config {
         config.raft.election_timeout_max = Duration::millis(200);
         config.raft.clock_jump_bound = Duration::millis(50);
 
+        // A real disk may be an old copy.
+        config.raft.start_check = true;
+
         // A near follower stores one append for each round trip and fsync. A slow link's window
         // makes them smaller.
         config.raft.append_bytes = 4 << 20;

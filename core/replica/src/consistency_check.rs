@@ -10,15 +10,14 @@
 //! who differs. `contents.rs` adds digests of what the caches contain, which are judged in the same
 //! way.
 //!
-//! Those rounds take seconds. `history_proof.rs` compares the entries themselves, with each append,
+//! Those rounds take seconds, and find wrong results. Whether two logs have the same entries is for
+//! Raft to say, with each append. `history_proof.rs` helps it with entries from before level 11,
 //! and `confirmation.rs` keeps a follower from answering until they have matched.
 
 pub(crate) mod applied_digest;
 pub(crate) mod confirmation;
 mod contents;
 pub(crate) mod history_proof;
-pub(crate) mod log_history;
-pub(crate) mod term_history;
 mod verdicts;
 
 pub(crate) use contents::{ContentReport, Contents};

@@ -18,8 +18,8 @@
 //! | leader | `Durable` | `on_durable` | its own copy counts |
 //! | leader | `Message` | `on_message` | a follower's copy counts |
 //!
-//! Each of these functions passes its input on to Raft. A follower first compares an append with
-//! its own history, in `consistency_check/history_proof.rs`.
+//! Each of these functions passes its input on to Raft. A message goes through `compare_then_pass`
+//! in `consistency_check/history_proof.rs`, which has work only for entries from before level 11.
 //!
 //! The step that completes a majority commits the entry. In the same step, `apply_committed` in
 //! `serving/applying.rs` normally applies it, and adds the reply to [`Effects::answers`].
@@ -252,6 +252,7 @@ impl Replica {
         if self.shared.failed.is_some() {
             return;
         }
+        self.shared.raft.set_level(self.shared.level());
         self.serve_reads(now, out);
 
         self.do_maintenance(now, out);
@@ -402,6 +403,7 @@ impl Replica {
                 return out.events.push(refused);
             }
         };
+        self.shared.last_sender = Some(envelope.from);
         if !self.shared.admits(name, &envelope, out) {
             return;
         }
@@ -430,13 +432,10 @@ impl Replica {
 
         self.stalls.on_message(node, &message);
         let from = Address { node, incarnation };
-        let Shared { raft, output, .. } = &mut self.shared;
-        match message {
-            Message::AppendRequest(request) => {
-                self.compare_then_append(now, from, name, request, out)
-            }
-            message if message.is_status() => self.on_status(now, from, message, out),
-            message => raft.on_message(now, from, message, output),
+        if message.is_status() {
+            self.on_status(now, from, message, out);
+        } else {
+            self.compare_then_pass(now, from, name, message, out);
         }
     }
 

@@ -5,7 +5,7 @@ use crate::bootstrap::bootstrap_id::{BootstrapState, Foundings};
 use crate::config::cache_overrides::CacheOverrides;
 use crate::config::{Config, Member};
 use crate::consistency_check::applied_digest::AppliedDigest;
-use crate::consistency_check::log_history::LogHistory;
+use crate::consistency_check::history_proof::log_history::LogHistory;
 use crate::io::error::StopError;
 use crate::io::event::{Event, ReadObstacle};
 use crate::io::{Busy, Effects, Outcome};
@@ -14,7 +14,7 @@ use crate::server::shutdown::Shutdown;
 use crate::serving::pending_requests::RequestOrigin;
 use flotilla_cache::Cache;
 use flotilla_raft::{EventLevel, Output, Raft, Role};
-use flotilla_types::{Incarnation, Instant, KnownBug, Position, Term};
+use flotilla_types::{Incarnation, Instant, KnownBug, NodeId, Position, Term};
 use std::sync::Arc;
 
 #[derive(Clone, Debug)]
@@ -41,8 +41,10 @@ pub(super) struct Shared {
     /// that entry.
     pub(super) bootstrap_state: Option<Arc<BootstrapState>>,
     pub(super) foundings: Foundings,
-    /// Identifies the entries of the log, for comparisons with a leader's.
+    /// Identifies the entries without a nonce, for comparisons with a leader's.
     pub(super) history: LogHistory,
+    /// The sender of the latest message. If that stops this server, it is told why.
+    pub(super) last_sender: Option<NodeId>,
     /// The time of the last step.
     pub(super) called_at: Instant,
     pub(super) failed: Option<StopError>,

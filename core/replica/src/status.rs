@@ -5,13 +5,15 @@
 //! Statuses connect the parts of different servers, so these files implement [`Replica`]. Start
 //! with [`Replica::advance_status`]. `encoding.rs` has the messages, `rounds.rs` the leader's side
 //! and `answering.rs` a member's. In `request_hold.rs`, requests wait until the leader knows the
-//! time. In `conflicts.rs`, a server tells the others why it stops.
+//! time. In `conflicts.rs`, a server tells the others why it stops, and in `log_reports.rs`, it asks
+//! them what they have when it starts.
 
 mod answering;
 mod conflicts;
 mod encoding;
 mod first_raise;
 mod level_upgrade;
+mod log_reports;
 mod request_hold;
 mod rounds;
 
@@ -160,6 +162,7 @@ impl Replica {
                     }
                 }
                 Some(Statement::Conflict(index)) => self.on_conflict(now, from.node, index, out),
+                Some(Statement::Log(exchange)) => self.on_log_exchange(now, from.node, exchange),
                 Some(Statement::Report(..)) | None => {}
             },
             _ => {}

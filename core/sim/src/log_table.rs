@@ -138,6 +138,8 @@ fn voters(logs: &[&[Term]], candidate: NodeId) -> Vec<NodeId> {
         },
         now: Instant::ZERO,
         lost_data: None,
+        may_have_voted_in: Term::ZERO,
+        report_ahead: None,
         asks_too: false,
     };
 

@@ -17,6 +17,8 @@ pub enum Subject {
     Membership,
     Storage,
     Cache,
+    /// A defense against disks that have lost data is missing.
+    OldDisks,
 }
 
 /// Declares `KnownBug`. A row has the bug's subject, its name in scenario files, what a server does
@@ -207,6 +209,27 @@ known_bugs! {
     OnlyLeaderInvalidates: Cache, "only-leader-invalidates",
         "A follower sends no invalidations for the entries that it applies, so its clients keep stale values in their local caches.",
         "docs/use/caching.md: each server invalidates from the entries that it applies";
+    AcknowledgesWholeSnapshot: OldDisks, "acknowledges-whole-snapshot",
+        "A follower acknowledges all that its snapshot covers without comparing it, and the leader counts that by its index alone.",
+        "Flotilla 0.10.0; Raft paper, section 5.4: only disks that keep their data give every leader all committed entries";
+    ReadIndexCommitsByTerm: OldDisks, "read-index-commits-by-term",
+        "A follower commits the entry at a read index if it has the leader's term, although an earlier leader of that term may have written it.",
+        "Flotilla 0.10.0; Raft paper, section 5.3: Log Matching needs one leader for each term";
+    NonceFromTerm: OldDisks, "nonce-from-term",
+        "A leader derives its nonce from its term, so two leaders of one term write different entries with the same identity.",
+        "Flotilla 0.10.0; Raft paper, section 5.3: Log Matching needs one leader for each term";
+    ReplacesCommitted: OldDisks, "replaces-committed",
+        "A follower lets a leader replace committed entries, instead of stopping with what may be their only copy.",
+        "Raft paper, section 5.4: a committed entry is never replaced";
+    TrustsOwnDisk: OldDisks, "trusts-own-disk",
+        "A server votes and acknowledges right after its start, without asking the other voters what its disk may have forgotten.",
+        "Flotilla 0.10.0; Viewstamped Replication Revisited, section 4.3: a server that restarts first asks the others";
+    IgnoresReportedEntries: OldDisks, "ignores-reported-entries",
+        "A server that has just started supports a candidate that lacks the entries which other voters have reported.",
+        "Viewstamped Replication Revisited, section 4.3: a server takes part again only when it has recovered";
+    IgnoresReportedTerm: OldDisks, "ignores-reported-term",
+        "A server that has just started stays in the term on its disk, and may vote in it, although other voters have reported a later one.",
+        "Raft paper, figure 2: currentTerm and votedFor are persistent state";
 }
 
 // Each bug needs one bit of `Mutants::switched_on`.
@@ -293,6 +316,15 @@ impl Mutants {
         return self.switched_on != 0;
         #[cfg(not(feature = "mutants"))]
         false
+    }
+
+    /// Tells whether servers defend themselves against disks that have lost data. A custom rule or
+    /// a bug of another subject turns that off, because it would hide their harm.
+    #[must_use]
+    #[inline]
+    pub fn keeps_guards(&self) -> bool {
+        let is_of_old_disks = |bug: KnownBug| bug.subject() == Subject::OldDisks;
+        self.rules().is_empty() && (!self.has_bugs() || self.bugs().all(is_of_old_disks))
     }
 
     /// Tells whether an injected bug is on, or a rule is replaced.

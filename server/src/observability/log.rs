@@ -233,7 +233,7 @@ fn raft_event(event: &RaftEvent, replica: &Replica) {
             event = "too-many-votes-on-hold",
             "no leader can be elected: too many servers may have lost data"
         ),
-        RaftEvent::AcknowledgedBeyondLog {
+        RaftEvent::ForeignAcknowledgement {
             follower,
             matched,
             last,

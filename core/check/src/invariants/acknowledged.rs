@@ -101,7 +101,7 @@ impl Acknowledged {
         let Acknowledgement { last, .. } = acknowledged;
         let wrong = if incarnation != acknowledged.incarnation {
             format!("{node} starts as if it had lost data, and no fault touched its disk")
-        } else if !matches!(raft.log().fit(*last), Fit::Matches | Fit::BelowBase) {
+        } else if !matches!(raft.log().fit(*last), Fit::Matches | Fit::Unknown) {
             format!("{node} starts with a log that ends at {end}, and has acknowledged {last}")
         } else {
             return Some(Ok(()));

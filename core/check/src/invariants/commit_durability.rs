@@ -49,10 +49,10 @@ pub(super) fn missing(
 
 fn is_durable(raft: &Raft, entry: Position) -> bool {
     match raft.log().fit(entry) {
-        Fit::BelowBase => true,
+        _ if entry.index < raft.log().base().index => true,
         // After a restart, a server does not know yet what of its log would survive a power
         // failure. The check doesn't know either, so it takes the entry for stored.
         Fit::Matches => raft.durable_last() >= entry.index || raft.is_unsynced(),
-        Fit::Missing | Fit::Conflict(_) => false,
+        Fit::Missing | Fit::Conflict(_) | Fit::Unknown => false,
     }
 }

@@ -163,7 +163,7 @@ impl Checker {
         // If the logs agree on the last committed entry, they agree on all entries before it (Log
         // Matching).
         let fit = replica.raft().log().fit(last);
-        if !matches!(fit, Fit::Matches | Fit::BelowBase) {
+        if !matches!(fit, Fit::Matches | Fit::Unknown) {
             let end = replica.raft().log().last();
             let seen = format!(
                 "{node} leads term {term} with a log that ends with {}, and lacks the committed {}",

@@ -232,7 +232,7 @@ fn unknown_to_leader(world: &World, leader: NodeId, promise: Promise) -> Option<
     let stored = promise.stored;
     let is_consistent = !leads
         || stored.term == Term::ZERO
-        || matches!(raft.log().fit(stored), Fit::Matches | Fit::BelowBase);
+        || matches!(raft.log().fit(stored), Fit::Matches | Fit::Unknown);
     if !is_consistent {
         return Some(format!("the log of {leader} does not have entry {stored}"));
     }

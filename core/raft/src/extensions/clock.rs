@@ -131,7 +131,8 @@ impl Raft {
                 by: self.latest.since(now),
             })
         } else {
-            let late = self.deadline().map_or(Duration::ZERO, |due| now.since(due));
+            let due = self.deadline_for_lateness();
+            let late = due.map_or(Duration::ZERO, |due| now.since(due));
             (late > bound).then_some(ClockJump::Forward { late })
         };
 

@@ -210,6 +210,7 @@ impl Raft {
         Some(AppendRequest {
             term: self.term,
             previous: Position::new(self.log.term_at(follower.matched)?, follower.matched),
+            nonce: self.log.nonce_at(follower.matched),
             entries: Vec::new(),
             to_read: 0,
             commit: self.commit,

@@ -57,6 +57,9 @@ impl Raft {
         if let Some(promise) = &mut self.earlier_promise {
             promise.until = moved_end(promise.until, promise.wait);
         }
+        if let Some(check) = &mut self.start_check {
+            check.move_waits(&moved);
+        }
         let abstention = self.abstention();
         self.abstains_until = self
             .abstains_until

@@ -4,6 +4,7 @@
 //! being stored, and a candidate waits as much longer as votes take. The time for which a follower
 //! sticks to its leader stays the same, and so does the lease.
 
+use crate::extensions::lineage::Nonce;
 use crate::message::{AppendOutcome, AppendResponse, Message};
 use crate::output::Output;
 use crate::paper::durability::After;
@@ -50,6 +51,7 @@ impl Raft {
 
         let storing = AppendResponse {
             outcome: AppendOutcome::Storing,
+            nonce: Nonce::None,
             ..response.clone()
         };
         out.messages

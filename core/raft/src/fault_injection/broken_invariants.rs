@@ -49,7 +49,8 @@ impl Raft {
             return false;
         }
 
-        let replaces_log = rules::install(&self.log, self.commit, covers) == Install::ReplaceLog;
+        let replaces_log =
+            rules::install(&self.log, self.commit, covers.into()) == Install::ReplaceLog;
         let mut followers = self.followers().iter();
         let discards =
             replaces_log && followers.any(|follower| follower.next > covers.index.next());

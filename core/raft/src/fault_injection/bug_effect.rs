@@ -1,7 +1,7 @@
 //! What a server reports when an injected bug has made it break a rule. The playground explains
 //! each effect.
 
-use crate::{AppendRefusal, Event, Output, VoteRefusal};
+use crate::{AppendRefusal, Event, Output, ReportedEntry, VoteRefusal};
 use flotilla_types::{Index, KnownBug, NodeId, Position, Term};
 use serde::Serialize;
 
@@ -98,6 +98,23 @@ pub enum BugEffect {
     },
     /// After a late timer, all waits began again instead of continuing.
     TimersRestarted,
+    /// A leader's entries replace those from `first` on, although they are committed.
+    CommittedReplaced {
+        first: Index,
+        commit: Index,
+    },
+    /// Any other leader of this term would draw the same nonce.
+    NonceRepeats {
+        term: Term,
+    },
+    /// The server skipped the check after its start.
+    DiskTrusted,
+    ReportedTermIgnored {
+        reported: Term,
+    },
+    CampaignedBehind {
+        reported: ReportedEntry,
+    },
 }
 
 impl Output {

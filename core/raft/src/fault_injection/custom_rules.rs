@@ -140,7 +140,7 @@ impl Raft {
         let rule = self.mutants.rules().get(RuleKind::Append)?;
         let previous = request.previous;
         let last = self.log.last();
-        let answer = rules::append(&self.log, previous);
+        let answer = rules::append(&self.log, request.previous_id());
         let is_stale = matches!(
             rules::message_term(request.term, self.term),
             MessageTerm::Stale
@@ -148,7 +148,7 @@ impl Raft {
         let raft_accepts = answer.is_ok() && !is_stale;
 
         let held = match answer {
-            Ok(()) => previous.term,
+            Ok(()) | Err(AppendRefusal::Uncompared { .. }) => previous.term,
             Err(AppendRefusal::TermConflict { held, .. }) => held,
             Err(AppendRefusal::Missing { .. }) => Term::ZERO,
         };

@@ -106,6 +106,8 @@ impl Raft {
                 VoteRefusal::Leads { .. } | VoteRefusal::SticksToLeader { .. } => {
                     ask.respects_leader = false
                 }
+                VoteRefusal::MayHaveVoted { .. } => me.may_have_voted_in = Term::ZERO,
+                VoteRefusal::BehindReport { .. } => me.report_ahead = None,
                 VoteRefusal::StaleTerm { .. }
                 | VoteRefusal::VoteOnHold { .. }
                 | VoteRefusal::WinsTie => return Err(why),
@@ -132,6 +134,8 @@ impl Raft {
             VoteRefusal::LogBehind { .. } => &[KnownBug::VotesWithoutLogCheck],
             VoteRefusal::SticksToLeader { why, .. } => return self.bug_ignoring_stickiness(*why),
             VoteRefusal::Leads { .. } => &[KnownBug::VotesDespitePromise],
+            VoteRefusal::MayHaveVoted { .. } => &[KnownBug::IgnoresReportedTerm],
+            VoteRefusal::BehindReport { .. } => &[KnownBug::IgnoresReportedEntries],
             VoteRefusal::StaleTerm { .. }
             | VoteRefusal::VoteOnHold { .. }
             | VoteRefusal::WinsTie => &[],

@@ -141,6 +141,9 @@ impl Raft {
         assert!(to > from, "the commit index only rises: {from} to {to}");
 
         self.commit = to;
+        // The leader has ended the transfer of a snapshot that entries have overtaken.
+        self.incoming
+            .take_if(|snapshot| snapshot.covers.index <= to && !snapshot.is_complete());
         out.report(|| Event::CommitAdvanced {
             from,
             to,

@@ -27,7 +27,10 @@ impl Raft {
         let needed = self.keep_for_followers(out).unwrap_or(covers.index);
         let cut = self.last_droppable(covers.index).min(needed);
 
-        self.snapshot = Some(snapshot);
+        self.snapshot = Some(Snapshot {
+            lineage: None,
+            ..snapshot
+        });
         out.records.push(Persist::Snapshot(covers));
         self.durability.log_issued(self.log.last().index);
         self.compact_log(cut, covers, out);

@@ -24,10 +24,11 @@ impl Raft {
     /// Starts an election, because the election timer ran out.
     pub(crate) fn campaign(&mut self, now: Instant, out: &mut Output) {
         // A server waits for another timeout if its last vote has not even left yet, if it has just
-        // stepped down to let another server lead, or if an earlier run has promised to wait.
+        // stepped down to let another server lead, if an earlier run has promised to wait, or if it
+        // doubts its disk.
         self.abstains_until = self.abstains_until.filter(|until| now < *until);
         let must_wait = self.abstains_until.or(self.bound_until(now)).is_some();
-        if self.is_storing_vote() || must_wait {
+        if self.is_storing_vote() || must_wait || self.withholds_campaign(out) {
             return self.reset_election_timer(now);
         }
 
@@ -41,6 +42,9 @@ impl Raft {
 
     /// Starts the election that the leader has asked for. It needs no pre-votes.
     pub(crate) fn campaign_for_transfer(&mut self, now: Instant, leader: NodeId, out: &mut Output) {
+        if self.withholds_campaign(out) {
+            return;
+        }
         let why = CampaignReason::AskedByLeader { leader };
         self.become_candidate(now, why, CampaignType::Transfer, out);
     }

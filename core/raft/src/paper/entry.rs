@@ -1,17 +1,31 @@
 //! The entries of the log.
 
-use crate::Membership;
+use crate::{Membership, Nonce};
 use bytes::Bytes;
 use flotilla_types::Position;
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 
 /// One entry of the replicated log.
-#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Entry {
     /// Its index, and the term of the leader that created it.
     pub position: Position,
     pub payload: Payload,
+    /// Not in the paper: only a leader's first entry has one. See `extensions/lineage.rs`.
+    pub nonce: Nonce,
+}
+
+impl Entry {
+    /// Makes an entry that brings no nonce.
+    #[must_use]
+    pub fn new(position: Position, payload: Payload) -> Entry {
+        Entry {
+            position,
+            payload,
+            nonce: Nonce::None,
+        }
+    }
 }
 
 /// What a log entry contains.

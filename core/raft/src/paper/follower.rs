@@ -15,7 +15,7 @@ use crate::paper::reads::ForwardedReads;
 use crate::rules::Merge;
 use crate::{
     AppendOutcome, AppendRequest, AppendResponse, Entry, Event, FollowReason, Follower,
-    LeaderStickiness, Message, Output, Persist, Raft, Role, StickinessReason,
+    LeaderStickiness, Message, Nonce, Output, Persist, Raft, Role, StickinessReason,
 };
 use flotilla_types::{Index, Instant, NodeId, Position, Term};
 
@@ -25,7 +25,7 @@ impl Raft {
         &mut self,
         now: Instant,
         leader: NodeId,
-        request: AppendRequest,
+        mut request: AppendRequest,
         out: &mut Output,
     ) {
         let is_following = self.follow(now, leader, out);
@@ -33,15 +33,19 @@ impl Raft {
             return;
         }
 
+        self.bug_trusting_snapshot(&mut request, out);
         let round = request.round;
         let is_heartbeat = request.entries.is_empty();
-        let outcome = match self.decide_append(leader, &request, out) {
+        let (outcome, nonce) = match self.decide_append(leader, &request, out) {
             // Step 2: this log lacks the entry before the new ones.
-            Append::Reject(hint) => AppendOutcome::Rejected(hint),
+            Append::Reject(hint) => (AppendOutcome::Rejected(hint), Nonce::None),
             // Steps 3 to 5.
             Append::Accept(merge) => {
                 let matched = self.append_entries(merge, leader, request, out);
-                AppendOutcome::Accepted { matched }
+                (
+                    AppendOutcome::Accepted { matched },
+                    self.nonce_to_acknowledge(matched),
+                )
             }
             // Not in the paper: the leader lacks a committed entry, because disks have lost data.
             Append::Stop(conflict) => {
@@ -55,6 +59,7 @@ impl Raft {
             round,
             clock: now,
             outcome,
+            nonce,
         };
 
         // Not in the paper: while the disk is busy, a heartbeat may get a provisional answer.
@@ -78,10 +83,9 @@ impl Raft {
         request: AppendRequest,
         out: &mut Output,
     ) -> Index {
-        // The logs will match up to the last entry sent. What a snapshot covers matches anyway.
+        // The logs will match up to the last entry sent. Nothing after that was compared.
         let entries = request.entries;
-        let upto = request.previous.index.plus(entries.len() as u64);
-        let matched = upto.max(self.log.base().index);
+        let matched = request.previous.index.plus(entries.len() as u64);
 
         // Step 3: remove an entry that conflicts with a new one, and all that follow it.
         if let Merge::ReplaceFrom(first) = merge {
@@ -137,6 +141,7 @@ impl Raft {
         );
 
         // Only an injected bug or a custom rule can make the commit index go back here.
+        self.report_replaced_commit(first.index, out);
         let last_kept = first.index.prev().unwrap_or(Index::ZERO);
         self.commit = self.commit.min(last_kept);
 
@@ -154,9 +159,12 @@ impl Raft {
         });
     }
 
-    /// Follows `leader` and resets the election timer. Returns false if this server leads the term
-    /// itself.
+    /// Follows `leader` and resets the election timer. Returns false if the term has another
+    /// leader, which the paper rules out.
     pub(crate) fn follow(&mut self, now: Instant, leader: NodeId, out: &mut Output) -> bool {
+        if self.detect_rival(leader, out) {
+            return false;
+        }
         match &self.role {
             Role::Leader(_) => return false,
             Role::Follower(follower) if follower.leader == Some(leader) => {}

@@ -120,11 +120,16 @@ impl Raft {
 
     /// Appends an entry of this leader's term to the log, and asks the host to store it.
     pub(crate) fn append_own(&mut self, payload: Payload, out: &mut Output) -> Position {
-        let position = self.log.append(self.term, payload.clone());
+        let position = Position::new(self.term, self.log.last().index.next());
+        let entry = Entry {
+            position,
+            payload,
+            nonce: self.nonce_for_next_entry(out),
+        };
+        self.log.push(entry.clone());
         self.durability.log_issued(position.index);
-        self.adopt_membership(position.index, &payload, out);
-        out.records
-            .push(Persist::Entry(Entry { position, payload }));
+        self.adopt_membership(position.index, &entry.payload, out);
+        out.records.push(Persist::Entry(entry));
         position
     }
 

@@ -2,11 +2,12 @@
 //!
 //! An index and a term name an entry in the whole cluster, because a term has one leader, which
 //! writes each index once. So the rules compare only such positions, and never what entries
-//! contain.
+//! contain. [`Log::fit`] makes every such comparison, and also tells two leaders of one term apart
+//! (`extensions/lineage.rs`).
 //!
 //! The entry just before the first one is the log's **base**. A snapshot covers all up to there.
 
-use crate::{Entry, Payload};
+use crate::{Entry, EntryId, HostCheck, Lineage, Nonce};
 use flotilla_types::{Index, List, Position, Term};
 
 /// Contiguous entries after a base. Clones share their entries, so a checkpoint of a whole cluster
@@ -16,8 +17,9 @@ use flotilla_types::{Index, List, Position, Term};
 /// snapshot; everything up to `disk_only` is committed and durable.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Log {
-    /// The base, and then the first entry of each further term.
-    terms: Vec<Position>,
+    /// The terms and nonces of the entries. It reaches back to the base at least.
+    lineage: Lineage,
+    base: Position,
     last: Index,
     /// The last entry that is not in memory, or the base.
     disk_only: Index,
@@ -25,19 +27,21 @@ pub struct Log {
     entries: List<Entry>,
     /// The payload bytes of `entries`.
     bytes: u64,
+    /// See [`Raft::set_host_check`](crate::Raft::set_host_check).
+    pub(crate) host_check: HostCheck,
 }
 
-/// How a position fits a log.
+/// How an entry of another log fits a log.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Fit {
-    /// The log has the entry with this index and term, so it matches up to there.
+    /// The log has that entry, or a snapshot has replaced it. So the logs match up to there.
     Matches,
-    /// The position is before the base, so it is committed, and every leader's log has it.
-    BelowBase,
     /// The log ends before it.
     Missing,
-    /// The log has an entry of this other term there.
+    /// The log has another entry there, of this term.
     Conflict(Term),
+    /// The log can't tell, usually because a snapshot replaced its entry there long ago.
+    Unknown,
 }
 
 impl Default for Log {
@@ -47,10 +51,22 @@ impl Default for Log {
 }
 
 impl Log {
+    /// Makes a log that knows only the position of its base.
     #[must_use]
     pub fn new(base: Position, entries: impl IntoIterator<Item = Entry>) -> Log {
+        Log::after(base, Lineage::of(base, []), entries)
+    }
+
+    /// Makes a log that continues `lineage`, which ends with `base`.
+    pub(crate) fn after(
+        base: Position,
+        lineage: Lineage,
+        entries: impl IntoIterator<Item = Entry>,
+    ) -> Log {
         let mut log = Log {
-            terms: vec![base],
+            lineage,
+            base,
+            host_check: HostCheck::Passed,
             last: base.index,
             disk_only: base.index,
             entries: List::new(),
@@ -67,33 +83,48 @@ impl Log {
     #[must_use]
     pub fn from_parts(terms: &[Position], disk_only: Index, entries: &[Entry]) -> Option<Log> {
         let on_disk = terms.iter().filter(|first| first.index <= disk_only);
-        let terms = Vec::from_iter(on_disk.copied());
+        let starts = Vec::from_iter(on_disk.copied().map(EntryId::from));
+        let last_on_disk = Position::new(starts.last()?.position.term, disk_only);
+        let lineage = Lineage::of(last_on_disk, starts.clone());
         let mut indexes = entries.iter().map(|entry| entry.position.index.0).zip(1..);
         let is_contiguous = indexes.all(|(index, nth)| disk_only.0.checked_add(nth) == Some(index));
-        if terms.is_empty() || !terms.is_sorted_by_key(|first| first.index) || !is_contiguous {
+        if lineage.starts() != starts || !is_contiguous {
             return None;
         }
 
-        let mut log = Log {
-            terms,
-            last: disk_only,
-            disk_only,
-            ..Log::default()
-        };
-        entries.iter().for_each(|entry| log.push(entry.clone()));
-        Some(log)
+        Some(Log {
+            base: starts[0].position,
+            ..Log::after(last_on_disk, lineage, entries.iter().cloned())
+        })
+    }
+
+    /// Gives a rebuilt log the [`starts`](Lineage::starts) of its lineage again. Returns `None` if
+    /// they contradict its base.
+    #[must_use]
+    pub fn with_lineage(self, starts: Vec<EntryId>) -> Option<Log> {
+        let lineage = Lineage::of(self.last(), starts);
+        (lineage.fit(self.base.into()) == Fit::Matches).then_some(Log { lineage, ..self })
+    }
+
+    #[must_use]
+    pub fn lineage(&self) -> &Lineage {
+        &self.lineage
     }
 
     /// Returns the base, and then the first entry of each further term.
     #[must_use]
-    pub fn terms(&self) -> &[Position] {
-        &self.terms
+    pub fn terms(&self) -> Vec<Position> {
+        let starts = self.lineage.starts().iter().map(|start| start.position);
+        let mut terms = vec![self.base];
+        terms.extend(starts.filter(|start| start.index > self.base.index));
+        terms.dedup_by_key(|first| first.term);
+        terms
     }
 
     /// The position just before the first entry.
     #[must_use]
     pub fn base(&self) -> Position {
-        self.terms[0]
+        self.base
     }
 
     /// The index of the first entry, or of the next one if the log is empty.
@@ -105,8 +136,14 @@ impl Log {
     /// The last entry, or the base if the log is empty.
     #[must_use]
     pub fn last(&self) -> Position {
-        let newest = self.terms[self.terms.len() - 1];
-        Position::new(newest.term, self.last)
+        self.last_id().position
+    }
+
+    #[must_use]
+    pub fn last_id(&self) -> EntryId {
+        let EntryId { position, nonce } = self.lineage.newest();
+        let position = Position::new(position.term, self.last);
+        EntryId { position, nonce }
     }
 
     #[must_use]
@@ -141,28 +178,39 @@ impl Log {
     /// The term of an entry or of the base.
     #[must_use]
     pub fn term_at(&self, index: Index) -> Option<Term> {
-        let is_in_log = index >= self.base().index && index <= self.last;
-        is_in_log.then(|| self.terms[self.term_slot(index)].term)
+        let id = self.id_at(index).filter(|_| index >= self.base.index)?;
+        Some(id.position.term)
     }
 
-    /// The slot of `terms` that tells the term of an entry or of the base. Nearly all questions
-    /// are about the newest terms.
-    fn term_slot(&self, index: Index) -> usize {
-        let starts = |first: &Position| first.index <= index;
-        self.terms.iter().rposition(starts).unwrap_or(0)
-    }
-
-    /// Compares a position of another log with this log. Log Matching: logs that agree on a
-    /// position agree on everything before it (Raft paper, section 5.3).
+    /// Returns the identity of an entry, also of one before the base that is still remembered.
     #[must_use]
-    pub fn fit(&self, position: Position) -> Fit {
-        if position.index < self.base().index {
-            return Fit::BelowBase;
+    pub fn id_at(&self, index: Index) -> Option<EntryId> {
+        self.lineage.id_at(index).filter(|_| index <= self.last)
+    }
+
+    /// Returns the nonce of the entry at `index`.
+    #[must_use]
+    pub fn nonce_at(&self, index: Index) -> Nonce {
+        self.id_at(index).map_or(Nonce::Forgotten, |id| id.nonce)
+    }
+
+    /// Compares an entry of another log with this log. Log Matching: logs that share an entry agree
+    /// on everything before it (Raft paper, section 5.3).
+    #[must_use]
+    pub fn fit(&self, other: impl Into<EntryId>) -> Fit {
+        let other = other.into();
+        let Position { term, index } = other.position;
+        if index > self.last {
+            return Fit::Missing;
         }
-        match self.term_at(position.index) {
-            None => Fit::Missing,
-            Some(term) if term == position.term => Fit::Matches,
-            Some(term) => Fit::Conflict(term),
+        if other.position == Position::ZERO {
+            return Fit::Matches;
+        }
+
+        match (self.lineage.fit(other), self.host_check) {
+            (Fit::Matches, HostCheck::DiffersFrom(first)) if first <= index => Fit::Conflict(term),
+            (Fit::Matches, HostCheck::Inconclusive) => Fit::Unknown,
+            (fit, _) => fit,
         }
     }
 
@@ -173,20 +221,21 @@ impl Log {
             return None;
         }
         let term = self.term_at(index)?;
-        let first = self.terms[self.term_slot(index)].index;
-        Some(Position::new(term, first.max(self.first())))
+        let starts = self.lineage.starts_up_to(index).iter().rev();
+        let first = starts
+            .take_while(|start| start.position.term == term)
+            .last()?;
+        Some(Position::new(term, first.position.index.max(self.first())))
     }
 
     /// The last index at or before `limit` whose term is at most `term`. After a rejected append,
     /// this is the last place where the leader's log can match the follower's.
     #[must_use]
     pub(crate) fn last_with_term_up_to(&self, term: Term, limit: Index) -> Index {
-        let later = self.terms.iter().position(|first| first.term > term);
-        let end = match later {
-            None => self.last,
-            Some(0) => self.base().index,
-            Some(slot) => self.terms[slot].index.prev().unwrap_or_default(),
-        };
+        let later = self.terms().into_iter().find(|first| first.term > term);
+        let end = later.map_or(self.last, |first| {
+            first.index.prev().unwrap_or_default().max(self.base.index)
+        });
         end.min(limit)
     }
 
@@ -230,22 +279,12 @@ impl Log {
     /// Adds an entry, which must have the next index. The caller checks that the term is not below
     /// the last entry's.
     pub fn push(&mut self, entry: Entry) {
-        let last = self.last();
-        let added = entry.position;
-        assert_eq!(added.index, last.index.next(), "the log has no gaps");
-        if added.term != last.term {
-            self.terms.push(added);
-        }
-        self.last = added.index;
+        let added = entry.position.index;
+        assert_eq!(added, self.last.next(), "the log has no gaps");
+        self.lineage.push(&entry);
+        self.last = added;
         self.bytes += entry.payload.len();
         self.entries.push_back(entry);
-    }
-
-    /// Adds an entry of `term` at the next index, and returns its position.
-    pub fn append(&mut self, term: Term, payload: Payload) -> Position {
-        let position = Position::new(term, self.last.next());
-        self.push(Entry { position, payload });
-        position
     }
 
     /// Removes the entry at `index` and all after it.
@@ -256,8 +295,7 @@ impl Log {
             self.bytes -= removed.map_or(0, |entry| entry.payload.len());
             self.last = self.last.prev().unwrap_or_default();
         }
-        let kept = self.term_slot(self.last);
-        self.terms.truncate(kept + 1);
+        self.lineage.truncate_after(self.last);
     }
 
     /// Removes the entries up to and including `index`, which a snapshot covers.
@@ -265,8 +303,8 @@ impl Log {
         let Some(term) = self.term_at(index) else {
             return;
         };
-        self.terms.drain(..self.term_slot(index));
-        self.terms[0] = Position::new(term, index);
+        self.base = Position::new(term, index);
+        self.lineage.trim(index);
         self.unload_all(index);
     }
 
@@ -304,20 +342,19 @@ mod tests {
 
     /// A log after `base` whose entries have these terms.
     fn log(base: Position, terms: &[u64]) -> Log {
-        let entries = terms
-            .iter()
-            .zip(base.index.0 + 1..)
-            .map(|(term, index)| Entry {
-                position: position(*term, index),
-                payload: Payload::Command(Bytes::from(vec![0; 10])),
-            });
+        let entries = terms.iter().zip(base.index.0 + 1..).map(|(term, index)| {
+            Entry::new(
+                position(*term, index),
+                Payload::Command(Bytes::from(vec![0; 10])),
+            )
+        });
         Log::new(base, entries)
     }
 
     #[test]
     fn fit_tells_the_four_cases_apart() {
         let log = log(position(2, 4), &[2, 3, 3]);
-        assert_eq!(log.fit(position(1, 3)), Fit::BelowBase);
+        assert_eq!(log.fit(position(1, 3)), Fit::Unknown);
         assert_eq!(log.fit(position(2, 4)), Fit::Matches);
         assert_eq!(log.fit(position(3, 6)), Fit::Matches);
         assert_eq!(log.fit(position(4, 6)), Fit::Conflict(Term(3)));
@@ -373,7 +410,8 @@ mod tests {
                     _ => {
                         let term = Term(last.term.0 + u64::from(rng.below(4) == 0));
                         let payload = Payload::Command(Bytes::from_static(b"x"));
-                        model.push(log.append(term, payload));
+                        log.push(Entry::new(Position::new(term, last.index.next()), payload));
+                        model.push(log.last());
                     }
                 }
             }

@@ -12,8 +12,8 @@
 
 use crate::rules::{self, Read};
 use crate::{
-    Event, Message, Output, Raft, ReadId, ReadIndexRequest, ReadIndexResponse, ReadOutcome,
-    ReadTag, ReadVia, Role,
+    Event, Fit, Message, Nonce, Output, Raft, ReadId, ReadIndexRequest, ReadIndexResponse,
+    ReadOutcome, ReadTag, ReadVia, Role,
 };
 use flotilla_types::{Duration, Index, Instant, NodeId};
 use serde::{Deserialize, Serialize};
@@ -207,6 +207,7 @@ impl Raft {
                     term: self.term,
                     read,
                     index: Some(index),
+                    nonce: self.log.nonce_at(index),
                 };
                 let response = Message::ReadIndexResponse(response);
                 out.messages.push((node, response));
@@ -229,6 +230,7 @@ impl Raft {
                                 term,
                                 read,
                                 index: None,
+                                nonce: Nonce::None,
                             };
                             out.messages
                                 .push((node, Message::ReadIndexResponse(response)));
@@ -269,6 +271,7 @@ impl Raft {
                     term: self.term,
                     read: request.read,
                     index: None,
+                    nonce: Nonce::None,
                 };
                 out.messages
                     .push((from, Message::ReadIndexResponse(refusal)));
@@ -283,13 +286,18 @@ impl Raft {
         response: &ReadIndexResponse,
         out: &mut Output,
     ) {
-        // If this log has an entry of the leader's term at the read index, both logs match up to
-        // there. So commit it now, and the read need not wait for the next heartbeat.
-        if let Some(commit) = response.index
-            && self.log.term_at(commit) == Some(response.term)
-            && self.foreign_from.is_none()
-        {
-            self.commit_as_follower(leader, commit, commit, out);
+        // If this log has the leader's entry at the read index, both logs match up to there. So
+        // commit it now, and the read need not wait for the next heartbeat.
+        if let Some(entry) = response.entry_id() {
+            let index = entry.position.index;
+            if self.log.fit(entry) == Fit::Matches
+                || self.bug_committing_by_term(entry.position, out)
+            {
+                self.commit_as_follower(leader, index, index, out);
+            } else if let Some(conflict) = self.conflict_with(leader, entry) {
+                out.conflict = Some(conflict);
+                return;
+            }
         }
 
         // The read may have failed meanwhile, or be one from before a restart with the same number.

@@ -18,7 +18,7 @@ use crate::{
     AppendOutcome, AppendRequest, AppendResponse, Conflict, Event, Message, Output, Progress,
     ProgressState, Raft, Role,
 };
-use flotilla_types::{Index, Instant, NodeId, Position};
+use flotilla_types::{Index, Instant, NodeId};
 
 impl Raft {
     /// Sends each follower the entries that it lacks, as far as its window allows.
@@ -120,15 +120,14 @@ impl Raft {
     /// have at most `bytes`, but a single entry always fits. Otherwise the host must read them.
     pub(crate) fn append_from(&self, next: Index, count: u64, bytes: u64) -> AppendRequest {
         let before = next.prev().unwrap_or(Index::ZERO);
-        let term = self
-            .log
-            .term_at(before)
-            .expect("what is sent lies above the log's base");
+        let previous = self.log.id_at(before);
+        let previous = previous.expect("what is sent lies above the log's base");
 
         let on_disk = self.log.disk_only().since(before);
         AppendRequest {
             term: self.term,
-            previous: Position::new(term, before),
+            previous: previous.position,
+            nonce: previous.nonce,
             entries: match on_disk {
                 0 => self.log.slice(next, count, bytes),
                 _ => Vec::new(),
@@ -213,7 +212,13 @@ impl Raft {
         response: &AppendResponse,
         out: &mut Output,
     ) {
-        let last = self.log.last().index;
+        // Not in the paper: the follower has entries of another history.
+        if let AppendOutcome::Accepted { matched } = response.outcome
+            && self.detect_foreign_acknowledgement(from, (matched, response.nonce), out)
+        {
+            return;
+        }
+
         let round = self.round();
         self.record_clock(now, from, response);
         let Some(follower) = self.record_contact(now, from, response.round) else {
@@ -222,14 +227,11 @@ impl Raft {
 
         let matched_before = follower.matched;
         match &response.outcome {
-            // No follower can match entries that the leader doesn't have.
-            AppendOutcome::Accepted { matched } if *matched > last => {
-                return self.on_impossible_match(from, *matched, out);
-            }
             AppendOutcome::Accepted { matched } => {
                 let awaits_read = follower.awaits_read(response.round);
                 let has_advanced = follower.acknowledge(*matched, round);
                 if has_advanced {
+                    self.end_needless_snapshot(from, out);
                     self.advance_commit(now, out);
                 } else if awaits_read {
                     // This is a repeated answer, and entries from the disk are on their way.
@@ -335,6 +337,11 @@ impl Raft {
         }
 
         follower.probe_from(possible_match.min(last).next());
+        // A follower that could not compare the entry sends the leader forward. The next heartbeat
+        // serves as that probe, so that two logs which never match cause no flood of messages.
+        if possible_match >= refused.index {
+            follower.state = ProgressState::Probe { waiting: true };
+        }
         let next = follower.next;
         let conflicting = conflict.conflicting;
         out.events.push(Event::FollowerProbed {

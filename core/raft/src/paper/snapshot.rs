@@ -14,8 +14,8 @@ use crate::paper::durability::After;
 use crate::paper::membership_log::Memberships;
 use crate::rules::Install;
 use crate::{
-    CommitReason, Event, InstalledLog, Log, Membership, Message, Output, Persist, Raft,
-    ReceivedSnapshot, SnapshotOutcome, SnapshotRequest, SnapshotResponse,
+    CommitReason, EntryId, Event, InstalledLog, Lineage, Log, Membership, Message, Nonce, Output,
+    Persist, Raft, ReceivedSnapshot, SnapshotOutcome, SnapshotRequest, SnapshotResponse,
 };
 use flotilla_types::{Index, Instant, NodeId, Position, Rope};
 use serde::{Deserialize, Serialize};
@@ -31,6 +31,10 @@ pub struct Snapshot {
     /// The encoded state machine. If the host has it in a file, only its size and checksum are
     /// here.
     pub data: Rope,
+    /// What identifies the entries that it covers, if the host has stored that with it. Without it,
+    /// they can't be compared with those of another history. Raft moves it into its log.
+    #[serde(skip)]
+    pub lineage: Option<Lineage>,
 }
 
 impl Snapshot {
@@ -40,7 +44,22 @@ impl Snapshot {
             covers,
             membership,
             data: data.into(),
+            lineage: None,
         }
+    }
+
+    /// Adds the lineage, which the snapshot's creator got from [`Log::lineage`].
+    #[must_use]
+    pub fn with_lineage(self, lineage: Lineage) -> Snapshot {
+        let lineage = Some(lineage);
+        Snapshot { lineage, ..self }
+    }
+
+    /// Takes the lineage out, as that of a log which begins after this snapshot.
+    pub(crate) fn take_lineage(&mut self) -> Lineage {
+        let stored = self.lineage.take();
+        let starts = stored.iter().flat_map(Lineage::starts);
+        Lineage::of(self.covers, starts.copied())
     }
 }
 
@@ -78,28 +97,54 @@ impl Raft {
 
         let covers = request.covers;
         let round = request.round;
-        let outcome = if self.decide_install(covers) == Install::Ignore {
-            // An empty piece is only a heartbeat, and is not reported, except with the injected bug
-            // that restarts snapshots.
-            let is_heartbeat = request.data.is_empty() && !self.restarts_snapshots();
+        if self.decide_install(request.covers_id()) != Install::Ignore {
+            let bytes = self.add_piece(leader, request, out);
+            let outcome = SnapshotOutcome::Received { bytes };
+            return self.answer_snapshot(leader, round, covers, outcome, out);
+        }
+
+        // Not in the paper: the leader lacks a committed entry, because disks have lost data.
+        let uncompared = self.bug_ignoring_uncompared(covers, out);
+        if uncompared.is_none()
+            && let Some(conflict) = self.conflict_with(leader, request.covers_id())
+        {
+            out.conflict = Some(conflict);
+            return;
+        }
+
+        // An empty piece is only a heartbeat, and is not reported, except with the injected bug
+        // that restarts snapshots.
+        if !request.data.is_empty() || self.restarts_snapshots() {
             let commit = self.commit;
-            if !is_heartbeat {
-                out.events.push(Event::SnapshotIgnored { covers, commit });
-            }
+            out.events.push(Event::SnapshotIgnored { covers, commit });
+        }
 
-            // The leader's log has everything that is committed here (Leader Completeness).
-            SnapshotOutcome::Installed { matched: commit }
-        } else {
-            SnapshotOutcome::Received {
-                bytes: self.add_piece(leader, request, out),
-            }
+        // The answer names no later entry, because none was compared. It also ends the transfer if
+        // this one is too old to compare: the leader has committed it, so it counts toward nothing.
+        let matched = uncompared.unwrap_or(covers.index);
+        let outcome = SnapshotOutcome::Installed { matched };
+        self.answer_snapshot(leader, round, covers, outcome, out);
+    }
+
+    /// Answers the leader once the log is durable.
+    fn answer_snapshot(
+        &mut self,
+        leader: NodeId,
+        round: u64,
+        covers: Position,
+        outcome: SnapshotOutcome,
+        out: &mut Output,
+    ) {
+        let nonce = match outcome {
+            SnapshotOutcome::Received { .. } => Nonce::None,
+            SnapshotOutcome::Installed { matched } => self.nonce_to_acknowledge(matched),
         };
-
         let response = SnapshotResponse {
             term: self.term,
             round,
             covers,
             outcome,
+            nonce,
         };
         self.send_after(After::Log, leader, Message::SnapshotResponse(response), out);
     }
@@ -172,7 +217,7 @@ impl Raft {
 
     /// Installs a received snapshot that the host has stored. It replaces the beginning of the log,
     /// unless all of that is committed here by now.
-    pub fn on_snapshot_stored(&mut self, now: Instant, snapshot: Snapshot, out: &mut Output) {
+    pub fn on_snapshot_stored(&mut self, now: Instant, mut snapshot: Snapshot, out: &mut Output) {
         self.observe_clock(now, out);
         let covers = snapshot.covers;
         let leader = self.leader();
@@ -180,10 +225,20 @@ impl Raft {
         if self.discards_received_snapshot(covers, out) {
             return;
         }
+        if let Some(conflict) = self.snapshot_conflict(&snapshot) {
+            out.conflict = Some(conflict);
+            return;
+        }
+
+        let lineage = snapshot.take_lineage();
+        let last_covered = EntryId {
+            position: covers,
+            nonce: lineage.newest().nonce,
+        };
 
         // Steps 6 and 7 of figure 13: keep the entries after the snapshot, or discard the log.
         let last = self.log.last().index;
-        let (log, record) = match self.decide_install(covers) {
+        let (log, record) = match self.decide_install(last_covered) {
             Install::Ignore => {
                 let commit = self.commit;
                 return out.events.push(Event::SnapshotIgnored { covers, commit });
@@ -193,7 +248,7 @@ impl Raft {
                 self.memberships.compact(covers.index);
                 (InstalledLog::SuffixKept { last }, Persist::Snapshot(covers))
             }
-            Install::ReplaceLog => self.replace_log(&snapshot, out),
+            Install::ReplaceLog => self.replace_log(&snapshot, lineage, out),
         };
         self.snapshot = Some(snapshot);
         out.records.push(record);
@@ -213,14 +268,7 @@ impl Raft {
             let outcome = SnapshotOutcome::Installed {
                 matched: covers.index,
             };
-            let round = 0;
-            let response = SnapshotResponse {
-                term: self.term,
-                round,
-                covers,
-                outcome,
-            };
-            self.send_after(After::Log, leader, Message::SnapshotResponse(response), out);
+            self.answer_snapshot(leader, 0, covers, outcome, out);
         }
 
         // This server may have been elected while its host stored the snapshot.
@@ -228,10 +276,15 @@ impl Raft {
     }
 
     /// Discards the log, which then begins after `snapshot`. Returns what to report and to store.
-    fn replace_log(&mut self, snapshot: &Snapshot, out: &mut Output) -> (InstalledLog, Persist) {
+    fn replace_log(
+        &mut self,
+        snapshot: &Snapshot,
+        lineage: Lineage,
+        out: &mut Output,
+    ) -> (InstalledLog, Persist) {
         let covers = snapshot.covers;
         let last = self.log.last().index;
-        self.log = Log::new(covers, self.bug_keeping_suffix(covers.index, out));
+        self.log = Log::after(covers, lineage, self.bug_keeping_suffix(covers.index, out));
         self.memberships = Memberships::from_log(Arc::clone(&snapshot.membership), &self.log);
 
         // Only an injected bug leaves entries here.

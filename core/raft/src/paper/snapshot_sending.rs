@@ -41,6 +41,21 @@ impl Raft {
         follower.state = ProgressState::Snapshot(self.begin_snapshot(link));
     }
 
+    /// Ends the transfer to a follower whose late acknowledgement shows that it needs no snapshot.
+    pub(crate) fn end_needless_snapshot(&mut self, node: NodeId, out: &mut Output) {
+        let base = self.log.base().index;
+        if let Some(follower) = self.progress_mut(node)
+            && matches!(follower.state, ProgressState::Snapshot(_))
+            && follower.matched >= base
+        {
+            follower.probe_from(follower.matched.next());
+            out.events.push(Event::SnapshotSendCanceled {
+                follower: node,
+                matched: follower.matched,
+            });
+        }
+    }
+
     /// Returns a transfer of the newest snapshot from its first byte.
     fn begin_snapshot(&self, link: &mut Link) -> SnapshotTransfer {
         link.window.forget_heartbeat();
@@ -267,6 +282,7 @@ impl Raft {
             term: self.term,
             round: self.round(),
             covers: snapshot.covers,
+            nonce: self.log.nonce_at(snapshot.covers.index),
             offset: transfer.sent,
             total: snapshot.data.len(),
             checksum: snapshot.data.checksum(),
@@ -295,7 +311,12 @@ impl Raft {
         response: &SnapshotResponse,
         out: &mut Output,
     ) {
-        let last = self.log.last().index;
+        if let SnapshotOutcome::Installed { matched } = response.outcome
+            && self.detect_foreign_acknowledgement(from, (matched, response.nonce), out)
+        {
+            return;
+        }
+
         let base = self.log.base().index;
         let round = self.round();
         let bytes_due = self.snapshot_bytes_due(from, response.round);
@@ -324,7 +345,7 @@ impl Raft {
                 // snapshot. That must not end the transfer of the newer one, which it needs too.
                 SnapshotOutcome::Installed { matched }
                     if !is_current && matched < base && bytes_due.is_some() => {}
-                SnapshotOutcome::Installed { matched } if matched <= last => {
+                SnapshotOutcome::Installed { matched } => {
                     follower.acknowledge(matched, round);
                     follower.probe_from(follower.matched.next());
                     let next = follower.next;
@@ -332,9 +353,6 @@ impl Raft {
                         follower: from,
                         next,
                     });
-                }
-                SnapshotOutcome::Installed { matched } => {
-                    self.on_impossible_match(from, matched, out)
                 }
                 // The answer is about an earlier snapshot.
                 SnapshotOutcome::Received { .. } => {}

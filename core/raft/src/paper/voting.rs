@@ -5,9 +5,10 @@
 //! committed entry is on a majority, of which every winner needs a vote, so every leader has all
 //! committed entries.
 //!
-//! `decide_vote` adds three rules that figure 2 lacks: sticking to a leader, not voting after a
-//! loss of data, and breaking a tie. A pre-vote is judged in the same way, but binds no server. A
-//! vote does, so its answer leaves only when the disk has stored it.
+//! `decide_vote` adds four rules that figure 2 lacks: sticking to a leader, not voting after a loss
+//! of data, heeding what others report after a start, and breaking a tie. A pre-vote is judged in
+//! the same way, but binds no server. A vote does, so its answer leaves only when the disk has
+//! stored it.
 
 use crate::decisions::Vote;
 use crate::paper::durability::After;

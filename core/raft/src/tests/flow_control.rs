@@ -130,6 +130,7 @@ fn reads_go_on_through_what_was_stored_when_they_began() {
     cluster.deliver();
     cluster.with(N1, |server, now, out| {
         let response = AppendResponse {
+            nonce: crate::Nonce::None,
             term: server.term(),
             round: server.round(),
             clock: now,
@@ -228,6 +229,7 @@ fn a_repeatable_heartbeat_names_what_the_follower_has_acknowledged() {
     }
 
     let expected = AppendRequest {
+        nonce: crate::Nonce::None,
         term: Term(2),
         previous: at(1, 1),
         entries: Vec::new(),

@@ -178,6 +178,7 @@ fn a_read_is_confirmed_by_its_own_round_even_if_a_heartbeat_follows() {
 fn commit_after_read_index(cluster: &mut Cluster, index: u64) -> u64 {
     cluster.with(N2, |server, now, out| {
         let response = ReadIndexResponse {
+            nonce: crate::Nonce::None,
             term: Term(2),
             read: ReadTag {
                 run: server.run,

@@ -294,6 +294,7 @@ fn a_rejection_older_than_the_acknowledgement_shows_no_loss() {
             conflicting: None,
         };
         let response = AppendResponse {
+            nonce: crate::Nonce::None,
             term: Term(1),
             round,
             clock: Instant(1_000_000_000),

@@ -16,6 +16,7 @@ fn a_leader_reports_an_acknowledgement_beyond_its_log_and_does_not_count_it() {
 
     cluster.with(N1, |server, now, out| {
         let response = AppendResponse {
+            nonce: crate::Nonce::None,
             term: server.term(),
             round: server.round(),
             clock: now,
@@ -32,7 +33,7 @@ fn a_leader_reports_an_acknowledgement_beyond_its_log_and_does_not_count_it() {
     let known = leader.progress.iter().find(|progress| progress.node == N2);
     let known = known.expect("it is a member");
     assert_eq!((known.matched, known.next), (Index(1), Index(2)));
-    let reported = Event::AcknowledgedBeyondLog {
+    let reported = Event::ForeignAcknowledgement {
         follower: N2,
         matched: Index(9),
         last: Index(1),
@@ -83,6 +84,7 @@ fn a_late_append_of_a_deposed_leader_stops_no_server() {
         *cluster.server(N3) = with_snapshot(N3);
         let append = |term, previous| {
             Message::AppendRequest(AppendRequest {
+                nonce: crate::Nonce::None,
                 term: Term(term),
                 previous,
                 entries: Vec::new(),
@@ -380,6 +382,7 @@ fn an_append_before_the_base_skips_entries_that_the_snapshot_covers() {
     });
 
     let request = AppendRequest {
+        nonce: crate::Nonce::None,
         term: Term(1),
         previous: at(1, 1),
         entries: entries(&[1, 1, 1, 1, 1]).split_off(1),
@@ -420,6 +423,7 @@ fn the_known_bug_that_answers_a_new_leader_for_an_old_one_says_so() {
 
     for (leader, term, last) in [(N1, 1, 1), (N3, 2, 0)] {
         let request = AppendRequest {
+            nonce: crate::Nonce::None,
             term: Term(term),
             previous: at(0, 0),
             entries: entries(&[1])[..last].to_vec(),

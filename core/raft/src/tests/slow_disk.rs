@@ -19,6 +19,7 @@ fn storing() -> Cluster {
 fn answers(cluster: &mut Cluster, term: Term, previous: Position) -> (Vec<AppendOutcome>, usize) {
     let round = 9;
     let heartbeat = Message::AppendRequest(AppendRequest {
+        nonce: crate::Nonce::None,
         term,
         previous,
         entries: Vec::new(),

@@ -271,6 +271,7 @@ fn a_leader_reports_a_snapshot_answer_beyond_its_own_log_and_does_not_count_it()
         let mut cluster = sending(5_000, UNBOUNDED);
         let last = cluster.server(N1).log().last().index;
         let response = SnapshotResponse {
+            nonce: crate::Nonce::None,
             term: Term(1),
             round: 0,
             covers: transfer(&mut cluster).covers,
@@ -284,7 +285,7 @@ fn a_leader_reports_a_snapshot_answer_beyond_its_own_log_and_does_not_count_it()
         });
 
         let finished = |event: &Event| matches!(event, Event::SnapshotSendFinished { .. });
-        let reported = |event: &Event| matches!(event, Event::AcknowledgedBeyondLog { .. });
+        let reported = |event: &Event| matches!(event, Event::ForeignAcknowledgement { .. });
         assert_eq!(cluster.events(N1).iter().any(finished), beyond == 0);
         assert_eq!(cluster.events(N1).iter().any(reported), beyond == 1);
     }
@@ -296,6 +297,7 @@ const WHOLE: &[u8] = b"0123456789";
 /// `total` and `checksum` are those of the whole snapshot.
 fn piece(covers: Position, (total, checksum): (u64, u32), offset: u64, data: &[u8]) -> Message {
     Message::SnapshotRequest(SnapshotRequest {
+        nonce: crate::Nonce::None,
         term: Term(1),
         round: 0,
         covers,
@@ -387,6 +389,7 @@ fn a_follower_reports_an_installed_snapshot_to_the_leader() {
     });
     let matched = Index(6);
     let response = SnapshotResponse {
+        nonce: crate::Nonce::None,
         term: Term(1),
         round: 0,
         covers: at(1, 6),
@@ -570,6 +573,7 @@ fn a_follower_that_has_installed_an_older_snapshot_still_gets_the_present_one() 
 
     cluster.with(N1, |server, now, out| {
         let response = SnapshotResponse {
+            nonce: crate::Nonce::None,
             term: server.term(),
             round: 0,
             covers: at(1, 3),

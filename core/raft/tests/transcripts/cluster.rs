@@ -90,6 +90,7 @@ impl Cluster {
     /// Puts a log on a machine's disk before the servers start.
     pub fn install(&mut self, id: NodeId, terms: &[u64], vote: Option<NodeId>) {
         let entry = |(term, index): (&u64, u64)| Entry {
+            nonce: flotilla_raft::Nonce::None,
             position: Position::new(Term(*term), Index(index)),
             payload: Payload::Command(Bytes::from(format!("{term}.{index}"))),
         };

@@ -14,12 +14,12 @@ use crate::legacy::{FOUNDED, UNFOUNDED};
 use flotilla_types::StableHash;
 
 use crate::config::replicated_settings::marked;
-use crate::consistency_check::term_history::TermHistory;
+use crate::consistency_check::history_proof::term_history::TermHistory;
 use crate::io::{Effects, Envelope};
 use crate::server::Replica;
 use crate::shared::Shared;
 use flotilla_cache::{Cache, Config, Founding, NamedSettings, known_at};
-use flotilla_raft::{CommittedConflict, Entry, Message, Payload, Persist};
+use flotilla_raft::{Entry, Message, Payload, Persist};
 use flotilla_types::{CalendarTime, ClusterId, Index, Level, NodeId, Position};
 use serde::{Deserialize, Serialize};
 
@@ -119,8 +119,6 @@ pub(crate) struct Foundings {
     /// The random part, should this server be the founder.
     drawn: u64,
     in_log: Option<FoundingEntry>,
-    /// What the leader of the present term last named.
-    of_leader: Option<u64>,
 }
 
 impl Foundings {
@@ -130,7 +128,6 @@ impl Foundings {
             drawn: StableHash::of(seed).number(u64::MAX).finish()
                 & !(OF_CLUSTER | IS_FIRST | BINDS),
             in_log,
-            of_leader: None,
         }
     }
 }
@@ -201,11 +198,16 @@ impl Shared {
         self.foundings.in_log
     }
 
-    /// Tells whether this log has entries of another founding than the present leader's.
-    pub(crate) fn is_founding_foreign(&self) -> bool {
-        let of_leader = self.foundings.of_leader;
-        self.bootstrap_state.is_none()
-            && of_leader.is_some_and(|id| self.foreign_from(id).is_some())
+    /// Returns the index from which this log is of another founding than that of a message's
+    /// sender, if none of that is committed.
+    pub(crate) fn differs_from_founding(&self, name: HistoryName) -> Option<Index> {
+        let id = name.founding(self.foundings.in_log.map(|own| own.id))?;
+        self.foreign_uncommitted(id)
+    }
+
+    /// Does the same for the founding `id`.
+    pub(crate) fn foreign_uncommitted(&self, id: u64) -> Option<Index> {
+        (self.foreign_from(id)).filter(|first| *first > self.raft.commit())
     }
 
     /// Returns the index of the founding in this server's log, committed or not, or else 0.
@@ -239,10 +241,10 @@ impl Shared {
         )
     }
 
-    /// Tells whether the checks of this file are on. They are off with injected bugs, which would
-    /// not show if the server refused what they lead to.
+    /// Tells whether the server compares histories: see
+    /// [`Mutants::keeps_guards`](flotilla_types::Mutants::keeps_guards).
     pub(crate) fn has_guards(&self) -> bool {
-        !self.member.mutants.any()
+        self.member.mutants.keeps_guards()
     }
 
     /// Returns what messages without a proof say about this server's history.
@@ -256,13 +258,13 @@ impl Shared {
         }
     }
 
-    /// Finds the founding among the records that consensus has just produced, and tells consensus
-    /// which entries are foreign to the leader's. A second call changes nothing.
+    /// Finds the founding among the records that consensus has just produced. A second call changes
+    /// nothing.
     pub(crate) fn note_founding(&mut self) {
         let in_log = &mut self.foundings.in_log;
         if let Some(state) = &self.bootstrap_state {
             *in_log = Some(state.entry);
-            return self.raft.set_foreign_from(None);
+            return;
         }
 
         for record in &self.output.records {
@@ -275,12 +277,6 @@ impl Shared {
                 Persist::HardState { .. } | Persist::Snapshot(_) => {}
             }
         }
-
-        let foreign = self
-            .foundings
-            .of_leader
-            .and_then(|id| self.foreign_from(id));
-        self.raft.set_foreign_from(foreign);
     }
 
     /// Returns the index from which this server's log has nothing to do with that of the founding
@@ -319,12 +315,7 @@ impl Shared {
 
         // Nothing that is committed here belongs to another founding than the sender's.
         if first_foreign.is_none_or(|from| from > self.raft.commit()) {
-            if is_from_leader && is_current {
-                self.foundings.of_leader = id;
-                self.note_founding();
-                self.output.conflict = self.contradiction(envelope);
-            }
-            return self.output.conflict.is_none();
+            return true;
         }
 
         // The sender lacks the founding that binds this server. If another one binds the sender,
@@ -348,45 +339,5 @@ impl Shared {
             }
             _ => true,
         }
-    }
-
-    /// The first entry in a leader's message that differs from an applied one.
-    fn contradiction(&self, envelope: &Envelope) -> Option<CommittedConflict> {
-        let (first, entries) = match &envelope.message {
-            Message::AppendRequest(request) => (request.previous, &request.entries[..]),
-            Message::SnapshotRequest(request) => (request.covers, &[][..]),
-            _ => return None,
-        };
-
-        let terms = &self.bootstrap_state.as_ref()?.terms;
-        let sent = [first]
-            .into_iter()
-            .chain(entries.iter().map(|entry| entry.position));
-        let mut applied = sent.take_while(|sent| sent.index <= self.applied.index);
-        applied.find_map(|sent| {
-            let term_there = terms.term_at(sent.index);
-            self.raft.conflict_with(envelope.from, sent, term_there)
-        })
-    }
-
-    /// Whether a leader's snapshot continues what is committed here. If not, the server stops.
-    pub(crate) fn admits_snapshot(
-        &mut self,
-        covers: Position,
-        theirs: Option<&BootstrapState>,
-        out: &mut Effects,
-    ) -> bool {
-        let Some(theirs) = theirs.filter(|_| self.has_guards()) else {
-            return true;
-        };
-
-        self.extend_history();
-        let shared = self.raft.commit().min(covers.index);
-        let difference = self.history.terms().first_difference(shared, &theirs.terms);
-        if let Some(index) = difference {
-            let commit = self.raft.commit();
-            self.stop(StopError::SnapshotConflict { index, commit }, out);
-        }
-        difference.is_none()
     }
 }

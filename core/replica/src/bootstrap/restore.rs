@@ -53,6 +53,7 @@ pub fn restore_disk(
         digest,
         membership: Membership::of_voters(&member.voters),
         bootstrap_state,
+        nonces: Vec::new(),
     };
 
     // Write the cache as a snapshot.

@@ -5,9 +5,9 @@ use crate::config::Setup;
 use crate::leadership::promise::first_marker;
 use crate::persistence::codec;
 use flotilla_cache::StampedCommand;
-use flotilla_raft::{Entry, Payload};
+use flotilla_raft::{Entry, Payload, nonce_of};
 use flotilla_storage::{Disk, HardState, Identity, Record, RecoveryError, recover};
-use flotilla_types::{Index, Position, Term};
+use flotilla_types::{Index, Level, Position, Term};
 
 /// Writes the log of a follower in `term` that has not voted, and knows of no commit, to an empty
 /// disk. `entries` has the term of each entry. The first bootstraps the cluster, and the others
@@ -22,13 +22,20 @@ pub fn write_given_log(
     disk: &mut dyn Disk,
 ) -> Result<(), RecoveryError> {
     let mut records = vec![Record::HardState(HardState { term, vote: None })];
+    let has_nonces = setup.config.level_of_new_cluster() >= Level::ELEVEN;
+    let mut previous_term = None;
     for (term, index) in entries.iter().zip(1..) {
         let payload = match index {
             1 => Payload::Command(StampedCommand::from(given_founding(setup)).encode()),
             _ => Payload::Noop,
         };
         let position = Position::new(*term, Index(index));
-        records.push(codec::entry_record(Entry { position, payload }));
+        let mut entry = Entry::new(position, payload);
+        // All logs that have a term have got it from the same leader.
+        if previous_term.replace(term) != Some(term) && has_nonces {
+            entry.nonce = nonce_of(0, *term);
+        }
+        records.push(codec::entry_record(entry));
     }
 
     let identity = Identity {

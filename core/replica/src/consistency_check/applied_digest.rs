@@ -5,7 +5,7 @@
 
 use crate::legacy::Rule;
 use flotilla_cache::{Applied, Cache};
-use flotilla_raft::{Entry, Payload};
+use flotilla_raft::{Entry, Nonce, Payload};
 use flotilla_types::{Fingerprint, Level};
 use serde::{Deserialize, Serialize};
 use std::hash::Hasher;
@@ -45,6 +45,9 @@ impl AppliedDigest {
             Payload::Command(bytes) => chain(start, bytes),
             other => chain(start, &encoded(other)),
         };
+        if let Nonce::Drawn(nonce) = entry.nonce {
+            self.entries = chain(self.entries, &nonce);
+        }
     }
 
     pub(crate) fn add_effects(&mut self, applied: &Applied, level: Level) {
@@ -89,7 +92,7 @@ mod tests {
             .zip(2..)
         {
             let position = Position::new(Term(1), Index(index));
-            digest.add_entry(&Entry { position, payload }, Level::TWO);
+            digest.add_entry(&Entry::new(position, payload), Level::TWO);
         }
         digest.add_effects(&cache.apply(Index(3), &command), Level::TWO);
 

@@ -5,14 +5,13 @@
 //! again. Equal terms then prove nothing. So a follower needs a new match after its start, after an
 //! election timeout without a leader, and with each new leader.
 //!
-//! An append that covers its whole log is such a match (`history_proof.rs`). Without one, the
-//! follower sends a [`Claim`] in a status, and the leader compares that with its own history. This
-//! also exposes a leader whose log is only a prefix of the follower's.
+//! An append that ends with the follower's last entry is such a match. Below level 11, so is the
+//! leader's ruling on a [`Claim`].
 //!
 //! With an injected bug, the same messages are sent, so that a run differs only where the bug
 //! shows. But nothing waits for them, and every claim is confirmed.
 
-use super::term_history::Mark;
+use super::history_proof::claims::{Claim, Ruling, claim_at};
 use crate::io::Effects;
 use crate::io::error::StopError;
 use crate::io::event::Event;
@@ -26,21 +25,6 @@ const LONG_STEP_WORK: u64 = 1_000_000;
 
 /// How long a follower waits for a ruling before it sends its claim again.
 const RETRY_AFTER: Duration = Duration::millis(250);
-
-/// A follower's statement of what it has applied.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct Claim {
-    pub(crate) applied: Index,
-    /// The newest mark of its history of terms.
-    mark: Mark,
-}
-
-/// The leader's answer to a claim.
-#[derive(Clone, Copy, Debug, Serialize, Deserialize)]
-pub(crate) enum Ruling {
-    Confirmed(Claim),
-    Refuted(Claim),
-}
 
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub(crate) struct Confirmation {
@@ -225,30 +209,6 @@ impl Confirmation {
             Ruling::Confirmed(_) => {}
         }
     }
-}
-
-/// Compares a follower's claim with this leader's history. Returns `None` if the leader can't tell
-/// yet, or no longer remembers that term. The follower then claims again.
-pub(crate) fn rule_on(
-    shared: &Shared,
-    follower: NodeId,
-    claim: Claim,
-    out: &mut Effects,
-) -> Option<Ruling> {
-    // A leader's log has all that any server has committed in its term or an earlier one.
-    let index = claim.applied;
-    let is_same = index <= shared.raft.log().last().index && claim_at(shared, index)? == claim;
-    if is_same || !shared.has_guards() {
-        return Some(Ruling::Confirmed(claim));
-    }
-    out.events.push(Event::HistoryRefuted { follower, index });
-    Some(Ruling::Refuted(claim))
-}
-
-/// Returns what this server would claim for an entry, or `None` if it has not applied that.
-fn claim_at(shared: &Shared, applied: Index) -> Option<Claim> {
-    let mark = shared.bootstrap_state.as_ref()?.terms.mark_at(applied)?;
-    (applied <= shared.applied.index).then_some(Claim { applied, mark })
 }
 
 fn is_required(shared: &Shared) -> bool {

@@ -1,84 +1,136 @@
-//! Each append proves the leader's history up to its previous entry. The follower compares that
-//! with its own log before it stores anything, so it never mixes two histories.
+//! Compares the entries that have no nonce: those from before level 11. Raft knows only their
+//! terms, which a majority that was restored from old disks uses again.
+//!
+//! A leader's message that relies on such an entry comes with a **proof**: a digest of the history
+//! up to there. The follower compares that with its own before Raft sees the message, and passes
+//! the result on as a [`HostCheck`]:
 //!
 //! | the first difference is | the follower |
 //! |---|---|
 //! | at or before its commit index | stops, and leaves its log as it is |
-//! | later | treats the entries from there on as foreign, so the leader replaces them |
-//! | in a snapshot's past that has no marks left | follows, and quarantines its old files |
+//! | later | lets the leader replace the entries from there on |
+//! | unknown, because either side lacks the digest | acknowledges and commits nothing |
 //!
 //! Asking the leader instead could deadlock: a ruling needs a commit, which may need this follower.
-//! Before the first raise, only the entries that an append repeats, and snapshots, can be compared.
-//!
-//! `log_history.rs` has the digests, and `bootstrap/history_name.rs` says how a message carries
-//! one.
+//! `claims.rs` asks only where no message can show the difference. `log_history.rs` has the
+//! digests, `term_history.rs` those that a snapshot keeps, and `bootstrap/history_name.rs` says how
+//! a message carries one.
 
-use super::log_history::LogHistory;
+pub(crate) mod claims;
+pub(crate) mod log_history;
+pub(crate) mod term_history;
+
+use crate::bootstrap::bootstrap_id::BootstrapState;
 use crate::bootstrap::history_name::{HistoryName, Proof};
+use crate::consistency_check::applied_digest::AppliedDigest;
 use crate::io::Effects;
 use crate::io::error::StopError;
 use crate::io::event::Event;
 use crate::server::Replica;
 use crate::shared::Shared;
-use flotilla_raft::{AppendRequest, Message, Persist};
+use flotilla_raft::{AppendRequest, Entry, EntryId, Fit, HostCheck, Message, Persist};
 use flotilla_types::{Address, Index, Instant, Position};
+use log_history::LogHistory;
 
-/// What an append shows about the entries that Raft takes to be equal in both logs.
+/// What a message shows about the entries that Raft takes to be equal in both logs.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Finding {
     Same,
     /// The logs differ at this index, and maybe earlier.
     Differs(Index),
-    Unknown,
+    /// One side lacks the digest.
+    Unproven,
+    /// No digest is needed, because Raft or the founding decides.
+    NotAsked,
 }
 
 impl Replica {
-    /// Compares a leader's append with this log, and passes it on to consensus unless it
-    /// contradicts a committed entry.
-    pub(crate) fn compare_then_append(
+    /// Compares the entry that a message relies on with this log, and passes the message on to
+    /// consensus unless it contradicts a committed entry.
+    pub(crate) fn compare_then_pass(
         &mut self,
         now: Instant,
         from: Address,
         name: HistoryName,
-        request: AppendRequest,
+        message: Message,
         out: &mut Effects,
     ) {
         let shared = &mut self.shared;
+        let Some(entry) = message.compared_entry() else {
+            return (shared.raft).on_message(now, from, message, &mut shared.output);
+        };
+
         let leader = from.node;
-        let finding = shared.compare_append(name, &request);
-        if let Finding::Differs(index) = finding {
-            if index <= shared.raft.commit() {
+        let other_founding = shared.differs_from_founding(name);
+        let finding = match other_founding {
+            None => shared.compare(name, entry, &message),
+            Some(_) => Finding::NotAsked,
+        };
+        let check = match finding {
+            Finding::Differs(index) if index <= shared.raft.commit() => {
                 return shared.stop(StopError::OtherEntries { index }, out);
             }
-            shared.raft.set_foreign_from(Some(index));
-            out.events.push(Event::TermReused { leader, index });
-        }
+            Finding::Differs(index) => {
+                out.events.push(Event::TermReused { leader, index });
+                HostCheck::DiffersFrom(index)
+            }
+            Finding::Unproven => HostCheck::Inconclusive,
+            Finding::Same | Finding::NotAsked => {
+                other_founding.map_or(HostCheck::Passed, HostCheck::DiffersFrom)
+            }
+        };
 
-        let term = request.term;
-        let last_sent = (request.entries.last()).map_or(request.previous, |entry| entry.position);
+        let term = message.term();
+        let last_sent = match &message {
+            Message::AppendRequest(request) => request.entry_ids().last().or(Some(entry)),
+            _ => None,
+        };
         let earlier_records = shared.output.records.len();
-        let message = Message::AppendRequest(request);
-        shared
-            .raft
-            .on_message(now, from, message, &mut shared.output);
+        shared.raft.set_host_check(check);
+        (shared.raft).on_message(now, from, message, &mut shared.output);
+        shared.raft.set_host_check(HostCheck::Passed);
 
         let mut records = shared.output.records[earlier_records..].iter();
         if let Some(Persist::Entry(first)) = records.find(|it| matches!(it, Persist::Entry(_))) {
             shared.history.truncate_from(first.position.index);
         }
 
-        // If the append ends where this log does, the leader has all of this log.
+        // If a compared append ends where this log does, the leader has all of this log.
         let follows = shared.raft.term() == term && shared.raft.leader() == Some(leader);
-        if finding == Finding::Same && follows && shared.raft.log().last() == last_sent {
+        let last = shared.raft.log().last_id();
+        let is_compared = finding == Finding::Same || last.nonce.is_drawn();
+        if follows && is_compared && last_sent == Some(last) {
             self.confirmation.on_match(shared, leader, out);
         }
     }
 }
 
 impl Shared {
+    /// Tells whether the entry at `index` has a nonce, so that Raft compares it.
+    pub(crate) fn has_nonce_at(&self, index: Index) -> bool {
+        self.raft.log().nonce_at(index).is_drawn()
+    }
+
+    /// Keeps the digest of an entry that was just applied, if a proof may need it.
+    pub(crate) fn mark_applied(&mut self, entry: &Entry) {
+        if self.has_nonce_at(entry.position.index) {
+            return;
+        }
+        if let Some(state) = &mut self.bootstrap_state
+            && state.terms.marks(entry)
+        {
+            let state = std::sync::Arc::make_mut(state);
+            state.terms.add(entry, self.digest.entries);
+        }
+        if self.has_guards() {
+            (self.history).note_applied(entry, self.digest, self.raft.log());
+        }
+    }
+
     /// Brings the history in line with the log.
     pub(crate) fn extend_history(&mut self) {
         if let Some(founding) = self.founding_in_log()
+            && !self.has_nonce_at(self.applied.index)
             && self.has_guards()
         {
             let log = self.raft.log();
@@ -93,77 +145,101 @@ impl Shared {
         self.history = LogHistory::of_state(state, self.applied, self.digest);
     }
 
-    /// Returns the proof for an append that follows the entry `previous`, if the level has one.
-    pub(crate) fn proof_for(&self, previous: Index) -> Option<Proof> {
-        if !self.has_serving_level() || !self.has_guards() {
+    /// Returns the proof for a message, if it needs one. A proof also says that the founding is
+    /// committed, so there is none before that.
+    pub(crate) fn proof_for(&self, message: &Message) -> Option<Proof> {
+        let entry = message.compared_entry()?;
+        if entry.nonce.is_drawn() || !self.has_guards() {
             return None;
         }
-        let mark = self.history.mark_for(previous)?;
-        Some(Proof::new(self.founding_in_log()?.id, mark.digest))
+        let mark = self.history.mark_for(entry.position.index)?;
+        Some(Proof::new(self.founding()?.0, mark.digest))
     }
 
-    fn compare_append(&mut self, name: HistoryName, request: &AppendRequest) -> Finding {
+    /// Compares the `entry` that a leader's message relies on, and those that it repeats.
+    fn compare(&mut self, name: HistoryName, entry: EntryId, message: &Message) -> Finding {
         // With an injected bug every append counts as proof, so that a run differs only where the
         // bug shows.
         if !self.has_guards() && self.has_serving_level() {
             return Finding::Same;
         }
-        if !self.has_guards() || self.is_founding_foreign() || request.term < self.raft.term() {
-            return Finding::Unknown;
+        let is_stale = message.term() < self.raft.term();
+        if !self.has_guards() || is_stale || !self.needs_proof(entry) {
+            return Finding::NotAsked;
         }
-
-        // Raft itself notices an entry that is missing, or has another term.
-        let previous = request.previous;
-        if !self.seems_to_have(previous) {
-            return Finding::Unknown;
-        }
-        let entries = request.entries.iter();
-        let repeated = entries.take_while(|entry| self.seems_to_have(entry.position));
-        let repeated = &request.entries[..repeated.count()];
 
         self.extend_history();
-        let compared = match name {
-            HistoryName::Proof(proof) => Some(proof).zip(self.history.mark_for(previous.index)),
-            HistoryName::Unfounded | HistoryName::Founding { .. } => None,
+        let index = entry.position.index;
+        let finding = match (name, self.history.mark_for(index)) {
+            (HistoryName::Proof(proof), Some(own)) if proof.is_of(own.digest) => Finding::Same,
+            (HistoryName::Proof(_), Some(own)) => return Finding::Differs(own.position.index),
+            // The founding's identity stands for all entries up to it.
+            _ if name.is_bound() && self.follows_founding(index) => Finding::Unproven,
+            _ => Finding::NotAsked,
         };
-        if let Some((proof, own)) = compared
-            && !proof.is_of(own.digest)
-        {
-            return Finding::Differs(own.position.index);
-        }
 
-        match self.history.first_other(previous.index, repeated) {
-            Some(index) => Finding::Differs(index),
-            None if compared.is_some() => Finding::Same,
-            None => Finding::Unknown,
-        }
+        let other = match message {
+            Message::AppendRequest(request) => self.first_other_repeated(request),
+            _ => None,
+        };
+        other.map_or(finding, Finding::Differs)
     }
 
-    /// Tells whether this log has an entry at that position, as far as terms show.
-    fn seems_to_have(&self, position: Position) -> bool {
-        let log = self.raft.log();
-        position.index < log.base().index || log.term_at(position.index) == Some(position.term)
+    /// Tells whether Raft would take this log to have the entry, by its term alone.
+    fn needs_proof(&self, entry: EntryId) -> bool {
+        !entry.nonce.is_drawn() && self.raft.log().fit(entry) == Fit::Matches
     }
 
-    /// Compares this log with the history of a leader's snapshot that is about to be installed, and
-    /// marks the entries that differ as foreign. Returns false if the snapshot's history begins
-    /// after all that is committed here, so that it may lack any of that.
-    pub(crate) fn reaches_snapshot(&mut self, covers: Position, theirs: &LogHistory) -> bool {
+    fn follows_founding(&self, index: Index) -> bool {
+        (self.founding_in_log()).is_some_and(|founding| founding.index < index)
+    }
+
+    /// Returns the first entry of an append that differs from the one with its position here.
+    fn first_other_repeated(&self, request: &AppendRequest) -> Option<Index> {
+        let repeated = request.entry_ids().take_while(|id| self.needs_proof(*id));
+        let repeated = &request.entries[..repeated.count()];
+        self.history.first_other(request.previous.index, repeated)
+    }
+
+    /// Returns the first committed entry without a nonce that a leader's snapshot contradicts.
+    pub(crate) fn first_unproven_by(
+        &mut self,
+        covers: Position,
+        theirs: &BootstrapState,
+    ) -> Option<Index> {
+        self.extend_history();
+        let starts = self.raft.log().lineage().starts();
+        let first_nonce = starts.iter().find(|start| start.nonce.is_drawn());
+        let mut last = self.raft.commit().min(covers.index);
+        if let Some(first) = first_nonce {
+            last = last.min(first.position.index.prev()?);
+        }
+        self.history.terms().first_difference(last, &theirs.terms)
+    }
+
+    /// Compares this log with the last entry of a leader's snapshot that is about to be installed.
+    pub(crate) fn check_snapshot(
+        &mut self,
+        covers: EntryId,
+        state: Option<&BootstrapState>,
+        digest: AppliedDigest,
+    ) -> HostCheck {
         if !self.has_guards() {
-            return true;
+            return HostCheck::Passed;
+        }
+        if let Some(first) = state.and_then(|state| self.foreign_uncommitted(state.entry.id)) {
+            return HostCheck::DiffersFrom(first);
+        }
+        if !self.needs_proof(covers) {
+            return HostCheck::Passed;
         }
 
         self.extend_history();
-        let marks = (self.history.mark_for(covers.index)).zip(theirs.mark_for(covers.index));
-        if let Some((own, theirs)) = marks
-            && self.seems_to_have(covers)
-            && own != theirs
-            && !self.is_founding_foreign()
-        {
-            self.raft.set_foreign_from(Some(own.position.index));
+        let index = covers.position.index;
+        let theirs = LogHistory::of_state(state, covers.position, digest);
+        match self.history.mark_for(index).zip(theirs.mark_for(index)) {
+            Some((own, theirs)) if own != theirs => HostCheck::DiffersFrom(own.position.index),
+            _ => HostCheck::Passed,
         }
-
-        let commit = self.raft.commit();
-        self.founding().is_none() || theirs.terms().term_at(commit).is_some()
     }
 }

@@ -2,7 +2,7 @@
 
 use crate::bootstrap::bootstrap_id::FoundingEntry;
 use crate::consistency_check::applied_digest::AppliedDigest;
-use crate::consistency_check::term_history::TermHistory;
+use crate::consistency_check::history_proof::term_history::TermHistory;
 use crate::io::error::StartError;
 use crate::legacy::{FOUNDED, UNFOUNDED};
 use crate::persistence::codec;

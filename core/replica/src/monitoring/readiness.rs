@@ -39,6 +39,8 @@ pub enum NotReady {
     Unconfirmed,
     /// It has not applied the entry that raises an old cluster's level.
     LevelTooOld,
+    /// It has started, and waits for the other voters' reports.
+    ChecksDisk,
 }
 
 impl NotReady {
@@ -57,6 +59,7 @@ impl NotReady {
             NotReady::NoProgress => "its work makes no progress",
             NotReady::Unconfirmed => "the leader has not confirmed its data yet",
             NotReady::LevelTooOld => "it waits for the cluster to raise its feature level",
+            NotReady::ChecksDisk => "it compares its log with those of the other voters",
         }
     }
 }
@@ -173,11 +176,16 @@ impl Readiness {
             Some(NotReady::NoMember)
         } else if self.has_slowest_disk(replica, now) {
             Some(NotReady::DiskStalled)
+        } else if replica.raft().awaits_reports() {
+            Some(NotReady::ChecksDisk)
         } else if lacks_leader {
             Some(NotReady::NoLeader)
         } else if replica.shared.awaits_first_raise() {
             Some(NotReady::LevelTooOld)
-        } else if metrics.standing != Standing::Voter || !has_caught_up {
+        } else if metrics.standing != Standing::Voter
+            || !has_caught_up
+            || replica.raft().is_checking_start()
+        {
             Some(NotReady::CatchesUp)
         } else {
             let busy_until = self.long_step.map_or(Instant::ZERO, |step| step.ended);
@@ -218,6 +226,7 @@ mod tests {
                 to: NodeId(1),
                 to_incarnation: Incarnation::FIRST,
                 message: Message::AppendRequest(AppendRequest {
+                    nonce: flotilla_raft::Nonce::None,
                     term: Term(1),
                     previous,
                     entries,
@@ -228,7 +237,7 @@ mod tests {
             }));
         };
         let name = HistoryName::Founding { id, binds: true };
-        append(name, Position::ZERO, vec![Entry { position, payload }]);
+        append(name, Position::ZERO, vec![Entry::new(position, payload)]);
         append(HistoryName::Proof(Proof::new(id, id)), position, Vec::new());
         bench
     }

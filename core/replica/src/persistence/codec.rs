@@ -2,11 +2,12 @@
 
 use crate::bootstrap::bootstrap_id::BootstrapState;
 use crate::consistency_check::applied_digest::AppliedDigest;
+use crate::recording::take;
 use bytes::Bytes;
 use flotilla_cache::{Cache, RestoreError, SnapshotReader, SnapshotWriter};
-use flotilla_raft::{Entry, Membership, Payload, Persist};
+use flotilla_raft::{Entry, EntryId, Lineage, Membership, Nonce, Payload, Persist};
 use flotilla_storage::{HardState, LogEntry, Record, SnapshotMark};
-use flotilla_types::{ClusterId, Position, Rope};
+use flotilla_types::{ClusterId, Index, Position, Rope};
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 
@@ -22,7 +23,11 @@ pub(crate) fn record(persist: Persist, mark: impl FnOnce(Position) -> SnapshotMa
 }
 
 pub(crate) fn entry_record(entry: Entry) -> Record {
-    let (kind, payload) = encode_payload(entry.payload);
+    let (mut kind, mut payload) = encode_payload(entry.payload);
+    if let Nonce::Drawn(nonce) = entry.nonce {
+        kind |= kind::WITH_NONCE;
+        payload = [&nonce[..], &payload].concat().into();
+    }
     let position = entry.position;
     Record::Entry(LogEntry {
         position,
@@ -36,6 +41,8 @@ mod kind {
     pub(super) const NOOP: u8 = 0;
     pub(super) const COMMAND: u8 = 1;
     pub(super) const MEMBERSHIP: u8 = 2;
+    /// A flag, from level 11 on: a nonce of eight bytes precedes the payload.
+    pub(super) const WITH_NONCE: u8 = 0x80;
 }
 
 /// Returns the kind and the bytes with which a payload is stored.
@@ -55,8 +62,15 @@ fn encode(membership: &Membership) -> Bytes {
 }
 
 /// Decodes a stored entry. Returns `None` if this version does not know the kind.
-pub(crate) fn entry(stored: LogEntry) -> Option<Entry> {
-    let payload = match stored.kind {
+pub(crate) fn entry(mut stored: LogEntry) -> Option<Entry> {
+    let mut nonce = Nonce::None;
+    if stored.kind & kind::WITH_NONCE != 0 {
+        let bytes = *stored.payload.first_chunk()?;
+        stored.payload = stored.payload.slice(bytes.len()..);
+        nonce = Nonce::Drawn(bytes);
+    }
+
+    let payload = match stored.kind & !kind::WITH_NONCE {
         kind::NOOP => Payload::Noop,
         kind::COMMAND => Payload::Command(stored.payload),
         kind::MEMBERSHIP => {
@@ -65,7 +79,11 @@ pub(crate) fn entry(stored: LogEntry) -> Option<Entry> {
         _ => return None,
     };
     let position = stored.position;
-    Some(Entry { position, payload })
+    Some(Entry {
+        position,
+        payload,
+        nonce,
+    })
 }
 
 /// What a snapshot contains besides the cache.
@@ -80,6 +98,45 @@ pub(crate) struct SnapshotHead {
     /// The state of the founding, from level 2 on. It is encoded after the other fields.
     #[serde(skip)]
     pub(crate) bootstrap_state: Option<Arc<BootstrapState>>,
+    /// The latest entries that brought a nonce, from level 11 on. They are encoded last, if any.
+    #[serde(skip)]
+    pub(crate) nonces: Vec<EntryId>,
+}
+
+impl SnapshotHead {
+    /// Selects the [`SnapshotHead::nonces`] of a snapshot up to `index`. Every server remembers
+    /// these, so their snapshots are equal.
+    pub(crate) fn nonces_of(lineage: &Lineage, index: Index) -> Vec<EntryId> {
+        let starts = lineage.starts_up_to(index);
+        let latest = &starts[starts.len().saturating_sub(Lineage::REMEMBERED)..];
+        Vec::from_iter(
+            latest
+                .iter()
+                .copied()
+                .filter(|start| start.nonce.is_drawn()),
+        )
+    }
+
+    /// Returns what the head says of the entries up to `covers`, the snapshot's last one.
+    pub(crate) fn lineage(&self, covers: Position) -> Lineage {
+        let without_nonce = |position| EntryId {
+            position,
+            nonce: Nonce::None,
+        };
+
+        // The marks of the earlier terms lead up to the nonces, unless some of those are dropped.
+        let marked = self
+            .bootstrap_state
+            .iter()
+            .flat_map(|state| state.terms.starts());
+        let earlier = marked.filter(|_| self.nonces.len() < Lineage::REMEMBERED);
+        let mut starts = Vec::from_iter(earlier.map(without_nonce));
+        starts.extend(&self.nonces);
+        if starts.is_empty() {
+            starts.push(without_nonce(covers));
+        }
+        Lineage::of(covers, starts)
+    }
 }
 
 /// Encodes a snapshot in pieces: the length of its head (u32, little-endian), the head, and the
@@ -95,7 +152,8 @@ impl SnapshotEncoder {
     pub(crate) fn new(head: &SnapshotHead, cache: &Cache) -> SnapshotEncoder {
         let head = match &head.bootstrap_state {
             None => postcard::to_vec(head),
-            Some(state) => postcard::to_vec(&(head, state)),
+            Some(state) if head.nonces.is_empty() => postcard::to_vec(&(head, state)),
+            Some(state) => postcard::to_vec(&(head, state, &head.nonces)),
         };
         let head = head.expect("a head holds nothing that cannot be encoded");
         let len = u32::try_from(head.len()).expect("a membership has few servers");
@@ -127,13 +185,15 @@ pub(crate) fn snapshot_head(data: &Rope) -> Option<(SnapshotHead, u64)> {
     let len = u32::from_le_bytes(*data.slice(0, 4).first_chunk()?);
     let end = 4 + u64::from(len);
     let bytes = data.slice(4, u64::from(len));
-    let (mut head, rest) = postcard::take_from_bytes::<SnapshotHead>(&bytes).ok()?;
-    head.bootstrap_state = match postcard::take_from_bytes(rest) {
-        _ if rest.is_empty() => None,
-        Ok((state, [])) => Some(state),
-        Ok(_) | Err(_) => return None,
-    };
-    Some((head, end))
+    let mut rest = &bytes[..];
+    let mut head: SnapshotHead = take(&mut rest)?;
+    if !rest.is_empty() {
+        head.bootstrap_state = Some(take(&mut rest)?);
+    }
+    if !rest.is_empty() {
+        head.nonces = take(&mut rest)?;
+    }
+    rest.is_empty().then_some((head, end))
 }
 
 /// Reads the cache of a snapshot piece by piece.
@@ -178,7 +238,7 @@ mod tests {
     use crate::AppliedDigest;
     use bytes::Bytes;
     use flotilla_cache::{Cache, Command, StampedCommand};
-    use flotilla_raft::{Entry, Membership, MembershipChange, Payload, Persist};
+    use flotilla_raft::{Entry, Membership, MembershipChange, Nonce, Payload, Persist};
     use flotilla_storage::Record;
     use flotilla_types::{ClusterId, Index, NodeId, Position, Rope, Term};
     use std::sync::Arc;
@@ -201,10 +261,15 @@ mod tests {
             Payload::Command(Bytes::new()),
             Payload::Membership(Arc::new(membership())),
         ];
-        for payload in payloads {
+        let nonces = [Nonce::None, Nonce::Drawn([7; 8])];
+        for (payload, nonce) in payloads
+            .iter()
+            .flat_map(|it| nonces.map(|nonce| (it.clone(), nonce)))
+        {
             let before = Entry {
                 position: Position::new(Term(2), Index(7)),
                 payload,
+                nonce,
             };
             let no_file = |_| unreachable!("an entry has no file");
             let Record::Entry(mut stored) = record(Persist::Entry(before.clone()), no_file) else {
@@ -226,6 +291,7 @@ mod tests {
         );
         let head = SnapshotHead {
             bootstrap_state: None,
+            nonces: Vec::new(),
             cluster: ClusterId(3),
             digest: AppliedDigest {
                 entries: 9,

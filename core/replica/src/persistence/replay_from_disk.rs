@@ -32,10 +32,12 @@ pub(crate) fn recover(
         config.raft.memory_bytes
     };
 
-    // The members and the founding are needed before any entry is applied.
+    // The members, the nonces and the founding are needed before any entry is applied.
     let is_needed = |stored: &LogEntry| {
         codec::entry(stored.clone()).is_none_or(|entry| {
-            !matches!(entry.payload, Payload::Command(_)) || FoundingEntry::of(&entry).is_some()
+            !matches!(entry.payload, Payload::Command(_))
+                || entry.nonce.is_drawn()
+                || FoundingEntry::of(&entry).is_some()
         })
     };
     let limit = (bytes, &is_needed as &dyn Fn(&LogEntry) -> bool);

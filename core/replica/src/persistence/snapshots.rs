@@ -167,6 +167,7 @@ impl Snapshots {
             digest: shared.digest,
             membership: Membership::clone(&membership),
             bootstrap_state: shared.bootstrap_state.clone(),
+            nonces: SnapshotHead::nonces_of(shared.raft.log().lineage(), covers.index),
         };
 
         let bytes = shared.cache.bytes();

@@ -11,7 +11,7 @@ use super::{Role, decode, encode, legacy, take};
 use crate::bootstrap::bootstrap_id::{BootstrapState, Foundings};
 use crate::consistency_check::ConsistencyCheck;
 use crate::consistency_check::confirmation::Confirmation;
-use crate::consistency_check::log_history::LogHistory;
+use crate::consistency_check::history_proof::log_history::LogHistory;
 use crate::eviction::Eviction;
 use crate::leadership::disk_stall::DiskStall;
 use crate::leadership::promise::StoredPromise;
@@ -27,7 +27,7 @@ use crate::time::Time;
 use crate::{AppliedDigest, Config, DiskQueue, Member, Replica, WriteId};
 use bytes::Bytes;
 use flotilla_cache::{Cache, SnapshotWriter};
-use flotilla_raft::{Entry, Log, Membership, Output, Raft};
+use flotilla_raft::{Entry, EntryId, Log, Membership, Output, Raft};
 use flotilla_storage::Quarantine;
 use flotilla_types::{Index, Instant, Mutants, NodeId, Position, Term};
 use serde::{Deserialize, Serialize};
@@ -60,6 +60,8 @@ pub(super) struct Head {
 #[derive(Serialize, Deserialize)]
 struct Internals {
     raft: Raft,
+    /// The starts of the log's lineage.
+    lineage: Vec<EntryId>,
     log_queue: LogQueue,
     digest: AppliedDigest,
     has_more_to_apply: bool,
@@ -118,7 +120,7 @@ impl Head {
             membership: Arc::clone(state.membership),
             commit: state.commit,
             applied: state.applied,
-            terms: log.terms().into(),
+            terms: log.terms(),
             disk_only: log.disk_only(),
             entries: entries.cloned().collect(),
         }
@@ -197,6 +199,7 @@ impl Replica {
         let replica = self.clone();
         let shared = replica.shared;
         Internals {
+            lineage: shared.raft.log().lineage().starts().into(),
             raft: shared.raft,
             log_queue: shared.log_queue,
             digest: shared.digest,
@@ -235,7 +238,9 @@ impl Replica {
                 config: Arc::clone(&config),
                 overrides: Arc::default(),
                 member,
-                raft: stored.raft.with_log(checkpoint.head.log()?),
+                raft: stored
+                    .raft
+                    .with_log(checkpoint.head.log()?.with_lineage(stored.lineage)?),
                 output: Output::default(),
                 log_queue: stored.log_queue,
                 cache: Cache::restore(config.cache.clone(), checkpoint.cache).ok()?,
@@ -246,6 +251,7 @@ impl Replica {
                 bootstrap_state: stored.bootstrap_state,
                 foundings: stored.foundings,
                 history: stored.history,
+                last_sender: None,
                 called_at: stored.called_at,
                 failed: None,
                 superseded: None,

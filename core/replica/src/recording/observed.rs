@@ -322,7 +322,7 @@ impl ObservedServer {
                 break;
             }
             match self.log.fit(position) {
-                Fit::Matches | Fit::BelowBase => {}
+                Fit::Matches | Fit::Unknown => {}
                 Fit::Conflict(_) if position.index <= self.commit => return None,
                 fit @ (Fit::Conflict(_) | Fit::Missing) => {
                     if let Fit::Conflict(held) = fit {

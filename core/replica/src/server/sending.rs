@@ -34,10 +34,7 @@ pub fn has_room_behind(unsent: u64) -> bool {
 const ON_DISK: &str = "the disk has all that memory lacks of the log";
 
 pub(crate) fn envelope(shared: &Shared, to: NodeId, message: Message) -> Envelope {
-    let proof = match &message {
-        Message::AppendRequest(append) => shared.proof_for(append.previous.index),
-        _ => None,
-    };
+    let proof = shared.proof_for(&message);
     let name = proof.map_or_else(|| shared.history_name(), HistoryName::Proof);
     Envelope {
         cluster: name.encode(shared.member.cluster),
@@ -53,6 +50,7 @@ impl Replica {
     /// Hands the messages of consensus to the host. One whose entries are only on the disk becomes
     /// a read.
     pub(crate) fn send(&mut self, out: &mut Effects) {
+        self.ask_for_log_reports();
         let shared = &mut self.shared;
         shared.extend_history();
         let mut messages = std::mem::take(&mut shared.output.messages);

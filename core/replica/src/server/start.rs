@@ -6,7 +6,7 @@ use crate::config::{Config, Member, Setup};
 use crate::consistency_check::ConsistencyCheck;
 use crate::consistency_check::applied_digest::AppliedDigest;
 use crate::consistency_check::confirmation::Confirmation;
-use crate::consistency_check::log_history::LogHistory;
+use crate::consistency_check::history_proof::log_history::LogHistory;
 use crate::eviction::Eviction;
 use crate::io::Effects;
 use crate::io::error::StartError;
@@ -73,6 +73,8 @@ impl Replica {
         // Apply the committed entries, and begin to write the repairs.
         replica.apply_from_disk(disk, unloaded, now, out)?;
         replica.restore_promise(disk);
+        let Shared { raft, output, .. } = &mut replica.shared;
+        raft.begin_start_check(now, output);
         replica.process_output(now, out);
         replica.measure_writes(now);
         Ok(replica)
@@ -108,6 +110,7 @@ impl Replica {
             history: LogHistory::of_state(state.bootstrap_state.as_deref(), applied, state.digest),
             bootstrap_state: state.bootstrap_state,
             foundings: Foundings::new(setup.seed, founding),
+            last_sender: None,
             called_at: now,
             failed: None,
             superseded: None,
@@ -142,7 +145,7 @@ impl Replica {
             let founding =
                 shared.draw_founding(level, CalendarTime::default(), &shared.config.cache);
             let command = StampedCommand::from(founding).encode();
-            shared.raft.set_founding_command(command);
+            shared.raft.set_founding_command(command, level);
         }
     }
 

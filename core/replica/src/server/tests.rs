@@ -107,10 +107,12 @@ fn a_server_stops_before_a_command_that_it_does_not_know() {
     *unknown.last_mut().expect("a command is not empty") = 100;
     let commands = [known.clone(), Bytes::from(unknown), known];
     let entries = commands.into_iter().zip(1..).map(|(command, index)| Entry {
+        nonce: flotilla_raft::Nonce::None,
         position: Position::new(Term(1), Index(index)),
         payload: Payload::Command(command),
     });
     let append = AppendRequest {
+        nonce: flotilla_raft::Nonce::None,
         term: Term(1),
         previous: Position::ZERO,
         entries: entries.collect(),

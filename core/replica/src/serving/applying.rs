@@ -239,19 +239,9 @@ impl Replica {
 
     /// Records an applied entry in the history of terms, and for the comparison of digests.
     pub(crate) fn note_applied(&mut self, entry: &Entry) {
-        if self.shared.failed.is_none()
-            && let Some(state) = &mut self.shared.bootstrap_state
-        {
-            if state.terms.marks(entry) {
-                Arc::make_mut(state)
-                    .terms
-                    .add(entry, self.shared.digest.entries);
-            }
-            let shared = &mut self.shared;
-            if shared.has_guards() {
-                (shared.history).note_applied(entry, shared.digest, shared.raft.log());
-            }
-            self.consistency.note_applied(shared);
+        if self.shared.failed.is_none() && self.shared.bootstrap_state.is_some() {
+            self.shared.mark_applied(entry);
+            self.consistency.note_applied(&self.shared);
         }
     }
 

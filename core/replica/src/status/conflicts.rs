@@ -1,5 +1,6 @@
-//! A server that stops because its history conflicts with another one tells all members first. They
-//! raise an alert, so that the operator doesn't take it for a failed server.
+//! A server that stops because its history conflicts with another one first tells all members, and
+//! the leader, which its own log may not list. They raise an alert, so that the operator doesn't
+//! take it for a failed server.
 
 use super::encoding::Statement;
 use crate::io::Effects;
@@ -9,6 +10,7 @@ use crate::server::Replica;
 use crate::server::sending::envelope;
 use flotilla_raft::Message;
 use flotilla_types::{Index, Instant, NodeId};
+use std::collections::BTreeSet;
 
 impl Replica {
     /// Sends the notices, if a conflict has stopped this server.
@@ -23,8 +25,9 @@ impl Replica {
         };
 
         let notice = Message::StatusResponse(Statement::Conflict(index).encode(self.term()));
-        let members = shared.raft.membership().members().into_iter();
-        for member in members.filter(|member| *member != self.id()) {
+        let mut told = BTreeSet::from_iter(shared.raft.membership().members());
+        told.extend(shared.raft.leader().into_iter().chain(shared.last_sender));
+        for member in told.into_iter().filter(|member| *member != self.id()) {
             out.messages.push(envelope(shared, member, notice.clone()));
         }
     }

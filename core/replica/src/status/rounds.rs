@@ -4,7 +4,7 @@
 
 use super::encoding::{Addition, Asked, Assurances, Question, Report};
 use super::{Heard, INTERVAL};
-use crate::consistency_check::confirmation::{self, Ruling};
+use crate::consistency_check::history_proof::claims::{self, Ruling};
 use crate::consistency_check::{Judgement, Subject};
 use crate::io::Effects;
 use crate::io::event::Event;
@@ -72,7 +72,7 @@ impl Replica {
         }
 
         if addition.asked.is_some() && self.time.is_known() {
-            let rule = |claim| confirmation::rule_on(&self.shared, from, claim, out);
+            let rule = |claim| claims::rule_on(&self.shared, from, claim, out);
             let ruling = assurances.claim.and_then(rule);
             if let Some(Ruling::Refuted(claim)) = ruling {
                 self.monitoring.note_conflict(now, from, claim.applied);

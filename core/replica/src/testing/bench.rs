@@ -137,6 +137,7 @@ impl TestBench {
                 granted: true,
             }),
             Message::AppendRequest(append) => Message::AppendResponse(AppendResponse {
+                nonce: flotilla_raft::Nonce::None,
                 term: append.term,
                 round: append.round,
                 clock: Instant(self.now.0 + self.now.0 * self.peers_fast_percent / 100),

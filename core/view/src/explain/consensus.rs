@@ -162,7 +162,7 @@ pub(super) fn explain(node: NodeId, event: &Event) -> Explanation {
             )
             .by("Conflicting entries are removed", &paper("5.3"))
         }
-        Event::AcknowledgedBeyondLog {
+        Event::ForeignAcknowledgement {
             follower,
             matched,
             last,

@@ -61,7 +61,7 @@ fn of_raft(event: &Raft) -> Option<String> {
             format!("remove {}", entries(first.index, last.index))
         }
         Raft::FollowerProbed { next, .. } => format!("go back to entry {next}"),
-        Raft::AcknowledgedBeyondLog { follower, .. } => format!("doubt {follower}'s answer"),
+        Raft::ForeignAcknowledgement { follower, .. } => format!("doubt {follower}'s answer"),
         Raft::CommitAdvanced {
             why: CommitReason::LeaderCommit { .. },
             ..

@@ -113,7 +113,8 @@ impl SnapshotJob {
         arriving: Option<u32>,
     ) -> SnapshotJob {
         let membership = Arc::clone(&restoration.membership);
-        let snapshot = Snapshot::new(restoration.covers, membership, data);
+        let snapshot = Snapshot::new(restoration.covers, membership, data)
+            .with_lineage(restoration.lineage.clone());
         let source = Source::Leader {
             offset: 0,
             restoration: Box::new(restoration),

@@ -3,16 +3,17 @@
 use super::queue::SnapshotJob;
 use super::restoration::{Restoration, RestoredState, restore_failed};
 use super::{Snapshots, identity};
-use crate::consistency_check::log_history::LogHistory;
+use crate::bootstrap::bootstrap_id::BootstrapState;
+use crate::io::error::StopError;
 use crate::io::event::{BugEffect, Event};
 use crate::io::{Discarded, Effects};
 use crate::shared::Shared;
-use flotilla_raft::{IncomingSnapshot, Snapshot};
+use flotilla_raft::{HostCheck, IncomingSnapshot, Lineage, Snapshot};
 use flotilla_types::{Index, Instant, KnownBug, Position};
 
 /// How many bytes must have arrived before a snapshot's head, which lists the members, is read. No
 /// head is this long.
-const HEAD_BYTES: u64 = 16 << 10;
+const HEAD_BYTES: u64 = 32 << 10;
 
 impl Snapshots {
     /// Continues with what consensus has received of a leader's snapshot.
@@ -121,16 +122,19 @@ impl Snapshots {
     ) {
         let covers = snapshot.covers;
         let theirs = state.bootstrap_state.as_deref();
-        if !shared.admits_snapshot(covers, theirs, out) {
+        let lineage = snapshot.lineage.as_ref();
+        let lineage = lineage.expect("a received snapshot has the lineage of its head");
+        if !admits(shared, covers, lineage, theirs, out) {
             return;
         }
 
         shared.note_founding();
-        let history = LogHistory::of_state(theirs, covers, state.digest);
-        self.is_received_uncompared = !shared.reaches_snapshot(covers, &history);
-        shared
-            .raft
-            .on_snapshot_stored(now, snapshot, &mut shared.output);
+        self.is_received_uncompared = !reaches_commit(shared, lineage, theirs);
+        let last = lineage.id_at(covers.index).unwrap_or(covers.into());
+        let check = shared.check_snapshot(last, theirs, state.digest);
+        shared.raft.set_host_check(check);
+        (shared.raft).on_snapshot_stored(now, snapshot, &mut shared.output);
+        shared.raft.set_host_check(HostCheck::Passed);
         self.received_state = shared.output.installed.map(|_| state);
     }
 
@@ -168,9 +172,36 @@ impl Snapshots {
 /// Compares a snapshot's history with the server's own, and stops the server if they differ. If it
 /// stored the snapshot first, each restart would add a quarantined copy to its disk.
 fn may_store(shared: &mut Shared, restoration: &Restoration, out: &mut Effects) -> bool {
-    shared.admits_snapshot(
-        restoration.covers,
-        restoration.bootstrap_state.as_deref(),
-        out,
-    )
+    let state = restoration.bootstrap_state.as_deref();
+    admits(shared, restoration.covers, &restoration.lineage, state, out)
+}
+
+/// Tells whether a leader's snapshot continues what is committed here. If not, the server stops.
+fn admits(
+    shared: &mut Shared,
+    covers: Position,
+    lineage: &Lineage,
+    state: Option<&BootstrapState>,
+    out: &mut Effects,
+) -> bool {
+    let by_raft = shared.raft.first_contradicted(covers, lineage);
+    let state = state.filter(|_| shared.has_guards());
+    let by_proof = state.and_then(|state| shared.first_unproven_by(covers, state));
+    let Some(index) = flotilla_types::earlier(by_raft, by_proof) else {
+        return true;
+    };
+
+    let commit = shared.raft.commit();
+    shared.stop(StopError::SnapshotConflict { index, commit }, out);
+    false
+}
+
+/// Tells whether a snapshot remembers the entries as far back as this server's commit index. If
+/// not, it may lack any of them.
+fn reaches_commit(shared: &Shared, lineage: &Lineage, state: Option<&BootstrapState>) -> bool {
+    // The founding's identity stands for all entries up to it, such as those of a backup.
+    let commit = shared.raft.commit();
+    let ends_with_founding = state.is_some_and(|state| state.entry.index == commit);
+    let has_history = shared.has_guards() && shared.founding().is_some();
+    !has_history || ends_with_founding || lineage.id_at(commit).is_some()
 }

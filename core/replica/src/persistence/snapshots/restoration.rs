@@ -8,7 +8,7 @@ use crate::io::event::Event;
 use crate::persistence::codec::{self, CacheDecoder, SnapshotHead};
 use bytes::Bytes;
 use flotilla_cache::Cache;
-use flotilla_raft::{Membership, Snapshot};
+use flotilla_raft::{Lineage, Membership, Snapshot};
 use flotilla_storage::{Disk, RecoveryError, SnapshotFile};
 use flotilla_types::{ClusterId, Position, Rope};
 use std::sync::Arc;
@@ -29,6 +29,7 @@ pub(crate) struct RestoredSnapshot {
 pub(super) struct Restoration {
     pub(super) covers: Position,
     pub(super) membership: Arc<Membership>,
+    pub(super) lineage: Lineage,
     digest: AppliedDigest,
     pub(super) bootstrap_state: Option<Arc<BootstrapState>>,
     pub(super) cache: CacheDecoder,
@@ -59,6 +60,7 @@ impl Restoration {
 
         Ok(Restoration {
             covers,
+            lineage: head.lineage(covers),
             membership: Arc::new(head.membership),
             digest: head.digest,
             bootstrap_state: head.bootstrap_state,
@@ -89,8 +91,9 @@ impl Restoration {
     fn finish_with(self, data: Rope) -> Result<RestoredSnapshot, StartError> {
         let covers = self.covers;
         let membership = Arc::clone(&self.membership);
+        let lineage = self.lineage.clone();
         let state = self.finish(&data)?;
-        let snapshot = Snapshot::new(covers, membership, data);
+        let snapshot = Snapshot::new(covers, membership, data).with_lineage(lineage);
         Ok(RestoredSnapshot { snapshot, state })
     }
 }

@@ -45,6 +45,7 @@ fn snapshots_wait_for_a_stalled_log_and_go_on_after_it() {
 fn a_snapshot_of_another_cluster_is_not_restored() {
     let config = Config::default();
     let head = SnapshotHead {
+        nonces: Vec::new(),
         bootstrap_state: None,
         cluster: ClusterId(7),
         digest: AppliedDigest::default(),

@@ -40,6 +40,7 @@ fn send(world: &mut World, (from, to): (u32, u32), bytes: u64) {
             to: NodeId(to),
             to_incarnation: Incarnation::FIRST,
             message: Message::SnapshotRequest(SnapshotRequest {
+                nonce: flotilla_raft::Nonce::None,
                 term: Term(1),
                 round: 1,
                 covers: Position::ZERO,

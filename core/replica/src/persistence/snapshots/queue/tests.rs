@@ -46,6 +46,7 @@ fn cache(keys: u64) -> Cache {
 
 fn encoder(cache: &Cache) -> SnapshotEncoder {
     let head = SnapshotHead {
+        nonces: Vec::new(),
         bootstrap_state: None,
         cluster: IDENTITY.cluster,
         digest: crate::AppliedDigest::default(),

@@ -1,4 +1,4 @@
-//! Identifies the history up to any entry of the log, whether that is applied or not.
+//! Identifies the history up to any entry without a nonce, whether that is applied or not.
 //!
 //! A majority that was restored from old disks uses terms and indexes again, so equal positions
 //! don't prove equal entries. But a term's first command has a time of its own. So the digest up to
@@ -7,9 +7,9 @@
 //! [`TermHistory`] has such marks for the applied entries of the last 256 terms. This adds those of
 //! unapplied entries, of all terms in the log, and of the entries before a term's first command.
 
-use super::applied_digest::AppliedDigest;
 use super::term_history::{MAX_MARKS, Mark, TermHistory};
 use crate::bootstrap::bootstrap_id::{BootstrapState, FoundingEntry};
+use crate::consistency_check::applied_digest::AppliedDigest;
 use crate::legacy::FOUNDED;
 use flotilla_raft::{Entry, Log};
 use flotilla_types::{Index, Position};
@@ -92,7 +92,8 @@ impl LogHistory {
             }
             _ => (applied, digest),
         };
-        for entry in log.range(known, log.last().index) {
+        let entries = log.range(known, log.last().index);
+        for entry in entries.take_while(|entry| !log.nonce_at(entry.position.index).is_drawn()) {
             digest.add_entry(entry, FOUNDED);
             if entry.position.index == founding.index {
                 digest.entries = founding.id;
@@ -107,10 +108,17 @@ impl LogHistory {
         let marks = Arc::make_mut(&mut self.marks);
         marks.push(mark);
 
-        // Keep the mark of the log's base, and at least as many as a snapshot has.
+        // Keep the mark of the log's base, and at least as many as a snapshot has. Drop only whole
+        // terms, because a mark from the middle of one would pass for its beginning.
         let up_to_base = marks.partition_point(|mark| mark.position.index <= log.base().index);
         let unneeded = up_to_base.saturating_sub(1);
-        marks.drain(..unneeded.min(marks.len().saturating_sub(MAX_MARKS)));
+        let oldest_term = marks[unneeded.min(marks.len().saturating_sub(MAX_MARKS))]
+            .position
+            .term;
+        let earlier = marks
+            .iter()
+            .take_while(|mark| mark.position.term < oldest_term);
+        marks.drain(..earlier.count());
     }
 
     /// Drops the marks of entries that a leader has replaced.
@@ -152,7 +160,7 @@ impl LogHistory {
 #[cfg(test)]
 mod tests {
     use super::{AppliedDigest, FoundingEntry, LogHistory};
-    use flotilla_raft::{Entry, Log, Membership, Payload};
+    use flotilla_raft::{Entry, Log, Membership, Nonce, Payload};
     use flotilla_types::{Index, NodeId, Position, Term};
     use std::sync::Arc;
 
@@ -161,6 +169,7 @@ mod tests {
     fn entries(of_term_2: &str) -> Vec<Entry> {
         let entries = format!("f{of_term_2}").into_bytes().into_iter().zip(1..);
         Vec::from_iter(entries.map(|(letter, index)| Entry {
+            nonce: Nonce::None,
             position: Position::new(Term(index.min(2)), Index(index)),
             payload: match letter {
                 b'-' => Payload::Noop,

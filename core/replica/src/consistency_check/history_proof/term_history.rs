@@ -1,4 +1,5 @@
-//! Where the terms of the applied entries began. It stays when the log is compacted, so a server
+//! Where the terms of the applied entries without a nonce began. It stays when the log is
+//! compacted, so a server
 //! notices that a leader contradicts entries which it has only in a snapshot, or that a snapshot
 //! does.
 //!
@@ -6,9 +7,9 @@
 //! so the history also has a digest after the first command of each term, which has a time of its
 //! own.
 
-use super::applied_digest::AppliedDigest;
+use crate::consistency_check::applied_digest::AppliedDigest;
 use flotilla_raft::{Entry, Payload};
-use flotilla_types::{Index, Position, Term};
+use flotilla_types::{Index, Position};
 use serde::{Deserialize, Serialize};
 
 /// The most marks that are kept, enough for 256 terms. The head of a snapshot has them all.
@@ -82,9 +83,12 @@ impl TermHistory {
         self.0.push(Mark::of(entry, digest));
     }
 
-    /// The term of an applied entry. `None` if the history begins later.
-    pub(crate) fn term_at(&self, index: Index) -> Option<Term> {
-        Some(self.mark_at(index)?.position.term)
+    /// Returns the first marked entry of each term.
+    pub(crate) fn starts(&self) -> impl Iterator<Item = Position> {
+        let terms = self
+            .0
+            .chunk_by(|one, next| one.position.term == next.position.term);
+        terms.map(|marks| marks[0].position)
     }
 
     /// Returns the newest mark up to an applied entry. Servers with the same mark there have
