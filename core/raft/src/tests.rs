@@ -12,6 +12,7 @@ mod busy_peers;
 mod clocks;
 mod elections;
 mod flow_control;
+mod histories;
 mod leases;
 mod membership;
 mod promises;
@@ -21,6 +22,7 @@ mod rejoin;
 mod replication;
 mod slow_disk;
 mod snapshots;
+mod start_check;
 mod transfer;
 
 const N1: NodeId = NodeId(1);
@@ -37,11 +39,7 @@ fn entries(terms: &[u64]) -> Vec<Entry> {
     let command = |n: u64| Payload::Command(Bytes::from(format!("command {n}")));
     let numbered = terms.iter().zip(1..);
     numbered
-        .map(|(term, n)| Entry {
-            nonce: crate::Nonce::None,
-            position: at(*term, n),
-            payload: command(n),
-        })
+        .map(|(term, n)| Entry::new(at(*term, n), command(n)))
         .collect()
 }
 

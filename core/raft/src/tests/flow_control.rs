@@ -1,7 +1,9 @@
 //! How much a leader sends, and what it does about slow links.
 
 use super::{Cluster, N1, N2, N3, N4, N5, at, default_config, paper_config};
-use crate::{AppendOutcome, AppendRequest, AppendResponse, Config, Event, Message, StoredEntries};
+use crate::{
+    AppendOutcome, AppendRequest, AppendResponse, Config, Event, Message, Nonce, StoredEntries,
+};
 use bytes::Bytes;
 use flotilla_types::{Duration, Index, NodeId, Term};
 use std::ops::RangeInclusive;
@@ -130,7 +132,7 @@ fn reads_go_on_through_what_was_stored_when_they_began() {
     cluster.deliver();
     cluster.with(N1, |server, now, out| {
         let response = AppendResponse {
-            nonce: crate::Nonce::None,
+            nonce: Nonce::Forgotten,
             term: server.term(),
             round: server.round(),
             clock: now,
@@ -229,7 +231,7 @@ fn a_repeatable_heartbeat_names_what_the_follower_has_acknowledged() {
     }
 
     let expected = AppendRequest {
-        nonce: crate::Nonce::None,
+        nonce: Nonce::Forgotten,
         term: Term(2),
         previous: at(1, 1),
         entries: Vec::new(),

@@ -1,7 +1,10 @@
 //! Reads that a quorum confirms.
 
 use super::{Cluster, N1, N2, N3, paper_config};
-use crate::{Event, Message, ReadId, ReadIndexResponse, ReadOutcome, ReadTag, ReadVia, Role};
+use crate::{
+    Event, HostCheck, Message, Nonce, ReadId, ReadIndexResponse, ReadOutcome, ReadTag, ReadVia,
+    Role,
+};
 use flotilla_types::{Address, Duration, Incarnation, Index, NodeId, Term};
 
 fn read(cluster: &mut Cluster, node: NodeId, read: u64) {
@@ -178,7 +181,7 @@ fn a_read_is_confirmed_by_its_own_round_even_if_a_heartbeat_follows() {
 fn commit_after_read_index(cluster: &mut Cluster, index: u64) -> u64 {
     cluster.with(N2, |server, now, out| {
         let response = ReadIndexResponse {
-            nonce: crate::Nonce::None,
+            nonce: Nonce::Forgotten,
             term: Term(2),
             read: ReadTag {
                 run: server.run,
@@ -193,19 +196,20 @@ fn commit_after_read_index(cluster: &mut Cluster, index: u64) -> u64 {
 
 #[test]
 fn a_read_index_commits_only_entries_that_are_known_to_be_the_leaders() {
-    let table: [(&[u64], Option<Index>, u64); 4] = [
-        (&[1, 2, 2], None, 2),
-        (&[1, 1, 1], None, 0),
-        (&[1], None, 0),
-        (&[1, 2, 2], Some(Index(1)), 0),
+    let table: [(&[u64], HostCheck, u64); 5] = [
+        (&[1, 2, 2], HostCheck::Passed, 2),
+        (&[1, 1, 1], HostCheck::Passed, 0),
+        (&[1], HostCheck::Passed, 0),
+        (&[1, 2, 2], HostCheck::DiffersFrom(Index(1)), 0),
+        (&[1, 2, 2], HostCheck::Inconclusive, 0),
     ];
-    for (log, foreign_from, commit) in table {
+    for (log, check, commit) in table {
         let mut cluster = Cluster::new(&[&[1, 2, 2], log]);
-        cluster.server(N2).set_foreign_from(foreign_from);
+        cluster.server(N2).set_host_check(check);
         assert_eq!(
             commit_after_read_index(&mut cluster, 2),
             commit,
-            "{log:?} {foreign_from:?}"
+            "{log:?} {check:?}"
         );
     }
 }

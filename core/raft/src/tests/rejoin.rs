@@ -3,8 +3,8 @@
 use super::{Cluster, N1, N2, N3, N4, at, default_config};
 use crate::{
     AppendOutcome, AppendResponse, CampaignType, Conflict, Event, MemberIncarnation, Membership,
-    MembershipChange, Message, Output, PreVoteRequest, PreVoteResponse, Progress, Raft, Restored,
-    Role, Standing, VoteRefusal, VoteRequest, VoteResponse,
+    MembershipChange, Message, Nonce, Output, PreVoteRequest, PreVoteResponse, Progress, Raft,
+    Restored, Role, Standing, VoteRefusal, VoteRequest, VoteResponse,
 };
 use flotilla_types::{Address, Incarnation, Index, Instant, NodeId, Term};
 use std::sync::Arc;
@@ -294,7 +294,7 @@ fn a_rejection_older_than_the_acknowledgement_shows_no_loss() {
             conflicting: None,
         };
         let response = AppendResponse {
-            nonce: crate::Nonce::None,
+            nonce: Nonce::Forgotten,
             term: Term(1),
             round,
             clock: Instant(1_000_000_000),

@@ -3,7 +3,7 @@
 use super::{Cluster, N1, N2, N3, at, entries, paper_config, snapshot};
 use crate::{
     AppendOutcome, AppendRequest, AppendResponse, BugEffect, CommittedConflict, Config, Event,
-    Membership, Message, Raft, Restored, Role,
+    Lineage, Membership, Message, Nonce, Raft, Restored, Role,
 };
 use bytes::Bytes;
 use flotilla_types::{Index, Instant, KnownBug, NodeId, Term};
@@ -16,7 +16,7 @@ fn a_leader_reports_an_acknowledgement_beyond_its_log_and_does_not_count_it() {
 
     cluster.with(N1, |server, now, out| {
         let response = AppendResponse {
-            nonce: crate::Nonce::None,
+            nonce: Nonce::Forgotten,
             term: server.term(),
             round: server.round(),
             clock: now,
@@ -84,7 +84,7 @@ fn a_late_append_of_a_deposed_leader_stops_no_server() {
         *cluster.server(N3) = with_snapshot(N3);
         let append = |term, previous| {
             Message::AppendRequest(AppendRequest {
-                nonce: crate::Nonce::None,
+                nonce: Nonce::Forgotten,
                 term: Term(term),
                 previous,
                 entries: Vec::new(),
@@ -376,13 +376,14 @@ fn a_leader_of_an_older_term_steps_down_and_loses_its_uncommitted_entries() {
 #[test]
 fn an_append_before_the_base_skips_entries_that_the_snapshot_covers() {
     let mut cluster = Cluster::new(&[&[], &[], &[]]);
-    let stored = snapshot(at(1, 3), Bytes::new());
+    let lineage = Lineage::of(at(1, 3), [at(1, 1).into()]);
+    let stored = snapshot(at(1, 3), Bytes::new()).with_lineage(lineage);
     cluster.with(N1, |server, now, out| {
         server.on_snapshot_stored(now, stored, out)
     });
 
     let request = AppendRequest {
-        nonce: crate::Nonce::None,
+        nonce: Nonce::Forgotten,
         term: Term(1),
         previous: at(1, 1),
         entries: entries(&[1, 1, 1, 1, 1]).split_off(1),
@@ -423,7 +424,7 @@ fn the_known_bug_that_answers_a_new_leader_for_an_old_one_says_so() {
 
     for (leader, term, last) in [(N1, 1, 1), (N3, 2, 0)] {
         let request = AppendRequest {
-            nonce: crate::Nonce::None,
+            nonce: Nonce::Forgotten,
             term: Term(term),
             previous: at(0, 0),
             entries: entries(&[1])[..last].to_vec(),
@@ -516,7 +517,7 @@ fn the_answers_that_wait_for_a_hanging_disk_are_bounded() {
 fn a_snapshot_ahead_of_the_leader_is_a_conflict() {
     assert!(
         with_snapshot(N3)
-            .conflict_with(N1, at(3, 4), None)
+            .conflict_with(N1, at(3, 4).into())
             .is_some()
     );
 }

@@ -2,7 +2,7 @@
 
 use super::{Cluster, N1, N2, at};
 use crate::AppendOutcome::{self, Storing};
-use crate::{AppendRequest, Message};
+use crate::{AppendRequest, Message, Nonce};
 use flotilla_types::{Index, Position, Term};
 
 /// N2 has received entry 2 from N1, and has not stored it yet.
@@ -19,7 +19,7 @@ fn storing() -> Cluster {
 fn answers(cluster: &mut Cluster, term: Term, previous: Position) -> (Vec<AppendOutcome>, usize) {
     let round = 9;
     let heartbeat = Message::AppendRequest(AppendRequest {
-        nonce: crate::Nonce::None,
+        nonce: Nonce::Forgotten,
         term,
         previous,
         entries: Vec::new(),

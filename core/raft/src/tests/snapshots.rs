@@ -2,8 +2,8 @@
 
 use super::{Cluster, N1, N2, N3, N4, N5, at, paper_config, snapshot};
 use crate::{
-    Config, Event, InstalledLog, Message, ProgressState, Role, SnapshotOutcome, SnapshotRequest,
-    SnapshotResponse, SnapshotTransfer,
+    Config, Event, HostCheck, InstalledLog, Message, Nonce, ProgressState, Role, SnapshotOutcome,
+    SnapshotRequest, SnapshotResponse, SnapshotTransfer,
 };
 use bytes::Bytes;
 use flotilla_types::{Duration, Index, Instant, KnownBug, Position, Rope, Term};
@@ -271,7 +271,7 @@ fn a_leader_reports_a_snapshot_answer_beyond_its_own_log_and_does_not_count_it()
         let mut cluster = sending(5_000, UNBOUNDED);
         let last = cluster.server(N1).log().last().index;
         let response = SnapshotResponse {
-            nonce: crate::Nonce::None,
+            nonce: Nonce::Forgotten,
             term: Term(1),
             round: 0,
             covers: transfer(&mut cluster).covers,
@@ -297,7 +297,7 @@ const WHOLE: &[u8] = b"0123456789";
 /// `total` and `checksum` are those of the whole snapshot.
 fn piece(covers: Position, (total, checksum): (u64, u32), offset: u64, data: &[u8]) -> Message {
     Message::SnapshotRequest(SnapshotRequest {
-        nonce: crate::Nonce::None,
+        nonce: Nonce::Forgotten,
         term: Term(1),
         round: 0,
         covers,
@@ -389,7 +389,7 @@ fn a_follower_reports_an_installed_snapshot_to_the_leader() {
     });
     let matched = Index(6);
     let response = SnapshotResponse {
-        nonce: crate::Nonce::None,
+        nonce: Nonce::Forgotten,
         term: Term(1),
         round: 0,
         covers: at(1, 6),
@@ -535,7 +535,7 @@ fn an_installed_snapshot_keeps_later_entries_only_if_the_log_matches() {
 fn a_snapshot_replaces_a_log_whose_matching_entry_is_foreign() {
     let mut cluster = Cluster::new(&[&[1, 1, 1, 1], &[], &[]]);
     cluster.with(N1, |server, now, out| {
-        server.set_foreign_from(Some(Index(2)));
+        server.set_host_check(HostCheck::DiffersFrom(Index(2)));
         server.on_snapshot_stored(now, snapshot(at(1, 2), Bytes::new()), out)
     });
     assert_eq!(cluster.server(N1).log().last(), at(1, 2));
@@ -573,7 +573,7 @@ fn a_follower_that_has_installed_an_older_snapshot_still_gets_the_present_one() 
 
     cluster.with(N1, |server, now, out| {
         let response = SnapshotResponse {
-            nonce: crate::Nonce::None,
+            nonce: Nonce::Forgotten,
             term: server.term(),
             round: 0,
             covers: at(1, 3),

@@ -89,10 +89,12 @@ impl Cluster {
 
     /// Puts a log on a machine's disk before the servers start.
     pub fn install(&mut self, id: NodeId, terms: &[u64], vote: Option<NodeId>) {
-        let entry = |(term, index): (&u64, u64)| Entry {
-            nonce: flotilla_raft::Nonce::None,
-            position: Position::new(Term(*term), Index(index)),
-            payload: Payload::Command(Bytes::from(format!("{term}.{index}"))),
+        let entry = |(term, index): (&u64, u64)| {
+            let position = Position::new(Term(*term), Index(index));
+            Entry::new(
+                position,
+                Payload::Command(Bytes::from(format!("{term}.{index}"))),
+            )
         };
         let mut machine = Machine::blank();
         machine.durable.log = terms.iter().zip(1..).map(entry).collect();
@@ -231,8 +233,8 @@ impl Cluster {
         self.server(id).on_snapshot_stored(now, snapshot, out);
     }
 
-    /// Finds the snapshot with these bytes where it was taken, because its membership is not in the
-    /// bytes.
+    /// Finds the snapshot with these bytes where it was taken, because its membership and its
+    /// lineage are not in the bytes.
     fn original(&self, covers: Position, data: Rope) -> Snapshot {
         let files = self
             .machines
@@ -240,7 +242,7 @@ impl Cluster {
             .flat_map(|machine| &machine.durable.files);
         let mut same = files.filter(|file| (file.covers, &file.data) == (covers, &data));
         let origin = same.next().expect("some server took this snapshot");
-        Snapshot::new(covers, Arc::clone(&origin.membership), data)
+        origin.clone()
     }
 
     fn restore(&mut self, id: NodeId) {
@@ -306,7 +308,8 @@ impl Cluster {
         let covers = Position::new(server.log().term_at(applied).expect("applied"), applied);
         let membership = Arc::clone(server.membership_at(applied));
         let data = Bytes::from(format!("{}|{state}", numbers(&membership.voters)));
-        let snapshot = Snapshot::new(covers, membership, data);
+        let lineage = server.log().lineage().clone();
+        let snapshot = Snapshot::new(covers, membership, data).with_lineage(lineage);
         self.machine(id).durable.files.push(snapshot.clone());
         self.with(id, |server, _, out| server.on_snapshot_taken(snapshot, out));
     }

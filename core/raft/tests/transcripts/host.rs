@@ -7,15 +7,15 @@
 //! | `step-down n1` / `prolong n1` | the leader steps down, or gives its transfer more time |
 //! | `compact n1` | the log drops its trailing entries |
 //! | `found n1 NAME` | sets the command with which it would found the cluster |
-//! | `foreign n1 [from=2]` | marks its entries as those of another founding, or removes the mark |
+//! | `foreign n1 [from=2]` | its host finds that its entries differ from there on, or not |
 //! | `promise n1 100ms` | it keeps this promise of an earlier run |
 //! | `timer n1` | prints when it may campaign and vote |
 //! | `links n1` | prints whether entries delay heartbeats, and whether a snapshot should wait |
 
 use super::cluster::Cluster;
 use super::runner::{Args, Outcome, nodes};
-use flotilla_raft::{Raft, Role};
-use flotilla_types::{Index, Instant};
+use flotilla_raft::{HostCheck, Raft, Role};
+use flotilla_types::{Index, Instant, Level};
 
 pub fn act(cluster: &mut Cluster, verb: &str, args: &mut Args) -> Outcome {
     let id = args.node().map_err(|error| format!("`{verb}`: {error}"))?;
@@ -36,10 +36,13 @@ pub fn act(cluster: &mut Cluster, verb: &str, args: &mut Args) -> Outcome {
         "compact" => cluster.with(id, |server, now, out| {
             server.drop_trailing_entries(now, out)
         }),
-        "found" => cluster.server(id).set_founding_command(args.word()?.into()),
+        "found" => cluster
+            .server(id)
+            .set_founding_command(args.word()?.into(), Level::NEWEST),
         "foreign" => {
             let from = args.take("from").map(|text| text.parse()).transpose()?;
-            cluster.server(id).set_foreign_from(from.map(Index));
+            let check = from.map(Index).map_or_default(HostCheck::DiffersFrom);
+            cluster.server(id).set_host_check(check);
         }
         "promise" => cluster.server(id).keep_promise(args.word()?.parse()?),
         "timer" => return Ok(timer(cluster.server(id), now)),

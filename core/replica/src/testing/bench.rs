@@ -137,7 +137,10 @@ impl TestBench {
                 granted: true,
             }),
             Message::AppendRequest(append) => Message::AppendResponse(AppendResponse {
-                nonce: flotilla_raft::Nonce::None,
+                nonce: append
+                    .entry_ids()
+                    .last()
+                    .map_or(append.nonce, |last| last.nonce),
                 term: append.term,
                 round: append.round,
                 clock: Instant(self.now.0 + self.now.0 * self.peers_fast_percent / 100),
