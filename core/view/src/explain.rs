@@ -28,6 +28,7 @@ pub(crate) mod requests;
 pub(crate) mod server;
 pub(crate) mod shorten;
 mod stalls;
+pub(crate) mod start_check;
 pub(crate) mod world;
 
 pub(crate) use faults::disk_part;

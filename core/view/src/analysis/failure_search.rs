@@ -38,6 +38,7 @@ fn subject(subject: Subject) -> &'static str {
         Subject::Membership => "Membership",
         Subject::Storage => "Storage",
         Subject::Cache => "The cache",
+        Subject::OldDisks => "Old disks",
     }
 }
 

@@ -6,12 +6,14 @@ use crate::model::DecisionView;
 use flotilla_raft::rules::{Election, election};
 use flotilla_raft::{
     AppendRefusal, BugEffect, CampaignReason, ChangeRefusal, CommitReason, Event, FollowReason,
-    InstalledLog, LeaseRefusal, Membership, Raft, Role, RuleDecision, RuleQuestion, VoteRefusal,
+    InstalledLog, LeaseRefusal, Membership, Raft, ReportedEntry, Role, RuleDecision, RuleQuestion,
+    VoteRefusal,
 };
 use flotilla_types::{Index, Instant, KnownBug, Mutants, NodeId, Position, Term};
 
 const PRE_VOTE: &str = "This is about a pre-vote: a trial election by the same rules, which changes no term and binds nobody.";
-const FOREIGN: &str = "The terms are equal, but the entries are from two histories: servers that lost their data have used that term again. A step after this rule treats that as a conflict.";
+pub(super) const FOREIGN: &str = "The terms are equal, but the entries are from two histories: servers that lost their data have used that term again. Each leader marks its entries with a random number, its nonce, and the comparison includes it.";
+const OWN_ELECTION: &str = "A server asks the same of itself before it starts an election.";
 const LONG_LEASE: &str = "An injected bug gives this rule a later end of the lease than is safe.";
 
 /// The server that has decided, after its step. It has the numbers that an event lacks.
@@ -83,6 +85,9 @@ impl Server<'_> {
             Event::VoteRefused { candidate, why } | Event::PreVoteRefused { candidate, why } => {
                 self.vote_refused(*candidate, why)
             }
+            Event::CampaignWithheld { last, reported } => self
+                .behind_report(self.id, *last, *reported)
+                .remark_if(true, OWN_ELECTION),
             Event::VoteCounted { votes, needed, .. }
             | Event::PreVoteCounted { votes, needed, .. } => self.counted(*votes, *needed),
             Event::BecameLeader { votes, .. }
@@ -117,7 +122,28 @@ impl Server<'_> {
                 Reason::VoteOnHold.with(format!("{id} is in incarnation {}", incarnation.0))
             }
             VoteRefusal::WinsTie => Reason::WinsTie.with(format!("{id} comes before {candidate}")),
+            VoteRefusal::MayHaveVoted { term } => {
+                Reason::MayHaveVoted.with(format!("term {term} began before {id}'s start"))
+            }
+            VoteRefusal::BehindReport {
+                candidate_last,
+                reported,
+            } => self.behind_report(candidate, candidate_last, reported),
         }
+    }
+
+    fn behind_report(
+        &self,
+        candidate: NodeId,
+        last: Position,
+        reported: ReportedEntry,
+    ) -> DecisionView {
+        Reason::BehindReport.with(format!(
+            "{candidate}'s log {}, {} reported {}",
+            ends(last),
+            reported.by,
+            entry(reported.entry)
+        ))
     }
 
     /// Explains a counted vote. If it has decided the election, the next event says so.
@@ -161,7 +187,7 @@ impl Server<'_> {
     fn of_log(&self, event: &Event) -> Option<DecisionView> {
         let id = self.id;
         Some(match event {
-            Event::AppendRejected { leader, why } => self.append_refused(*leader, why),
+            Event::AppendRejected { leader, why } => self.append_refused(*leader, why)?,
             Event::EntriesAppended {
                 leader: Some(leader),
                 first,
@@ -217,9 +243,11 @@ impl Server<'_> {
         })
     }
 
-    fn append_refused(&self, leader: NodeId, why: &AppendRefusal) -> DecisionView {
+    /// Returns `None` for an entry that can't be compared, which a step after the rule refuses.
+    fn append_refused(&self, leader: NodeId, why: &AppendRefusal) -> Option<DecisionView> {
         let id = self.id;
-        match *why {
+        Some(match *why {
+            AppendRefusal::Uncompared { .. } => return None,
             AppendRefusal::Missing { previous, last } => Reason::Missing.with(format!(
                 "{id}'s log {}, previous is {}",
                 ends_at(last),
@@ -234,7 +262,7 @@ impl Server<'_> {
                     .with(numbers)
                     .remark_if(held == previous.term, FOREIGN)
             }
-        }
+        })
     }
 
     fn of_read(&self, event: &Event) -> Option<DecisionView> {
@@ -317,7 +345,7 @@ impl Server<'_> {
             BugEffect::Voted { candidate, despite } => self.vote_refused(*candidate, despite),
             BugEffect::RemovedVotersCounted { votes } => self.too_few(votes),
             BugEffect::OlderLeaderFollowed { leader, term } => self.stale(*leader, *term),
-            BugEffect::Appended { leader, despite } => self.append_refused(*leader, despite),
+            BugEffect::Appended { leader, despite } => self.append_refused(*leader, despite)?,
             BugEffect::MatchingEntriesRemoved { first, .. } => Reason::KeepAll.with(format!(
                 "{} has the leader's entry {first} already",
                 self.id
@@ -326,7 +354,9 @@ impl Server<'_> {
                 Reason::NoMajority.with(format!("no majority has stored entry {index}"))
             }
             BugEffect::CommittedOlderTerm { entry } => self.older_term(*entry),
-            BugEffect::CommittedUncompared { index, matched } => {
+            BugEffect::CommittedUncompared { index, matched }
+                if bug != KnownBug::ReadIndexCommitsByTerm =>
+            {
                 Reason::UpToMatch.with(format!("the logs match to {matched}, not to {index}"))
             }
             BugEffect::ReadsUnconfirmed { .. } | BugEffect::ReadJoinedEarlierRound => {
@@ -345,6 +375,12 @@ impl Server<'_> {
             BugEffect::MembersChangedAtOnce => {
                 Reason::Joint.with(format!("at once: {}", list(&self.raft.membership().voters)))
             }
+            BugEffect::CommittedReplaced { first, .. } => {
+                Reason::OtherTerm.with(format!("{} has committed its entry {first}", self.id))
+            }
+            BugEffect::CampaignedBehind { reported } => self
+                .behind_report(self.id, self.raft.log().last(), *reported)
+                .remark_if(true, OWN_ELECTION),
             BugEffect::SuffixKept { first, last } => {
                 Reason::ReplaceLog.with(format!("{} must go", entries(*first, *last)))
             }

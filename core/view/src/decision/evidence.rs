@@ -7,8 +7,8 @@ use crate::events::split_event_id;
 use crate::explain::entries;
 use crate::model::{EventView, Evidence, EvidenceCell, EvidenceLook, EvidenceRow, Tone};
 use flotilla_raft::{
-    AppendRefusal, BugEffect, CommitReason, Event, FollowReason, Log, Message, Raft, Role,
-    VoteRefusal,
+    AppendRefusal, BugEffect, CommitReason, Event, FollowReason, Log, Message, Raft, ReportedEntry,
+    Role, VoteRefusal,
 };
 use flotilla_replica::{Consistency, Event as ReplicaEvent, RequestBody};
 use flotilla_sim::{Node, Payload, Place, SimEventKind, Step, World};
@@ -104,6 +104,29 @@ impl Decider<'_> {
                 candidate,
                 why: VoteRefusal::LogBehind { candidate_last, .. },
             } => self.vote(*candidate, *candidate_last, "pre-vote"),
+            Event::VoteRefused {
+                candidate,
+                why:
+                    VoteRefusal::BehindReport {
+                        candidate_last,
+                        reported,
+                    },
+            } => self
+                .report(*candidate, *candidate_last, *reported)
+                .with_verdict(Tone::Bad, format!("No. So {candidate} gets no vote.")),
+            Event::PreVoteRefused {
+                candidate,
+                why:
+                    VoteRefusal::BehindReport {
+                        candidate_last,
+                        reported,
+                    },
+            } => self
+                .report(*candidate, *candidate_last, *reported)
+                .with_verdict(Tone::Bad, format!("No. So {candidate} gets no pre-vote.")),
+            Event::CampaignWithheld { last, reported } => self
+                .report(self.id, *last, *reported)
+                .with_verdict(Tone::Warn, "No. So I start no election."),
             Event::PreVoteGranted { candidate, .. } => {
                 self.vote(*candidate, self.last_of_pre_candidate()?, "pre-vote")
             }
@@ -123,6 +146,13 @@ impl Decider<'_> {
             Event::StaleTermRefused { from, term } => self
                 .terms(*from, *term)
                 .with_verdict(Tone::Bad, "Mine is. So I reject the message."),
+            Event::AppendRejected {
+                leader,
+                why: AppendRefusal::TermConflict { previous, held },
+            } if *held == previous.term => self.append(*leader, *previous).with_verdict(
+                Tone::Bad,
+                "Mine has another nonce. So I reject the message.",
+            ),
             Event::AppendRejected { leader, why } => self
                 .append(*leader, previous_entry(why))
                 .with_verdict(Tone::Bad, "No. So I reject the message."),
@@ -203,6 +233,28 @@ impl Decider<'_> {
             Tone::Plain,
             format!("{newer}. So {candidate} gets my {vote}."),
         )
+    }
+
+    /// Builds the card for a candidate's `last` entry, beside one that a voter has reported.
+    fn report(&self, candidate: NodeId, last: Position, reported: ReportedEntry) -> Evidence {
+        let row = |server: NodeId, verb: &str, end: Position| EvidenceRow {
+            name: self.name(server),
+            cells: Vec::new(),
+            note: match end.index {
+                Index::ZERO => "empty".into(),
+                index => format!("{verb} {index} of term {}", end.term),
+            },
+        };
+        let rows = [
+            row(reported.by, "reported", reported.entry),
+            row(candidate, "ends at", last),
+        ];
+        let subject = if candidate == self.id {
+            "Do I".into()
+        } else {
+            format!("Does {candidate}")
+        };
+        self.card(&format!("{subject} have what was reported?"), rows)
     }
 
     fn append(&self, leader: NodeId, previous: Position) -> Evidence {
@@ -460,8 +512,9 @@ impl Evidence {
 }
 
 fn previous_entry(why: &AppendRefusal) -> Position {
-    let (AppendRefusal::Missing { previous, .. } | AppendRefusal::TermConflict { previous, .. }) =
-        why;
+    let (AppendRefusal::Missing { previous, .. }
+    | AppendRefusal::TermConflict { previous, .. }
+    | AppendRefusal::Uncompared { previous }) = why;
     *previous
 }
 

@@ -21,11 +21,15 @@ pub(super) fn compared(id: NodeId, conflict: &CommittedConflict) -> Compared {
         let question = format!("Can my snapshot have {leader}'s entry {}?", sent.index);
         (Reason::LaterTerm, question, "snapshot", "ends at")
     };
-    let decision = reason.with(format!(
-        "{leader} has {}, {id}'s committed data {own} {}",
-        entry(sent),
-        entry(held)
-    ));
+    // Two entries at one position differ in their leaders' nonces.
+    let other = if sent == held { "another " } else { "" };
+    let decision = reason
+        .with(format!(
+            "{leader} has {}, {id}'s committed data {own} {other}{}",
+            entry(sent),
+            entry(held)
+        ))
+        .remark_if(sent == held, super::events::FOREIGN);
 
     let row = |name: String, note: String| EvidenceRow {
         name,
@@ -39,7 +43,7 @@ pub(super) fn compared(id: NodeId, conflict: &CommittedConflict) -> Compared {
         ),
         row(
             name.into(),
-            format!("{own} {} of term {}", held.index, held.term),
+            format!("{own} {other}{} of term {}", held.index, held.term),
         ),
     ];
     let card = Evidence::asking(id, question, rows);

@@ -48,6 +48,11 @@ reasons! {
         VoteOnHold: "VoteOnHold", RecoveryClampsCommit;
         HasVote: "Ok";
     }
+    heed_reports {
+        MayHaveVoted: "MayHaveVoted", IgnoresReportedTerm;
+        BehindReport: "BehindReport", IgnoresReportedEntries;
+        NoReportAgainst: "Ok";
+    }
     break_tie {
         WinsTie: "WinsTie";
         NoTie: "Ok";
@@ -68,7 +73,7 @@ reasons! {
         KeepAll: "KeepAll", TruncatesOnEveryAppend;
     }
     keep_committed {
-        OtherTerm: "OtherTerm";
+        OtherTerm: "OtherTerm", ReplacesCommitted;
         LaterTerm: "LaterTerm";
         NoContradiction: "Ok";
     }

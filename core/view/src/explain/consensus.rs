@@ -3,13 +3,16 @@
 
 use super::{
     Explanation, count, detail, dissertation, ends, ends_at, entries, entry, injected_bugs, leases,
-    links, list, membership, ms, number, paper, rejoin, span, story, trace,
+    links, list, membership, ms, number, paper, rejoin, span, start_check, story, trace,
 };
 use flotilla_raft::{
     AppendRefusal, CampaignReason, CommitReason, Event, FollowReason, InstalledLog,
     StickinessReason, VoteRefusal,
 };
 use flotilla_types::{Index, NodeId, Position, Term};
+
+/// Introduces the nonce, in the few explanations where it decides something.
+const NONCE: &str = "Each leader marks its entries with a random number, its nonce.";
 
 pub(super) fn explain(node: NodeId, event: &Event) -> Explanation {
     match event {
@@ -136,11 +139,15 @@ pub(super) fn explain(node: NodeId, event: &Event) -> Explanation {
                 Some(format!("Its log now ends at {}.", entry(*last))),
             )
         }
-        // Equal terms mean that the entries matched the leader's. Only an injected bug removes such
-        // entries, so no rule is cited.
+        // With equal terms, either the nonces differ, or an injected bug removes matching entries.
         Event::LogTruncated { first, last, term } if first.term == *term => {
             let removed = entries(first.index, last.index);
-            story("truncated", format!("{node} removes {removed}."), None)
+            let reason = format!(
+                "{node}'s entry {} and the leader's are both from term {term}. Such entries differ \
+                 only if lost data has given the term two leaders.",
+                first.index
+            );
+            story("truncated", format!("{node} removes {removed}."), Some(reason))
         }
         Event::LogTruncated { first, last, term } => {
             let others = if first.index == last.index {
@@ -166,6 +173,19 @@ pub(super) fn explain(node: NodeId, event: &Event) -> Explanation {
             follower,
             matched,
             last,
+        } if matched <= last => story(
+            "acknowledged-beyond-log",
+            format!("{node} doesn't count {follower}'s answer: they have different entries {matched}."),
+            Some(format!(
+                "{NONCE} {follower}'s entry {matched} has another nonce than {node}'s. So disks \
+                 have lost data."
+            )),
+        )
+        .by("Log Matching", &paper("5.3")),
+        Event::ForeignAcknowledgement {
+            follower,
+            matched,
+            last,
         } => story(
             "acknowledged-beyond-log",
             format!("{follower} confirms more entries than {node} has."),
@@ -174,6 +194,34 @@ pub(super) fn explain(node: NodeId, event: &Event) -> Explanation {
             )),
         )
         .by("Leader Completeness", &paper("5.4")),
+        Event::RivalLeader {
+            leader,
+            rival,
+            term,
+        } => story(
+            "rival-leader",
+            format!("{node} ignores {rival}: term {term} already has a leader."),
+            Some(format!(
+                "Both {leader} and {rival} act as its leader. So disks have lost votes, or the \
+                 servers disagree on who the voters are."
+            )),
+        )
+        .by("One leader per term", &paper("5.2")),
+        Event::FollowerProbed {
+            follower,
+            refused,
+            next,
+            ..
+        } if *next > refused.index => detail(
+            "probe",
+            format!("{node} goes forward, and will send its entries from {next} on."),
+            Some(format!(
+                "{follower} could not compare {} with its own. So {node} goes on from where the \
+                 shorter log ends.",
+                entry(*refused)
+            )),
+        )
+        .by("Consistency check", &paper("5.3")),
         Event::FollowerProbed {
             follower,
             refused,
@@ -183,7 +231,10 @@ pub(super) fn explain(node: NodeId, event: &Event) -> Explanation {
             "probe",
             format!("{node} goes back, and sends its entries from {next} on."),
             Some(match conflicting {
-                None => format!("{follower}'s log ends before {}.", entry(*refused)),
+                None => format!(
+                    "{follower} lacks {}, and has nothing that matches from entry {next} on.",
+                    entry(*refused)
+                ),
                 Some(held) => format!(
                     "{follower} lacks {}: its entries from {} on are from term {}.",
                     entry(*refused),
@@ -268,6 +319,15 @@ pub(super) fn explain(node: NodeId, event: &Event) -> Explanation {
             )),
         )
         .by("Log compaction", &paper("7")),
+        Event::SnapshotSendCanceled { follower, matched } => detail(
+            "snapshot-canceled",
+            format!("{node} stops sending {follower} the snapshot: entries are enough."),
+            Some(format!(
+                "A late answer shows that {follower} has stored entry {matched}. {node}'s log still \
+                 has all entries after it."
+            )),
+        )
+        .by("Log compaction", &paper("7")),
         Event::SnapshotReceiveStarted {
             leader,
             covers,
@@ -290,7 +350,8 @@ pub(super) fn explain(node: NodeId, event: &Event) -> Explanation {
             "snapshot-ignored",
             format!("{node} doesn't need the snapshot: it has committed those entries."),
             Some(format!(
-                "The snapshot covers everything up to {}, and {node} has committed entry {commit}.",
+                "The snapshot covers everything up to {}, and {node} has committed entry {commit}. \
+                 It acknowledges only what the snapshot covers.",
                 entry(*covers)
             )),
         )
@@ -407,6 +468,16 @@ pub(super) fn explain(node: NodeId, event: &Event) -> Explanation {
             matched,
             last,
         } => rejoin::restored(*address, *matched, *last),
+        Event::StartCheckBegan { voters, wait } => start_check::began(node, voters, *wait),
+        Event::LogReported { from, report } => start_check::report(node, *from, report),
+        Event::IgnoredAtStart { from } => start_check::ignored(node, *from),
+        Event::ReportsCollected {
+            silent,
+            term,
+            behind,
+        } => start_check::collected(node, silent, *term, *behind),
+        Event::CampaignWithheld { last, reported } => start_check::withheld(node, *last, *reported),
+        Event::StartCheckEnded { last } => start_check::ended(node, *last),
         Event::KnownBug { mutant, effect } => injected_bugs::consensus(node, *mutant, effect),
         Event::RuleDiffers(decision) => super::custom_rules::decision(node, decision),
     }
@@ -619,6 +690,31 @@ pub(super) fn refusal(
             "A split vote needs another election",
             paper("5.2"),
         ),
+        VoteRefusal::MayHaveVoted { term } => (
+            "it may have voted already".into(),
+            format!(
+                "Term {term} had begun when {node} started. If its disk is an old copy, it may have \
+                 forgotten a vote in that term."
+            ),
+            start_check::RULE,
+            start_check::SOURCE.into(),
+        ),
+        VoteRefusal::BehindReport {
+            candidate_last,
+            reported,
+        } => (
+            format!(
+                "{candidate} lacks {}'s entry {}",
+                reported.by, reported.entry.index
+            ),
+            format!(
+                "{}, and {candidate}'s log {}. {node} may have stored that entry and lost it.",
+                start_check::reported(*reported),
+                ends(*candidate_last)
+            ),
+            start_check::RULE,
+            start_check::SOURCE.into(),
+        ),
     }
 }
 
@@ -680,7 +776,16 @@ fn rejected(node: NodeId, leader: NodeId, why: &AppendRefusal) -> Explanation {
         AppendRefusal::TermConflict { previous, held } if *held == previous.term => (
             format!("its entry {} is from another history", previous.index),
             format!(
-                "Both entries are from term {held}, but servers that lost their data have used that term again."
+                "Both entries are from term {held}, but servers that lost their data have used that \
+                 term again. {NONCE} That tells the entries apart."
+            ),
+        ),
+        AppendRefusal::Uncompared { previous } => (
+            format!("it can't compare entry {}", previous.index),
+            format!(
+                "{node} can't tell whether it has the same {}. It acknowledges only what it has \
+                 compared, so {leader} must name another entry.",
+                entry(*previous)
             ),
         ),
         AppendRefusal::TermConflict { previous, held } => (

@@ -43,6 +43,14 @@ pub(super) fn consensus(node: NodeId, mutant: KnownBug, effect: &BugEffect) -> E
                     previous.index
                 )
             }
+            AppendRefusal::Uncompared { previous } => format!(
+                "{node} accepts {leader}'s entries, although it can't compare entry {}.",
+                previous.index
+            ),
+            AppendRefusal::TermConflict { previous, held } if *held == previous.term => format!(
+                "{node} accepts {leader}'s entries, but its entry {} is from another history.",
+                previous.index
+            ),
             AppendRefusal::TermConflict { previous, .. } => format!(
                 "{node} accepts {leader}'s entries, but its entry {} is from another term.",
                 previous.index
@@ -54,6 +62,11 @@ pub(super) fn consensus(node: NodeId, mutant: KnownBug, effect: &BugEffect) -> E
         }
         BugEffect::AcknowledgedUnstored { leader, index } => {
             format!("{node} tells {leader} that entry {index} is stored, before it is.")
+        }
+        BugEffect::AcknowledgedUncompared { index, .. }
+            if mutant == KnownBug::AcknowledgesWholeSnapshot =>
+        {
+            format!("{node} acknowledges entry {index} without comparing it with the leader's.")
         }
         BugEffect::AcknowledgedUncompared { index, matched } => format!(
             "{node} acknowledges entry {index}, but matches the leader only up to entry {matched}."
@@ -68,6 +81,11 @@ pub(super) fn consensus(node: NodeId, mutant: KnownBug, effect: &BugEffect) -> E
             "{node} commits entry {}, although it is from an older term.",
             entry.index
         ),
+        BugEffect::CommittedUncompared { index, .. }
+            if mutant == KnownBug::ReadIndexCommitsByTerm =>
+        {
+            format!("{node} commits its entry {index} only because it has the leader's term.")
+        }
         BugEffect::CommittedUncompared { index, matched } => format!(
             "{node} commits entry {index}, but matches the leader only up to entry {matched}."
         ),
@@ -115,6 +133,23 @@ pub(super) fn consensus(node: NodeId, mutant: KnownBug, effect: &BugEffect) -> E
         BugEffect::TimersRestarted => {
             format!("{node} restarts its timers, and forgets how long it has already waited.")
         }
+        BugEffect::CommittedReplaced { first, commit } => {
+            let committed = entries(*first, *commit);
+            format!("{node} lets the leader replace its committed {committed}.")
+        }
+        BugEffect::NonceRepeats { term } => {
+            format!("{node} picks the nonce that any other leader of term {term} would pick.")
+        }
+        BugEffect::DiskTrusted => {
+            format!("{node} trusts its disk, without asking the other voters what they have.")
+        }
+        BugEffect::ReportedTermIgnored { reported } => {
+            format!("{node} stays in its term, although a voter has reported term {reported}.")
+        }
+        BugEffect::CampaignedBehind { reported } => format!(
+            "{node} asks for votes, although it lacks {}'s entry {}.",
+            reported.by, reported.entry.index
+        ),
         BugEffect::OldEntriesKept { covers } => {
             let covered = covers.index;
             format!(
@@ -129,6 +164,7 @@ pub(super) fn consensus(node: NodeId, mutant: KnownBug, effect: &BugEffect) -> E
             | BugEffect::CommittedUnstored { .. }
             | BugEffect::OlderLeaderFollowed { .. }
             | BugEffect::PiecesRepeated { .. }
+            | BugEffect::ReportedTermIgnored { .. }
     );
     explain(mutant, caption, is_frequent)
 }

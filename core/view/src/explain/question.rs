@@ -60,7 +60,18 @@ fn of_raft(event: &Raft) -> Option<String> {
         Raft::LogTruncated { first, last, .. } => {
             format!("remove {}", entries(first.index, last.index))
         }
+        Raft::FollowerProbed { next, refused, .. } if *next > refused.index => {
+            format!("go forward to entry {next}")
+        }
         Raft::FollowerProbed { next, .. } => format!("go back to entry {next}"),
+        Raft::RivalLeader { rival, .. } => format!("ignore {rival}"),
+        Raft::StartCheckBegan { .. } => "ask the other voters".into(),
+        Raft::LogReported { from, .. } => format!("get a report from {from}"),
+        Raft::IgnoredAtStart { from } => format!("ignore a message from {from}"),
+        Raft::ReportsCollected { .. } => "stop waiting for reports".into(),
+        Raft::CampaignWithheld { .. } => "start no election".into(),
+        Raft::StartCheckEnded { .. } => "trust its log again".into(),
+        Raft::SnapshotSendCanceled { .. } => "stop sending the snapshot".into(),
         Raft::ForeignAcknowledgement { follower, .. } => format!("doubt {follower}'s answer"),
         Raft::CommitAdvanced {
             why: CommitReason::LeaderCommit { .. },

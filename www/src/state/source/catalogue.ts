@@ -25,6 +25,7 @@ const RAFT_RULES: Readonly<Record<string, Rule>> = {
   change: { subject: 'a change of members', keywords: 'configuration joint consensus' },
   stick_to_leader: { subject: 'sticking to a leader', keywords: 'stickiness vote' },
   hold_vote: { subject: 'a vote on hold', keywords: 'incarnation lost data' },
+  heed_reports: { subject: 'reports after a start', keywords: 'old disk start check vote' },
   break_tie: { subject: 'breaking a tie', keywords: 'split pre-vote' },
 };
 

@@ -71,7 +71,12 @@ pub(super) fn repair(moment: &Moment, server: NodeId, raft: &Event) -> Option<St
             let fact = rejection(moment, server, *leader, why)?;
             StepDraft::new(fact).about(format!("{server} rejects {leader}"))
         }
-        Event::FollowerProbed { follower, next, .. } if *next >= log.first() => {
+        Event::FollowerProbed {
+            follower,
+            next,
+            refused,
+            ..
+        } if (log.first()..=refused.index).contains(next) => {
             let fact = Fact::GoesBack {
                 leader: server,
                 follower: *follower,
@@ -147,6 +152,7 @@ fn rejection(
             expected: previous,
             held,
         }),
+        AppendRefusal::Uncompared { .. } => None,
     }
 }
 
