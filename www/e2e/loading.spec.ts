@@ -113,18 +113,22 @@ for (const [width, height] of [
 
 test('the first card keeps the focus and a press while the page loads', async ({ page, host }) => {
   const start = page.getByRole('button', { name: 'Start the tour' });
-  const loadWhile = async (act: () => Promise<void>) => {
-    const release = await holdBack(page, /\/page-[^/]*\.js$/);
+  const loadWhile = async (script: RegExp, act: () => Promise<void>) => {
+    const release = await holdBack(page, script);
     await page.goto(host.address, { waitUntil: 'commit' });
     await act();
     await release();
     await expect(server(page, 1)).toBeVisible();
   };
+  const pageScript = /\/page-[^/]*\.js$/;
 
-  await loadWhile(() => start.focus());
-  await expect(start).toBeFocused();
+  // The card's own script is in the entry, and may come before or after the visitor acts.
+  for (const script of [/\/index-[^/]*\.js$/, pageScript]) {
+    await loadWhile(script, () => start.focus());
+    await expect(start).toBeFocused();
+  }
 
-  await loadWhile(async () => {
+  await loadWhile(pageScript, async () => {
     await start.hover();
     await page.mouse.down();
   });

@@ -1,8 +1,9 @@
 //! Restores three simulated servers in every way. This file compares their disks, `running.rs`
-//! starts them all, and `returning.rs` has single cases.
+//! starts them all, and `returning.rs` and `reused_terms.rs` have single cases.
 
 mod restore;
 mod returning;
+mod reused_terms;
 mod running;
 
 use flotilla_core::replica::{Comparison, DiskHistory, Doubt};

@@ -231,7 +231,7 @@ fn a_repeatable_heartbeat_names_what_the_follower_has_acknowledged() {
     }
 
     let expected = AppendRequest {
-        nonce: Nonce::Forgotten,
+        nonce: Nonce::None,
         term: Term(2),
         previous: at(1, 1),
         entries: Vec::new(),

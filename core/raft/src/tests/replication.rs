@@ -59,9 +59,12 @@ fn a_follower_whose_snapshot_is_ahead_of_its_leader_stops() {
     cluster.elect(N1);
     *cluster.server(N3) = with_snapshot(N3);
 
+    // N3 can't compare the entry of the first heartbeat, so the second names the leader's last.
     cluster.isolated.clear();
-    cluster.wake(N1);
-    cluster.deliver();
+    for _ in 0..2 {
+        cluster.wake(N1);
+        cluster.deliver();
+    }
 
     let conflict = CommittedConflict {
         leader: N1,

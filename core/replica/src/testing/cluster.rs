@@ -10,7 +10,7 @@ use bytes::Bytes;
 use flotilla_cache::{Answer, Apply, Command, Operation, Query, RedisCommand, Sequence, SessionId};
 use flotilla_raft::Message;
 use flotilla_storage::{Disk, DiskError, FileInfo, read_snapshot_piece, supersede};
-use flotilla_types::{CalendarTime, Duration, Incarnation, Instant, Mutants, NodeId};
+use flotilla_types::{CalendarTime, Duration, Incarnation, Instant, Level, Mutants, NodeId};
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
@@ -94,7 +94,14 @@ pub(crate) struct TestCluster {
 impl TestCluster {
     /// Starts a cluster in which server 1 leads.
     pub(crate) fn new(servers: u32) -> TestCluster {
-        let mut config = Config::default();
+        TestCluster::at_level(servers, Level::NEWEST)
+    }
+
+    pub(crate) fn at_level(servers: u32, level: Level) -> TestCluster {
+        let mut config = Config {
+            level,
+            ..Config::default()
+        };
         config.cache.capacity_bytes = 1 << 30;
         config.cache.value_bytes = 16 << 20;
         config.cache.batch_bytes = 32 << 20;

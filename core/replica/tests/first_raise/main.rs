@@ -98,7 +98,7 @@ fn raise_without(cluster: &mut Cluster, dead: NodeId) {
     for node in NODES.into_iter().filter(|node| *node != dead) {
         cluster.start(node);
     }
-    cluster.run_until(Cluster::is_raised);
+    cluster.run_until(|cluster| cluster.is_raised() && cluster.leader().is_some());
     cluster.run_for(Duration::millis(1_200));
 }
 
@@ -340,6 +340,23 @@ fn a_backup_of_every_old_level_is_raised_and_its_keys_keep_their_lifetimes() {
             (3_590..3_600).contains(&seconds),
             "{seconds} s at level {level}"
         );
+    }
+}
+
+#[test]
+fn a_restored_server_that_starts_after_a_compaction_keeps_its_files_out_of_quarantine() {
+    for level in [Level::OLDEST, Level::NEWEST] {
+        let mut cluster = restored(level);
+        cluster.config.raft.trailing_entries = 0;
+        raise_without(&mut cluster, NodeId(3));
+        cluster.take_snapshots();
+        cluster.run_for(Duration::millis(100));
+
+        cluster.start(NodeId(3));
+        cluster.run_for(Duration::secs(1));
+        let late = &cluster.running[&NodeId(3)];
+        assert!(late.raft().log().base().index > Index(3));
+        assert_eq!(late.quarantine().bytes(), 0, "level {level}");
     }
 }
 

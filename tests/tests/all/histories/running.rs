@@ -4,6 +4,7 @@ use super::restore::{
     END, Keys, RESTORED_AT, Restore, SERVERS, Start, Stop, all_keys, applied_keys, committed_keys,
     histories, history, rescued_keys,
 };
+use flotilla_core::raft::Event as RaftEvent;
 use flotilla_core::replica::{Comparison, Event, Replica, Side};
 use flotilla_core::sim::{Place, Scenario, SimEventKind, World};
 use flotilla_core::storage::Disk as _;
@@ -182,7 +183,16 @@ impl Observer {
                     (Place::Node(node), SimEventKind::Replica(Event::ReadServed { .. })) => {
                         Observer::check_read(&world, node)?
                     }
-                    (_, SimEventKind::Replica(Event::TermReused { .. })) => self.replacements += 1,
+                    (
+                        _,
+                        SimEventKind::Replica(Event::Raft(RaftEvent::LogTruncated {
+                            first,
+                            term,
+                            ..
+                        })),
+                    ) => {
+                        self.replacements += u32::from(first.term == *term);
+                    }
                     _ => {}
                 }
             }

@@ -25,9 +25,15 @@ export function watchChoice(onChosen: () => void): void {
   if (chosenControl()) onChosen();
 }
 
-/** The controls that the pointer holds down, and that had the focus last. */
-let pressed: HTMLElement | undefined;
-let focused: HTMLElement | undefined;
+const controlWith = (state: string): HTMLElement | undefined =>
+  firstCard.querySelector<HTMLElement>(`[data-choice]${state}`) ?? undefined;
+
+/**
+ * The controls that the pointer holds down, and that had the focus last. The card is usable before
+ * this file arrives, so either may have begun already.
+ */
+let pressed = controlWith(':active');
+let focused = controlWith(':focus');
 
 const controlOf = ({ target }: Event): HTMLElement | undefined =>
   (target instanceof Element && target.closest<HTMLElement>('[data-choice]')) || undefined;

@@ -1,6 +1,6 @@
 use crate::testing::cluster::TestCluster;
 use crate::{Input, NotReady, PeerReport, Readiness};
-use flotilla_types::Duration;
+use flotilla_types::{Duration, Level};
 
 /// Lets n3 miss the leader's messages for longer than an election timeout.
 fn cut_off_n3(cluster: &mut TestCluster) {
@@ -11,18 +11,33 @@ fn cut_off_n3(cluster: &mut TestCluster) {
 
 #[test]
 fn an_append_confirms_a_returning_follower_without_any_status() {
-    let mut cluster = TestCluster::new(3);
-    cut_off_n3(&mut cluster);
-    assert!(!cluster.replica(3).is_confirmed());
+    for level in [Level::TEN, Level::ELEVEN] {
+        let mut cluster = TestCluster::at_level(3, level);
+        cut_off_n3(&mut cluster);
+        assert!(!cluster.replica(3).is_confirmed());
 
-    cluster.server(3).late_questions = Some(Vec::new());
-    cluster.wait(Duration::millis(100));
-    assert!(cluster.replica(3).is_confirmed());
+        cluster.server(3).late_questions = Some(Vec::new());
+        cluster.wait(Duration::millis(100));
+        assert!(cluster.replica(3).is_confirmed());
+    }
+}
+
+#[test]
+fn without_a_proof_a_follower_takes_only_entries_that_follow_one_with_a_nonce() {
+    for level in [Level::TEN, Level::ELEVEN] {
+        let mut cluster = TestCluster::at_level(3, level);
+        cluster.server(3).gets_no_proofs = true;
+        cluster.write(&["SET", "color", "blue"]);
+        cluster.wait(Duration::millis(100));
+
+        let [of_leader, own] = [1, 3].map(|id| cluster.replica(id).raft().log().last());
+        assert_eq!(own == of_leader, level == Level::ELEVEN);
+    }
 }
 
 #[test]
 fn a_ruling_from_an_earlier_return_confirms_nothing() {
-    let mut cluster = TestCluster::new(3);
+    let mut cluster = TestCluster::at_level(3, Level::TEN);
     cluster.server(3).gets_no_proofs = true;
     let rulings_of_return = |cluster: &mut TestCluster| {
         cut_off_n3(cluster);
@@ -44,7 +59,7 @@ fn a_ruling_from_an_earlier_return_confirms_nothing() {
 
 #[test]
 fn a_follower_needs_a_match_with_the_leader_of_the_very_next_term() {
-    let mut cluster = TestCluster::new(3);
+    let mut cluster = TestCluster::at_level(3, Level::TEN);
     cluster.server(3).gets_no_proofs = true;
     let term = cluster.replica(3).term();
     cluster.server(3).late_questions = Some(Vec::new());

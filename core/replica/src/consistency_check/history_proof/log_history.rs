@@ -159,7 +159,7 @@ impl LogHistory {
 
 #[cfg(test)]
 mod tests {
-    use super::{AppliedDigest, FoundingEntry, LogHistory};
+    use super::{AppliedDigest, FoundingEntry, LogHistory, Mark, TermHistory};
     use flotilla_raft::{Entry, Log, Membership, Nonce, Payload};
     use flotilla_types::{Index, NodeId, Position, Term};
     use std::sync::Arc;
@@ -188,6 +188,32 @@ mod tests {
         let mut history = LogHistory::default();
         history.look_ahead(&log, founding, Index::ZERO, AppliedDigest::default());
         history
+    }
+
+    #[test]
+    fn trimmed_marks_agree_with_those_of_a_snapshot() {
+        // Term 2 begins with two changes of members. The log drops each later term's entries.
+        let mut log = Log::new(Position::ZERO, entries("-12a"));
+        let mut trimmed = history("-12a");
+        let mut all = trimmed.marks.to_vec();
+        for term in (3..300).map(Term) {
+            for is_command in [false, true] {
+                let position = Position::new(term, log.last().index.next());
+                log = Log::new(position, []);
+                let mark = Mark {
+                    position,
+                    is_command,
+                    digest: 0,
+                };
+                trimmed.add(mark, &log);
+                all.push(mark);
+
+                let whole = TermHistory::of_marks(all.iter().copied());
+                let difference = trimmed.terms().first_difference(position.index, &whole);
+                assert_eq!(difference, None, "{position}");
+            }
+        }
+        assert!(trimmed.marks.len() < all.len());
     }
 
     #[test]
