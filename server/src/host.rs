@@ -52,6 +52,8 @@ pub enum End {
     /// The server has no entries yet, and has learned that another number of servers founded the
     /// cluster.
     OtherFounders(u32),
+    /// The server's directory was prepared for a new cluster, but this other server has entries.
+    ClusterExists(NodeId),
     Failed(String),
 }
 
@@ -218,6 +220,9 @@ impl Host {
 
     /// Returns why the loop must end, if it must.
     fn end(&mut self) -> Option<End> {
+        if let Some(end) = self.admin.advance_roll_call(self.core.now()) {
+            return Some(end);
+        }
         let replica = self.core.replica();
         if let Some(why) = self.admin.lost_directory() {
             return Some(End::Failed(why));
@@ -294,7 +299,7 @@ impl Host {
             } => {
                 self.forwarders.insert(from, (connection, link));
             }
-            Event::Message(_) if self.admin.other_founders.is_some() => {}
+            Event::Message(_) if self.admin.holds_messages() => {}
             Event::Message(envelope) => self.inputs.push(Input::Message(envelope)),
             Event::Complete(envelope) => self.send(envelope),
             Event::Model(response) => self.inputs.push(Input::Model(response)),

@@ -7,15 +7,17 @@
 //!
 //! All of this comes before the first entry. `bootstrap_id.rs` continues from there.
 //! `restore.rs` bootstraps from a backup instead, and `seed_log.rs` from a scenario's log.
+//! `roll_call.rs` checks a directory that an operator has prepared with `init` or `restore`.
 
 pub(crate) mod bootstrap_id;
 pub(crate) mod history_name;
 pub(crate) mod restore;
+pub(crate) mod roll_call;
 pub(crate) mod seed_log;
 
 use crate::io::peer_report::PeerReport;
 use crate::monitoring::Alert;
-use flotilla_storage::{is_snapshot_file, segment_sequence};
+use flotilla_storage::{is_snapshot_file, is_stop_record, segment_sequence};
 use flotilla_types::{Index, NodeId};
 use std::collections::BTreeSet;
 
@@ -32,6 +34,7 @@ impl Bootstrap {
     pub fn is_data(name: &str) -> bool {
         segment_sequence(name).is_some()
             || is_snapshot_file(name)
+            || is_stop_record(name)
             || name.contains(".quarantine")
             || name.starts_with("superseded")
             || name.starts_with("diverged")

@@ -3,7 +3,8 @@
 //!
 //! Histories fork only after a majority has lost data, usually because it was restored from old
 //! copies. Such a majority uses terms and indexes again, so this module compares digests of the
-//! entries themselves. It needs no cache, and writes nothing.
+//! entries themselves. It needs no cache, and writes nothing. Disks that can't be compared are
+//! never assumed to agree: each is on a side of its own.
 //!
 //! `disk_history.rs` reads one disk. Start with [`Comparison::of`].
 
@@ -12,6 +13,7 @@ mod disk_history;
 pub use disk_history::DiskHistory;
 
 use flotilla_types::{Index, NodeId};
+use serde::Serialize;
 use std::cmp::Reverse;
 use std::ops::RangeInclusive;
 
@@ -20,9 +22,18 @@ use std::ops::RangeInclusive;
 pub struct Comparison {
     /// The histories, the one with the most committed entries first.
     pub sides: Vec<Side>,
-    /// The first entry at which two sides differ is in this range. `None` if there is one side.
+    /// The first entry at which two sides differ is in this range. `None` if none is known.
     pub fork: Option<RangeInclusive<Index>>,
     pub doubts: Vec<Doubt>,
+}
+
+/// Whether the disks share one history.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum Verdict {
+    OneHistory,
+    Conflict,
+    CannotTell,
 }
 
 /// One history.
@@ -42,7 +53,8 @@ pub struct Side {
 /// Something that the disks don't show.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Doubt {
-    /// One disk ends before the oldest entry that the other one knows anything of.
+    /// These disks are on different sides only because they can't be compared: one ends before the
+    /// oldest entry that the other one knows anything of.
     TooFarApart { disk: usize, other: usize },
     /// From this index on, a disk has other entries than its side, and doesn't record them as
     /// committed. That is usual in Raft, but the commit index reaches a disk a little late.
@@ -67,13 +79,10 @@ impl Comparison {
         let mut order = Vec::from_iter((0..disks.len()).filter(|disk| !disks[*disk].is_empty()));
         order.sort_by_key(|disk| Reverse((disks[*disk].commit, disks[*disk].last)));
 
-        // A disk begins a side if it contradicts all that have more committed entries.
+        // A disk begins a side unless it is known to agree with one that has more committed entries.
         let mut heads: Vec<usize> = Vec::new();
         for disk in order {
-            if heads
-                .iter()
-                .all(|head| fork(&disks[*head], &disks[disk]).is_some())
-            {
+            if !heads.iter().any(|head| agree(&disks[*head], &disks[disk])) {
                 heads.push(disk);
             }
         }
@@ -86,8 +95,17 @@ impl Comparison {
         let sides = Vec::from_iter(heads.iter().map(|head| Side::of(disks, *head, is_forked)));
         Comparison {
             fork: forks.min_by_key(|range| *range.end()),
-            doubts: doubts(disks, &sides),
+            doubts: doubts(disks, &heads, &sides),
             sides,
+        }
+    }
+
+    #[must_use]
+    pub fn verdict(&self) -> Verdict {
+        match self.fork {
+            Some(_) => Verdict::Conflict,
+            None if self.sides.len() > 1 => Verdict::CannotTell,
+            None => Verdict::OneHistory,
         }
     }
 }
@@ -96,8 +114,7 @@ impl Side {
     /// Collects the side of `head`, which has its most committed entries.
     fn of(disks: &[DiskHistory], head: usize, is_forked: bool) -> Side {
         let commit = disks[head].commit;
-        let belongs =
-            |disk: &usize| !disks[*disk].is_empty() && fork(&disks[head], &disks[*disk]).is_none();
+        let belongs = |disk: &usize| !disks[*disk].is_empty() && agree(&disks[head], &disks[*disk]);
         let members = Vec::from_iter((0..disks.len()).filter(belongs));
         let is_complete = |disk: usize| disks[disk].has_same(&disks[head], commit) == Some(true);
 
@@ -125,6 +142,18 @@ impl Side {
             most_complete,
             commit,
         }
+    }
+}
+
+/// Tells whether two disks are known to differ at most in entries that Raft may replace.
+fn agree(one: &DiskHistory, other: &DiskHistory) -> bool {
+    match relation(one, other) {
+        Relation::Prefix => true,
+        Relation::Differ(_) => {
+            let committed = one.commit.min(other.commit);
+            one.has_same(other, committed) == Some(true) && fork(one, other).is_none()
+        }
+        Relation::Unknown => false,
     }
 }
 
@@ -167,22 +196,27 @@ fn relation(one: &DiskHistory, other: &DiskHistory) -> Relation {
     Relation::Differ(if is_exact { differs } else { Index(1) }..=differs)
 }
 
-fn doubts(disks: &[DiskHistory], sides: &[Side]) -> Vec<Doubt> {
+/// Lists what the disks don't show. `heads` has the disk that begins each side.
+fn doubts(disks: &[DiskHistory], heads: &[usize], sides: &[Side]) -> Vec<Doubt> {
     let mut doubts = Vec::new();
+    for (place, &disk) in heads.iter().enumerate() {
+        for &other in &heads[..place] {
+            if fork(&disks[disk], &disks[other]).is_none() {
+                doubts.push(Doubt::TooFarApart { disk, other });
+            }
+        }
+    }
     for side in sides {
         let other = side.most_complete;
         let of_disks =
             side.disks
                 .iter()
                 .filter_map(|&disk| match relation(&disks[disk], &disks[other]) {
-                    Relation::Prefix => None,
+                    Relation::Prefix | Relation::Unknown => None,
                     Relation::Differ(range) => Some(Doubt::Replaced {
                         disk,
                         from: *range.end(),
                     }),
-                    Relation::Unknown => {
-                        (disk != other).then_some(Doubt::TooFarApart { disk, other })
-                    }
                 });
 
         let mut voters = disks[other].membership.all_voters();

@@ -57,13 +57,14 @@ mod testing;
 mod time;
 
 pub use bootstrap::restore::restore_disk;
+pub use bootstrap::roll_call::{RollCall, RollCallResult};
 pub use bootstrap::seed_log::write_given_log;
 pub use bootstrap::{Bootstrap, Founders};
 pub use config::cache_overrides::CacheOverrides;
 pub use config::{Config, Member, Setup, SnapshotConfig};
 pub use consistency_check::applied_digest::AppliedDigest;
 pub use eviction::{AnswerFlaw, DigestConfig, ModelConfig, ModelState};
-pub use histories::{Comparison, DiskHistory, Doubt, Side};
+pub use histories::{Comparison, DiskHistory, Doubt, Side, Verdict};
 pub use io::error::{StartError, StopError};
 pub use io::event::{
     BugEffect, ComparisonReason, Event, OperatorRefusal, ReadObstacle, SnapshotReason,

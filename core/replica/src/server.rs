@@ -162,6 +162,8 @@ impl Replica {
         let shared = &mut self.shared;
         match input {
             Input::Message(_) | Input::Request(_) if self.consistency.has_diverged() => {}
+            // Each further entry would make a shutdown record the end of its log again.
+            Input::Message(_) if shared.log_queue.is_end_recorded() => {}
             Input::Message(envelope) => self.on_message(now, envelope, out),
             Input::Request(request) => self.on_request(now, request, out),
             Input::Durable(write) => self.on_durable(now, write, out),

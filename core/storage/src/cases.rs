@@ -154,7 +154,7 @@ cases! {
         "All of its intact records are used. Later records override earlier ones.",
         "docs/reference/recovery.md";
     TornTail, "torn-tail", Repaired,
-        "The last write is incomplete, and there is no sign of a later write.",
+        "The last write is incomplete, and there is no sign of a later write or a graceful stop.",
         "The usual cause is a crash during the write, which the server therefore never \
          acknowledged. If the disk damaged it later, the leader notices that acknowledged entries \
          are missing, and the server begins a new incarnation.",

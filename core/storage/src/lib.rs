@@ -9,6 +9,7 @@
 //! | `snapshot-INDEX-TERM.snap` | one snapshot; it counts once a [`Record::Snapshot`] names it |
 //! | `*.quarantine` | files that recovery could not use; deleted only by [`Quarantine::trim`] |
 //! | `promise-MICROSECONDS` | nothing; its name says for how long the server will not vote |
+//! | `stopped-...` | nothing; its name says where the log ended at a graceful shutdown |
 //!
 //! The log is a series of files, called *segments*. A server that may have lost data continues as a
 //! new *incarnation*, which does not vote until it has caught up.
@@ -43,6 +44,7 @@ mod rules;
 mod scan;
 mod segments;
 mod snapshot;
+mod stop_record;
 mod streaming_recovery;
 #[cfg(test)]
 mod tests;
@@ -60,7 +62,7 @@ pub use record::{
     FORMAT, HardState, Identity, LogEntry, Record, RecordError, SegmentHeader, SegmentLen,
     SnapshotMark, WriteMark,
 };
-pub use recover::{Completeness, Recovered, recover};
+pub use recover::{Completeness, Recovered, recover, recover_ignoring_stop_record};
 pub use recovery_markers::{note_divergence, supersede};
 pub use report::{AsideReason, Fault, Finding, RecoveryError, Report};
 pub use rules::{Owner, file_owner};
@@ -69,6 +71,7 @@ pub use snapshot::{
     SnapshotError, SnapshotFile, SnapshotFileWriter, is_snapshot_file, load as load_snapshot,
     open as open_snapshot, read_piece as read_snapshot_piece, save as save_snapshot,
 };
+pub use stop_record::is_stop_record;
 pub use streaming_recovery::recover_in_parts;
 pub use wal::{Segment, Wal, segment_file, segment_sequence};
 

@@ -23,6 +23,7 @@ use super::report::{AsideReason, Finding, RecoveryError, Report};
 use super::rules::{Naming, Owner, file_owner, snapshot_named};
 use super::segments::{self, Reading, Sorted};
 use super::snapshot::{SnapshotError, SnapshotFile};
+use super::stop_record::StopRecord;
 use super::streaming_recovery::Unloading;
 use super::unquarantine::Unquarantine;
 use super::wal::{LogState, Wal, segment_file};
@@ -88,13 +89,35 @@ pub fn recover(
     identity: Identity,
     config: &Config,
 ) -> Result<Recovered, RecoveryError> {
+    recover_with(disk, identity, config, StopRecord::find(disk))
+}
+
+/// Recovers as if the server had crashed, although it was shut down gracefully. Only an injected
+/// bug does this.
+///
+/// # Errors
+/// As for [`recover`].
+pub fn recover_ignoring_stop_record(
+    disk: &dyn Disk,
+    identity: Identity,
+    config: &Config,
+) -> Result<Recovered, RecoveryError> {
+    recover_with(disk, identity, config, None)
+}
+
+fn recover_with(
+    disk: &dyn Disk,
+    identity: Identity,
+    config: &Config,
+    stop: Option<StopRecord>,
+) -> Result<Recovered, RecoveryError> {
     let Some(plan) = Unquarantine::plan(disk, identity).map_err(RecoveryError::Disk)? else {
-        return recover_in_place(disk, identity, config, 0, None);
+        return recover_in_place(disk, identity, config, stop, 0, None);
     };
 
     // A start with another cluster's ID has quarantined this server's files. `plan` is the disk as
     // it will be once they are back.
-    let mut recovered = recover_in_place(&plan, identity, config, plan.next, None)?;
+    let mut recovered = recover_in_place(&plan, identity, config, stop, plan.next, None)?;
     recovered.repairs.splice(..0, plan.ops());
     recovered.report.steps.splice(..0, plan.findings());
     Ok(recovered)
@@ -106,13 +129,15 @@ pub(super) fn recover_in_place(
     disk: &dyn Disk,
     identity: Identity,
     config: &Config,
+    stop: Option<StopRecord>,
     next: u64,
     unloading: Option<&mut Unloading<'_>>,
 ) -> Result<Recovered, RecoveryError> {
     // Find this server's segments, and replay their records.
     let mut sorted = segments::sort(segments::load(disk, identity)?, identity);
     sorted.next = sorted.next.max(next);
-    let mut reading = segments::read(disk, &sorted.own, unloading).map_err(RecoveryError::Disk)?;
+    let mut reading =
+        segments::read(disk, &sorted.own, stop, unloading).map_err(RecoveryError::Disk)?;
     let mut report = Report {
         steps: std::mem::take(&mut sorted.findings),
     };
@@ -469,6 +494,11 @@ impl Recovery<'_> {
         state: State,
         mut wal: Wal,
     ) -> Recovered {
+        // If the record of a graceful stop has exposed damage, the new incarnation is durable by
+        // now. Removing it earlier would let a crash hide that damage.
+        self.repairs
+            .extend(StopRecord::remove_all(self.snapshots.disk));
+
         // The names of files that recovery read may not be durable.
         if !self.snapshots.disk.list().is_empty() {
             self.repairs.push(DiskOp::SyncDir);
@@ -479,7 +509,7 @@ impl Recovery<'_> {
             // reports success. So the header of a new segment records how many bytes recovery has
             // read. If some are gone later, the next recovery notices.
             //
-            // If the previous run has written nothing, its header is written again instead.
+            // If the previous run has written no entry, its segment is written again instead.
             // Otherwise a server that stops after each start would fill its disk.
             let rewritten = wal.rewrite_unused_segment(self.snapshots.disk);
             self.repairs

@@ -4,8 +4,9 @@
 use super::disk::{Disk, DiskError, FileInfo};
 use super::quarantine::Quarantined;
 use super::record::{Identity, Record, RecordError, SegmentHeader};
-use super::segments::{Reading, SegmentFile, known_len};
+use super::segments::{Reading, SegmentFile, known_len, stopped_at};
 use super::snapshot::{SnapshotError, SnapshotFile, data_at, is_snapshot_file, open};
+use super::stop_record::StopRecord;
 use super::wal::segment_sequence;
 use bytes::Bytes;
 use flotilla_types::Index;
@@ -102,12 +103,13 @@ pub fn survey(disk: &dyn Disk) -> Result<Survey, DiskError> {
     };
     let files: Vec<SegmentFile> = raw.iter().map(file).collect();
 
-    let mut reading = Reading::of_every_record();
+    let stopped_at = stopped_at(&files, StopRecord::find(disk));
+    let mut reading = Reading::of_every_record(stopped_at);
     let mut writer = None;
     for (file, (sequence, bytes, info)) in files.iter().zip(raw) {
         // Each incarnation has a log of its own.
         if file.identity() != writer {
-            reading = Reading::of_every_record();
+            reading = Reading::of_every_record(stopped_at);
             writer = file.identity();
         }
 

@@ -1,8 +1,8 @@
 //! Finds this server's segments on a disk and reads them.
 //!
 //! A bad record is corruption if something proves that it was durable: a mark of a later write in
-//! the same segment, or the header of a later segment. Otherwise it belongs to the write that the
-//! crash interrupted, and the server never acknowledged that one.
+//! the same segment, the header of a later segment, or the record of a graceful stop. Otherwise it
+//! belongs to the write that the crash interrupted, and the server never acknowledged that one.
 //!
 //! A host may reuse the file of a removed segment. Release 0.1.0 sometimes left its records in it,
 //! with valid checksums. Behind the last write, they count as torn bytes.
@@ -18,6 +18,7 @@ use super::replay::{LogPart, term_of};
 use super::report::{AsideReason, Fault, Finding, RecoveryError};
 use super::rules::{Owner, file_owner};
 use super::scan::Ending;
+use super::stop_record::StopRecord;
 use super::streaming_recovery::Unloading;
 use super::wal::{Segment, segment_file, segment_sequence};
 use bytes::Bytes;
@@ -194,6 +195,8 @@ pub(super) struct Reading {
     pub(super) highest_term: Term,
     /// Segments from this number on are readable, but maybe not durable.
     pub(super) unsynced_from: u64,
+    /// How far the log reached at a graceful stop.
+    stopped_at: Option<SegmentLen>,
     /// Whether an intact record that does not fit into the log is counted, and reading continues.
     continues_after_faults: bool,
 }
@@ -211,6 +214,7 @@ pub(super) struct Content {
 pub(super) fn read(
     disk: &dyn Disk,
     files: &[SegmentFile],
+    stop: Option<StopRecord>,
     mut unloading: Option<&mut Unloading<'_>>,
 ) -> Result<Reading, DiskError> {
     let mut reading = Reading::default();
@@ -219,6 +223,7 @@ pub(super) fn read(
     let newest_header = newest.and_then(|file| file.header.as_ref());
     reading.identity = newest_header.map(|header| header.identity);
     reading.unsynced_from = newest.map_or(0, |file| file.sequence);
+    reading.stopped_at = stopped_at(files, stop);
 
     for (index, file) in files.iter().enumerate() {
         if let (Some(before), Some(header)) = (index.checked_sub(1), newest_header) {
@@ -232,7 +237,24 @@ pub(super) fn read(
             unloading.after_segment(bytes.len() as u64, part);
         }
     }
+
+    // No header lists the last segment, so only the record of a stop shows that it is gone.
+    if let Some(end) = reading.stopped_at
+        && files.iter().all(|file| file.sequence != end.sequence)
+    {
+        reading.earlier.extend(reading.current.take());
+        reading.findings.push(Finding::SegmentMissing {
+            file: segment_file(end.sequence),
+            covered: false,
+        });
+    }
     Ok(reading)
+}
+
+/// Returns how far the log in `files` reached at a graceful stop, if `stop` is about this log.
+pub(super) fn stopped_at(files: &[SegmentFile], stop: Option<StopRecord>) -> Option<SegmentLen> {
+    let newest = files.iter().rev().find_map(|file| file.header.as_ref())?;
+    stop?.end_for(newest.identity, newest.sequence)
 }
 
 /// Returns how many bytes of `file` count. Only the header of a later segment says that.
@@ -262,8 +284,9 @@ fn listed_len(header: &SegmentHeader, sequence: u64) -> Option<u64> {
 impl Reading {
     /// Returns a reader that goes on past records which contradict the log. The survey uses it,
     /// because it describes files and does not judge their log.
-    pub(super) fn of_every_record() -> Reading {
+    pub(super) fn of_every_record(stopped_at: Option<SegmentLen>) -> Reading {
         Reading {
+            stopped_at,
             continues_after_faults: true,
             ..Reading::default()
         }
@@ -303,7 +326,8 @@ impl Reading {
         if fault.is_some() && known_len.is_none() && is_unused(&bytes[segment.len as usize..]) {
             fault = None;
         }
-        let is_cut_short = known_len.is_some_and(|expected| expected > len as u64);
+        let is_cut_short = known_len.is_some_and(|expected| expected > len as u64)
+            || self.was_longer_at_stop(&segment);
         let fault = fault.or(is_cut_short.then_some(Fault::Record(RecordError::CutShort)));
         let ending =
             fault.and_then(|fault| self.classify_fault(file, whole, &segment, known_len, fault));
@@ -333,6 +357,11 @@ impl Reading {
         }
     }
 
+    fn was_longer_at_stop(&self, segment: &Segment) -> bool {
+        self.stopped_at
+            .is_some_and(|end| end.sequence == segment.sequence && end.len > segment.len)
+    }
+
     /// Decides whether a bad record is a torn write or corruption. Returns `None` if it is intact,
     /// and only does not fit into the log.
     fn classify_fault(
@@ -345,7 +374,8 @@ impl Reading {
     ) -> Option<Ending> {
         let offset = segment.len as usize;
         let later_write = WriteMark::find(file.sequence, whole, offset);
-        let was_durable = known_len.is_some() || later_write.is_some();
+        let was_durable =
+            known_len.is_some() || later_write.is_some() || self.was_longer_at_stop(segment);
         if !was_durable && matches!(fault, Fault::Record(_)) {
             self.add_torn_write(file, whole, segment.len);
             return Some(Ending::Torn { valid: segment.len });

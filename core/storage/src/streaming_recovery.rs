@@ -6,6 +6,7 @@ use super::record::{Identity, LogEntry};
 use super::recover::{Completeness, Recovered, recover, recover_in_place};
 use super::replay::LogPart;
 use super::report::RecoveryError;
+use super::stop_record::StopRecord;
 use super::unquarantine::Unquarantine;
 use bytes::Bytes;
 use flotilla_types::Index;
@@ -63,8 +64,9 @@ pub fn recover_in_parts(
             is_needed,
             upto: Index::ZERO,
         };
+        let stop = StopRecord::find(disk);
         // The 0 sets no minimum for the number of the next segment.
-        let recovered = recover_in_place(disk, identity, config, 0, Some(&mut unloading))?;
+        let recovered = recover_in_place(disk, identity, config, stop, 0, Some(&mut unloading))?;
 
         // Dropped payloads can be read later only if the log stays as it is. Otherwise recover
         // again, with all payloads.

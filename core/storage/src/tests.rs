@@ -12,5 +12,6 @@ mod log;
 mod recycled_segments;
 mod scan;
 mod server;
+mod stop_record;
 mod unquarantine;
 mod wal;

@@ -7,8 +7,8 @@
 //! - Only one write is in progress at a time, and each starts with a *mark*, which proves that all
 //!   before it was durable. A readable record after a bad one proves nothing, because a later page
 //!   of a write can survive alone.
-//! - After a restart, writing continues in a new segment. No file is truncated, and zeros after the
-//!   last write are unused space.
+//! - After a restart, writing continues in a new segment, or in a new copy of a last one that has
+//!   no entries. No file is truncated, and zeros after the last write are unused space.
 //! - The newest two snapshots are kept, with all entries after the older one, which can so replace
 //!   a corrupt newer one. Older files are removed once the record that names the newest is durable.
 //! - A follower may have an uncommitted entry of a later term, and then install a snapshot that
@@ -23,12 +23,13 @@ use super::record::{
     FORMAT, HardState, Identity, Record, SegmentHeader, SegmentLen, SnapshotMark, WriteMark,
 };
 use super::replay::SNAPSHOTS_KEPT;
+use super::stop_record::StopRecord;
 use flotilla_types::{Index, Instant, Position};
 use serde::{Deserialize, Serialize};
 
 /// Turns records into operations on segment files.
 ///
-/// A server never appends to a segment of an earlier run. Recovery begins a new one, whose header
+/// A server never appends to a file of an earlier run. Recovery begins a new one, whose header
 /// says how many bytes of each older segment are valid. So no file is ever truncated, and later
 /// recoveries can still tell a torn write from corruption.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -37,11 +38,21 @@ pub struct Wal {
     config: Config,
     /// The segments, oldest first.
     segments: Vec<Segment>,
-    /// Whether the last segment takes more writes. It does not after recovery.
-    open: bool,
+    tail: Tail,
     /// The number of the next segment. No file has this number or a higher one.
     next: u64,
     state: LogState,
+}
+
+/// Which writes the last segment takes.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+enum Tail {
+    /// None, as after recovery.
+    Closed,
+    Open,
+    /// Only terms, votes and commit indexes. Recovery has written it under a temporary name, and a
+    /// host prepares only files with a segment's name for quick writes.
+    Rewritten,
 }
 
 /// What the log remembers about one of its files.
@@ -146,6 +157,15 @@ pub(super) struct LogState {
 }
 
 impl LogState {
+    /// Returns the state at the beginning of a segment.
+    fn of_header(header: SegmentHeader) -> LogState {
+        LogState {
+            hard_state: header.hard_state,
+            commit: header.commit,
+            last: header.last,
+            snapshots: header.snapshots,
+        }
+    }
     fn apply(&mut self, record: &Record) {
         match record {
             Record::HardState(state) => self.hard_state = *state,
@@ -184,7 +204,7 @@ impl Wal {
             identity,
             config: config.clone(),
             segments,
-            open: false,
+            tail: Tail::Closed,
             next,
             state,
         }
@@ -217,7 +237,14 @@ impl Wal {
 
         // A write begins with the header of a new segment, or else with a mark.
         let full = |last: &Segment| last.len >= self.config.segment_bytes;
-        let begins_segment = !self.open || self.segments.last().is_none_or(full);
+        let is_open = match self.tail {
+            Tail::Closed => false,
+            Tail::Open => true,
+            Tail::Rewritten => records
+                .iter()
+                .all(|record| matches!(record, Record::HardState(_) | Record::Commit(_))),
+        };
+        let begins_segment = !is_open || self.segments.last().is_none_or(full);
         if begins_segment {
             self.begin_segment(&mut bytes);
         }
@@ -269,7 +296,7 @@ impl Wal {
         Record::Segment(header).encode(bytes);
         self.segments.push(Segment::new(sequence));
         self.next += 1;
-        self.open = true;
+        self.tail = Tail::Open;
     }
 
     /// Replaces the log by an empty one that follows a snapshot, with the same term and vote, and
@@ -288,7 +315,7 @@ impl Wal {
         let old_files = Vec::from_iter(segments.chain(snapshots));
 
         self.state.apply(&Record::Reset(snapshot));
-        self.open = false;
+        self.tail = Tail::Closed;
         let mut ops = self.append(&[]);
 
         let mut names = Vec::new();
@@ -301,31 +328,64 @@ impl Wal {
         (ops, names)
     }
 
-    /// Returns the operations that write the last segment again, if it has nothing but a header
-    /// with the present state.
+    /// Returns the operations that record where the log ends, for a graceful shutdown. Call it only
+    /// once all writes are durable.
+    #[must_use]
+    pub fn record_stop(&self) -> Vec<DiskOp> {
+        let last = self.segments.last();
+        last.map_or_default(|last| StopRecord::write(self.identity, last.valid()))
+    }
+
+    /// Returns the operations that write the last segment again, if it has no entries and a new
+    /// header would tell nothing new. If it has more than its header, the copy takes further terms
+    /// and votes, so that a server which votes in each of its runs adds no files.
     ///
     /// Syncing it would not do: after a failed sync, the page cache may hold lost bytes as clean.
-    pub(super) fn rewrite_unused_segment(&self, disk: &dyn Disk) -> Option<Vec<DiskOp>> {
-        let mut wal = self.clone();
-        let unused = wal.segments.pop()?;
-        wal.next = unused.sequence;
-
-        let mut header = Vec::new();
-        wal.begin_segment(&mut header);
-        let is_same = header.len() as u64 == unused.len
-            && disk.read_part(&unused.file(), 0, unused.len).ok()? == header;
-        if !is_same {
+    pub(super) fn rewrite_unused_segment(&mut self, disk: &dyn Disk) -> Option<Vec<DiskOp>> {
+        let (unused, earlier) = self.segments.split_last_mut()?;
+        if unused.entries.is_some() || unused.sequence + 1 != self.next {
             return None;
         }
 
-        // The segment stays closed: the host prepares a segment by its name, so later writes go to
-        // a new one.
+        // Replay the very bytes that are copied, because a second read may give other ones.
+        let mut bytes = Vec::from(disk.read_part(&unused.file(), 0, unused.len).ok()?);
+        let (Record::Segment(header), mut offset) = Record::decode(&bytes).ok()? else {
+            return None;
+        };
+        let lists_earlier = earlier
+            .iter()
+            .map(Segment::valid)
+            .eq(header.previous.iter().copied());
+        let mut state = LogState::of_header(header);
+        let has_records = (offset as u64) < unused.len;
+        let mut is_sealed = true;
+        while (offset as u64) < unused.len {
+            let (record, len) = Record::decode(&bytes[offset..]).ok()?;
+            state.apply(&record);
+            is_sealed = matches!(record, Record::Write(_));
+            offset += len;
+        }
+        if !lists_earlier || state != self.state {
+            return None;
+        }
+
+        // Like the header of a new segment, a mark proves that the last record was durable.
+        if !is_sealed {
+            let sequence = unused.sequence;
+            let offset = unused.len;
+            Record::Write(WriteMark { sequence, offset }).encode(&mut bytes);
+        }
+        unused.len = bytes.len() as u64;
+        if has_records {
+            self.tail = Tail::Rewritten;
+        }
+
         let file = || NEW_HEADER.to_owned();
         Some(vec![
             DiskOp::Remove { file: file() },
             DiskOp::Append {
                 file: file(),
-                bytes: header.into(),
+                bytes: bytes.into(),
             },
             DiskOp::Sync { file: file() },
             DiskOp::Rename {

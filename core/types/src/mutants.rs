@@ -207,6 +207,9 @@ known_bugs! {
     OnlyLeaderInvalidates: Cache, "only-leader-invalidates",
         "A follower sends no invalidations for the entries that it applies, so its clients keep stale values in their local caches.",
         "docs/use/caching.md: each server invalidates from the entries that it applies";
+    StopRecordIgnored: Storage, "stop-record-ignored",
+        "A server ignores how long its log was at its graceful shutdown, so it takes a damaged end of the log for an interrupted write, and votes.",
+        "Flotilla 0.10.0; Alagappan and others, Protocol-Aware Recovery, FAST 2018";
 }
 
 // Each bug needs one bit of `Mutants::switched_on`.

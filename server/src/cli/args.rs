@@ -78,9 +78,9 @@ enum Command {
     },
     /// Initialize a server's data directory for a new cluster.
     ///
-    /// Run it once for each server, before the first start. Never use it to replace a lost disk: it
-    /// marks the server as new, and a server that has lost data must not vote until it has caught
-    /// up.
+    /// Run it once for each server, before the first start. The server votes once a majority has
+    /// reported that it has no data either. If another server has data, it joins that cluster like
+    /// a server that has lost its disk.
     #[command(after_help = example("init --config cluster.toml --node 1 --dir n1"))]
     Init {
         #[command(flatten)]
@@ -186,8 +186,9 @@ enum Command {
     /// Verify a data directory or a backup, or compare several directories, without modifying them.
     ///
     /// With several directories, it says whether they share one history, and how to keep each one.
-    /// Exits with 0 if the data is intact, 1 if it is corrupt or the histories conflict, and 2 if a
-    /// directory is unreadable or is not a data directory.
+    /// Exits with 0 if the data is intact or the directories share one history, 1 if it is corrupt
+    /// or the histories conflict, 2 if a directory is unreadable or is not a data directory, and 3
+    /// if the directories are too far apart to tell.
     #[command(after_help = example("inspect /var/lib/flotilla --verify"))]
     Inspect(inspect::Inspect),
     /// Collect flight recordings from servers that run with `record_size`.
@@ -404,6 +405,8 @@ pub fn main() -> ExitCode {
             logging::error(&error);
             if error.is::<InspectError>() {
                 ExitCode::from(2)
+            } else if error.is::<inspect::CannotTell>() {
+                ExitCode::from(3)
             } else {
                 failure
             }

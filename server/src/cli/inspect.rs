@@ -4,6 +4,8 @@
 mod comparison;
 mod differences;
 
+pub use comparison::CannotTell;
+
 use super::args::print;
 use super::progress::Progress;
 use crate::backup;

@@ -3,7 +3,7 @@
 use super::admin_commands::AdminCommands;
 use super::data_dir::{self, DirectoryWatch};
 use super::known_members::KnownMembers;
-use super::{Host, TURN_TIME};
+use super::{End, Host, TURN_TIME};
 use crate::backup::Backup;
 use crate::cluster::catch_up::CatchUps;
 use crate::cluster::control_message::ControlMessage;
@@ -22,13 +22,15 @@ use flotilla_raft::Standing;
 use flotilla_redis::{Error, Value};
 use flotilla_replica::monitoring::{Alert, Duplicates, HostFacts, Monitor, RoundTrips};
 use flotilla_replica::{
-    Event, Founders, Input, NotReady, PeerReport, Readiness, Replica, StopError,
+    Event, Founders, Input, NotReady, PeerReport, Readiness, Replica, RollCall, RollCallResult,
+    StopError,
 };
 use flotilla_types::{Index, Instant, Level, NodeId};
 use std::collections::BTreeMap;
 use std::io;
 use std::path::PathBuf;
 use std::sync::Arc;
+use tokio::sync::oneshot;
 use tracing::{info, warn};
 
 pub struct Admin {
@@ -37,8 +39,11 @@ pub struct Admin {
     dir: PathBuf,
     watch: DirectoryWatch,
     founders: u32,
-    /// See [`End::OtherFounders`](super::End::OtherFounders).
+    /// See [`End::OtherFounders`].
     pub other_founders: Option<u32>,
+    roll_call: Option<RollCall>,
+    /// Lets the ports for clients accept connections.
+    admits_clients: Option<oneshot::Sender<()>>,
     reports: BTreeMap<NodeId, (Instant, Report)>,
     readiness: Readiness,
     next_report: Instant,
@@ -87,6 +92,8 @@ impl Admin {
             watch: DirectoryWatch::start(&settings.dir)?,
             founders,
             other_founders: None,
+            roll_call: None,
+            admits_clients: None,
             reports: BTreeMap::new(),
             readiness: Readiness::default(),
             next_report: Instant::ZERO,
@@ -95,6 +102,44 @@ impl Admin {
             backups: Vec::new(),
             commands: AdminCommands::default(),
         })
+    }
+
+    /// Keeps the server waiting for `roll_call`. `admits_clients` is used once clients may connect.
+    pub fn wait_for(&mut self, roll_call: Option<RollCall>, admits_clients: oneshot::Sender<()>) {
+        self.roll_call = roll_call;
+        self.admits_clients = Some(admits_clients);
+    }
+
+    /// Acts on the result of the roll call. Returns why the loop must end, if it must.
+    pub(super) fn advance_roll_call(&mut self, now: Instant) -> Option<End> {
+        match self.roll_call.as_ref().and_then(|call| call.result(now)) {
+            None => {}
+            Some(RollCallResult::Passed) => self.roll_call = None,
+            Some(RollCallResult::ClusterExists { server }) => {
+                return Some(End::ClusterExists(server));
+            }
+            Some(RollCallResult::MoreFounders { server, founders }) => {
+                let why = advice::more_founders(&self.dir, self.founders, server, founders);
+                return Some(End::Failed(why));
+            }
+        }
+
+        if !self.holds_clients()
+            && let Some(sender) = self.admits_clients.take()
+        {
+            let _ = sender.send(());
+        }
+        None
+    }
+
+    fn holds_clients(&self) -> bool {
+        self.roll_call.as_ref().is_some_and(RollCall::holds_clients)
+    }
+
+    /// Whether the replica must not get other servers' messages.
+    pub(super) fn holds_messages(&self) -> bool {
+        let roll_call = self.roll_call.as_ref();
+        self.other_founders.is_some() || roll_call.is_some_and(RollCall::holds_messages)
     }
 
     /// Updates the alerts, and logs what has changed.
@@ -302,7 +347,15 @@ impl Host {
             admin.other_founders = Some(other.count());
         }
 
+        if let Some(roll_call) = &mut admin.roll_call {
+            roll_call.on_report(from, &peer);
+        }
+
         let replica = self.core.replica();
+        if peer.has_other_founding(replica) && !admin.reports.contains_key(&from) {
+            // Raise the alert in this turn, before an election lets this server serve.
+            admin.next_report = now;
+        }
         if !peer.has_other_founding(replica) {
             admin.readiness.on_report(&peer);
             admin
@@ -352,7 +405,8 @@ impl Host {
     pub(super) fn not_ready(&self) -> Option<&'static str> {
         let replica = self.core.replica();
         let now = self.core.now();
-        let why = self.admin.readiness.not_ready(replica, now);
+        let why = self.admin.holds_clients().then_some(NotReady::Bootstraps);
+        let why = why.or_else(|| self.admin.readiness.not_ready(replica, now));
         let why = why.or_else(|| self.admin.monitor.health.not_ready(replica));
         let facts = &self.admin.facts;
         let has_ended = facts

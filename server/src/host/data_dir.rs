@@ -12,12 +12,12 @@ use crate::system::clock::calendar;
 use crate::system::files;
 use flotilla_replica::monitoring::DiskUsage;
 use flotilla_replica::{Bootstrap, Founders};
-use flotilla_storage::{Directory, Disk, DiskError};
+use flotilla_storage::{Directory, Disk, DiskError, segment_sequence};
 use std::path::{Path, PathBuf};
 use std::{fs, io};
 
 /// The name of the file with the number of [`Founders`].
-const FOUNDERS: &str = "servers";
+pub const FOUNDERS: &str = "servers";
 
 /// Opens the directory of a server that has no data yet.
 pub fn open_empty(settings: &ServerSettings) -> Result<Directory, ServeError> {
@@ -54,6 +54,16 @@ pub fn move_data_aside(dir: &Path) -> Result<PathBuf, ServeError> {
         ))
     })?;
     Ok(aside)
+}
+
+/// Undoes `init` for a server that has no entries, so that it starts as one that has lost its data.
+pub fn remove_unused_log(disk: &mut Directory) -> Result<(), DiskError> {
+    for file in disk.list() {
+        if segment_sequence(&file.name).is_some() {
+            disk.remove(&file.name)?;
+        }
+    }
+    disk.sync_dir()
 }
 
 /// Returns the number of founders. If the directory has none, it stores the length of `servers`.

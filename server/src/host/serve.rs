@@ -32,7 +32,7 @@ use flotilla_cache::HashSecret;
 use flotilla_client::{Connections, ConnectionsConfig};
 use flotilla_raft::EventLevel;
 use flotilla_replica::monitoring::{Alert, Monitor};
-use flotilla_replica::{Config, Founders, Replica, StartError};
+use flotilla_replica::{Config, Founders, Replica, RollCall, StartError};
 use flotilla_storage::{Directory, DirectoryError, DiskError, DiskOp, Identity, RecoveryError};
 use flotilla_types::{ClusterId, Incarnation, Index, Level, NodeId, Rng};
 use std::io;
@@ -41,7 +41,7 @@ use std::panic::resume_unwind;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::SystemTime;
-use tokio::sync::watch;
+use tokio::sync::{oneshot, watch};
 use tracing::{info, warn};
 
 #[derive(Debug, thiserror::Error)]
@@ -85,7 +85,7 @@ pub enum ServeError {
 }
 
 /// Prepares the directory of a new server in a new cluster: it has never voted and lost nothing. An
-/// empty directory alone does not show that.
+/// empty directory alone does not show that. At its start, a [`RollCall`] checks this claim.
 ///
 /// # Errors
 /// The directory is not empty, or the disk fails.
@@ -202,6 +202,13 @@ fn serve_in_directory(
                 execute(&flotilla_storage::supersede(by), &mut disk)?;
             }
             End::OtherFounders(count) => data_dir::set_founders(&mut disk, count)?,
+            End::ClusterExists(peer) => {
+                info!(
+                    node = %settings.node, %peer, event = "joining",
+                    "joining the existing cluster: a peer has data, so the cluster is not new"
+                );
+                data_dir::remove_unused_log(&mut disk)?;
+            }
         }
         drop(disk);
         disk = Directory::open(&settings.dir)?;
@@ -316,13 +323,19 @@ async fn run(
         inbox.clone(),
     );
     registry.set_timeouts(settings.timeouts);
-    tokio::spawn(listener::accept(
+    let accept = listener::accept(
         settings.node,
         clients,
         sentinel,
         if settings.tls_clients { tls } else { None },
         Arc::clone(&registry),
-    ));
+    );
+    let (admits_clients, admitted) = oneshot::channel();
+    tokio::spawn(async move {
+        if admitted.await.is_ok() {
+            accept.await;
+        }
+    });
     let interval =
         std::time::Duration::from_micros(settings.core.raft.heartbeat_interval.as_micros());
     let threads = Threads {
@@ -332,6 +345,13 @@ async fn run(
     };
     let monitor = Monitor::new(replica.replica(), clock.now());
     let mut admin = Admin::new(settings, network, inbox.clone(), founders, monitor, renewal)?;
+    let roll_call = RollCall::begin(
+        replica.replica(),
+        Founders::new(founders),
+        settings.nodes(),
+        clock.now(),
+    );
+    admin.wait_for(roll_call, admits_clients);
     admin.logged_alerts.append(logged_alerts);
     admin.observe(replica.replica(), clock.now());
     tokio::spawn(async move {

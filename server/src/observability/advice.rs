@@ -59,6 +59,22 @@ pub fn lost_directory(dir: &Path) -> String {
     )
 }
 
+/// Explains why a server of a cluster that began with `own` servers gives way to `other`.
+pub fn more_founders(dir: &Path, own: u32, other: NodeId, theirs: u32) -> String {
+    let dir = dir.display().to_string();
+    format!(
+        "{other} has the same cluster id, but began with {theirs} entries in `servers`, and this \
+         server with {own}. They were restored or bootstrapped with different lists, so they would \
+         be two clusters.\n\
+         This server keeps its data, and has served no client since its start.\n\
+         Stop all servers. If no client has written yet, restore each into a new `dir`, with the \
+         same `servers` for all.\n\
+         Otherwise run `flotilla inspect {} <OTHER_DIRECTORIES>`, with a copy of each other \
+         server's data directory",
+        shell_word(&dir)
+    )
+}
+
 fn founding(report: &Report) -> String {
     let or_unknown = |text: Option<String>| text.unwrap_or("unknown".into());
     let age = |since: u64| span(calendar().since(CalendarTime(since.saturating_mul(1_000_000))));
@@ -107,8 +123,8 @@ pub fn stopped<'r>(
                  Here, {}.\n\
                  There, {theirs}.\n\
                  Likely causes: a directory of an earlier cluster, `--bootstrap` or `init` after \
-                 a disk loss on either side, or servers restored from different backups or with \
-                 different cache settings.\n\
+                 a disk loss on either side, or servers restored from different backups, or with \
+                 different `servers` or cache settings.\n\
                  This server keeps its data, and can't tell which side is right.\n\
                  Copy the data directories of all servers before anything else.\n\
                  {choice}",

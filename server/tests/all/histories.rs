@@ -2,7 +2,8 @@
 //! which prints steps that keep either history.
 
 use crate::common::{
-    ask, number, operate, output, program, stop_all, three, wait_for_keys, wait_for_status, write,
+    ask, level_one, number, operate, output, program, stop_all, three, unstarted, wait_for_keys,
+    wait_for_status, write,
 };
 use crate::mistakes::copy;
 use anyhow::{Context, Result, ensure};
@@ -173,6 +174,69 @@ fn after_the_minority_exits_the_printed_restart_keeps_the_history_of_the_majorit
 
     stop_all(&mut cluster)?;
     let printed = output(program().arg("inspect").args(folders(&cluster)))?;
-    ensure!(printed.contains("share one history"), "{printed}");
+    ensure!(printed.contains("These directories share one"), "{printed}");
+    Ok(())
+}
+
+/// Returns the exit code of `inspect` with these directories, and all that it prints.
+fn compared(directories: &[PathBuf]) -> Result<(Option<i32>, String)> {
+    let printed = program().arg("inspect").args(directories).output()?;
+    let text = String::from_utf8([printed.stdout, printed.stderr].concat())?;
+    Ok((printed.status.code(), text))
+}
+
+#[test]
+fn inspect_says_what_it_cannot_tell() -> Result<()> {
+    let (mut cluster, place) = unstarted(1, &["snapshot.entries=5"])?;
+    level_one::write_logs(&cluster, &[("color", "blue")])?;
+    let [old, twin] = ["old", "twin"].map(|name| place.path().join(name));
+    copy(&cluster.folder(1), &old)?;
+    copy(&cluster.folder(1), &twin)?;
+    cluster.start(1)?;
+    write(&cluster, 1, "k", 10)?;
+    cluster.stop(1)?;
+
+    // A snapshot knows nothing of the entries of level 1.
+    let (code, text) = compared(&[old.clone(), cluster.folder(1)])?;
+    ensure!(code == Some(3) && text.contains("Can't tell"), "{text}");
+
+    // Without a snapshot, only the file `servers` knows the voters.
+    let copies = [old, twin];
+    for (directory, expected) in copies.iter().zip([0, 2]) {
+        fs::write(directory.join("servers"), "")?;
+        let (code, text) = compared(&copies)?;
+        ensure!(code == Some(expected), "{text}");
+    }
+    Ok(())
+}
+
+#[test]
+fn servers_restored_with_unequal_lists_never_both_serve() -> Result<()> {
+    let (mut cluster, place) = three(&[])?;
+    let file = place.path().join("all.backup");
+    operate(&cluster, 1, &format!("backup {}", file.display()))?;
+    stop_all(&mut cluster)?;
+
+    cluster.rename("00000000000000b0", &place.path().join("new"))?;
+    for node in cluster.nodes() {
+        let mut restore = cluster.command("restore", node);
+        if node == 1 {
+            let alone = format!("servers=127.0.0.1:{}", cluster.peer_port(1));
+            restore.args(["--set", &alone]);
+        }
+        output(restore.arg(&file))?;
+    }
+
+    // n2 alone elects no leader, whose messages would stop n1.
+    cluster.start(2)?;
+    assert_eq!(ask(&cluster, 2, "PING")?, "PONG");
+    cluster.start(1)?;
+    let reply = ask(&cluster, 1, "SET lock n1 NX");
+    ensure!(reply.is_err(), "{reply:?}");
+    cluster.wait_for_log(1, "restored or bootstrapped with different lists")?;
+    cluster.wait_for_log(2, "alert=other-founding")?;
+
+    cluster.start(3)?;
+    assert_eq!(ask(&cluster, 2, "SET lock n2 NX")?, "OK");
     Ok(())
 }

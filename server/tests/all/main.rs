@@ -6,6 +6,7 @@
 #![cfg(unix)]
 
 mod backup;
+mod bad_disk;
 #[cfg(all(target_os = "linux", target_env = "gnu"))]
 mod blocked;
 #[cfg(target_os = "linux")]

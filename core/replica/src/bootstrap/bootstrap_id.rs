@@ -86,7 +86,8 @@ impl BootstrapState {
     }
 
     /// Makes the founding of a cluster that begins with `cache`, the state of another one. Its
-    /// identity covers the cache's settings, so servers that restored other ones refuse each other.
+    /// identity covers the cache's settings and the voters, so servers that were restored with
+    /// other ones refuse each other.
     pub(crate) fn restored(
         setup: &Setup,
         index: Index,
@@ -97,6 +98,9 @@ impl BootstrapState {
         let mut seed = StableHash::of(cluster.0).number(index.0).number(digest);
         for (name, value) in cache.settings().named() {
             seed = seed.text(&name).text(&value);
+        }
+        for voter in &setup.member.voters {
+            seed = seed.number(voter.0);
         }
         let id = part_of(cluster) | Foundings::new(seed.finish(), None).drawn | IS_FIRST;
 

@@ -37,7 +37,7 @@ pub struct DiskHistory {
 
 impl DiskHistory {
     /// Reads the disk of the server `owner`, as its next start would. `voters` are the cluster's
-    /// first voters.
+    /// first voters, or empty if they are not known.
     ///
     /// # Errors
     /// A server would not start with this disk.
@@ -116,6 +116,12 @@ impl DiskHistory {
         }
     }
 
+    /// Whether the voters after the last entry are known.
+    #[must_use]
+    pub fn knows_voters(&self) -> bool {
+        !self.membership.voters.is_empty()
+    }
+
     pub(super) fn is_empty(&self) -> bool {
         self.last == Position::ZERO
     }
@@ -139,10 +145,8 @@ impl DiskHistory {
         {
             return Some(false);
         }
-        if let (Some(one), Some(two)) = (self.founding, other.founding)
-            && one != two
-            && index >= one.index.min(two.index)
-        {
+        let founding = |disk: &DiskHistory| disk.founding.filter(|entry| entry.index <= index);
+        if founding(self) != founding(other) {
             return Some(false);
         }
 

@@ -22,7 +22,7 @@ const MAX_SLACK: usize = 240;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum NotReady {
-    /// It has no replica yet: see [`Bootstrap`](crate::Bootstrap).
+    /// It waits for reports: see [`Bootstrap`](crate::Bootstrap) and [`RollCall`](crate::RollCall).
     Bootstraps,
     ShutsDown,
     NoMember,

@@ -42,9 +42,18 @@ pub(crate) struct LogQueue {
     commit_waits_since: Option<Instant>,
     /// The consensus record that names the newest snapshot, until it is durable.
     snapshot_record: Option<SnapshotRecord>,
-    /// Whether the last write was empty. Its mark proves that everything before it was durable, so
-    /// recovery cannot take later corruption for an interrupted write.
-    sealed: bool,
+    ending: Ending,
+}
+
+/// The last writes of a shutdown, in their order. They keep recovery from taking later corruption
+/// for an interrupted write. A new record begins them again.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+enum Ending {
+    Open,
+    /// An empty write, whose mark proves that everything before it was durable.
+    Sealed,
+    /// A file that says where the log ends, in case that mark is lost too.
+    Recorded,
 }
 
 /// The write in progress.
@@ -82,7 +91,7 @@ impl LogQueue {
             commit_recorded: commit,
             commit_waits_since: None,
             snapshot_record: None,
-            sealed: false,
+            ending: Ending::Open,
         }
     }
 
@@ -113,7 +122,7 @@ impl LogQueue {
             self.queued_bytes += entry.payload.len() as u64;
         }
         self.queue.push(record);
-        self.sealed = false;
+        self.ending = Ending::Open;
     }
 
     /// Begins a new log after a leader's snapshot, in place of consensus record `number`, and
@@ -134,7 +143,7 @@ impl LogQueue {
 
         let covers = mark.position;
         self.snapshot_record = Some(SnapshotRecord { number, covers });
-        self.sealed = false;
+        self.ending = Ending::Open;
         let (ops, files) = self.wal.begin_anew(mark, quarantine, now);
         self.other_ops.extend(ops);
         files
@@ -218,16 +227,24 @@ impl LogQueue {
     }
 
     /// Queues the last writes before a shutdown. Returns true once everything is durable, including
-    /// the last commit index and a final mark.
+    /// the last commit index, a final mark and the record of the stop.
     pub(crate) fn close(&mut self, commit: Index) -> bool {
         self.record_commit(commit);
-        let quiet = self.pending() == 0 && self.other_ops.is_empty();
-        if quiet && !self.sealed {
-            self.sealed = true;
-            self.other_ops = self.wal.append(&[]);
+        if self.pending() > 0 || !self.other_ops.is_empty() {
             return false;
         }
-        quiet
+
+        (self.ending, self.other_ops) = match self.ending {
+            Ending::Open => (Ending::Sealed, self.wal.append(&[])),
+            Ending::Sealed => (Ending::Recorded, self.wal.record_stop()),
+            Ending::Recorded => return true,
+        };
+        false
+    }
+
+    /// Whether a shutdown has recorded where the log ends, or is doing so.
+    pub(crate) fn is_end_recorded(&self) -> bool {
+        self.ending == Ending::Recorded
     }
 
     /// Ends the write with this number. Returns `None` if it is not the write in progress.
@@ -264,7 +281,7 @@ impl Replica {
             Some(queue.commit_waits_since.map_or(now, |since| since.min(now)));
         if queue.commit_due().is_some_and(|due| due <= now) {
             queue.record_commit(commit);
-            queue.sealed = false;
+            queue.ending = Ending::Open;
         }
     }
 

@@ -1,18 +1,20 @@
 //! The code of injected bugs that a person can switch on (see [`KnownBug`]).
 
 use super::Replica;
-use crate::config::{Config, Member};
+use crate::config::{Config, Member, Setup};
 use crate::io::event::{BugEffect, Event};
 use crate::io::{DiskQueue, Effects};
-use crate::persistence::codec;
 use crate::persistence::snapshots::{RestoredSnapshot, restore};
+use crate::persistence::{codec, replay_from_disk};
 use crate::serving::pending_requests::RequestOrigin;
 use crate::shared::Shared;
 use flotilla_cache::{
     Answer, Applied, Cache, Command, Execution, Operation, Query, StampedCommand,
 };
 use flotilla_raft::Role;
-use flotilla_storage::{Disk, DiskOp, is_snapshot_file};
+use flotilla_storage::{
+    Completeness, Disk, DiskOp, Recovered, is_snapshot_file, recover_ignoring_stop_record,
+};
 use flotilla_types::{Index, Instant, KnownBug, Rope};
 use std::borrow::Cow;
 
@@ -50,6 +52,28 @@ pub(crate) fn trusted_snapshot(
         cluster,
     });
     Some(restored)
+}
+
+/// Replaces `recovered` if only the record of a graceful stop shows that data is missing.
+pub(crate) fn ignore_stop_record(
+    setup: &Setup,
+    disk: &dyn Disk,
+    recovered: &mut Recovered,
+    out: &mut Effects,
+) {
+    let mutant = KnownBug::StopRecordIgnored;
+    if !setup.member.mutants.is_on(mutant) || recovered.completeness == Completeness::Complete {
+        return;
+    }
+
+    let identity = replay_from_disk::identity(&setup.member);
+    if let Ok(trusting) = recover_ignoring_stop_record(disk, identity, &setup.config.storage)
+        && trusting.completeness == Completeness::Complete
+    {
+        *recovered = trusting;
+        let effect = BugEffect::LostDataIgnored;
+        out.events.push(Event::KnownBug { mutant, effect });
+    }
 }
 
 /// Drops the repairs that quarantine snapshots, for a server that trusts any snapshot.

@@ -1,5 +1,5 @@
-//! An orderly shutdown: the server transfers leadership, answers its requests and makes its data
-//! durable.
+//! An orderly shutdown: the server transfers leadership, answers its requests, makes its data
+//! durable, and records where its log ends.
 
 use super::Replica;
 use crate::io::Effects;
@@ -69,8 +69,8 @@ impl Replica {
             return;
         }
 
-        let is_log_closed = self.shared.log_queue.close(self.shared.raft.commit());
-        if !is_log_closed || self.snapshots.is_writing() {
+        // A snapshot comes first, because the log will name it.
+        if self.snapshots.is_writing() || !self.shared.log_queue.close(self.shared.raft.commit()) {
             return;
         }
 

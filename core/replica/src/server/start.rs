@@ -59,6 +59,7 @@ impl Replica {
         // Recover the disk, and restore the cache from the snapshot.
         let (mut recovered, unloaded) =
             replay_from_disk::recover(&setup.config, &setup.member, disk)?;
+        mutants::ignore_stop_record(&setup, disk, &mut recovered, out);
         let mut base = Base::restore(&setup, &recovered, disk)?;
         report_recovery(&setup, disk, &mut recovered, &mut base, out);
 

@@ -4,7 +4,7 @@ use super::disk::MemoryDisk;
 use crate::wal::NEW_HEADER;
 use crate::{
     Completeness, Config, DiskOp, Finding, HardState, Identity, LogEntry, Record, Recovered,
-    Segment, SnapshotMark, Wal, recover, save_snapshot,
+    Segment, SnapshotMark, Wal, is_stop_record, recover, save_snapshot,
 };
 use bytes::Bytes;
 use flotilla_types::{ClusterId, Incarnation, Index, NodeId, Position, Term};
@@ -310,10 +310,11 @@ pub(super) fn check_one_history(state: &Recovered) {
     assert!(covers.index <= commit && commit <= last.index);
     assert!(last.term <= term, "{} <= {term}", last.term);
 
-    let removes = |op: &DiskOp| matches!(op, DiskOp::Remove { file } if file != NEW_HEADER);
+    let is_data = |file: &str| file != NEW_HEADER && !is_stop_record(file);
+    let removes = |op: &DiskOp| matches!(op, DiskOp::Remove { file } if is_data(file));
     assert!(
         !state.repairs.iter().any(removes),
-        "recovery deletes nothing but its own temporary file"
+        "recovery deletes nothing but its own temporary file and the record of a stop"
     );
     if let Completeness::MayBeIncomplete(reasons) = &state.completeness {
         assert!(!reasons.is_empty() && state.hard_state.vote.is_none());

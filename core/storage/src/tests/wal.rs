@@ -122,7 +122,7 @@ fn a_crash_while_a_log_begins_anew_leaves_the_old_log_in_use_or_in_quarantine() 
 }
 
 #[test]
-fn a_start_adds_a_segment_only_after_a_run_that_has_written() {
+fn a_start_adds_a_segment_only_after_a_run_that_has_written_an_entry() {
     let start = |disk: &mut MemoryDisk| {
         let state = recovered(disk, IDENTITY);
         for done in 0..state.repairs.len() {
@@ -130,17 +130,33 @@ fn a_start_adds_a_segment_only_after_a_run_that_has_written() {
             interrupted.execute(&state.repairs[..done]);
             let again = recovered(&interrupted.crashed(), RESTARTED);
             assert_eq!((again.identity, &again.entries), (IDENTITY, &state.entries));
+            assert_eq!(again.hard_state, state.hard_state);
         }
         disk.execute(&state.repairs);
         state.wal
     };
-    let mut disk = Server::with_history(IDENTITY).disk;
+    let mut server = Server::new(IDENTITY);
+    server.write(&[term(1), entry(1, 1)]);
+    let mut disk = server.disk;
     let before = disk.names().len();
 
     let mut wal = [(); 3].map(|()| start(&mut disk))[2].clone();
     assert_eq!(disk.names().len(), before + 1);
+    for number in 3..=6 {
+        disk.execute(&wal.append(&[term(number)]));
+        wal = start(&mut disk);
+        assert_eq!(wal.hard_state().term, Term(number));
+    }
+    assert_eq!(disk.names().len(), before + 2);
 
-    disk.execute(&wal.append(&[term(9)]));
-    assert_eq!(start(&mut disk).hard_state().term, Term(9));
-    assert_eq!(disk.names().len(), before + 3);
+    // The copy proves that its last vote was durable.
+    let mut damaged = disk.clone();
+    let file = wal.segments().last().expect("there is one").file();
+    let vote = damaged.bytes(&file).len() - 13;
+    damaged.edit(&file, |bytes| bytes[vote] ^= 1);
+    assert_ne!(recovered(&damaged, RESTARTED).identity, IDENTITY);
+
+    disk.execute(&wal.append(&[entry(6, 2)]));
+    start(&mut disk);
+    assert_eq!(disk.names().len(), before + 4);
 }

@@ -1,11 +1,12 @@
-//! `inspect` with several directories: says whether they share one history, and how to keep each.
+//! `inspect` with several directories: says whether they share one history, conflict, or are too
+//! far apart to tell, and how to keep each history.
 
 use super::differences::{Contents, Differences};
 use crate::cli::args::print;
 use crate::cli::stopped_server::StoppedServer;
 use crate::format::{exact_date, shell_word};
-use anyhow::{Context, Result, ensure};
-use flotilla_replica::{Comparison, DiskHistory, Doubt, Side};
+use anyhow::{Context, Result, bail, ensure};
+use flotilla_replica::{Comparison, DiskHistory, Doubt, Side, Verdict};
 use flotilla_storage::DirectoryReader;
 use flotilla_storage::inspection::InspectError;
 use flotilla_types::terminal::one_line;
@@ -14,16 +15,25 @@ use serde::Serialize;
 use std::fmt;
 use std::path::PathBuf;
 
+/// The error for [`Verdict::CannotTell`], which has an exit code of its own.
+#[derive(Debug, thiserror::Error)]
+#[error("can't tell whether the directories share one history")]
+pub struct CannotTell;
+
 /// The result, as `--json` prints it.
 #[derive(Serialize)]
 #[serde(rename_all = "camelCase")]
 struct Report {
+    verdict: Verdict,
     directories: Vec<Directory>,
     /// The lowest and the highest index at which the first difference may be.
     fork: Option<(u64, u64)>,
     sides: Vec<SideReport>,
     /// What the directories don't show.
     doubts: Vec<String>,
+    /// Whether two of the sides may be one.
+    #[serde(skip)]
+    has_uncompared_sides: bool,
 }
 
 #[derive(Serialize)]
@@ -58,11 +68,9 @@ struct Compared {
     histories: Vec<DiskHistory>,
 }
 
-/// Compares the directories, and fails if their histories fork.
+/// Compares the directories, and fails unless they are known to share one history.
 pub(super) fn compare(paths: &[PathBuf], json: bool) -> Result<()> {
-    let mut directories = Vec::new();
     let mut servers = Vec::new();
-    let mut histories = Vec::new();
     for path in paths {
         let shown = path.display().to_string();
         ensure!(
@@ -70,13 +78,21 @@ pub(super) fn compare(paths: &[PathBuf], json: bool) -> Result<()> {
             "{shown} is a file, but only data directories can be compared. Inspect a backup alone"
         );
         let disk = DirectoryReader::open(path).map_err(InspectError::Directory)?;
-        let server = StoppedServer::of(path, disk)?;
-        let history = server.as_ref().map(StoppedServer::history).transpose();
-        let history = history.with_context(|| format!("can't read {shown}"))?;
-        directories.push(Directory::of(shown, history.as_ref()));
-        servers.extend(server);
-        histories.extend(history);
+        servers.extend(StoppedServer::of(path, disk)?);
     }
+
+    let read = |server: &StoppedServer| match server.history(&servers) {
+        Err(error) if error.is::<InspectError>() => Err(error),
+        history => history.with_context(|| format!("can't read {}", server.path.display())),
+    };
+    let histories = servers.iter().map(read).collect::<Result<Vec<_>>>()?;
+    let directories = Vec::from_iter(paths.iter().map(|path| {
+        let disk = servers.iter().position(|server| server.path == *path);
+        Directory::of(
+            path.display().to_string(),
+            disk.map(|disk| &histories[disk]),
+        )
+    }));
 
     let comparison = Comparison::of(&histories);
     ensure!(
@@ -86,6 +102,9 @@ pub(super) fn compare(paths: &[PathBuf], json: bool) -> Result<()> {
     let compared = Compared { servers, histories };
     let doubts = comparison.doubts.iter();
     let report = Report {
+        verdict: comparison.verdict(),
+        has_uncompared_sides: (doubts.clone())
+            .any(|doubt| matches!(doubt, Doubt::TooFarApart { .. })),
         directories,
         fork: (comparison.fork.as_ref()).map(|fork| (fork.start().0, fork.end().0)),
         sides: compared.sides(&comparison.sides)?,
@@ -97,8 +116,11 @@ pub(super) fn compare(paths: &[PathBuf], json: bool) -> Result<()> {
     } else {
         report.to_string()
     });
-    ensure!(report.fork.is_none(), "the histories conflict");
-    Ok(())
+    match report.verdict {
+        Verdict::OneHistory => Ok(()),
+        Verdict::Conflict => bail!("the histories conflict"),
+        Verdict::CannotTell => bail!(CannotTell),
+    }
 }
 
 impl Directory {
@@ -213,17 +235,25 @@ impl fmt::Display for Report {
 
         let count = self.sides.len();
         match self.fork {
-            None => writeln!(f, "\nThese directories share one history.")?,
-            Some((first, last)) if first == last => {
-                writeln!(
-                    f,
-                    "\nThere are {count} histories, which fork at entry {last}."
-                )?;
+            None if self.verdict == Verdict::OneHistory => {
+                writeln!(f, "\nThese directories share one history.")?;
             }
-            Some((_, last)) => {
+            None => writeln!(
+                f,
+                "\nCan't tell whether these directories share one history, so each possible one \
+                 is listed. If no server was ever started from an old copy, the shorter ones only \
+                 lag, and history 1 has everything."
+            )?,
+            Some((first, last)) => {
+                let up_to = if self.has_uncompared_sides {
+                    "up to "
+                } else {
+                    ""
+                };
+                let or_before = if first < last { " or before" } else { "" };
                 writeln!(
                     f,
-                    "\nThere are {count} histories, which fork at entry {last} or before."
+                    "\nThere are {up_to}{count} histories, which fork at entry {last}{or_before}."
                 )?;
             }
         }

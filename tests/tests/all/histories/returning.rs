@@ -1,8 +1,8 @@
 //! What single servers do around a restore, beyond the rules that hold for all restores.
 
-use super::restore::{Disk, Restore, SERVERS, Start, applied_keys, history, scenario};
-use flotilla_core::replica::NotReady;
+use super::restore::{Disk, Restore, SERVERS, Start, applied_keys, histories, history, scenario};
 use flotilla_core::replica::monitoring::AlertKind;
+use flotilla_core::replica::{Comparison, NotReady, Verdict};
 use flotilla_core::sim::{Scenario, Step, World};
 use flotilla_core::storage::{Disk as _, Quarantined};
 use flotilla_core::types::{Incarnation, Instant, Level, NodeId};
@@ -69,6 +69,23 @@ fn a_server_quarantines_its_files_before_it_follows_a_history_too_far_ahead_to_c
         applied_keys(far.node(N3).replica().expect("it runs")).len(),
         6
     );
+}
+
+#[test]
+fn disks_too_many_terms_apart_are_not_said_to_share_one_history() {
+    for (changes, expected) in [(200, Verdict::Conflict), (320, Verdict::CannotTell)] {
+        let restore = Restore::of([Disk::Old, Disk::Old, Disk::Current], Start::Restored);
+        let mut actions = restore.actions();
+        let times = (0..changes).map(|change| 7_000 + 100 * change);
+        actions.extend(times.map(|at| (at, "'transfer_leadership'".into())));
+        actions.extend([1, 2].map(|node| (40_000, format!("'take_snapshot', node = {node}"))));
+
+        let world = run(scenario("", actions), 41, |_, _| {});
+        let comparison = Comparison::of(&histories(&world));
+        assert_eq!(comparison.verdict(), expected);
+        let sides = Vec::from_iter(comparison.sides.iter().map(|side| side.disks.len()));
+        assert_eq!(sides, [2, 1]);
+    }
 }
 
 /// n3 has more committed entries than the restored majority. It restarts rapidly from 7 s to 20 s,
