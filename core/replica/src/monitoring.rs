@@ -52,6 +52,9 @@ pub(crate) struct Monitoring {
     lease_refusal: Option<LeaseRefusal>,
     /// The servers that a conflict of histories has stopped: when, and at which entry.
     conflicts: SmallMap<NodeId, (Instant, Index)>,
+    /// The alert about the latest two leaders of one term that this server has met, and when.
+    #[serde(skip)]
+    two_leaders: Option<(Instant, Alert)>,
 }
 
 /// What has happened to keys since this server started. It never changes what the server does.
@@ -73,6 +76,14 @@ impl Monitoring {
             Event::LeaseReadRefused { why } => {
                 self.read_counts.lease_fallback += 1;
                 self.lease_refusal = Some(why.clone());
+            }
+            &Event::RivalLeader {
+                leader,
+                rival,
+                term,
+            } => {
+                let leaders = [leader.min(rival), leader.max(rival)];
+                self.two_leaders = Some((now, Alert::TwoLeaders { leaders, term }));
             }
             _ => {}
         }

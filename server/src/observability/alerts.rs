@@ -89,6 +89,12 @@ pub fn text(alert: &Alert) -> String {
              are two histories. Don't replace {server} or empty its directory. Stop all servers, \
              copy their data directories, and pass the copies to `flotilla inspect`"
         ),
+        Alert::TwoLeaders { leaders, term } => format!(
+            "{} have both led term {term}, so each may have acknowledged writes that the other \
+             lacks. Stop all servers, copy their data directories, and pass the copies to \
+             `flotilla inspect`",
+            list(leaders)
+        ),
         Alert::BootstrapUnsafe { server, unlisted } => format!(
             "{server} has --bootstrap, and its `servers` lacks {}. If it loses its disk, it \
              could bootstrap a second, empty cluster. Restart {server} with all members in \

@@ -240,12 +240,60 @@ fn raft_event(event: &RaftEvent, replica: &Replica) {
         } => error!(
             %node, peer = %follower, index = matched.0, last_index = last.0,
             event = "acknowledged-beyond-log",
-            "a server has committed more entries than this leader has: a majority has lost data"
+            "a server has acknowledged an entry that this leader lacks: a majority has lost data"
         ),
         RaftEvent::MembershipCommitted { membership, .. } if !membership.is_joint() => info!(
             %node, voters = %joined(&membership.voters), learners = %joined(&membership.learners),
             event = "membership-committed",
             "membership committed"
+        ),
+        RaftEvent::StartCheckBegan { voters, wait } => info!(
+            %node, peers = %joined(voters), wait_ms = millis(*wait), event = "start-check-started",
+            "asking the other voters for their logs before voting"
+        ),
+        RaftEvent::LogReported { from, report } => {
+            debug!(%node, peer = %from, ?report, "peer reported its log");
+        }
+        RaftEvent::ReportsCollected {
+            silent,
+            term,
+            behind,
+        } => {
+            if !silent.is_empty() {
+                warn!(
+                    %node, peers = %joined(silent), event = "start-check-incomplete",
+                    "voters did not report their logs in time; trusting the local disk"
+                );
+            }
+            match behind {
+                Some(reported) => info!(
+                    %node, term = term.0, peer = %reported.by, index = reported.entry.index.0,
+                    event = "start-check-behind",
+                    "a peer has later entries; voting only for candidates that have them"
+                ),
+                None => info!(
+                    %node, term = term.0, event = "start-check-finished",
+                    "start check finished: no peer reported later entries"
+                ),
+            }
+        }
+        RaftEvent::StartCheckEnded { last } => info!(
+            %node, index = last.index.0, event = "start-check-finished",
+            "start check finished: no reported entry binds this server any longer"
+        ),
+        RaftEvent::CampaignWithheld { reported, .. } => debug!(
+            %node, peer = %reported.by, index = reported.entry.index.0,
+            "not starting an election: a peer has later entries"
+        ),
+        // This repeats with each heartbeat, so the alert `two-leaders` has the line for operators.
+        RaftEvent::RivalLeader {
+            leader,
+            rival,
+            term,
+        } => debug!(%node, term = term.0, %leader, peer = %rival, "second leader in this term"),
+        RaftEvent::SnapshotSendCanceled { follower, matched } => debug!(
+            %node, peer = %follower, index = matched.0,
+            "snapshot transfer canceled: the log has all that the peer needs"
         ),
         RaftEvent::ClockJumped { jump } => debug!(%node, ?jump, "clock jump or process pause"),
         other => trace!("{}", shortened(other)),

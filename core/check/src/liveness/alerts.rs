@@ -418,6 +418,7 @@ impl Alerts {
             | Alert::DuplicateServer { .. }
             | Alert::OtherFounding { .. }
             | Alert::HistoryConflict { .. }
+            | Alert::TwoLeaders { .. }
             | Alert::BootstrapUnsafe { .. }
             | Alert::CertificateEndsSoon { .. }
             | Alert::CertificateEnded { .. }

@@ -11,11 +11,9 @@
 use super::Founders;
 use crate::io::peer_report::PeerReport;
 use crate::server::Replica;
-use flotilla_types::{Duration, Incarnation, Index, Instant, NodeId, Term};
+use flotilla_types::{Incarnation, Index, Instant, NodeId, Term};
 use std::collections::BTreeSet;
 
-/// How long a server waits for the reports that it can do without.
-const WAIT: Duration = Duration::secs(2);
 
 /// A server's wait for the reports of other servers, just after its start.
 #[derive(Clone, Debug)]
@@ -23,6 +21,7 @@ pub struct RollCall {
     claim: Claim,
     founders: Founders,
     missing: BTreeSet<NodeId>,
+    /// When it stops waiting for the reports that it can do without.
     until: Instant,
     objection: Option<RollCallResult>,
 }
@@ -75,17 +74,16 @@ impl RollCall {
         };
 
         missing.remove(&replica.id());
-        (!missing.is_empty()).then(|| RollCall::new(claim, founders, missing, now))
-    }
-
-    fn new(claim: Claim, founders: Founders, missing: BTreeSet<NodeId>, now: Instant) -> RollCall {
-        RollCall {
+        if missing.is_empty() {
+            return None;
+        }
+        Some(RollCall {
             claim,
             founders,
             missing,
-            until: now + WAIT,
+            until: now + replica.config().raft.start_wait(),
             objection: None,
-        }
+        })
     }
 
     pub fn on_report(&mut self, server: NodeId, report: &PeerReport) {
@@ -146,7 +144,7 @@ fn has_never_run(replica: &Replica) -> bool {
 #[cfg(test)]
 mod tests {
     use super::RollCallResult::{ClusterExists, MoreFounders, Passed};
-    use super::{Claim, Founders, PeerReport, RollCall, RollCallResult, WAIT};
+    use super::{Claim, Founders, PeerReport, RollCall, RollCallResult};
     use flotilla_types::{Index, Instant, NodeId};
 
     /// Returns n1's result at once and after the wait, in a cluster of `founders`. Each report has
@@ -157,7 +155,14 @@ mod tests {
         reports: &[(u32, u64, u32)],
     ) -> [Option<RollCallResult>; 2] {
         let missing = (2..=founders.max(3)).map(NodeId).collect();
-        let mut call = RollCall::new(claim, Founders::new(founders), missing, Instant::ZERO);
+        let until = Instant(2_000_000);
+        let mut call = RollCall {
+            claim,
+            founders: Founders::new(founders),
+            missing,
+            until,
+            objection: None,
+        };
         for &(server, last, founders) in reports {
             let report = PeerReport {
                 last: Index(last),
@@ -166,7 +171,7 @@ mod tests {
             };
             call.on_report(NodeId(server), &report);
         }
-        [Instant::ZERO, Instant::ZERO + WAIT].map(|now| call.result(now))
+        [Instant::ZERO, until].map(|now| call.result(now))
     }
 
     #[test]

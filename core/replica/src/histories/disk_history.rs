@@ -8,7 +8,7 @@ use crate::legacy::{FOUNDED, UNFOUNDED};
 use crate::persistence::codec;
 use crate::persistence::snapshots::read_head;
 use flotilla_cache::{Command, StampedCommand};
-use flotilla_raft::{Entry, Membership, Payload};
+use flotilla_raft::{Entry, EntryId, Lineage, Membership, Nonce, Payload};
 use flotilla_storage::{Config, Disk, Identity, recover};
 use flotilla_types::{Address, Incarnation, Index, LogTime, NodeId, Position, Term};
 
@@ -31,7 +31,11 @@ pub struct DiskHistory {
     digests: Vec<u64>,
     /// `None` at level 1, which has no founding.
     founding: Option<FoundingEntry>,
-    /// Reaches back before the snapshot.
+    /// The terms and nonces of the snapshot's entries, as far as it remembers them.
+    compacted: Lineage,
+    /// The identity of each entry, from `base` on.
+    ids: Vec<EntryId>,
+    /// Reaches back before the snapshot, for entries without a nonce.
     terms: TermHistory,
 }
 
@@ -63,6 +67,8 @@ impl DiskHistory {
             base: Index::ZERO,
             digests: Vec::new(),
             founding: None,
+            compacted: Lineage::of(Position::ZERO, []),
+            ids: Vec::new(),
             terms: TermHistory::default(),
         };
 
@@ -72,6 +78,7 @@ impl DiskHistory {
             digest = head.digest;
             history.last = file.mark.position;
             history.base = file.mark.position.index;
+            history.compacted = head.lineage(file.mark.position);
             history.membership = head.membership;
             if let Some(state) = head.bootstrap_state {
                 history.founding = Some(state.entry);
@@ -79,6 +86,8 @@ impl DiskHistory {
             }
         }
         history.digests.push(digest.entries);
+        let base = history.compacted.id_at(history.base);
+        history.ids.push(base.unwrap_or(history.last.into()));
 
         for stored in recovered.entries {
             let position = stored.position;
@@ -97,10 +106,12 @@ impl DiskHistory {
             self.founding = Some(founding);
             digest.entries = founding.id;
         }
-        if self.founding.is_some() && self.terms.marks(entry) {
+        let id = self.ids[self.ids.len() - 1].followed_by(entry);
+        if self.founding.is_some() && id.nonce == Nonce::None && self.terms.marks(entry) {
             self.terms.add(entry, digest.entries);
         }
         self.digests.push(digest.entries);
+        self.ids.push(id);
         self.last = entry.position;
 
         match &entry.payload {
@@ -153,11 +164,39 @@ impl DiskHistory {
         if let (Some(one), Some(two)) = (self.digest_at(index), other.digest_at(index)) {
             return Some(one == two);
         }
-        Some(self.terms.mark_at(index)? == other.terms.mark_at(index)?)
+        if founding(self).is_some_and(|entry| entry.index == index) {
+            return Some(true);
+        }
+
+        // A snapshot has replaced the entry on one of the disks.
+        let ids = [self.id_at(index)?, other.id_at(index)?];
+        match ids.map(|id| id.nonce) {
+            _ if ids[0].position != ids[1].position => Some(false),
+            [Nonce::Forgotten, _] | [_, Nonce::Forgotten] => None,
+            [Nonce::None, Nonce::None] => {
+                let mark = self.terms.mark_at(index)?;
+                if mark != other.terms.mark_at(index)? {
+                    return Some(false);
+                }
+                mark.stands_for(index).then_some(true)
+            }
+            [one, two] => Some(one == two),
+        }
     }
 
     fn digest_at(&self, index: Index) -> Option<u64> {
-        let offset = usize::try_from(index.0.checked_sub(self.base.0)?).ok()?;
-        self.digests.get(offset).copied()
+        self.digests.get(self.offset_of(index)?).copied()
+    }
+
+    fn id_at(&self, index: Index) -> Option<EntryId> {
+        match self.offset_of(index) {
+            Some(offset) => self.ids.get(offset).copied(),
+            None => self.compacted.id_at(index),
+        }
+    }
+
+    /// Returns how many entries `index` is after the snapshot, or `None` if it is inside it.
+    fn offset_of(&self, index: Index) -> Option<usize> {
+        usize::try_from(index.0.checked_sub(self.base.0)?).ok()
     }
 }

@@ -7,12 +7,13 @@ use super::stalled_writes::STALLED_WRITES_SECONDS;
 use crate::leadership::disk_stall::STALL;
 use crate::leadership::stall_detector::Work;
 use flotilla_raft::{ClockJump, ClockRate};
-use flotilla_types::{CalendarTime, Duration, Incarnation, Index, NodeId};
+use flotilla_types::{CalendarTime, Duration, Incarnation, Index, NodeId, Term};
 use serde::Serialize;
 
 pub(super) const CERTIFICATE_DAYS: u64 = 30;
 pub(super) const EVICTION_MINUTES: u64 = 60;
 pub(super) const NEARLY_FULL_PERCENT: u64 = 90;
+pub(super) const TWO_LEADERS_MINUTES: u64 = 60;
 const STALL_SECONDS: u64 = STALL.0 / 1_000_000;
 
 /// Declares the alerts. For each alert: its numbers, its name, its severity, its title in the page,
@@ -267,6 +268,13 @@ alerts! {
         "Give both servers a common password, as in a \
          [rotation](../operate/security.md#rotate-a-password). Until then, don't restart a server \
          or raise the feature level.";
+    TwoLeaders { leaders: [NodeId; 2], term: Term }:
+        "two-leaders", Critical, "two leaders in one term",
+        "Within the last {TWO_LEADERS_MINUTES} minutes, this server has met two leaders of one \
+         term. Disks have forgotten votes, or servers were restored with different lists of \
+         voters. Each leader may have acknowledged writes that the other lacks.",
+        "Stop all servers, copy their data directories, and [compare their \
+         histories](../operate/troubleshooting.md#conflicting-histories).";
 }
 
 /// Two alerts of a server with the same key are the same alert, whatever their numbers.

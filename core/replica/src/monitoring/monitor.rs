@@ -4,6 +4,7 @@
 
 use super::alert_table::{
     Alert, AlertKind, CERTIFICATE_DAYS, DiskUsage, EVICTION_MINUTES, NEARLY_FULL_PERCENT,
+    TWO_LEADERS_MINUTES,
 };
 use super::cache_bound::CacheBound;
 use super::fallbacks::Fallbacks;
@@ -81,6 +82,10 @@ impl Monitor {
     /// How long the alert lasts after the last eviction of a queue.
     pub(crate) const EVICTION_NOTICE: Duration = Duration::secs(EVICTION_MINUTES * 60);
 
+    /// How long the alert lasts after a second leader was last heard. One of them soon steps down,
+    /// but the writes that it has acknowledged may be lost for good.
+    pub(crate) const TWO_LEADERS_NOTICE: Duration = Duration::secs(TWO_LEADERS_MINUTES * 60);
+
     /// Begins to watch a replica. `now` is after [`Replica::start`], which can take minutes.
     #[must_use]
     pub fn new(replica: &Replica, now: Instant) -> Monitor {
@@ -156,6 +161,11 @@ impl Monitor {
         );
         self.founding_alerts(replica, now, host, &mut alerts);
         self.conflict_alerts(replica, &mut alerts);
+        if let Some((at, alert)) = &replica.monitoring.two_leaders
+            && now.since(*at) < Monitor::TWO_LEADERS_NOTICE
+        {
+            alerts.push(alert.clone());
+        }
 
         let alert = |(server, by, is_ahead)| Alert::WallClockDiffers {
             server,

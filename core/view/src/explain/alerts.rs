@@ -184,6 +184,10 @@ pub(crate) fn explain(node: NodeId, alert: &Alert) -> (String, String) {
             format!("{node} warns that {server} has stopped with another history."),
             format!("{server} has committed an entry {index} that its leader lacks. A person must choose which history to keep."),
         ),
+        Alert::TwoLeaders { leaders, term } => (
+            format!("{node} warns that {} have both led term {term}.", list(leaders)),
+            "A term has one leader unless disks forget votes. Each of the two may have confirmed writes that the other lacks.".into(),
+        ),
         Alert::BootstrapUnsafe { server, unlisted } => (
             format!("{node} warns that {server} could found a second cluster."),
             format!(

@@ -36,7 +36,7 @@ impl Mark {
     }
 
     /// Tells whether this mark, the newest up to `index`, identifies all entries up to there.
-    pub(super) fn stands_for(&self, index: Index) -> bool {
+    pub(crate) fn stands_for(&self, index: Index) -> bool {
         self.is_command || self.position.index == index
     }
 

@@ -1,10 +1,11 @@
 //! The alarms that depend on exact times. The tests of the server raise the other alerts.
 
 use super::{HostFacts, Monitor};
-use crate::Input;
 use crate::monitoring::{Alert, DiskUsage, HealthReport};
-use crate::testing::bench::TestBench;
-use flotilla_types::{CalendarTime, Duration, Index, NodeId};
+use crate::testing::bench::{CLUSTER, TestBench};
+use crate::{Envelope, Input};
+use flotilla_raft::{AppendRequest, Message, Nonce};
+use flotilla_types::{CalendarTime, Duration, Incarnation, Index, NodeId, Position};
 
 const MS: fn(u64) -> Duration = Duration::millis;
 const NONE: [&str; 0] = [];
@@ -35,6 +36,32 @@ fn a_slow_start_raises_nothing_until_a_leader_is_really_missing() {
 
     bench.wait(MS(1_000));
     assert_eq!(names(&mut monitor, &bench), ["no-leader"]);
+}
+
+#[test]
+fn a_second_leader_of_one_term_raises_an_alert_that_outlasts_it() {
+    let (mut bench, mut monitor) = leader();
+    let heartbeat = AppendRequest {
+        term: bench.replica.term(),
+        previous: Position::ZERO,
+        nonce: Nonce::None,
+        entries: Vec::new(),
+        commit: Index::ZERO,
+        round: 1,
+    };
+    bench.step(Input::Message(Envelope {
+        cluster: bench.replica.shared.history_name().encode(CLUSTER),
+        from: NodeId(2),
+        from_incarnation: Incarnation::FIRST,
+        to: NodeId(1),
+        to_incarnation: Incarnation::FIRST,
+        message: Message::AppendRequest(heartbeat),
+    }));
+
+    bench.wait(Monitor::TWO_LEADERS_NOTICE - MS(1));
+    assert_eq!(names(&mut monitor, &bench), ["two-leaders"]);
+    bench.wait(MS(1));
+    assert_eq!(names(&mut monitor, &bench), NONE);
 }
 
 #[test]
