@@ -219,6 +219,7 @@ fn is_justified(world: &World, alert: &Alert) -> bool {
         | Alert::TooFar { .. }
         | Alert::BootstrapUnsafe { .. }
         | Alert::QueueEvicted { .. }
+        | Alert::TwoLeaders { .. }
         | Alert::CacheNearlyFull(_) => true,
         // These outlast their cause, and `fallback_alerts.rs` checks for how long.
         Alert::WritesShed { .. }

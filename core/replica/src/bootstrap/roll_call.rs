@@ -14,7 +14,6 @@ use crate::server::Replica;
 use flotilla_types::{Incarnation, Index, Instant, NodeId, Term};
 use std::collections::BTreeSet;
 
-
 /// A server's wait for the reports of other servers, just after its start.
 #[derive(Clone, Debug)]
 pub struct RollCall {

@@ -46,6 +46,7 @@ fn a_second_leader_of_one_term_raises_an_alert_that_outlasts_it() {
         previous: Position::ZERO,
         nonce: Nonce::None,
         entries: Vec::new(),
+        to_read: 0,
         commit: Index::ZERO,
         round: 1,
     };
@@ -58,10 +59,11 @@ fn a_second_leader_of_one_term_raises_an_alert_that_outlasts_it() {
         message: Message::AppendRequest(heartbeat),
     }));
 
-    bench.wait(Monitor::TWO_LEADERS_NOTICE - MS(1));
+    let ends_at = bench.now + Monitor::TWO_LEADERS_NOTICE;
+    bench.wait(MS(5_000));
     assert_eq!(names(&mut monitor, &bench), ["two-leaders"]);
-    bench.wait(MS(1));
-    assert_eq!(names(&mut monitor, &bench), NONE);
+    let later = monitor.cluster_alerts(&bench.replica, ends_at, &HostFacts::default());
+    assert_eq!(later, []);
 }
 
 #[test]
