@@ -246,6 +246,7 @@ mod tests {
             to: NodeId(1),
             to_incarnation: Incarnation::FIRST,
             message: Message::AppendResponse(AppendResponse {
+                nonce: flotilla_raft::Nonce::None,
                 term: Term(1),
                 round: 3,
                 clock,

@@ -53,6 +53,7 @@ fn heartbeat(term: u64) -> Frame {
         to: NodeId(1),
         to_incarnation: Incarnation::FIRST,
         message: Message::AppendRequest(AppendRequest {
+            nonce: flotilla_raft::Nonce::None,
             term: Term(term),
             previous: Position::ZERO,
             entries: Vec::new(),
