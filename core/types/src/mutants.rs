@@ -230,6 +230,9 @@ known_bugs! {
     IgnoresReportedTerm: OldDisks, "ignores-reported-term",
         "A server that has just started stays in the term on its disk, and may vote in it, although other voters have reported a later one.",
         "Raft paper, figure 2: currentTerm and votedFor are persistent state";
+    StopRecordIgnored: OldDisks, "stop-record-ignored",
+        "A server ignores how long its log was at its graceful shutdown, so it takes a damaged end of the log for an interrupted write, and votes.",
+        "Flotilla 0.10.0; Alagappan and others, Protocol-Aware Recovery, FAST 2018";
 }
 
 // Each bug needs one bit of `Mutants::switched_on`.
