@@ -50,6 +50,25 @@ macro_rules! checks {
     };
 }
 
+impl Check {
+    /// Tells whether the check holds even after a disk has forgotten what it had stored. The others
+    /// compare servers or replies with one history, and there may be several then.
+    #[must_use]
+    pub fn survives_old_disks(self) -> bool {
+        matches!(
+            self,
+            Check::LeaderAppendOnly
+                | Check::CommitMonotonic
+                | Check::AcknowledgedIsCommitted
+                | Check::AppliedIsCommitted
+                | Check::AcknowledgedSurvives
+                | Check::KnowsItsFiles
+                | Check::AnswersUsed
+                | Check::WithinBounds
+        )
+    }
+}
+
 checks! {
     ElectionSafety: "Election Safety", "One leader",
         "At most one leader is elected in a term.",

@@ -96,6 +96,8 @@ pub struct Checker {
     /// Wrong replies to Redis commands with their steps, as many as are kept as violations.
     wrong_replies: List<(u64, Contradiction)>,
     pub(crate) violations: List<Violation>,
+    /// Whether only the checks that [survive old disks](Check::survives_old_disks) still apply.
+    pub(crate) allows_several_histories: bool,
     /// The number of comparisons of each check.
     comparisons: [u64; CHECKS],
 }
@@ -202,9 +204,11 @@ impl Observer for Checker {
                     failures.push((Check::KnowsItsFiles, vec![*node], seen));
                 }
                 (Place::Client(client), SimEventKind::Client(ClientEvent::Invoked(operation))) => {
-                    self.history.follow_servers();
-                    self.history
-                        .begin(step.time, *client, Arc::clone(operation));
+                    if !self.allows_several_histories {
+                        self.history.follow_servers();
+                        self.history
+                            .begin(step.time, *client, Arc::clone(operation));
+                    }
                     let began = (*client, step.time);
                     let initial = (self.acknowledged, 0);
                     let (_, open_count) = self.invoked.get_or_insert_with(began, || initial);
@@ -218,23 +222,32 @@ impl Observer for Checker {
                         step: answer.map(|(_, sent_step)| sent_step),
                         led_since: self.expiry_bounds.led_since(answer.map(|(node, _)| node)),
                     };
-                    self.check_linearizable(step.time, (*client, answered, sent), &mut failures);
+                    if !self.allows_several_histories {
+                        let answered = (*client, answered, sent);
+                        self.check_linearizable(step.time, answered, &mut failures);
+                    }
                 }
                 _ => {}
             }
         }
 
-        let environment = self.expiry_bounds.environment();
-        let contradiction = self.history.use_answers(step.time, environment, |index| {
-            sent_answer(world, step, index)
-        });
-        self.note_contradiction(contradiction, &mut failures);
+        if !self.allows_several_histories {
+            let environment = self.expiry_bounds.environment();
+            let contradiction = self.history.use_answers(step.time, environment, |index| {
+                sent_answer(world, step, index)
+            });
+            self.note_contradiction(contradiction, &mut failures);
+        }
 
         let (answers, wrong) = self.client_replies.observe(world, step);
         self.comparisons[Check::AnswersUsed as usize] += answers;
         failures.extend(wrong.map(|seen| (Check::AnswersUsed, Vec::new(), seen)));
-        self.compare_replies(world, step, &mut failures);
-        self.compare_leases(world, step, &mut failures);
+        if self.allows_several_histories {
+            failures.retain(|(check, ..)| check.survives_old_disks());
+        } else {
+            self.compare_replies(world, step, &mut failures);
+            self.compare_leases(world, step, &mut failures);
+        }
         self.bounds.after_step(world);
         self.forget();
 

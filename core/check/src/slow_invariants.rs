@@ -19,3 +19,4 @@ pub(crate) mod rejoin;
 mod scan_pages;
 pub(crate) mod snapshots;
 pub(crate) mod terms_and_votes;
+pub(crate) mod true_copies;

@@ -78,6 +78,7 @@ pub use io::{
 pub use leadership::stall_detector::{PATIENCE, PeerProgress, Work};
 pub use monitoring::AlertsConfig;
 pub use monitoring::readiness::{NotReady, Readiness};
+pub use persistence::codec::entry as decode_entry;
 pub use persistence::snapshots::cache_in_snapshot;
 pub use server::Replica;
 pub use server::sending::{MAX_UNSENT, SLOW_MESSAGE, encoded_size, has_room_behind};

@@ -13,7 +13,10 @@
 //! then read this file. `requests.rs` and `commands.rs` draw extra requests, `operators.rs` what
 //! operators do, `own_settings.rs` the settings of single servers, `production.rs` the runs of real
 //! servers and their clients, and `swarm.rs` runs that combine all of these. `episodes.rs` draws
-//! the runs whose faults last, and `endurance.rs` is a run of days.
+//! the runs whose faults last, `bad_disk.rs` stages disks that forget, and `endurance.rs` is a run
+//! of days.
+
+mod bad_disk;
 
 mod cluster;
 mod commands;
@@ -38,6 +41,7 @@ use super::network::{InFlight, Payload};
 use super::scenario::{Action, ReadPath, Scenario, TimedAction};
 use super::world::World;
 use super::world::step::Step;
+use bad_disk::{BadDisks, Damage, Limits};
 use episodes::Episodes;
 use flotilla_raft::{AppendOutcome, Message};
 use flotilla_types::{
@@ -100,6 +104,9 @@ pub struct Nemesis {
     /// writes.
     cleanups: u32,
     episodes: Option<Episodes>,
+    /// How much `FaultKind::ForgetfulDisks` and `FaultKind::DamageTail` may do, and the one in progress.
+    disk_limits: Limits,
+    bad_disks: Option<BadDisks>,
 }
 
 /// A series of reads from a server that may not know the latest writes.
@@ -300,6 +307,10 @@ impl Nemesis {
             sends_probes: !mode.is_shipped(),
             kinds: drawn.kinds,
             ends_with_one_down: drawn.ends_with_one_down,
+            disk_limits: match mode {
+                RunMode::OneBadDisk => Limits::OneDisk,
+                _ => Limits::Any,
+            },
             ..Nemesis::idle_until(ends, rng)
         };
         (drawn.scenario, nemesis)
@@ -331,6 +342,8 @@ impl Nemesis {
             left_down: None,
             cleanups: 0,
             episodes: None,
+            disk_limits: Limits::Any,
+            bad_disks: None,
         }
     }
 
@@ -392,7 +405,11 @@ impl Nemesis {
             self.next_fault = now + self.gap_after_fault(world);
             let drawn = self.rng.below(self.kinds.len() as u64);
             let kind = self.kinds.get(drawn as usize).copied();
-            if let Some(kind) = kind {
+            let must_wait = self
+                .bad_disks
+                .as_ref()
+                .is_some_and(BadDisks::excludes_other_faults);
+            if let Some(kind) = kind.filter(|_| !must_wait) {
                 actions.extend(self.inject(kind, now, world));
             }
         }
@@ -423,6 +440,7 @@ impl Nemesis {
     fn undo_everything(&mut self, world: &World) -> Vec<Action> {
         let mut actions = faults::undo_everything(world);
         self.waiting = SmallSet::new();
+        self.bad_disks = None;
         if self.ends_with_one_down {
             let (last, changes) = faults::last_crash(world, &self.victims, &mut self.rng);
             self.left_down = Some(last);
@@ -440,6 +458,16 @@ impl Nemesis {
 
     /// Injects a waiting fault if the last step made it possible.
     fn inject_waiting(&mut self, world: &World) -> Vec<Action> {
+        if let Some(disks) = &mut self.bad_disks {
+            // Each stage must see the effects of the one before it.
+            let is_settled = world.actions_done() == world.scenario().actions.len();
+            let actions = is_settled.then(|| disks.advance(world, &mut self.rng));
+            self.bad_disks.take_if(|disks| disks.is_over());
+            if let Some(actions) = actions.filter(|actions| !actions.is_empty()) {
+                return actions;
+            }
+        }
+
         let mut waiting = std::mem::take(&mut self.waiting);
         while let Some(kind) = waiting.pop_first() {
             let actions = self.inject(kind, world.now(), world);
@@ -449,6 +477,29 @@ impl Nemesis {
             }
         }
         Vec::new()
+    }
+
+    /// Begins to stage bad disks, unless others are in progress.
+    fn begin_bad_disks(&mut self, damage: Damage, world: &World) -> Vec<Action> {
+        if self.bad_disks.is_some() {
+            return Vec::new();
+        }
+
+        // One bad disk must be the only fault, so the others are undone first.
+        let limits = self.disk_limits;
+        if limits == Limits::OneDisk {
+            self.waiting = SmallSet::new();
+            let mut repairs = faults::undo_everything(world);
+            repairs.retain(|action| !matches!(action, Action::StopWorkload { .. }));
+            if !repairs.is_empty() || !self.undo.is_empty() {
+                self.undo = SmallMap::new();
+                return repairs;
+            }
+        }
+
+        let (disks, actions) = BadDisks::begin(limits, damage, world, &mut self.rng).unzip();
+        self.bad_disks = disks;
+        actions.unwrap_or_default()
     }
 
     /// Starts a series of reads from this server.
@@ -489,6 +540,8 @@ impl Nemesis {
         let fault = match kind {
             FaultKind::RaiseLevel => operators::raise(world, self.level, &mut self.rng),
             FaultKind::Reconfigure => self.mixture.reconfigure(world, &mut self.rng),
+            FaultKind::ForgetfulDisks => return self.begin_bad_disks(Damage::OldCopy, world),
+            FaultKind::DamageTail => return self.begin_bad_disks(Damage::Tail, world),
             kind => faults::draw(kind, world, &self.victims, &mut self.rng),
         };
         let Some(faults::Fault { mut actions, undo }) = fault else {

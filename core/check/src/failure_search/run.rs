@@ -21,10 +21,12 @@ use crate::slow_invariants::reference_model::ReferenceModel;
 use crate::slow_invariants::rejoin::RejoinChecker;
 use crate::slow_invariants::snapshots::Snapshots;
 use crate::slow_invariants::terms_and_votes::TermsAndVotes;
+use crate::slow_invariants::true_copies::TrueCopies;
 use flotilla_replica::Event;
 use flotilla_sim::{
     Endurance, FaultyRun, Observer, Place, RunMode, Scenario, SimEventKind, Step, World,
 };
+use flotilla_storage::segment_sequence;
 use flotilla_types::{Duration, Instant, Level, Mutants, Rng};
 use std::sync::Arc;
 
@@ -51,6 +53,8 @@ pub struct CheckedRun {
     /// The check for runs in which a majority loses its data. `None` in other runs, because it
     /// needs memory for each entry.
     data_loss: Option<DataLossChecker>,
+    /// The checks for runs in which disks may forget. `None` in other runs, for the same reason.
+    true_copies: Option<TrueCopies>,
     rejoin: RejoinChecker,
     liveness: Option<Box<LivenessChecker>>,
     deadlines: DeadlineChecker,
@@ -119,7 +123,14 @@ impl CheckedRun {
 
     /// Sets up all checks for `run`. From `ends` on, nothing disturbs the cluster.
     fn of(run: Run, mode: Option<RunMode>, ends: Instant) -> CheckedRun {
+        // Injected bugs of other subjects turn off what these checks test.
+        let may_forget = matches!(
+            mode,
+            Some(RunMode::Swarm | RunMode::OneBadDisk | RunMode::DisksBeyond)
+        );
+        let has_guards = run.world().scenario().mutants.keeps_guards();
         CheckedRun {
+            true_copies: (may_forget && has_guards).then(TrueCopies::default),
             applications: Applications::of(mode),
             clocks: ClockJumps::default(),
             reference: ReferenceModel::of(run.world().scenario()),
@@ -174,6 +185,9 @@ impl CheckedRun {
         }
 
         let step = self.run.step()?;
+        if self.mode == Some(RunMode::Swarm) && makes_disk_forget(self.run.world(), &step) {
+            self.checker.allows_several_histories = true;
+        }
         if self.are_invariants_on() {
             self.checker.observe(self.run.world(), &step);
         }
@@ -194,6 +208,11 @@ impl CheckedRun {
 
     /// Ends the run if the cluster is idle or its time is up. Otherwise schedules the next test.
     fn test_idleness(&mut self) -> Option<Verdict> {
+        // Servers of different histories stop, so the cluster may never work again.
+        if self.checker.allows_several_histories {
+            return Some(Verdict::Passed);
+        }
+
         let unnoticed = self
             .data_loss
             .as_ref()
@@ -245,7 +264,7 @@ impl CheckedRun {
         }
         self.counted_until = world.now();
 
-        let are_invariants_on = self.are_invariants_on();
+        let are_invariants_on = self.are_invariants_on() && !self.checker.allows_several_histories;
         let time = &mut self.judged_time;
         if let Some(liveness) = &self.liveness {
             liveness.count_judged_time(world, span, time);
@@ -266,6 +285,12 @@ impl CheckedRun {
             seen,
         };
 
+        if let Some(true_copies) = &mut self.true_copies
+            && let Some(seen) = true_copies.observe(self.run.world(), step)
+        {
+            return Some(wrong(seen));
+        }
+
         if let Some(data_loss) = &mut self.data_loss {
             let lost = data_loss.observe(self.run.world(), step);
             if lost.is_some() || data_loss.is_majority_wrong {
@@ -283,8 +308,23 @@ impl CheckedRun {
         let mut violations = self.checker.violations().iter();
         match violations.find(|seen| !verdict::is_allowed(self.mode, seen.check)) {
             Some(violation) => Some(Failure::CheckFailed(violation.clone())),
+            None if self.checker.allows_several_histories => self.server_checks(step).map(wrong),
             None => self.slow_checks(step).map(wrong),
         }
+    }
+
+    /// Runs the slow checks that look at each server alone, and so hold for several histories.
+    fn server_checks(&mut self, step: &Step) -> Option<(&'static str, String)> {
+        let world = self.run.world();
+        let checker = &self.checker;
+        let results = [
+            ("Restart", self.recoverability.observe(world, step, checker)),
+            ("Snapshots", self.snapshots.observe(world, step, checker)),
+            ("True alerts", self.fallbacks.observe(world, step)),
+        ];
+        results
+            .into_iter()
+            .find_map(|(name, seen)| Some((name, seen?)))
     }
 
     /// Runs the checks that are too slow for the playground. Returns the name of the first that
@@ -323,8 +363,6 @@ impl CheckedRun {
         let results = [
             ("Contents", self.reference.observe(world, step)),
             ("Departures", self.disconnected.observe(world, step)),
-            ("Restart", self.recoverability.observe(world, step, checker)),
-            ("Snapshots", self.snapshots.observe(world, step, checker)),
             ("Promises", if is_survivable { durability } else { None }),
             ("Messages", if clocks_keep_bound { terms } else { None }),
             ("Leases", if clocks_keep_bound { leases } else { None }),
@@ -334,12 +372,12 @@ impl CheckedRun {
             ("Folder", directory),
             ("Expiry", self.expiry.observe(world, step)),
             ("Returns", self.rejoin.observe(world, step)),
-            ("True alerts", self.fallbacks.observe(world, step)),
         ];
         let wrong = results
             .into_iter()
             .find_map(|(name, seen)| Some((name, seen?)));
-        wrong.or_else(|| self.liveness.as_mut()?.observe(world, step))
+        (self.server_checks(step).or(wrong))
+            .or_else(|| self.liveness.as_mut()?.observe(self.run.world(), step))
     }
 
     /// Panics if an invariant of a server is broken. The cache is large, so it is checked only when
@@ -401,6 +439,22 @@ impl CheckedRun {
     pub fn checker(&self) -> &Checker {
         &self.checker
     }
+}
+
+/// Tells whether the step takes data from a disk in a way that its server may not notice: it
+/// restores an old copy, cuts off a file, or flips a bit in the last write of the log.
+fn makes_disk_forget(world: &World, step: &Step) -> bool {
+    step.events
+        .iter()
+        .any(|event| match (event.place, &event.kind) {
+            (_, SimEventKind::DiskRestored { .. } | SimEventKind::FileTorn { .. }) => true,
+            (Place::Node(node), SimEventKind::BitFlipped { file, offset, .. }) => {
+                let mut files = world.node(node).device().disk().files();
+                segment_sequence(file).is_some()
+                    && files.any(|state| state.info.name == *file && state.last_append <= *offset)
+            }
+            _ => false,
+        })
 }
 
 impl Run {

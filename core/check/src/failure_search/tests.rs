@@ -62,12 +62,8 @@ fn every_mode_begins_at_the_newest_level_or_rises_to_it_for_most_seeds() {
             .iter()
             .filter(|level| **level == Level::NEWEST)
             .count();
-        if mode == RunMode::Swarm {
-            assert_eq!(newest, seeds);
-            continue;
-        }
         assert!(
-            newest == seeds / 3 * 2 || mode == RunMode::Upgrade,
+            newest == seeds / 3 * 2 || matches!(mode, RunMode::Upgrade | RunMode::Swarm),
             "{mode:?}: {newest}"
         );
         assert!(levels.contains(&Level::OLDEST), "{mode:?}");
@@ -79,7 +75,7 @@ fn every_mode_begins_at_the_newest_level_or_rises_to_it_for_most_seeds() {
 }
 
 #[test]
-fn the_mode_upgrade_raises_the_level_of_a_running_cluster() {
+fn two_modes_raise_the_level_of_a_running_cluster() {
     let is_raise = |kind: &SimEventKind| {
         matches!(
             kind,
@@ -89,13 +85,16 @@ fn the_mode_upgrade_raises_the_level_of_a_running_cluster() {
             })
         )
     };
-    let runs = (0..20).map(|seed| FaultyRun::new(RunMode::Upgrade, seed, Mutants::default()));
-    let mut older = runs.filter(|run| run.world().scenario().server.level == Level::OLDEST);
-    assert!(older.any(|mut run| {
-        let ends = run.ends();
-        let mut steps = std::iter::from_fn(|| run.step().filter(|step| step.time < ends));
-        steps.any(|step| step.events.iter().any(|event| is_raise(&event.kind)))
-    }));
+    for mode in [RunMode::Upgrade, RunMode::Swarm] {
+        let runs = (0..50).map(|seed| FaultyRun::new(mode, seed, Mutants::default()));
+        let mut older = runs.filter(|run| run.world().scenario().server.level == Level::OLDEST);
+        let raises = |mut run: FaultyRun| {
+            let ends = run.ends();
+            let mut steps = std::iter::from_fn(|| run.step().filter(|step| step.time < ends));
+            steps.any(|step| step.events.iter().any(|event| is_raise(&event.kind)))
+        };
+        assert!(older.any(raises), "{mode:?}");
+    }
 }
 
 /// The sweep makes this run, which is in `tests/seeds/failed.txt`.

@@ -1,7 +1,7 @@
 //! Checks that a server stays within its limits in memory and on disk.
 
 use flotilla_cache::Cache;
-use flotilla_raft::{ProgressState, Role};
+use flotilla_raft::Role;
 use flotilla_replica::{Event, Replica};
 use flotilla_sim::{SimDisk, World};
 use flotilla_storage::is_snapshot_file;
@@ -60,18 +60,13 @@ impl Bounds {
     }
 }
 
-/// Returns the match index of a leader's slowest follower. One that is getting a snapshot counts as
-/// having nothing, even if a late acknowledgement says otherwise, because the transfer goes on
-/// until it answers.
+/// Returns the match index of a leader's slowest follower.
 fn lowest_match(replica: &Replica) -> Option<Index> {
     match replica.raft().role() {
         Role::Leader(leader) => leader
             .progress
             .iter()
-            .map(|progress| match progress.state {
-                ProgressState::Snapshot(_) => Index::ZERO,
-                ProgressState::Probe { .. } | ProgressState::Replicate { .. } => progress.matched,
-            })
+            .map(|progress| progress.matched)
             .min(),
         _ => None,
     }

@@ -132,9 +132,13 @@ pub(super) fn runs_freely(node: &Node) -> bool {
         && node.throttle().is_none()
 }
 
-/// Tells whether a server runs freely and no part of its disk hangs. The disk may be slow.
+/// Tells whether a server runs freely and no part of its disk hangs. The disk may be slow. A server
+/// that has just started first waits for reports, for a time that `deadlines.rs` bounds.
 fn is_well(node: &Node) -> bool {
-    runs_freely(node) && !node.device().hangs_anywhere()
+    let awaits_reports = node
+        .replica()
+        .is_some_and(|replica| replica.raft().awaits_reports());
+    runs_freely(node) && !node.device().hangs_anywhere() && !awaits_reports
 }
 
 /// Returns the committed membership and the latest one, both of the running server with the highest

@@ -8,6 +8,7 @@
 //! | a client | renew its session | `keep_alive` |
 //! | a leader | send something to each member | `election_timeout_max` |
 //! | a follower | reply to each request | ten times `election_timeout_max` |
+//! | a server that starts | stop waiting for reports | [`start_wait`](flotilla_raft::Config::start_wait) |
 //!
 //! After each step, [`DeadlineChecker::observe`] updates its own timers from the step's events, and
 //! then compares them with these limits.
@@ -38,6 +39,8 @@ pub(crate) struct DeadlineChecker {
     highest_commit: Index,
     /// When each leader last sent entries, a heartbeat or a snapshot to each follower.
     last_heartbeat: SmallMap<(NodeId, NodeId), Instant>,
+    /// Since when each server has waited for reports, by its own clock.
+    asks_since: SmallMap<NodeId, Instant>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -127,6 +130,7 @@ impl DeadlineChecker {
             }
             (Place::Node(node), SimEventKind::Replica(Event::Started { .. })) => {
                 self.unanswered.retain(|(server, _), _| *server != node);
+                self.asks_since.remove(&node);
             }
             // After these events, the server can't know how long it has waited.
             (
@@ -139,6 +143,7 @@ impl DeadlineChecker {
             ) => {
                 self.last_heartbeat.retain(|(leader, _), _| *leader != node);
                 self.restart_reply_timers(node, now);
+                self.asks_since.remove(&node);
             }
             (_, SimEventKind::ClusterRecreated { .. }) => *self = DeadlineChecker::default(),
             _ => {}
@@ -228,9 +233,21 @@ impl DeadlineChecker {
                 self.restart_reply_timers(replica.id(), world.now());
                 self.missed_heartbeat(world, replica)
             } else {
-                self.missed_reply(world, replica)
+                (self.missed_end_of_wait(world, replica))
+                    .or_else(|| self.missed_reply(world, replica))
             }
         })
+    }
+
+    fn missed_end_of_wait(&mut self, world: &World, server: &Replica) -> Option<String> {
+        if !server.raft().awaits_reports() {
+            return None;
+        }
+        let id = server.id();
+        let now = world.node(id).clock().at(world.now());
+        let waited = now.since(*self.asks_since.get_or_insert_with(id, || now));
+        let limit = server.config().raft.start_wait() + world.scenario().network.gather;
+        (waited > limit + TOLERANCE).then(|| format!("{id} has waited for reports for {waited}"))
     }
 
     fn missed_heartbeat(&mut self, world: &World, leader: &Replica) -> Option<String> {

@@ -102,6 +102,13 @@ impl TermsAndVotes {
                         | flotilla_raft::Event::PreVoteGranted { candidate, .. },
                     )),
                 ) => voted = Some(*candidate),
+                // `deadlines.rs` bounds the time for which a server that starts ignores messages.
+                (
+                    _,
+                    SimEventKind::Replica(flotilla_replica::Event::Raft(
+                        flotilla_raft::Event::IgnoredAtStart { from },
+                    )),
+                ) => drop(arrived.take_if(|(_, sent): &mut (NodeId, Sent)| sent.from == *from)),
                 _ => {}
             }
         }

@@ -62,7 +62,8 @@ fn encode(membership: &Membership) -> Bytes {
 }
 
 /// Decodes a stored entry. Returns `None` if this version does not know the kind.
-pub(crate) fn entry(mut stored: LogEntry) -> Option<Entry> {
+#[must_use]
+pub fn entry(mut stored: LogEntry) -> Option<Entry> {
     let mut nonce = Nonce::None;
     if stored.kind & kind::WITH_NONCE != 0 {
         let bytes = *stored.payload.first_chunk()?;

@@ -41,8 +41,10 @@ pub(super) fn draw(mode: RunMode, seed: u64, level: Level, rng: &mut Rng) -> Dra
 
     // No server stays down in runs with failed syncs, which may cost another one its vote for a
     // while, or with changing members. The rest might be no majority.
-    let tolerates_one_down =
-        voters > 2 && !changes_members && !kinds.contains(&FaultKind::FailSyncs);
+    let tolerates_one_down = voters > 2
+        && !changes_members
+        && !kinds.contains(&FaultKind::FailSyncs)
+        && mode != RunMode::OneBadDisk;
     let ends_with_one_down =
         tolerates_one_down && mode.is_survivable() && !kinds.is_empty() && rng.chance(700_000);
     scenario.expect = Expect {
@@ -78,6 +80,11 @@ pub(super) fn draw(mode: RunMode, seed: u64, level: Level, rng: &mut Rng) -> Dra
         // eight times as often as a fault.
         kinds.extend([FaultKind::RaiseLevel; 8]);
     }
+    if mode == RunMode::OneBadDisk {
+        scenario.server.raft.start_check = true;
+        let damages = [FaultKind::ForgetfulDisks, FaultKind::DamageTail];
+        kinds.extend(damages.repeat(1 + kinds.len() / 3));
+    }
     Drawn {
         scenario,
         kinds,
@@ -92,6 +99,7 @@ pub(super) fn servers(mode: RunMode, seed: u64, kinds: &[FaultKind], rng: &mut R
     let nodes = pick(rng, &[1, 3, 3, 3, 3, 5, 5, 5, 4, 7]).unwrap_or(3);
     let nodes: u32 = match mode {
         RunMode::Calm => 3,
+        RunMode::OneBadDisk if nodes != 5 => 3,
         RunMode::Shipped | RunMode::ShippedCalm if nodes != 1 && nodes != 4 => 3,
         _ => nodes,
     };

@@ -304,8 +304,11 @@ pub(super) fn draw(
             let slow = |factor| Action::SlowServer { node, factor };
             with_undo(slow(factor), slow(1))
         }
-        FaultKind::RaiseLevel | FaultKind::Reconfigure => {
-            unreachable!("the nemesis draws it, because it knows the level and the settings")
+        FaultKind::RaiseLevel
+        | FaultKind::Reconfigure
+        | FaultKind::ForgetfulDisks
+        | FaultKind::DamageTail => {
+            unreachable!("the nemesis draws it, because it depends on how the run was drawn")
         }
         FaultKind::WrongCalendar
         | FaultKind::AllCalendarsAhead

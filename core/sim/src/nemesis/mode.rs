@@ -104,9 +104,21 @@ pub enum FaultKind {
     Reconfigure,
     /// A majority returns from old copies of its disks, and the other servers come later.
     OldVolumes,
+    /// One or two disks return from old copies, in the stages of `bad_disk.rs`.
+    ForgetfulDisks,
+    /// Like `ForgetfulDisks`, but the end of the log is cut off or damaged.
+    DamageTail,
 }
 
 impl FaultKind {
+    /// Tells whether a server loses data that it has acknowledged, and may not notice.
+    pub(super) fn makes_disks_forget(self) -> bool {
+        use FaultKind as F;
+        matches!(
+            self,
+            F::OldCopy | F::OldVolumes | F::ForgetfulDisks | F::DamageTail
+        )
+    }
     pub(super) fn changes_members(self) -> bool {
         matches!(self, FaultKind::Membership | FaultKind::IsolateDuringChange)
     }
@@ -243,6 +255,9 @@ pub enum RunMode {
     MixedSettings,
     /// Faults, settings and workloads are drawn independently, from all that are declared.
     Swarm,
+    /// One disk at a time returns from an old copy or loses the end of its log, and the voters that
+    /// have its writes answer in time. No acknowledged write may be lost.
+    OneBadDisk,
 }
 
 impl RunMode {
@@ -266,6 +281,7 @@ impl RunMode {
         RunMode::HalfBroken,
         RunMode::MixedSettings,
         RunMode::Swarm,
+        RunMode::OneBadDisk,
     ];
 
     #[must_use]
@@ -290,6 +306,7 @@ impl RunMode {
             RunMode::HalfBroken => "half-broken",
             RunMode::MixedSettings => "mixed-settings",
             RunMode::Swarm => "swarm",
+            RunMode::OneBadDisk => "one-bad-disk",
         }
     }
 
@@ -349,13 +366,16 @@ impl RunMode {
                 "Each server has its own timeouts and limits, and changes them at restarts"
             }
             RunMode::Swarm => {
-                "Any faults that Raft tolerates combine with any mixture of settings, typed clients and Redis applications"
+                "Any faults, including old disks, combine with any mixture of settings, typed clients and Redis applications"
+            }
+            RunMode::OneBadDisk => {
+                "One disk at a time is rolled back or loses the end of its log, and no acknowledged write may be lost"
             }
         }
     }
 
     /// Tells whether Raft must survive the mode: no check may fail, and the cluster must become
-    /// idle afterwards.
+    /// idle afterwards. In `Swarm`, that holds until a disk forgets.
     #[must_use]
     pub fn is_survivable(self) -> bool {
         !matches!(self, RunMode::DisksBeyond | RunMode::ClocksBeyond)
@@ -588,6 +608,21 @@ impl RunMode {
                 F::Pause,
                 F::TimeOut,
                 F::EditSetting,
+            ],
+            // `cluster.rs` adds the bad disks to every run.
+            RunMode::OneBadDisk => &[
+                F::Crash,
+                F::CrashLeader,
+                F::CrashVoter,
+                F::Kill,
+                F::ShutDown,
+                F::Partition,
+                F::IsolateLeader,
+                F::AlternateLeaders,
+                F::Delay,
+                F::Duplicate,
+                F::Snapshot,
+                F::Transfer,
             ],
             RunMode::ClocksBeyond => &[
                 F::DriftBeyond,

@@ -4,6 +4,8 @@
 //! [`Application`] and the servers' settings, so whatever is added there joins by default. The
 //! functions `is_tolerated` and `suits` name what it leaves out, each case with its reason, and so
 //! does `spread.rs` for the settings.
+//!
+//! A disk that forgets suspends most invariants for the rest of its run, so only some runs have one.
 
 mod spread;
 #[cfg(test)]
@@ -30,6 +32,10 @@ const LARGER_SNAPSHOTS: u64 = 32;
 
 const OCCASIONAL_REORDERING_PPM: u32 = 100_000;
 
+/// The shares of runs in which disks forget, and of those that begin at the oldest level.
+const FORGETFUL_PPM: u32 = 300_000;
+const UPGRADING_PPM: u32 = 200_000;
+
 /// Draws a scenario and its nemesis.
 pub(super) fn draw(seed: u64, level: Level, mut rng: Rng) -> (Scenario, Nemesis) {
     let mut kinds = kinds(&mut rng);
@@ -50,7 +56,14 @@ pub(super) fn draw(seed: u64, level: Level, mut rng: Rng) -> (Scenario, Nemesis)
     }
 
     let mut scenario = cluster::servers(MODE, seed, &kinds, &mut rng);
-    settings(level, &kinds, &mut scenario, &mut rng);
+    let mut first_level = level;
+    if level > Level::OLDEST && rng.chance(UPGRADING_PPM) {
+        // Most requests to raise the level come while a member is down, and fail.
+        first_level = Level::OLDEST;
+        kinds.extend(vec![FaultKind::RaiseLevel; 1 + kinds.len() / 3]);
+    }
+    settings(first_level, &kinds, &mut scenario, &mut rng);
+    scenario.server.raft.start_check = rng.chance(500_000);
     if suits_clients {
         make_room(&mut scenario);
     }
@@ -66,7 +79,10 @@ pub(super) fn draw(seed: u64, level: Level, mut rng: Rng) -> (Scenario, Nemesis)
         .raft
         .election_timeout_max
         .times(spread.timeouts);
-    let faults_last = SHORTEST_FAULTS + longest_timeout.times(TIMEOUTS_OF_FAULTS);
+    let mut faults_last = SHORTEST_FAULTS + longest_timeout.times(TIMEOUTS_OF_FAULTS);
+    if scenario.server.raft.start_check && has_forgetful_disks(&kinds) {
+        faults_last = faults_last + scenario.server.raft.start_wait();
+    }
     let ends = FAULTS_BEGIN + faults_last;
     scenario.end = ends + IDLE_WITHIN + longest_timeout.times(20);
 
@@ -116,6 +132,13 @@ fn kinds(rng: &mut Rng) -> Vec<FaultKind> {
     let all = MODE.fault_kinds().iter().copied();
     let share = pick(rng, &[100_000, 250_000, 500_000]).unwrap_or_default();
     let mut kinds = random_subset(all.filter(|kind| is_tolerated(*kind)), share, rng);
+    if rng.chance(FORGETFUL_PPM) {
+        let staged = [FaultKind::ForgetfulDisks, FaultKind::DamageTail];
+        let staged = staged[usize::from(rng.chance(250_000))];
+        kinds.extend(vec![staged; 1 + kinds.len() / 4]);
+    } else {
+        kinds.retain(|kind| !kind.makes_disks_forget());
+    }
 
     // These wait for a change of members, so the run needs one.
     let needs_change = |kind: &FaultKind| {
@@ -131,13 +154,17 @@ fn kinds(rng: &mut Rng) -> Vec<FaultKind> {
     kinds
 }
 
-/// Tells whether the cluster must survive this kind of fault.
+fn has_forgetful_disks(kinds: &[FaultKind]) -> bool {
+    kinds.iter().any(|kind| kind.makes_disks_forget())
+}
+
+/// Tells whether the cluster must keep its invariants, or some of them, under this kind of fault.
 fn is_tolerated(kind: FaultKind) -> bool {
     match kind {
         // Leases rely on the bound.
         FaultKind::DriftBeyond => false,
-        // A majority loses data, or a server forgets what it has stored and can't know that.
-        FaultKind::InitAgain | FaultKind::OldCopy | FaultKind::OldVolumes => false,
+        // The others found another cluster, which shares no entry with this one.
+        FaultKind::InitAgain => false,
         _ => true,
     }
 }

@@ -23,6 +23,7 @@ export const FAULT_NAMES: Record<string, string> = {
   overload: 'Too many writers',
   'mixed-settings': 'Servers with different settings',
   swarm: 'Any faults, settings and clients',
+  'one-bad-disk': 'One old or damaged disk',
 };
 </script>
 
