@@ -167,7 +167,8 @@ impl World {
     }
 
     /// Sums up the writes of all clients that are connected to this server.
-    pub(crate) fn client_writes(&self, server: NodeId) -> ClientWrites {
+    #[must_use]
+    pub fn client_writes(&self, server: NodeId) -> ClientWrites {
         let of_connections = self
             .connections
             .values()

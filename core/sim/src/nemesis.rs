@@ -485,19 +485,12 @@ impl Nemesis {
             return Vec::new();
         }
 
-        // One bad disk must be the only fault, so the others are undone first.
-        let limits = self.disk_limits;
-        if limits == Limits::OneDisk {
+        let begun = BadDisks::begin(self.disk_limits, damage, world, &mut self.rng);
+        let (disks, actions) = begun.unzip();
+        if disks.as_ref().is_some_and(BadDisks::excludes_other_faults) {
             self.waiting = SmallSet::new();
-            let mut repairs = faults::undo_everything(world);
-            repairs.retain(|action| !matches!(action, Action::StopWorkload { .. }));
-            if !repairs.is_empty() || !self.undo.is_empty() {
-                self.undo = SmallMap::new();
-                return repairs;
-            }
+            self.undo = SmallMap::new();
         }
-
-        let (disks, actions) = BadDisks::begin(limits, damage, world, &mut self.rng).unzip();
         self.bad_disks = disks;
         actions.unwrap_or_default()
     }

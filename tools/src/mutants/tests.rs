@@ -6,7 +6,7 @@ use crate::pool::{self, Job, Problem};
 use anyhow::Result;
 use expect_test::expect_file;
 use flotilla_core::check::failure_search::{CheckedRun, Failure};
-use flotilla_core::sim::Scenario;
+use flotilla_core::sim::{RunMode, Scenario};
 use flotilla_core::types::{KnownBug, Level, Mutants};
 use indicatif::ProgressBar;
 use std::fmt::Write;
@@ -27,6 +27,12 @@ fn stored_scenario(bug: KnownBug) -> Result<Option<Scenario>> {
     Ok(Some(Scenario::parse(&text)?))
 }
 
+/// Replays a stored scenario. One that `swarm` has found needs that mode's checks for old disks.
+fn replay(scenario: Scenario) -> CheckedRun {
+    let mode = scenario.name.starts_with("swarm ").then_some(RunMode::Swarm);
+    CheckedRun::replay(scenario, mode)
+}
+
 /// Returns the bug's run from the text of [`STORED`], if it has one.
 fn stored_job(bug: KnownBug, stored: &str) -> Result<Option<Job>> {
     let mut lines = stored.lines();
@@ -45,8 +51,8 @@ fn is_caught_by_scenario(bug: KnownBug) -> Result<bool> {
         mutants: Mutants::default(),
         ..scenario.clone()
     };
-    let [with, without] = [scenario, sound]
-        .map(|scenario| pool::finish(CheckedRun::replay(scenario, None)).0.problem);
+    let [with, without] =
+        [scenario, sound].map(|scenario| pool::finish(replay(scenario)).0.problem);
 
     assert!(
         is_violation(with.as_ref()) && !is_violation(without.as_ref()),

@@ -62,6 +62,9 @@ coverage_marks! {
     Stopped = "servers stopped by their disk",
     BitFlipped = "bits flipped",
     DiskWiped = "disks wiped",
+    DiskRestored = "disks replaced by an old copy",
+    LogCut = "logs whose end was cut off",
+    CampaignWithheld = "elections not started because of a voter's report",
     Paused = "servers paused",
     Slowed = "servers slowed down",
     TornTail = "torn ends of a log removed",
@@ -255,6 +258,8 @@ impl Observer for Coverage {
                 }),
                 SimEventKind::BitFlipped { .. } => self.count_one(CoverageMark::BitFlipped),
                 SimEventKind::DiskWiped { .. } => self.count_one(CoverageMark::DiskWiped),
+                SimEventKind::DiskRestored { .. } => self.count_one(CoverageMark::DiskRestored),
+                SimEventKind::FileTorn { .. } => self.count_one(CoverageMark::LogCut),
                 SimEventKind::Paused => self.count_one(CoverageMark::Paused),
                 SimEventKind::ServerSlowed { factor: 2.. } => self.count_one(CoverageMark::Slowed),
                 _ => {}
@@ -414,6 +419,7 @@ impl Coverage {
             } => CoverageMark::LeaderLostQuorum,
             E::LogTruncated { .. } => CoverageMark::EntriesTruncated,
             E::CommitWithheld { .. } => CoverageMark::CommitWithheld,
+            E::CampaignWithheld { .. } => CoverageMark::CampaignWithheld,
             E::VoteRestored { .. } => CoverageMark::VoteRestored,
             E::SnapshotInstalled {
                 log: flotilla_raft::InstalledLog::SuffixKept { .. },

@@ -17,6 +17,9 @@ const CLEARED_WITHIN: Duration = Duration::secs(12);
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Fallbacks {
     seen: SmallMap<(NodeId, AlertKind), Seen>,
+    /// For each server at which a connection has closed, how many writes it has shed. No reply
+    /// shows those of a client that has gone.
+    shed_counts: SmallMap<NodeId, u64>,
     last_step: Instant,
     /// Whether a clock was changed or a server stood still. Servers then measure other times than
     /// this check, so it only demands that an alert's fallback has happened.
@@ -40,13 +43,29 @@ impl Fallbacks {
         self.last_step = step.time;
 
         let mut events = step.events.iter();
-        let wrong = events.find_map(|event| self.on_event(world, event));
-        wrong.or_else(|| self.outdated(world))
+        (self.follow_shed_counts(world))
+            .or_else(|| events.find_map(|event| self.on_event(world, event)))
+            .or_else(|| self.outdated(world))
+    }
+
+    fn follow_shed_counts(&mut self, world: &World) -> Option<String> {
+        let mut shedding = Vec::new();
+        for (node, count) in self.shed_counts.range_mut::<NodeId>(..) {
+            let before = std::mem::replace(count, world.client_writes(*node).shed);
+            shedding.extend((*count > before).then_some(*node));
+        }
+        let mut shedding = shedding.into_iter();
+        shedding.find_map(|node| self.on_fallback(world, node, AlertKind::WritesShed, Duration::ZERO))
     }
 
     fn on_event(&mut self, world: &World, event: &SimEvent) -> Option<String> {
         match (event.place, &event.kind) {
             (_, SimEventKind::Connection(event)) => {
+                if let Traffic::Closed(_) = event.traffic {
+                    let node = world.server_of(event.client)?;
+                    let count = || world.client_writes(node).shed;
+                    self.shed_counts.get_or_insert_with(node, count);
+                }
                 if let Traffic::Reply(reply) = &event.traffic
                     && reply.starts_with(b"-CLUSTERDOWN the cluster is overloaded")
                 {

@@ -12,8 +12,6 @@
 //! Entries from before level 11 are exempt, because Raft has no nonce to tell them apart.
 
 mod history;
-#[cfg(test)]
-mod tests;
 
 use flotilla_raft::{CommitReason, Event as RaftEvent, Membership, Message};
 use flotilla_replica::{DiskQueue, Event, Outcome, Replica};

@@ -6,12 +6,12 @@
 //! are a majority together with those. The rest are **witnesses**, which keep what the bad disks
 //! lose. [`Stage`] lists what happens to them.
 
-use super::{pick, requests};
+use super::{faults, pick, requests};
 use crate::network::Payload;
 use crate::scenario::{Action, Operation, ReadPath};
 use crate::world::World;
 use flotilla_raft::{Message, Raft};
-use flotilla_storage::segment_sequence;
+use flotilla_storage::{is_stop_record, segment_sequence};
 use flotilla_types::{Duration, Index, Instant, NodeId, Rng, Term};
 
 /// How long a stage waits for its moment, beside the wait of a server that starts.
@@ -55,7 +55,8 @@ enum Stage {
 /// When the witnesses return to a leader of another history.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Return {
-    /// As soon as it is elected, and its appends are lost while clients read at a witness.
+    /// As soon as it has committed an entry, in a term that a witness has led before. Its appends
+    /// to that witness are lost, while clients read there.
     ToNewLeader,
     /// When its uncommitted entries reach as far as a witness's snapshot, and it hears only them.
     AsOnlyFollowers,
@@ -69,6 +70,7 @@ pub(super) struct BadDisks {
     bad: Vec<NodeId>,
     laggers: Vec<NodeId>,
     witnesses: Vec<NodeId>,
+    excludes_other_faults: bool,
     stops_gracefully: bool,
     returns: Return,
     stage: Stage,
@@ -99,14 +101,20 @@ impl BadDisks {
                 .member(*node)
                 .is_some_and(|server| server.founding().is_some())
         };
-        if voters.len() < 3 || !voters.iter().any(is_founded) {
+        if voters.len() < 3 {
             return None;
         }
 
-        let majority = voters.len() / 2 + 1;
-        let first = rng.below(voters.len() as u64) as usize;
+        let returns = match limits {
+            Limits::OneDisk => Return::Late,
+            Limits::Any => pick(rng, &[Return::ToNewLeader, Return::AsOnlyFollowers, Return::Late])?,
+        };
+        let first = match returns {
+            Return::ToNewLeader => voters.iter().position(|voter| *voter == leader)?,
+            _ => rng.below(voters.len() as u64) as usize,
+        };
         voters.rotate_left(first);
-        let witnesses = voters.split_off(majority);
+        let witnesses = voters.split_off(voters.len() / 2 + 1);
         let has_two = limits == Limits::Any && rng.chance(700_000);
         let laggers = voters.split_off(if has_two { 2 } else { 1 });
         let bad = voters;
@@ -115,35 +123,44 @@ impl BadDisks {
         }
 
         let mut actions = Vec::new();
+        let excludes_other_faults = limits == Limits::OneDisk || rng.chance(500_000);
+        if excludes_other_faults {
+            actions = faults::undo_everything(world);
+            actions.retain(|action| match action {
+                // Without writes, a read index stays among the witness's few entries of its term.
+                Action::StopWorkload { .. } => returns == Return::ToNewLeader,
+                Action::Restart { node } => !laggers.contains(node),
+                _ => true,
+            });
+        }
         if damage == Damage::OldCopy {
             actions.extend(bad.iter().map(|&node| Action::KeepImage {
                 node,
                 image: image(node),
             }));
         }
+
         // A leader that is paused believes that it still leads when it resumes.
         for &node in &laggers {
             actions.extend(leave(world, node, node == leader));
         }
-        let changes_leader = !laggers.contains(&leader) && rng.chance(600_000);
-        if changes_leader {
-            let to = pick(rng, &witnesses);
-            actions.push(Action::TransferLeadership { to });
-        }
+        let transfers = match returns {
+            Return::ToNewLeader => true,
+            Return::AsOnlyFollowers => false,
+            Return::Late => bad.contains(&leader) && rng.chance(600_000),
+        };
+        let to = witnesses.first().copied();
+        actions.extend(transfers.then_some(Action::TransferLeadership { to }));
+        let is_election_due = transfers || laggers.contains(&leader);
 
-        let returns = [Return::ToNewLeader, Return::AsOnlyFollowers, Return::Late];
         let disks = BadDisks {
             limits,
             damage,
+            excludes_other_faults,
             stops_gracefully: rng.chance(500_000),
-            returns: pick(rng, &returns)?,
+            returns,
             stage: Stage::Electing,
-            until: world.now()
-                + if changes_leader || laggers.contains(&leader) {
-                    PATIENCE
-                } else {
-                    Duration::ZERO
-                },
+            until: world.now() + PATIENCE.times(is_election_due.into()),
             copied_term: raft(world, leader)?.term(),
             last: Index::ZERO,
             compacted: Index::ZERO,
@@ -159,10 +176,10 @@ impl BadDisks {
         self.stage == Stage::Over
     }
 
-    /// Tells whether other faults must wait, because they could keep a witness from reporting or
-    /// from being elected.
+    /// Tells whether other faults are undone first, and then wait. They could keep a witness from
+    /// reporting or from being elected, and often spoil the stages.
     pub(super) fn excludes_other_faults(&self) -> bool {
-        self.limits == Limits::OneDisk
+        self.excludes_other_faults
     }
 
     /// Returns the actions that are due after the latest step.
@@ -197,7 +214,7 @@ impl BadDisks {
                 self.enter(Stage::Recovering, world, Duration::ZERO);
                 return heal(world);
             }
-            Stage::Meeting if self.limits == Limits::Any && self.returns == Return::ToNewLeader => {
+            Stage::Meeting if self.returns == Return::ToNewLeader => {
                 return self.read_before_repair(world, rng);
             }
             Stage::Recovering
@@ -219,20 +236,21 @@ impl BadDisks {
         self.until = world.now() + lasts;
     }
 
-    /// Lets clients write. A witness that has just been elected may be cut off first, so that it
-    /// commits nothing in its term.
+    /// Lets clients write, or cuts off the witness that has just been elected, so that it commits
+    /// nothing in its term.
     fn write(&mut self, world: &World, rng: &mut Rng) -> Vec<Action> {
-        let lasts = Duration::millis(rng.between(50, 900));
-        self.enter(Stage::Writing, world, lasts);
-
-        let mut actions = Vec::from_iter(writes(world, rng.between(2, 20), rng));
-        if self.limits == Limits::Any
-            && self.returns == Return::ToNewLeader
-            && let Some(node) = world.leader().filter(|node| self.witnesses.contains(node))
-        {
-            actions.push(Action::Isolate { node });
-        }
-        actions
+        let (millis, keys) = match self.returns {
+            Return::ToNewLeader => {
+                self.enter(Stage::Writing, world, Duration::ZERO);
+                let leader = world.leader().filter(|node| self.witnesses.contains(node));
+                return Vec::from_iter(leader.map(|node| Action::Isolate { node }));
+            }
+            // A snapshot must replace some of these entries, beside those that trail it.
+            Return::AsOnlyFollowers => (900, 20),
+            Return::Late => (rng.between(50, 900), rng.between(2, 20)),
+        };
+        self.enter(Stage::Writing, world, Duration::millis(millis));
+        Vec::from_iter(writes(world, keys, rng))
     }
 
     /// Takes the witnesses away, and stops the bad servers.
@@ -278,7 +296,7 @@ impl BadDisks {
             let disk = world.node(node).device().disk();
             is_noticed &= disk
                 .files()
-                .any(|file| file.info.name.starts_with("stopped-"));
+                .any(|file| is_stop_record(&file.info.name));
             actions.extend(match self.damage {
                 Damage::OldCopy => Some(Action::RestoreImage {
                     node,
@@ -302,7 +320,9 @@ impl BadDisks {
         let wait = world.scenario().server.raft.start_wait();
         let absence = match self.limits {
             Limits::Any => {
-                actions.extend(writes(world, 30, rng));
+                if self.returns != Return::ToNewLeader {
+                    actions.extend(writes(world, 30, rng));
+                }
                 wait + PATIENCE
             }
             // A server that can tell that it has lost data has no vote, however late they are.
@@ -362,8 +382,7 @@ impl BadDisks {
         };
         let repairs = world.network().in_flight().filter(|sent| {
             matches!(&sent.payload, Payload::Peer(envelope) if envelope.to == witness
-                && matches!(&envelope.message, Message::AppendRequest(append) if !append.entries.is_empty()))
-                && sent.sent_step == world.steps()
+                && has_entries(&envelope.message))
         });
         let mut actions = Vec::from_iter(repairs.map(|sent| Action::Drop {
             message: sent.name(),
@@ -402,6 +421,10 @@ fn raft(world: &World, node: NodeId) -> Option<&Raft> {
 
 fn is_running(world: &World, node: NodeId) -> bool {
     raft(world, node).is_some()
+}
+
+fn has_entries(message: &Message) -> bool {
+    matches!(message, Message::AppendRequest(append) if !append.entries.is_empty())
 }
 
 fn image(node: NodeId) -> String {

@@ -11,6 +11,10 @@ pub(crate) fn protects(check: &str) -> String {
         "Committed is durable" | "Acknowledged survives" | "Stored commit" | "Histories" => {
             "committed writes: a crash can lose an entry that too few disks have"
         }
+        "Stored before OK" | "Commits the sender's" | "Keeps committed" => {
+            "writes after disks have lost data: a client could get OK for a write that too few \
+             servers have, or a server could mix two histories"
+        }
         "Promises" => {
             "votes and commits: a server that claims more than it has stored can cause two leaders, \
              or a lost write"

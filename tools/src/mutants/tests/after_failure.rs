@@ -2,11 +2,10 @@
 //! core never panics. `FLOTILLA_PLAY_ON_SEEDS` sets the number of random runs for each of them.
 
 use super::visitor::play_on;
-use super::{STORED, stored_job, stored_scenario};
+use super::{STORED, replay, stored_job, stored_scenario};
 use crate::pool;
 use anyhow::{Context, Result};
 use flotilla_core::check::Checker;
-use flotilla_core::check::failure_search::CheckedRun;
 use flotilla_core::sim::{Observer, Scenario, World};
 use flotilla_core::types::{Duration, HEADER, Instant, KnownBug, Mutants, Rng};
 use flotilla_core::view::explain;
@@ -90,7 +89,7 @@ fn a_run_goes_on_after_the_failure_of_every_injected_bug() -> Result<()> {
     let mut seen = BTreeSet::new();
     for &bug in KnownBug::ALL {
         let run = match stored_scenario(bug)? {
-            Some(scenario) => CheckedRun::replay(scenario, None),
+            Some(scenario) => replay(scenario),
             None => {
                 let job = stored_job(bug, &stored)?.context(bug.name())?;
                 job.start(Mutants::named(&[bug.name().into()])?)
