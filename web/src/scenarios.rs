@@ -59,6 +59,8 @@ pub(crate) const ALL: &[File] = menu![
     "Disks that forget": [
         "wiped-disk",
         "older-disk",
+        "one-old-disk",
+        "old-disk-old-leader",
         "majority-forgot",
         "old-volumes",
         "log-lost",

@@ -91,7 +91,7 @@ pub use series::{CellView, ChartView, ComparisonRow, ComparisonView, SeriesView}
 pub use server::{
     AlertView, ClockView, EntryView, LeaseView, MembershipView, MetricGroup, MetricRow, NodeDetail,
     NodeStatus, NodeView, PositionView, ProgressView, RecoveryStepView, SnapshotProgressView,
-    StickinessView, TimerView, VotesView,
+    StartCheckView, StickinessView, TimerView, VotesView,
 };
 pub use stage::{
     AppliedBy, EventSubject, FoundKeys, KeyHistory, KeyHistoryRow, KeyName, StageCache,

@@ -155,6 +155,20 @@ fn rare() -> Vec<SimEvent> {
             covers,
             commit: Index(13),
         }),
+        raft(Raft::SnapshotSendCanceled {
+            follower: second,
+            matched: Index(13),
+        }),
+        raft(Raft::ForeignAcknowledgement {
+            follower: second,
+            matched: Index(13),
+            last: Index(13),
+        }),
+        raft(Raft::RivalLeader {
+            leader: first,
+            rival: second,
+            term: Term(2),
+        }),
         raft(Raft::MembershipReverted {
             index: Index(12),
             membership: Arc::new(Membership::of_voters(&[first, second])),

@@ -160,7 +160,7 @@ export const KIND_MEANINGS: Record<MessageKind, string> = {
   question: 'Which of these keys are worth least?',
   advice: 'A score for each key',
   status: 'What time is it, and is your data the same as mine?',
-  statusResponse: 'My clock, my settings, and a digest of my data',
+  statusResponse: 'My clock, my settings, a digest of my data, or where my log ends',
   other: 'In a trace, a message without a kind',
 };
 
@@ -186,6 +186,8 @@ export function roleText(node: NodeView, time: number, stage?: StageView): strin
       stage?.down.find(([id]) => id === node.id)?.[1] ?? (time > 0 ? 'crashed' : 'not started')
     );
   if (node.shuttingDown) return 'shutting down';
+  if (node.startCheck && node.standing === 'voter' && node.role === 'follower')
+    return node.startCheck.awaitsReports ? 'awaits reports' : 'behind';
   if (node.standing === 'voter' || node.role === 'leader') return ROLES[node.role];
   if (node.standing === 'voteOnHold') return 'vote on hold';
   return node.standing === 'learner' ? 'learner' : 'non-member';

@@ -21,7 +21,7 @@ const MAX_CHOICES: usize = 6;
 const MAX_MARKS: usize = 9;
 
 /// The kinds of events that a step can wait for, as the event log names them.
-pub(super) const EVENTS: [&str; 38] = [
+pub(super) const EVENTS: [&str; 41] = [
     "asks",
     "answered",
     "retries",
@@ -60,6 +60,9 @@ pub(super) const EVENTS: [&str; 38] = [
     "known-bug",
     "acknowledged-beyond-log",
     "committed-conflict",
+    "log-reported",
+    "reports-collected",
+    "election-withheld",
 ];
 
 described! {

@@ -53,6 +53,13 @@ pub(crate) fn has_leader(world: &World) -> bool {
     })
 }
 
+/// Tells whether the check after its start keeps `voter` from supporting `candidate`.
+fn doubts(voter: &Replica, candidate: &Replica) -> bool {
+    let last = candidate.raft().log().last();
+    let ahead = voter.raft().report_ahead();
+    voter.raft().awaits_reports() || ahead.is_some_and(|reported| last < reported.entry)
+}
+
 /// A state in which no election can succeed: some servers reach a majority, and each of them is
 /// refused by too many voters.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -60,6 +67,8 @@ pub struct NoWinner {
     pub candidates: Vec<NodeId>,
     pub with_newer_logs: SmallSet<NodeId>,
     pub on_hold: SmallSet<NodeId>,
+    /// The voters that wait for reports after their start, or refuse because of one.
+    pub doubting: SmallSet<NodeId>,
 }
 
 impl NoWinner {
@@ -83,6 +92,13 @@ impl NoWinner {
             }
             if raft.is_vote_on_hold() {
                 continue;
+            }
+            if doubts(candidate, candidate) {
+                found.doubting.insert(id);
+                continue;
+            }
+            for voter in voters.extract_if(.., |voter| doubts(voter, candidate)) {
+                found.doubting.insert(voter.id());
             }
             for voter in
                 voters.extract_if(.., |voter| voter.raft().log().last() > raft.log().last())
@@ -115,6 +131,13 @@ impl NoWinner {
             let voters = list(self.on_hold.iter());
             rules.push(format!(
                 "a vote that is on hold after a loss of data ({voters}) does not count"
+            ));
+        }
+        if !self.doubting.is_empty() {
+            let voters = list(self.doubting.iter());
+            rules.push(format!(
+                "a restarted server ({voters}) waits for the others' reports, and then supports \
+                 only a log that has what they report"
             ));
         }
         format!(

@@ -12,7 +12,7 @@ use flotilla_raft::{
 use flotilla_types::{Index, NodeId, Position, Term};
 
 /// Introduces the nonce, in the few explanations where it decides something.
-const NONCE: &str = "Each leader marks its entries with a random number, its nonce.";
+pub(super) const NONCE: &str = "Each leader marks its entries with a random number, its nonce.";
 
 pub(super) fn explain(node: NodeId, event: &Event) -> Explanation {
     match event {

@@ -294,7 +294,16 @@ fn committed_conflict(node: NodeId, conflict: &CommittedConflict) -> Explanation
     let leader = conflict.leader;
     let sent = entry(conflict.sent);
     let held = entry(conflict.held);
-    let (caption, reason) = if conflict.sent.index == conflict.held.index {
+    let (caption, reason) = if conflict.sent == conflict.held {
+        (
+            format!("{node} stops: {leader} would replace an entry that is committed."),
+            format!(
+                "Both have an {held}, but not the same one: servers that lost their data have used \
+                 that term again. {}",
+                super::consensus::NONCE
+            ),
+        )
+    } else if conflict.sent.index == conflict.held.index {
         (
             format!("{node} stops: {leader} would replace an entry that is committed."),
             format!("{leader} sends {sent}, and {held} is committed."),

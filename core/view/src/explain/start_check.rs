@@ -2,20 +2,34 @@
 //! asks the other voters what they have.
 
 use super::{Explanation, detail, ends, entry, list, span, story, trace};
-use flotilla_raft::{LogReport, ReportedEntry};
+use flotilla_raft::{LogReport, Raft, ReportedEntry};
 use flotilla_types::{Duration, NodeId, Position, Term};
 
 pub(super) const RULE: &str = "A server that starts doubts its disk";
 pub(super) const SOURCE: &str = "docs/design/README.md";
 
 /// Says what a voter has reported, without a period: `n1 has reported that its log ends at …`.
-pub(crate) fn reported(reported: ReportedEntry) -> String {
+pub(super) fn reported(reported: ReportedEntry) -> String {
     let by = reported.by;
     if reported.is_committed {
         format!("{by} has reported {} as committed", entry(reported.entry))
     } else {
         format!("{by} has reported that its log {}", ends(reported.entry))
     }
+}
+
+/// Says what a server waits for, or `None` if it trusts its disk.
+pub(crate) fn state(node: NodeId, raft: &Raft) -> Option<String> {
+    if raft.awaits_reports() {
+        return Some(format!(
+            "{node} has started, and its disk may be an old copy. It neither votes nor accepts \
+             entries until the other voters have reported what they have, or its wait is over."
+        ));
+    }
+    let ahead = reported(raft.report_ahead()?);
+    Some(format!(
+        "{ahead}. {node} lacks that entry, and supports no candidate that lacks it too."
+    ))
 }
 
 pub(super) fn began(node: NodeId, voters: &[NodeId], wait: Duration) -> Explanation {

@@ -235,7 +235,8 @@ fn peer_detail(sent: &InFlight, message: &Message) -> (String, Vec<Field>) {
         ),
         Message::StatusResponse(_) => {
             format!(
-                "{from} tells {to} its clock, its settings, a digest of its data or its recent reads."
+                "{from} tells {to} its clock, its settings, a digest of its data, its recent reads \
+                 or where its log ends."
             )
         }
         Message::TimeoutNow(_) => {

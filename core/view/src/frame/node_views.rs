@@ -5,11 +5,12 @@ use super::stage::elections::is_given;
 use super::{cache, disk, metrics, observed};
 use crate::explain::cache::entry_text;
 use crate::explain::membership::members;
+use crate::explain::start_check;
 use crate::explain::world::result_text;
 use crate::model::{
     ClientView, ClockView, CutView, EntryView, LeaseView, MembershipView, NodeDetail, NodeStatus,
-    NodeView, PositionView, ProgressView, SnapshotProgressView, StickinessView, TimerView,
-    VotesView,
+    NodeView, PositionView, ProgressView, SnapshotProgressView, StartCheckView, StickinessView,
+    TimerView, VotesView,
 };
 use flotilla_cache::StampedCommand;
 use flotilla_raft::{
@@ -67,6 +68,7 @@ pub(crate) fn empty_node(id: u32) -> NodeView {
         stickiness: None,
         handing_over_to: None,
         shutting_down: false,
+        start_check: None,
         progress: Vec::new(),
         keys: 0,
         writes_pending: 0,
@@ -154,6 +156,10 @@ fn running(world: &World, node: &Node, replica: &Replica) -> NodeView {
         }),
         handing_over_to: raft.handing_over_to().map(|node| node.0),
         shutting_down: replica.is_shutting_down(),
+        start_check: start_check::state(node.id(), raft).map(|sentence| StartCheckView {
+            awaits_reports: raft.awaits_reports(),
+            sentence,
+        }),
         progress: progress(raft),
         keys: replica.cache().len() as u64,
         writes_pending: replica.writes_pending(),

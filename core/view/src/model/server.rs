@@ -51,6 +51,8 @@ border! {
         /// The next leader, during a leadership transfer.
         pub handing_over_to: Option<u32>,
         pub shutting_down: bool,
+        /// Set while it doubts its disk after a start.
+        pub start_check: Option<StartCheckView>,
         /// What a leader knows of the other servers.
         pub progress: Vec<ProgressView>,
         pub keys: u64,
@@ -127,6 +129,13 @@ border! {
     /// dissertation, section 4.2.3).
     pub struct StickinessView {
         pub until: u64,
+    }
+
+    pub struct StartCheckView {
+        /// Whether it still waits for the other voters' reports. If not, its log is behind one.
+        pub awaits_reports: bool,
+        /// What it waits for, and what it doesn't do until then.
+        pub sentence: String,
     }
 
     pub struct PositionView {

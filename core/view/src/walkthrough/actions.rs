@@ -74,7 +74,23 @@ pub(super) fn draft(moment: &Moment, action: &Action) -> StepDraft {
     if draft.details.is_empty() && draft.headline.words().text.is_empty() {
         draft = draft.and(Fact::Rule("The next steps show what comes of it"));
     }
+    if is_first_unchecked_old_disk(moment) {
+        draft = draft.and(Fact::Rule(REAL_SERVERS_CHECK));
+    }
     draft.ranked(Rank::Action)
+}
+
+const REAL_SERVERS_CHECK: &str = "Here a server trusts its disk when it starts. A real one first \
+    asks the other voters what they have. To see that, turn on \"As on a real server\" in Settings";
+
+/// Tells whether this step restores the run's first disk copy, and servers don't check their disks.
+fn is_first_unchecked_old_disk(moment: &Moment) -> bool {
+    let scenario = moment.world.scenario();
+    let is_restored = |event: &SimEvent| matches!(event.kind, SimEventKind::DiskRestored { .. });
+    let mut earlier = (scenario.actions.iter()).filter(|timed| timed.at < moment.step.time);
+    !scenario.server.raft.start_check
+        && moment.step.events.iter().any(is_restored)
+        && !earlier.any(|timed| matches!(timed.action, Action::RestoreImage { .. }))
 }
 
 /// Describes any event. Crashes, starts and ordered timeouts also get the server's state.

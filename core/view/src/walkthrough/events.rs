@@ -95,6 +95,7 @@ fn of_raft(moment: &Moment, server: NodeId, raft: &Event, event: &SimEvent) -> O
         }
         Event::MembershipCommitted { leads: true, .. }
         | Event::IncarnationHeard { .. }
+        | Event::CampaignWithheld { .. }
         | Event::VoteRestored { .. } => Some(StepDraft::of_event(event)),
         Event::ClockJumped {
             jump: ClockJump::Forward { .. },

@@ -215,6 +215,9 @@ const View = $derived(
       {#if faultContext.machine?.catchUp}
         <p class="num">{faultContext.machine.catchUp.sentence}</p>
       {/if}
+      {#if node.startCheck}
+        <p data-start-check>{node.startCheck.sentence}</p>
+      {/if}
       {#if faultContext.machine?.isThrottled}
         <p class="soft">n{node.id} is throttled: it runs and pauses in turn.</p>
       {/if}

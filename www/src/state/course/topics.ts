@@ -115,6 +115,7 @@ export const TOPICS: readonly Topic[] = [
     ],
     more: [
       scenario('hanging-disk', 'disk, disk failure, sync, fsync, gray failure'),
+      scenario('one-old-disk', 'old disk, one bad disk, rolled back disk, start check'),
       scenario('majority-forgot', 'data loss'),
     ],
     unlisted: [
@@ -122,6 +123,7 @@ export const TOPICS: readonly Topic[] = [
       scenario('snapshot-in-pieces'),
       scenario('wiped-disk', 'incarnation, disk failure, replace a disk'),
       scenario('older-disk', 'backup, restore'),
+      scenario('old-disk-old-leader', 'deposed leader'),
       scenario('log-lost', 'data loss'),
     ],
   },

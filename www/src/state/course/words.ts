@@ -54,6 +54,8 @@ export const LEARNED: Readonly<Record<string, string>> = {
     "A log's length doesn't show that it is new. The term of its last entry does.",
   'rolling-restart': 'A leader that hands over before it stops spares the others a timeout.',
   'hanging-disk': "A leader whose disk hangs makes way, if the others' disks work.",
+  'one-old-disk':
+    'An old copy of a disk looks complete. So a server that starts first asks what the others have.',
   'majority-forgot': 'If a majority has lost its data, the cluster stops and waits for a person.',
   'two-data-centers': 'The site with the majority is fast, and the cluster stops without it.',
   'partial-partition':

@@ -13,6 +13,7 @@ const SECTIONS: Readonly<Record<string, string>> = {
   change: 'catch-up.html#adding-a-server',
   stick_to_leader: 'partition.html#a-server-that-cant-win',
   hold_vote: 'snapshots.html#a-server-that-forgot-must-not-vote',
+  heed_reports: 'snapshots.html#an-old-copy-of-a-disk',
   keep_committed: 'snapshots.html#what-recovery-cant-do',
   break_tie: 'election.html#timers-and-terms',
   file_owner: 'snapshots.html#a-snapshot-of-another-cluster',

@@ -80,7 +80,7 @@ function stateOf(node: NodeView): { text: string; tone: string } {
   if (recovery.checks(node)) return { text: 'recovering', tone: 'warn' };
   const text = roleText(node, session.shown.time, session.shown.stage);
   if (node.status !== 'up') return { text, tone: session.shown.time > 0 ? 'bad' : 'plain' };
-  if (node.standing === 'voteOnHold') return { text, tone: 'warn' };
+  if (node.standing === 'voteOnHold' || node.startCheck) return { text, tone: 'warn' };
   return { text: node.role === 'leader' ? text : '', tone: 'plain' };
 }
 

@@ -7,7 +7,7 @@ use flotilla_sim::{Action, World};
 use flotilla_types::{Instant, NodeId};
 use std::sync::Arc;
 
-const STORIES: [&str; 27] = [
+const STORIES: [&str; 28] = [
     "story-write",
     "story-crash",
     "story-catch-up",
@@ -29,6 +29,7 @@ const STORIES: [&str; 27] = [
     "log-lost-believed",
     "majority-forgot",
     "old-volumes",
+    "one-old-disk",
     "lease-expiry",
     "four-ways-to-read",
     "exactly-once",

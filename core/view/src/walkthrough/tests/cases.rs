@@ -41,6 +41,19 @@ pub(super) fn idle() -> Visitor {
     idle_with("")
 }
 
+const START_CHECK: &str = "raft.start_check = true";
+
+/// Only n1 runs, and has a committed write that n3 has missed and n2's old disk has lost.
+fn with_old_disk() -> Visitor {
+    let mut run = idle_with(START_CHECK);
+    run.act("'keep_image', node = 2, image = 'old'");
+    run.act("'crash', node = 3").act(PUT).wait(200);
+    run.act("'crash', node = 2");
+    run.act("'restore_image', node = 2, image = 'old'");
+    run.wait(1_000);
+    run
+}
+
 fn with_logs(logs: &str) -> Visitor {
     let text = format!(
         "{HEADER}\nname = 'x'\nend = '4s'\nlogs = '{logs}'\nnetwork.latency = '10ms'\n\
@@ -141,6 +154,19 @@ cases! {
         run.act("'crash', node = 1").also("'crash', node = 3").also("'wipe_disk', node = 3");
         run.act("'restart', node = 3")
     };
+    only_the_first_old_disk_says_what_a_real_server_does(run = idle()) => {
+        run.act("'keep_image', node = 2, image = 'old'").act("'crash', node = 2");
+        run.act("'restore_image', node = 2, image = 'old'").wait(10);
+        run.also("'restore_image', node = 2, image = 'old'")
+    };
+    an_old_disk_waits_for_the_server_with_the_write(run = with_old_disk()) =>
+        run.act("'restart', node = 2").also("'restart', node = 3");
+    an_old_disk_elects_no_server_that_lacks_a_reported_commit(run = with_old_disk()) => {
+        run.act("'restart', node = 2").act("'restart', node = 3").wait(20);
+        run.act("'crash', node = 1")
+    };
+    a_start_check_waits_for_a_server_that_is_down(run = idle_with(START_CHECK)) =>
+        run.act("'crash', node = 3").act("'crash', node = 2").act("'restart', node = 2");
     a_hanging_disk_names_the_work_that_is_stuck(run = busy()) =>
         run.act("'hang_disk', node = 1");
     a_full_disk_needs_space_before_a_restart(run = busy()) =>

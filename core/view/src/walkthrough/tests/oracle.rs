@@ -808,6 +808,8 @@ fn is_true(fact: &Fact, scene: &Scene) -> Option<bool> {
                 |id: &NodeId| scene.raft(*id).is_some_and(|raft| raft.is_vote_on_hold());
             told.with_newer_logs.iter().all(|id| last(id) > oldest)
                 && told.on_hold.iter().all(is_on_hold)
+                && (told.doubting.iter())
+                    .all(|id| scene.raft(*id).is_some_and(|raft| raft.is_checking_start()))
         }
         Fact::NoneReachesMajority => {
             let working = scene.working();
