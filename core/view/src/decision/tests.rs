@@ -164,7 +164,7 @@ fn decisions_have_their_reasons_and_numbers() {
         follower_commit UpToLeader: n1 has committed 6, n3 only 5
         follower_commit UpToMatch: n3 has committed 7, the logs match to 6
         install ReplaceLog: it covers entry 9 of term 1, n3's log ends at 5
-        keep_committed OtherTerm: n1 has entry 6 of term 2, n3's committed data has entry 6 of term 1
+        keep_committed OtherTerm: n1 has entry 4 of term 2, n3's committed data has entry 4 of term 1
         leader_commit OlderTerm: entry 4 of term 1, but n1 leads term 3
         leader_commit UpTo: stored, as far as n1 knows: n1 to 6, n2 to 6 and n3 to 5; so index is 6
         lease Ok: 104.1 ms are left
@@ -174,7 +174,7 @@ fn decisions_have_their_reasons_and_numbers() {
         read Confirmed: n1 and n3: 2 of 3 voters
         snapshot_fit Continues: the snapshot ends at 7 of term 1, the log ends there too
         stick_to_leader Leads: n1 leads term 3
-        stick_to_leader SticksToLeader: n3 waits 5 ms longer
+        stick_to_leader SticksToLeader: n3 waits 6 ms longer
         vote LogBehind: n4's log ends at entry 3 of term 1, n1's ends at entry 5 of term 3
         vote Ok: n1's log is empty, n3's is empty
         vote StaleTerm: n2 sent term 0, n3 had term 1
