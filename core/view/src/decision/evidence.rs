@@ -238,7 +238,11 @@ impl Decider<'_> {
     /// Builds the card for a candidate's `last` entry, beside one that a voter has reported.
     fn report(&self, candidate: NodeId, last: Position, reported: ReportedEntry) -> Evidence {
         let row = |server: NodeId, verb: &str, end: Position| EvidenceRow {
-            name: self.name(server),
+            name: if server == self.id {
+                "mine".into()
+            } else {
+                server.to_string()
+            },
             cells: Vec::new(),
             note: match end.index {
                 Index::ZERO => "empty".into(),

@@ -74,7 +74,7 @@ pub(super) fn draft(moment: &Moment, action: &Action) -> StepDraft {
     if draft.details.is_empty() && draft.headline.words().text.is_empty() {
         draft = draft.and(Fact::Rule("The next steps show what comes of it"));
     }
-    if is_first_unchecked_old_disk(moment) {
+    if is_first_unchecked_old_disk(moment, action) {
         draft = draft.and(Fact::Rule(REAL_SERVERS_CHECK));
     }
     draft.ranked(Rank::Action)
@@ -84,13 +84,16 @@ const REAL_SERVERS_CHECK: &str = "Here a server trusts its disk when it starts. 
     asks the other voters what they have. To see that, turn on \"As on a real server\" in Settings";
 
 /// Tells whether this step restores the run's first disk copy, and servers don't check their disks.
-fn is_first_unchecked_old_disk(moment: &Moment) -> bool {
+fn is_first_unchecked_old_disk(moment: &Moment, action: &Action) -> bool {
     let scenario = moment.world.scenario();
     let is_restored = |event: &SimEvent| matches!(event.kind, SimEventKind::DiskRestored { .. });
-    let mut earlier = (scenario.actions.iter()).filter(|timed| timed.at < moment.step.time);
+    let mut restores = scenario.actions.iter().filter(|timed| {
+        timed.at <= moment.step.time && matches!(timed.action, Action::RestoreImage { .. })
+    });
     !scenario.server.raft.start_check
         && moment.step.events.iter().any(is_restored)
-        && !earlier.any(|timed| matches!(timed.action, Action::RestoreImage { .. }))
+        && restores.next().is_some_and(|first| first.action == *action)
+        && restores.all(|later| later.action != *action)
 }
 
 /// Describes any event. Crashes, starts and ordered timeouts also get the server's state.

@@ -97,6 +97,8 @@ fn of_raft(moment: &Moment, server: NodeId, raft: &Event, event: &SimEvent) -> O
         | Event::IncarnationHeard { .. }
         | Event::CampaignWithheld { .. }
         | Event::VoteRestored { .. } => Some(StepDraft::of_event(event)),
+        // It comes in the same step as the start, which must not hide it.
+        Event::StartCheckBegan { .. } => Some(StepDraft::of_event(event).alone()),
         Event::ClockJumped {
             jump: ClockJump::Forward { .. },
         }

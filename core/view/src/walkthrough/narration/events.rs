@@ -148,6 +148,12 @@ pub(super) fn plural(event: &SimEvent) -> Option<Plural> {
             "take snapshots",
             "Each saves its cache, so that its log can drop old entries.",
         ),
+        SimEventKind::Replica(Event::Raft(RaftEvent::StartCheckBegan { .. })) => Plural::new(
+            event.place,
+            "ask the other voters what they have",
+            "An old copy of a disk looks complete. So each waits for these reports, before it \
+             votes or accepts entries.",
+        ),
         SimEventKind::Replica(Event::Raft(RaftEvent::VoteRefused { candidate, .. })) => {
             let verb = format!("refuse to vote for {candidate}");
             Plural::new(event.place, verb, example())
