@@ -175,7 +175,7 @@ impl Raft {
             now,
             lost_data: self.is_vote_on_hold().then_some(self.incarnation),
             may_have_voted_in: self.may_have_voted_in,
-            report_ahead: self.report_ahead(),
+            reported: self.binding_reports().collect(),
             asks_too: ask.is_pre_vote && self.breaks_tie_with(ask.candidate),
         }
     }
@@ -218,7 +218,7 @@ impl Raft {
         out: &mut Output,
     ) -> Append {
         let previous = request.previous_id();
-        let answer = rules::append(&self.log, previous).and(self.check_comparable(previous));
+        let answer = rules::append(&self.log, previous).and(self.check_comparable(request));
         let verdict = self.deviate_append(answer, leader, request, out);
 
         // If disks have lost committed entries, the server stops and keeps its copy of them.

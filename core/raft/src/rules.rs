@@ -71,8 +71,8 @@ pub struct Voter {
     pub lost_data: Option<Incarnation>,
     /// The highest term that it has heard of at its start.
     pub may_have_voted_in: Term,
-    /// An entry that it has heard of at its start, and still lacks.
-    pub report_ahead: Option<ReportedEntry>,
+    /// The entries that it has heard of then, until it has caught up.
+    pub reported: Vec<ReportedEntry>,
     /// Whether it waits for this candidate's pre-vote, and breaks ties.
     pub asks_too: bool,
 }
@@ -137,7 +137,8 @@ pub fn heed_reports(me: &Voter, ask: &Ask) -> Result<(), VoteRefusal> {
     }
     // I may have acknowledged that entry, and forgotten it. So I judge
     // the candidate as if my log still had it.
-    if let Some(reported) = me.report_ahead && ask.last < reported.entry {
+    let ahead = me.reported.iter().find(|it| it.is_ahead_of(ask.last));
+    if let Some(&reported) = ahead {
         return Err(BehindReport { candidate_last: ask.last, reported });
     }
     // The reports say nothing against the candidate.

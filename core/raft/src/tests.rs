@@ -15,6 +15,7 @@ mod flow_control;
 mod histories;
 mod leases;
 mod membership;
+mod old_disk;
 mod promises;
 mod raft;
 mod reads;

@@ -321,11 +321,12 @@ impl Replica {
         }
     }
 
-    /// Does the work that no client waits for: snapshots, old files, the stored promise, shutdown.
+    /// Does the work that no client waits for: snapshots, old files, markers, shutdown.
     fn do_maintenance(&mut self, now: Instant, out: &mut Effects) {
         self.snapshots.take_if_due(&mut self.shared, out);
         self.trim_quarantine(now, out);
         self.advance_promise();
+        self.store_lacked_commit();
         self.advance_shutdown(now, out);
     }
 

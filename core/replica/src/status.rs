@@ -61,6 +61,8 @@ pub(crate) struct Statuses {
     pub(crate) own_settings: Option<Arc<NamedSettings>>,
     /// When this is applied, the server compares its settings with the cluster's.
     pub(crate) report_settings_at: Option<Index>,
+    /// The marker on the disk, or on its way there: see `log_reports.rs`.
+    pub(crate) reported: Option<flotilla_storage::ReportedMarker>,
     /// The term that this server leads. The rest is only for a leader.
     pub(crate) leads: Option<Term>,
     /// Counts the times that earlier answers became void.

@@ -139,7 +139,7 @@ fn voters(logs: &[&[Term]], candidate: NodeId) -> Vec<NodeId> {
         now: Instant::ZERO,
         lost_data: None,
         may_have_voted_in: Term::ZERO,
-        report_ahead: None,
+        reported: Vec::new(),
         asks_too: false,
     };
 

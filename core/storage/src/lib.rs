@@ -40,6 +40,7 @@ mod recover;
 mod recovery_markers;
 mod replay;
 mod report;
+mod reported_marker;
 mod rules;
 mod scan;
 mod segments;
@@ -65,6 +66,7 @@ pub use record::{
 pub use recover::{Completeness, Recovered, recover, recover_ignoring_stop_record};
 pub use recovery_markers::{note_divergence, supersede};
 pub use report::{AsideReason, Fault, Finding, RecoveryError, Report};
+pub use reported_marker::ReportedMarker;
 pub use rules::{Owner, file_owner};
 pub use scan::{Ending, Survey, SurveyedSegment, SurveyedSnapshot, survey};
 pub use snapshot::{

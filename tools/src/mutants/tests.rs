@@ -29,7 +29,10 @@ fn stored_scenario(bug: KnownBug) -> Result<Option<Scenario>> {
 
 /// Replays a stored scenario. One that `swarm` has found needs that mode's checks for old disks.
 fn replay(scenario: Scenario) -> CheckedRun {
-    let mode = scenario.name.starts_with("swarm ").then_some(RunMode::Swarm);
+    let mode = scenario
+        .name
+        .starts_with("swarm ")
+        .then_some(RunMode::Swarm);
     CheckedRun::replay(scenario, mode)
 }
 

@@ -92,10 +92,12 @@ impl Raft {
         self.conflict_with(self.leader().unwrap_or(self.id), lineage.id_at(index)?)
     }
 
-    /// Refuses an append whose previous entry can't be compared with this log.
-    pub(crate) fn check_comparable(&self, previous: EntryId) -> Result<(), AppendRefusal> {
-        if self.log.fit(previous) == Fit::Unknown {
-            let previous = previous.position;
+    /// Refuses an append whose beginning can't be compared with this log. The previous entry alone
+    /// doesn't tell, because every log has the position before the first entry.
+    pub(crate) fn check_comparable(&self, request: &AppendRequest) -> Result<(), AppendRefusal> {
+        let mut beginning = iter::once(request.previous_id()).chain(request.entry_ids().take(1));
+        if beginning.any(|sent| self.log.fit(sent) == Fit::Unknown) {
+            let previous = request.previous;
             return Err(AppendRefusal::Uncompared { previous });
         }
         Ok(())

@@ -13,12 +13,15 @@
 //!    for votes does the same.
 //!
 //! A reporter's last entry may be committed without its knowledge. But it may also be lost with the
-//! reporter, so it binds only for the length of the wait, in which the reporter can be elected.
+//! reporter, so it binds only for the length of the wait, in which the reporter can be elected. The
+//! server goes on asking for up to two waits, so the entry of a reporter that has died stops binding
+//! before those of the living. A committed entry binds for good: the host stores it for the next
+//! start.
 //!
 //! The host carries the reports. A question brings its sender's report too, so that a server which
 //! is still asking renews its own.
 
-use crate::{Config, Event, FollowReason, Output, Raft};
+use crate::{Config, Event, Fit, FollowReason, Output, Raft};
 use flotilla_types::{Duration, Instant, NodeId, Position, Term};
 use serde::{Deserialize, Serialize};
 
@@ -44,6 +47,15 @@ pub struct ReportedEntry {
     pub by: NodeId,
     pub entry: Position,
     pub is_committed: bool,
+}
+
+impl ReportedEntry {
+    /// Tells whether a log that ends with `last` is behind this entry. One that ends before a
+    /// committed entry is, even with a later term (Raft paper, figure 8).
+    #[must_use]
+    pub fn is_ahead_of(self, last: Position) -> bool {
+        last < self.entry || (self.is_committed && last.index < self.entry.index)
+    }
 }
 
 /// The state of a server from its start until it is no longer behind the reports.
@@ -81,7 +93,13 @@ impl Config {
 impl Raft {
     /// Begins the check, if the settings ask for it. Call it before the first input. The host must
     /// then follow [`Output::asks_for_reports`], and answer the questions of other servers.
-    pub fn begin_start_check(&mut self, now: Instant, out: &mut Output) {
+    /// `stored` is the [`Raft::lacked_commit`] of the run before.
+    pub fn begin_start_check(
+        &mut self,
+        now: Instant,
+        stored: Option<ReportedEntry>,
+        out: &mut Output,
+    ) {
         let voters = self.other_voters();
         if !self.config.start_check || voters.is_empty() || self.bug_trusting_disk(out) {
             return;
@@ -91,7 +109,7 @@ impl Raft {
             awaited: voters.clone(),
             started_at: now,
             asked_at: now,
-            committed: None,
+            committed: stored,
             last_entries: Vec::new(),
         });
         out.asks_for_reports.clone_from(&voters);
@@ -189,8 +207,11 @@ impl Raft {
     pub(crate) fn next_question_at(&self) -> Option<Instant> {
         let check = self.start_check.as_ref()?;
         let repeats_at = check.asked_at + self.config.heartbeat_interval;
-        let ends_at = check.started_at + self.config.start_wait();
-        self.awaits_reports().then_some(repeats_at.min(ends_at))
+        let wait = self.config.start_wait();
+        if self.awaits_reports() {
+            return Some(repeats_at.min(check.started_at + wait));
+        }
+        (repeats_at < check.started_at + wait.times(2)).then_some(repeats_at)
     }
 
     /// Repeats the question or ends the wait, if that is due.
@@ -199,13 +220,17 @@ impl Raft {
         let Some(check) = self.start_check.as_mut().filter(|_| is_due) else {
             return;
         };
-        if now.since(check.started_at) >= self.config.start_wait() {
+        check.asked_at = now;
+        let is_wait_over = now.since(check.started_at) >= self.config.start_wait();
+        if is_wait_over && self.awaits_reports() {
             return self.stop_asking(out);
         }
 
-        // Voters that have answered are asked too, so that their reports bind until after the wait.
-        check.asked_at = now;
-        out.asks_for_reports = self.other_voters();
+        // Voters that have answered are asked too, which renews their reports. That serves only an
+        // election, so a server that has a leader doesn't ask.
+        if self.recent_leader().is_none() {
+            out.asks_for_reports = self.other_voters();
+        }
     }
 
     /// Ends the first phase, and the whole check if this log is behind no report.
@@ -234,17 +259,34 @@ impl Raft {
         }
     }
 
-    /// Returns the latest reported entry that binds this server, if its own log is behind that.
+    /// Returns the reported entries that a candidate must not be behind, the committed one first.
+    pub(crate) fn binding_reports(&self) -> impl Iterator<Item = ReportedEntry> {
+        let wait = self.config.start_wait();
+        self.start_check.iter().flat_map(move |check| {
+            let last_entries = check.last_entries.iter();
+            let recent = last_entries.filter(move |(_, at)| self.latest.since(*at) < wait);
+            let last = recent.map(|(last, _)| *last).max_by_key(|last| last.entry);
+            check.committed.into_iter().chain(last)
+        })
+    }
+
+    /// Returns the reported committed entry, while this log lacks it. A host stores it for
+    /// [`Raft::begin_start_check`], because its reporter may be gone by the next start.
+    #[must_use]
+    pub fn lacked_commit(&self) -> Option<ReportedEntry> {
+        let reported = self.start_check.as_ref()?.committed?;
+        // A log that has committed a later entry has this one too, or else another history.
+        let has_it = self.log_report().committed >= reported.entry
+            || self.log.fit(reported.entry) == Fit::Matches;
+        (!has_it).then_some(reported)
+    }
+
+    /// Returns a reported entry that binds this server, if its own log is behind that.
     #[must_use]
     pub fn report_ahead(&self) -> Option<ReportedEntry> {
-        let check = self.start_check.as_ref()?;
-        let wait = self.config.start_wait();
-        let last_entries = check.last_entries.iter();
-        let binding = last_entries.filter(|(_, at)| self.latest.since(*at) < wait);
-        let reported = binding.map(|(last, _)| *last).chain(check.committed);
-        reported
-            .max_by_key(|reported| reported.entry)
-            .filter(|reported| self.log.last() < reported.entry)
+        let last = self.log.last();
+        let mut last_entries = self.binding_reports().filter(|it| !it.is_committed);
+        (self.lacked_commit()).or_else(|| last_entries.find(|it| it.is_ahead_of(last)))
     }
 
     /// Tells whether the check keeps this server from starting an election, and reports a reason

@@ -107,7 +107,7 @@ impl Raft {
                     ask.respects_leader = false
                 }
                 VoteRefusal::MayHaveVoted { .. } => me.may_have_voted_in = Term::ZERO,
-                VoteRefusal::BehindReport { .. } => me.report_ahead = None,
+                VoteRefusal::BehindReport { .. } => me.reported.clear(),
                 VoteRefusal::StaleTerm { .. }
                 | VoteRefusal::VoteOnHold { .. }
                 | VoteRefusal::WinsTie => return Err(why),

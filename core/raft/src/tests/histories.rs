@@ -109,6 +109,24 @@ fn an_append_that_is_too_old_to_compare_is_rejected_and_is_no_conflict() {
     assert_eq!(cluster.output(N3).conflict, None);
 }
 
+/// N3 remembers nothing before its snapshot, and N1 has begun another log.
+#[test]
+fn an_append_from_the_very_beginning_is_not_acknowledged_uncompared() {
+    let mut cluster = Cluster::new(&[&[], &[], &[]]);
+    let restored = Restored {
+        term: Term(1),
+        snapshot: Some(snapshot(at(1, 9), Bytes::new())),
+        ..Restored::default()
+    };
+    let now = cluster.now;
+    *cluster.server(N3) = Raft::new(N3, (Arc::new(paper_config()), 9), restored, now);
+    cluster.wake(N1);
+    cluster.deliver_to(N2);
+    cluster.deliver_to(N1);
+    cluster.messages.clear();
+    assert_eq!(commit_with_n3(&mut cluster), 0);
+}
+
 #[test]
 fn uncommitted_entries_of_a_reused_term_are_replaced() {
     let mut cluster = first_history(0);

@@ -12,7 +12,9 @@ fn started() -> Cluster {
         ..paper_config()
     };
     let mut cluster = Cluster::configured(&[&[1, 1, 1, 1], &[1, 1], &[1, 1]], config);
-    cluster.with(N2, |server, now, out| server.begin_start_check(now, out));
+    cluster.with(N2, |server, now, out| {
+        server.begin_start_check(now, None, out)
+    });
     cluster
 }
 

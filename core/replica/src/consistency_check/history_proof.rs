@@ -142,7 +142,11 @@ impl Shared {
     /// Derives the history from the applied state again, which a snapshot may have replaced.
     pub(crate) fn reset_history(&mut self) {
         let state = self.bootstrap_state.as_deref();
-        self.history = LogHistory::of_state(state, self.applied, self.digest);
+        let applied = EntryId {
+            position: self.applied,
+            nonce: self.raft.log().nonce_at(self.applied.index),
+        };
+        self.history = LogHistory::of_state(state, applied, self.digest);
     }
 
     /// Returns the proof for a message, if it needs one. A proof also says that the founding is
@@ -236,7 +240,7 @@ impl Shared {
 
         self.extend_history();
         let index = covers.position.index;
-        let theirs = LogHistory::of_state(state, covers.position, digest);
+        let theirs = LogHistory::of_state(state, covers, digest);
         match self.history.mark_for(index).zip(theirs.mark_for(index)) {
             Some((own, theirs)) if own != theirs => HostCheck::DiffersFrom(own.position.index),
             _ => HostCheck::Passed,

@@ -74,8 +74,7 @@ impl Replica {
         // Apply the committed entries, and begin to write the repairs.
         replica.apply_from_disk(disk, unloaded, now, out)?;
         replica.restore_promise(disk);
-        let Shared { raft, output, .. } = &mut replica.shared;
-        raft.begin_start_check(now, output);
+        replica.begin_start_check(disk, now);
         replica.process_output(now, out);
         replica.measure_writes(now);
         Ok(replica)
@@ -96,7 +95,7 @@ impl Replica {
         let quarantined = flotilla_storage::list_quarantine(disk, &recovered.repairs);
         let awaits_repairs = !recovered.repairs.is_empty();
 
-        let shared = Shared {
+        let mut shared = Shared {
             config: setup.config,
             overrides: setup.overrides.into(),
             member: setup.member,
@@ -108,7 +107,7 @@ impl Replica {
             digest: state.digest,
             has_more_to_apply: false,
             step_work: 0,
-            history: LogHistory::of_state(state.bootstrap_state.as_deref(), applied, state.digest),
+            history: LogHistory::default(),
             bootstrap_state: state.bootstrap_state,
             foundings: Foundings::new(setup.seed, founding),
             last_sender: None,
@@ -117,6 +116,7 @@ impl Replica {
             superseded: None,
             shutdown: None,
         };
+        shared.reset_history();
         Replica {
             time: Time::new(shared.cache.time(), now),
             snapshots: Snapshots::new(&shared, awaits_repairs),

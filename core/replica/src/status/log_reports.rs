@@ -1,15 +1,53 @@
-//! Carries the questions and answers of a server that has just started. `flotilla_raft` has the
-//! rest, in `extensions/start_check.rs`.
+//! Carries the questions and answers of a server that has just started, and stores a committed
+//! entry that it turns out to lack. `flotilla_raft` has the rest, in `extensions/start_check.rs`.
 //!
-//! They travel as statuses, because a server of release 0.10.0 ignores one that it can't read. It
+//! Reports travel as statuses, because a server of release 0.10.0 ignores one that it can't read. It
 //! then counts as silent.
 
 use super::encoding::{LogExchange, Statement};
 use crate::server::Replica;
-use flotilla_raft::Message;
+use flotilla_raft::{Message, ReportedEntry};
+use flotilla_storage::{Disk, ReportedMarker};
 use flotilla_types::{Instant, NodeId};
 
 impl Replica {
+    /// Begins the check after a start, with what the run before had still lacked.
+    pub(crate) fn begin_start_check(&mut self, disk: &dyn Disk, now: Instant) {
+        self.status.reported = ReportedMarker::find(disk);
+        let shared = &mut self.shared;
+        let founding = shared.founding_in_log().map(|founding| founding.id);
+        let marker = (self.status.reported).filter(|marker| Some(marker.founding) == founding);
+        let stored = marker.map(|marker| ReportedEntry {
+            by: marker.by,
+            entry: marker.entry,
+            is_committed: true,
+        });
+        (shared.raft).begin_start_check(now, stored, &mut shared.output);
+    }
+
+    /// Brings the marker in line with what consensus lacks. It stays until the log that has caught
+    /// up is durable.
+    pub(crate) fn store_lacked_commit(&mut self) {
+        let shared = &mut self.shared;
+        let stored = self.status.reported;
+        let lacked = shared.raft.lacked_commit().zip(shared.founding_in_log());
+        let wanted = lacked.map(|(reported, founding)| ReportedMarker {
+            founding: founding.id,
+            by: reported.by,
+            entry: reported.entry,
+        });
+        let is_needed = |marker: &ReportedMarker| {
+            shared.raft.durable_last() < marker.entry.index.min(shared.raft.log().last().index)
+        };
+        let wanted = wanted.or(stored.filter(is_needed));
+
+        if wanted != stored {
+            let ops = ReportedMarker::replace(stored, wanted);
+            shared.log_queue.add_ops(ops);
+            self.status.reported = wanted;
+        }
+    }
+
     /// Sends the questions that consensus asks for.
     pub(crate) fn ask_for_log_reports(&mut self) {
         let run = self.shared.raft.run();

@@ -1,6 +1,7 @@
 //! Real replicas, for tests that reach into one of them. Messages and writes take no time.
 
 use super::bench::CLUSTER;
+use crate::bootstrap::history_name::HistoryName;
 use crate::recording::digest;
 use crate::{
     ClientId, Config, Consistency, Effects, Envelope, Event, Input, Inputs, Member,
@@ -66,8 +67,8 @@ pub(crate) struct Server {
     pub(crate) is_paused: bool,
     /// Messages to it are lost.
     pub(crate) is_deaf: bool,
-    /// Appends reach it without their proofs, so only a ruling can confirm it.
-    pub(crate) gets_no_proofs: bool,
+    /// If set, messages reach it with this name instead of their own, and so without proofs.
+    pub(crate) hears_name: Option<HistoryName>,
     /// If set, the leader's questions to it wait here.
     pub(crate) late_questions: Option<Vec<Envelope>>,
     /// How long its monotonic clock has stood still.
@@ -358,8 +359,8 @@ impl TestCluster {
                 piece.to_read = 0;
             }
 
-            if self.server(envelope.to.0).gets_no_proofs {
-                envelope.cluster = self.replica(id).shared.history_name().encode(CLUSTER);
+            if let Some(name) = self.server(envelope.to.0).hears_name {
+                envelope.cluster = name.encode(CLUSTER);
             }
 
             let to = self.server(envelope.to.0);

@@ -111,7 +111,7 @@ pub(crate) struct Cluster {
     pub(crate) announcements: Vec<Event>,
     /// The last entry of each snapshot that a leader has sent to a running server.
     pub(crate) snapshots_sent: BTreeSet<Index>,
-    disks: BTreeMap<NodeId, MemoryDisk>,
+    pub(crate) disks: BTreeMap<NodeId, MemoryDisk>,
     tasks: VecDeque<(NodeId, Task)>,
     answers: Vec<Outcome>,
     starts: u64,

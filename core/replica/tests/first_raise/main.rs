@@ -360,6 +360,38 @@ fn a_restored_server_that_starts_after_a_compaction_keeps_its_files_out_of_quara
     }
 }
 
+/// n3 has the latest entries, and reports them once. Then only n1 and n2 run, from old disks.
+#[test]
+fn a_reported_committed_entry_still_binds_after_another_start() {
+    let mut cluster = restored(Level::NEWEST);
+    let [n1, n2, n3] = [1, 2, 3].map(NodeId);
+    cluster.start_all();
+    cluster.run_for(Duration::secs(1));
+    let copies = cluster.disks.clone();
+    open_session(&mut cluster);
+    cluster.run_for(Duration::secs(1));
+
+    for node in [n1, n2] {
+        cluster.kill(node);
+        cluster.disks.insert(node, copies[&node].clone());
+    }
+    cluster.run_for(Duration::secs(1));
+    cluster.start_all();
+    cluster.run_for(Duration::millis(1));
+    NODES.into_iter().for_each(|node| cluster.kill(node));
+
+    cluster.start(n1);
+    cluster.start(n2);
+    cluster.run_for(Duration::secs(8));
+    assert_eq!(cluster.leader(), None);
+
+    cluster.start(n3);
+    cluster.run_for(Duration::secs(2));
+    assert_eq!(cluster.leader(), Some(n3));
+    let mut files = cluster.disks.values().flat_map(|disk| disk.0.keys());
+    assert!(!files.any(|name| name.starts_with("reported-")));
+}
+
 #[test]
 fn a_cluster_at_the_oldest_level_rises_only_on_request_and_with_all_members() {
     let mut cluster = stored(Level::OLDEST);

@@ -107,7 +107,10 @@ impl BadDisks {
 
         let returns = match limits {
             Limits::OneDisk => Return::Late,
-            Limits::Any => pick(rng, &[Return::ToNewLeader, Return::AsOnlyFollowers, Return::Late])?,
+            Limits::Any => pick(
+                rng,
+                &[Return::ToNewLeader, Return::AsOnlyFollowers, Return::Late],
+            )?,
         };
         let first = match returns {
             Return::ToNewLeader => voters.iter().position(|voter| *voter == leader)?,
@@ -294,9 +297,7 @@ impl BadDisks {
                 is_noticed = false;
             }
             let disk = world.node(node).device().disk();
-            is_noticed &= disk
-                .files()
-                .any(|file| is_stop_record(&file.info.name));
+            is_noticed &= disk.files().any(|file| is_stop_record(&file.info.name));
             actions.extend(match self.damage {
                 Damage::OldCopy => Some(Action::RestoreImage {
                     node,

@@ -47,13 +47,15 @@ pub fn paper(name: &'static str) -> Cluster {
     }
 }
 
-/// Like `paper`, but with the settings of real servers, except for the precision of timestamps.
+/// Like `paper`, but with the settings of real servers, except for the precision of timestamps,
+/// and the check after a start: the model delivers no statuses, and lets no two seconds pass.
 fn real(name: &'static str) -> Cluster {
     with(paper(name), |config| {
         *config = Config {
             log_time: config.log_time.clone(),
             ..Config::for_servers()
         };
+        config.raft.start_check = false;
     })
 }
 

@@ -1,6 +1,14 @@
+use crate::bootstrap::history_name::HistoryName;
 use crate::testing::cluster::TestCluster;
 use crate::{Input, NotReady, PeerReport, Readiness};
 use flotilla_types::{Duration, Level};
+
+/// Lets n3's messages come without proofs. A sender that its founding `binds` owes one. The appends
+/// of any other are accepted, but only a ruling can confirm them.
+fn withhold_proofs(cluster: &mut TestCluster, binds: bool) {
+    let id = cluster.replica(3).founding().expect("it is committed").0;
+    cluster.server(3).hears_name = Some(HistoryName::Founding { id, binds });
+}
 
 /// Lets n3 miss the leader's messages for longer than an election timeout.
 fn cut_off_n3(cluster: &mut TestCluster) {
@@ -26,7 +34,7 @@ fn an_append_confirms_a_returning_follower_without_any_status() {
 fn without_a_proof_a_follower_takes_only_entries_that_follow_one_with_a_nonce() {
     for level in [Level::TEN, Level::ELEVEN] {
         let mut cluster = TestCluster::at_level(3, level);
-        cluster.server(3).gets_no_proofs = true;
+        withhold_proofs(&mut cluster, true);
         cluster.write(&["SET", "color", "blue"]);
         cluster.wait(Duration::millis(100));
 
@@ -38,7 +46,7 @@ fn without_a_proof_a_follower_takes_only_entries_that_follow_one_with_a_nonce() 
 #[test]
 fn a_ruling_from_an_earlier_return_confirms_nothing() {
     let mut cluster = TestCluster::at_level(3, Level::TEN);
-    cluster.server(3).gets_no_proofs = true;
+    withhold_proofs(&mut cluster, false);
     let rulings_of_return = |cluster: &mut TestCluster| {
         cut_off_n3(cluster);
         cluster.server(3).late_questions = Some(Vec::new());
@@ -60,7 +68,7 @@ fn a_ruling_from_an_earlier_return_confirms_nothing() {
 #[test]
 fn a_follower_needs_a_match_with_the_leader_of_the_very_next_term() {
     let mut cluster = TestCluster::at_level(3, Level::TEN);
-    cluster.server(3).gets_no_proofs = true;
+    withhold_proofs(&mut cluster, false);
     let term = cluster.replica(3).term();
     cluster.server(3).late_questions = Some(Vec::new());
     cluster.let_lead(2);

@@ -11,7 +11,7 @@ use super::term_history::{MAX_MARKS, Mark, TermHistory};
 use crate::bootstrap::bootstrap_id::{BootstrapState, FoundingEntry};
 use crate::consistency_check::applied_digest::AppliedDigest;
 use crate::legacy::FOUNDED;
-use flotilla_raft::{Entry, Log};
+use flotilla_raft::{Entry, EntryId, Log};
 use flotilla_types::{Index, Position};
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
@@ -27,7 +27,7 @@ impl LogHistory {
     /// Begins with the state after the entry `applied`, as a snapshot has it.
     pub(crate) fn of_state(
         state: Option<&BootstrapState>,
-        applied: Position,
+        applied: EntryId,
         digest: AppliedDigest,
     ) -> LogHistory {
         let Some(state) = state else {
@@ -35,9 +35,11 @@ impl LogHistory {
         };
 
         let mut marks = state.terms.all().to_vec();
-        if (marks.last()).is_none_or(|mark| !mark.stands_for(applied.index)) {
+        let EntryId { position, nonce } = applied;
+        let has_mark = (marks.last()).is_some_and(|mark| mark.stands_for(position.index));
+        if !has_mark && !nonce.is_drawn() {
             marks.push(Mark {
-                position: applied,
+                position,
                 is_command: false,
                 digest: digest.entries,
             });
