@@ -104,7 +104,7 @@ fn a_coarse_log_time_hides_no_difference() {
 #[test]
 fn copies_from_before_the_raise_of_the_level_overwrite_nothing() {
     for changes_of_leader in 0..3 {
-        let raise = "'raise_level', client = 3";
+        let raise = "'set_setting', client = 3, name = 'level', value = '11'";
         let mut actions = restore([(1_000, raise.into()), on(5_500, "restart", 3)]);
         actions.push((850, "'transfer_leadership'".into()));
         actions.extend((0..12).map(|n| set(3_500 + 50 * n, 2, &format!("new{n}"))));
