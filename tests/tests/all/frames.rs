@@ -138,6 +138,7 @@ fn of_version_3() -> Vec<Frame> {
         Message::StatusRequest(status()),
         Message::StatusResponse(status()),
         Message::AppendResponse(AppendResponse {
+            nonce: flotilla_core::raft::Nonce::None,
             term: Term(7),
             round: 9,
             clock: Instant(10),
@@ -274,12 +275,14 @@ fn messages() -> Vec<Message> {
         Payload::Membership(Arc::new(Membership::of_voters(&[NodeId(1), NodeId(2)]))),
     ];
     let entries = payloads.map(|payload| Entry {
+        nonce: flotilla_core::raft::Nonce::None,
         position: position(),
         payload,
     });
 
     let append_response = |outcome| {
         Message::AppendResponse(AppendResponse {
+            nonce: flotilla_core::raft::Nonce::None,
             term,
             round: 9,
             clock: Instant(10),
@@ -288,6 +291,7 @@ fn messages() -> Vec<Message> {
     };
     let snapshot_response = |outcome| {
         Message::SnapshotResponse(SnapshotResponse {
+            nonce: flotilla_core::raft::Nonce::None,
             term,
             round: 9,
             covers,
@@ -316,6 +320,7 @@ fn messages() -> Vec<Message> {
             granted: false,
         }),
         Message::AppendRequest(AppendRequest {
+            nonce: flotilla_core::raft::Nonce::None,
             term,
             previous: position(),
             entries: entries.to_vec(),
@@ -330,6 +335,7 @@ fn messages() -> Vec<Message> {
             conflicting: Some(position()),
         })),
         Message::SnapshotRequest(SnapshotRequest {
+            nonce: flotilla_core::raft::Nonce::None,
             term,
             round: 9,
             covers,
@@ -347,6 +353,7 @@ fn messages() -> Vec<Message> {
             via: ReadVia::Lease,
         }),
         Message::ReadIndexResponse(ReadIndexResponse {
+            nonce: flotilla_core::raft::Nonce::None,
             term,
             read,
             index: Some(Index(8)),
