@@ -136,8 +136,9 @@ impl Forwarder {
 #[test]
 fn answers_reach_a_server_that_has_connected_again() -> Result<()> {
     let place = tempfile::tempdir()?;
-    // The leader must not step down while nothing can be committed.
-    let patient = ["raft.election_timeout_max=20s"];
+    // The leader must not step down while nothing can be committed. With that timeout, the check
+    // after a start would wait 100 s for n3.
+    let patient = ["raft.election_timeout_max=20s", "raft.start_check=false"];
     let mut cluster = cluster(place.path(), 3, &patient)?;
     // n3 is played by this test.
     cluster.start(1)?;

@@ -11,8 +11,12 @@
 use super::Founders;
 use crate::io::peer_report::PeerReport;
 use crate::server::Replica;
-use flotilla_types::{Incarnation, Index, Instant, NodeId, Term};
+use flotilla_types::{Duration, Incarnation, Index, Instant, NodeId, Term};
 use std::collections::BTreeSet;
+
+/// How long a server waits for the reports that it can do without. A report comes first on each new
+/// connection, so this doesn't depend on the election timeout.
+const WAIT: Duration = Duration::secs(2);
 
 /// A server's wait for the reports of other servers, just after its start.
 #[derive(Clone, Debug)]
@@ -80,7 +84,7 @@ impl RollCall {
             claim,
             founders,
             missing,
-            until: now + replica.config().raft.start_wait(),
+            until: now + WAIT,
             objection: None,
         })
     }
