@@ -66,7 +66,8 @@ fn heartbeat(term: u64) -> Frame {
 
 #[test]
 fn an_older_release_below_the_oldest_level_is_refused_before_raft_hears_of_it() -> Result<()> {
-    let (mut cluster, _place) = copied(1, &[])?;
+    // During the check after a start, Raft would ignore these heartbeats anyway.
+    let (mut cluster, _place) = copied(1, &["raft.start_check=false"])?;
     cluster.start(1)?;
     let late = || heartbeat(LATE_TERM + 1);
 
