@@ -262,7 +262,7 @@ fn raft_event(event: &RaftEvent, replica: &Replica) {
             if !silent.is_empty() {
                 warn!(
                     %node, peers = %joined(silent), event = "start-check-incomplete",
-                    "voters did not report their logs in time; trusting the local disk"
+                    "voters did not report their logs in time; continuing without them"
                 );
             }
             match behind {
