@@ -79,7 +79,7 @@ impl Comparison {
         let mut order = Vec::from_iter((0..disks.len()).filter(|disk| !disks[*disk].is_empty()));
         order.sort_by_key(|disk| Reverse((disks[*disk].commit, disks[*disk].last)));
 
-        // A disk begins a side unless it is known to agree with one that has more committed entries.
+        // A disk begins a side unless it is known to agree with one that has committed more.
         let mut heads: Vec<usize> = Vec::new();
         for disk in order {
             if !heads.iter().any(|head| agree(&disks[*head], &disks[disk])) {
