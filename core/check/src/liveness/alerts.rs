@@ -1,7 +1,9 @@
 //! Checks that each raised alert agrees with what the simulator knows, and that each lasting fault
 //! raises its alert.
 
-use super::health::{Health, Link, are_majority, has_vote, memberships, runs_freely, times};
+use super::health::{
+    Health, Link, are_majority, awaits_reports, has_vote, memberships, runs_freely, times,
+};
 use flotilla_raft::{Message, Role};
 use flotilla_replica::monitoring::{Alert, AlertKey, AlertKind};
 use flotilla_replica::{DiskQueue, Replica};
@@ -177,6 +179,7 @@ impl Alerts {
                         .remove(message)
                         .is_some_and(|sent| Some(sent) == current)
                         && is_request != leads
+                        && !awaits_reports(world.node(to))
                     {
                         self.replicated.insert((to, *from), now);
                     }

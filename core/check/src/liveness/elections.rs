@@ -2,7 +2,7 @@
 //! running majority elects a leader. `health.rs` defines what is healthy.
 
 use super::availability::TRANSFERS_WITHIN;
-use super::health::{Health, Link, are_majority, runs_freely, times};
+use super::health::{Health, Link, are_majority, awaits_reports, runs_freely, times};
 use flotilla_raft::Role;
 use flotilla_sim::{DiskPart, Latency, Node, World};
 use flotilla_types::{Duration, Instant, NodeId, SmallMap, SmallSet, Term};
@@ -227,6 +227,7 @@ fn can_elect(world: &World, health: &Health, node: &Node) -> bool {
     node.replica().is_some()
         && !node.device().hangs_anywhere()
         && !is_paused
+        && !awaits_reports(node)
         && throttle.runs >= times(2, raft.heartbeat_interval)
 }
 

@@ -123,22 +123,26 @@ pub(super) fn times(factor: u64, span: Duration) -> Duration {
     Duration(factor * span.0)
 }
 
-/// Whether its process runs without a pause.
+/// Whether the server has just started and waits for reports, so that it acts as if it were still
+/// down. `deadlines.rs` checks that this lasts no longer than the settings say.
+pub(super) fn awaits_reports(node: &Node) -> bool {
+    node.replica()
+        .is_some_and(|replica| replica.raft().awaits_reports())
+}
+
+/// Whether its process runs without a pause, and takes part in Raft.
 pub(super) fn runs_freely(node: &Node) -> bool {
     let queue = node.input_queue();
     node.replica().is_some()
         && !queue.is_paused()
         && queue.slowness() == 1
         && node.throttle().is_none()
+        && !awaits_reports(node)
 }
 
-/// Tells whether a server runs freely and no part of its disk hangs. The disk may be slow. A server
-/// that has just started first waits for reports, for a time that `deadlines.rs` bounds.
+/// Tells whether a server runs freely and no part of its disk hangs. The disk may be slow.
 fn is_well(node: &Node) -> bool {
-    let awaits_reports = node
-        .replica()
-        .is_some_and(|replica| replica.raft().awaits_reports());
-    runs_freely(node) && !node.device().hangs_anywhere() && !awaits_reports
+    runs_freely(node) && !node.device().hangs_anywhere()
 }
 
 /// Returns the committed membership and the latest one, both of the running server with the highest

@@ -164,10 +164,12 @@ impl Node {
 
     /// Keeps the election timer as short as it may be, until the ordered timeout has come or
     /// another election has begun. This follows each step of the replica, which had these `events`.
+    /// A server that waits for reports after its start times out once it has them.
     pub(crate) fn follow_ordered_timeout(&mut self, now: Instant, events: &[Event]) {
-        self.is_timeout_ordered = self.is_timeout_ordered && !events.iter().any(changes_role);
+        self.is_timeout_ordered = self.is_timeout_ordered && !events.iter().any(ends_order);
         if self.is_timeout_ordered
             && let Some(replica) = self.replica()
+            && !replica.raft().awaits_reports()
             && let Some(timer) = replica.raft().election_timer()
             && let Some(earliest) = replica.raft().earliest_election()
         {
@@ -176,7 +178,7 @@ impl Node {
     }
 }
 
-fn changes_role(event: &Event) -> bool {
+fn ends_order(event: &Event) -> bool {
     matches!(
         event,
         Event::Raft(
@@ -184,6 +186,7 @@ fn changes_role(event: &Event) -> bool {
                 | RaftEvent::BecameCandidate { .. }
                 | RaftEvent::BecameLeader { .. }
                 | RaftEvent::BecameFollower { .. }
+                | RaftEvent::CampaignWithheld { .. }
         )
     )
 }

@@ -17,6 +17,9 @@ use flotilla_types::{Duration, Index, Instant, NodeId, Rng, Term};
 /// How long a stage waits for its moment, beside the wait of a server that starts.
 const PATIENCE: Duration = Duration::millis(1_500);
 
+/// How many writes precede a witness's snapshot. It must drop some of them from the log.
+const COMPACTED_WRITES: u64 = 20;
+
 /// How much may go wrong.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Limits {
@@ -105,9 +108,11 @@ impl BadDisks {
             return None;
         }
 
+        let compacts_soon = world.scenario().server.raft.trailing_entries < COMPACTED_WRITES;
         let returns = match limits {
             Limits::OneDisk => Return::Late,
-            Limits::Any => pick(rng, &[Return::ToNewLeader, Return::AsOnlyFollowers, Return::Late])?,
+            Limits::Any if compacts_soon && rng.chance(500_000) => Return::AsOnlyFollowers,
+            Limits::Any => pick(rng, &[Return::ToNewLeader, Return::Late])?,
         };
         let first = match returns {
             Return::ToNewLeader => voters.iter().position(|voter| *voter == leader)?,
@@ -245,8 +250,7 @@ impl BadDisks {
                 let leader = world.leader().filter(|node| self.witnesses.contains(node));
                 return Vec::from_iter(leader.map(|node| Action::Isolate { node }));
             }
-            // A snapshot must replace some of these entries, beside those that trail it.
-            Return::AsOnlyFollowers => (900, 20),
+            Return::AsOnlyFollowers => (900, COMPACTED_WRITES),
             Return::Late => (rng.between(50, 900), rng.between(2, 20)),
         };
         self.enter(Stage::Writing, world, Duration::millis(millis));
@@ -294,9 +298,7 @@ impl BadDisks {
                 is_noticed = false;
             }
             let disk = world.node(node).device().disk();
-            is_noticed &= disk
-                .files()
-                .any(|file| is_stop_record(&file.info.name));
+            is_noticed &= disk.files().any(|file| is_stop_record(&file.info.name));
             actions.extend(match self.damage {
                 Damage::OldCopy => Some(Action::RestoreImage {
                     node,
