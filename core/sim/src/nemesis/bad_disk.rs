@@ -77,7 +77,7 @@ pub(super) struct BadDisks {
     stops_gracefully: bool,
     returns: Return,
     stage: Stage,
-    /// When the stage ends at the latest.
+    /// When the stage's time is up.
     until: Instant,
     /// The newest term that a bad server or a lagger had when the disks were copied.
     copied_term: Term,
@@ -208,7 +208,9 @@ impl BadDisks {
                     return Vec::from_iter(running.map(|&node| Action::TakeSnapshot { node }));
                 }
             }
-            Stage::Compacting if is_due => return self.stop(world, rng),
+            Stage::Compacting if is_due && !self.is_compacting(world) => {
+                return self.stop(world, rng);
+            }
             Stage::Stopping if is_due || !self.bad.iter().any(|node| is_running(world, *node)) => {
                 return self.forget(world, rng);
             }
@@ -255,6 +257,14 @@ impl BadDisks {
         };
         self.enter(Stage::Writing, world, Duration::millis(millis));
         Vec::from_iter(writes(world, keys, rng))
+    }
+
+    /// Tells whether a witness is still storing a snapshot, which would move the start of its log.
+    fn is_compacting(&self, world: &World) -> bool {
+        let mut running = (self.witnesses.iter()).filter_map(|node| world.node(*node).replica());
+        self.returns == Return::AsOnlyFollowers
+            && world.now() < self.until + PATIENCE
+            && running.any(|witness| witness.is_writing_snapshot())
     }
 
     /// Takes the witnesses away, and stops the bad servers.
