@@ -27,9 +27,10 @@ fn stored_scenario(bug: KnownBug) -> Result<Option<Scenario>> {
     Ok(Some(Scenario::parse(&text)?))
 }
 
-/// Replays a stored scenario. One that `swarm` has found needs that mode's checks for old disks.
+/// Replays a stored scenario. A name that begins with a mode and a colon selects its checks.
 fn replay(scenario: Scenario) -> CheckedRun {
-    let mode = scenario.name.starts_with("swarm ").then_some(RunMode::Swarm);
+    let prefix = scenario.name.split_once(':');
+    let mode = prefix.and_then(|(mode, _)| RunMode::named(mode).ok());
     CheckedRun::replay(scenario, mode)
 }
 

@@ -55,7 +55,8 @@ impl Fallbacks {
             shedding.extend((*count > before).then_some(*node));
         }
         let mut shedding = shedding.into_iter();
-        shedding.find_map(|node| self.on_fallback(world, node, AlertKind::WritesShed, Duration::ZERO))
+        shedding
+            .find_map(|node| self.on_fallback(world, node, AlertKind::WritesShed, Duration::ZERO))
     }
 
     fn on_event(&mut self, world: &World, event: &SimEvent) -> Option<String> {
