@@ -17,6 +17,9 @@ use flotilla_types::{Duration, Index, Instant, NodeId, Rng, Term};
 /// How long a stage waits for its moment, beside the wait of a server that starts.
 const PATIENCE: Duration = Duration::millis(1_500);
 
+/// How many writes precede a witness's snapshot. It must drop some of them from the log.
+const COMPACTED_WRITES: u64 = 20;
+
 /// How much may go wrong.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Limits {
@@ -74,7 +77,7 @@ pub(super) struct BadDisks {
     stops_gracefully: bool,
     returns: Return,
     stage: Stage,
-    /// When the stage ends at the latest.
+    /// When the stage's time is up.
     until: Instant,
     /// The newest term that a bad server or a lagger had when the disks were copied.
     copied_term: Term,
@@ -105,12 +108,11 @@ impl BadDisks {
             return None;
         }
 
+        let compacts_soon = world.scenario().server.raft.trailing_entries < COMPACTED_WRITES;
         let returns = match limits {
             Limits::OneDisk => Return::Late,
-            Limits::Any => pick(
-                rng,
-                &[Return::ToNewLeader, Return::AsOnlyFollowers, Return::Late],
-            )?,
+            Limits::Any if compacts_soon && rng.chance(500_000) => Return::AsOnlyFollowers,
+            Limits::Any => pick(rng, &[Return::ToNewLeader, Return::Late])?,
         };
         let first = match returns {
             Return::ToNewLeader => voters.iter().position(|voter| *voter == leader)?,
@@ -206,7 +208,9 @@ impl BadDisks {
                     return Vec::from_iter(running.map(|&node| Action::TakeSnapshot { node }));
                 }
             }
-            Stage::Compacting if is_due => return self.stop(world, rng),
+            Stage::Compacting if is_due && !self.is_compacting(world) => {
+                return self.stop(world, rng);
+            }
             Stage::Stopping if is_due || !self.bad.iter().any(|node| is_running(world, *node)) => {
                 return self.forget(world, rng);
             }
@@ -248,12 +252,19 @@ impl BadDisks {
                 let leader = world.leader().filter(|node| self.witnesses.contains(node));
                 return Vec::from_iter(leader.map(|node| Action::Isolate { node }));
             }
-            // A snapshot must replace some of these entries, beside those that trail it.
-            Return::AsOnlyFollowers => (900, 20),
+            Return::AsOnlyFollowers => (900, COMPACTED_WRITES),
             Return::Late => (rng.between(50, 900), rng.between(2, 20)),
         };
         self.enter(Stage::Writing, world, Duration::millis(millis));
         Vec::from_iter(writes(world, keys, rng))
+    }
+
+    /// Tells whether a witness is still storing a snapshot, which would move the start of its log.
+    fn is_compacting(&self, world: &World) -> bool {
+        let mut running = (self.witnesses.iter()).filter_map(|node| world.node(*node).replica());
+        self.returns == Return::AsOnlyFollowers
+            && world.now() < self.until + PATIENCE
+            && running.any(|witness| witness.is_writing_snapshot())
     }
 
     /// Takes the witnesses away, and stops the bad servers.
