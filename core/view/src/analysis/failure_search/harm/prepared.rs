@@ -45,7 +45,7 @@ macro_rules! menu_scenario {
     };
 }
 
-const BORROWED: [Borrowed; 8] = [
+const BORROWED: [Borrowed; 11] = [
     Borrowed {
         bug: KnownBug::RecoveryIgnoresIdentity,
         text: menu_scenario!("another-life-believed"),
@@ -109,6 +109,30 @@ const BORROWED: [Borrowed; 8] = [
         name: "One visit counts twice",
         about: "Entries 13 and 16 are the same increment of c1. n2 applies both, so it counts one \
                 visit too many.",
+    },
+    Borrowed {
+        bug: KnownBug::TrustsOwnDisk,
+        text: menu_scenario!("one-old-disk"),
+        end: Duration::millis(4000),
+        name: "An old disk elects a leader",
+        about: "n2 returns from an old copy of its disk, and asks no other server. It wins without \
+                the committed entry 4, and that write is lost.",
+    },
+    Borrowed {
+        bug: KnownBug::IgnoresReportedEntries,
+        text: menu_scenario!("one-old-disk"),
+        end: Duration::millis(4000),
+        name: "A report is ignored",
+        about: "n1 reports that entry 4 is committed. n2 wins without it anyway, and that write is \
+                lost.",
+    },
+    Borrowed {
+        bug: KnownBug::IgnoresReportedTerm,
+        text: menu_scenario!("old-disk-old-leader"),
+        end: Duration::millis(3000),
+        name: "An old leader commits",
+        about: "n1 stays in term 1, although n3 has reported term 2. So it helps the old leader n2 \
+                to commit a second entry 4.",
     },
 ];
 
