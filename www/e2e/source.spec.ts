@@ -142,7 +142,7 @@ test('a recording shows its rules, and Find anything lists all', async ({ page }
 
   await page.keyboard.press('Control+k');
   await page.getByRole('combobox').fill('rules');
-  await expect(page.getByRole('option', { name: /^The rule for/ })).toHaveCount(18);
+  await expect(page.getByRole('option', { name: /^The rule for/ })).toHaveCount(19);
   await page.getByRole('option', { name: 'The rule for a lease' }).click();
   await expect(page.locator('[data-source]')).toContainText('pub fn lease(');
   await expect(numbers(page)).toHaveCount(0);
