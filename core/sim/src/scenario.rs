@@ -9,7 +9,8 @@
 //! `write.rs` writes it, and `setting_paths.rs` finds settings by their paths. `exercise.rs` and
 //! `story.rs` have what a teacher adds, and `editing/` what an editor needs. `aliases.rs`
 //! translates units and other names. `file.rs` opens all of a file, with the warnings of
-//! `lints.rs`. `migrate.rs` has all that concerns the files of earlier releases.
+//! `lints.rs`. `real_server.rs` has the switch to the server's defaults, and `migrate.rs` all that
+//! concerns the files of earlier releases.
 
 mod action;
 mod aliases;
@@ -25,6 +26,7 @@ mod migrate;
 mod model;
 mod operation;
 mod parse;
+mod real_server;
 mod rules;
 pub(crate) mod schema;
 mod setting_paths;

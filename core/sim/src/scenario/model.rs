@@ -56,6 +56,9 @@ pub struct Scenario {
     pub sites: Sites,
     /// The logs that the servers find on their disks. Election timers are then held at first.
     pub logs: Option<Arc<LogTable>>,
+    /// Whether the settings that a file leaves out are those of real servers. To change it together
+    /// with those settings, use [`Scenario::with_settings`].
+    pub is_as_on_real_server: bool,
 }
 
 settings! {
@@ -195,6 +198,7 @@ impl Scenario {
             overrides: CacheOverrides::default(),
             sites: Sites::new(),
             logs: None,
+            is_as_on_real_server: false,
         }
     }
 

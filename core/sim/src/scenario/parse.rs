@@ -42,7 +42,7 @@ pub enum ScenarioError {
 
 /// The top-level fields of a file: name, description and kind.
 #[rustfmt::skip]
-pub(super) const TOP_LEVEL: [(&str, &str, FieldKind); 12] = [
+pub(super) const TOP_LEVEL: [(&str, &str, FieldKind); 13] = [
     ("flotilla", "The file format version, and the feature level at which its cluster starts. A level below 10 is taken as 10.", FieldKind::Count),
     ("release", "The release that made the file. Every file runs with today's behavior.", FieldKind::Text),
     ("name", "The title of the run.", FieldKind::Text),
@@ -52,6 +52,7 @@ pub(super) const TOP_LEVEL: [(&str, &str, FieldKind); 12] = [
     ("nodes", "The number of servers.", FieldKind::Count),
     ("voters", "The number of initial voters, starting with n1.", FieldKind::Count),
     ("bootstrap", "Whether the first voters still have `--bootstrap`.", FieldKind::Switch),
+    (Scenario::AS_ON_REAL_SERVER, "Whether the settings have the defaults of a real server instead of the simulator's. Tables still override them.", FieldKind::Switch),
     ("logs", "The logs at the start: a line for each server, and a term for each entry. Elections are then as in the paper, with timers held.", FieldKind::Text),
     ("mutants", "The injected bugs to enable.", FieldKind::Texts),
     ("actions", "What happens, and when.", FieldKind::Operations),
@@ -93,6 +94,10 @@ impl Scenario {
         let mut scenario = scenario.map_err(error_in("")).map_err(cause)?;
         scenario.server.level = level.max(Level::OLDEST);
         scenario.origin = origin;
+        let is_real = Row::table(&file).field(Scenario::AS_ON_REAL_SERVER, Some(false));
+        if is_real.map_err(error_in(""))? {
+            scenario.set_as_on_real_server(true);
+        }
         for (name, value) in &file {
             let Value::Table(table) = value else {
                 continue;

@@ -5,7 +5,7 @@ use super::aliases::{known_settings, plain_settings};
 use super::cache_settings::set_cache_setting;
 use super::model::Scenario;
 use flotilla_replica::Config;
-use flotilla_types::{ConfigError, Instant, Settings, similar, units};
+use flotilla_types::{ConfigError, Instant, Setting, SettingValue, Settings, similar, units};
 
 const TABLES: usize = 12;
 
@@ -52,6 +52,27 @@ impl Scenario {
         ]
     }
 
+    /// Lists all settings by table, each with the default that it has in this scenario.
+    #[must_use]
+    pub fn settings(&self) -> [(&'static str, Vec<Setting>); TABLES] {
+        let declared = |scenario: &Scenario| {
+            scenario.tables().map(|(name, table)| match name {
+                "cache" => (name, scenario.cache_settings()),
+                _ => (name, table.settings()),
+            })
+        };
+
+        let mut tables = declared(self);
+        if self.is_as_on_real_server {
+            let settings = tables.iter_mut().flat_map(|(_, settings)| settings);
+            let defaults = declared(&self.defaults()).into_iter();
+            for (setting, default) in settings.zip(defaults.flat_map(|(_, settings)| settings)) {
+                setting.default = default.given;
+            }
+        }
+        tables
+    }
+
     pub(super) fn table_mut(&mut self, name: &str) -> Option<&mut dyn Settings> {
         Some(match name {
             "raft" => &mut self.server.raft,
@@ -81,6 +102,12 @@ impl Scenario {
     ) -> Result<Scenario, ConfigError> {
         let mut scenario = self.clone();
         for (path, value) in changes {
+            if path == Scenario::AS_ON_REAL_SERVER {
+                let is_on = bool::read(value);
+                let is_on = is_on.map_err(|accepted| ConfigError::unread(path, value, accepted))?;
+                scenario.set_as_on_real_server(is_on);
+                continue;
+            }
             let (table, name) = path.split_once('.').unwrap_or((path, ""));
             let known = scenario.table_mut(table);
             let settings = known.ok_or_else(|| self.unknown_table(path))?;

@@ -187,7 +187,7 @@ fn syntax_errors_show_their_place() {
                   | seed = 8
                   | ^
             a long line
-                can't read the scenario: line 6, column 1: there is no field `xxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxx`. There are `flotilla`, `release`, `name`, `about`, `seed`, `end`, `nodes`, `voters`, `bootstrap`, `logs`, `mutants` and more
+                can't read the scenario: line 6, column 1: there is no field `xxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxx`. There are `flotilla`, `release`, `name`, `about`, `seed`, `end`, `nodes`, `voters`, `bootstrap`, `as_on_real_server`, `logs` and more
                   | xxxxxxxxxxxxxxxxxxxxxxxxxxxxxx
                   | ^
         "#]],

@@ -4,8 +4,6 @@ use super::action::TimedAction;
 use super::aliases::BEYOND_PAPER;
 use super::model::Scenario;
 use super::schema::table;
-use flotilla_cache::later_policy;
-
 use super::value::Value;
 use core::fmt::Write;
 use flotilla_types::{Duration, Setting};
@@ -43,6 +41,9 @@ impl Scenario {
         if self.bootstrap {
             text.push_str("bootstrap = true\n");
         }
+        if self.is_as_on_real_server {
+            let _ = writeln!(text, "{} = true", Scenario::AS_ON_REAL_SERVER);
+        }
         if let Some(table) = &self.logs {
             let _ = writeln!(text, "logs = {}", quoted(&table.to_string()));
         }
@@ -61,28 +62,15 @@ impl Scenario {
     }
 
     fn write_settings(&self, text: &mut String) {
-        for (table_name, settings) in self.tables() {
-            let mut lines = Vec::new();
-            for setting in settings.settings() {
-                if self.must_write(&setting) {
-                    lines.push(format!("{} = {}", setting.name, toml_value(&setting.given)));
-                }
-            }
-            if table_name == "cache" {
-                for (name, value) in &self.overrides.from_level_three {
-                    lines.push(format!("{name} = {}", toml_value(value)));
-                }
-            }
-            add_table(text, table_name, lines.into_iter());
+        for (name, settings) in self.settings() {
+            let written = settings.iter().filter(|setting| self.must_write(setting));
+            let lines =
+                written.map(|setting| format!("{} = {}", setting.name, toml_value(&setting.given)));
+            add_table(text, name, lines);
         }
     }
 
     fn must_write(&self, setting: &Setting) -> bool {
-        // A policy among the overrides is written with those, and must not appear twice.
-        if setting.name == "policy" && later_policy(&self.overrides.from_level_three).is_some() {
-            return false;
-        }
-
         // `logs` changes the defaults of these settings, so they are always written then.
         let is_set_by_logs = self.logs.is_some() && BEYOND_PAPER.contains(&setting.name);
         is_set_by_logs || setting.given != setting.default

@@ -134,7 +134,7 @@ fn completions_fit_their_place() {
         (
             "|",
             "",
-            "release about seed voters bootstrap logs mutants actions",
+            "release about seed voters bootstrap as_on_real_server logs mutants actions",
         ),
         ("# se|", "", ""),
     ] {
