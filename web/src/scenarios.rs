@@ -38,6 +38,7 @@ pub(crate) const ALL: &[File] = menu![
         "snapshot-in-pieces",
         "snapshots-in-turn",
         "concurrent-writes",
+        "fifty-writes",
         "retry-storm",
     ],
     "Partitions": ["minority-leader", "symmetric-partition", "one-way-partition", "one-broken-link", "small-messages"],
@@ -65,6 +66,7 @@ pub(crate) const ALL: &[File] = menu![
         "log-lost-believed",
         "another-life",
         "another-life-believed",
+        "both-followers-stale",
     ],
     "Stories": [
         "story-write",

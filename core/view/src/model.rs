@@ -87,7 +87,7 @@ pub use scenario::{
     ActionFacts, ActionView, RecordingView, SavedTest, ScenarioInfo, ScenarioView, SettingChange,
     SettingRefusal, SettingView, SettingsTable,
 };
-pub use series::{CellView, ChartView, ComparisonRow, ComparisonView, SeriesView};
+pub use series::{CellView, ChartSubject, ChartView, ComparisonRow, ComparisonView, SeriesView};
 pub use server::{
     AlertView, ClockView, EntryView, LeaseView, MembershipView, MetricGroup, MetricRow, NodeDetail,
     NodeStatus, NodeView, PositionView, ProgressView, RecoveryStepView, SnapshotProgressView,

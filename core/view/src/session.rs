@@ -208,8 +208,13 @@ impl Session {
     pub fn configure(&mut self, changes: &[SettingChange]) -> Result<(), ConfigError> {
         self.check_not_fixed("the setting")?;
         let former = self.timeline.world().scenario();
-        let scenario = settings::changed(former, changes)?;
-        let name = settings::branch_name(&settings::differences(former, &scenario));
+        let mut scenario = settings::changed(former, changes)?;
+        if changes.len() == 1 && former.is_as_on_real_server && !scenario.is_as_on_real_server {
+            let mut kept = self.branches.kept_scenarios().rev();
+            let restored = kept.find_map(|earlier| settings::before_switch(earlier, former));
+            scenario = restored.unwrap_or(scenario);
+        }
+        let name = settings::branch_name(former, &scenario);
         self.branch_with_settings(scenario, &name);
         Ok(())
     }

@@ -238,6 +238,18 @@ fn a_scenario_refuses_logs_that_it_cannot_play() {
 }
 
 #[test]
+fn the_bug_of_figure_8_loses_a_committed_entry_in_its_story() {
+    let story = include_str!("../../scenarios/story-figure-8.toml");
+    let text = format!("mutants = ['commits-older-terms']\n{story}");
+    let (world, failed) = run(Scenario::parse(&text).expect("a scenario"), 260);
+    let leader = world.node(NodeId(1)).replica().expect("it runs");
+    assert_eq!(leader.raft().commit().0, 2, "{failed:?}");
+
+    let (_, failed) = run(Scenario::parse(&text).expect("a scenario"), 850);
+    assert!(failed.contains(&Check::LeaderCompleteness), "{failed:?}");
+}
+
+#[test]
 fn the_figures_have_the_logs_of_the_paper_with_any_seed() {
     let story = |text| {
         ScenarioFile::parse(text)
@@ -255,7 +267,7 @@ fn the_figures_have_the_logs_of_the_paper_with_any_seed() {
             700,
             &["1 1 1 4 4 5 5 6 6 6 8"; 7].join(" / ")[..],
         ),
-        (&eight.told, 210, FIGURE_8_C),
+        (&eight.told, 250, FIGURE_8_C),
         (&eight.told, 850, &["1 3 5"; 5].join(" / ")),
         (&ending_e, 2_000, FIGURE_8_E),
     ];

@@ -182,6 +182,7 @@ impl Experiment {
         let asked = presets::asked_by(changes, &base.fields()).filter(|_| has_change);
         let mut setup = CompareSetup {
             question: asked.map(|question| question.text.into()),
+            lease_side: variant::lease_side(&variants),
             sides,
             shared,
             warnings,

@@ -25,6 +25,8 @@ mod incident;
 mod majority;
 mod merging;
 mod saturated_links;
+mod sites;
+mod snapshot_limit;
 mod steps;
 #[cfg(test)]
 mod tests;

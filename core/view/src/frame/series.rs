@@ -7,6 +7,7 @@ mod charts;
 mod server_table;
 #[cfg(test)]
 mod tests;
+mod waits;
 
 pub(crate) use server_table::compare;
 
@@ -16,6 +17,7 @@ use flotilla_sim::{Address, ClientEvent, Node, Place, SimEventKind, Step, World}
 use flotilla_types::{Duration, Instant, List, NodeId};
 use std::iter::Sum;
 use std::sync::Arc;
+use waits::Waits;
 
 /// A run that ends with its scenario has this many spans; a longer one at most twice as many.
 const SPANS: usize = 240;
@@ -33,6 +35,9 @@ pub(crate) struct Series {
     /// Each server's counts in the current span.
     counts: Vec<Counts>,
     pending_writes: Vec<PendingWrite>,
+    waits: Waits,
+    /// The longest wait of any client in each finished span.
+    longest_waits: List<Duration>,
 }
 
 /// A disk write that is not durable yet.
@@ -87,6 +92,8 @@ impl Series {
         self.counts.resize(world.nodes().len(), Counts::default());
         // Close every span that has ended by now, before this step is counted.
         while self.ends() <= step.time {
+            let longest_wait = self.waits.end_span(self.ends());
+            self.longest_waits.push_back(longest_wait);
             let row = world.nodes().iter().zip(&mut self.counts);
             let row = row.map(|(node, counts)| Span::of(node, std::mem::take(counts)));
             self.rows.push_back(row.collect());
@@ -95,6 +102,7 @@ impl Series {
             }
         }
         self.count(step);
+        self.waits.observe(world, step);
     }
 
     fn ends(&self) -> Instant {
@@ -177,6 +185,9 @@ impl Series {
                 .collect()
         });
         self.rows = merged.collect();
+        let waits = Vec::from_iter(self.longest_waits.iter().copied());
+        let (pairs, _) = waits.as_chunks::<2>();
+        self.longest_waits = pairs.iter().map(|&[a, b]| a.max(b)).collect();
         self.span = Duration(self.span.0 * 2);
     }
 
@@ -194,8 +205,13 @@ impl Series {
                 let counts = self.counts.get(server_index).copied().unwrap_or_default();
                 past.chain([Span::of(node, counts)]).collect()
             });
+        let past_waits = self.longest_waits.iter().copied();
+        let mut charts = vec![charts::wait_chart(
+            past_waits.chain([self.waits.longest(now)]),
+        )];
+        charts.extend(charts::charts(&servers.collect::<Vec<_>>(), &until));
         SeriesView {
-            charts: charts::charts(&servers.collect::<Vec<_>>(), &until),
+            charts,
             servers: world.nodes().iter().map(|node| node.id().0).collect(),
             until,
         }

@@ -62,6 +62,9 @@ border! {
         /// The ready-made question that these changes ask, if any.
         #[serde(default)]
         pub question: Option<String>,
+        /// The side with lease reads, if the other differs only by asking a majority for its reads.
+        #[serde(default)]
+        pub lease_side: Option<usize>,
     }
 
     #[derive(Copy, Deserialize)]

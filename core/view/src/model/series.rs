@@ -20,8 +20,21 @@ pub struct ChartView {
     pub unit: String,
     /// An explanation beyond the chart's name.
     pub help: String,
-    /// For each server a value at the end of each span; none if there is nothing to measure.
+    pub subject: ChartSubject,
+    /// For each server a value at the end of each span; none if there is nothing to measure. A
+    /// chart of the clients has one row for all of them.
     pub servers: Vec<Vec<Option<f64>>>,
+}
+
+/// Whom a chart is about.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[cfg_attr(feature = "typescript", derive(tsify::Tsify))]
+#[serde(rename_all = "camelCase")]
+pub enum ChartSubject {
+    Clients,
+    /// The servers as they follow the leader, whose own value says nothing.
+    Followers,
+    Servers,
 }
 
 border! {

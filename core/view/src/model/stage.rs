@@ -36,6 +36,8 @@ border! {
         pub are_timers_held: bool,
         /// Whether Flotilla's additions to the paper's elections are turned off.
         pub is_as_in_paper: bool,
+        /// Whether the settings have the defaults of real servers.
+        pub is_as_on_real_server: bool,
         pub table: Option<StageTable>,
     }
 

@@ -10,20 +10,19 @@ pub(crate) const ELECTION_TIMEOUT: &str = "raft.election_timeout";
 
 /// Returns the run's settings by table. The defaults of a recording are those of real servers.
 pub(crate) fn of_world(world: &World) -> Vec<SettingsTable> {
-    let mut current = tables(world.scenario());
-    if let Some(recording) = world.recording() {
-        let usual = tables(&Scenario {
+    let usual = match world.recording() {
+        Some(recording) => Scenario {
             server: flotilla_replica::Config::for_servers(),
             ..recording.scenario()
-        });
-        let usual = usual.into_iter().flat_map(|table| table.settings);
-        for (view, usual) in current
-            .iter_mut()
-            .flat_map(|table| &mut table.settings)
-            .zip(usual)
-        {
-            view.setting.default = usual.setting.given;
-        }
+        },
+        None => world.scenario().defaults(),
+    };
+    let usual = tables(&usual).into_iter().flat_map(|table| table.settings);
+
+    let mut current = tables(world.scenario());
+    let views = current.iter_mut().flat_map(|table| &mut table.settings);
+    for (view, usual) in views.zip(usual) {
+        view.setting.default = usual.setting.given;
     }
     current
 }
@@ -39,13 +38,8 @@ fn tables(scenario: &Scenario) -> Vec<SettingsTable> {
 
 /// Lists all settings that a scenario file can have.
 pub(crate) fn all(scenario: &Scenario) -> impl Iterator<Item = SettingView> + use<> {
-    let tables = scenario.tables().map(|(name, table)| match name {
-        "cache" => (name, scenario.cache_settings()),
-        _ => (name, table.settings()),
-    });
-    tables
-        .into_iter()
-        .flat_map(|(name, settings)| views(name, settings))
+    let tables = scenario.settings().into_iter();
+    tables.flat_map(|(name, settings)| views(name, settings))
 }
 
 fn views(table: &str, settings: Vec<Setting>) -> Vec<SettingView> {
@@ -125,10 +119,26 @@ pub(crate) fn capitalized(text: &str) -> String {
     first.into_iter().chain(letters).collect()
 }
 
-pub(crate) fn branch_name(changes: &[SettingChange]) -> String {
-    match changes {
+/// Returns `earlier`'s settings with the rest of `real`, if turning on "As on a real server" in
+/// `earlier` gives the settings of `real`. That undoes the switch, which has replaced some values.
+pub(crate) fn before_switch(earlier: &Scenario, real: &Scenario) -> Option<Scenario> {
+    let switch = |scenario: &Scenario, value| {
+        let change = [(Scenario::AS_ON_REAL_SERVER, value)];
+        scenario.with_settings(change).ok()
+    };
+    if earlier.is_as_on_real_server || !differences(&switch(earlier, "true")?, real).is_empty() {
+        return None;
+    }
+    let off = switch(real, "false")?;
+    changed(&off, &differences(&off, earlier)).ok()
+}
+
+/// Names the branch on which the settings of `from` have become those of `to`.
+pub(crate) fn branch_name(from: &Scenario, to: &Scenario) -> String {
+    match &differences(from, to)[..] {
+        _ if to.is_as_on_real_server && !from.is_as_on_real_server => "As on a real server".into(),
         [one] => format!("{} {}", name(&one.path), one.value),
-        _ => format!("{} other settings", changes.len()),
+        changes => format!("{} other settings", changes.len()),
     }
 }
 

@@ -116,6 +116,11 @@ impl Branches {
         }
     }
 
+    /// Returns the scenarios of the other branches, in the order in which they were left.
+    pub(super) fn kept_scenarios(&self) -> impl DoubleEndedIterator<Item = &Scenario> {
+        self.kept.iter().map(|kept| &**kept.branch.scenario())
+    }
+
     pub(super) fn shown(&self) -> &Label {
         &self.shown
     }

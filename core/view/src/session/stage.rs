@@ -96,6 +96,7 @@ impl Session {
             network: stage::network::view(world, now),
             are_timers_held: world.are_timers_held(),
             is_as_in_paper: world.scenario().is_as_in_paper(),
+            is_as_on_real_server: world.scenario().is_as_on_real_server,
             table: stage::elections::table(world, hides_answers),
         }
     }

@@ -66,6 +66,23 @@ fn a_changed_setting_restarts_the_same_scenario() {
     assert_eq!(steps(&mut session), before);
 }
 
+#[test]
+fn turning_off_the_real_servers_defaults_restores_the_scenarios_own_settings() {
+    let own = include_str!("../../../../tests/scenarios/behind-a-compacted-log.toml");
+    let mut session = Session::parse(own).expect("a scenario");
+    let before = session.toml();
+
+    let switch = |value| [change("as_on_real_server", value)];
+    session.configure(&switch("true")).expect("a switch");
+    let tables = session.settings().into_iter();
+    let mut settings = tables.flat_map(|table| table.settings);
+    assert!(settings.all(|view| view.setting.given == view.setting.default));
+    assert_eq!(session.branches()[1].name, "As on a real server");
+
+    session.configure(&switch("false")).expect("a switch");
+    assert_eq!(session.toml(), before);
+}
+
 /// A page that gets only changes knows all messages, wherever time goes.
 #[test]
 fn frames_put_together_are_all_messages_in_flight() {

@@ -156,6 +156,7 @@ pub(super) fn stage(run: &Run, step: usize, cuts: &[CutView], blocked: Vec<u64>)
         servers: (1..=run.names().len() as u32).map(stage_server).collect(),
         are_timers_held: false,
         is_as_in_paper: false,
+        is_as_on_real_server: false,
         table: None,
         network: StageNetwork {
             sites: Vec::new(),

@@ -12,7 +12,7 @@ use crate::frame::recovery::{self, Recovery};
 use crate::model::Weight;
 use flotilla_replica::Event;
 use flotilla_replica::monitoring::RoleKind;
-use flotilla_sim::{Action, Place, SimEvent, SimEventKind};
+use flotilla_sim::{Action, Place, SimEvent, SimEventKind, World};
 use flotilla_types::{Duration, NodeId};
 
 /// Tells whether an action only makes clients send requests, as they do in a calm cluster.
@@ -52,6 +52,37 @@ pub(super) fn done_by_reader(action: &Action) -> Option<String> {
         }
         _ => format!("sent {}", super::requests::command(action)?),
     })
+}
+
+/// Says what the reader did, if these actions only crash or restart a whole site or all servers:
+/// `crashed the site West`.
+pub(super) fn done_to_group(actions: &[&Action], world: &World) -> Option<String> {
+    let mut crashed = Vec::new();
+    let mut restarted = Vec::new();
+    for action in actions {
+        match action {
+            Action::Crash { node, .. } if restarted.is_empty() => crashed.push(*node),
+            Action::Restart { node } => restarted.push(*node),
+            _ => return None,
+        }
+    }
+    let (verb, mut servers) = match restarted[..] {
+        [] => ("crashed", crashed),
+        _ if crashed.iter().all(|node| restarted.contains(node)) => ("restarted", restarted),
+        _ => return None,
+    };
+    servers.sort_unstable();
+    servers.dedup();
+
+    match servers.len() {
+        0 | 1 => None,
+        count if count == world.nodes().len() => Some(format!("{verb} all servers")),
+        _ => world.network().sites().iter().find_map(|(name, members)| {
+            let is_site =
+                members.len() == servers.len() && members.iter().all(|node| servers.contains(node));
+            is_site.then(|| format!("{verb} the site {name}"))
+        }),
+    }
 }
 
 pub(super) fn draft(moment: &Moment, action: &Action) -> StepDraft {
@@ -200,4 +231,36 @@ fn failed_start<'a>(moment: &Moment<'a>) -> Option<&'a SimEvent> {
             SimEventKind::StartFailed { .. } | SimEventKind::Stopped { .. }
         )
     })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::done_to_group;
+    use flotilla_sim::{Action, Scenario, World};
+    use flotilla_types::NodeId;
+
+    #[test]
+    fn only_a_whole_site_or_cluster_is_named_as_one() {
+        let mut scenario = Scenario::new("x", 0, 4);
+        let west = vec![NodeId(1), NodeId(2)];
+        scenario.sites.insert("West".into(), west);
+        let world = World::new(scenario.into());
+
+        let cases: [(&[u32], &[u32], _); 5] = [
+            (&[2, 1], &[], Some("crashed the site West")),
+            (&[], &[1, 2], Some("restarted the site West")),
+            (&[1, 2, 3], &[1, 2, 3, 4], Some("restarted all servers")),
+            (&[1, 3], &[], None),
+            (&[3], &[1, 2], None),
+        ];
+        for (crashed, restarted, expected) in cases {
+            let crashes = crashed.iter().map(|id| Action::crash(NodeId(*id)));
+            let restarts = restarted
+                .iter()
+                .map(|id| Action::Restart { node: NodeId(*id) });
+            let actions = Vec::from_iter(crashes.chain(restarts));
+            let done = done_to_group(&Vec::from_iter(&actions), &world);
+            assert_eq!(done.as_deref(), expected, "{actions:?}");
+        }
+    }
 }

@@ -401,6 +401,11 @@ impl Walkthrough {
         let numbers = followed.actions.iter();
         let all = Vec::from_iter(numbers.map(|number| &scenario.actions[number - 1].action));
 
+        let together = actions::done_to_group(&all, self.selector.world());
+        if let Some(done) = together.filter(|_| followed.are_own) {
+            return Some(format!("You {done}"));
+        }
+
         // Name what happens while a server is down, rather than the crash that only prepares it.
         let (first, last) = match all[..] {
             [

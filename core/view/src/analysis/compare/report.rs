@@ -99,20 +99,21 @@ struct Comparison<'a> {
 pub fn compare_report(setup: &CompareSetup, outcomes: &[RunOutcome]) -> CompareReport {
     let comparison = Comparison { setup, outcomes };
     let seeds = setup.seeds;
+    let method = match &setup.incident {
+        Some(title) => format!(
+            "{title}. Its commands and faults are simulated with {seeds} seeds each, so this is an estimate."
+        ),
+        None if setup.shared.is_empty() => {
+            format!("A and B differ only as shown, and run with {seeds} seeds each.")
+        }
+        None => format!(
+            "A and B both have {}. Each runs with {seeds} seeds.",
+            setup.shared
+        ),
+    };
     CompareReport {
         headline: comparison.headline(),
-        about: match &setup.incident {
-            Some(title) => format!(
-                "{title}. Its commands and faults are simulated with {seeds} seeds each, so this is an estimate."
-            ),
-            None if setup.shared.is_empty() => {
-                format!("A and B differ only as shown, and run with {seeds} seeds each.")
-            }
-            None => format!(
-                "A and B both have {}. Each runs with {seeds} seeds.",
-                setup.shared
-            ),
-        },
+        about: Vec::from_iter(comparison.lease_gain().into_iter().chain([method])).join(" "),
         mismatch: comparison.mismatch(),
         advice: comparison.advice(),
         rows: Measure::ALL
@@ -168,6 +169,22 @@ impl Comparison<'_> {
             .zip(self.verdict(Measure::Answers));
         both.is_some_and(|(hits, answers)| {
             answers.is_large() && hits.difference() == answers.difference()
+        })
+    }
+
+    /// Says where the gain of lease reads comes from, because its factor depends on the network.
+    fn lease_gain(&self) -> Option<String> {
+        let side = self.setup.lease_side?;
+        let verdict = self.verdict(Measure::ReadWait).filter(Verdict::is_large)?;
+        let lease = verdict.typical[side];
+        let gain = verdict.typical[1 - side] - lease;
+        let [gain_text, rest] = [gain, lease].map(|time| Measure::ReadWait.text(time));
+        (gain > 0.0).then(|| {
+            format!(
+                "The gain of {gain_text} is the leader's round trip to a majority, which a lease \
+                 saves. The other {rest} is the client's own round trip. So the factor depends on \
+                 the network: it grows with distant servers and a nearby client."
+            )
         })
     }
 

@@ -9,7 +9,7 @@ use super::{cluster_size, links};
 use crate::explain::{list, span};
 use crate::model::{CompareField, SettingChange};
 use crate::scenario::settings;
-use flotilla_sim::{Expect, Scenario, bounds};
+use flotilla_sim::{Expect, ReadPath, Scenario, bounds};
 use flotilla_types::{ConfigError, Mutants, SettingValue, check_range};
 
 /// The prefix of a path that changes A, and B too unless B has a value of its own.
@@ -273,6 +273,16 @@ fn equalize_length(a: &mut Variant, b: &mut Variant) -> Option<String> {
         "A and B both run for {}, which is the longer of their two times.",
         span(length)
     ))
+}
+
+/// Returns the side with lease reads, if the other differs only by asking a majority for its reads.
+pub(super) fn lease_side([a, b]: &[Variant; 2]) -> Option<usize> {
+    let read_paths = [(a, b), (b, a)].map(|(own, other)| match &own.differing_fields(other)[..] {
+        [field] if field.path == READS => field.value.clone(),
+        _ => String::new(),
+    });
+    let side_with = |path: ReadPath| read_paths.iter().position(|name| name == path.name());
+    side_with(ReadPath::Quorum).and(side_with(ReadPath::Lease))
 }
 
 impl Pair {

@@ -1,6 +1,7 @@
 //! The headline of a summary, and its cards with what each incident did to clients.
 
 use super::Summary;
+use super::causes::names;
 use super::command_text::{code, phrases, without_code};
 use super::faults::{Fault, Kind};
 use super::incident::{FAILED, Incident};
@@ -190,7 +191,10 @@ impl Summary {
         let mut lead = [cause.clone(), self.leadership(incident)];
         if matches!(incident.fault.kind, Kind::Stopped | Kind::ShutDown) {
             lead.reverse();
-            cause = "Its process ends, and with it the connections of its clients.".into();
+            cause = match incident.also[..] {
+                [] => "Its process ends, and with it the connections of its clients.".into(),
+                _ => "The processes end, and with them the connections of their clients.".into(),
+            };
         }
         let lead =
             Vec::from_iter(lead.into_iter().filter(|sentence| !sentence.is_empty())).join(" ");
@@ -262,25 +266,25 @@ impl Summary {
     }
 
     fn losses(&self, incident: &Incident) -> Vec<Vec<Phrase>> {
-        let Fault { kind, server, .. } = incident.fault;
+        let kind = incident.fault.kind;
         let mut sentences = Vec::new();
         let is_stop = |time| {
             incident
                 .occurrences()
-                .any(|occurrence| Some(occurrence.fault.from) == time)
+                .any(|occurrence| occurrence.fault.begins_at(time))
         };
-        if let Some(server) = server
-            && kind == Kind::Stopped
-        {
+        if kind == Kind::Stopped {
             let all = self.commands.connections.iter();
-            let to_server =
-                all.filter(|connection| !connection.is_client && connection.server == Some(server));
+            let to_server = all.filter(|connection| {
+                !connection.is_client && incident.servers().any(|id| connection.server == Some(id))
+            });
             if let ended @ 1.. = to_server
-                .filter(|connection| is_stop(connection.closed_at))
+                .filter(|connection| connection.closed_at.is_some_and(is_stop))
                 .count()
             {
                 let connections = counted(ended, "connection", "connections");
-                sentences.push(phrases(&format!("{connections} ended with {server}.")));
+                let servers = names(incident.servers());
+                sentences.push(phrases(&format!("{connections} ended with {servers}.")));
             }
         }
 

@@ -91,6 +91,13 @@ impl Summary {
             });
 
         match fault.kind {
+            Kind::Stopped if !incident.also.is_empty() => {
+                let title = match incident.stopped_site() {
+                    Some(site) => format!("The site {site} {}", ended(fault.end)),
+                    None => format!("{who} {}", ended(fault.end).replace("was ", "were ")),
+                };
+                (title, self.restarts(incident))
+            }
             Kind::Stopped | Kind::ShutDown => (format!("{who} {}", ended(fault.end)), restart_text),
             Kind::RecordingEnds => (
                 format!("{name}'s recording ends"),
@@ -249,12 +256,11 @@ impl Summary {
             None => "It is still behind at the end.".into(),
         };
 
-        let limit = world.scenario().server.raft.snapshot_bytes_per_second;
-        let min_duration = Duration(fault.count.saturating_mul(1_000_000) / limit.max(1));
-        // Blame the rate limit if it accounts for at least a second, and half the time.
-        let is_limited = fault.kind == Kind::Snapshot
-            && min_duration >= Duration::secs(1)
-            && 2 * min_duration.0 >= length.0;
+        let receiver = fault.server.filter(|_| fault.kind == Kind::Snapshot);
+        let limit = receiver.and_then(|receiver| {
+            let delays = &self.faults.links.chunk_delays;
+            delays.binding_limit(&world.scenario().server.raft, receiver, fault.count, length)
+        });
         let (how, why) = match fault.transfer {
             Some(transfer) => (
                 " over a full link",
@@ -264,15 +270,7 @@ impl Summary {
                     carried(transfer)
                 ),
             ),
-            None if is_limited => (
-                "",
-                format!(
-                    "With {}, that needs {}. ",
-                    code(&format!("snapshot_bytes_per_second = {limit}")),
-                    rounded_span(min_duration)
-                ),
-            ),
-            None => ("", String::new()),
+            None => ("", limit.map_or(String::new(), |limit| limit + " ")),
         };
         (
             format!("{name} had to catch up{how}"),

@@ -160,16 +160,13 @@ impl Summary {
         )
     }
 
-    /// Raises each point of the chart "Time to answer" to the longest wait of a recorded command,
-    /// in milliseconds. The chart times a request only from when a replica gets it, but a recording
-    /// of clients' commands and replies has the whole wait.
+    /// Raises each point of the charts "Clients' wait" and "Time to answer" to the longest wait of
+    /// a recorded command, in milliseconds. The charts time a request only from when a replica gets
+    /// it, but a recording of clients' commands and replies has the whole wait.
     pub fn add_waits(&self, series: &mut SeriesView) {
         if self.commands.noted.is_empty() {
             return;
         }
-        let Some(chart) = series.charts.iter_mut().find(|chart| chart.id == "answer") else {
-            return;
-        };
 
         for command in self.commands.all.iter().filter(|command| !command.blocks) {
             let server = self.commands.connections[command.connection].server;
@@ -177,9 +174,16 @@ impl Summary {
                 continue;
             };
             let span = series.until.partition_point(|until| *until < ended.0);
-            if let Some(longest) = chart.servers[server.0 as usize - 1].get_mut(span) {
-                let wait_ms = command.took(self.now).0 as f64 / 1e3;
-                *longest = Some(longest.unwrap_or(0.0).max(wait_ms));
+            let wait_ms = command.took(self.now).0 as f64 / 1e3;
+            for chart in &mut series.charts {
+                let row = match chart.id.as_str() {
+                    "wait" => 0,
+                    "answer" => server.0 as usize - 1,
+                    _ => continue,
+                };
+                if let Some(longest) = chart.servers[row].get_mut(span) {
+                    *longest = Some(longest.unwrap_or(0.0).max(wait_ms));
+                }
             }
         }
     }

@@ -40,7 +40,7 @@ pub(super) struct Faults {
     pub applied: LastApplied,
     term: Term,
     servers: Vec<Server>,
-    links: Links,
+    pub links: Links,
     /// The number of syncs that were not slow.
     normal_syncs: u64,
     /// The total time of those syncs.
@@ -149,7 +149,15 @@ impl Faults {
                 .filter(is_out)
                 .collect(),
             cuts: world.network().cuts().collect(),
+            sites: world.network().sites().clone(),
         }
+    }
+
+    /// Returns when a server stopped, if it has not started since.
+    pub fn down_since(&self, node: NodeId) -> Option<Instant> {
+        let mut open = self.all.open().map(|(_, fault)| fault);
+        let stop = open.find(|fault| (fault.kind, fault.server) == (Kind::Stopped, Some(node)));
+        stop.map(|stop| stop.from)
     }
 
     pub fn was_recorded(&self, node: NodeId) -> bool {

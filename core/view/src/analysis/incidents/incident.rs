@@ -29,7 +29,7 @@ const REDUNDANCY_DIVISOR: u64 = 10;
 #[derive(Clone, Debug)]
 pub(super) struct Incident {
     pub fault: Fault,
-    /// The other servers whose disks were slow or hung, or that stood still, at the same time.
+    /// The other servers that had the same fault at the same time, such as those of a site.
     pub also: Vec<NodeId>,
     /// The faults that a large command has caused.
     pub effects: Vec<Fault>,
@@ -378,7 +378,10 @@ impl Summary {
         let fault = &incident.fault;
         let ended = command.ended.unwrap_or(self.now);
         let asked_server = self.commands.connections[command.connection].server;
-        let is_on_asked_server = fault.server.is_some() && asked_server == fault.server;
+        let is_on_asked_server = asked_server.is_some_and(|asked| {
+            fault.server == Some(asked)
+                || (fault.kind == Kind::Stopped && incident.also.contains(&asked))
+        });
         let until = fault.until.unwrap_or(self.now);
         let elected = incident.election.map(|election| election.time);
 

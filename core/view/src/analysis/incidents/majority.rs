@@ -1,6 +1,7 @@
 //! Decides whether any server could still reach a majority during a fault.
 
 use flotilla_raft::Membership;
+use flotilla_sim::Sites;
 use flotilla_types::NodeId;
 use std::sync::Arc;
 
@@ -12,6 +13,7 @@ pub(super) struct Cluster {
     pub out: Vec<NodeId>,
     /// The cut links, each from one server to another.
     pub cuts: Vec<(NodeId, NodeId)>,
+    pub sites: Sites,
 }
 
 impl Cluster {

@@ -112,7 +112,15 @@ impl Summary {
             }
             _ => None,
         };
-        (fault.kind, server, fault.end, command, election)
+        let also_stopped = (fault.kind == Kind::Stopped).then(|| incident.also.clone());
+        (
+            fault.kind,
+            server,
+            also_stopped,
+            fault.end,
+            command,
+            election,
+        )
     }
 
     /// Folds incidents with the same cause into the worst of them. `incidents` and the result have
@@ -167,7 +175,9 @@ fn merge_simultaneous(faults: Vec<Fault>, now: Instant) -> Vec<Incident> {
     for fault in faults {
         let alike = incidents
             .iter_mut()
-            .rfind(|incident| are_alike(&incident.fault, &fault, now));
+            .rfind(|Incident { fault: earlier, .. }| {
+                are_alike(earlier, &fault, now) || earlier.stops_site_with(&fault)
+            });
         match alike {
             Some(Incident {
                 fault: earlier,
@@ -176,7 +186,7 @@ fn merge_simultaneous(faults: Vec<Fault>, now: Instant) -> Vec<Incident> {
             }) => {
                 also.extend(fault.server);
                 earlier.from = earlier.from.min(fault.from);
-                earlier.until = earlier.until.max(fault.until);
+                earlier.until = earlier.until.zip(fault.until).map(|(a, b)| a.max(b));
                 earlier.longest = earlier.longest.max(fault.longest);
                 earlier.led = earlier.led || fault.led;
             }

@@ -4,6 +4,7 @@
 //! as its delay minus that of the link's fastest message.
 
 use super::faults::{Fault, Kind};
+use super::snapshot_limit::ChunkDelays;
 use flotilla_sim::{Address, Bandwidth, InFlight, MessageKind, SimEventKind, Step, World};
 use flotilla_types::{Duration, Instant, NodeId, SmallMap};
 
@@ -28,6 +29,7 @@ pub(crate) struct Transfer {
 pub(super) struct Links {
     /// The links, by sender and receiver.
     all: SmallMap<(NodeId, NodeId), Link>,
+    pub chunk_delays: ChunkDelays,
 }
 
 #[derive(Debug, Default)]
@@ -123,6 +125,7 @@ impl Links {
         let (Address::Node(from), Address::Node(to)) = (sent.from, sent.to) else {
             return;
         };
+        self.chunk_delays.on_sent(sent);
         let link = self.all.get_or_default((from, to));
         let delay = sent.arrives_at.since(sent.sent_at);
         let fastest = link.fastest.map_or(delay, |fastest| fastest.min(delay));

@@ -250,6 +250,10 @@ fn ending(incident: &Incident) -> Option<(String, &'static str)> {
     let fault = &incident.fault;
     let name = list(fault.server);
     Some(match fault.kind {
+        Kind::Stopped if !incident.also.is_empty() => (
+            format!("{} ran again", names(incident.servers())),
+            "Each reads its disk, and gets the rest from the leader.",
+        ),
         Kind::Stopped | Kind::ShutDown => (
             format!("{name} started again"),
             "It reads its disk, and gets the rest from the leader.",

@@ -1,4 +1,5 @@
 mod leaders;
+mod sites;
 
 use super::Summary;
 use super::command_text::{line, reply_text};

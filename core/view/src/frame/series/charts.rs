@@ -2,7 +2,8 @@
 //! each span of time.
 
 use super::{Counts, Span, State};
-use crate::model::ChartView;
+use crate::model::{ChartSubject, ChartView};
+use flotilla_types::Duration;
 
 /// How many spans a rate or share is averaged over. Over a single one, it would jump up and down.
 const AVERAGING_SPANS: usize = 8;
@@ -112,8 +113,44 @@ fn ratio(numerator: u64, denominator: f64) -> Option<f64> {
     (denominator > 0.0).then(|| numerator as f64 / denominator)
 }
 
-/// Computes all charts. `until` says when each span ends, in microseconds.
+/// Makes the chart of the longest wait of any client in each span.
+pub(super) fn wait_chart(longest: impl Iterator<Item = Duration>) -> ChartView {
+    ChartView {
+        id: "wait".into(),
+        name: "Clients' wait".into(),
+        unit: "ms".into(),
+        help: "The longest time that a client has been waiting for an answer".into(),
+        subject: ChartSubject::Clients,
+        servers: vec![longest.map(|wait| ratio(wait.0, 1_000.0)).collect()],
+    }
+}
+
+/// Computes how far each server's commit index is behind the highest one. A server that is down
+/// keeps the index that it had, so its lag goes on growing.
+fn lag_chart(servers: &[Vec<Span>]) -> ChartView {
+    let commit = |span: &Span| span.state.map(|state| state.commit);
+    let highest = |at: usize| servers.iter().filter_map(|spans| commit(&spans[at])).max();
+    let row = |spans: &Vec<Span>| {
+        let mut own = None;
+        let lags = spans.iter().enumerate().map(|(at, span)| {
+            own = commit(span).or(own);
+            Some(highest(at)?.saturating_sub(own?) as f64)
+        });
+        lags.collect()
+    };
+    ChartView {
+        id: "lag".into(),
+        name: "Followers' lag, in entries".into(),
+        unit: String::new(),
+        help: "Entries that another server has committed, and this one has not".into(),
+        subject: ChartSubject::Followers,
+        servers: servers.iter().map(row).collect(),
+    }
+}
+
+/// Computes the charts of the servers. `until` says when each span ends, in microseconds.
 pub(super) fn charts(servers: &[Vec<Span>], until: &[u64]) -> Vec<ChartView> {
+    let lag = lag_chart(servers);
     let moments = |spans: &Vec<Span>| {
         let indexes = 0..spans.len();
         indexes.map(|at| moment(spans, until, at)).collect()
@@ -129,10 +166,11 @@ pub(super) fn charts(servers: &[Vec<Span>], until: &[u64]) -> Vec<ChartView> {
             name: chart.name.into(),
             unit: chart.unit.into(),
             help: chart.help.into(),
+            subject: ChartSubject::Servers,
             servers: servers.iter().map(row).collect(),
         }
     };
-    CHARTS.iter().map(view).collect()
+    [lag].into_iter().chain(CHARTS.iter().map(view)).collect()
 }
 
 /// Returns a server's values at the end of span `at`, or `None` if it was down.

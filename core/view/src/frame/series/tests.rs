@@ -60,6 +60,46 @@ fn rates_are_those_of_the_workload() {
     assert!(newest("writes") > 0.0);
 }
 
+#[test]
+fn the_first_two_charts_rise_during_an_outage() {
+    let value = |series: &SeriesView, id, row: usize| chart(series, id)[row].last().copied()?;
+    let behind = session(2_900_000).series();
+    assert_eq!([0, 1].map(|at| &behind.charts[at].id), ["wait", "lag"]);
+    assert!(value(&behind, "lag", 2) > Some(20.0), "n3 is down");
+    assert!(value(&behind, "lag", 1) < Some(3.0));
+    assert!(value(&behind, "wait", 0) < Some(50.0));
+    assert!(value(&session(3_500_000).series(), "lag", 2) < Some(3.0));
+
+    let mut session = session(2_100_000);
+    session.act(Action::crash(NodeId(2))).expect("possible");
+    session.run_until(Instant(2_900_000), u64::MAX);
+    let wait = value(&session.series(), "wait", 0).expect("it is measured");
+    assert!((700.0..850.0).contains(&wait), "{wait} ms");
+
+    // n3 is back at 3 s, and a leader answers again.
+    session.run_until(Instant(5_500_000), u64::MAX);
+    assert!(value(&session.series(), "wait", 0) < Some(50.0));
+}
+
+#[test]
+fn a_command_on_a_connection_counts_as_waiting_unless_it_blocks_on_purpose() {
+    let wait_after = |line: &str| {
+        let actions = format!(
+            "actions = [{{ at = '1s', do = 'send', client = 1, node = 1, lines = ['{line}'] }},
+            {{ at = '900ms', do = 'isolate', node = 1 }}]"
+        );
+        let (settings, _) = SCENARIO.split_once("actions").expect("it has some");
+        let mut session = Session::parse(&format!("{settings}{actions}")).expect("well-formed");
+        session.run_until(Instant(2_000_000), u64::MAX);
+        chart(&session.series(), "wait")[0]
+            .last()
+            .copied()
+            .flatten()
+    };
+    assert_eq!(wait_after("SET a 1"), Some(1_000.0));
+    assert_eq!(wait_after("BLPOP jobs 0"), Some(0.0));
+}
+
 fn chart<'s>(series: &'s SeriesView, id: &str) -> &'s [Vec<Option<f64>>] {
     let found = series.charts.iter().find(|chart| chart.id == id);
     &found.expect("there is such a chart").servers

@@ -7,7 +7,7 @@ use flotilla_sim::{Action, World};
 use flotilla_types::{Instant, NodeId};
 use std::sync::Arc;
 
-const STORIES: [&str; 27] = [
+const STORIES: [&str; 32] = [
     "story-write",
     "story-crash",
     "story-catch-up",
@@ -35,6 +35,11 @@ const STORIES: [&str; 27] = [
     "concurrent-writes",
     "model-down",
     "rolling-restart",
+    "another-life",
+    "another-life-believed",
+    "both-followers-stale",
+    "fifty-writes",
+    "follower-recovery",
 ];
 
 fn file(id: &str) -> String {

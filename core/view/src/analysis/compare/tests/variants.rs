@@ -63,6 +63,26 @@ fn each_question_is_answered_from_a_run_without_reads_or_faults() {
 }
 
 #[test]
+fn the_gain_of_lease_reads_is_said_to_be_the_round_trip() {
+    let about = |more: &[(&str, &str)]| {
+        let changes = [("both.load", "steady"), ("reads", "lease")];
+        let experiment = experiment(&file(3, ONE_WRITE), &[&changes[..], more].concat());
+        let (setup, all) = runs(&experiment, 8);
+        compare_report(&setup, &all).about
+    };
+    let far = about(&[
+        ("both.network.latency", "20ms"),
+        ("both.network.client_latency", "500us"),
+    ]);
+    let says = "The gain of 40 ms is the leader's round trip to a majority, which a lease saves. \
+                The other 1 ms is the client's";
+    assert!(far.starts_with(says), "{far}");
+
+    let with_second_cause = about(&[("network.client_latency", "500us")]);
+    assert!(!with_second_cause.contains("gain"), "{with_second_cause}");
+}
+
+#[test]
 fn a_short_time_to_catch_up_can_differ() {
     let file = include_str!(
         "../../../../../../tests/released/0.4.0/scenarios/behind-a-compacted-log.toml"
