@@ -132,7 +132,9 @@ for (const width of [390, 1280]) {
 }
 
 test("a scenario's text offers to turn its injected bug off", async ({ page }) => {
-  await open(page, '?scenario=another-life-believed');
+  await open(page);
+  await drop(page, 'bug.toml', `${SMALL}mutants = ["votes-twice"]\n`);
+  await command(page, 'Story of this scenario');
   await expect(status(page)).toHaveText('Injected bug is on');
   await page.getByRole('button', { name: 'Turn the injected bug off' }).click();
   await expect(status(page)).toHaveText('All checks pass');

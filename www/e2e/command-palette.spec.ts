@@ -133,13 +133,10 @@ const SUBJECTS: Record<string, readonly string[]> = {
   'A write is replicated': ['replication', 'AppendEntries', 'lastApplied', 'commitIndex'],
   'The leader crashes': ['elections', 'RequestVote', 'What happens when the master dies?'],
   'Electing a leader': ['split vote'],
-  'A follower catches up': [
-    'catching up',
-    'log compaction',
-    'InstallSnapshot',
-    'nextIndex',
-    'follower recovery',
-  ],
+  'A follower catches up': ['catching up', 'log compaction', 'InstallSnapshot', 'nextIndex'],
+  'Follower recovery': ['follower recovery', '30 keys'],
+  '50 concurrent writes': ['50 concurrent writes'],
+  'Restart all servers': ['restart all'],
   'A follower on a slow link': ['slow follower'],
   'A snapshot is reconciled': ['reconciliation', 'recovery', 'snapshot', 'stale snapshot'],
   'Count every visit once': ['retry', 'retries'],
@@ -164,6 +161,23 @@ test('the words of learners find their subject first', async ({ page }) => {
       await page.getByRole('combobox', { name: 'Find anything' }).fill(words);
       await expect(page.getByRole('option').locator('.grow').first(), words).toHaveText(name);
     }
+});
+
+test('one search finds all runs of the incident', async ({ page }) => {
+  await open(page);
+  await page.keyboard.press('Control+k');
+  const found = () => page.getByRole('option').locator('.grow').allTextContents();
+  const runs = [
+    'Snapshot from the future',
+    'Snapshot from the future, with the bug',
+    'Both followers are stale',
+    '50 concurrent writes',
+    'Follower recovery',
+  ];
+  for (const words of ['1119', '30 keys', 'stale snapshot', 'incident']) {
+    await page.getByRole('combobox', { name: 'Find anything' }).fill(words);
+    await expect.poll(found, { message: words }).toEqual(expect.arrayContaining(runs));
+  }
 });
 
 const shows = (id: string) => (page: Page) =>

@@ -59,6 +59,7 @@ isolatedTest(
 
     await page.keyboard.press('Escape');
     await server(page, 1).click({ button: 'right' });
+    await page.getByRole('menuitem', { name: 'More' }).click();
     await page.getByRole('menuitem', { name: 'Change clock' }).hover();
     await expect(page.getByRole('menuitem', { name: '5% fast' })).toBeVisible();
 

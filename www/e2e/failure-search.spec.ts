@@ -3,6 +3,7 @@ import type { Page } from '@playwright/test';
 import {
   accessibleInBothThemes,
   alertOf,
+  command,
   drop,
   expect,
   fits,
@@ -90,6 +91,16 @@ test('a search finds a run that shows an injected bug, shrinks it and opens it',
   );
   await page.keyboard.press('ArrowLeft');
   await expect(failsHere(page)).toHaveCount(0);
+});
+
+test('a search uses the bug that is on, and the longest seed', async ({ page }) => {
+  await openBugs(page);
+  await bug(page, 'answers-before-commit').getByRole('checkbox').click();
+  await expect(status(page)).toHaveText('Injected bug is on');
+  await command(page, 'Find a failure');
+  await panel(page).getByRole('textbox', { name: 'First seed' }).fill('9007199254740000');
+  await panel(page).getByRole('button', { name: 'Start' }).click();
+  await expect(panel(page)).toContainText(/seed 900719925474\d{4}\./, { timeout: 120_000 });
 });
 
 test('a search finds no failure in Raft without bugs, and goes on while the panel is closed', async ({

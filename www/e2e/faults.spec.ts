@@ -405,11 +405,13 @@ test('a fault is picked, a server is clicked, and Esc puts the fault down', asyn
   await expect(await outcome(page)).toContainText('it needs 20 ms for each message');
   await expect(server(page, 3).locator('[data-pace="slow"]')).toBeVisible();
   await server(page, 3).click({ button: 'right' });
-  await choose(page, 'Slow down', 'normal speed');
+  await choose(page, 'More', 'Slow down', 'normal speed');
   await expect(server(page, 3).locator('[data-pace]')).toHaveCount(0);
 });
 
-test('a right click on a server offers every fault', async ({ page }) => {
+test('a right click on a server offers five faults, and the others under More', async ({
+  page,
+}) => {
   await goTo(page, 500_000);
   const id = (Number(await leader(page).getAttribute('data-node')) % 3) + 1;
   const use = async (names: string[], says: string | RegExp) => {
@@ -421,29 +423,34 @@ test('a right click on a server offers every fault', async ({ page }) => {
     await expect(await outcome(page), names.join()).toContainText(says);
   };
 
+  await server(page, id).click({ button: 'right' });
+  const common = ['Crash', 'Pause', 'Isolate', 'Time out', 'Take snapshot', 'More'];
+  await expect(page.getByRole('menuitem').locator('.name')).toHaveText(common);
+  await page.keyboard.press('Escape');
+
   await use(['Isolate'], 'isolated');
   await use(['Heal its links'], 'healed');
-  await use(['Change clock', '5% fast'], 'gains 50 ms per second');
-  await use(['Change clock', '400 ms back'], 'set back by 400 ms');
+  await use(['More', 'Change clock', '5% fast'], 'gains 50 ms per second');
+  await use(['More', 'Change clock', '400 ms back'], 'set back by 400 ms');
   await use(['Take snapshot'], 'snapshot');
   await use(['Crash'], 'crashes');
   await use(['Restart'], 'restarts');
-  await use(['Kill'], 'killed');
+  await use(['More', 'Kill'], 'killed');
   await expect(server(page, id)).toHaveAttribute('data-state', 'down');
 
   await use(['Restart'], 'restarts');
   const first = Number(await leader(page).getAttribute('data-node'));
   await server(page, 6 - id - first).click({ button: 'right' });
-  await choose(page, 'Make leader');
+  await choose(page, 'More', 'Make leader');
   await closeSteps(page);
   await expect(page.getByRole('status', { name: 'Changes in progress' })).toContainText(
     `n${first} hands over leadership`,
   );
 
-  await use(['Damage disk', 'slow'], 'times as long');
-  await use(['Damage disk', 'flip a bit'], 'A bit flips');
-  await use(['Damage disk', 'full'], /full|bytes|kB/);
-  await use(['Damage disk', 'next fsync fails'], 'fsync');
+  await use(['More', 'Damage disk', 'slow'], 'times as long');
+  await use(['More', 'Damage disk', 'flip a bit'], 'A bit flips');
+  await use(['More', 'Damage disk', 'full'], /full|bytes|kB/);
+  await use(['More', 'Damage disk', 'next fsync fails'], 'fsync');
 });
 
 test('a paused server handles nothing until it resumes', async ({ page }) => {

@@ -28,16 +28,21 @@ async function busy(page: Page): Promise<void> {
   await expect.poll(() => time(page)).toBe(4_000_000);
 }
 
-test('ten charts fit the stage, and show the numbers of the moment shown', async ({ page }) => {
+test('two large charts come first, and all show the numbers of the moment shown', async ({
+  page,
+}) => {
   await busy(page);
   await page.keyboard.press('g');
-  await expect(page.locator('[data-chart]')).toHaveCount(10);
+  await expect(page.locator('[data-chart]')).toHaveCount(12);
+  await expect(chart(page, 'lag')).toContainText('n3, now');
 
   const stage = await page.locator('main').boundingBox();
   const caption = await page.locator('[data-present]').boundingBox();
-  for (const chart of await page.locator('[data-chart]').all()) {
-    const box = await chart.boundingBox();
-    expect(box?.height).toBeGreaterThan(120);
+  const thumbnail = await boxOf(chart(page, 'term'));
+  for (const id of ['wait', 'lag']) {
+    const box = await chart(page, id).boundingBox();
+    expect(box?.width).toBeGreaterThan(2 * thumbnail.width);
+    expect(box?.height).toBeGreaterThan(thumbnail.height);
     expect((box?.y ?? 0) + (box?.height ?? 0)).toBeLessThanOrEqual(caption?.y ?? 0);
     expect((box?.x ?? 0) + (box?.width ?? 0)).toBeLessThan((stage?.x ?? 0) + (stage?.width ?? 0));
   }
@@ -66,6 +71,7 @@ test('the line in the charts is the position of the timeline, and can be dragged
   await busy(page);
   await page.keyboard.press('g');
   const newest = await number(page, 'committed').textContent();
+  await chart(page, 'requests').scrollIntoViewIfNeeded();
   const line = chart(page, 'requests').locator('.now');
   const plot = await boxOf(chart(page, 'requests').locator('.plot'));
   const before = await boxOf(line);
@@ -102,7 +108,7 @@ test('the selected server is in black, else the leader', async ({ page }) => {
   // At time 0, no server has started yet.
   await page.keyboard.press('Escape');
   await goTo(page, 0);
-  await expect(page.getByText('Thick lines')).toContainText('large numbers: n1.');
+  await expect(page.getByText('Thick lines')).toContainText('small charts: n1.');
 });
 
 test('the same numbers stand in a table', async ({ page }) => {
@@ -116,7 +122,7 @@ test('the same numbers stand in a table', async ({ page }) => {
   await page.getByRole('combobox', { name: 'Measure' }).selectOption('Hit rate');
   await expect(page.getByRole('table', { name: 'Hit rate' })).toContainText('%');
   await page.getByRole('button', { name: 'Show the charts' }).click();
-  await expect(page.locator('[data-chart]')).toHaveCount(10);
+  await expect(page.locator('[data-chart]')).toHaveCount(12);
 });
 
 test('servers are compared with their leader', async ({ page }) => {

@@ -62,6 +62,18 @@ test('Present enlarges the run, hides the controls, and turns from step to step'
   await expect.poll(() => height('[data-log]')).toBe(before[0]);
 });
 
+test("a story's last step shows its conclusion, and nothing that leads elsewhere", async ({
+  page,
+}) => {
+  await open(page, '?scenario=story-figure-8&step=9');
+  await command(page, 'Present');
+  await page.keyboard.press('PageDown');
+  await expect(page.locator('[data-learned]')).toBeInViewport({ ratio: 0.99 });
+  await expect(page.getByText('These two runs are figure 8')).toBeInViewport({ ratio: 0.99 });
+  await expect(page.locator('[data-ending] button')).toHaveCount(0);
+  await expect(page.getByRole('textbox', { name: 'Command' })).toHaveCount(0);
+});
+
 test('a lesson opens with the cluster, and Page Down goes through its steps', async ({ page }) => {
   await page.goto('./?view=sequence&lesson=election');
   const lesson = page.locator('[data-lesson]');

@@ -174,7 +174,7 @@ test('a real cluster whose leader is killed under load opens as it was', async (
     await expect(list).toContainText('incr scripted');
     await command(page, 'Settings');
     await expect(panel(page)).toContainText('Heartbeat interval');
-    await expect(panel(page)).not.toContainText('not at default');
+    await expect(panel(page)).not.toContainText(/\d changed|set by this run/);
     await page.getByRole('button', { name: 'Share' }).click();
     await expect(panel(page)).toContainText('pass on its file');
     await expect(page.getByRole('button', { name: 'Copy link' })).toHaveCount(0);

@@ -32,6 +32,8 @@ async function openSettings(page: Page, scenario = SMALL): Promise<void> {
   await expect(page.getByRole('searchbox', { name: 'Find a setting' })).toBeFocused();
 }
 
+const unfold = (page: Page) => page.getByRole('button', { name: /^Show \d+ more/ }).click();
+
 async function write(page: Page, path: string, value: string): Promise<void> {
   await box(page, path).fill(value);
   await page.keyboard.press('Enter');
@@ -63,7 +65,7 @@ test('a faster heartbeat takes effect at the same moment, and only it is saved',
   await page.keyboard.press(',');
   await write(page, HEARTBEAT, '10ms');
   await expect(field(page, HEARTBEAT)).toContainText('changed');
-  await expect(panel(page)).toContainText('1 not at default');
+  await expect(panel(page)).toContainText('1 changed');
   await expect.poll(() => time(page)).toBe(moment);
   await expect(leader(page)).toHaveCount(1);
   expect(await saved(page)).toBe(`${before}\n[raft]\nheartbeat_interval = "10ms"\n`);
@@ -107,6 +109,7 @@ test('an impossible value is explained at its field, and the run stays as it was
   page,
 }) => {
   await openSettings(page);
+  await unfold(page);
   await write(page, 'storage.segment_bytes', '1');
   const wrong = field(page, 'storage.segment_bytes');
   await expect(wrong).toContainText(
@@ -173,12 +176,35 @@ test('a time without a unit is in milliseconds, and its field stays open', async
 
 test('a switch takes effect at once', async ({ page }) => {
   await openSettings(page);
+  await unfold(page);
   const preVote = field(page, 'raft.pre_vote');
   await preVote.getByRole('checkbox').uncheck();
   await expect(preVote).toContainText('changed');
   expect(await saved(page)).toContain('\n[raft]\npre_vote = false\n');
   await preVote.getByRole('button', { name: /^Reset/ }).click();
   await expect(preVote.getByRole('checkbox')).toBeChecked();
+});
+
+test("eight settings come first, and one switch gives a real server's defaults", async ({
+  page,
+}) => {
+  await openSettings(page, `${SMALL}[raft]\ntrailing_entries = 0\n`);
+  await expect(page.locator('[data-setting]')).toHaveCount(8);
+  await expect(page.locator('[data-setting]').first()).toHaveAttribute('data-setting', SHORTEST);
+  await expect(panel(page)).not.toContainText('changed');
+  const before = await saved(page);
+
+  const real = page.getByRole('checkbox', { name: 'As on a real server' });
+  await real.click();
+  await expect(real).toBeChecked();
+  await expect(box(page, HEARTBEAT)).toHaveValue('25ms');
+  expect(await saved(page)).toMatch(/\nas_on_real_server = true\n$/);
+
+  await real.click();
+  await expect(real).not.toBeChecked();
+  expect(await saved(page)).toBe(before);
+  await unfold(page);
+  await expect(field(page, 'raft.trailing_entries')).toContainText('set by this run');
 });
 
 test('a setting is found by its explanation, here and in Find anything', async ({ page }) => {
@@ -220,6 +246,7 @@ for (const theme of ['light', 'dark'] as const) {
       await page.emulateMedia({ colorScheme: theme });
       await page.setViewportSize({ width, height: 844 });
       await openSettings(page);
+      await unfold(page);
       await write(page, 'cache.key_bytes', '128');
       await expect(field(page, 'cache.key_bytes')).toContainText('changed');
       await write(page, HEARTBEAT, '100ms');

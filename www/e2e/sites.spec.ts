@@ -23,6 +23,7 @@ import {
   drop,
   expect,
   goTo,
+  notice,
   open,
   panel,
   SMALL,
@@ -67,6 +68,28 @@ test('a new server catches up over the connection between two sites, whose card 
   await goTo(page, 1_900_000);
   await expect(page.locator('[data-node]')).toHaveCount(3);
   await expect(page.locator('[data-site]')).toHaveCount(0);
+});
+
+test('a third site has the delay of the others, and a site fails as a whole', async ({ page }) => {
+  await open(page);
+  await drop(page, 'five.toml', SMALL.replace('nodes = 3', 'nodes = 5'));
+  await goTo(page, 1_000_000);
+  await command(page, 'Split into two sites');
+  await command(page, 'Move n5 to North, a new site');
+  await expect(notice(page)).toHaveText('North is 45 ms away from each other site.');
+  await expect(page.locator('[data-pipe]')).toHaveText([/45 ms/, /45 ms/, /45 ms/]);
+
+  const down = page.locator('[data-node][data-state="down"]');
+  await page.locator('[data-site="West"] text').click({ button: 'right' });
+  await choose(page, 'Crash the site West');
+  await expect(down).not.toHaveCount(0);
+  await command(page, 'Isolate the site North');
+  await expect(page.locator('[data-pipe][data-state="cut"]')).toHaveCount(2);
+
+  // Each command is one undo.
+  await page.keyboard.press('ControlOrMeta+z');
+  await page.keyboard.press('ControlOrMeta+z');
+  await expect(down).toHaveCount(0);
 });
 
 test('on a phone, each of three sites says what it can do', async ({ page }) => {

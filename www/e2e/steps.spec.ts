@@ -173,6 +173,22 @@ test.describe('a first visit', () => {
     await expect(panel(page)).toContainText('n3 installs the snapshot');
   });
 
+  test('one command makes a follower need a snapshot, and one restarts all', async ({ page }) => {
+    await open(page);
+    // A real server's log keeps a million entries behind its first snapshot.
+    await drop(page, 'real.toml', `${SMALL}as_on_real_server = true\n`);
+    await goTo(page, 1_500_000);
+    await command(page, 'Make a follower need a snapshot');
+    await expect(notice(page)).toContainText('it will need the snapshot');
+    const [, follower] = /Restart (n\d)/.exec(await notice(page).innerText()) ?? [];
+    await command(page, `Restart ${follower}`);
+    await expect(panel(page)).toContainText(`${follower} installs the snapshot`);
+
+    await toLastStep(page);
+    await command(page, 'Restart all servers');
+    await expect(heading(page)).toHaveText('You restarted all servers');
+  });
+
   test('on a phone, a fault from the menu continues the steps', async ({ page }) => {
     await page.setViewportSize({ width: 390, height: 780 });
     await open(page);

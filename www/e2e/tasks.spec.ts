@@ -112,6 +112,7 @@ test('an expert flips a bit on the disk of n3, restarts it, and reads what it fo
   const counted = await count(page);
 
   await server(page, 3).click({ button: 'right' });
+  await item(page, 'More').click();
   await item(page, 'Damage disk').click();
   await item(page, 'flip a bit').click();
   await server(page, 3).click();
@@ -137,7 +138,7 @@ test('an expert changes the heartbeat interval without a mouse', async ({ page }
   await page.keyboard.type('20ms');
   await page.keyboard.press('Enter');
 
-  await expect(panel(page).getByText('1 not at default')).toBeVisible();
+  await expect(panel(page).getByText('1 changed')).toBeVisible();
   // Ctrl and K count as two keys.
   expect(await counted('Heartbeat interval')).toEqual({ clicks: 0, keys: 17 });
 });

@@ -58,6 +58,7 @@ export interface ViewNotice {
 
 /** A scenario about recovery. Its group in the list of scenarios identifies all the others. */
 const RECOVERY_SCENARIO = 'another-life';
+const STORIES_WITH_RECOVERY = [RECOVERY_SCENARIO, 'another-life-believed', 'both-followers-stale'];
 const RECOVERY_LESSON = 'story-reconcile';
 
 const LETTER_KEYS = 'flotilla.letter-keys';
@@ -130,8 +131,8 @@ export class Page {
   readonly source = new RuleSource(this.session, this.panel, this.focus);
   readonly diagram = new SequenceDiagram(this.session);
   readonly prompt = new Prompt(this.session, this.walkthroughs, this.story);
-  readonly commandLine = new CommandLine(this.session, this.panel);
   readonly presenting = new Presenting(this.panel);
+  readonly commandLine = new CommandLine(this.session, this.panel, this.presenting);
   readonly theme = new ThemeChoice();
   readonly offline = new Offline();
 
@@ -170,6 +171,11 @@ export class Page {
   /** The event that the caption, Why?, the editor and screen readers tell. */
   readonly event = $derived(
     currentEvent(this.session.shown, this.focus, this.story, this.lessons, this.isTeaching),
+  );
+
+  /** Whether the run's story passes over a recovery that has steps of its own. */
+  readonly hasRecoveryInStory = $derived.by(() =>
+    STORIES_WITH_RECOVERY.includes(this.scenarios.sourceScenario ?? ''),
   );
 
   readonly isAboutRecovery = $derived.by(() => {

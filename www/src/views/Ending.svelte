@@ -1,7 +1,7 @@
 <script lang="ts">
 /**
  * The ending that the tour, stories, lessons and exercises share: what was learned, the chapter's
- * progress, and the next subject of the course that isn't done.
+ * progress, and the next subject of the course that isn't done. Present shows only the first.
  */
 import Check from '@lucide/svelte/icons/check';
 import { getPage } from '../state/context';
@@ -38,26 +38,28 @@ const openNext = (chosen: Subject): Promise<void> => leave(() => openSubject(pag
   {#if learned}
     <p data-learned>{learned}</p>
   {/if}
-  {#if topic}
-    <p class="progress roomy">
-      <Check aria-hidden="true" />
-      Chapter {TOPICS.indexOf(topic) + 1}, {topic.name}: {countDone(page, topic.course)} of
-      {topic.course.length}
-      done
-    </p>
-  {/if}
-  <p class="roomy">{next ? QUESTIONS[next.id] : 'You have finished the course.'}</p>
-  <div class="next-buttons">
-    {#if next}
-      <button class="solid" data-next-subject onclick={() => openNext(next)}>
-        Next: {next.name}
-      </button>
+  {#if !page.presenting.isOn}
+    {#if topic}
+      <p class="progress roomy">
+        <Check aria-hidden="true" />
+        Chapter {TOPICS.indexOf(topic) + 1}, {topic.name}: {countDone(page, topic.course)} of
+        {topic.course.length}
+        done
+      </p>
     {/if}
-    <button class="quiet" onclick={() => leave(onexplore)}>Explore this run</button>
-    <button class={next ? 'quiet' : 'solid'} onclick={() => leave(() => page.panel.open('home'))}>
-      All chapters
-    </button>
-  </div>
+    <p class="roomy">{next ? QUESTIONS[next.id] : 'You have finished the course.'}</p>
+    <div class="next-buttons">
+      {#if next}
+        <button class="solid" data-next-subject onclick={() => openNext(next)}>
+          Next: {next.name}
+        </button>
+      {/if}
+      <button class="quiet" onclick={() => leave(onexplore)}>Explore this run</button>
+      <button class={next ? 'quiet' : 'solid'} onclick={() => leave(() => page.panel.open('home'))}>
+        All chapters
+      </button>
+    </div>
+  {/if}
 </div>
 
 <style>

@@ -51,6 +51,7 @@ import {
 } from '../../state/commands/command';
 import { ELECTION_COMMANDS } from '../../state/commands/elections';
 import { FAULTS } from '../../state/commands/faults';
+import { REAL_SERVER_COMMAND } from '../../state/commands/real-server';
 import type { Page } from '../../state/context';
 import type { PanelId } from '../../state/panel-state.svelte';
 import { runUntilIdle, seekNext, seekPrevious } from '../../state/session/seek';
@@ -478,6 +479,7 @@ const COMMANDS: readonly Command[] = [
     run: ({ session }) => session.actions.act({ do: 'spread_timers' }),
   },
   ...ELECTION_COMMANDS,
+  REAL_SERVER_COMMAND,
   // Views.
   ...VIEWS.map(
     ({ id, name }): Command => ({
@@ -596,6 +598,16 @@ const SCENARIO_COMMANDS: readonly string[] = [
   'make-exercise',
   'compare-settings',
   'as-in-paper',
+  'as-on-real-server',
+];
+/** The commands that would change what an exercise has fixed. */
+const NOT_IN_EXERCISES: readonly string[] = [
+  'compare-settings',
+  'edit',
+  'as-in-paper',
+  'as-on-real-server',
+  'restart-all',
+  'need-snapshot',
 ];
 const REAL_SERVER_COMMANDS: readonly string[] = ['crash', 'pause'];
 const SIMULATION_COMMANDS: readonly string[] = [
@@ -623,8 +635,7 @@ const OBSERVED_COMMANDS: readonly string[] = [...SHOWING_COMMANDS, 'view-request
 function isOffered(session: Session, id: string): boolean {
   if (session.shown.trace) return TRACE_COMMANDS.includes(id);
   if (session.shown.isObserved) return OBSERVED_COMMANDS.includes(id);
-  if (session.shown.exercise && ['compare-settings', 'edit', 'as-in-paper'].includes(id))
-    return false;
+  if (session.shown.exercise && NOT_IN_EXERCISES.includes(id)) return false;
   if (RECORDING_COMMANDS.includes(id)) return session.shown.isReplay;
   if (REAL_SERVER_COMMANDS.includes(id) && session.actions.actOnCluster) return true;
   if (SIMULATION_COMMANDS.includes(id)) return !session.shown.isReplay;

@@ -20,7 +20,7 @@ import { removalName, type SearchResult } from '../../state/commands/command';
 import { faultChoices, faultName, SERVER_FAULTS } from '../../state/commands/faults';
 import type { Page } from '../../state/context';
 import { openSubject, withNames } from '../../state/course/subjects';
-import { type Subject, TOPICS } from '../../state/course/topics';
+import { INCIDENT, type Subject, TOPICS } from '../../state/course/topics';
 import { EXERCISES } from '../../state/exercises/catalogue';
 import { TURNS } from '../../state/lessons/catalogue';
 import { SECTION_NAMES, type Section } from '../../state/panel-state.svelte';
@@ -217,7 +217,10 @@ function allResults(page: Page): SearchResult[] {
         icon: Play,
         about: subject.about,
         terms: index === 0 ? [topic.name.toLowerCase(), ...subject.terms] : subject.terms,
-        keywords: `${subject.kind} ${topic.name} ${subject.about}`,
+        keywords: [
+          `${subject.kind} ${topic.name} ${subject.about}`,
+          ...(INCIDENT.runs.includes(subject.id) ? [INCIDENT.keywords] : []),
+        ].join(' '),
         run: () => openSubject(page, subject),
       }),
     ),

@@ -176,7 +176,11 @@ const View = $derived(
             class="quiet"
             aria-haspopup="menu"
             onclick={(event) =>
-              page.toggleMenu(event.currentTarget, `n${node.id}`, serverMenu(page, node))}
+              page.toggleMenu(
+                event.currentTarget,
+                `n${node.id}`,
+                serverMenu(page, node, { isWhole: true }),
+              )}
           >
             <Ellipsis />
             More

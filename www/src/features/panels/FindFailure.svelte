@@ -10,12 +10,17 @@ import PanelBody from '../../ui/PanelBody.svelte';
 import PanelHeader from '../../views/PanelHeader.svelte';
 import SearchProgress, { FAULT_NAMES } from './SearchProgress.svelte';
 
-const { session, search } = getPage();
+const { session, search, lessons } = getPage();
 const { modes, subjects, coverage, mutants } = $derived(session.catalogue);
 
 /** Faults whose checkbox was changed. */
 const toggled = new SvelteSet<string>();
-const bugs = new SvelteSet<string>(search.bug === undefined ? (search.options?.mutants ?? []) : []);
+/** The bugs that are on in the open run, unless the visitor is to find out which. */
+const bugsOfRun =
+  lessons.hidesBug || session.shown.exercise ? [] : (session.shown.scenario?.mutants ?? []);
+const bugsOfSearch = search.bug === undefined ? (search.options?.mutants ?? []) : [];
+const isSearching = search.busy && search.bug === undefined;
+const bugs = new SvelteSet(isSearching || bugsOfRun.length === 0 ? bugsOfSearch : bugsOfRun);
 let seed = $state('');
 let progress: HTMLElement | undefined = $state();
 
@@ -24,8 +29,9 @@ const isOn = (name: string, survivable: boolean): boolean => survivable !== togg
 const selectedModes = $derived(
   modes.filter((mode) => isOn(mode.name, mode.survivable)).map((mode) => mode.name),
 );
+const isSeed = $derived(/^\s*\d*\s*$/.test(seed) && Number.isSafeInteger(Number(seed)));
 const seedError = $derived(
-  seed !== '' && !/^\d{1,15}$/.test(seed) ? 'A seed is a whole number of up to 15 digits.' : '',
+  isSeed ? '' : `A seed is a whole number up to ${Number.MAX_SAFE_INTEGER}.`,
 );
 
 function toggle(name: string): void {
@@ -36,7 +42,7 @@ const open = (found: FailureView): void => {
   void session.open(found.toml, { time: found.time, step: found.step });
 };
 async function start(): Promise<void> {
-  const firstSeed = seed === '' ? await session.queue.library('freshSeed') : Number(seed);
+  const firstSeed = seed.trim() === '' ? await session.queue.library('freshSeed') : Number(seed);
   search.start({ modes: selectedModes, mutants: [...bugs], firstSeed }, open);
 }
 $effect(() => {
@@ -159,8 +165,9 @@ label input[type="checkbox"] {
 }
 .seed {
   align-items: center;
+  white-space: nowrap;
 }
 .seed input {
-  width: 110px;
+  width: 180px;
 }
 </style>

@@ -29,7 +29,7 @@ function discard(event: KeyboardEvent): void {
     {#if isDraft}
       <span class="mark wait">not applied</span>
     {:else if changed}
-      <span class="mark">changed</span>
+      <span class="mark">{settings.isOfScenario(setting) ? 'set by this run' : 'changed'}</span>
     {/if}
     {#if isDraft || changed}
       <button

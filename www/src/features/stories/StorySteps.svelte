@@ -153,6 +153,10 @@ function done(): void {
       <button class="wide {isPrevented ? 'solid' : 'link'}" onclick={returnToStory}>
         Back to the story
       </button>
+    {:else if page.presenting.isOn}
+      <!-- Present shows the subject alone. -->
+    {:else if page.hasRecoveryInStory && run !== undefined && !story.generated}
+      <button class="wide link" onclick={() => recovery.showFirst()}>Go to the recovery</button>
     {:else if turn}
       <button class="wide link" onclick={() => lessons.begin(turn.id)}>{turn.name}</button>
     {/if}

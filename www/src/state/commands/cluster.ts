@@ -4,22 +4,22 @@
  */
 import Building from '@lucide/svelte/icons/building-2';
 import Cable from '@lucide/svelte/icons/cable';
+import Camera from '@lucide/svelte/icons/camera';
 import Database from '@lucide/svelte/icons/database';
 import Minus from '@lucide/svelte/icons/minus';
 import Plus from '@lucide/svelte/icons/plus';
 import RefreshCw from '@lucide/svelte/icons/refresh-cw';
-import { directionsOf, isBetweenSites, isCut, linkName, siteOf } from '../../drawing/links';
+import RotateCw from '@lucide/svelte/icons/rotate-cw';
+import { directionsOf, isBetweenSites, isCut, linkName } from '../../drawing/links';
 import { changeBlocker, withMemberKind } from '../../drawing/membership';
-import type { Action, LinkEnds, NodeView, StageSite } from '../../engine/core';
+import type { Action, LinkEnds, NodeView } from '../../engine/core';
 import type { Page } from '../context';
 import { runUntilIdle } from '../session/seek';
 import type { Session } from '../session/session.svelte';
 import type { Command, SearchResult } from './command';
 import type { Item } from './menus';
-
-const SITE_NAMES = ['West', 'East', 'North', 'South'] as const;
-
-const sitesOf = ({ shown }: Session): readonly StageSite[] => shown.stage?.network.sites ?? [];
+import { makeSnapshotNeeded } from './need-snapshot';
+import { moveItems, siteFaults, sitesOf, splitIntoSites } from './sites';
 
 /** Carries out a membership change, or shows why none is possible now. */
 async function changeMembers({ actions, feedback, shown }: Session, action: Action): Promise<void> {
@@ -58,18 +58,13 @@ export async function writeTenMegabytes(session: Session): Promise<void> {
   if (await session.actions.carryOut(workload)) await runUntilIdle(session);
 }
 
-/** Divides the servers between two sites. West gets a majority, with the leader. */
-async function splitIntoSites(session: Session): Promise<void> {
-  const { nodes, leader } = session.shown;
-  const ids = [...new Set([leader?.id ?? 1, ...nodes.map(({ id }) => id)])];
-  const size = Math.min(ids.length - 1, Math.floor(ids.length / 2) + 1);
-  const [from, to] = SITE_NAMES;
-  const done = await session.actions.carryOut(
-    { do: 'set_site', name: from, nodes: ids.slice(0, size).toSorted() },
-    { do: 'set_site', name: to, nodes: ids.slice(size) },
-    { do: 'set_connection', from, to, latency: '45ms' },
+/** Crashes the running servers, and then starts all of them from their disks. */
+function restartAll({ actions, shown: { nodes } }: Session): Promise<boolean> {
+  const running = nodes.filter(({ status }) => status === 'up');
+  return actions.act(
+    ...running.map(({ id }): Action => ({ do: 'crash', node: id })),
+    ...nodes.map(({ id }): Action => ({ do: 'restart', node: id })),
   );
-  if (done) session.select({ link: { from, to } });
 }
 
 /** Cuts or heals both directions of a link, or of all links between two sites. */
@@ -137,6 +132,22 @@ export const CLUSTER_COMMANDS: readonly Command[] = [
     keywords: 'fill the cache with data large values megabytes 10mb',
     run: ({ session }) => writeTenMegabytes(session),
   },
+  {
+    id: 'need-snapshot',
+    name: 'Make a follower need a snapshot',
+    icon: Camera,
+    tip: 'While a follower is down, the leader takes a snapshot and drops entries that it lacks',
+    keywords: 'compact the log compaction install stopped far behind',
+    run: ({ session }) => makeSnapshotNeeded(session),
+  },
+  {
+    id: 'restart-all',
+    name: 'Restart all servers',
+    icon: RotateCw,
+    tip: 'The power fails everywhere, and all servers start again from their disks',
+    keywords: 'whole cluster every power failure outage',
+    run: ({ session }) => restartAll(session),
+  },
 ];
 
 /**
@@ -144,18 +155,9 @@ export const CLUSTER_COMMANDS: readonly Command[] = [
  * server.
  */
 export function memberItems({ session }: Page, node: NodeView): Item[] {
-  const { leader, stage } = session.shown;
+  const { leader } = session.shown;
   const sites = sitesOf(session);
-  const currentSite = siteOf(stage?.network, node.id);
-  const unused = SITE_NAMES.find((name) => sites.every((site) => site.name !== name));
-  const targets = [...sites, ...(unused ? [{ name: unused, servers: [] }] : [])];
-  const moves = targets
-    .filter(({ name }) => name !== currentSite)
-    .map(({ name, servers }) => ({
-      name: servers.length > 0 ? name : `${name}, a new site`,
-      run: () => session.actions.act({ do: 'set_site', name, nodes: [...servers, node.id] }),
-    }));
-
+  const moves = moveItems(session, node);
   const disabled = isRemoved(session, node);
   return [
     {
@@ -213,6 +215,9 @@ export function clusterResults(page: Page): SearchResult[] {
       icon: Plus,
       run: () => addServer(session, name),
     })),
+    ...sites
+      .flatMap((site) => siteFaults(session, site))
+      .map((fault) => ({ ...fault, keywords: 'a whole data center outage' })),
     ...(sites.length > 0 ? [{ name: 'Remove all sites', icon: Building, run: remove }] : []),
     ...ofServers,
     ...links.map((link) => ({

@@ -14,6 +14,7 @@ import type {
   MessageView,
   NodeView,
   RecordingView,
+  StageSite,
 } from '../../engine/core';
 import type { Icon } from '../../ui/icon';
 import { flat, phone } from '../../ui/phone';
@@ -29,6 +30,7 @@ import {
   SERVER_FAULTS,
   type ServerFault,
 } from './faults';
+import { siteFaultMenu, siteFaults } from './sites';
 
 export interface Item {
   name: string;
@@ -162,6 +164,7 @@ export function breakMenu(page: Page): MenuEntry[] {
     ...items(page, 'crash', 'pause', 'isolate', 'partition'),
     { ...item(page, 'drop'), name: 'Drop a message' },
     item(page, 'foreign'),
+    ...siteFaultMenu(page.session),
     'line',
     ...(cuts.length > 0 ? items(page, 'heal') : []),
     { name: 'All faults', icon: Ellipsis, expandsTo: allFaults(page) },
@@ -192,6 +195,7 @@ function allFaults(page: Page): MenuEntry[] {
       'clock',
       'disk',
       'hang',
+      'restart-all',
     ),
     ...group('Elections', 'time_out', 'hold', 'align', 'spread'),
   ];
@@ -241,7 +245,17 @@ export const viewMenu = (page: Page, offersSummary = true): MenuEntry[] =>
       run: () => page.views.show(id),
     }));
 
-export function serverMenu(page: Page, node: NodeView): MenuEntry[] {
+/** The faults that a server's menu offers before More. */
+const COMMON_FAULTS: readonly ServerFault['id'][] = [
+  'crash',
+  'pause',
+  'isolate',
+  'time_out',
+  'snapshot',
+];
+
+/** Returns a server's menu: its common faults and More, or at once all that can be done to it. */
+export function serverMenu(page: Page, node: NodeView, { isWhole = false } = {}): MenuEntry[] {
   const { session, tool } = page;
   const context = session.shown.placeOf(node);
   const act = (action: Action) => () => session.actions.act(action);
@@ -268,13 +282,21 @@ export function serverMenu(page: Page, node: NodeView): MenuEntry[] {
   const faults = SERVER_FAULTS.filter(
     ({ id }) => page.commands.isOffered(id) && (up || id !== 'kill'),
   );
-  const faultEntries = [{ heading: session.shown.nameOf(node.id) }, ...faults.map(faultItem)];
+  const heading = { heading: session.shown.nameOf(node.id) };
+  const faultEntries = [heading, ...faults.map(faultItem)];
   if (session.shown.trace)
     return [
       ...faultEntries,
       { name: 'Show its state', run: () => session.select({ node: node.id }) },
     ];
   if (session.shown.isReplay) return [...faultEntries, ...simulationItems(page)];
+  if (!isWhole)
+    return [
+      heading,
+      ...faults.filter(({ id }) => COMMON_FAULTS.includes(id)).map(faultItem),
+      'line',
+      { name: 'More', icon: Ellipsis, expandsTo: serverMenu(page, node, { isWhole: true }) },
+    ];
   return [
     ...faultEntries,
     'line',
@@ -291,6 +313,11 @@ export function serverMenu(page: Page, node: NodeView): MenuEntry[] {
     ...memberItems(page, node),
   ];
 }
+
+export const siteMenu = (page: Page, site: StageSite): MenuEntry[] => [
+  ...(page.session.shown.isReplay ? [] : [...siteFaults(page.session, site), 'line' as const]),
+  ...stageMenu(page),
+];
 
 export function messageMenu(page: Page, message: MessageView): MenuEntry[] {
   const { session } = page;
@@ -412,7 +439,7 @@ export const stageMenu = (page: Page): MenuEntry[] =>
         ...(page.session.shown.isReplay
           ? simulationItems(page)
           : [
-              ...items(page, 'partition', 'heal'),
+              ...items(page, 'partition', 'heal', 'restart-all', 'need-snapshot'),
               'line' as const,
               ...items(page, 'hold', 'align', 'spread'),
               'line' as const,

@@ -20,7 +20,7 @@ export interface Topic {
   readonly course: readonly Subject[];
   /** The subjects that Home has under More. */
   readonly more: readonly Subject[];
-  /** Scenarios without written steps, which only Find anything offers. */
+  /** The scenarios that only Find anything offers. */
   readonly unlisted: readonly Subject[];
 }
 
@@ -34,6 +34,18 @@ const ofKind =
 const scenario = ofKind('scenario');
 const lesson = ofKind('lesson');
 const exercise = ofKind('exercise');
+
+/** The runs of the stale snapshot incident, and the words that find all of them together. */
+export const INCIDENT = {
+  runs: [
+    'another-life',
+    'another-life-believed',
+    'both-followers-stale',
+    'fifty-writes',
+    'follower-recovery',
+  ],
+  keywords: 'incident stale snapshot 1119 1,119 287 30 + 20 keys 50 writes verdict',
+};
 
 export const TOPICS: readonly Topic[] = [
   {
@@ -56,7 +68,10 @@ export const TOPICS: readonly Topic[] = [
       scenario('concurrent-writes', 'concurrent writes, concurrency, message loss'),
       exercise('reorder-writes'),
     ],
-    unlisted: [scenario('retry-storm', 'retry, retry storm, overload')],
+    unlisted: [
+      scenario('fifty-writes', '50 writes, fifty concurrent writes'),
+      scenario('retry-storm', 'retry, retry storm, overload'),
+    ],
   },
   {
     name: 'Crashes and elections',
@@ -98,6 +113,7 @@ export const TOPICS: readonly Topic[] = [
     ],
     more: [],
     unlisted: [
+      scenario('follower-recovery', '30 keys, 20 keys, 30 + 20 keys'),
       scenario('snapshots-in-turn', 'bandwidth'),
       scenario('distant-site', 'replace a dead server'),
     ],
@@ -118,7 +134,9 @@ export const TOPICS: readonly Topic[] = [
       scenario('majority-forgot', 'data loss'),
     ],
     unlisted: [
-      scenario('another-life', 'recovery, snapshot of another cluster'),
+      scenario('another-life', 'recovery, snapshot of another cluster, stale snapshot, 1119'),
+      scenario('another-life-believed', 'stale snapshot, 1119'),
+      scenario('both-followers-stale', 'stale snapshot, two stale followers'),
       scenario('snapshot-in-pieces'),
       scenario('wiped-disk', 'incarnation, disk failure, replace a disk'),
       scenario('older-disk', 'backup, restore'),

@@ -6,6 +6,7 @@ import { untrack } from 'svelte';
 import type { ClientView } from '../../engine/core';
 import { flat, phone } from '../../ui/phone';
 import type { Panel } from '../panel-state.svelte';
+import type { Presenting } from '../presenting.svelte';
 import type { Session } from '../session/session.svelte';
 
 export class CommandLine {
@@ -15,12 +16,16 @@ export class CommandLine {
   /** The client whose command line the visitor has opened last in this run. */
   openedFor: number | undefined = $state();
 
-  /** The client whose command line is below the steps. Small screens show it only on demand. */
+  /**
+   * The client whose command line is below the steps. Small screens and Present show it only on
+   * demand.
+   */
   readonly belowSteps: ClientView | undefined = $derived.by(() => {
     const { clients, isReplay } = this.session.shown;
     if (isReplay) return undefined;
     const opened = clients.find(({ id }) => id === this.openedFor);
-    return phone.current || flat.current ? opened : (opened ?? this.#lastTypedAt ?? clients.at(-1));
+    const isOnDemand = phone.current || flat.current || this.presenting.isOn;
+    return isOnDemand ? opened : (opened ?? this.#lastTypedAt ?? clients.at(-1));
   });
   /** The client at which the visitor has typed last. Unlike `openedFor`, it outlasts a reload. */
   readonly #lastTypedAt: ClientView | undefined = $derived.by(() => {
@@ -36,6 +41,7 @@ export class CommandLine {
   constructor(
     private readonly session: Session,
     private readonly panel: Panel,
+    private readonly presenting: Presenting,
   ) {
     $effect(() => {
       void session.shown.opened;

@@ -225,6 +225,7 @@ export class Session {
       this.recordingOrTrace = typeof content === 'string' ? undefined : content;
       this.actions.actOnCluster = undefined;
       this.shown.opened += 1;
+      this.shown.openedSettings = undefined;
       this.tour = at?.tour;
       this.#crashedToml = undefined;
       if (at?.byHand?.length)

@@ -22,9 +22,21 @@ export class Settings {
   }
 
   readonly all = $derived.by(() => this.#session.shown.settings.flatMap((table) => table.settings));
-  readonly changed = $derived.by(() =>
-    this.all.filter((setting) => setting.given !== setting.default),
-  );
+  /** The values that the scenario had instead of the defaults when it was opened, by path. */
+  readonly #ofScenario = $derived.by(() => {
+    const opened = this.#session.shown.openedSettings?.flatMap((table) => table.settings) ?? [];
+    const own = opened.filter((setting) => setting.given !== setting.default);
+    return new Map(own.map(({ path, given }) => [path, given]));
+  });
+  readonly changed = $derived.by(() => this.all.filter(this.isChanged));
+
+  /** Tells whether the scenario itself has given a setting its value. */
+  isOfScenario = ({ path, given, default: usual }: SettingView): boolean =>
+    given !== usual && given === this.#ofScenario.get(path);
+
+  /** Tells whether the reader has given a setting its value. */
+  isChanged = (setting: SettingView): boolean =>
+    setting.given !== setting.default && !this.isOfScenario(setting);
 
   /** Returns the text in the field. */
   textOf = (setting: SettingView): string => this.drafts.get(setting.path) ?? setting.given;
@@ -53,9 +65,11 @@ export class Settings {
     this.apply(setting.path);
   }
 
+  /** Takes back the reader's changes, and keeps the scenario's own values. */
   resetAll(): void {
     this.drafts.clear();
-    for (const setting of this.changed) this.drafts.set(setting.path, setting.default);
+    for (const { path, default: usual } of this.changed)
+      this.drafts.set(path, this.#ofScenario.get(path) ?? usual);
     this.apply('');
   }
 

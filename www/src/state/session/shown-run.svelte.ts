@@ -57,6 +57,8 @@ export class ShownRun {
   /** The scenario file of the moment shown. */
   toml = '';
   /** Whether the scenario has a story, or the trace a failure to explain. */
+  /** The settings with which the run was opened, before any change by the visitor. */
+  openedSettings: readonly SettingsTable[] | undefined = $state.raw();
   hasStory = $state(false);
   scenario: ScenarioView | undefined = $state.raw();
   /** Facts about each of the scenario's actions, by its id. */
@@ -194,6 +196,7 @@ export class ShownRun {
       this.scenario = scenarioFile.scenario;
       this.actionFacts = new Map(scenarioFile.actionFacts.map((facts) => [facts.id, facts]));
       this.settings = scenarioFile.settings;
+      this.openedSettings ??= scenarioFile.settings;
       this.exercise = scenarioFile.exercise;
       this.hasStory = scenarioFile.hasStory;
     }

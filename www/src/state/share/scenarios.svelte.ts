@@ -28,17 +28,6 @@ import { isUnansweredExercise, type SavedRun } from './saved-run';
 import { checkFileSize, tooLargeToSave } from './size-limits';
 import { sourceScenarioByName } from './source-scenario';
 
-/**
- * The opening times of scenarios that begin with seconds of writes: shortly before something else
- * happens.
- */
-const OPENS_AT: Record<string, number> = {
-  'another-life': 7_950_000,
-  'another-life-believed': 7_950_000,
-};
-/** The speed of the scenarios in `OPENS_AT`, which go on for seconds. */
-const LONG_STORY_SPEED = 1 / 15;
-
 export class Scenarios {
   builtIn: readonly ScenarioInfo[] = $state.raw([]);
   /** The settings with which the link that was opened last compares its run. */
@@ -196,11 +185,6 @@ count = 2
     const text = this.#session.queue.library('scenarioText', id);
     if (!(await this.#session.open(text, { basis: id }, id))) return false;
     this.#clearAddress();
-    const time = OPENS_AT[id];
-    if (time !== undefined) {
-      this.#session.playback.speed = LONG_STORY_SPEED;
-      void this.#session.playback.seek(time);
-    }
     return true;
   }
 

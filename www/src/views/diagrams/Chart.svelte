@@ -53,6 +53,7 @@ const headlineValue = $derived(overall ?? value);
  * whole run.
  */
 const periodText = $derived.by(() => {
+  if (chart.subject === 'followers' && value != null) return `n${chosen}, now`;
   if (overall === undefined) return value == null ? '' : 'now';
   return value == null ? 'overall' : `overall, ${measureText(value, chart.unit)} now`;
 });
@@ -147,7 +148,7 @@ function ondrag(event: PointerEvent & { currentTarget: HTMLElement }): void {
         <text x={width / 2} y={height / 2} text-anchor="middle" data-empty>Nothing to measure</text>
       {/if}
       {#each lines as line (line.server)}
-        {#if line.name}
+        {#if line.name && chart.subject !== 'clients'}
           <text class={{ chosen: line.server === chosen }} x={line.name.x} y={line.name.y}>
             n{line.server}
           </text>

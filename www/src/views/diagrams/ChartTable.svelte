@@ -38,9 +38,13 @@ const rowIndexes = $derived.by(() => {
     <thead>
       <tr>
         <th scope="col">Until</th>
-        {#each series.servers as id (id)}
-          <th scope="col">n{id}</th>
-        {/each}
+        {#if shown?.subject === 'clients'}
+          <th scope="col">All clients</th>
+        {:else}
+          {#each series.servers as id (id)}
+            <th scope="col">n{id}</th>
+          {/each}
+        {/if}
       </tr>
     </thead>
     <tbody>

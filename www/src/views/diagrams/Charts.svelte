@@ -16,7 +16,7 @@ const chosen: number = $derived.by(() => {
 const explains: string = $derived.by(() => {
   if (views.now) return 'Small numbers say how much a server differs from the leader.';
   const role = chosen === session.shown.leader?.id ? ', the leader' : '';
-  return `Thick lines and large numbers: n${chosen}${role}.\nThin lines: the other servers.`;
+  return `Thick lines and numbers in the small charts: n${chosen}${role}.\nThin lines: the other servers.`;
 });
 </script>
 

@@ -4,9 +4,10 @@
  * can be dragged.
  */
 import { untrack } from 'svelte';
+import { spanAt } from '../../drawing/charts';
 import { formatTime } from '../../drawing/format';
 import { hitRate } from '../../drawing/hit-rate';
-import type { EventView, SeriesView } from '../../engine/core';
+import type { ChartView, EventView, SeriesView } from '../../engine/core';
 import { getPage } from '../../state/context';
 import { MetricsReader } from '../../state/session/metrics.svelte';
 import { REPLACED } from '../../state/session/replaced';
@@ -24,6 +25,8 @@ let outdated = false;
 /** The chart that is shown as a table. */
 let table: string | undefined = $state();
 
+/** How many entries a healthy follower may be behind. */
+const NORMAL_LAG = 2;
 const MAX_FAULTS = 100;
 /**
  * How many faults are listed below the charts: the last ones until the moment shown, or else the
@@ -42,7 +45,26 @@ const listedFaults = $derived.by(() => {
   return faults.slice(first, first + NAMED_FAULTS);
 });
 const hits = $derived(hitRate(session.shown.found?.hits ?? [], session.shown.found?.misses ?? []));
-const isDown = $derived(session.shown.nodes.find(({ id }) => id === chosen)?.status !== 'up');
+const isDown = (server: number): boolean =>
+  session.shown.nodes.find(({ id }) => id === server)?.status !== 'up';
+
+/**
+ * Returns the server whose line is thick. Among followers, it is the one with the highest value at
+ * the moment shown, or else at any time, unless a server is selected.
+ */
+function chosenIn({ subject, servers: rows }: ChartView, { servers, until }: SeriesView): number {
+  if (subject === 'clients') return servers[0] ?? chosen;
+  if (subject === 'servers' || session.shown.selectedNode) return chosen;
+  const now = spanAt(until, session.shown.time);
+  const ranks = rows.map((row, place) => ({
+    place,
+    // A lag of an entry or two is normal, and would make the choice flicker.
+    now: (row[now] ?? 0) > NORMAL_LAG ? (row[now] ?? 0) : 0,
+    ever: Math.max(...row.map((value) => value ?? 0)),
+  }));
+  const [worst] = ranks.toSorted((a, b) => b.now - a.now || b.ever - a.ever);
+  return servers[worst?.place ?? 0] ?? chosen;
+}
 
 $effect(() => {
   void [session.shown.run, session.shown.scenario?.actions];
@@ -64,21 +86,27 @@ $effect(() => {
   <ChartTable {series} bind:chart={table} onclose={() => (table = undefined)} />
 {:else if series}
   <div class="grid" role="group" aria-label="Charts over time, of n{chosen}">
-    {#each series.charts as chart (chart.id)}
-      <Chart
-        {chart}
-        until={series.until}
-        servers={series.servers}
-        {chosen}
-        span={zoom.span}
-        time={session.shown.time}
-        {faults}
-        {isDown}
-        overall={chart.id === 'hits' && hits.reads > 0 ? hits.percent : undefined}
-        ontime={(time) => void session.playback.seek(Math.min(time, session.shown.headTime))}
-        ontable={() => (table = chart.id)}
-      />
-    {/each}
+    {#snippet charts(all: SeriesView, isLarge: boolean)}
+      {#each all.charts.filter(
+        ({ subject }) => (subject !== 'servers') === isLarge,
+      ) as chart (chart.id)}
+        {const server = $derived(chosenIn(chart, all))}
+        <Chart
+          {chart}
+          until={all.until}
+          servers={all.servers}
+          chosen={server}
+          span={zoom.span}
+          time={session.shown.time}
+          {faults}
+          isDown={isDown(server)}
+          overall={chart.id === 'hits' && hits.reads > 0 ? hits.percent : undefined}
+          ontime={(time) => void session.playback.seek(Math.min(time, session.shown.headTime))}
+          ontable={() => (table = chart.id)}
+        />
+      {/each}
+    {/snippet}
+    <div class="large">{@render charts(series, true)}</div>
     <ul class="soft small" aria-label="Faults">
       {#each listedFaults as fault (fault.id)}
         <li>
@@ -87,22 +115,37 @@ $effect(() => {
         </li>
       {/each}
     </ul>
+    <div class="thumbnails">{@render charts(series, false)}</div>
   </div>
 {/if}
 
 <style>
 .grid {
   display: grid;
-  grid-template: repeat(2, minmax(120px, 1fr)) auto / repeat(5, minmax(0, 1fr));
-  gap: 16px 20px;
+  grid-auto-rows: max-content;
+  gap: 12px;
   height: 100%;
   overflow: auto;
-  padding: 4px 32px 0;
+  padding: 4px 32px 12px;
+}
+.large,
+.thumbnails {
+  display: grid;
+  gap: 16px 20px;
+}
+/* The first row of thumbnails begins in view, which shows that there is more below. */
+.large {
+  grid-auto-rows: clamp(150px, 100cqh - 180px, 340px);
+  grid-template-columns: repeat(2, minmax(0, 1fr));
+  column-gap: 32px;
+}
+.thumbnails {
+  grid-auto-rows: 124px;
+  grid-template-columns: repeat(5, minmax(0, 1fr));
 }
 ul {
   display: flex;
   flex-wrap: wrap;
-  grid-column: 1 / -1;
   gap: 0 24px;
   min-height: 20px;
 }
@@ -114,23 +157,20 @@ polygon {
 }
 @container (max-width: 900px) {
   .grid {
-    grid-template: repeat(3, minmax(120px, 1fr)) auto / repeat(4, minmax(0, 1fr));
-    gap: 10px 14px;
     padding-inline: 20px;
+  }
+  .thumbnails {
+    grid-template-columns: repeat(4, minmax(0, 1fr));
+    column-gap: 14px;
   }
 }
 @container (max-aspect-ratio: 1) or (max-width: 600px) {
-  .grid {
-    grid-template: repeat(5, minmax(116px, 1fr)) auto / repeat(2, minmax(0, 1fr));
-    gap: 16px 14px;
-    padding: 8px 20px 12px;
+  .large {
+    grid-auto-rows: 180px;
+    grid-template-columns: minmax(0, 1fr);
   }
-}
-@media (max-height: 499px) {
-  .grid {
-    grid-template: repeat(2, minmax(90px, 1fr)) auto / repeat(5, minmax(0, 1fr));
-    gap: 10px 14px;
-    padding: 4px 20px;
+  .thumbnails {
+    grid-template-columns: repeat(2, minmax(0, 1fr));
   }
 }
 </style>

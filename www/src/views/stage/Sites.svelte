@@ -65,9 +65,6 @@ function topOf(id: number): number {
 {/each}
 
 <style>
-g {
-  pointer-events: none;
-}
 /* The lines are opaque, because several lie on each other. */
 polyline {
   fill: none;

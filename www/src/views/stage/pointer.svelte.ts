@@ -14,6 +14,7 @@ import {
   type MenuEntry,
   messageMenu,
   serverMenu,
+  siteMenu,
   stageMenu,
 } from '../../state/commands/menus';
 import type { Page } from '../../state/context';
@@ -175,7 +176,10 @@ export function pointerHandlers(
     if (server) return menu(shown.nameOf(server.id), serverMenu(page, server));
     if (shownClient) return menu(`c${shownClient.id}`, clientMenu(page, shownClient));
     if (link) return menu(linkName(link), linkMenu(page, link));
-    return menu('Cluster', stageMenu(page));
+    const area = event.target instanceof Element ? event.target.closest('[data-site]') : null;
+    const sites = shown.stage?.network.sites ?? [];
+    const site = sites.find(({ name }) => name === area?.getAttribute('data-site'));
+    return site ? menu(site.name, siteMenu(page, site)) : menu('Cluster', stageMenu(page));
   }
 
   return {
