@@ -274,6 +274,12 @@ impl Checker {
         &self.violations
     }
 
+    /// Whether the checker has found so many violations that it keeps no further ones.
+    #[must_use]
+    pub fn is_full(&self) -> bool {
+        self.violations.len() >= MAX_VIOLATIONS
+    }
+
     /// Histories of clients without a linearization, in order of time.
     #[must_use]
     pub fn contradictions(&self) -> &List<Contradiction> {

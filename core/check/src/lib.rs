@@ -34,5 +34,5 @@ pub use invariants::redis_replies::is_command;
 pub use invariants::{Checker, Violation};
 pub use linearizability::{
     Call, Contradiction, Environment, EventTime, History, LinearizationPoint, OperationStatus,
-    Outcome, Record, Recorded, Sent,
+    Outcome, Record, Recorded, RightAnswer, Sent,
 };

@@ -30,7 +30,7 @@ mod search;
 mod tests;
 
 pub use call::{Call, EventTime, Outcome, Sent};
-pub use contradiction::Contradiction;
+pub use contradiction::{Contradiction, RightAnswer};
 pub use expiry_bounds::ExpiryBounds;
 pub use history::History;
 pub use model::Environment;

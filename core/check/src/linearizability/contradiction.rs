@@ -1,9 +1,11 @@
 //! Finds the smallest part of a history that has no linearization.
 
 use super::call::{Call, Footprint, Response};
+use super::model::Environment;
 use super::search::{Budget, Calls, Linearization, Search, SearchResult};
 use bytes::Bytes;
 use core::fmt;
+use flotilla_sim::Operation;
 use flotilla_types::SmallSet;
 use std::sync::Arc;
 
@@ -14,6 +16,19 @@ pub struct Contradiction {
     pub calls: Vec<Arc<Call>>,
     /// An explanation in one sentence.
     pub why: String,
+    /// The call whose answer the others contradict, unless it is too old to be on record.
+    pub wrong: Option<Arc<Call>>,
+    /// What that call should have got, if only one answer is possible.
+    pub right: Option<RightAnswer>,
+}
+
+/// The only answer that a single cache could have given.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum RightAnswer {
+    /// The value of the key that was read; `None` if it is absent.
+    Value(Option<Bytes>),
+    /// The RESP-encoded reply to a Redis command.
+    Reply(Bytes),
 }
 
 /// The maximum number of search steps for one part.
@@ -68,7 +83,9 @@ pub(super) fn smallest(
         kept
     });
 
-    let why = why(search, orders, call, &kept);
+    let before = orders_before(search, orders, call, &kept);
+    let why = why(call, before.as_ref());
+    let right = before.and_then(|before| only_value(call, &before, search.environment));
     let mut calls: Vec<Arc<Call>> = kept
         .iter()
         .chain([&call.number()])
@@ -93,19 +110,47 @@ pub(super) fn smallest(
     );
     calls.sort_by_key(|call| call.began);
     calls.dedup();
-    Contradiction { calls, why }
+    Contradiction {
+        calls,
+        why,
+        wrong: Some(Arc::new(call.clone())),
+        right,
+    }
+}
+
+/// Returns the value that a `GET` must find, if all orders `before` it agree.
+fn only_value(
+    call: &Call,
+    before: &SmallSet<Linearization>,
+    environment: Environment,
+) -> Option<RightAnswer> {
+    let Operation::Get { key, .. } = &*call.operation else {
+        return None;
+    };
+    let Some(Response::Values(found)) = call.response() else {
+        return None;
+    };
+    let found = found.first()?.map(|found| found.value);
+    let value = before.first()?.state.value_of(key)?;
+
+    // If the key may have been evicted or have expired, then finding nothing is right too.
+    let is_certain = |order: &Linearization| {
+        let may_vanish = environment.may_evict || order.state.may_expire(key);
+        order.state.value_of(key) == Some(value) && !(may_vanish && found.and(value).is_some())
+    };
+    (value != found && before.iter().all(is_certain)).then(|| RightAnswer::Value(value.cloned()))
 }
 
 /// The most keys that an explanation names.
 const MAX_KEYS: usize = 3;
 
-/// Explains why the call contradicts the answers in `kept`.
-fn why(search: &Search<'_>, orders: &[Linearization], call: &Call, kept: &[u64]) -> String {
+/// Explains why the call's answer fits none of the orders `before` it.
+fn why(call: &Call, before: Option<&SmallSet<Linearization>>) -> String {
     let client = call.client;
     let response = call
         .response()
         .map_or(String::new(), |response| response.to_string());
-    match possible(search, orders, call, kept) {
+    match before.and_then(|before| possible(call, before)) {
         Some(contents)
             if !contents.is_empty()
                 && !contents.iter().any(|(_, contents)| fits(call, contents)) =>
@@ -144,14 +189,14 @@ fn fits(call: &Call, contents: &SmallSet<String>) -> bool {
     }
 }
 
-/// The possible contents of the call's keys immediately before it; `None` if there are too many
-/// orders or a key is unknown.
-fn possible(
+/// The orders up to immediately before the call that explain the answers in `kept`; `None` if there
+/// are too many.
+fn orders_before(
     search: &Search<'_>,
     orders: &[Linearization],
     call: &Call,
     kept: &[u64],
-) -> Option<Vec<(String, SmallSet<String>)>> {
+) -> Option<SmallSet<Linearization>> {
     let kept: SmallSet<u64> = kept.iter().copied().chain([call.number()]).collect();
     let calls = without_answers(search.calls, &kept);
     let part = Search {
@@ -175,7 +220,14 @@ fn possible(
     for order in current.iter() {
         before.extend(part.orders_before(order, call, &mut budget).ok()?);
     }
+    Some(before)
+}
 
+/// The possible contents of the call's keys in the orders `before` it; `None` if a key is unknown.
+fn possible(
+    call: &Call,
+    before: &SmallSet<Linearization>,
+) -> Option<Vec<(String, SmallSet<String>)>> {
     let keys = Footprint::observed(&call.operation).keys;
     let all = keys.into_iter().map(|key| {
         let contents: Option<SmallSet<String>> = before

@@ -118,6 +118,12 @@ impl State {
         }
     }
 
+    /// Tells whether the key exists, and may have an expiry.
+    pub(super) fn may_expire(&self, key: &str) -> bool {
+        let content = self.keys.get(key).and_then(|known| known.content.as_ref());
+        content.is_some_and(|content| content.expiry != Expiry::Never)
+    }
+
     /// The known keys with this prefix.
     fn with_prefix<'s>(
         &'s self,

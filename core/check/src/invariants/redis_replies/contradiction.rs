@@ -1,7 +1,7 @@
 //! Says what is wrong with a reply, and finds the commands that it contradicts.
 
 use super::{IndexedReply, reply};
-use crate::linearizability::{Contradiction, Record, Recorded};
+use crate::linearizability::{Contradiction, Record, Recorded, RightAnswer};
 use bytes::Bytes;
 use flotilla_cache::{Answer, Operation};
 use flotilla_redis::{Value, keys_of};
@@ -43,6 +43,13 @@ impl Wrong {
     ) -> Contradiction {
         let got = reply(answered).map_or(String::new(), |(_, answer)| reply_text(answer));
         let wrong_call = recorded(record, answered);
+        let right = match &self {
+            Wrong::Differs {
+                right: Answer::Reply(reply),
+                ..
+            } => Some(RightAnswer::Reply(reply.clone())),
+            _ => None,
+        };
         let (others, objection) = match self {
             Wrong::Differs {
                 index,
@@ -81,6 +88,8 @@ impl Wrong {
         Contradiction {
             calls: calls.map(|recorded| Arc::clone(&recorded.call)).collect(),
             why: format!("{client} gets {got} for \"{command}\". {objection}."),
+            wrong: wrong_call.map(|recorded| Arc::clone(&recorded.call)),
+            right,
         }
     }
 }
