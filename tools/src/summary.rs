@@ -1,4 +1,5 @@
-//! `summary`: prints the incidents of a recording or a scenario.
+//! `summary`: prints the wrong replies, failed checks, incidents and alerts of a recording or a
+//! scenario.
 
 use crate::cli::SummaryArgs;
 use crate::file::{Input, Opened};
@@ -8,7 +9,7 @@ use anyhow::{Context, Result};
 use flotilla_core::sim::Recording;
 use flotilla_core::types::Instant;
 use flotilla_core::types::file_kinds::FileKind;
-use flotilla_core::view::{Affected, Phrase, SentQuery, Session};
+use flotilla_core::view::{Affected, Diagnosis, FindingGroup, Phrase, SentQuery, Session};
 use std::path::Path;
 
 /// The most commands that one list prints.
@@ -47,6 +48,10 @@ pub fn run(args: &SummaryArgs) -> Result<bool> {
     println!("{}", summary.about);
     summary.lacks.iter().for_each(|text| println!("{text}"));
 
+    for group in &summary.findings {
+        print_findings(&session, group);
+    }
+
     for (at, incident) in summary.incidents.iter().enumerate() {
         let times = match incident.times {
             1 => ",".into(),
@@ -71,6 +76,21 @@ pub fn run(args: &SummaryArgs) -> Result<bool> {
         println!("\nMinor incidents not shown: {}.", summary.more);
     }
 
+    if !summary.alerts.is_empty() {
+        println!("\nAlerts");
+    }
+    for alert in &summary.alerts {
+        let times = match alert.times {
+            1 => String::new(),
+            times => format!(" ({times} times)"),
+        };
+        println!(
+            "   {}  {}{times}",
+            moment(&session, alert.time),
+            alert.caption
+        );
+    }
+
     if let Some(text) = &args.find {
         println!("\nCommands with {text}:");
         let mut query = SentQuery::default();
@@ -81,6 +101,20 @@ pub fn run(args: &SummaryArgs) -> Result<bool> {
         }
     }
     Ok(true)
+}
+
+fn print_findings(session: &Session, group: &FindingGroup) {
+    println!("\n{}", group.title);
+    for finding in &group.findings {
+        let Diagnosis { verdict, cause, .. } = &finding.diagnosis;
+        let time = moment(session, finding.time);
+        let sentence = format!("{verdict} {cause}");
+        let line = format!("{time}  {}: {}", finding.title, sentence.trim_start());
+        println!("   {}", line.replace(char::is_control, " "));
+    }
+    if group.more > 0 {
+        println!("   and {} more", group.more);
+    }
 }
 
 /// Prints the commands that match `query`, and returns how many match in all.

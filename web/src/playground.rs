@@ -406,6 +406,23 @@ impl Playground {
         to_js(&self.0.why(event as u64, max_causes as usize))
     }
 
+    /// Follows the data behind a reply, or behind a check that fails in the event's step.
+    #[wasm_bindgen(unchecked_return_type = "Diagnosis | undefined")]
+    pub fn diagnosis(&self, event: f64) -> Result<JsValue, JsError> {
+        to_js(&self.0.diagnosis(event as u64))
+    }
+
+    /// Explains the state of a key just after a step.
+    #[wasm_bindgen(js_name = keyDiagnosis, unchecked_return_type = "Diagnosis | undefined")]
+    pub fn key_diagnosis(
+        &self,
+        #[wasm_bindgen(unchecked_param_type = "KeyName")] key: JsValue,
+        step: f64,
+    ) -> Result<JsValue, JsError> {
+        let key = serde_wasm_bindgen::from_value(key)?;
+        to_js(&self.0.key_diagnosis(&key, step as u64))
+    }
+
     /// Returns the question that `why` answers, such as "Why did n2 commit entry 13?"
     #[must_use]
     pub fn question(&self, event: f64) -> Option<String> {

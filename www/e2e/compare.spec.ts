@@ -47,6 +47,10 @@ isolatedTest(
     await finished(page);
     await expect(headline(page)).toHaveText(LONGER);
     await expect(dots(page)).toHaveCount(40);
+    await view(page).getByRole('button', { name: 'Copy as Markdown' }).click();
+    expect(await page.evaluate(() => navigator.clipboard.readText())).toMatch(
+      /- B: .*1s to 2s.*\| Measure \| A \| B \| Result \|.*\| Longest wait \|.*### Verdict/s,
+    );
     await accessible(page);
     const last = await dots(page).last().getAttribute('aria-label');
 

@@ -116,6 +116,14 @@ test('a wrong answer is explained, and the right one completes the lesson', asyn
     .getByRole('button', { name: /^Servers vote twice/ })
     .click();
   await expect(lesson(page).getByText(/have different terms/)).toBeVisible();
+
+  // Until then, neither Summary nor its Markdown gives the bug away.
+  await command(page, 'Show Summary');
+  await expect(page.locator('[data-finding]').first()).toContainText('of a newer leader.');
+  await page.getByRole('button', { name: 'Copy as Markdown' }).click();
+  const copied = await page.evaluate(() => navigator.clipboard.readText());
+  expect(copied).toContain('of a newer leader.');
+  expect(copied).not.toMatch(/without.(asking|confirming)/);
   await lesson(page)
     .getByRole('button', { name: /leader answers reads without/ })
     .click();

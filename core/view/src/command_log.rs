@@ -3,17 +3,22 @@
 //! `records.rs` reads that from the steps. `commands.rs` joins records to commands, by the rule in
 //! `commands/entries.rs`. The [`CommandLog`] keeps the newest records, and the history of a key
 //! joins those around the moment shown. A summary needs all of a run, so it joins them as they are
-//! read.
+//! read. `milestones.rs` keeps the events that decide what becomes of the entries.
 
 pub(crate) mod commands;
+pub(crate) mod milestones;
 mod records;
+
+use crate::events::event_id;
 
 use flotilla_cache::{Command, Sequence, SessionId};
 use flotilla_raft::Event as RaftEvent;
 use flotilla_replica::Event;
 use flotilla_sim::{Place, SimEventKind, Step, World};
-use flotilla_types::{Index, Instant, NodeId, SmallMap};
+use flotilla_types::{Index, Instant, NodeId, SmallMap, Term};
+use milestones::Milestones;
 pub(crate) use records::{Reader, Record, What};
+use std::ops::RangeInclusive;
 
 /// The minimum number of recent records that are kept, and of items in each server's progress.
 const MIN_RETAINED: usize = 100_000;
@@ -21,6 +26,7 @@ const MIN_RETAINED: usize = 100_000;
 #[derive(Debug, Default)]
 pub(crate) struct CommandLog {
     pub records: Vec<Record>,
+    pub milestones: Milestones,
     progress: SmallMap<NodeId, Vec<Progress>>,
     /// When an operator began a new cluster, whose indexes start again.
     recreated: Vec<Instant>,
@@ -73,7 +79,12 @@ pub(crate) type AppliedEntry = (Index, Instant);
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Progress {
     pub time: Instant,
-    index: Index,
+    pub event: u64,
+    pub index: Index,
+    /// The term of the entry.
+    pub term: Term,
+    /// The term that the server was in.
+    pub applied_in: Term,
     pub by_snapshot: bool,
     /// The request in the entry. With an injected bug, servers can apply different entries at one
     /// index.
@@ -86,7 +97,9 @@ impl CommandLog {
         self.reader
             .read(world, step, |record| push(&mut self.records, record));
 
-        for event in &step.events {
+        self.milestones.observe(world, step);
+
+        for (position, event) in step.events.iter().enumerate() {
             if let (Place::Node(node), Some(end)) = (event.place, End::of(&event.kind)) {
                 self.exits.push(ProcessExit {
                     time: step.time,
@@ -109,24 +122,32 @@ impl CommandLog {
                 _ => continue,
             };
 
+            let Place::Node(node) = event.place else {
+                continue;
+            };
+            let server = world.node(node).state();
+            let applied_in = server.as_ref().map_or(Term::ZERO, |server| server.term);
+            let term = server.and_then(|server| server.log.term_at(index));
             let progress = Progress {
                 time: step.time,
+                event: event_id(step.number, position),
                 index,
+                term: term.unwrap_or(applied_in),
+                applied_in,
                 by_snapshot: command.is_none(),
                 request: match command {
                     Some(Command::Apply(apply)) => Some((apply.session, apply.sequence)),
                     _ => None,
                 },
             };
-            if let Place::Node(node) = event.place {
-                push(self.progress.get_or_default(node), progress);
-            }
+            push(self.progress.get_or_default(node), progress);
         }
     }
 
     /// Forgets everything after `step`, which happened at `time`.
     pub fn forget_after(&mut self, step: u64, time: Instant) {
         self.records.retain(|record| record.step() <= step);
+        self.milestones.forget_after(step);
         self.recreated.retain(|at| *at <= time);
         self.exits.retain(|exit| exit.time <= time);
         for all in self.progress.values_mut() {
@@ -159,6 +180,33 @@ impl CommandLog {
             .filter_map(|id| self.reached_index(*id, entry));
         let first = on_all_nodes.min_by_key(|progress| progress.time)?;
         (on_node.by_snapshot || on_node.request == first.request).then_some(on_node)
+    }
+
+    /// Finds the server that first applied an entry at `index` in a period.
+    pub fn first_applied(
+        &self,
+        index: Index,
+        period: RangeInclusive<Instant>,
+    ) -> Option<(NodeId, Progress)> {
+        let on_each_node = self.progress.keys().filter_map(|node| {
+            let mut during = self.progress_during(*node, period.clone()).iter();
+            let found = during.find(|progress| progress.index == index && !progress.by_snapshot)?;
+            Some((*node, *found))
+        });
+        on_each_node.min_by_key(|(_, progress)| progress.event)
+    }
+
+    /// Returns what a server applied or installed in a period, oldest first.
+    pub fn progress_during(&self, node: NodeId, period: RangeInclusive<Instant>) -> &[Progress] {
+        let all = self.progress.get(&node).map_or(&[][..], Vec::as_slice);
+        let until = &all[..all.partition_point(|progress| progress.time <= *period.end())];
+        &until[until.partition_point(|progress| progress.time < *period.start())..]
+    }
+
+    /// Returns when the cluster began that runs at `time`.
+    pub fn cluster_began(&self, time: Instant) -> Instant {
+        let began = self.recreated.iter().rfind(|at| **at <= time);
+        began.copied().unwrap_or(Instant::ZERO)
     }
 
     /// Finds when a server applied this index, or installed a snapshot that covers it, before the

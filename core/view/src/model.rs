@@ -43,7 +43,10 @@ pub use cache::{
     CacheEntryView, CacheRowView, CacheView, CollectionView, HitsView, ItemView, ModelView,
     PolicyView, ServiceModeView, ServiceView, SessionView, ShadowView,
 };
-pub use causes::{CauseView, CommitView, ExportView, ReasonKind, ReasonView, VoterView, WhyView};
+pub use causes::{
+    CauseView, CommitView, DataLink, Diagnosis, ExportView, Judgment, ReasonKind, ReasonView,
+    VoterView, WhyView,
+};
 pub use checks::{
     CheckInfo, CheckStanding, CheckState, ContradictionView, FateView, HistoryQuery, HistoryView,
     KeyView, LabeledHistory, OperationView, RequestLabel,
@@ -70,8 +73,8 @@ pub use failure_search::{
 };
 pub use flotilla_sim::MessageKind;
 pub use incidents::{
-    Affected, FailureSpan, IncidentStep, IncidentView, LatestWrite, Phrase, SentList, SentQuery,
-    SentRow, SummaryBar, SummaryView, Waits,
+    Affected, AlertRow, FailureSpan, Finding, FindingGroup, IncidentStep, IncidentView,
+    LatestWrite, Phrase, SentList, SentQuery, SentRow, SummaryBar, SummaryView, Waits,
 };
 pub use logs::{
     BarLook, BarView, EntriesLook, EntriesView, KeyRecovery, LogRow, LogRowKind, LogsView,

@@ -13,6 +13,7 @@
 //! - `story.rs` has the steps of a scenario's story, and `walkthrough.rs` those of any run.
 //! - `incidents.rs` has the run's incidents, and `exercise.rs` a student's task.
 //! - `checks.rs` has invariants, clients' requests and injected bugs.
+//! - `diagnosis.rs` has the causes of replies, of keys' states and of failed checks.
 //! - `origin.rs` tells what no longer applies in a scenario of another release.
 //! - `library.rs` has what only the npm package needs.
 
@@ -44,6 +45,7 @@ pub(super) mod checks;
 mod commands;
 mod connections;
 mod decision;
+mod diagnosis;
 mod event_log;
 pub(super) mod exercise;
 mod experiment;

@@ -125,7 +125,7 @@ export class Page {
   );
   readonly tool = new FaultTool(this.session);
   readonly zoom = new Zoom(this.session);
-  readonly focus = new Focus(this.session);
+  readonly focus: Focus = new Focus(this.session, () => this.lessons.hidesBug);
   readonly figure = new Figure(this.session, this.panel, this.focus, this.story);
   readonly source = new RuleSource(this.session, this.panel, this.focus);
   readonly diagram = new SequenceDiagram(this.session);

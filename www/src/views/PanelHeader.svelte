@@ -11,7 +11,7 @@ interface Props {
   /** A subtitle beside the title, in a softer color. */
   about?: string;
   /** A button before Close. */
-  beside?: Snippet;
+  beside?: Snippet | undefined;
   onclose?: (() => void) | undefined;
   children?: Snippet;
 }

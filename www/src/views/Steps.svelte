@@ -19,6 +19,8 @@ interface Props {
   isQuestion?: boolean;
   /** Closes the steps if they are not in the stack of panels, as a lesson's are not. */
   onclose?: () => void;
+  /** A button beside the title. */
+  beside?: Snippet | undefined;
   label: string;
   list: StepList;
   step: Snippet<[number]>;
@@ -33,6 +35,7 @@ let {
   title,
   isQuestion = false,
   onclose,
+  beside,
   label,
   list,
   step,
@@ -98,7 +101,7 @@ function keepFocus(frame: HTMLElement): () => void {
 </script>
 
 <div class={['steps', { all: showsAll }]} {@attach keepFocus}>
-  <PanelHeader {title} {onclose} />
+  <PanelHeader {title} {onclose} {beside} />
   <StepProgress
     {at}
     count={titles.length}

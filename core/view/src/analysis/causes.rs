@@ -3,7 +3,11 @@
 //! `observer/open_causes.rs` follows the run and knows which earlier steps led to the latest one.
 //! `observer/causal_link.rs` has the links between steps. [`why`] follows them backward with short
 //! replays, newest step first.
+//!
+//! That chain can't explain a reply, because the write that decided it is not among the messages of
+//! the read. `data.rs` follows the data instead.
 
+pub(crate) mod data;
 #[cfg(test)]
 mod tests;
 mod words;

@@ -34,11 +34,14 @@ mod what_if;
 
 use crate::command_log::Reader;
 use crate::command_log::commands::Commands;
-pub(crate) use cards::rounded_size;
+use crate::explain::{explain, sentence};
+use crate::model::AlertRow;
+pub(crate) use cards::{counted, rounded_size};
 use faults::Faults;
 use flotilla_cache::Cache;
+use flotilla_replica::monitoring::AlertKey;
 use flotilla_replica::recording::Note;
-use flotilla_sim::{SimEventKind, Step, World};
+use flotilla_sim::{Place, SimEventKind, Step, World};
 use flotilla_types::{Duration, Instant};
 use full_cache::FullCaches;
 pub(crate) use full_cache::nearest_limit;
@@ -60,6 +63,8 @@ pub(crate) struct Summary {
     pub commands: Commands,
     faults: Faults,
     full_caches: FullCaches,
+    /// Each alert with the server that raised it, oldest first.
+    alerts: Vec<((Place, AlertKey), AlertRow)>,
     /// A step, and the most up-to-date cache after it. It is filled only when a search needs it.
     pub last_cache: (u64, Option<Cache>),
     /// At the end of a recording: the first scripts in the log that no server has applied.
@@ -97,6 +102,8 @@ impl Summary {
             .iter()
             .any(|event| matches!(event.kind, SimEventKind::ReplayDiffers { .. }));
 
+        self.count_alerts(step);
+
         let applied = self.faults.applied;
         self.reader.read(world, step, |record| {
             self.full_caches.on_record(&record);
@@ -116,6 +123,26 @@ impl Summary {
         {
             self.unapplied_scripts =
                 unfinished_scripts::scripts_after(world, self.faults.applied.index);
+        }
+    }
+
+    fn count_alerts(&mut self, step: &Step) {
+        for event in &step.events {
+            let SimEventKind::AlertRaised { alert } = &event.kind else {
+                continue;
+            };
+            let key = (event.place, alert.key());
+            if let Some((_, row)) = self.alerts.iter_mut().find(|(known, _)| *known == key) {
+                row.times += 1;
+                continue;
+            }
+            let caption = explain(event).caption;
+            let row = AlertRow {
+                time: step.time.0,
+                caption: sentence(caption.trim_start_matches("Alert: ").trim_end_matches('.')),
+                times: 1,
+            };
+            self.alerts.push((key, row));
         }
     }
 

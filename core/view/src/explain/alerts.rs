@@ -177,8 +177,8 @@ pub(crate) fn explain(node: NodeId, alert: &Alert) -> (String, String) {
             format!("{node} gets no further entries. Point its clients to a member, and stop it."),
         ),
         Alert::OtherFounding { server } => (
-            format!("{server} has the same cluster id as {node}, but another history."),
-            "The cluster was founded twice, so there are two sets of data. A person must choose one.".into(),
+            format!("{node} warns that {server} has another history."),
+            "Their data comes from clusters that were founded separately. A person must choose which to keep.".into(),
         ),
         Alert::HistoryConflict { server, index } => (
             format!("{node} warns that {server} has stopped with another history."),

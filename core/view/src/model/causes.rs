@@ -19,6 +19,43 @@ border! {
         pub more: bool,
     }
 
+    /// The cause of a reply, of a key's state or of a failed check, found by following the data.
+    pub struct Diagnosis {
+        /// `Why did c2 get nil?`
+        pub question: String,
+        pub judgment: Judgment,
+        /// The judgment in a sentence: `The right answer was "cat".` It is empty if the question
+        /// says all.
+        pub verdict: String,
+        /// What happened and why: `n3 never applied the write, because it trusts a snapshot of
+        /// another cluster.`
+        pub cause: String,
+        /// Like `cause`, but without any injected bug or custom rule.
+        pub symptom: String,
+        /// The events that the cause consists of, newest first.
+        pub links: Vec<DataLink>,
+    }
+
+    /// What the checks say.
+    #[derive(Copy)]
+    pub enum Judgment {
+        Right,
+        /// No check has judged it.
+        Unchecked,
+        /// The reply is wrong, or a check has failed.
+        Wrong,
+    }
+
+    pub struct DataLink {
+        pub event: u64,
+        pub time: u64,
+        /// `n3 skips entry 286, SET pet cat`.
+        pub title: String,
+        pub detail: String,
+        /// The event itself, if an injected bug or a custom rule decided it.
+        pub deviation: Option<EventView>,
+    }
+
     pub struct CommitView {
         /// The last entry that is committed.
         pub index: u64,

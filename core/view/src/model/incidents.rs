@@ -1,6 +1,6 @@
 //! The summary of a run, the commands that its clients sent, and an estimate for other settings.
 
-use super::{KeyName, Tone, border};
+use super::{Diagnosis, KeyName, Tone, border};
 use serde::{Deserialize, Serialize};
 
 border! {
@@ -13,12 +13,45 @@ border! {
         pub end: u64,
         /// The bars of the chart, for equal parts of the time until `end`.
         pub bars: Vec<SummaryBar>,
+        /// The wrong replies and then the failed checks, if there are any.
+        pub findings: Vec<FindingGroup>,
+        /// The alerts that servers raised, oldest first.
+        pub alerts: Vec<AlertRow>,
         /// The incidents, the worst first.
         pub incidents: Vec<IncidentView>,
         /// How many smaller incidents are left out.
         pub more: usize,
         /// For the timeline: when commands failed or lost their replies.
         pub failures: Vec<FailureSpan>,
+    }
+
+    #[non_exhaustive]
+    pub struct FindingGroup {
+        /// `20 wrong replies`, `2 failed checks`.
+        pub title: String,
+        /// The oldest findings.
+        pub findings: Vec<Finding>,
+        /// How many later ones are left out.
+        pub more: usize,
+    }
+
+    /// A wrong reply, or the first failure of a check.
+    #[non_exhaustive]
+    pub struct Finding {
+        /// The event to ask Why? about.
+        pub event: u64,
+        pub time: u64,
+        /// `c2 got nil for GET pet`, `Leader Completeness`.
+        pub title: String,
+        pub diagnosis: Diagnosis,
+    }
+
+    #[non_exhaustive]
+    pub struct AlertRow {
+        /// When it was first raised.
+        pub time: u64,
+        pub caption: String,
+        pub times: usize,
     }
 
     #[non_exhaustive]

@@ -5,7 +5,9 @@
 
 use crate::observer::RunObserver;
 use flotilla_check::{Check, Checker, Violation};
-use flotilla_sim::{Checkpoints, Node, Observer, Step, StepTimes, Timeline, World};
+use flotilla_sim::{
+    Checkpoints, ClientEvent, Node, Observer, SimEventKind, Step, StepTimes, Timeline, World,
+};
 use flotilla_types::NodeId;
 
 #[derive(Debug)]
@@ -21,6 +23,8 @@ pub(super) struct CheckedRun {
     comparisons: Vec<StepTimes>,
     /// Each server whose disk may have lost stored data, and the step from which that holds.
     damaged_disks: Vec<(NodeId, u64)>,
+    /// The steps all of whose replies a check has found right.
+    confirmed: Vec<u64>,
 }
 
 /// The checker as it was after a step.
@@ -43,6 +47,7 @@ impl Default for CheckedRun {
             last_used: PastChecker::default(),
             comparisons: Check::ALL.map(|_| StepTimes::default()).into(),
             damaged_disks: Vec::new(),
+            confirmed: Vec::new(),
         }
     }
 }
@@ -52,7 +57,16 @@ impl CheckedRun {
     pub fn observe(&mut self, world: &World, step: &Step) {
         self.latest_step = step.number;
         let latest = &mut self.latest;
+        let (judged_before, undecided_before) = (judged_replies(latest), latest.undecided());
         latest.observe(world, step);
+
+        // After a failure, the checks assume that the wrong reply was right, in order to go on. So
+        // they confirm nothing from then on.
+        let is_reliable = latest.violations().is_empty() && latest.undecided() == undecided_before;
+        let judged = judged_replies(latest).saturating_sub(judged_before);
+        if is_reliable && judged > 0 && judged == replies_in(step) {
+            self.confirmed.push(step.number);
+        }
         for (check, times) in Check::ALL.into_iter().zip(&mut self.comparisons) {
             while times.count() < latest.compared(check) {
                 times.push(step.time);
@@ -72,6 +86,11 @@ impl CheckedRun {
     pub fn is_disk_damaged(&self, node: NodeId, step: u64) -> bool {
         let mut damaged = self.damaged_disks.iter();
         damaged.any(|(server, since)| *server == node && *since <= step)
+    }
+
+    /// Tells whether a check has found every reply of this step right.
+    pub fn confirms_replies(&self, step: u64) -> bool {
+        self.confirmed.binary_search(&step).is_ok()
     }
 
     /// Returns the checker as it was after the latest checked step.
@@ -131,6 +150,7 @@ impl CheckedRun {
             self.latest_step = step;
             self.checkpoints.forget_after(step);
             self.damaged_disks.retain(|(_, since)| *since <= step);
+            self.confirmed.retain(|confirmed| *confirmed <= step);
             for (check, times) in Check::ALL.into_iter().zip(&mut self.comparisons) {
                 times.truncate(self.latest.compared(check));
             }
@@ -141,4 +161,15 @@ impl CheckedRun {
     pub fn save_memory(&mut self) -> bool {
         self.checkpoints.spread(self.latest_step)
     }
+}
+
+fn judged_replies(checker: &Checker) -> u64 {
+    checker.compared(Check::Linearizable) + checker.compared(Check::RepliesAreRight)
+}
+
+fn replies_in(step: &Step) -> u64 {
+    let kinds = step.events.iter().map(|event| &event.kind);
+    let replies =
+        kinds.filter(|kind| matches!(kind, SimEventKind::Client(ClientEvent::Answered(_))));
+    replies.count() as u64
 }

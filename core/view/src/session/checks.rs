@@ -213,7 +213,7 @@ fn is_part_of(contradiction: &Contradiction, call: &Call) -> bool {
 
 /// Returns the contradictions of typed requests and of Redis commands, each with the step in which
 /// its check failed, in order of time.
-fn contradictions(checker: &Checker) -> Vec<(u64, &Contradiction)> {
+pub(super) fn contradictions(checker: &Checker) -> Vec<(u64, &Contradiction)> {
     // The checker records each contradiction together with a violation, so zipping the two lists
     // gives each contradiction its step.
     let violations = checker.violations().iter();

@@ -12,10 +12,10 @@ use crate::events::markers::marker;
 use crate::events::{Recorded, RecordedKind, event_id};
 use crate::explain::{actions, weight};
 use crate::frame::recovery;
-use crate::model::{KeyRecovery, Marker, MarkerKind, Weight};
+use crate::model::{Diagnosis, KeyRecovery, Marker, MarkerKind, Weight};
 use crate::observer::RunObserver;
 use flotilla_sim::{Action, Cause, SimEvent, SimEventKind, Step, Timeline, World};
-use flotilla_types::Index;
+use flotilla_types::{Index, SmallMap};
 
 const MAX_EVENTS: usize = 4_000;
 
@@ -30,6 +30,8 @@ pub(super) struct EventLog {
     pub(super) first_command: Option<u64>,
     pub(super) command_log: CommandLog,
     pub(super) summary: Summary,
+    /// The diagnoses that the summary has needed, by event and by the name of the failed check.
+    pub(super) diagnoses: SmallMap<(u64, Option<&'static str>), Option<Diagnosis>>,
     pub(super) exchanges: Exchanges,
     pub(super) transcripts: Transcripts,
     /// The faults, without those of single messages.
@@ -141,6 +143,7 @@ impl EventLog {
         if step < self.summary.steps {
             self.summary = Summary::default();
         }
+        self.diagnoses.clear();
         self.exchanges.forget_after(step);
         self.transcripts.forget_after(step);
         self.faults.retain(|fault| fault.step <= step);

@@ -23,9 +23,10 @@ impl Session {
 
     pub fn summary(&mut self) -> SummaryView {
         self.summarize(u64::MAX);
+        let findings = self.findings();
         self.log
             .summary
-            .view(self.timeline.world(), self.timeline.head())
+            .view(self.timeline.world(), self.timeline.head(), findings)
     }
 
     /// Searches the commands that clients sent.

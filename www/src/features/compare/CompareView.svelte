@@ -7,6 +7,8 @@ import { errorText } from '../../engine/error-text';
  * measure.
  */
 import { getPage } from '../../state/context';
+import { comparisonReport } from '../../state/share/reports';
+import CopyMarkdown from '../../views/CopyMarkdown.svelte';
 import Progress from '../../views/Progress.svelte';
 import CompareForm from './CompareForm.svelte';
 import MeasureChart from './MeasureChart.svelte';
@@ -118,6 +120,9 @@ async function share(): Promise<void> {
     {/if}
     {#if report?.notes.length}
       <p class="soft small">{report.notes.join(' ')}</p>
+    {/if}
+    {#if setup && report && !compare.isRunning}
+      <p><CopyMarkdown report={() => comparisonReport(setup, report)} /></p>
     {/if}
     {#if !compare.isEditing && !compare.isRunning && subject.toml != null}
       <h3>Another question</h3>

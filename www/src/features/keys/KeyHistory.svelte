@@ -9,7 +9,7 @@ import { REPLACED } from '../../state/session/replaced';
 import PanelBody from '../../ui/PanelBody.svelte';
 import PanelHeader from '../../views/PanelHeader.svelte';
 
-const { session, keys, focus, incidents } = getPage();
+const { session, keys, focus, incidents, panel } = getPage();
 
 /** The interval between queries while time runs, in milliseconds. */
 const READ_EVERY = 200;
@@ -33,9 +33,21 @@ const current = $derived(shown?.rows.findLastIndex(({ time }) => time <= session
  */
 const detailed = $derived(shown?.rows.findLastIndex(({ servers }) => servers.length > 0));
 const reveal = (row: HTMLElement): void => row.scrollIntoView({ block: 'nearest' });
+function explain(key: KeyName): void {
+  focus.whyKey(key);
+  panel.open('why');
+}
 </script>
 
 <PanelHeader title={shown ? shorten(keyText(shown.key), 60) : 'Key'}>
+  {#snippet beside()}
+    {#if shown && !session.shown.isObserved}
+      {const { key } = $derived(shown)}
+      <button class="quiet" data-tip="What made the key as it is now" onclick={() => explain(key)}>
+        Why?
+      </button>
+    {/if}
+  {/snippet}
   <p class="about soft">{shown?.about ?? 'Loading…'}</p>
 </PanelHeader>
 <PanelBody label="History of the key">
@@ -102,7 +114,8 @@ li {
 [aria-current="true"] {
   background: color-mix(in srgb, var(--ink) 5%, transparent);
 }
-button {
+.request,
+button.server {
   width: 100%;
   height: auto;
   text-align: left;

@@ -18,10 +18,12 @@ import {
 import { formatCount, formatTime, sourceText } from '../../drawing/format';
 import type { ViolationView } from '../../engine/core';
 import { getPage } from '../../state/context';
+import { firstEventOf } from '../../state/session/focus.svelte';
 import PanelBody from '../../ui/PanelBody.svelte';
 import PanelHeader from '../../views/PanelHeader.svelte';
 
-const { session, lessons, panel, rules, views } = getPage();
+const page = getPage();
+const { session, lessons, panel, rules, views } = page;
 
 const results = $derived(
   checkResults(session.catalogue.checks, session.shown.rules, session.shown.violations),
@@ -67,6 +69,11 @@ const exception = ({ info }: CheckResult): string =>
   damaged.length > 0 && DURABILITY_CHECKS.includes(info.name)
     ? `doesn't apply to ${damaged.map(({ id }) => `n${id}`).join(', ')}`
     : '';
+
+function explain({ time, step }: ViolationView): void {
+  void session.playback.seek(time, step);
+  page.why(firstEventOf(step));
+}
 
 function showRequests({ time, step }: ViolationView): void {
   void session.playback.seek(time, step);
@@ -118,10 +125,13 @@ function showRequests({ time, step }: ViolationView): void {
         {/if}
       </div>
       <p>{first ? failureText(first) : rule.info.description}</p>
-      {#if first && REQUEST_CHECKS.includes(rule.info.name)}
-        <button class="quiet requests" onclick={() => showRequests(first)}>
-          Show the requests
-        </button>
+      {#if first}
+        <div class="row more">
+          <button class="quiet" onclick={() => explain(first)}>Why?</button>
+          {#if REQUEST_CHECKS.includes(rule.info.name)}
+            <button class="quiet" onclick={() => showRequests(first)}>Show the requests</button>
+          {/if}
+        </div>
       {/if}
       <details>
         <summary class="small soft">What this check means</summary>
@@ -234,7 +244,7 @@ function showRequests({ time, step }: ViolationView): void {
 .note p {
   margin-top: 4px;
 }
-.requests {
+.more {
   margin-top: 8px;
 }
 summary {

@@ -13,7 +13,9 @@ import { copy, save, saveToml, stem } from '../../state/share/files';
 import { frameCode } from '../../state/share/frame';
 import { saveTrace } from '../../state/share/open-trace';
 import { findPicture, toPng } from '../../state/share/picture';
+import { stepsReport } from '../../state/share/reports';
 import PanelBody from '../../ui/PanelBody.svelte';
+import CopyMarkdown from '../../views/CopyMarkdown.svelte';
 import PanelHeader from '../../views/PanelHeader.svelte';
 import SaveAsTest from './SaveAsTest.svelte';
 
@@ -147,6 +149,15 @@ async function open(): Promise<void> {
         return '';
       },
     )}
+  {/if}
+  {#if page.story.steps.length > 0}
+    <section aria-label="Steps">
+      <div class="row">
+        <h2 class="grow">Steps</h2>
+        <CopyMarkdown report={() => stepsReport(page)} />
+      </div>
+      <p class="soft">The set-up, the steps and the verdict, with a link.</p>
+    </section>
   {/if}
   {@render row(
     'picture',

@@ -1,25 +1,29 @@
 <script lang="ts">
 /**
  * The panel "Why?": the reason for an event with its numbers, and the chain of its causes, newest
- * first.
+ * first. For a reply, a key or a failed check, it begins with the cause in the data, and folds that
+ * chain.
  */
 import Undo from '@lucide/svelte/icons/undo-2';
 import { onMount } from 'svelte';
-import { formatTime, ruleText } from '../../drawing/format';
+import { formatTime, ruleText, withoutPadding } from '../../drawing/format';
 import type { CauseView, EventView, MarkerKind } from '../../engine/core';
 import { hasKind } from '../../engine/event-kinds';
 import { removalName } from '../../state/commands/command';
 import { getPage } from '../../state/context';
 import { ACTION_WAITS } from '../../state/session/actions.svelte';
 import { firstEventOf } from '../../state/session/focus.svelte';
+import { whyReport } from '../../state/share/reports';
 import EntryCell from '../../ui/EntryCell.svelte';
 import PanelBody from '../../ui/PanelBody.svelte';
 import { phone } from '../../ui/phone';
 import Words from '../../ui/Words.svelte';
+import CopyMarkdown from '../../views/CopyMarkdown.svelte';
 import PanelEvidence from '../../views/PanelEvidence.svelte';
 import PanelHeader from '../../views/PanelHeader.svelte';
 import ShowRule from '../../views/ShowRule.svelte';
 import Printed from '../../views/trace/Printed.svelte';
+import DataChain from './DataChain.svelte';
 
 const KEY_EVENTS = 3;
 /**
@@ -28,7 +32,8 @@ const KEY_EVENTS = 3;
  */
 const NOT_EXPLAINED: ReadonlySet<MarkerKind> = new Set(['request', 'violation', 'alert']);
 
-const { focus, session, panel, figure } = getPage();
+const page = getPage();
+const { focus, session, panel, figure, lessons } = page;
 const { shown } = session;
 onMount(() => focus.watch());
 /** Returns the most important event of a cause; a vote rather than the new term before it. */
@@ -36,7 +41,9 @@ const mainEventOf = ({ events }: CauseView): EventView | undefined =>
   events.find((event) => event.weight === 'story') ??
   events.find((event) => !hasKind(event, 'new-term')) ??
   events[0];
-const answer = $derived(focus.answer);
+const { answer, diagnosis } = $derived(focus);
+/** Whether the data explains the event. The messages that led to it are folded then. */
+const hasLinks = $derived((diagnosis?.links.length ?? 0) > 0);
 /** The cause that was clicked, while its moment is shown: then the panel explains it. */
 const chosen = $derived(
   answer?.causes.find(
@@ -91,7 +98,7 @@ function remove(id: number): void {
 
 <!-- The other key events stay in view, except on phones. -->
 {#snippet otherEvents()}
-  {#if others.length > 0}
+  {#if others.length > 0 && !hasLinks}
     <footer class={['row', { pinned: !phone.current }]} role="group" aria-label="Other key events">
       <span class="soft small">Other key events</span>
       {#each others as { id, label } (id)}
@@ -101,10 +108,9 @@ function remove(id: number): void {
   {/if}
 {/snippet}
 
-<PanelHeader title={chosen?.short ?? question} />
-<PanelBody label="Why?">
+{#snippet messages()}
   {#if answer && event}
-    <div data-why={event.id} data-kind={event.kind}>
+    <div data-why={diagnosis ? undefined : event.id} data-kind={event.kind}>
       {#if event.step > shown.step}
         <p class="soft">This happens later, at {formatTime(event.time)}.</p>
       {/if}
@@ -131,13 +137,15 @@ function remove(id: number): void {
           <p class="detail"><Words text={detail} /></p>
         {/if}
         <p><Words text={event.reason ?? ''} /> {@render rule()}</p>
-        {#if figure.whyEvidence}
+        {#if figure.whyEvidence && !lessons.hidesBug}
           <div class="decision">
             <PanelEvidence evidence={figure.whyEvidence} time={figure.time} />
           </div>
         {/if}
       {/if}
-      <ShowRule {event} look="quiet" />
+      {#if !lessons.hidesBug}
+        <ShowRule {event} look="quiet" />
+      {/if}
       {#if shown.trace}
         <div class="undo"><Printed step={event.step} /></div>
       {/if}
@@ -210,7 +218,29 @@ function remove(id: number): void {
     {:else if answer.causes.length > 0}
       <p class="soft">This is where it started.</p>
     {/if}
-  {:else if focus.askedEvent === undefined}
+  {/if}
+{/snippet}
+
+<PanelHeader title={diagnosis ? withoutPadding(diagnosis.question) : (chosen?.short ?? question)} />
+<PanelBody label="Why?">
+  {#if diagnosis}
+    <div data-why={answer?.event.id ?? 'key'} data-kind={answer?.event.kind}>
+      <DataChain {diagnosis} />
+    </div>
+  {/if}
+  {#if answer && hasLinks}
+    <details>
+      <summary class="soft">The messages that led here</summary>
+      <div class="folded">{@render messages()}</div>
+    </details>
+  {:else}
+    {@render messages()}
+  {/if}
+  {#if answer || diagnosis}
+    <p><CopyMarkdown report={() => whyReport(page)} /></p>
+  {:else if focus.askedKey && focus.answered}
+    <p class="soft">No server is running at that moment.</p>
+  {:else if focus.askedEvent === undefined && !focus.askedKey}
     <p class="soft">Press Play to start.</p>
   {:else if focus.answered}
     <p class="soft">This event belongs to another branch.</p>
@@ -239,6 +269,16 @@ footer span {
 .detail {
   margin-bottom: 8px;
   font-weight: 600;
+}
+summary {
+  font-size: 14px;
+  cursor: pointer;
+}
+.folded {
+  display: grid;
+  grid-template-columns: minmax(0, 1fr);
+  gap: 16px;
+  margin-top: 12px;
 }
 .decision {
   margin-block: 12px;

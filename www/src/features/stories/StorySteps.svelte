@@ -10,8 +10,10 @@ import { findSubject } from '../../state/course/course';
 import { LEARNED } from '../../state/course/words';
 import { TURNS } from '../../state/lessons/catalogue';
 import { copy } from '../../state/share/files';
+import { stepsReport } from '../../state/share/reports';
 import { STORY } from '../../state/walkthrough/transition';
 import { flat, phone } from '../../ui/phone';
+import CopyMarkdown from '../../views/CopyMarkdown.svelte';
 import Ending from '../../views/Ending.svelte';
 import PanelEvidence from '../../views/PanelEvidence.svelte';
 import Prompt from '../../views/prompt/Prompt.svelte';
@@ -55,6 +57,10 @@ const turn = $derived(
 );
 /** Small screens have one row for all buttons. */
 const isSmall = $derived(phone.current || flat.current);
+/** Whether the header offers the steps as Markdown. The panel Share always does. */
+const offersCopy = $derived(
+  story.isOver && !isSmall && !walkthroughs.isOnTour && !page.presenting.isOn,
+);
 /** A window without room for both a card of evidence and the ending. Why? still has the card. */
 const short = new MediaQuery('max-height: 859px');
 /** A recovery from a snapshot can be shown with or without the bug of trusting it unchecked. */
@@ -82,7 +88,12 @@ function done(): void {
 }
 </script>
 
+{#snippet copySteps()}
+  <CopyMarkdown report={() => stepsReport(page)} isIcon />
+{/snippet}
+
 <Steps
+  beside={offersCopy ? copySteps : undefined}
   title={story.generated?.title ??
     session.shown.trace?.failure?.title ??
     session.shown.scenario?.name ??

@@ -1,18 +1,24 @@
 <script lang="ts">
+import { summaryWithoutBug } from '../../drawing/diagnosis';
 import { formatCount, formatTime } from '../../drawing/format';
 import { timeOfDay } from '../../drawing/time-of-day';
 /**
- * The view Summary: a chart of the slowest replies, and the run's incidents, such as crashes, with
- * their effects.
+ * The view Summary: wrong replies and failed checks, a chart of the slowest replies, the run's
+ * incidents, such as crashes, with their effects, and the servers' alerts.
  */
 import { getPage } from '../../state/context';
+import { summaryReport } from '../../state/share/reports';
+import CopyMarkdown from '../../views/CopyMarkdown.svelte';
 import Progress from '../../views/Progress.svelte';
+import Findings from './Findings.svelte';
 import Phrases from './Phrases.svelte';
 import SlowestReplies from './SlowestReplies.svelte';
 
-const { session, incidents, compare } = getPage();
+const { session, incidents, compare, lessons } = getPage();
 incidents.follow(incidents.readSummary);
-const summary = $derived(incidents.summary);
+const summary = $derived(
+  incidents.summary && lessons.hidesBug ? summaryWithoutBug(incidents.summary) : incidents.summary,
+);
 
 async function listAt(time: number): Promise<void> {
   await session.playback.seek(time);
@@ -37,6 +43,9 @@ async function listAt(time: number): Promise<void> {
     </header>
     <!-- svelte-ignore a11y_no_noninteractive_tabindex -->
     <div class="body" role="group" aria-label="Chart and list" tabindex="0">
+      {#each summary.findings as group, at (at)}
+        <Findings {group} />
+      {/each}
       <SlowestReplies {summary} ontime={listAt} />
       <ol>
         {#each summary.incidents as incident, at (at)}
@@ -58,7 +67,7 @@ async function listAt(time: number): Promise<void> {
             </div>
             <div class="row">
               <button
-                class={at === 0 ? 'solid' : 'quiet'}
+                class={at === 0 && summary.findings.length === 0 ? 'solid' : 'quiet'}
                 onclick={() => incidents.showSteps(incident)}
               >
                 Show the steps
@@ -80,9 +89,21 @@ async function listAt(time: number): Promise<void> {
           {formatCount(summary.more, 'smaller incident is', 'smaller incidents are')} left out.
         </p>
       {/if}
+      {#if summary.alerts.length > 0}
+        <div class="alerts" role="group" aria-label="Alerts">
+          <b>{formatCount(summary.alerts.length, 'alert')}</b>
+          {#each summary.alerts as { time, caption, times }, at (at)}
+            <p>
+              <span class="soft num time">{formatTime(time)}</span>
+              <span>{caption} {times > 1 ? `(${times} times)` : ''}</span>
+            </p>
+          {/each}
+        </div>
+      {/if}
       {#each summary.lacks as text (text)}
         <p class="soft small">{text}</p>
       {/each}
+      <p><CopyMarkdown report={() => summaryReport(summary)} /></p>
     </div>
   </section>
 {/if}
@@ -133,6 +154,22 @@ h3 {
   margin-bottom: 5px;
   font-size: 17px;
   line-height: 1.35;
+}
+.alerts {
+  display: grid;
+  gap: 4px;
+  font-size: 14px;
+}
+.alerts b {
+  font-size: 17px;
+  font-weight: 600;
+}
+.alerts p {
+  display: flex;
+  gap: 12px;
+}
+.alerts .time {
+  min-width: 60px;
 }
 .number {
   margin-right: 5px;

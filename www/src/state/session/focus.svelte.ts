@@ -7,7 +7,8 @@ import {
   silencesBeyond,
   sinceFault,
 } from '../../drawing/causes';
-import type { EventView, ReasonView, WhyView } from '../../engine/core';
+import { answerWithoutBug, diagnosisWithoutBug } from '../../drawing/diagnosis';
+import type { Diagnosis, EventView, KeyName, ReasonView, WhyView } from '../../engine/core';
 import { REPLACED } from './replaced';
 import type { Session } from './session.svelte';
 
@@ -36,7 +37,17 @@ export class Focus {
   });
   /** The event whose causes are shown. */
   askedEvent: number | undefined = $state();
-  answer: WhyView | undefined = $state.raw();
+  /** The key whose state after a step is explained, in place of an event. */
+  askedKey: { key: KeyName; step: number } | undefined = $state.raw();
+  #answer: WhyView | undefined = $state.raw();
+  readonly answer: WhyView | undefined = $derived.by(() =>
+    this.#answer && this.hidesBug() ? answerWithoutBug(this.#answer) : this.#answer,
+  );
+  #diagnosis: Diagnosis | undefined = $state.raw();
+  /** The cause in the data, for a reply, a key or a failed check. */
+  readonly diagnosis: Diagnosis | undefined = $derived.by(() =>
+    this.#diagnosis && this.hidesBug() ? diagnosisWithoutBug(this.#diagnosis) : this.#diagnosis,
+  );
   /** The question that `answer` answers. Not every event has one. */
   question: string | undefined = $state();
   /**
@@ -63,7 +74,11 @@ export class Focus {
   /** The number of panels that show the answer. One may open while another still closes. */
   #watcherCount = $state(0);
 
-  constructor(private readonly session: Session) {}
+  constructor(
+    private readonly session: Session,
+    /** Tells whether a lesson asks the reader to find the injected bug. */
+    private readonly hidesBug: () => boolean,
+  ) {}
 
   /** Selects an event and shows its moment. */
   select(event: number, time: number): void {
@@ -75,11 +90,15 @@ export class Focus {
   why(event: number | undefined): void {
     if (event === undefined) return;
     this.#maxRows = CHAIN_LENGTH;
-    if (this.askedEvent !== event) {
-      this.answer = undefined;
-      this.answered = false;
-    }
+    if (this.askedEvent !== event) this.close();
     this.askedEvent = event;
+    this.refresh();
+  }
+
+  /** Reads why a key is as it is at the moment shown. */
+  whyKey(key: KeyName): void {
+    this.close();
+    this.askedKey = { key, step: this.session.shown.step };
     this.refresh();
   }
 
@@ -106,10 +125,21 @@ export class Focus {
 
   close(): void {
     this.askedEvent = undefined;
-    this.answer = undefined;
+    this.askedKey = undefined;
+    this.#answer = undefined;
+    this.#diagnosis = undefined;
+    this.answered = false;
+  }
+
+  async #readKey(asked: { key: KeyName; step: number }): Promise<void> {
+    const diagnosis = await this.session.queue.ask('keyDiagnosis', asked.key, asked.step);
+    if (diagnosis === REPLACED || this.askedKey !== asked) return;
+    this.#diagnosis = diagnosis;
+    this.answered = true;
   }
 
   async #read(): Promise<void> {
+    if (this.askedKey) return this.#readKey(this.askedKey);
     const askedEvent = this.askedEvent;
     if (askedEvent === undefined) return;
     const answer = await this.session.queue.ask('why', askedEvent, MAX_CAUSES);
@@ -117,9 +147,13 @@ export class Focus {
     const faults = answer ? await this.#faultsOf(answer) : [];
     const hasQuestion = answer && !this.session.shown.trace;
     const question = hasQuestion ? await this.session.queue.ask('question', askedEvent) : undefined;
-    if (question === REPLACED || this.askedEvent !== askedEvent) return;
+    const diagnosis = hasQuestion
+      ? await this.session.queue.ask('diagnosis', askedEvent)
+      : undefined;
+    if (question === REPLACED || diagnosis === REPLACED || this.askedEvent !== askedEvent) return;
     this.question = question;
-    this.answer = answer && this.session.shown.recording ? sinceFault(answer, faults) : answer;
+    this.#diagnosis = diagnosis;
+    this.#answer = answer && this.session.shown.recording ? sinceFault(answer, faults) : answer;
     this.faults = faults;
     this.answered = true;
   }

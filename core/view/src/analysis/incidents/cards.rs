@@ -5,13 +5,13 @@ use super::command_text::{code, phrases, without_code};
 use super::faults::{Fault, Kind};
 use super::incident::{FAILED, Incident};
 use crate::explain::{list, ms, span};
-use crate::model::{Affected, IncidentView, Phrase};
+use crate::model::{Affected, FindingGroup, IncidentView, Phrase};
 use flotilla_sim::World;
 use flotilla_types::words::{number, size_in};
 use flotilla_types::{Duration, Instant, Level};
 
 /// Formats a count with its noun: `1 command`, `48,210 commands`.
-pub(super) fn counted(count: usize, one: &str, many: &str) -> String {
+pub(crate) fn counted(count: usize, one: &str, many: &str) -> String {
     let mut digits = count.to_string();
     for at in (1..digits.len()).rev().skip(2).step_by(3) {
         digits.insert(at, ',');
@@ -47,12 +47,17 @@ fn link(text: String, how: Affected) -> Phrase {
 }
 
 impl Summary {
-    pub(super) fn title(&self, end: Instant) -> String {
+    pub(super) fn title(&self, end: Instant, findings: &[FindingGroup]) -> String {
         let time = match (end.0 + 500_000) / 1_000_000 {
             0 | 1 => rounded_span(end.since(Instant::ZERO)),
             seconds @ ..120 => format!("these {seconds} seconds"),
             seconds => format!("these {} minutes", (seconds + 30) / 60),
         };
+
+        if !findings.is_empty() {
+            let what = list(findings.iter().map(|group| &group.title));
+            return format!("{what} in {time}");
+        }
 
         let incidents = self.incidents.iter();
         let [applied, not_applied, failed] = FAILED.map(|how| {

@@ -5,7 +5,7 @@ use super::elections::{Campaign, Election};
 use super::faults::{Fault, Kind};
 use super::{Summary, ranked};
 use crate::command_log::commands::Command;
-use crate::model::{Affected, SummaryView};
+use crate::model::{Affected, FindingGroup, SummaryView};
 use flotilla_redis::Family;
 use flotilla_sim::World;
 use flotilla_types::{Duration, Instant, NodeId};
@@ -195,7 +195,12 @@ pub(crate) fn has_failed(command: &Command) -> bool {
 
 impl Summary {
     /// Finds the incidents and builds the summary. `end` is the latest moment that was played.
-    pub fn view(&mut self, world: &World, end: Instant) -> SummaryView {
+    pub fn view(
+        &mut self,
+        world: &World,
+        end: Instant,
+        findings: Vec<FindingGroup>,
+    ) -> SummaryView {
         let timed = self
             .commands
             .all
@@ -223,7 +228,9 @@ impl Summary {
         incidents.retain(|incident| incident.is_significant(self.wait_threshold));
         self.incidents = self.worst_first(self.with_repeats(self.worst_first(incidents)));
         SummaryView {
-            title: self.title(end),
+            title: self.title(end, &findings),
+            findings,
+            alerts: self.alerts.iter().map(|(_, row)| row.clone()).collect(),
             about: self.about(median),
             lacks: self.lacks(world),
             end: end.0,

@@ -107,7 +107,7 @@ mod tests {
                 }
             }
 
-            summary.view(run.world(), summary.now);
+            summary.view(run.world(), summary.now, Vec::new());
             for incident in summary
                 .incidents
                 .iter()

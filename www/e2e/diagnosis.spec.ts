@@ -1,0 +1,103 @@
+/** Why? follows the data to an injected bug, and results are copied as Markdown. */
+import type { Locator, Page } from '@playwright/test';
+import { prose, toMarkdown } from '../src/state/share/markdown';
+import { HEADER } from '../src/state/share/newest-level';
+import {
+  accessibleInBothThemes,
+  command,
+  drop,
+  expect,
+  fits,
+  open,
+  panel,
+  STEPS_OFF,
+  test,
+  time,
+  title,
+} from './cluster';
+
+test.use(STEPS_OFF);
+
+const STALE_READ = `${HEADER}
+name = "A stale read"
+seed = 11
+nodes = 3
+end = "2500ms"
+mutants = ["reads-without-confirming"]
+actions = [
+  { at = "400ms", do = "put", client = 1, key = "color", value = "red" },
+  { at = "1s", do = "isolate", node = 1 },
+  { at = "1500ms", do = "put", client = 2, key = "color", value = "<b>*blue*" },
+  { at = "2s", do = "get", client = 1, key = "color" },
+]
+[raft]
+check_quorum = false
+[clients]
+count = 2
+`;
+
+async function copied(page: Page, within: Locator): Promise<string> {
+  await within.getByRole('button', { name: 'Copy as Markdown' }).click();
+  await expect(within.getByRole('button', { name: 'Copied' })).toBeVisible();
+  return page.evaluate(() => navigator.clipboard.readText());
+}
+
+test('a wrong reply leads from Summary to the bug, and both are copied as Markdown', async ({
+  page,
+}) => {
+  await open(page);
+  await drop(page, 'stale.toml', STALE_READ);
+  await expect(title(page)).toHaveText('A stale read');
+  await page.keyboard.press('End');
+  await command(page, 'Show Summary');
+  const summary = page.getByRole('region', { name: 'Incidents' });
+  const wrong = summary.getByRole('group', { name: '1 wrong reply' });
+  await expect(wrong).toContainText(/The right answer was "<b>\*blue\*"\. .* because it answers/);
+  expect(await copied(page, summary)).toMatch(
+    /^## 1 wrong reply.*### Set-up.*Injected bug: reads-without-confirming.*was "\\<b\\>\\\*blue\\\*"/s,
+  );
+
+  await wrong.getByRole('button', { name: 'Why?' }).click();
+  await expect(panel(page).getByRole('heading', { level: 2 })).toHaveText('Why did c1 get "red"?');
+  await expect(panel(page).locator('[data-cause]').first()).toBeHidden();
+  await fits(page);
+  await accessibleInBothThemes(page);
+  expect(await copied(page, panel(page))).toMatch(
+    /### Key events.*n1 is isolated.*This is the injected bug.*### Verdict.*\(<http.*#s\d+=.+>\)\n$/s,
+  );
+
+  await panel(page).locator('[data-chain-link]').filter({ hasText: 'n1 is isolated' }).click();
+  await expect.poll(() => time(page)).toBeLessThan(1_001_000);
+  await panel(page).getByText('The messages that led here').click();
+  await expect(panel(page).locator('[data-cause]').first()).toBeVisible();
+});
+
+test("a story's steps are copied as Markdown", async ({ page }) => {
+  await open(page, '?scenario=story-read&step=2');
+  await expect(page.locator('[data-step-count]')).toContainText('Step 2');
+  await page.getByRole('button', { name: 'Share' }).click();
+  expect(await copied(page, page.getByRole('region', { name: 'Steps', exact: true }))).toMatch(
+    /3 servers, seed 11.*### Key events\n\n(- [\d.]+ s: \*\*[^\n]+\n){4,}\n### Verdict\n\nNo check/s,
+  );
+});
+
+test("users' text stays text in Markdown", () => {
+  const items = [{ title: '# a\n- [x](y)' }, { title: '1. www.a.b http://a `b` <i> &amp; @c' }];
+  const blocks = [{ items }, { table: [['a|b']] }, { paragraph: prose('**a_b** `c*` d*') }];
+  expect(toMarkdown('x', [{ heading: 'y', blocks }], { reason: '-' }).split('\n')).toEqual([
+    '## x',
+    '',
+    '### y',
+    '',
+    String.raw`- \# a - \[x\](y)`,
+    '- 1\\. www\\.a.b http\\://a \\`b\\` \\<i\\> \\&amp; \\@c',
+    '',
+    String.raw`| a\|b |`,
+    '| --- |',
+    '',
+    '**a\\_b** `c*` d\\*',
+    '',
+    String.raw`\-`,
+    '',
+  ]);
+});

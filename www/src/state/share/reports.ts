@@ -1,0 +1,178 @@
+/** Turns what Why?, Summary, the steps and a comparison show into reports for "Copy as Markdown". */
+import { failureText } from '../../drawing/checks';
+import { sentenceOf } from '../../drawing/diagnosis';
+import { formatCount, formatTime } from '../../drawing/format';
+import type { CompareReport, CompareSetup, Diagnosis, SummaryView } from '../../engine/core';
+import { errorText } from '../../engine/error-text';
+import { hasKind } from '../../engine/event-kinds';
+import type { Page } from '../context';
+import { type Item, prose, type Report, type Section, toMarkdown } from './markdown';
+
+/** The most actions that a set-up lists. The link has all. */
+const MAX_ACTIONS = 20;
+
+/** Writes a report as Markdown, with the set-up of the open run and a link to it. */
+export function markdownOf(page: Page, { title, setUp = [], sections }: Report): string {
+  let link: { address: string } | { reason: string };
+  try {
+    link = { address: page.scenarios.link() };
+  } catch (error) {
+    link = { reason: `There is no link. ${errorText(error)}` };
+  }
+  const items = [...runLines(page), ...setUp].map((line) => ({ title: line }));
+  const blocks = [{ items: [...items, ...actionItems(page)] }];
+  return toMarkdown(title, [{ heading: 'Set-up', blocks }, ...sections], link);
+}
+
+function runLines({ session: { shown }, lessons, rules }: Page): string[] {
+  const { name = '', seed, mutants = [] } = shown.scenario ?? {};
+  const servers = formatCount(shown.nodes.length, 'server');
+  if (shown.trace) return [`A trace of ${servers}`];
+  if (shown.recording) return [`A recording of ${servers}, release ${shown.recording.release}`];
+
+  const bugs = lessons.hidesBug ? [] : mutants;
+  const ownRules = Object.entries(rules.inRun).filter(([, text]) => text !== '');
+  const settings = shown.settings
+    .flatMap((table) => table.settings)
+    .filter((setting) => setting.given !== setting.default)
+    .map(({ path, given }) => `${path} = ${given}`);
+  return [
+    `${name}: ${servers}, seed ${seed}`,
+    ...bugs.map((bug) => `Injected bug: ${bug}`),
+    ...ownRules.map(([rule, text]) => `Custom ${rule} rule: ${text}`),
+    ...(settings.length > 0 ? [`Settings: ${settings.join(', ')}`] : []),
+  ];
+}
+
+function actionItems({ session }: Page): Item[] {
+  const actions = session.shown.scenario?.actions ?? [];
+  const items = actions
+    .slice(0, MAX_ACTIONS)
+    .map(({ time, sentence }) => ({ time, title: sentence }));
+  const more = actions.length - items.length;
+  return more > 0 ? [...items, { title: formatCount(more, 'more action') }] : items;
+}
+
+const keyEvents = (items: readonly Item[]): Section => ({
+  heading: 'Key events',
+  blocks: [{ items }],
+});
+
+const verdict = (...paragraphs: (string | undefined)[]): Section => ({
+  heading: 'Verdict',
+  blocks: paragraphs.map((paragraph = '') => ({ paragraph })),
+});
+
+/** Says which checks have failed until the moment shown. */
+function checksText({ session: { shown } }: Page): string[] {
+  if (shown.isObserved || shown.trace) return [];
+  const firstFailures = shown.violations.filter(
+    ({ check }, at, all) => all.findIndex((other) => other.check === check) === at,
+  );
+  if (firstFailures.length === 0) return [`No check has failed until ${formatTime(shown.time)}.`];
+  return firstFailures.map((failure) => `Check failed: ${failure.check}. ${failureText(failure)}`);
+}
+
+/** Reports the open steps of a story, of an incident or of what follows an action. */
+export function stepsReport(page: Page): Report {
+  const { story, session, lessons } = page;
+  const { scenario, trace } = session.shown;
+  const steps = story.steps.filter(
+    ({ time, event }) => time != null && !(lessons.hidesBug && hasKind(event, 'known-bug')),
+  );
+  const items = steps.map(({ time, step }) => ({
+    time,
+    title: step.title,
+    // A generated text quotes commands, which must not be read as markup.
+    text: story.generated || trace ? step.text : prose(step.text),
+  }));
+  const isChanged = story.view?.run === 'changed';
+  return {
+    title: story.generated?.title ?? trace?.failure?.title ?? scenario?.name ?? 'Steps',
+    sections: [
+      keyEvents(items),
+      verdict(
+        isChanged ? 'The run was changed, so it may differ from the texts of these steps.' : '',
+        trace?.failure?.title,
+        ...checksText(page),
+      ),
+    ],
+  };
+}
+
+function diagnosisReport(diagnosis: Diagnosis, otherwise: readonly Item[]): Report {
+  const links = diagnosis.links.map(({ time, title, detail }) => ({ time, title, text: detail }));
+  return {
+    title: diagnosis.question,
+    sections: [
+      keyEvents(links.length > 0 ? links.toReversed() : otherwise),
+      verdict(sentenceOf(diagnosis)),
+    ],
+  };
+}
+
+/** Reports the answer of Why?, oldest event first. */
+export function whyReport({ focus }: Page): Report {
+  const { answer, diagnosis, question, rows } = focus;
+  const causes = rows.toReversed().map(({ cause, times }) => ({
+    time: cause.time,
+    title: times > 1 ? `${cause.short}, ${times} times` : cause.short,
+  }));
+  if (diagnosis) return diagnosisReport(diagnosis, causes);
+
+  const { caption = '', reason = '' } = answer?.event ?? {};
+  return {
+    title: question ?? caption,
+    sections: [keyEvents(causes), verdict(`${caption} ${reason}`, answer?.origin)],
+  };
+}
+
+export function summaryReport(summary: SummaryView): Report {
+  const findings = summary.findings.map(({ title, findings, more }): Section => {
+    const items = findings.map(({ time, title, diagnosis }) => ({
+      time,
+      title,
+      text: sentenceOf(diagnosis),
+    }));
+    return {
+      heading: title,
+      blocks: [{ items }, { paragraph: more > 0 ? `And ${more} more.` : '' }],
+    };
+  });
+  const incidents = summary.incidents.map(({ time, title, times, lines }) => ({
+    time,
+    title: times > 1 ? `${title}, ${times} times` : title,
+    text: lines.map((line) => line.map(({ text }) => text).join('')).join(' '),
+  }));
+  const alerts = summary.alerts.map(({ time, caption, times }) => ({
+    time,
+    title: times > 1 ? `${caption} (${times} times)` : caption,
+  }));
+  return {
+    title: summary.title,
+    sections: [
+      ...findings,
+      keyEvents(incidents),
+      { heading: 'Alerts', blocks: [{ items: alerts }] },
+      verdict(`${summary.title}. ${summary.about}`, ...summary.lacks),
+    ],
+  };
+}
+
+export function comparisonReport(setup: CompareSetup, report: CompareReport): Report {
+  const rows = report.rows.filter(({ lines }) => lines.some(({ dots }) => dots.length > 0));
+  const labels = [...new Set(rows.flatMap(({ lines }) => lines.map(({ label }) => label)))];
+  const table = rows.map(({ name, lines, verdict }) => [
+    name,
+    ...labels.map((label) => lines.find((line) => line.label === label)?.typical ?? ''),
+    verdict,
+  ]);
+  return {
+    title: setup.question ?? 'Comparison of A and B',
+    setUp: [`A: ${setup.sides[0]}`, `B: ${setup.sides[1]}`],
+    sections: [
+      { heading: 'Measures', blocks: [{ table: [['Measure', ...labels, 'Result'], ...table] }] },
+      verdict(report.headline, report.about, report.mismatch, ...(setup.warnings ?? []), ...report.notes),
+    ],
+  };
+}
