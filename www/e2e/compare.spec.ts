@@ -48,6 +48,7 @@ isolatedTest(
     await expect(headline(page)).toHaveText(LONGER);
     await expect(dots(page)).toHaveCount(40);
     await view(page).getByRole('button', { name: 'Copy as Markdown' }).click();
+    await expect(view(page).getByRole('button', { name: 'Copied' })).toBeVisible();
     expect(await page.evaluate(() => navigator.clipboard.readText())).toMatch(
       /- B: .*1s to 2s.*\| Measure \| A \| B \| Result \|.*\| Longest wait \|.*### Verdict/s,
     );

@@ -60,7 +60,7 @@ const keyEvents = (items: readonly Item[]): Section => ({
 
 const verdict = (...paragraphs: (string | undefined)[]): Section => ({
   heading: 'Verdict',
-  blocks: paragraphs.map((paragraph = '') => ({ paragraph })),
+  blocks: paragraphs.map((paragraph) => ({ paragraph: paragraph ?? '' })),
 });
 
 /** Says which checks have failed until the moment shown. */
