@@ -121,7 +121,7 @@ async function share(): Promise<void> {
     {#if report?.notes.length}
       <p class="soft small">{report.notes.join(' ')}</p>
     {/if}
-    {#if setup && report && !compare.isRunning}
+    {#if setup?.hasChange && report && !compare.isRunning}
       <p><CopyMarkdown report={() => comparisonReport(setup, report)} /></p>
     {/if}
     {#if !compare.isEditing && !compare.isRunning && subject.toml != null}
