@@ -55,7 +55,10 @@ pub use compare::{
 pub use custom_rules::{
     RuleDecisionView, RuleDifference, RuleError, RuleFailureView, RuleInfo, RuleReport,
 };
-pub use decision::{DecisionView, Evidence, EvidenceCell, EvidenceLook, EvidenceRow, QuotedLine};
+pub use decision::{
+    ComparedEntries, ComparedEntry, DecisionView, Evidence, EvidenceCell, EvidenceLook,
+    EvidenceRow, QuotedLine,
+};
 pub use diagram::{ArrowsView, BandRole, BandView, CutSpanView, MarksView, WindowView};
 pub use disk::{
     CrashView, DiskView, FileKind, FileSurvivalView, FileView, ManifestView, NameChangeView,

@@ -5,7 +5,10 @@
 use crate::cluster::replay_to_before;
 use crate::events::split_event_id;
 use crate::explain::entries;
-use crate::model::{EventView, Evidence, EvidenceCell, EvidenceLook, EvidenceRow, Tone};
+use crate::model::{
+    ComparedEntries, ComparedEntry, EventView, Evidence, EvidenceCell, EvidenceLook, EvidenceRow,
+    Tone,
+};
 use flotilla_raft::{
     AppendRefusal, BugEffect, CommitReason, Event, FollowReason, Log, Message, Raft, Role,
     VoteRefusal,
@@ -124,7 +127,7 @@ impl Decider<'_> {
                 .terms(*from, *term)
                 .with_verdict(Tone::Bad, "Mine is. So I reject the message."),
             Event::AppendRejected { leader, why } => self
-                .append(*leader, previous_entry(why))
+                .append(*leader, previous_entry(why), "rejected")
                 .with_verdict(Tone::Bad, "No. So I reject the message."),
             Event::EntriesAppended {
                 leader: Some(leader),
@@ -133,7 +136,7 @@ impl Decider<'_> {
             } => {
                 let previous = first.index.prev().filter(|index| *index > Index::ZERO)?;
                 let verdict = format!("Yes. So I add {}.", entries(first.index, last.index));
-                self.append(*leader, position(self.old.log(), previous)?)
+                self.append(*leader, position(self.old.log(), previous)?, "accepted")
                     .with_verdict(Tone::Plain, verdict)
             }
             Event::LogTruncated { first, last, term } if first.term != *term => {
@@ -153,6 +156,11 @@ impl Decider<'_> {
                     "Is this entry from my term?",
                     rows.map(|(name, term)| term_row(name, term)),
                 )
+                .with_entries(
+                    [held(self.id, *entry)],
+                    format!("term {} is not term {term}", entry.term),
+                    "not committed",
+                )
                 .with_verdict(Tone::Warn, "No. So its copies don't commit it.")
             }
             Event::ReadsConfirmed { by, .. } => self
@@ -164,7 +172,7 @@ impl Decider<'_> {
 
     /// Builds the card for a comparison whose result an injected bug has ignored.
     fn despite_rule(&self, effect: &BugEffect) -> Option<Evidence> {
-        let (compared, verdict) = match effect {
+        let (mut card, verdict) = match effect {
             BugEffect::Voted {
                 candidate,
                 despite: VoteRefusal::LogBehind { candidate_last, .. },
@@ -177,17 +185,37 @@ impl Decider<'_> {
                 "Mine is. But I say yes.",
             ),
             BugEffect::Appended { leader, despite } => (
-                self.append(*leader, previous_entry(despite)),
+                self.append(*leader, previous_entry(despite), "accepted"),
                 "No. But I accept the message.",
             ),
             _ => return None,
         };
-        Some(compared.with_verdict(Tone::Bad, verdict))
+        card.compared.as_mut()?.outcome = "ignored".into();
+        Some(card.with_verdict(Tone::Bad, verdict))
     }
 
     fn vote(&self, candidate: NodeId, theirs: Position, vote: &str) -> Evidence {
         let own = self.old.log().last();
-        let logs = self.logs("Whose log is newer?", candidate, theirs, own);
+        let newest = theirs.max(own);
+        let oldest = theirs.min(own);
+        let finding = if theirs == own {
+            "the same last entry".into()
+        } else if oldest.index == Index::ZERO {
+            "any log is newer than an empty one".into()
+        } else if theirs.term == own.term {
+            format!("entry {} is after entry {}", newest.index, oldest.index)
+        } else {
+            format!("term {} is later than term {}", newest.term, oldest.term)
+        };
+        let outcome = if theirs < own { "refused" } else { "granted" };
+
+        let logs = self
+            .logs("Whose log is newer?", candidate, theirs, own)
+            .with_entries(
+                [held(candidate, theirs), held(self.id, own)],
+                finding,
+                &format!("{vote} {outcome}"),
+            );
         if theirs < own {
             return logs.with_verdict(
                 Tone::Bad,
@@ -205,14 +233,36 @@ impl Decider<'_> {
         )
     }
 
-    fn append(&self, leader: NodeId, previous: Position) -> Evidence {
+    fn append(&self, leader: NodeId, previous: Position, outcome: &str) -> Evidence {
         let log = self.old.log();
         let own = position(log, previous.index).unwrap_or(log.last());
         let question = format!(
             "Do I have entry {} of term {}?",
             previous.index, previous.term
         );
-        self.logs(&question, leader, previous, own)
+        let card = self.logs(&question, leader, previous, own);
+        self.with_terms_at(card, leader, previous, outcome)
+    }
+
+    /// Adds the leader's entry `theirs` to a card, and this server's entry with the same index.
+    fn with_terms_at(
+        &self,
+        card: Evidence,
+        leader: NodeId,
+        theirs: Position,
+        outcome: &str,
+    ) -> Evidence {
+        let term = self.old.log().term_at(theirs.index);
+        let finding = match term {
+            None => format!("no entry {}", theirs.index),
+            Some(term) if term == theirs.term => format!("both have term {term}"),
+            Some(term) => format!("term {term} is not term {}", theirs.term),
+        };
+        let own = ComparedEntry {
+            term: term.map(|term| term.0),
+            ..held(self.id, theirs)
+        };
+        card.with_entries([held(leader, theirs), own], finding, outcome)
     }
 
     /// Builds the card for entries that a follower removes. `term` is that of the leader's entry in
@@ -220,7 +270,9 @@ impl Decider<'_> {
     fn removal(&self, first: Position, last: Index, term: Term) -> Option<Evidence> {
         let question = format!("Is my entry {} the leader's?", first.index);
         let theirs = Position::new(term, first.index);
-        let mut logs = self.logs(&question, self.new.leader()?, theirs, first);
+        let leader = self.new.leader()?;
+        let logs = self.logs(&question, leader, theirs, first);
+        let mut logs = self.with_terms_at(logs, leader, theirs, "removed");
         logs.rows.last_mut()?.cells.last_mut()?.look = EvidenceLook::Removed;
         Some(logs.with_verdict(
             Tone::Warn,
@@ -318,6 +370,11 @@ impl Decider<'_> {
         self.card(
             &format!("Who has stored entry {}?", entry.index),
             matched.iter().map(row),
+        )
+        .with_entries(
+            stored.iter().map(|voter| held(*voter, entry)),
+            format!("stored by {}", self.share(&stored)),
+            "committed",
         )
         .with_verdict(
             Tone::Plain,
@@ -446,6 +503,25 @@ impl Evidence {
             rows: rows.into_iter().collect(),
             verdict: String::new(),
             tone: Tone::Plain,
+            compared: None,
+        }
+    }
+
+    /// Adds the entries that decided. Index 0, which stands for an empty log, is left out.
+    fn with_entries(
+        self,
+        entries: impl IntoIterator<Item = ComparedEntry>,
+        finding: String,
+        outcome: &str,
+    ) -> Evidence {
+        let entries = entries.into_iter().filter(|entry| entry.index > 0);
+        Evidence {
+            compared: Some(ComparedEntries {
+                entries: entries.collect(),
+                finding,
+                outcome: outcome.into(),
+            }),
+            ..self
         }
     }
 
@@ -467,6 +543,14 @@ fn previous_entry(why: &AppendRefusal) -> Position {
 
 fn position(log: &Log, index: Index) -> Option<Position> {
     Some(Position::new(log.term_at(index)?, index))
+}
+
+fn held(server: NodeId, entry: Position) -> ComparedEntry {
+    ComparedEntry {
+        server: server.0,
+        index: entry.index.0,
+        term: Some(entry.term.0),
+    }
 }
 
 fn cell(entry: Position, look: EvidenceLook) -> EvidenceCell {

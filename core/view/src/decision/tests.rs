@@ -202,6 +202,27 @@ fn every_vote_append_and_commit_has_evidence_with_the_same_outcome() {
         }
     }
     assert_eq!(seen.len(), 9, "{seen:?}");
+
+    let compared = seen.values().filter_map(|card| card.compared.as_ref());
+    let lines = compared.map(|compared| {
+        let entries = compared.entries.iter().map(|entry| {
+            let term = entry.term.map_or("-".into(), |term| term.to_string());
+            format!("n{} {}/{term}", entry.server, entry.index)
+        });
+        let entries = Vec::from_iter(entries).join(", ");
+        format!("{entries}: {}, {}\n", compared.finding, compared.outcome)
+    });
+    expect![[r#"
+        n3 5/3, n5 5/-: no entry 5, rejected
+        n1 5/1, n3 5/1: both have term 1, accepted
+        n3 4/1, n5 4/2: term 2 is not term 1, rejected
+        n1 4/1: term 1 is not term 3, not committed
+        n1 6/1, n2 6/1: stored by 2 of 3, committed
+        n3 4/1, n5 4/2: term 2 is not term 1, removed
+        n4 3/1, n1 5/3: term 3 is later than term 1, pre-vote refused
+        : the same last entry, vote granted
+    "#]]
+    .assert_eq(&lines.collect::<String>());
 }
 
 #[test]

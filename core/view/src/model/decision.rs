@@ -33,6 +33,26 @@ border! {
         pub verdict: String,
         /// The verdict's color, which is plain if the server accepts the request or the file.
         pub tone: Tone,
+        /// The log entries that decided, if any did.
+        pub compared: Option<ComparedEntries>,
+    }
+
+    /// The entries behind a decision, for the view Logs to outline.
+    #[non_exhaustive]
+    pub struct ComparedEntries {
+        pub entries: Vec<ComparedEntry>,
+        /// What the server found: `term 4 is not term 5`.
+        pub finding: String,
+        /// What it did: `rejected`.
+        pub outcome: String,
+    }
+
+    #[non_exhaustive]
+    pub struct ComparedEntry {
+        pub server: u32,
+        pub index: u64,
+        /// `None` if the server has no entry at that index.
+        pub term: Option<u64>,
     }
 
     #[non_exhaustive]
