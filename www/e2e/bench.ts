@@ -238,8 +238,10 @@ test('frames', async ({ browser }) => {
   await page.close();
 });
 
-test('steps', async ({ browser }) => {
+/** Measures single steps in a view, which `presses` of the key V lead to. */
+async function measureSteps(browser: Browser, where: string, presses: number): Promise<void> {
   const page = await open(browser, CROWD.replace('rate = 400', 'rate = 50'));
+  for (let press = 0; press < presses; press += 1) await page.keyboard.press('v');
   await page.evaluate(() => flotilla.goTo(2_000_000));
   const times = await page.evaluate(async () => {
     const shown = document.querySelector('output[data-step]');
@@ -267,8 +269,13 @@ test('steps', async ({ browser }) => {
   const steady = times.slice(30);
   const slow = sorted(steady)[Math.floor(steady.length * 0.95)] ?? 0;
   const found = `${ms(median(steady))} (19 of 20 within ${ms(slow)})`;
-  row('a step, until it is drawn', found, '2 ms', median(steady) <= 2);
+  row(`a step ${where}, until it is drawn`, found, '2 ms', median(steady) <= 2);
   await page.close();
+}
+
+test('steps', async ({ browser }) => {
+  await measureSteps(browser, 'on the ring', 0);
+  await measureSteps(browser, 'in Logs', 1);
 });
 
 test('seeking', async ({ browser }) => {
@@ -332,7 +339,7 @@ async function memory(page: Page, devtools: CDPSession): Promise<{ all: number; 
 test('the sequence of a hundred thousand events', async ({ browser }) => {
   const page = await open(browser, MILLION);
   await page.evaluate(() => flotilla.goTo(5_000_000));
-  await page.keyboard.press('v');
+  for (const _ of ['logs', 'sequence']) await page.keyboard.press('v');
   await page.keyboard.press('0');
   const field = page.locator('[data-drawn]');
   const number = async (name: string): Promise<number> =>

@@ -45,7 +45,7 @@ test('typed logs get their answers, and the loss of an entry is played', async (
   await expect(page.locator('[data-log]')).toHaveCount(3);
   await press(page, 'Watch that happen');
   await press(page, 'n1 removes entry 2');
-  await expect(cells(page, 1)).toHaveText(['term 1', 'term 2']);
+  await expect(cells(page, 1)).toHaveText(['term 1', /^term 2\s*n\d leads$/]);
   await expect(page.locator('[data-row="removed"] .differs')).toHaveText('term 1');
   await expect(page.locator('[data-log="3"]')).not.toContainText('can win');
 });

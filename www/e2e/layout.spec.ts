@@ -162,7 +162,7 @@ for (const [width, height] of [
       await page.keyboard.press('Escape');
       await expect(panel(page)).toHaveCount(0);
     }
-    for (const _ of ['sequence', 'requests', 'charts']) {
+    for (const _ of ['logs', 'sequence', 'requests', 'charts']) {
       await page.keyboard.press('v');
       await settled(page);
       const tall = await page.evaluate(() => document.documentElement.scrollHeight);

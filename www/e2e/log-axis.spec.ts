@@ -8,6 +8,7 @@ import {
   placeBars,
   placeCells,
 } from '../src/drawing/log-axis';
+import { largeAxis } from '../src/drawing/log-folds';
 import { termLabels } from '../src/drawing/log-ruler';
 import type { LogRow } from '../src/engine/core';
 
@@ -163,4 +164,51 @@ test('marked entries that lie far apart each have a cell, and the rest is folded
     '95',
     '96 to 99',
   ]);
+});
+
+test.describe('the axis of the view Logs', () => {
+  /** Makes a row from the term of each entry. */
+  const rowOf = (terms: number[]): LogRow => ({
+    kind: 'own',
+    bars: [],
+    entries: terms.map((term, at) => ({
+      first: at + 1,
+      last: at + 1,
+      term,
+      look: 'stored',
+      differs: false,
+    })),
+    commit: 0,
+    applied: undefined,
+    note: '',
+    tone: 'plain',
+  });
+  const repeat = (count: number, term: number): number[] => Array(count).fill(term);
+
+  for (const width of [220, 640]) {
+    const wishes = { hasCommands: true, narrow: width < 400, fontSize: 12 };
+
+    test(`a short log has no fold, in ${width} px`, () => {
+      const row = rowOf(repeat(12, 1));
+      const axis = largeAxis(0, width, [row], { ...wishes, subject: [11] });
+      expect(placeCells(row, axis).map(({ folded }) => folded)).toEqual(Array(12).fill(false));
+    });
+
+    test(`a long log keeps its subject and its first difference, in ${width} px`, () => {
+      const long = rowOf([...repeat(20, 1), ...repeat(60, 3)]);
+      const other = rowOf([...repeat(20, 1), ...repeat(60, 2)]);
+      const axis = largeAxis(0, width, [long, other], { ...wishes, subject: [50] });
+
+      const cells = placeCells(long, axis);
+      const unfolded = cells.flatMap(({ folded, last }) => (folded ? [] : last));
+      expect(unfolded).toEqual(expect.arrayContaining([21, 50]));
+      // The cells cover the log, in order and without overlap.
+      for (const [at, { first, x }] of cells.entries()) {
+        const before = cells[at - 1] ?? { last: 0, x: 0, width: 0 };
+        expect(first).toBe(before.last + 1);
+        expect(x).toBeGreaterThanOrEqual(before.x + before.width);
+      }
+      expect(axis.end(80)).toBeCloseTo(width);
+    });
+  }
 });

@@ -18,12 +18,21 @@ for (const width of [1280, 390]) {
     await open(page);
     await drop(page, 'small.toml', CATCH_UP);
     await expect(title(page)).toHaveText('Small');
-    if (width === 390) await command(page, 'Logs');
+    if (width === 390) await command(page, 'Show Logs');
 
-    for (const millis of [510, 700, 1_000, 1_301, 1_350, 1_600]) {
+    // At first, the logs are too short to fold, and a phone has room only for their terms.
+    const begin = width === 390 ? [] : [510];
+    // A phone shows the command of the newest entry, which n1 may not have yet.
+    const log = width === 390 ? '[data-log]' : '[data-log="1"] .command';
+    for (const millis of [...begin, 700, 1_000, 1_301, 1_350, 1_600]) {
       await page.evaluate(`flotilla.goTo(${millis * 1_000})`);
       await settled(page);
-      await expect(page.locator('[data-log="1"] .command').last()).toContainText('SET k');
+      await expect(
+        page
+          .locator(log)
+          .filter({ hasText: /SET\s*k/ })
+          .first(),
+      ).toBeVisible();
     }
     await expect(page.locator('[data-log="3"] [data-snapshot]')).toBeVisible();
   });

@@ -172,11 +172,11 @@ isolatedTest(
   async ({ page }) => {
     await page.setViewportSize({ width: 718, height: 638 });
     for (const step of [2, 4]) {
-      await page.goto(`?scenario=story-conflict&embed&step=${step}`);
+      await page.goto(`?scenario=story-conflict&embed&view=cluster&step=${step}`);
       await expect(page.locator('svg[stroke] + [data-figure]')).toBeVisible();
     }
     await page.locator('main').evaluate(({ style }) => style.setProperty('display', 'none'));
-    await expect(page.locator('svg[data-picture]')).toHaveCount(0);
+    await expect(page.locator('svg[aria-label="The cluster"]')).toHaveCount(0);
     await page.locator('main').evaluate(({ style }) => style.removeProperty('display'));
     await expect(page.locator('svg[stroke] + [data-figure]')).toBeVisible();
   },

@@ -102,6 +102,7 @@ test('a link opens its moment, and the page offers only what works for a trace',
   await expect.poll(() => step(page)).toBe(2);
   await expect(page.getByRole('group', { name: 'View' }).getByRole('button')).toHaveText([
     'Cluster',
+    'Logs',
     'Sequence',
   ]);
   for (const key of ['c', 'r', 'b', ',', 'h']) await page.keyboard.press(key);

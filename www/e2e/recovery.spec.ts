@@ -36,7 +36,7 @@ test('a recovery has three stages, and each changes the picture', async ({ page 
     /of cluster \w{4}/,
   );
   await expect(page.locator('[data-log="1"] [data-entry="287"]')).toBeVisible();
-  await expect(server(page, 3)).toContainText('recovering');
+  await expect(server(page, 3)).toHaveAttribute('data-state', 'recovering');
   await expect(page.locator('[data-mark="n3 recovers"]')).toHaveText('n3 recovers');
   await expect(page.locator('[data-log] .differs')).toHaveCount(0);
 
@@ -52,7 +52,8 @@ test('a recovery has three stages, and each changes the picture', async ({ page 
 
   await button(page, 'Next').click();
   await expect(row(page, 'setAside').locator('[data-snapshot="1119"]')).toBeVisible();
-  await expect(row(page, 'own')).toHaveText(/n3\s+vote on hold\s*no entries yet/);
+  await expect(row(page, 'own')).toHaveText('no entries yet');
+  await expect(page.locator('[data-head="3"]')).toHaveText(/^vote on\s*hold/);
   expect(await time(page)).toBe(12_500_000);
 
   await button(page, 'What if it trusted the snapshot?').click();

@@ -85,7 +85,7 @@ test('the view stays in the address, also under its old name', async ({ page }) 
   await expect(field(page)).toBeVisible();
   await view(page, 'Cluster').click();
   await expect(page.locator('[data-node="1"]')).toBeVisible();
-  expect(new URL(page.url()).searchParams.has('view')).toBe(false);
+  expect(new URL(page.url()).searchParams.get('view')).toBe('cluster');
   await page.goto('./?view=space-time');
   await expect(field(page)).toBeVisible();
 });
@@ -230,7 +230,7 @@ for (const width of [390, 1280]) {
     await page.setViewportSize({ width, height: 844 });
     await open(page);
     await stepUntil(page, '[data-state="leader"]');
-    await page.keyboard.press('v');
+    for (const _ of ['logs', 'sequence']) await page.keyboard.press('v');
     await expect.poll(() => number(page, 'arrows')).toBeGreaterThan(0);
 
     for (const state of ['the drawing', 'the table']) {

@@ -6,6 +6,8 @@ import type { Page } from '@playwright/test';
 import {
   accessible,
   alertOf,
+  command,
+  drop,
   expect,
   fits,
   isolatedTest,
@@ -18,6 +20,7 @@ import {
   time,
   title,
 } from './cluster';
+import { boxOf } from './position';
 
 const share = (page: Page) => page.getByRole('button', { name: 'Share' }).click();
 const clipboard = (page: Page) => page.evaluate(() => navigator.clipboard.readText());
@@ -165,10 +168,20 @@ const sizeOf = (png: Buffer): Box => {
   expect(png.subarray(1, 4).toString()).toBe('PNG');
   return { x: 0, y: 0, width: png.readUInt32BE(16), height: png.readUInt32BE(20) };
 };
-const twice = ({ width, height }: Box) => ({
-  width: Math.round(width * 2),
-  height: Math.round(height * 2),
-});
+/** Returns where an element is in a picture, which has a margin at its sides. */
+async function partOf(page: Page, selector: string): Promise<Box> {
+  const stage = await boxOf(page.locator('main'));
+  const { x, y, width, height } = await boxOf(page.locator(selector).first());
+  const twice = (length: number): number => Math.round(2 * length);
+  return {
+    x: twice(x - stage.x + 8),
+    y: twice(y - stage.y),
+    width: twice(width),
+    height: twice(height),
+  };
+}
+const colorsAt = async (page: Page, picture: Buffer, selector: string): Promise<string[]> =>
+  colors(page, picture, await partOf(page, selector));
 
 for (const theme of ['light', 'dark'] as const) {
   test(`the cluster is saved as a picture, in the colors of the ${theme} theme`, async ({
@@ -181,19 +194,23 @@ for (const theme of ['light', 'dark'] as const) {
     const { name, content } = await savedPicture(page);
     expect(name).toBe('leader-crash.png');
     const size = sizeOf(content);
-    const stage = await page.locator('svg[aria-label="The cluster"]').boundingBox();
-    expect(size).toMatchObject(twice(stage ?? size));
     const found = await colors(page, content, size);
-    expect(found[0]).toBe(await style(page, 'main', 'background-color'));
+    const ground = await style(page, 'main', 'background-color');
+    expect(found[0]).toBe(ground);
     expect(found).toContain(await style(page, 'circle.leader', 'fill'));
 
-    // The name of the leader stands before its disk.
-    const label = await page.locator('[data-state="leader"] .name').boundingBox();
-    if (stage === null || label === null) throw new Error('the leader has no name');
-    const x = Math.round((label.x - stage.x) * 2);
-    const y = Math.round((label.y - stage.y) * 2);
-    const inLabel = await colors(page, content, { x, y, ...twice(label) });
-    expect(inLabel).toContain(await style(page, '[data-state="leader"] .name', 'fill'));
+    const label = '[data-state="leader"] .name';
+    expect(await colorsAt(page, content, label)).toContain(await style(page, label, 'fill'));
+    const ink = await style(page, 'main', 'color');
+    for (const text of ['[data-present]', '[data-log="1"] .name'])
+      expect(await colorsAt(page, content, text), text).toContain(ink);
+
+    // The leader's glow is lighter than the stage, or invisible.
+    const disk = await partOf(page, 'circle.leader');
+    const beside = { x: disk.x - 8, y: disk.y + disk.height / 2 - 40, width: 4, height: 4 };
+    const [glow = ''] = await colors(page, content, beside);
+    const blueOf = (color: string): number => Number(/(\d+)\)/.exec(color)?.[1]);
+    expect(blueOf(glow)).toBeGreaterThanOrEqual(blueOf(ground));
   });
 }
 
@@ -232,6 +249,21 @@ test('requests and charts are saved as a picture, too', async ({ page }) => {
   }
 });
 
+test('a comparison is saved as a picture, with its dots', async ({ page }) => {
+  await open(page);
+  await drop(page, 'small.toml', SMALL.replace('60s', '1s'));
+  await command(page, 'Compare two variants');
+  await share(page);
+  const dot = page.locator('section[aria-busy="false"] .dot').first();
+  await dot.evaluate((element) => element.scrollIntoView({ block: 'center' }));
+  const { content } = await savedPicture(page);
+
+  const ground = await style(page, 'main', 'background-color');
+  const [color] = await colorsAt(page, content, 'main .dot');
+  // Black is what lies outside the picture.
+  expect([ground, 'rgb(0, 0, 0)']).not.toContain(color);
+});
+
 test('a link opens the same view, and a sequence is saved as a picture, too', async ({ page }) => {
   const sequence = page.getByRole('group', { name: /^Sequence, / });
   // The name that older links use.
@@ -247,10 +279,7 @@ test('a link opens the same view, and a sequence is saved as a picture, too', as
   expect(await clipboard(page)).toContain('?embed&view=sequence#s1=');
 
   const { content } = await savedPicture(page);
-  const size = sizeOf(content);
-  const canvas = await sequence.locator('canvas').boundingBox();
-  expect(size).toMatchObject(twice(canvas ?? size));
-  const found = await colors(page, content, size);
+  const found = await colorsAt(page, content, 'main canvas');
   expect(found[0]).toBe(await style(page, 'main', 'background-color'));
   // The other colors are those of text, lines, and the arrows of each term.
   expect(found.length).toBe(12);

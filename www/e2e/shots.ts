@@ -58,10 +58,11 @@ const STATES: Record<string, (page: Page) => Promise<unknown>> = {
   why: (page) => page.keyboard.press('w'),
   checks: (page) => page.locator('[data-status]').click(),
   client: (page) => page.keyboard.press('Shift+1'),
-  sequence: async (page) => {
+  logs: async (page) => {
     await page.keyboard.press('Escape');
     await page.keyboard.press('v');
   },
+  sequence: (page) => page.keyboard.press('v'),
   requests: (page) => page.keyboard.press('v'),
   charts: (page) => page.keyboard.press('v'),
   summary: (page) => page.keyboard.press('v'),
@@ -105,7 +106,7 @@ const GUIDE: Record<string, (page: Page) => Promise<unknown>> = {
   },
   sequence: async (page) => {
     await nextLeader(page);
-    await page.keyboard.press('v');
+    for (const _ of ['logs', 'sequence']) await page.keyboard.press('v');
   },
 };
 

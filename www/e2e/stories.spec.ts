@@ -293,7 +293,7 @@ test('a lesson has its steps where a story has them', async ({ page }) => {
 });
 
 test('a recovery shows no idle client and no alert, and Enter goes on', async ({ page }) => {
-  await open(page, '?scenario=another-life');
+  await open(page, '?scenario=another-life&view=cluster');
   await button(page, 'Go to the recovery').click();
   await expect(current(page)).toContainText('reads its disk');
   await expect(page.locator('[data-client], [data-status="warn"]')).toHaveCount(0);

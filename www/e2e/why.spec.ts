@@ -293,7 +293,7 @@ test('repetitions are one row, and the fault that started them stands above the 
 
 test('the chain is drawn in Sequence only while the answer is open', async ({ page }) => {
   await elect(page);
-  await page.keyboard.press('v');
+  for (const _ of ['logs', 'sequence']) await page.keyboard.press('v');
   await expect(page.locator('[data-drawn]')).toHaveAttribute('data-arrows', /^[1-9]/);
 
   const drawn = (): Promise<string> =>

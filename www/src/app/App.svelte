@@ -21,6 +21,7 @@ import { liveToken } from '../state/share/recordings';
 import { FIRST_SCREEN } from '../state/share/source-scenario';
 import { flat, phone } from '../ui/phone';
 import EntryFlights from '../views/EntryFlights.svelte';
+import LogsView from '../views/logs/LogsView.svelte';
 import Caption from '../views/stage/Caption.svelte';
 import Changes from '../views/stage/Changes.svelte';
 import FittedStage from '../views/stage/FittedStage.svelte';
@@ -128,7 +129,7 @@ const isComparing = $derived(views.shown === 'compare');
 const hasSmallSwitch = $derived(isPanelOpen || inLesson || flat.current);
 /** The width of the view switch in pixels, which depends on the views that it lists. */
 const switchWidth = $derived(
-  session.shown.trace ? 184 : (offersSummary ? 444 : 352) + (views.offersCompare ? 88 : 0),
+  session.shown.trace ? 224 : (offersSummary ? 456 : 372) + (views.offersCompare ? 88 : 0),
 );
 /** Whether the view is about one moment. A recording's list is so only once a command is chosen. */
 const isAboutMoment = $derived(
@@ -142,12 +143,14 @@ const hasCaption = $derived(
 const hasOffers = $derived(!isLoading && !inLesson && !tool.fault && !presenting.isOn);
 const isSmall = $derived(phone.current || flat.current);
 const isAboutLogs = $derived(
-  (panel.shown === 'story' && views.shown === 'cluster') ||
-    (lessons.step?.logs === true && panel.shown !== 'logs' && !(flat.current && brief)),
+  (panel.shown === 'story' && views.showsServers) ||
+    (lessons.step?.logs === true && !(flat.current && brief)),
 );
 const showsTable = $derived(Boolean(session.shown.stage?.table) && !isPanelOpen && !flat.current);
 /** Small screens have room for the logs only while a text is about them. */
-const showsLogs = $derived(isAboutLogs || (!isComparing && (!isSmall || showsTable)));
+const showsStrip = $derived(
+  views.shown !== 'logs' && (isAboutLogs || (!isComparing && (!isSmall || showsTable))),
+);
 /**
  * Whether the logs are drawn with their cluster, above or beside the text, as small screens need.
  */
@@ -190,11 +193,11 @@ const columnWidth = $derived.by(() => {
 });
 /** How much of each edge of the stage is covered by panels, lessons and logs, in pixels. */
 const covered = $derived.by(() => {
-  const logs = logsOnStage ? logsHeight : 0;
+  const logs = logsOnStage && showsStrip ? logsHeight : 0;
   if (sheets.current) {
     const cardHeight = inLesson ? lessonHeight : offerHeight;
     // The sheet of a long step takes room from the logs, so that the cluster stays put.
-    const panelSheet = story.isShown && logsOnStage ? sheetHeight : panelHeight;
+    const panelSheet = story.isShown && logsOnStage && showsStrip ? sheetHeight : panelHeight;
     const sheet = isPanelOpen ? panelSheet : cardHeight;
     const bottom = Math.min(sheet, maxCovered) + logs;
     const captionRoom = aboveLesson || (phone.current && needsAttention) ? captionHeight : 0;
@@ -214,6 +217,15 @@ const covered = $derived.by(() => {
 });
 
 const narrow = $derived(phone.current || covered.bottom > 0);
+
+const hasSwitch = $derived(
+  !offersLesson &&
+    !presenting.isOn &&
+    !phone.current &&
+    covered.bottom === 0 &&
+    !brief &&
+    !(flat.current && (isPanelOpen || inLesson)),
+);
 
 let hasBegun = $state(false);
 tickWhile(() => hasBegun && playback.playing, {
@@ -303,18 +315,22 @@ function releaseFocus(event: MouseEvent): void {
   {:else if isLoading}
     <Loading inset={covered} {narrow} isFirstVisit={awaitsOffer} />
   {:else if !atHome}
-    {#if views.shown === 'cluster'}
-      <FittedStage
-        {page}
-        fits={logsOnStage ? 'ring' : undefined}
-        inset={covered}
-        {narrow}
-        explains={explained === 'timer' && !isPanelOpen}
-      />
+    {#if views.showsServers}
+      {#if views.shown === 'logs'}
+        <div class={['view logs', { told: story.isShown }]}><LogsView {hasSwitch} /></div>
+      {:else}
+        <FittedStage
+          {page}
+          fits={logsOnStage ? 'ring' : undefined}
+          inset={covered}
+          {narrow}
+          explains={explained === 'timer' && !isPanelOpen}
+        />
+        <Changes />
+      {/if}
       {#if lessons.picture.marks.length > 0}
         <Marks selectors={lessons.picture.marks} />
       {/if}
-      <Changes />
       {#if session.actions.actOnCluster && session.shown.isReplay}
         {#await import('../features/summary/LiveWrite.svelte') then { default: LiveWrite }}
           <LiveWrite />
@@ -335,17 +351,12 @@ function releaseFocus(event: MouseEvent): void {
     {#if hasOffers && covered.bottom === 0 && !phone.current}
       <Offers />
     {/if}
-    {#if !offersLesson &&
-      !presenting.isOn &&
-      !phone.current &&
-      covered.bottom === 0 &&
-      !brief &&
-      !(flat.current && (isPanelOpen || inLesson))}
+    {#if hasSwitch}
       <div class="switch">
         <ViewSwitch {offersSummary} small={hasSmallSwitch} />
       </div>
     {/if}
-    {#if logsOnStage}
+    {#if logsOnStage && showsStrip}
       <div
         class={['strip', { crowded: flat.current && session.shown.nodes.length > 3 }]}
         bind:clientHeight={logsHeight}
@@ -376,7 +387,7 @@ function releaseFocus(event: MouseEvent): void {
     {#if hasOffers && phone.current && !isPanelOpen && !offersLesson}
       <Offers />
     {/if}
-    {#if showsLogs && !logsOnStage}
+    {#if showsStrip && !logsOnStage}
       <div style:margin-right="{columnWidth}px"><LogStrip explains={explained === 'entry'} /></div>
     {/if}
     {#if !presenting.isOn && !hidesTime}
@@ -485,6 +496,10 @@ main.has-column {
   top: 0;
   bottom: var(--bottom);
 }
+/* During steps, the caption is mostly empty. The legend has its place, and gives way to it. */
+.view.logs.told {
+  bottom: var(--bottom);
+}
 footer {
   display: grid;
   grid-template-columns: minmax(0, 1fr);
@@ -546,6 +561,9 @@ footer.loading {
 }
 /* Leave room for the button at the left. The caption stays centered only on a wide stage. */
 @media (min-width: 700px) {
+  main:has(.caption > :global(*), :global(.offer)) .told :global([data-legend]) {
+    visibility: hidden;
+  }
   main:has(:global(.offer)) .caption {
     padding-inline: 164px clamp(0px, 100% - var(--left) - var(--right) - 640px, 164px);
   }

@@ -140,7 +140,7 @@ $effect(() => {
   height: auto;
   max-height: none;
 }
-:global(.sheets) .panel:is([data-panel="logs"], [data-panel="about"]):not(.tall) {
+:global(.sheets) .panel[data-panel="about"]:not(.tall) {
   height: auto;
   max-height: var(--sheet);
 }

@@ -68,7 +68,10 @@ export class Page {
   readonly commands = commandTable(this.session);
   readonly lessons = new Lessons(this.session);
   readonly panel = new Panel(this.session);
-  readonly views = new Views(this.session.shown);
+  readonly views: Views = new Views(this.session.shown, () =>
+    // A lesson in such a scenario's run speaks of the ring.
+    this.lessons.lesson ? undefined : this.scenarios.sourceScenario,
+  );
   readonly story = new Story(this.session, this.panel);
   readonly subject = new Subject(this.session.shown, this.story);
   readonly walkthroughs = new WalkthroughController(
@@ -184,7 +187,7 @@ export class Page {
    * instead.
    */
   readonly embedsStory = $derived(
-    this.views.shown === 'cluster' && (this.story.written?.run ?? 'changed') !== 'changed',
+    this.views.showsServers && (this.story.written?.run ?? 'changed') !== 'changed',
   );
 
   constructor() {
@@ -212,7 +215,7 @@ export class Page {
     });
 
     $effect(() => {
-      if (session.shown.trace) untrack(() => views.show(views.shown));
+      if (session.shown.trace) untrack(() => views.dropUnoffered());
     });
 
     $effect(() => {
@@ -228,7 +231,13 @@ export class Page {
     // Show the cluster when a lesson begins, since its text is about that. A resumed lesson keeps
     // its link's view.
     $effect(() => {
-      if (lessons.lesson && !lessons.isResumed) untrack(() => views.show('cluster'));
+      if (lessons.lesson && !lessons.isResumed) untrack(() => views.showUsual());
+    });
+
+    // Links are cut by drawing across them, and only the ring has any.
+    $effect(() => {
+      if (this.tool.fault?.id === 'cut' && untrack(() => views.shown) === 'logs')
+        untrack(() => views.show('cluster'));
     });
 
     $effect(() => {
@@ -275,7 +284,7 @@ export class Page {
   async openNewCluster(servers: number): Promise<void> {
     if (!(await this.scenarios.openNewCluster(servers))) return;
     this.panel.close();
-    this.views.show('cluster');
+    this.views.showServers();
   }
 
   /** Opens a panel that needs a simulation. A run that is only shown gives way to a new cluster. */
@@ -286,13 +295,14 @@ export class Page {
   }
 
   /**
-   * Opens a built-in scenario with its story, which is about the cluster, or else with its
-   * description.
+   * Opens a built-in scenario with its story, in the view that this was written for, or else with
+   * its description.
    */
   async openScenario(id: string, { keepsView = false } = {}): Promise<void> {
     if (!(await this.scenarios.openBuiltIn(id))) return;
-    if (!this.session.shown.hasStory) this.panel.open('about');
-    else if (!keepsView) this.views.show('cluster');
+    const { hasStory } = this.session.shown;
+    if (!hasStory) this.panel.open('about');
+    if (!keepsView && (hasStory || this.views.showsServers)) this.views.showUsual();
   }
 
   /** Opens the first screen's run anew, and begins the tour in it. */
@@ -321,7 +331,7 @@ export class Page {
   async #showCluster(): Promise<void> {
     this.scenarios.dismiss();
     this.panel.clear();
-    this.views.show('cluster');
+    this.views.showUsual();
     await tick();
   }
 

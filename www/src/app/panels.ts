@@ -16,7 +16,6 @@ import Branches from '../features/panels/Branches.svelte';
 import Events from '../features/panels/Events.svelte';
 import FindFailure from '../features/panels/FindFailure.svelte';
 import InjectedBugs from '../features/panels/InjectedBugs.svelte';
-import Logs from '../features/panels/Logs.svelte';
 import Messages from '../features/panels/Messages.svelte';
 import Settings from '../features/panels/Settings.svelte';
 import Share from '../features/panels/Share.svelte';
@@ -46,6 +45,5 @@ export const PANELS: Record<PanelId, Component> = {
   bugs: InjectedBugs,
   failure: FindFailure,
   rule: WriteRule,
-  logs: Logs,
   home: Home,
 };

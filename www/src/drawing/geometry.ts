@@ -606,7 +606,7 @@ export const areaPath = (places: readonly Point[]): string =>
   places.length === 0 ? '' : `M${places.map(({ x, y }) => `${x} ${y}`).join('L')}Z`;
 
 /** Colors repeat after this many terms. */
-export const TERM_COLORS = 7;
+export const TERM_COLORS = 8;
 export const termClass = (term: number): string =>
   term === 0 ? 'term-0' : `term-${((term - 1) % TERM_COLORS) + 1}`;
 

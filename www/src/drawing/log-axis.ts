@@ -30,7 +30,8 @@ const FOLD_COLUMNS = 3;
 const FOLD_COLUMNS_WITH_BAR = 5;
 /** A log that ends this near to the others needs no break. */
 const MAX_LEAD_WITHOUT_BREAK = 4;
-/** The average width of a letter of a label, in pixels. */
+/** The size of the strip's labels, and the average width of one of their letters, in pixels. */
+const FONT_SIZE = 12;
 const LETTER_WIDTH = 6.2;
 /** The width that a label needs in addition to its text. */
 const LABEL_PADDING = { min: 4, normal: 12, file: 20 };
@@ -54,6 +55,8 @@ const fractionOfFold = ({ start, length }: Spread, nth: number, count: number): 
 export interface LogAxis {
   left: number;
   hasCommands: boolean;
+  /** The size of the labels in cells and bars, if it isn't the strip's. */
+  fontSize?: number;
   /** The entries after `lastFolded`, up to `lastCell`, have cells. */
   lastFolded: number;
   lastCell: number;
@@ -276,6 +279,9 @@ export const textWidth = (text: string): number => text.length * LETTER_WIDTH;
 export const fitting = (width: number, ...texts: string[]): string =>
   texts.find((text) => textWidth(text) + LABEL_PADDING.min <= width) ?? '';
 
+/** Returns how many times larger than in the strip the labels on an axis are. */
+export const textScale = ({ fontSize = FONT_SIZE }: LogAxis): number => fontSize / FONT_SIZE;
+
 /**
  * Returns the width from `x` to the end of `index`. It has a minimum, or a few folded entries would
  * vanish.
@@ -291,11 +297,14 @@ export interface Cell extends EntriesView {
   folded: boolean;
 }
 
+/** What decides the cells of a row, or of the entries in a message. */
+type Content = Pick<LogRow, 'bars' | 'entries' | 'commit'>;
+
 /** Returns the last index that a row's bars cover, or 0 without bars. */
-const lastInBars = ({ bars }: LogRow): number => Math.max(0, ...bars.map(({ last }) => last));
+const lastInBars = ({ bars }: Content): number => Math.max(0, ...bars.map(({ last }) => last));
 
 /** Lays out a row's entries from left to right. Folds leave out what a bar already covers. */
-export function placeCells(row: LogRow, axis: LogAxis): Cell[] {
+export function placeCells(row: Content, axis: LogAxis): Cell[] {
   const barsEnd = lastInBars(row);
 
   // Split the fold at the commit index, whose line would otherwise cross its text.
@@ -325,7 +334,7 @@ function placeCell(entries: EntriesView, axis: LogAxis): Cell {
 }
 
 /** Returns a cell for each of the row's entries in a range, which includes both ends. */
-function placeEntries(row: LogRow, axis: LogAxis, from: number, to: number): Cell[] {
+function placeEntries(row: Content, axis: LogAxis, from: number, to: number): Cell[] {
   return row.entries.flatMap((group) => {
     const first = Math.max(group.first, from);
     const length = Math.max(0, Math.min(group.last, to) - first + 1);
@@ -336,7 +345,7 @@ function placeEntries(row: LogRow, axis: LogAxis, from: number, to: number): Cel
 }
 
 /** Returns one cell for all of the row's entries in a range, or no cell if it has none there. */
-function placeFold(row: LogRow, axis: LogAxis, from: number, to: number): Cell[] {
+function placeFold(row: Content, axis: LogAxis, from: number, to: number): Cell[] {
   const groups = row.entries.filter(({ first, last }) => last >= from && first <= to);
   const firstGroup = groups[0];
   const lastGroup = groups.at(-1);
@@ -346,7 +355,8 @@ function placeFold(row: LogRow, axis: LogAxis, from: number, to: number): Cell[]
   const last = Math.min(to, lastGroup.last);
   const look = groups.every((group) => group.look === firstGroup.look) ? firstGroup.look : 'stored';
   const differs = groups.some((group) => group.differs);
-  const cell = placeCell({ first, last, term: 0, look, differs }, axis);
+  const term = groups.every((group) => group.term === firstGroup.term) ? firstGroup.term : 0;
+  const cell = placeCell({ first, last, term, look, differs }, axis);
 
   // A few entries after a long snapshot take the room for their label from its bar.
   const barsEnd = lastInBars(row);
@@ -360,7 +370,7 @@ function placeFold(row: LogRow, axis: LogAxis, from: number, to: number): Cell[]
   const range = first === last ? `${last}` : `${first} to ${last}`;
   const fullText = look === 'skipped' ? `${range} skipped` : range;
   const texts = [fullText, range, `to ${last}`, range.replace(' to ', '–'), `${last}`];
-  return [{ ...cell, text: fitting(cell.width, ...texts), folded: true }];
+  return [{ ...cell, text: fitting(cell.width / textScale(axis), ...texts), folded: true }];
 }
 
 export interface Bar extends BarView {
@@ -382,20 +392,21 @@ export function placeBars(
   /** Returns descriptions of a bar's content for its label, the preferred one first. */
   describeContent?: (bar: BarView) => readonly string[],
 ): Bar[] {
+  const scale = textScale(axis);
   return row.bars.map((bar) => {
     const { first, last, label, short, look } = bar;
     const x = first <= 1 ? axis.left : axis.end(first - 1);
     const nextCellX = cells.find((cell) => cell.first > last)?.x ?? Number.POSITIVE_INFINITY;
     const rangeWidth = Math.min(widthTo(last, x, axis), Math.max(GAP, nextCellX - GAP - x));
-    const width = look === 'file' ? textWidth(label) + LABEL_PADDING.file : rangeWidth;
+    const width = look === 'file' ? textWidth(label) * scale + LABEL_PADDING.file : rangeWidth;
 
     const contents = describeContent?.(bar) ?? [];
     const texts = [...contents.map((content) => `${label}: ${content}`), label, short];
     const free = Math.min(x + width, cells[0]?.x ?? Number.POSITIVE_INFINITY);
     const text =
       look === 'foreign'
-        ? fitting(width - INDEX_WIDTH - LABEL_PADDING.normal, ...texts)
-        : fitting(free - x, ...texts, `to ${last}`, `${last}`);
+        ? fitting(width / scale - INDEX_WIDTH - LABEL_PADDING.normal, ...texts)
+        : fitting((free - x) / scale, ...texts, `to ${last}`, `${last}`);
     return { ...bar, x, width, text, free };
   });
 }

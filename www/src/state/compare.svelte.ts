@@ -95,7 +95,7 @@ export class Compare {
         // Clear the changes, because they may name servers and faults that the new scenario lacks.
         this.#fillForm([], []);
         this.#changes = [];
-        if (session.shown.opened > 1 && views.shown === 'compare') views.show('cluster');
+        if (session.shown.opened > 1 && views.shown === 'compare') views.showUsual();
       });
     });
 
@@ -338,7 +338,7 @@ export class Compare {
       if (!('encodedRun' in report)) throw new Error('error' in report ? report.error : '');
       // Add a history entry, so that Back leads to the comparison.
       history.pushState(history.state, '');
-      views.show('cluster');
+      views.showUsual();
 
       const before = session.branches.list;
       await session.openComparedRun(report.encodedRun, name);

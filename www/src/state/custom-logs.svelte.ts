@@ -74,19 +74,19 @@ export class CustomLogs {
   }
 
   /** Opens the panel, with the run from its table. */
-  async open(): Promise<void> {
+  async open({ keepsView = false } = {}): Promise<void> {
     const { session, panel, views } = this;
     const isPlayable = this.answers?.possible === true;
     await this.type(isPlayable ? this.text : (this.#runTable ?? EXAMPLES[0].text));
     if (session.shown.hasStory) await this.startOver();
     panel.close();
     panel.open('table');
-    views.show('cluster');
+    if (!keepsView) views.showUsual();
   }
 
   /** Opens the panel with this text. If it can't be played, the run is that of another table. */
   async openWith(text: string): Promise<void> {
-    await this.open();
+    await this.open({ keepsView: true });
     await this.type(text);
   }
 

@@ -59,7 +59,7 @@ export class Incidents {
         this.filter = undefined;
         this.#caption = undefined;
         if (isFile) views.show('summary');
-        else if (wasFile && views.shown === 'summary') views.show('cluster');
+        else if (wasFile && views.shown === 'summary') views.showUsual();
         wasFile = isFile;
       });
     });
@@ -97,7 +97,7 @@ export class Incidents {
   };
 
   async showSteps({ title, steps }: IncidentView): Promise<void> {
-    this.views.show('cluster');
+    this.views.showServers();
     const storySteps = steps.map(({ time, title, text, server }) => ({
       position: 0,
       step: { title, text, mark: server == null ? [] : [`n${server}`] },

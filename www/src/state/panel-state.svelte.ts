@@ -30,8 +30,6 @@ export type PanelId =
   | 'failure'
   /** The reader's own version of one of Raft's rules. */
   | 'rule'
-  /** The servers' logs, for phones, which have no space for them below the cluster. */
-  | 'logs'
   /** The list of all chapters. It takes the whole stage. */
   | 'home';
 
@@ -85,7 +83,6 @@ const TRACE_PANELS: readonly PanelId[] = [
   'checks',
   'messages',
   'share',
-  'logs',
   'home',
 ];
 /** The panels that work for a recording that is only observed. */
@@ -96,7 +93,6 @@ const OBSERVED_PANELS: readonly PanelId[] = [
   'events',
   'messages',
   'share',
-  'logs',
   'home',
 ];
 const WIDE_PANELS: readonly (PanelId | undefined)[] = [

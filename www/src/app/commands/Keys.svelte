@@ -35,7 +35,7 @@ const keys = [
         <b>leader</b>. Colors stand for terms, and the number always stands beside them. A dashed
         circle is down, a dotted one has no vote.
         {phone.current
-          ? 'Logs, in the menu at the top right, shows all logs'
+          ? 'The view Logs, in the menu at the top right, shows all logs'
           : 'Below the stage are all logs'}: entries left of the upright line are committed, hollow
         ones are stored, dashed ones are not stored yet.
       </p>

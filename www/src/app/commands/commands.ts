@@ -27,7 +27,6 @@ import Plug from '@lucide/svelte/icons/plug';
 import Plus from '@lucide/svelte/icons/plus';
 import Presentation from '@lucide/svelte/icons/presentation';
 import Radar from '@lucide/svelte/icons/radar';
-import Rows from '@lucide/svelte/icons/rows-3';
 import Scale from '@lucide/svelte/icons/scale';
 import Search from '@lucide/svelte/icons/search';
 import Share from '@lucide/svelte/icons/share';
@@ -158,7 +157,6 @@ const COMMANDS: readonly Command[] = [
   panelCommand('edit', 'Edit as text', FileCode, {
     keywords: 'editor write a scenario story step toml file',
   }),
-  panelCommand('logs', 'Logs', Rows, { keywords: 'entries of all servers' }),
   {
     id: 'open',
     name: 'Open file',
@@ -448,7 +446,7 @@ const COMMANDS: readonly Command[] = [
     tip: 'From this moment on, anything can be tried',
     keywords: 'recording what if',
     run: ({ session, views }) => {
-      if (views.shown === 'summary' || views.shown === 'compare') views.show('cluster');
+      if (views.shown === 'summary' || views.shown === 'compare') views.showUsual();
       return session.actions.act({ do: 'simulate' });
     },
     isDisabled: ({ session }) => !session.shown.isReplay,
@@ -485,7 +483,8 @@ const COMMANDS: readonly Command[] = [
       name: `Show ${name}`,
       icon: Activity,
       keywords: {
-        cluster: 'drawing',
+        cluster: 'drawing ring',
+        logs: 'entries of all servers',
         sequence: 'space-time diagram',
         requests: 'clients history order contradictions',
         charts: 'over time metrics',
@@ -612,7 +611,7 @@ const SHOWING_COMMANDS: readonly string[] = [
   ...['find', 'open', 'share', 'home', 'start-over', 'reopen'],
   ...['next-step', 'play', 'back', 'forward', 'back-20', 'forward-20', 'start', 'end'],
   ...['next-on-server', 'previous-on-server', 'skip-idle', 'slower', 'faster', 'fastest'],
-  ...['zoom-in', 'zoom-out', 'show-all', 'events', 'messages', 'logs'],
+  ...['zoom-in', 'zoom-out', 'show-all', 'events', 'messages', 'view-logs'],
   ...['view-cluster', 'view-sequence', 'next-view', 'present', 'theme', 'help'],
   ...['manual', 'source-code', 'start-from-logs', 'start-tour', 'continue-tour'],
 ];

@@ -4,6 +4,7 @@ import { formatTime } from '../../drawing/format';
  * The content of an embedded frame without a story: the cluster or another view, and a timeline.
  */
 import { getPage } from '../../state/context';
+import LogsView from '../../views/logs/LogsView.svelte';
 import Loading from '../../views/stage/Loading.svelte';
 import Problem from '../../views/stage/Problem.svelte';
 import Stage from '../../views/stage/Stage.svelte';
@@ -37,6 +38,8 @@ function onkeydown(event: KeyboardEvent): void {
     <h1 class="visually-hidden">{page.title}</h1>
     {#if page.views.shown === 'cluster'}
       <Stage {page} {inset} narrow />
+    {:else if page.views.shown === 'logs'}
+      <div class="view" inert><LogsView /></div>
     {:else}
       <div class="view"><View /></div>
     {/if}

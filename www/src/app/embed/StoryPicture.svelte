@@ -5,6 +5,7 @@
  */
 import { getPage } from '../../state/context';
 import EntryFlights from '../../views/EntryFlights.svelte';
+import LogsView from '../../views/logs/LogsView.svelte';
 import FittedStage from '../../views/stage/FittedStage.svelte';
 import LogStrip from '../../views/time/LogStrip.svelte';
 
@@ -17,8 +18,12 @@ const inset = { left: 0, right: 0, top: 0, bottom: 1 };
 </script>
 
 <main aria-label="Cluster" aria-busy={page.inputs.isBusy}>
-  <div class="cluster" inert><FittedStage {page} {inset} narrow fits="caches" /></div>
-  <div class="logs" inert><LogStrip /></div>
+  {#if page.views.shown === 'logs'}
+    <div class="cluster" inert><LogsView /></div>
+  {:else}
+    <div class="cluster" inert><FittedStage {page} {inset} narrow fits="caches" /></div>
+    <div class="logs" inert><LogStrip /></div>
+  {/if}
   <EntryFlights />
 </main>
 

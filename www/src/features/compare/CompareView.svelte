@@ -59,7 +59,7 @@ async function share(): Promise<void> {
       {#if setup?.question}
         <p class="soft question">{setup.question}</p>
       {/if}
-      <h2 class="title" aria-live="polite" data-picture>
+      <h2 class="title" aria-live="polite">
         {report?.headline ?? (compare.isEditing ? 'What do you want to compare?' : 'Comparing…')}
       </h2>
       <p class="soft">{report?.about ?? ''} A dot is one run: click it to watch.</p>

@@ -37,8 +37,8 @@ onMount(() => {
   };
 });
 $effect(() => {
-  // A new run opens in the view Cluster, whichever view the last one had.
-  if (session.shown.opened !== opened && !session.shown.recording) page.views.show('cluster');
+  // A new run opens in its usual view, whichever view the last one had.
+  if (session.shown.opened !== opened && !session.shown.recording) page.views.showUsual();
   if (
     session.shown.opened !== opened ||
     (session.feedback.problem && session.feedback.problem !== problem)

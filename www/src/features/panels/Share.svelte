@@ -12,7 +12,7 @@ import { traceJsonLines } from '../../state/share/event-log';
 import { copy, save, saveToml, stem } from '../../state/share/files';
 import { frameCode } from '../../state/share/frame';
 import { saveTrace } from '../../state/share/open-trace';
-import { findPicture, toPng } from '../../state/share/picture';
+import { toPng } from '../../state/share/picture';
 import PanelBody from '../../ui/PanelBody.svelte';
 import PanelHeader from '../../views/PanelHeader.svelte';
 import SaveAsTest from './SaveAsTest.svelte';
@@ -49,10 +49,16 @@ async function embed(): Promise<string> {
     ? `Copied. It points to ${location.host}, which only you can open. To publish it, host the playground first and copy the code there.`
     : 'Copied';
 }
+/** Returns the title of the step, or else the sentence for which a small stage has no room. */
+function missingCaption(): string {
+  if (!page.views.showsServers) return '';
+  const isOnStage = document.querySelector('main [data-present]') !== null;
+  return page.story.present?.step.title ?? (isOnStage ? '' : (page.event?.caption ?? ''));
+}
 async function picture(): Promise<string> {
-  const shown = findPicture();
-  if (shown.length === 0) throw new Error('This view is a table. Choose one that is drawn.');
-  save(`${scenarios.stem}.png`, await toPng(shown));
+  const stage = document.querySelector('main');
+  if (stage === null) return '';
+  save(`${scenarios.stem}.png`, await toPng(stage, missingCaption()));
   return 'Saved';
 }
 async function events(): Promise<string> {
@@ -151,7 +157,7 @@ async function open(): Promise<void> {
   {@render row(
     'picture',
     'Picture',
-    'What this view shows now, as a PNG.',
+    'What the stage shows now, with the logs and the caption, as a PNG.',
     'Save picture',
     picture,
   )}

@@ -25,7 +25,7 @@ async function listAt(time: number): Promise<void> {
 {:else}
   <section aria-label="Incidents">
     <header>
-      <h2 class="title" data-picture>{summary.title}</h2>
+      <h2 class="title">{summary.title}</h2>
       <p class="soft">
         {summary.about}
         {#if summary.end < session.shown.endTime && !session.shown.recording?.isLive}

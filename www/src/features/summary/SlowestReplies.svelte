@@ -120,7 +120,6 @@ const times = $derived(
         ? ', and commands failed'
         : ''}"
       height={bottom + 24}
-      data-picture
     >
       {#each lines as value (value)}
         <path d="M{LEFT} {y(value)}H{width}" />

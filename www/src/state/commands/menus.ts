@@ -110,7 +110,7 @@ export function moreMenu(page: Page): MenuEntry[] {
   return [
     ...(isSmallScreen
       ? [
-          ...items(page, 'find', 'share', 'logs'),
+          ...items(page, 'find', 'share'),
           { heading: 'View' },
           // As in a narrow window, a simulation has its summary in Find anything.
           ...viewMenu(

@@ -116,7 +116,7 @@ export class Exercises {
 
   #showTask(): void {
     const { panel, views } = this;
-    if (panel.shown === 'home') views.show('cluster');
+    if (panel.shown === 'home') views.showUsual();
     panel.close();
     panel.open('task');
   }

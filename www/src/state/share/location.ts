@@ -51,7 +51,7 @@ export class Locator {
       ...this.session.keptWithoutMoment,
       steps: this.walkthrough.name,
       lesson: this.lessons.place,
-      view: this.views.shown,
+      view: this.views.choice,
     };
   }
 

@@ -313,7 +313,7 @@ export class WalkthroughController implements ActionListener {
     if (playback.isHeld()) return;
     const { offered } = this.#state;
     const ids = offered.includes(action.id) ? offered : [action.id];
-    this.views.show('cluster');
+    this.views.showServers();
     await playback.seek(action.time);
     if (await this.open({ of: 'actions', ids, areOwn: action.byHand })) await this.story.show(0);
   }

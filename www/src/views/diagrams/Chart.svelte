@@ -83,14 +83,14 @@ function ondrag(event: PointerEvent & { currentTarget: HTMLElement }): void {
 
 <figure data-chart={chart.id}>
   <button class="link" data-tip="{chart.help}. Click for a table." onclick={ontable}>
-    <span class="soft" data-picture>{chart.name}</span>
+    <span class="soft">{chart.name}</span>
     <span class="value">
-      <b class={['num', { none: headlineValue == null }]} data-number={chart.id} data-picture>
+      <b class={['num', { none: headlineValue == null }]} data-number={chart.id}>
         {isDown && headlineValue == null
           ? `n${chosen} is down`
           : measureText(headlineValue, chart.unit)}
       </b>
-      <small data-picture>{periodText}</small>
+      <small>{periodText}</small>
     </span>
   </button>
   <div
@@ -101,7 +101,7 @@ function ondrag(event: PointerEvent & { currentTarget: HTMLElement }): void {
     onpointerdown={ondrag}
     onpointermove={ondrag}
   >
-    <svg aria-hidden="true" data-picture>
+    <svg aria-hidden="true">
       <path class="base" d="M0 {height}H{width}" />
       {#each times as { at, text } (text)}
         <path class="tick" d="M{at} {height}v4" />

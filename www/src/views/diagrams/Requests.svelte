@@ -295,7 +295,7 @@ function menu(): MenuEntry[] {
       onpick={seekToReply}
     />
   {:else}
-    <svg class="times" aria-hidden="true" data-picture>
+    <svg class="times" aria-hidden="true">
       {#each times as tick (tick.text)}
         <text x={vertical ? 12 : tick.at} y={vertical ? tick.at + 4 : 14}>{tick.text}</text>
       {/each}
@@ -321,7 +321,6 @@ function menu(): MenuEntry[] {
     >
       <svg
         aria-hidden="true"
-        data-picture
         width={vertical ? breadth : width}
         height={vertical ? height : breadth}
         data-from={Math.round(axis.span.from)}

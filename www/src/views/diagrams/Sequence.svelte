@@ -203,7 +203,6 @@ const summary = $derived(
   >
     <canvas
       bind:this={canvas}
-      data-picture
       aria-hidden="true"
       class={{ axis: hovered === undefined && onAxis(pointer), hit: hovered !== undefined }}
       style:width="{width}px"
@@ -227,7 +226,6 @@ const summary = $derived(
         style:left="{vertical ? across : 28}px"
         style:top="{vertical ? 2 : across}px"
         data-lane={name}
-        data-picture
         onclick={() => select(name, lane)}
       >
         {cutName(name, 60, 16)}

@@ -52,12 +52,11 @@ const labeled = $derived(messages.filter(({ message }) => marked.includes(messag
   height={Math.round(height * ratio)}
   style:width="{width}px"
   style:height="{height}px"
-  data-picture
   data-crowd={messages.length}
   aria-hidden="true"
 ></canvas>
 {#if labeled.length > 0}
-  <svg {width} {height} data-picture aria-hidden="true">
+  <svg {width} {height} aria-hidden="true">
     {#each labeled as { message, at } (message.id)}
       <circle class="ring" cx={at.x} cy={at.y} r={HIT_RADIUS} />
       <text x={at.x} y={at.y - 22}>{shorten(message.label, 24)}</text>

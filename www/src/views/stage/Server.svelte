@@ -42,6 +42,8 @@ interface Props {
   showsAlerts: boolean;
   /** Whether a pre-candidate is called a follower, because the text doesn't explain that term. */
   hidesPreVote: boolean;
+  /** Whether it begins a row of the view Logs, which writes its role and term beside it. */
+  inRow?: boolean;
   tabindex: 0 | -1;
   onclick: () => void;
 }
@@ -63,6 +65,7 @@ let {
   recovering,
   showsAlerts,
   hidesPreVote,
+  inRow = false,
   tabindex,
   onclick,
 }: Props = $props();
@@ -79,13 +82,20 @@ const status = $derived.by(() => {
 });
 const leads = $derived(up && node.role === 'leader');
 const voter = $derived(node.standing === 'voter' || leads);
-const votes = $derived(up && !leads ? node.votes : undefined);
+const votes = $derived(up && !leads && !inRow ? node.votes : undefined);
 const big = $derived(radius > 40);
 const crown = $derived(crownScale(radius));
+const focusGap = $derived.by(() => {
+  if (inRow) return 7;
+  return leads ? 28 * crown : 16;
+});
 const badge = $derived(badgeOf(radius));
 /** The badges of a tiny server stand off its edge, so that they don't cover its name. */
 const rim = $derived(Math.max(radius, 26));
-const ringWidth = $derived(votes ? 9 : 6);
+const ringWidth = $derived.by(() => {
+  if (inRow) return Math.max(2.5, radius / 6);
+  return votes ? 9 : 6;
+});
 /** The word for the server's state. It is empty if a trace doesn't report roles. */
 const role = $derived.by(() => {
   if (recovering) return 'recovering';
@@ -109,6 +119,7 @@ const roleSpacing = $derived.by(() => {
   return radius < 50 ? '-0.06em' : '-0.03em';
 });
 const nameY = $derived.by(() => {
+  if (inRow) return nameSize * 0.36;
   if (votes) return -radius * 0.12;
   if (radius < 20) return 4;
   return (big ? 1 : 0) - raised;
@@ -129,7 +140,9 @@ const timerLeft = $derived(
 );
 /** The width for the name. A long name is first made smaller, and then cut. */
 const nameRoom = $derived(radius * 1.6);
-const nameSize = $derived(Math.max(12, Math.min(radius * 0.47, nameRoom / widthOf(name, 1.05))));
+const nameSize = $derived(
+  Math.max(12, Math.min(radius * (inRow ? 0.75 : 0.47), nameRoom / widthOf(name, 1.05))),
+);
 const lease = $derived(
   leads && selected && node.lease ? share(node.lease.until - time, node.lease.length) : 0,
 );
@@ -194,10 +207,12 @@ const alert = $derived(up && showsAlerts ? node.alerts[0] : undefined);
   onkeydown={press(onclick)}
 >
   {#if selected || marked}
-    <circle class="chosen" r={radius + 11} />
+    <circle class="chosen" r={radius + (inRow ? 5 : 11)} />
   {/if}
-  <circle class="focus" r={radius + (leads ? 28 * crown : 16)} />
-  {#if leads}
+  <circle class="focus" r={radius + focusGap} />
+  {#if leads && inRow}
+    <circle class="leader" r={radius + 1} />
+  {:else if leads}
     <circle class="glow" r={radius * 1.9} fill="url(#glow-{termClass(node.term)})" />
     <circle class="leader" r={radius + 1.5} />
     {#if lease > 0}
@@ -235,7 +250,7 @@ const alert = $derived(up && showsAlerts ? node.alerts[0] : undefined);
   <text class="name" y={nameY} font-size={nameSize}>
     {reported ? cutName(name, nameRoom, nameSize) : name}
   </text>
-  {#if radius > minRoleRadius}
+  {#if radius > minRoleRadius && !inRow}
     <text
       class="role"
       y={votes ? radius * 0.2 : radius * 0.38 - raised}
@@ -254,13 +269,13 @@ const alert = $derived(up && showsAlerts ? node.alerts[0] : undefined);
       <path class="refused" d="M{dot.x - 2.2} {y - 2.2}l4.4 4.4m0-4.4l-4.4 4.4" />
     {/if}
   {/each}
-  {#if up && reported?.includes('term') !== false}
+  {#if up && !inRow && reported?.includes('term') !== false}
     <g transform="translate(0 {Math.max(radius + 1, 19)}) scale({badge.scale})">
       <rect class="badge" x={-badge.width / 2} y="-10" width={badge.width} height="20" rx="10" />
       <text class="term" y="4.3">{big ? 'term ' : ''}{node.term}</text>
     </g>
   {/if}
-  {#if speed}
+  {#if speed && !inRow}
     <g class="speed" transform="translate({-rim * 0.74} {-rim * 0.74})" data-pace={speed}>
       <circle r="12" />
       <path
@@ -270,13 +285,15 @@ const alert = $derived(up && showsAlerts ? node.alerts[0] : undefined);
       />
     </g>
   {/if}
-  {#each faults as { part, word } (part)}
+  {#each inRow ? [] : faults as { part, word } (part)}
     <FaultBadge {part} {word} radius={rim} />
   {/each}
   {#if alert}
     <g
       class="alert {alert.severity}"
-      transform="translate({rim * 0.76} {-rim * 0.76})"
+      transform={inRow
+        ? `translate(${radius * 0.8} ${-radius * 0.8}) scale(0.7)`
+        : `translate(${rim * 0.76} ${-rim * 0.76})`}
       data-badge={alert.name}
     >
       <title>{node.alerts.map((active) => active.caption).join('\n')}</title>

@@ -17,6 +17,7 @@ import {
   type Point,
   type Route,
   routePath,
+  TERM_COLORS,
 } from '../../drawing/geometry';
 import { interpolate } from '../../drawing/interpolate';
 import { hasLabel, readableLabels } from '../../drawing/labels';
@@ -450,7 +451,6 @@ function onkeydown(event: KeyboardEvent): void {
       {height}
       role="group"
       aria-label="The cluster"
-      data-picture
       data-arrows
       class={{
         aiming: fault !== undefined,
@@ -461,7 +461,7 @@ function onkeydown(event: KeyboardEvent): void {
       {...handlers}
     >
       <defs>
-        {#each [0, 1, 2, 3, 4, 5, 6, 7] as term (term)}
+        {#each { length: TERM_COLORS + 1 } as _, term (term)}
           <linearGradient id="tail-term-{term}" class="term-{term}">
             <stop offset="0" class="thin" />
             <stop offset="1" />

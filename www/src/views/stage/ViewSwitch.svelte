@@ -29,3 +29,9 @@ const shown = $derived(views.offered.find(({ id }) => id === views.shown)?.name)
     {/each}
   </div>
 {/if}
+
+<style>
+.choice > button {
+  padding-inline: 8px;
+}
+</style>

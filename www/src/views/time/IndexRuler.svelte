@@ -1,31 +1,54 @@
 <script lang="ts">
 /**
- * The ruler of the log strip in a run from custom logs: the indexes above the cells, and the legend
- * for safe entries.
+ * The ruler above cells that show no indexes: their indexes, and the legend for safe entries.
  */
+import { widthOf } from '../../drawing/fit-text';
 import { GAP, type LogAxis } from '../../drawing/log-axis';
 
-let { axis, hasSafe }: { axis: LogAxis; hasSafe: boolean } = $props();
+interface Props {
+  axis: LogAxis;
+  hasSafe: boolean;
+  /** The indexes that a step is about, which are bold. */
+  marked: readonly number[];
+}
+let { axis, hasSafe, marked }: Props = $props();
 
-const indexes = $derived(
-  Array.from({ length: axis.lastCell - axis.lastFolded }, (_, at) => axis.lastFolded + at + 1),
-);
-const hasNames = $derived(axis.left > 80);
+const indexes = $derived.by(() => {
+  const folds = [...(axis.gaps ?? []), [axis.lastCell + 1, 0] as const];
+  return folds.flatMap(([foldStart], at) => {
+    const after = folds[at - 1]?.[1] ?? axis.lastFolded;
+    return Array.from({ length: foldStart - 1 - after }, (_, offset) => after + offset + 1);
+  });
+});
+const hasNames = $derived(axis.left > (hasSafe ? 120 : 80));
+const size = $derived(axis.fontSize ?? 12);
+const y = $derived(axis.fontSize ? 16 : 10);
+/** Above cells that are too narrow for their indexes, every second one is left out. */
+const hasRoom = (index: number): boolean =>
+  index % 2 === 0 || widthOf(`${index}`, size) + 3 <= axis.end(index) - axis.end(index - 1);
 </script>
 
 {#if hasNames}
-  <text y="10">index</text>
+  <text {y} x={axis.fontSize ? axis.left * 0.375 : 0}>index</text>
 {/if}
-{#each indexes as index (index)}
+{#each indexes.filter(hasRoom) as index (index)}
   {const x = $derived((axis.end(index - 1) + axis.end(index) - GAP) / 2)}
-  <text text-anchor="middle" {x} y="10">{index}</text>
+  <text
+    class={{ bold: marked.includes(index) }}
+    text-anchor="middle"
+    style:font-size="{size}px"
+    {x}
+    {y}
+  >
+    {index}
+  </text>
 {/each}
 {#if hasSafe}
   <text
     class="safe"
     text-anchor="end"
-    x={axis.left - 4}
-    y="10"
+    x={axis.left - (axis.fontSize ? 12 : 4)}
+    {y}
     data-tip="Every future leader has the underlined entries"
   >
     safe
@@ -36,6 +59,10 @@ const hasNames = $derived(axis.left > 80);
 text {
   fill: var(--soft);
   font-size: 12px;
+}
+.bold {
+  fill: var(--ink);
+  font-weight: 700;
 }
 .safe {
   fill: var(--good);

@@ -1,5 +1,5 @@
 <script lang="ts">
-import { cutTo } from '../../drawing/fit-text';
+import { cutTo, widthOf, wrapTo } from '../../drawing/fit-text';
 import { withoutPadding } from '../../drawing/format';
 import { termClass } from '../../drawing/geometry';
 import {
@@ -10,11 +10,12 @@ import {
   type LogAxis,
   placeBars,
   placeCells,
+  textScale,
   textWidth,
 } from '../../drawing/log-axis';
 /**
- * One row of the log strip: cells for entries, and bars for snapshots and other files. It is drawn
- * from y = 0.
+ * One row of logs, in the strip or in the view Logs: cells for entries, and bars for snapshots and
+ * other files. It is drawn from y = 0.
  */
 import type { BarView, LogRow, StageEntry, StageTable } from '../../engine/core';
 import CommandText from '../CommandText.svelte';
@@ -23,6 +24,8 @@ interface Props {
   row: LogRow;
   axis: LogAxis;
   height: number;
+  /** Whether it is in the view Logs. A cell then shows its term, and the ruler has its index. */
+  large: boolean;
   /** The custom logs of the run. A cell then shows its term, and whether it is safe. */
   table: StageTable | undefined;
   /** Whether the row is faded, because no running server uses it. */
@@ -51,6 +54,7 @@ let {
   row,
   axis,
   height,
+  large,
   table,
   pale,
   muted,
@@ -67,19 +71,54 @@ let {
 
 const cells = $derived(placeCells(row, axis));
 const bars = $derived(placeBars(row, cells, axis, holds));
-const baseline = $derived(height / 2 + 4.3);
-const radius = $derived(height < 16 ? 4 : 5);
+const scale = $derived(textScale(axis));
+const baseline = $derived(height / 2 + 4.3 * scale);
+const radius = $derived(Math.min(height < 16 ? 4 : 5, height / 3) + (height > 30 ? 2 : 0));
+
+/** The least size of a large cell that shows a command, and of one that also shows its term. */
+const COMMAND_CELL = { width: 58, twoLines: 36, threeLines: 54 };
+/** The least width of a large cell that says `term 4`, and not just `4`. */
+const WORD_CELL = 76;
+/** How far a large cell's term is above its middle, and its command below. */
+const lift = $derived(height >= COMMAND_CELL.twoLines ? Math.min(13, height / 4.6) : 0);
+
+/** Fits a command into a large cell: in large type, in small type, or in two lines. */
+function fitCommand(command: string, width: number): { lines: string[]; size: number } {
+  const room = width - 12;
+  if (widthOf(command, 12.7 * scale) <= room) return { lines: [command], size: 12 * scale };
+  const [first = '', ...rest] =
+    height >= COMMAND_CELL.threeLines ? wrapTo(command, room, 12.4) : [command];
+  const lines = [first, rest.join(' ')].filter(Boolean);
+  return { lines: lines.map((line) => cutTo(line, room, 12.4)), size: 12 };
+}
 </script>
 
 {#snippet label(x: number, width: number, text: string)}
-  <rect class="label" {x} y="3" {width} height={height - 6} rx="3" />
+  {const tall = $derived(Math.min(height - 6, 24 * scale))}
+  <rect class="label" {x} y={(height - tall) / 2} {width} height={tall} rx="3" />
   <text x={x + width / 2} y={baseline}>{text}</text>
 {/snippet}
 
-<g class={[row.kind, row.tone, { pale, muted, aside, removed, table }]}>
+{#snippet command(x: number, width: number, { term, text, key }: StageEntry)}
+  {const { lines, size } = $derived(fitCommand(withoutPadding(text), width))}
+  {const y = $derived(height / 2 + lift + size / 3 - (lines.length - 1) * 7)}
+  {#if lift > 0}
+    <text class="term" x={x + 7} y={height / 2 - lift + 1}>term {term}</text>
+  {/if}
+  {#each lines as line, at (at)}
+    <text class="command" style:font-size="{size}px" x={x + 7} y={y + at * 14}>
+      <CommandText text={line} {key} />
+    </text>
+  {/each}
+{/snippet}
+
+<g
+  class={[row.kind, row.tone, { large, pale, muted, aside, removed, table }]}
+  style:font-size="{12 * scale}px"
+>
   {#each bars as bar (bar.first)}
     {const { x, width, free, text, percent } = $derived(bar)}
-    {const middle = $derived(free - Math.min(free - x, textWidth(text) + 20) / 2)}
+    {const middle = $derived(free - Math.min(free - x, textWidth(text) * scale + 20) / 2)}
     <!-- A bar with entries on it is a little larger, so that it shows around them. -->
     {const around = $derived(free < x + width ? 2 : 0)}
     <g
@@ -99,12 +138,12 @@ const radius = $derived(height < 16 ? 4 : 5);
       />
       {#if bar.look === 'foreign'}
         {#if text}
-          {@render label(x + 6, textWidth(text) + 6, text)}
+          {@render label(x + 6, textWidth(text) * scale + 6, text)}
         {/if}
-        {const index = $derived(Math.min(INDEX_WIDTH - 6, width - 6))}
+        {const index = $derived(Math.min(INDEX_WIDTH * scale - 6, width - 6))}
         {@render label(x + width - index - Math.min(6, (width - index) / 2), index, `${bar.last}`)}
       {:else}
-        <text x={middle} y={baseline}>{text}</text>
+        <text x={large ? (x + free) / 2 : middle} y={baseline}>{text}</text>
       {/if}
       {#if percent != null}
         <!--
@@ -112,7 +151,7 @@ const radius = $derived(height < 16 ? 4 : 5);
         -->
         <svg class="arrived" {x} width={(width * percent) / 100} {height} aria-hidden="true">
           <rect {width} {height} rx={radius} />
-          <text x={middle - x} y={baseline}>{text}</text>
+          <text x={(large ? (x + free) / 2 : middle) - x} y={baseline}>{text}</text>
         </svg>
       {/if}
     </g>
@@ -125,6 +164,7 @@ const radius = $derived(height < 16 ? 4 : 5);
     {const { x, width, last, folded } = $derived(cell)}
     {const entry = $derived(folded ? undefined : carried?.(last, cell.term))}
     {const over = $derived(!folded && hovered === last)}
+    {const hasCommand = $derived(large && entry !== undefined && width >= COMMAND_CELL.width)}
     <!-- svelte-ignore a11y_no_static_element_interactions -->
     <g
       class={[
@@ -133,7 +173,7 @@ const radius = $derived(height < 16 ? 4 : 5);
         termClass(cell.term),
         {
           folded,
-          committed: !folded && last <= (row.commit ?? 0),
+          committed: (large || !folded) && last <= (row.commit ?? 0),
           differs: cell.differs,
           marked: entry?.isFollowed || (!folded && isMarked(last, cell.term)),
           over,
@@ -144,7 +184,19 @@ const radius = $derived(height < 16 ? 4 : 5);
       onpointerenter={() => (hovered = folded ? undefined : last)}
     >
       <rect class="shape" {x} {width} {height} rx={radius} />
-      {#if entry && axis.hasCommands && !isNarrow(cell)}
+      {#if entry && hasCommand}
+        {@render command(x, width, entry)}
+      {:else if large && !folded && cell.term > 0}
+        {const size = $derived(Math.min(width >= WORD_CELL ? 19 : 22, height / 2, width / 1.8))}
+        <text
+          class="number"
+          style:font-size="{Math.max(12, size)}px"
+          x={x + width / 2}
+          y={height / 2 + Math.max(12, size) * 0.36}
+        >
+          {width >= WORD_CELL ? 'term ' : ''}{cell.term}
+        </text>
+      {:else if !large && entry && axis.hasCommands && !isNarrow(cell)}
         {const indent = $derived(11 + 8 * cell.text.length)}
         <text class="index" x={x + 6} y={baseline}>{cell.text}</text>
         <text class="command" x={x + indent} y={baseline}>
@@ -153,7 +205,7 @@ const radius = $derived(height < 16 ? 4 : 5);
             key={entry.key}
           />
         </text>
-      {:else if table && cell.term > 0}
+      {:else if table && !folded && cell.term > 0}
         <text x={x + width / 2} y={baseline}>
           {fitting(width, `term ${cell.term}`) || cell.term}
         </text>
@@ -163,10 +215,10 @@ const radius = $derived(height < 16 ? 4 : 5);
       {#if !removed &&
         table?.safe &&
         (table.safe[last - 1] === cell.term || last <= (row.commit ?? 0))}
-        <path class="safe" d="M{x + 3} {height - 0.5}h{width - 6}" />
+        <path class="safe" d="M{x + 3} {height - (large ? 4.5 : 0.5)}h{width - 6}" />
       {/if}
       {#if removed || (cell.look === 'skipped' && !folded)}
-        <path class="struck" d="M{x + 4} {height / 2}h{width - 8}" />
+        <path class="struck" d="M{x + 4} {height / 2 + (hasCommand ? lift : 0)}h{width - 8}" />
       {/if}
     </g>
   {/each}
@@ -175,7 +227,9 @@ const radius = $derived(height < 16 ? 4 : 5);
     {const width = $derived(Math.max(GAP, axis.end(needed) - GAP - x))}
     <g class="entry needed" data-needed={needed}>
       <rect class="shape" {x} {width} {height} rx={radius} />
-      <text x={x + width / 2} y={baseline}>{fitting(width, `${needed} needed`, `${needed}`)}</text>
+      <text x={x + width / 2} y={baseline}>
+        {fitting(width / scale, `${needed} needed`, `${needed}`)}
+      </text>
     </g>
   {/if}
   {#if row.applied != null}
@@ -198,6 +252,7 @@ const radius = $derived(height < 16 ? 4 : 5);
   --thick: 1.2;
   --dashes: none;
   --text: var(--ink);
+  font-weight: 500;
 }
 .shape {
   fill: var(--fill);
@@ -207,8 +262,6 @@ const radius = $derived(height < 16 ? 4 : 5);
 }
 text {
   fill: var(--text);
-  font-size: 12px;
-  font-weight: 500;
   text-anchor: middle;
   font-variant-numeric: tabular-nums;
   pointer-events: none;
@@ -222,6 +275,15 @@ text {
   font-weight: 400;
   font-variant-numeric: normal;
   text-anchor: start;
+}
+
+.term {
+  font-size: 12px;
+  font-weight: 400;
+  text-anchor: start;
+}
+.large :is(.command, .number, .bar) {
+  font-weight: 600;
 }
 
 .intact {
@@ -274,6 +336,10 @@ text {
   --outline: var(--edge);
   --thick: 1.5;
 }
+.stored:where(.large *) {
+  --fill: color-mix(in srgb, var(--term) 20%, var(--stage));
+  --thick: 2;
+}
 .stored:where(.committed) {
   --fill: var(--term);
   --outline: none;
@@ -290,11 +356,15 @@ text {
   --fill: var(--ground);
   --thick: 1;
 }
+.stored:where(.large.pale :not(.committed)) {
+  --fill: color-mix(in srgb, var(--term) 10%, var(--stage));
+}
 .skipped {
   --fill: color-mix(in srgb, var(--term) 22%, var(--ground));
   --outline: var(--bad);
 }
-.folded {
+/* A large fold looks like its entries. */
+.folded:where(:not(.large *)) {
   --fill: var(--ground);
   --outline: var(--wire);
   --text: var(--soft);
@@ -345,9 +415,16 @@ text {
   --outline: var(--edge);
   --thick: 3;
 }
+.marked:where(.large *, .large .stored) {
+  --outline: var(--ink);
+  --thick: 3;
+}
 .differs {
   --outline: var(--bad);
   --thick: 1.8;
+}
+.differs:where(.large .marked) {
+  --thick: 3.5;
 }
 .differs:where(.warn *) {
   --outline: var(--warn);
@@ -361,6 +438,8 @@ text {
 
 .applied {
   --text: var(--ink);
+  font-size: 12px;
+  font-weight: 500;
   fill: var(--text);
 }
 .applied:where(.bad *) {

@@ -1,11 +1,33 @@
+<script module lang="ts">
+/** A row with its words. `below` is the line under it. */
+interface LabeledRow {
+  row: Row;
+  name: string;
+  below: string;
+  hasMarks: boolean;
+  isRemoved: boolean;
+}
+
+/** Where the rows are, for what the view Logs draws on top of them. */
+export interface DrawnLogs {
+  servers: { node: NodeView; rows: Placed<LabeledRow>[]; top: number; height: number }[];
+  axis: LogAxis;
+  width: number;
+  height: number;
+  /** Whether each server's height ends with room for a line about its cache. */
+  hasLine: boolean;
+}
+</script>
+
 <script lang="ts">
 /**
- * The log strip below the stage: the logs and snapshots of all servers, aligned by index. With
- * `explains`, it has a legend for dashed entries, for first visitors.
+ * The logs and snapshots of all servers, aligned by index: as a strip below the stage, or `large`
+ * in the view Logs. With `explains`, it has a legend for dashed entries, for first visitors.
  */
+import type { Snippet } from 'svelte';
 import { prefersReducedMotion } from 'svelte/motion';
 import { fly } from 'svelte/transition';
-import { cutName, widthOf } from '../../drawing/fit-text';
+import { cutName, cutTo, widthOf } from '../../drawing/fit-text';
 import { formatCount, roleText, withoutPadding } from '../../drawing/format';
 import {
   commandAxis,
@@ -17,7 +39,8 @@ import {
   textWidth,
   wholeAxis,
 } from '../../drawing/log-axis';
-import { layoutLogs } from '../../drawing/log-layout';
+import { isForeign, largeAxis } from '../../drawing/log-folds';
+import { fillWithLogs, layoutLogs, type Placed } from '../../drawing/log-layout';
 import { termLabel, termLabels, withCluster, withoutOverlaps } from '../../drawing/log-ruler';
 import type { BarView, LogRowKind, NodeView, LogRow as Row, StageEntry } from '../../engine/core';
 import { getPage } from '../../state/context';
@@ -29,8 +52,20 @@ interface Props {
   explains?: boolean;
   /** The height at the strip's bottom that the sheet of a long step covers, in pixels. */
   covered?: number;
+  large?: {
+    /** The height to fill, and the room to leave beside the cells, in pixels. */
+    height: number;
+    left: number;
+    right: number;
+    /** The indexes that need a cell, besides those that a step names. */
+    subject: readonly number[];
+    /** Whether compared entries are outlined, so that no others are. */
+    hasComparison: boolean;
+  };
+  /** Draws on top of the rows. */
+  children?: Snippet<[DrawnLogs]>;
 }
-let { explains = false, covered = 0 }: Props = $props();
+let { explains = false, covered = 0, large, children }: Props = $props();
 const page = getPage();
 const { session, panel, tool, recovery, story, subject, keys, lessons, customLogs } = page;
 const hatch = $props.id();
@@ -43,11 +78,6 @@ const ROW_NAMES: Record<LogRowKind, string> = {
   cache: 'its cache',
 };
 const NAME_SIZE = 14;
-/** The widths of the column of notes. It takes the first that fits, so that it rarely changes. */
-const NOTE_WIDTHS: readonly number[] = [240, 300, 394];
-/** The width that the column of notes needs in addition to its text. */
-const NOTE_PADDING = 26;
-const NOTE_SIZE = 13;
 /** A conflict stays in view until the logs have grown by so many entries. */
 const RECENT = 8;
 
@@ -62,7 +92,7 @@ const nameWidth = $derived(
   ),
 );
 /** Where the cells begin. On wide screens, they line up with the timeline. */
-const left = $derived(narrow ? nameWidth + 10 : 140);
+const left = $derived(large?.left ?? (narrow ? nameWidth + 10 : 140));
 let hovered: number | undefined = $state();
 
 /** In a run from custom logs, the cells show their terms, as the paper's figures do. */
@@ -72,8 +102,6 @@ const table = $derived.by(() => {
   // A story may ask which entries are safe, and doesn't explain their mark.
   return story.isTold && !story.generated ? { ...given, safe: undefined } : given;
 });
-/** Whether the notes at the right have room for a column. The cells of custom logs need less. */
-const hasNotes = $derived(table ? !narrow : width > 820);
 
 /** Returns the word for a server's state, and its tone. An ordinary follower gets no word. */
 function stateOf(node: NodeView): { text: string; tone: string } {
@@ -105,9 +133,7 @@ function withTerm(row: Row): Row {
  * marked as differing, and the note says whether the server can win an election.
  */
 function ofTable(row: Row, node: NodeView): Row {
-  // A story says what is committed, and the cells show the rest.
-  const isTold = story.isTold && !story.generated;
-  if (session.shown.leader) return isTold ? { ...row, note: '' } : row;
+  if (session.shown.leader) return row;
   const note = customLogs.atRest?.rows[node.id - 1]?.election ?? '';
   return { ...withoutConflicts(row), note };
 }
@@ -117,36 +143,44 @@ function withoutConflicts(row: Row): Row {
 }
 
 function isMarked(server: number, index: number, term: number): boolean {
+  if (large?.hasComparison) return false;
   const loss = customLogs.atRest?.loss;
   return subject.marksEntry(server, index) || (loss?.index === index && loss.term === term);
 }
 
-/** A row with its words. `below` is the line under it, which replaces the column of notes. */
-interface LabeledRow {
-  row: Row;
-  name: string;
-  below: string;
-  isRemoved: boolean;
+/** Tells whether a row's note stands below it, because the drawing doesn't say the same. */
+function showsNote(row: Row, node: NodeView, isOneOfSeveral: boolean): boolean {
+  if (table) return large !== undefined && customLogs.atRest !== undefined;
+  const isArriving = row.bars.some(({ percent }) => percent != null);
+  if (isOneOfSeveral || isArriving || row.tone !== 'plain') return true;
+  if (large) return recovery.checks(node);
+
+  // In a wide strip, a note for each crash would move the stage, unless steps fix its height.
+  if (stateOf(node).tone !== 'plain') return narrow || story.isOpen;
+  return story.isTold && row.entries.some((entry) => entry.differs);
 }
 
 function rowsOf(node: NodeView): LabeledRow[] {
   const state = stateOf(node);
   const sourceRows = recovery.rowsOf(node) ?? session.shown.logs?.servers[node.id - 1]?.rows ?? [];
-  const rows = sourceRows.map((given): LabeledRow => {
+  const logPlace = Math.max(
+    0,
+    sourceRows.findIndex(({ kind }) => kind === 'log'),
+  );
+  const rows = sourceRows.map((given, place): LabeledRow => {
     const namesTerm = story.isTold && node.status !== 'up';
     let row = given;
     if (table) row = ofTable(given, node);
     else if (namesTerm) row = withTerm(given);
     const name = row.kind === 'own' ? state.text : ROW_NAMES[row.kind];
-    // Without a column for notes, those that matter stand below their row.
-    const differs = story.isTold && row.entries.some((entry) => entry.differs);
-    const matters =
-      differs || sourceRows.length > 1 || row.tone !== 'plain' || state.tone !== 'plain';
-    const below =
-      hasNotes || table || !matters ? [] : [narrow ? name : '', row.note].filter(Boolean);
+    const hasNote = showsNote(row, node, sourceRows.length > 1);
+    const below = hasNote ? [narrow && !large ? name : '', row.note] : [];
+    const hasMarks =
+      row.applied != null ||
+      (place === logPlace && (session.shown.leader !== undefined || node.applied > 0));
     // The red outline of a conflict would say which entry is going to be removed.
     if (story.hasOpenQuestion) row = withoutConflicts(row);
-    return { row, name, below: below.join(': '), isRemoved: false };
+    return { row, name, below: below.filter(Boolean).join(': '), hasMarks, isRemoved: false };
   });
 
   const removed = subject.reached?.removed.findLast(({ server }) => server === node.id);
@@ -161,19 +195,22 @@ function rowsOf(node: NodeView): LabeledRow[] {
     note: '',
     tone: 'plain',
   };
-  return [...rows, { row, name: 'removed', below: '', isRemoved: true }];
+  return [...rows, { row, name: 'removed', below: '', hasMarks: false, isRemoved: true }];
 }
 
-const layout = $derived(
-  layoutLogs(session.shown.nodes.map(rowsOf), {
+const layout = $derived.by(() => {
+  const rows = session.shown.nodes.map(rowsOf);
+  if (large) return fillWithLogs(rows, large.height, keys.shown.length > 0);
+  return layoutLogs(rows, {
     narrow,
     isFixed: story.isOpen,
     covered,
     needsRuler: table !== undefined,
     needsLine: page.walkthroughs.isOnTour,
-  }),
-);
-const { pitch, cellHeight, compact, hasRuler, fixedHeight } = $derived(layout);
+  });
+});
+const { cellHeight, gap, compact, hasRuler, fixedHeight } = $derived(layout);
+const pitch = $derived(cellHeight + gap);
 const servers = $derived(
   layout.servers.flatMap((placed, at) => {
     const node = session.shown.nodes[at];
@@ -186,12 +223,11 @@ const servers = $derived(
  */
 let tallest = 0;
 const height = $derived.by(() => {
-  const mayShrink = !session.playback.playing || story.isOpen;
+  const mayShrink = !session.playback.playing || story.isOpen || large;
   tallest = mayShrink ? layout.height : Math.max(tallest, layout.height);
   return tallest;
 });
 
-const isForeign = (row: Row): boolean => row.bars.some(({ look }) => look === 'foreign');
 const isInUse = (row: Row): boolean => !isForeign(row) && row.kind !== 'setAside';
 const allRows = $derived(servers.flatMap(({ rows }) => rows.map(({ row }) => row)));
 /** The own rows of running servers; if there are none, those of all. */
@@ -245,19 +281,14 @@ const marked = $derived.by((): number[] => {
   );
   return conflicts.map(({ first }) => first).filter((first) => first > extent.head - RECENT);
 });
-const notesWidth = $derived.by(() => {
-  if (!hasNotes) return 0;
-  const needed = Math.max(...allRows.map(({ note }) => widthOf(note, NOTE_SIZE))) + NOTE_PADDING;
-  return NOTE_WIDTHS.find((candidate) => candidate >= needed) ?? Math.max(...NOTE_WIDTHS);
-});
-const cellsWidth = $derived(width - left - notesWidth);
+const cellsWidth = $derived(width - left - (large?.right ?? 0));
 /**
  * The axis whose cells show commands. It is not used for custom logs or compared files, whose
  * commands are unknown.
  */
 const wideAxis = $derived.by((): LogAxis | undefined => {
   const hasForeignLog = allRows.some((row) => isForeign(row) && row.entries.length > 0);
-  if (table || recovery.view || hasForeignLog) return undefined;
+  if (large || table || recovery.view || hasForeignLog) return undefined;
 
   const usedRows = allRows.filter(isInUse);
   const ends = usedRows.flatMap(({ bars }) => bars.flatMap(({ last }) => last || []));
@@ -271,19 +302,22 @@ const wideAxis = $derived.by((): LogAxis | undefined => {
 const hasSafe = $derived(
   table?.safe != null && (table.safe.length > 0 || allRows.some((row) => row.commit)),
 );
-const termAxis = $derived(table && wholeAxis(left, cellsWidth, extent));
-const axis = $derived(
-  wideAxis ??
-    termAxis ??
-    logAxis(left, cellsWidth, {
-      ...extent,
-      focus: extent.focus ?? (table ? marked[0] : subject.entries[0]),
-    }),
-);
-/** The notes follow a short table closely. */
-const notesLeft = $derived(
-  Math.min(width - notesWidth, termAxis?.end(extent.maxIndex + 1) ?? width) + 24,
-);
+const axis = $derived.by((): LogAxis => {
+  if (large) {
+    return largeAxis(left, cellsWidth, allRows, {
+      subject: [...marked, ...large.subject, ...(extent.focus ? [extent.focus] : [])],
+      hasCommands: !table,
+      narrow,
+      fontSize: narrow || cellHeight < 28 ? 12 : 15,
+    });
+  }
+  const focus = extent.focus ?? (table ? marked[0] : subject.entries[0]);
+  return (
+    wideAxis ??
+    (table && wholeAxis(left, cellsWidth, extent)) ??
+    logAxis(left, cellsWidth, { ...extent, focus })
+  );
+});
 
 function carried(index: number, term: number): StageEntry | undefined {
   const entry = session.shown.stage?.entries.find((it) => it.index === index && it.term === term);
@@ -297,11 +331,10 @@ function neededIn(row: Row, { id }: NodeView): number | undefined {
   return isInUse(row) && index === lastOf(row) + 1 ? index : undefined;
 }
 
-/** Breaks a note that is too long for its column into two lines. */
-function linesOf(note: string): string[] {
-  if (!wideAxis || compact || widthOf(note, NOTE_SIZE) + NOTE_PADDING <= notesWidth) return [note];
-  const middle = note.indexOf(' ', note.length / 2) + 1;
-  return [note.slice(0, middle), note.slice(middle)];
+/** Tells whether the line below a row ends before the label of its applied index. */
+function clearsApplied({ row, below }: LabeledRow): boolean {
+  if (large || row.applied == null) return true;
+  return left + textWidth(`${below} applied ${row.applied}`) + 24 < axis.end(row.applied);
 }
 
 /** Describes the keys in a snapshot's bar, the longest text first. */
@@ -351,10 +384,13 @@ const ruler = $derived.by(() => {
 });
 
 const LEGEND = 'Narrow entries are housekeeping.';
+/** The width of the legend for dashed entries. */
+const UNSTORED_LEGEND = 112;
 /** The x of the legend at the end of the ruler, if it is needed and has room. */
 const legendAt = $derived.by(() => {
-  const at = width - Math.max(notesWidth - 24, textWidth(LEGEND));
-  const isNeeded = hasRuler && wideAxis && housekeeping.some((index) => index > axis.lastFolded);
+  const at = width - (explains ? UNSTORED_LEGEND : textWidth(LEGEND));
+  const hasNarrow = hasRuler && wideAxis && housekeeping.some((index) => index > axis.lastFolded);
+  const isNeeded = explains ? !narrow && !table : hasNarrow;
   return isNeeded && ruler.every(({ x, text }) => x + textWidth(text) < at) ? at : undefined;
 });
 
@@ -362,11 +398,11 @@ const legendAt = $derived.by(() => {
 const commitLine = $derived.by(() => {
   let path = '';
   let bottom: number | undefined;
-  for (const { row, y } of servers.flatMap(({ rows }) => rows)) {
-    if (row.commit == null || lastOf(row) === 0 || (table && row.commit === 0)) continue;
+  for (const { row, y, height: tall } of servers.flatMap(({ rows }) => rows)) {
+    if (row.commit == null || lastOf(row) === 0 || ((table || large) && row.commit === 0)) continue;
     const x = axis.end(row.commit) - GAP / 2;
-    path += `${bottom === y ? `H${x}` : `M${x} ${y - 2.5}`}V${y + pitch - 2.5}`;
-    bottom = y + pitch;
+    path += `${bottom === y ? `H${x}` : `M${x} ${y - 2.5}`}V${y + tall + gap - 2.5}`;
+    bottom = large ? undefined : y + pitch;
   }
   return path;
 });
@@ -422,6 +458,7 @@ const slide = (isTakenOut: boolean): { y: number; opacity: number; duration: num
     ? 'hidden'
     : undefined}
   style:height="{fixedHeight ?? height}px"
+  data-strip={large ? undefined : ''}
   bind:clientWidth={width}
 >
   <!-- svelte-ignore a11y_no_noninteractive_element_interactions -->
@@ -437,14 +474,14 @@ const slide = (isTakenOut: boolean): { y: number; opacity: number; duration: num
     <defs>
       <Hatch id={hatch} />
     </defs>
-    {#if table}
-      <IndexRuler {axis} {hasSafe} />
+    {#if table || large}
+      <IndexRuler {axis} {hasSafe} marked={large ? [...subject.entries, ...large.subject] : []} />
     {/if}
-    {#each table || !hasRuler ? [] : ruler as { x, text } (x)}
+    {#each table || large || !hasRuler ? [] : ruler as { x, text } (x)}
       <text class="soft small" {x} y="11">{text}</text>
     {/each}
-    {#if explains && hasNotes}
-      <g transform="translate({width - notesWidth + 24} 1)">
+    {#if explains && legendAt !== undefined}
+      <g transform="translate({legendAt} 1)">
         <rect class="unstored" width="22" height="11" rx="3" />
         <text class="soft small explains" x="29" y="10">not stored yet</text>
       </g>
@@ -453,7 +490,6 @@ const slide = (isTakenOut: boolean): { y: number; opacity: number; duration: num
     {/if}
     {#each width > 0 ? servers : [] as server, at (server.node.id)}
       {const { node, state, top } = $derived(server)}
-      {const baseline = $derived(cellHeight / 2 + 4.5)}
       <!-- svelte-ignore a11y_no_noninteractive_tabindex, a11y_no_noninteractive_element_interactions -->
       <!-- biome-ignore lint/a11y/noInteractiveElementToNoninteractiveRole: Enter opens the log -->
       <g
@@ -467,10 +503,27 @@ const slide = (isTakenOut: boolean): { y: number; opacity: number; duration: num
           if (event.key === 'Enter') open(node, node.last);
         }}
       >
-        <rect class="row" x="-8" y={top - 2} width={width + 16} height={server.height - 1} rx="6" />
-        {#each server.rows as { row, name, y, below, isRemoved }, place (`${row.kind} ${place}`)}
+        {#if large}
+          <rect class="row" x="1" y={top - 4} width={width - 2} height={server.height} rx="8" />
+        {:else}
+          <rect
+            class="row"
+            x="-8"
+            y={top - 2}
+            width={width + 16}
+            height={server.height - 1}
+            rx="6"
+          />
+        {/if}
+        {#each server.rows as placed, place (`${placed.row.kind} ${place}`)}
+          {const { row, name, y, below, textY, isRemoved } = $derived(placed)}
+          {const baseline = $derived(placed.height / 2 + 4.5)}
           <g transform="translate(0 {y})" data-row={isRemoved ? 'removed' : row.kind}>
-            {#if place === 0}
+            {#if large}
+              {#if place > 0}
+                <text class="soft note" text-anchor="end" x={left - 22} y={baseline}>{name}</text>
+              {/if}
+            {:else if place === 0}
               <text class={['name', { small: compact }]} y={baseline}>
                 {cutName(session.shown.nameOf(node.id), Math.max(28, nameWidth), NAME_SIZE)}
                 {#if name && !narrow}
@@ -492,32 +545,28 @@ const slide = (isTakenOut: boolean): { y: number; opacity: number; duration: num
                 carried={isInUse(row) ? carried : undefined}
                 holds={(bar) => heldIn(node.id, bar)}
                 isMarked={(index, term) => !isRemoved && isMarked(node.id, index, term)}
-                aside={subject.mutesServer(node.id)}
-                height={cellHeight}
+                aside={!large && subject.mutesServer(node.id)}
+                height={placed.height}
+                large={large !== undefined}
                 pale={node.status !== 'up' || row.kind === 'setAside'}
-                muted={subject.mutesLog(node.id) && !isRemoved}
+                muted={!large && subject.mutesLog(node.id) && !isRemoved}
                 removed={isRemoved}
                 needed={neededIn(row, node)}
                 entryText={(index) => entryText(node.id, index)}
                 bind:hovered
               />
             </g>
-            {#if hasNotes}
-              {const lines = $derived(linesOf(row.note))}
-              {#each lines as text, number (number)}
-                <text
-                  class={['soft note', row.tone, { small: lines.length > 1 }]}
-                  x={notesLeft}
-                  y={baseline + (number - (lines.length - 1) / 2) * (pitch / 2 - 0.5)}
-                >
-                  {text}
-                </text>
-              {/each}
-            {:else if below && row.applied == null}
-              <text class="soft small {row.tone}" x={left} y={cellHeight + 13}>{below}</text>
-            {:else if below}
+            {#if below && clearsApplied(placed)}
+              <text
+                class="soft {large && !narrow ? 'note' : 'small'} {row.tone}"
+                x={left}
+                y={textY}
+              >
+                {cutTo(below, width - left, large && !narrow ? 13 : 11.6)}
+              </text>
+            {:else if below && narrow}
               {const { tone } = $derived(place === 0 ? state : row)}
-              <text class="soft small {tone}" x={left} y={cellHeight + 13}>{name}</text>
+              <text class="soft small {tone}" x={left} y={textY}>{name}</text>
             {/if}
           </g>
         {/each}
@@ -528,7 +577,7 @@ const slide = (isTakenOut: boolean): { y: number; opacity: number; duration: num
         {const x = $derived(axis.breakAt)}
         {const from = $derived(y - 2.5)}
         {const long = $derived(pitch)}
-        {#if (hasNotes && !wideAxis) || lastOf(row) > axis.lastCell}
+        {#if lastOf(row) > axis.lastCell}
           <g data-axis-break>
             <path class="gap" d="M{x} {from}v{long}h6v{-long}z" />
             <path
@@ -542,11 +591,18 @@ const slide = (isTakenOut: boolean): { y: number; opacity: number; duration: num
     {/if}
     <path class="line" d={commitLine} />
   </svg>
+  {#if width > 0}
+    {@render children?.({ servers, axis, width, height, hasLine: layout.hasLine === true })}
+  {/if}
 </div>
 
 <style>
 .logs {
   min-width: 0;
+}
+/* The view Logs draws on top of the rows. */
+.logs:not([data-strip]) {
+  position: relative;
 }
 .overflows {
   overflow: hidden auto;
