@@ -172,7 +172,13 @@ export function comparisonReport(setup: CompareSetup, report: CompareReport): Re
     setUp: [`A: ${setup.sides[0]}`, `B: ${setup.sides[1]}`],
     sections: [
       { heading: 'Measures', blocks: [{ table: [['Measure', ...labels, 'Result'], ...table] }] },
-      verdict(report.headline, report.about, report.mismatch, ...(setup.warnings ?? []), ...report.notes),
+      verdict(
+        report.headline,
+        report.about,
+        report.mismatch,
+        ...(setup.warnings ?? []),
+        ...report.notes,
+      ),
     ],
   };
 }
