@@ -152,10 +152,12 @@ impl Decider<'_> {
             Event::AppendRejected {
                 leader,
                 why: AppendRefusal::TermConflict { previous, held },
-            } if *held == previous.term => self.append(*leader, *previous, "rejected").with_verdict(
-                Tone::Bad,
-                "Mine has another nonce. So I reject the message.",
-            ),
+            } if *held == previous.term => {
+                self.append(*leader, *previous, "rejected").with_verdict(
+                    Tone::Bad,
+                    "Mine has another nonce. So I reject the message.",
+                )
+            }
             Event::AppendRejected { leader, why } => self
                 .append(*leader, previous_entry(why), "rejected")
                 .with_verdict(Tone::Bad, "No. So I reject the message."),

@@ -15,7 +15,7 @@ const shown = $derived(showsAll ? group.findings : group.findings.slice(0, FIRST
 const folded = $derived(group.findings.length - shown.length);
 
 function explain({ event, time }: Finding): void {
-  page.views.show('cluster');
+  page.views.showServers();
   page.focus.select(event, time);
   page.why(event);
 }

@@ -18,10 +18,12 @@ import type { DrawnLogs } from '../time/LogStrip.svelte';
 interface Props {
   drawn: DrawnLogs;
   evidence: Evidence | undefined;
+  /** The entries to outline, and to join by a line. */
+  outlined: ComparedEntry[];
   /** The x up to which the rows have room for tags. */
   right: number;
 }
-let { drawn, evidence, right }: Props = $props();
+let { drawn, evidence, outlined, right }: Props = $props();
 const page = getPage();
 const { session, subject, story, lessons, tool } = page;
 const { shown, playback } = session;
@@ -64,7 +66,7 @@ function boxOf({ server, index, term }: ComparedEntry) {
   const { y, height } = placed;
   return { server, index, x, y, width: axis.end(index) - GAP - x, height, isAbsent: term == null };
 }
-const compared = $derived(evidence?.compared?.entries.flatMap(boxOf) ?? []);
+const compared = $derived(outlined.flatMap(boxOf));
 /** The line that joins the compared entries. It runs in the gaps between cells. */
 const link = $derived.by(() => {
   const [first, ...others] = compared.toSorted((a, b) => a.y - b.y);

@@ -17,7 +17,7 @@ import LogSubject from './LogSubject.svelte';
 /** `hasSwitch` says whether the view switch takes the top right corner. */
 let { hasSwitch = false }: { hasSwitch?: boolean } = $props();
 const page = getPage();
-const { session, story, subject, figure, keys, walkthroughs, lessons } = page;
+const { session, story, subject, figure, keys, walkthroughs, lessons, panel, focus } = page;
 const { shown } = session;
 
 /** The room left of the cells, and right of them for the next index or a button, in pixels. */
@@ -41,9 +41,14 @@ const hasTimeoutButtons = $derived(
 const evidence = $derived(
   (figure.time === undefined ? figure.whyEvidence : undefined) ?? story.present?.evidence,
 );
+/** The entries that the step compares, or else the one to which Why? traces a reply or a key. */
+const outlined = $derived.by(() => {
+  const traced = panel.shown === 'why' ? focus.diagnosis?.entry : undefined;
+  return evidence?.compared?.entries ?? (traced ? [traced] : []);
+});
 /** The indexes that must not fold, besides those that the step names. */
 const unfolded = $derived([
-  ...(evidence?.compared?.entries.map(({ index }) => index) ?? []),
+  ...outlined.map(({ index }) => index),
   ...(subject.reached?.needed.map(({ index }) => index) ?? []),
   ...(subject.reached?.removed.flatMap(({ entries }) => entries[0]?.first ?? []) ?? []),
 ]);
@@ -90,6 +95,7 @@ function oncontextmenu(event: MouseEvent): void {
             <LogSubject
               {drawn}
               {evidence}
+              {outlined}
               right={drawn.width - (hasTimeoutButtons ? room.button : 0)}
             />
           </svg>

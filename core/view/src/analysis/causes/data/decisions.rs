@@ -7,7 +7,7 @@ use crate::command_log::milestones::{Commit, Milestone, Standing};
 use crate::command_log::{Progress, What};
 use crate::events::{event_id, event_step};
 use crate::explain::{entries, explain, list, weight};
-use crate::model::Weight;
+use crate::model::{ComparedEntry, Weight};
 use flotilla_cache::RemovalReason;
 use flotilla_raft::Event as RaftEvent;
 use flotilla_replica::Event as ReplicaEvent;
@@ -25,6 +25,12 @@ impl<'a> Chain<'a> {
             Some(_) => format!("entry {}", change.first.index),
             None => String::from("the key's removal"),
         };
+        let Position { term, index } = change.position();
+        self.entry.get_or_insert(ComparedEntry {
+            server: node.0,
+            index: index.0,
+            term: Some(term.0),
+        });
         self.is_harm |= fate.is_harm();
         self.is_symptom_abnormal |= fate.is_abnormal();
 
