@@ -49,6 +49,7 @@ struct Server {
 #[derive(Default)]
 struct Change {
     has_started: bool,
+    has_stopped_itself: bool,
     has_installed: bool,
     truncated_from: Option<Index>,
 }
@@ -81,6 +82,7 @@ impl TrueCopies {
             let change: &mut Change = change.get_or_insert_default();
             match &event.kind {
                 SimEventKind::Started { .. } => change.has_started = true,
+                SimEventKind::Stopped { .. } => change.has_stopped_itself = true,
                 SimEventKind::Replica(Event::Raft(RaftEvent::SnapshotInstalled { .. })) => {
                     change.has_installed = true;
                 }
@@ -114,7 +116,8 @@ impl TrueCopies {
         let replica = world.member(node);
         let is_rewritten = change.has_started || change.has_installed;
         if is_rewritten || change.truncated_from.is_some() || replica.is_none() {
-            server.retire_log(world);
+            let has_several_inputs = world.scenario().network.gather.0 > 0;
+            server.retire_log(has_several_inputs || change.has_stopped_itself);
         }
 
         let replica = replica?;
@@ -259,11 +262,11 @@ impl TrueCopies {
 }
 
 impl Server {
-    /// Remembers what is stored of a log that this step has cut, replaced or lost.
-    fn retire_log(&mut self, world: &World) {
+    /// Remembers what is stored of a log that this step has cut, replaced or lost. If the step
+    /// `may_have_stored` more before that, the whole log counts.
+    fn retire_log(&mut self, may_have_stored: bool) {
         let mut stored = std::mem::take(&mut self.stored);
-        // If a step has several inputs, an earlier one may have stored the rest.
-        if stored > Index::ZERO && world.scenario().network.gather.0 > 0 {
+        if stored > Index::ZERO && may_have_stored {
             stored = self.log.last();
         }
         if stored > Index::ZERO {
