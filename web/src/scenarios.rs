@@ -38,6 +38,7 @@ pub(crate) const ALL: &[File] = menu![
         "snapshot-in-pieces",
         "snapshots-in-turn",
         "concurrent-writes",
+        "fifty-writes",
         "retry-storm",
     ],
     "Partitions": ["minority-leader", "symmetric-partition", "one-way-partition", "one-broken-link", "small-messages"],
@@ -59,12 +60,15 @@ pub(crate) const ALL: &[File] = menu![
     "Disks that forget": [
         "wiped-disk",
         "older-disk",
+        "one-old-disk",
+        "old-disk-old-leader",
         "majority-forgot",
         "old-volumes",
         "log-lost",
         "log-lost-believed",
         "another-life",
         "another-life-believed",
+        "both-followers-stale",
     ],
     "Stories": [
         "story-write",

@@ -43,7 +43,10 @@ pub use cache::{
     CacheEntryView, CacheRowView, CacheView, CollectionView, HitsView, ItemView, ModelView,
     PolicyView, ServiceModeView, ServiceView, SessionView, ShadowView,
 };
-pub use causes::{CauseView, CommitView, ExportView, ReasonKind, ReasonView, VoterView, WhyView};
+pub use causes::{
+    CauseView, CommitView, DataLink, Diagnosis, ExportView, Judgment, ReasonKind, ReasonView,
+    VoterView, WhyView,
+};
 pub use checks::{
     CheckInfo, CheckStanding, CheckState, ContradictionView, FateView, HistoryQuery, HistoryView,
     KeyView, LabeledHistory, OperationView, RequestLabel,
@@ -55,7 +58,10 @@ pub use compare::{
 pub use custom_rules::{
     RuleDecisionView, RuleDifference, RuleError, RuleFailureView, RuleInfo, RuleReport,
 };
-pub use decision::{DecisionView, Evidence, EvidenceCell, EvidenceLook, EvidenceRow, QuotedLine};
+pub use decision::{
+    ComparedEntries, ComparedEntry, DecisionView, Evidence, EvidenceCell, EvidenceLook,
+    EvidenceRow, QuotedLine,
+};
 pub use diagram::{ArrowsView, BandRole, BandView, CutSpanView, MarksView, WindowView};
 pub use disk::{
     CrashView, DiskView, FileKind, FileSurvivalView, FileView, ManifestView, NameChangeView,
@@ -70,8 +76,8 @@ pub use failure_search::{
 };
 pub use flotilla_sim::MessageKind;
 pub use incidents::{
-    Affected, FailureSpan, IncidentStep, IncidentView, LatestWrite, Phrase, SentList, SentQuery,
-    SentRow, SummaryBar, SummaryView, Waits,
+    Affected, AlertRow, FailureSpan, Finding, FindingGroup, IncidentStep, IncidentView,
+    LatestWrite, Phrase, SentList, SentQuery, SentRow, SummaryBar, SummaryView, Waits,
 };
 pub use logs::{
     BarLook, BarView, EntriesLook, EntriesView, KeyRecovery, LogRow, LogRowKind, LogsView,
@@ -87,11 +93,11 @@ pub use scenario::{
     ActionFacts, ActionView, RecordingView, SavedTest, ScenarioInfo, ScenarioView, SettingChange,
     SettingRefusal, SettingView, SettingsTable,
 };
-pub use series::{CellView, ChartView, ComparisonRow, ComparisonView, SeriesView};
+pub use series::{CellView, ChartSubject, ChartView, ComparisonRow, ComparisonView, SeriesView};
 pub use server::{
     AlertView, ClockView, EntryView, LeaseView, MembershipView, MetricGroup, MetricRow, NodeDetail,
     NodeStatus, NodeView, PositionView, ProgressView, RecoveryStepView, SnapshotProgressView,
-    StickinessView, TimerView, VotesView,
+    StartCheckView, StickinessView, TimerView, VotesView,
 };
 pub use stage::{
     AppliedBy, EventSubject, FoundKeys, KeyHistory, KeyHistoryRow, KeyName, StageCache,

@@ -13,6 +13,7 @@
 //! - `story.rs` has the steps of a scenario's story, and `walkthrough.rs` those of any run.
 //! - `incidents.rs` has the run's incidents, and `exercise.rs` a student's task.
 //! - `checks.rs` has invariants, clients' requests and injected bugs.
+//! - `diagnosis.rs` has the causes of replies, of keys' states and of failed checks.
 //! - `origin.rs` tells what no longer applies in a scenario of another release.
 //! - `library.rs` has what only the npm package needs.
 
@@ -44,6 +45,7 @@ pub(super) mod checks;
 mod commands;
 mod connections;
 mod decision;
+mod diagnosis;
 mod event_log;
 pub(super) mod exercise;
 mod experiment;
@@ -208,8 +210,13 @@ impl Session {
     pub fn configure(&mut self, changes: &[SettingChange]) -> Result<(), ConfigError> {
         self.check_not_fixed("the setting")?;
         let former = self.timeline.world().scenario();
-        let scenario = settings::changed(former, changes)?;
-        let name = settings::branch_name(&settings::differences(former, &scenario));
+        let mut scenario = settings::changed(former, changes)?;
+        if changes.len() == 1 && former.is_as_on_real_server && !scenario.is_as_on_real_server {
+            let mut kept = self.branches.kept_scenarios().rev();
+            let restored = kept.find_map(|earlier| settings::before_switch(earlier, former));
+            scenario = restored.unwrap_or(scenario);
+        }
+        let name = settings::branch_name(former, &scenario);
         self.branch_with_settings(scenario, &name);
         Ok(())
     }

@@ -27,7 +27,6 @@ import Plug from '@lucide/svelte/icons/plug';
 import Plus from '@lucide/svelte/icons/plus';
 import Presentation from '@lucide/svelte/icons/presentation';
 import Radar from '@lucide/svelte/icons/radar';
-import Rows from '@lucide/svelte/icons/rows-3';
 import Scale from '@lucide/svelte/icons/scale';
 import Search from '@lucide/svelte/icons/search';
 import Share from '@lucide/svelte/icons/share';
@@ -51,6 +50,7 @@ import {
 } from '../../state/commands/command';
 import { ELECTION_COMMANDS } from '../../state/commands/elections';
 import { FAULTS } from '../../state/commands/faults';
+import { REAL_SERVER_COMMAND } from '../../state/commands/real-server';
 import type { Page } from '../../state/context';
 import type { PanelId } from '../../state/panel-state.svelte';
 import { runUntilIdle, seekNext, seekPrevious } from '../../state/session/seek';
@@ -158,7 +158,6 @@ const COMMANDS: readonly Command[] = [
   panelCommand('edit', 'Edit as text', FileCode, {
     keywords: 'editor write a scenario story step toml file',
   }),
-  panelCommand('logs', 'Logs', Rows, { keywords: 'entries of all servers' }),
   {
     id: 'open',
     name: 'Open file',
@@ -448,7 +447,7 @@ const COMMANDS: readonly Command[] = [
     tip: 'From this moment on, anything can be tried',
     keywords: 'recording what if',
     run: ({ session, views }) => {
-      if (views.shown === 'summary' || views.shown === 'compare') views.show('cluster');
+      if (views.shown === 'summary' || views.shown === 'compare') views.showUsual();
       return session.actions.act({ do: 'simulate' });
     },
     isDisabled: ({ session }) => !session.shown.isReplay,
@@ -478,6 +477,7 @@ const COMMANDS: readonly Command[] = [
     run: ({ session }) => session.actions.act({ do: 'spread_timers' }),
   },
   ...ELECTION_COMMANDS,
+  REAL_SERVER_COMMAND,
   // Views.
   ...VIEWS.map(
     ({ id, name }): Command => ({
@@ -485,7 +485,8 @@ const COMMANDS: readonly Command[] = [
       name: `Show ${name}`,
       icon: Activity,
       keywords: {
-        cluster: 'drawing',
+        cluster: 'drawing ring',
+        logs: 'entries of all servers',
         sequence: 'space-time diagram',
         requests: 'clients history order contradictions',
         charts: 'over time metrics',
@@ -596,6 +597,16 @@ const SCENARIO_COMMANDS: readonly string[] = [
   'make-exercise',
   'compare-settings',
   'as-in-paper',
+  'as-on-real-server',
+];
+/** The commands that would change what an exercise has fixed. */
+const NOT_IN_EXERCISES: readonly string[] = [
+  'compare-settings',
+  'edit',
+  'as-in-paper',
+  'as-on-real-server',
+  'restart-all',
+  'need-snapshot',
 ];
 const REAL_SERVER_COMMANDS: readonly string[] = ['crash', 'pause'];
 const SIMULATION_COMMANDS: readonly string[] = [
@@ -612,7 +623,7 @@ const SHOWING_COMMANDS: readonly string[] = [
   ...['find', 'open', 'share', 'home', 'start-over', 'reopen'],
   ...['next-step', 'play', 'back', 'forward', 'back-20', 'forward-20', 'start', 'end'],
   ...['next-on-server', 'previous-on-server', 'skip-idle', 'slower', 'faster', 'fastest'],
-  ...['zoom-in', 'zoom-out', 'show-all', 'events', 'messages', 'logs'],
+  ...['zoom-in', 'zoom-out', 'show-all', 'events', 'messages', 'view-logs'],
   ...['view-cluster', 'view-sequence', 'next-view', 'present', 'theme', 'help'],
   ...['manual', 'source-code', 'start-from-logs', 'start-tour', 'continue-tour'],
 ];
@@ -623,8 +634,7 @@ const OBSERVED_COMMANDS: readonly string[] = [...SHOWING_COMMANDS, 'view-request
 function isOffered(session: Session, id: string): boolean {
   if (session.shown.trace) return TRACE_COMMANDS.includes(id);
   if (session.shown.isObserved) return OBSERVED_COMMANDS.includes(id);
-  if (session.shown.exercise && ['compare-settings', 'edit', 'as-in-paper'].includes(id))
-    return false;
+  if (session.shown.exercise && NOT_IN_EXERCISES.includes(id)) return false;
   if (RECORDING_COMMANDS.includes(id)) return session.shown.isReplay;
   if (REAL_SERVER_COMMANDS.includes(id) && session.actions.actOnCluster) return true;
   if (SIMULATION_COMMANDS.includes(id)) return !session.shown.isReplay;

@@ -176,7 +176,11 @@ const View = $derived(
             class="quiet"
             aria-haspopup="menu"
             onclick={(event) =>
-              page.toggleMenu(event.currentTarget, `n${node.id}`, serverMenu(page, node))}
+              page.toggleMenu(
+                event.currentTarget,
+                `n${node.id}`,
+                serverMenu(page, node, { isWhole: true }),
+              )}
           >
             <Ellipsis />
             More
@@ -214,6 +218,9 @@ const View = $derived(
       {/if}
       {#if faultContext.machine?.catchUp}
         <p class="num">{faultContext.machine.catchUp.sentence}</p>
+      {/if}
+      {#if node.startCheck}
+        <p data-start-check>{node.startCheck.sentence}</p>
       {/if}
       {#if faultContext.machine?.isThrottled}
         <p class="soft">n{node.id} is throttled: it runs and pauses in turn.</p>

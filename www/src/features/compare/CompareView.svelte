@@ -7,6 +7,8 @@ import { errorText } from '../../engine/error-text';
  * measure.
  */
 import { getPage } from '../../state/context';
+import { comparisonReport } from '../../state/share/reports';
+import CopyMarkdown from '../../views/CopyMarkdown.svelte';
 import Progress from '../../views/Progress.svelte';
 import CompareForm from './CompareForm.svelte';
 import MeasureChart from './MeasureChart.svelte';
@@ -59,7 +61,7 @@ async function share(): Promise<void> {
       {#if setup?.question}
         <p class="soft question">{setup.question}</p>
       {/if}
-      <h2 class="title" aria-live="polite" data-picture>
+      <h2 class="title" aria-live="polite">
         {report?.headline ?? (compare.isEditing ? 'What do you want to compare?' : 'Comparing…')}
       </h2>
       <p class="soft">{report?.about ?? ''} A dot is one run: click it to watch.</p>
@@ -118,6 +120,9 @@ async function share(): Promise<void> {
     {/if}
     {#if report?.notes.length}
       <p class="soft small">{report.notes.join(' ')}</p>
+    {/if}
+    {#if setup?.hasChange && report && !compare.isRunning}
+      <p><CopyMarkdown report={() => comparisonReport(setup, report)} /></p>
     {/if}
     {#if !compare.isEditing && !compare.isRunning && subject.toml != null}
       <h3>Another question</h3>

@@ -53,6 +53,7 @@ const headlineValue = $derived(overall ?? value);
  * whole run.
  */
 const periodText = $derived.by(() => {
+  if (chart.subject === 'followers' && value != null) return `n${chosen}, now`;
   if (overall === undefined) return value == null ? '' : 'now';
   return value == null ? 'overall' : `overall, ${measureText(value, chart.unit)} now`;
 });
@@ -83,14 +84,14 @@ function ondrag(event: PointerEvent & { currentTarget: HTMLElement }): void {
 
 <figure data-chart={chart.id}>
   <button class="link" data-tip="{chart.help}. Click for a table." onclick={ontable}>
-    <span class="soft" data-picture>{chart.name}</span>
+    <span class="soft">{chart.name}</span>
     <span class="value">
-      <b class={['num', { none: headlineValue == null }]} data-number={chart.id} data-picture>
+      <b class={['num', { none: headlineValue == null }]} data-number={chart.id}>
         {isDown && headlineValue == null
           ? `n${chosen} is down`
           : measureText(headlineValue, chart.unit)}
       </b>
-      <small data-picture>{periodText}</small>
+      <small>{periodText}</small>
     </span>
   </button>
   <div
@@ -101,7 +102,7 @@ function ondrag(event: PointerEvent & { currentTarget: HTMLElement }): void {
     onpointerdown={ondrag}
     onpointermove={ondrag}
   >
-    <svg aria-hidden="true" data-picture>
+    <svg aria-hidden="true">
       <path class="base" d="M0 {height}H{width}" />
       {#each times as { at, text } (text)}
         <path class="tick" d="M{at} {height}v4" />
@@ -147,7 +148,7 @@ function ondrag(event: PointerEvent & { currentTarget: HTMLElement }): void {
         <text x={width / 2} y={height / 2} text-anchor="middle" data-empty>Nothing to measure</text>
       {/if}
       {#each lines as line (line.server)}
-        {#if line.name}
+        {#if line.name && chart.subject !== 'clients'}
           <text class={{ chosen: line.server === chosen }} x={line.name.x} y={line.name.y}>
             n{line.server}
           </text>

@@ -1,17 +1,18 @@
 //! The headline of a summary, and its cards with what each incident did to clients.
 
 use super::Summary;
+use super::causes::names;
 use super::command_text::{code, phrases, without_code};
 use super::faults::{Fault, Kind};
 use super::incident::{FAILED, Incident};
 use crate::explain::{list, ms, span};
-use crate::model::{Affected, IncidentView, Phrase};
+use crate::model::{Affected, FindingGroup, IncidentView, Phrase};
 use flotilla_sim::World;
 use flotilla_types::words::{number, size_in};
 use flotilla_types::{Duration, Instant, Level};
 
 /// Formats a count with its noun: `1 command`, `48,210 commands`.
-pub(super) fn counted(count: usize, one: &str, many: &str) -> String {
+pub(crate) fn counted(count: usize, one: &str, many: &str) -> String {
     let mut digits = count.to_string();
     for at in (1..digits.len()).rev().skip(2).step_by(3) {
         digits.insert(at, ',');
@@ -47,12 +48,17 @@ fn link(text: String, how: Affected) -> Phrase {
 }
 
 impl Summary {
-    pub(super) fn title(&self, end: Instant) -> String {
+    pub(super) fn title(&self, end: Instant, findings: &[FindingGroup]) -> String {
         let time = match (end.0 + 500_000) / 1_000_000 {
             0 | 1 => rounded_span(end.since(Instant::ZERO)),
             seconds @ ..120 => format!("these {seconds} seconds"),
             seconds => format!("these {} minutes", (seconds + 30) / 60),
         };
+
+        if !findings.is_empty() {
+            let what = list(findings.iter().map(|group| &group.title));
+            return format!("{what} in {time}");
+        }
 
         let incidents = self.incidents.iter();
         let [applied, not_applied, failed] = FAILED.map(|how| {
@@ -190,7 +196,10 @@ impl Summary {
         let mut lead = [cause.clone(), self.leadership(incident)];
         if matches!(incident.fault.kind, Kind::Stopped | Kind::ShutDown) {
             lead.reverse();
-            cause = "Its process ends, and with it the connections of its clients.".into();
+            cause = match incident.also[..] {
+                [] => "Its process ends, and with it the connections of its clients.".into(),
+                _ => "The processes end, and with them the connections of their clients.".into(),
+            };
         }
         let lead =
             Vec::from_iter(lead.into_iter().filter(|sentence| !sentence.is_empty())).join(" ");
@@ -262,25 +271,25 @@ impl Summary {
     }
 
     fn losses(&self, incident: &Incident) -> Vec<Vec<Phrase>> {
-        let Fault { kind, server, .. } = incident.fault;
+        let kind = incident.fault.kind;
         let mut sentences = Vec::new();
         let is_stop = |time| {
             incident
                 .occurrences()
-                .any(|occurrence| Some(occurrence.fault.from) == time)
+                .any(|occurrence| occurrence.fault.begins_at(time))
         };
-        if let Some(server) = server
-            && kind == Kind::Stopped
-        {
+        if kind == Kind::Stopped {
             let all = self.commands.connections.iter();
-            let to_server =
-                all.filter(|connection| !connection.is_client && connection.server == Some(server));
+            let to_server = all.filter(|connection| {
+                !connection.is_client && incident.servers().any(|id| connection.server == Some(id))
+            });
             if let ended @ 1.. = to_server
-                .filter(|connection| is_stop(connection.closed_at))
+                .filter(|connection| connection.closed_at.is_some_and(is_stop))
                 .count()
             {
                 let connections = counted(ended, "connection", "connections");
-                sentences.push(phrases(&format!("{connections} ended with {server}.")));
+                let servers = names(incident.servers());
+                sentences.push(phrases(&format!("{connections} ended with {servers}.")));
             }
         }
 

@@ -5,7 +5,7 @@ use super::elections::{Campaign, Election};
 use super::faults::{Fault, Kind};
 use super::{Summary, ranked};
 use crate::command_log::commands::Command;
-use crate::model::{Affected, SummaryView};
+use crate::model::{Affected, FindingGroup, SummaryView};
 use flotilla_redis::Family;
 use flotilla_sim::World;
 use flotilla_types::{Duration, Instant, NodeId};
@@ -29,7 +29,7 @@ const REDUNDANCY_DIVISOR: u64 = 10;
 #[derive(Clone, Debug)]
 pub(super) struct Incident {
     pub fault: Fault,
-    /// The other servers whose disks were slow or hung, or that stood still, at the same time.
+    /// The other servers that had the same fault at the same time, such as those of a site.
     pub also: Vec<NodeId>,
     /// The faults that a large command has caused.
     pub effects: Vec<Fault>,
@@ -195,7 +195,12 @@ pub(crate) fn has_failed(command: &Command) -> bool {
 
 impl Summary {
     /// Finds the incidents and builds the summary. `end` is the latest moment that was played.
-    pub fn view(&mut self, world: &World, end: Instant) -> SummaryView {
+    pub fn view(
+        &mut self,
+        world: &World,
+        end: Instant,
+        findings: Vec<FindingGroup>,
+    ) -> SummaryView {
         let timed = self
             .commands
             .all
@@ -223,7 +228,9 @@ impl Summary {
         incidents.retain(|incident| incident.is_significant(self.wait_threshold));
         self.incidents = self.worst_first(self.with_repeats(self.worst_first(incidents)));
         SummaryView {
-            title: self.title(end),
+            title: self.title(end, &findings),
+            findings,
+            alerts: self.alerts.iter().map(|(_, row)| row.clone()).collect(),
             about: self.about(median),
             lacks: self.lacks(world),
             end: end.0,
@@ -378,7 +385,10 @@ impl Summary {
         let fault = &incident.fault;
         let ended = command.ended.unwrap_or(self.now);
         let asked_server = self.commands.connections[command.connection].server;
-        let is_on_asked_server = fault.server.is_some() && asked_server == fault.server;
+        let is_on_asked_server = asked_server.is_some_and(|asked| {
+            fault.server == Some(asked)
+                || (fault.kind == Kind::Stopped && incident.also.contains(&asked))
+        });
         let until = fault.until.unwrap_or(self.now);
         let elected = incident.election.map(|election| election.time);
 

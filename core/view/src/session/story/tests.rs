@@ -7,7 +7,7 @@ use flotilla_sim::{Action, World};
 use flotilla_types::{Instant, NodeId};
 use std::sync::Arc;
 
-const STORIES: [&str; 27] = [
+const STORIES: [&str; 33] = [
     "story-write",
     "story-crash",
     "story-catch-up",
@@ -29,12 +29,18 @@ const STORIES: [&str; 27] = [
     "log-lost-believed",
     "majority-forgot",
     "old-volumes",
+    "one-old-disk",
     "lease-expiry",
     "four-ways-to-read",
     "exactly-once",
     "concurrent-writes",
     "model-down",
     "rolling-restart",
+    "another-life",
+    "another-life-believed",
+    "both-followers-stale",
+    "fifty-writes",
+    "follower-recovery",
 ];
 
 fn file(id: &str) -> String {
