@@ -177,7 +177,7 @@ fn the_given_rule_a_missing_one_and_one_that_never_votes_fail() {
         Repair the vote rule
 
         file          student  vote rule  points  notes
-        given.toml             fail       0 of 1  Leader Completeness fails in run 12
+        given.toml             fail       0 of 1  Leader Completeness fails in run 26
         missing.toml           fail       0 of 1  changes ignored: rules; has no vote rule
         never.toml             fail       0 of 1  the rule blocks progress
 

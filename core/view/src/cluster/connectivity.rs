@@ -57,7 +57,7 @@ pub(crate) fn has_leader(world: &World) -> bool {
 fn doubts(voter: &Replica, candidate: &Replica) -> bool {
     let last = candidate.raft().log().last();
     let ahead = voter.raft().report_ahead();
-    voter.raft().awaits_reports() || ahead.is_some_and(|reported| last < reported.entry)
+    voter.raft().awaits_reports() || ahead.is_some_and(|reported| reported.is_ahead_of(last))
 }
 
 /// A state in which no election can succeed: some servers reach a majority, and each of them is
