@@ -41,34 +41,43 @@ impl Raft {
         run
     }
 
-    /// May take all that this server's snapshot covers to match the leader's log, by moving the
-    /// beginning of an append to the log's base.
+    /// May take the entries before this log's base to match the leader's, by moving the beginning
+    /// of an append past them.
     pub(crate) fn bug_trusting_snapshot(&self, request: &mut AppendRequest, out: &mut Output) {
         let base = self.log.base();
         if request.previous.index >= base.index {
             return;
         }
 
-        let is_covered = |sent: &EntryId| sent.position.index <= base.index;
-        let sent = iter::once(request.previous_id()).chain(request.entry_ids());
-        let mut covered = sent.take_while(is_covered);
-        let would_refuse = covered.any(|sent| self.log.fit(sent) != Fit::Matches);
-        drop(covered);
+        let sent = Vec::from_iter(iter::once(request.previous_id()).chain(request.entry_ids()));
+        let differs = |sent: &&EntryId| self.log.fit(**sent) != Fit::Matches;
+        let covered = sent.iter().filter(|sent| sent.position.index <= base.index);
+        let last_other = covered
+            .filter(differs)
+            .map(|sent| sent.position.index)
+            .max();
 
         let effect = || BugEffect::AcknowledgedUncompared {
             index: base.index,
             matched: request.previous.index,
         };
         let has_guards = self.mutants.keeps_guards() && self.defends_committed();
-        if self.acts(KnownBug::AcknowledgesWholeSnapshot, effect, out)
-            || (would_refuse && !has_guards)
-        {
-            request
-                .entries
-                .retain(|entry| entry.position.index > base.index);
-            request.previous = base;
-            request.nonce = Nonce::Forgotten;
-        }
+        let previous = match last_other {
+            _ if self.acts(KnownBug::AcknowledgesWholeSnapshot, effect, out) => base,
+            None => return,
+            Some(_) if has_guards => return,
+            // The base itself is still compared: see `conflict_with_snapshot`.
+            Some(index) if index == base.index => {
+                let before = index.prev().and_then(|before| self.log.id_at(before));
+                before.map_or(base, |before| before.position)
+            }
+            Some(_) => base,
+        };
+        request
+            .entries
+            .retain(|entry| entry.position.index > previous.index);
+        request.previous = previous;
+        request.nonce = Nonce::Forgotten;
     }
 
     /// Returns the index that a follower acknowledges instead of the end of a snapshot that it
