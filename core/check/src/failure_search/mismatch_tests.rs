@@ -103,7 +103,7 @@ fn a_follower_answers_no_read_for_a_leader_that_has_reused_its_term() {
 
     assert_eq!(reads_at_n3(reused.clone()), 0);
     let stop = stop_of_n3(reused);
-    let is_refuted = matches!(stop, Some(StopError::OtherEntries { .. }));
+    let is_refuted = matches!(stop, Some(StopError::Conflict(_)));
     assert!(is_refuted, "{stop:?}");
 }
 
