@@ -291,9 +291,12 @@ impl BadDisks {
             actions.extend(leave(world, node, pauses));
         }
         let running = self.bad.iter().filter(|node| is_running(world, **node));
-        actions.extend(running.map(|&node| match self.stops_gracefully {
-            true => Action::ShutDown { node },
-            false => Action::crash(node),
+        actions.extend(running.map(|&node| {
+            if self.stops_gracefully {
+                Action::ShutDown { node }
+            } else {
+                Action::crash(node)
+            }
         }));
         actions
     }
