@@ -53,7 +53,7 @@ fn run(level: Level, settings: &str, actions: Actions, millis: u64) -> World {
 #[track_caller]
 fn assert_n3_keeps_its_history(world: &World) {
     assert!(world.node(N3).replica().is_none(), "n3 runs");
-    let keys = rescued_keys(world, &history(world, N3).unwrap());
+    let keys = rescued_keys(world, &history(world, N3).expect("it has entries"));
     let expected = ["early", "lost0", "lost1", "lost2", "lost3"];
     assert_eq!(Vec::from_iter(keys), expected);
 }
@@ -68,7 +68,9 @@ fn no_write_is_committed_by_what_a_snapshot_covers() {
             if reuses_term {
                 actions.push((850, "'transfer_leadership'".into()));
             }
-            let leader = run(level, "", actions.clone(), 3_800).leader().unwrap();
+            let leader = run(level, "", actions.clone(), 3_800)
+                .leader()
+                .expect("one leads");
             actions.extend([
                 match compacting {
                     3 => on(2_400, "take_snapshot", 3),
@@ -80,7 +82,11 @@ fn no_write_is_committed_by_what_a_snapshot_covers() {
             ]);
 
             let world = run(level, "", actions, 5_000);
-            let raft = world.node(leader).replica().map(Replica::raft).unwrap();
+            let raft = world
+                .node(leader)
+                .replica()
+                .map(Replica::raft)
+                .expect("it runs");
             let case = (level, compacting, reuses_term);
             assert!(raft.commit() < raft.log().last().index, "{case:?}");
             assert_n3_keeps_its_history(&world);
@@ -113,7 +119,10 @@ fn copies_from_before_the_raise_of_the_level_overwrite_nothing() {
         );
 
         let before = run(Level::OLDEST, "", actions.clone(), 2_500);
-        assert_eq!(before.node(N3).replica().unwrap().level(), Level::NEWEST);
+        assert_eq!(
+            before.node(N3).replica().expect("it runs").level(),
+            Level::NEWEST
+        );
         assert_n3_keeps_its_history(&run(Level::OLDEST, "", actions, 7_000));
     }
 }
@@ -130,7 +139,10 @@ fn a_leader_that_the_stopping_server_does_not_list_raises_the_alert() {
     ]);
     let world = run(Level::NEWEST, "", actions, 9_500);
 
-    let leader = world.leader().filter(|leader| *leader > N3).unwrap();
+    let leader = world
+        .leader()
+        .filter(|leader| *leader > N3)
+        .expect("a new server leads");
     let mut alerts = world.node(leader).alerts().iter();
     assert!(alerts.any(|raised| raised.alert.kind() == AlertKind::HistoryConflict));
 }
