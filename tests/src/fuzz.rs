@@ -8,8 +8,8 @@ use flotilla_core::cache::{self, Cache, StampedCommand};
 use flotilla_core::replica::Envelope;
 use flotilla_core::sim::Scenario;
 use flotilla_core::storage::{
-    Completeness, Config, Disk, DiskOp, Identity, Record, Recovered, Survey, open_snapshot,
-    recover, save_snapshot, survey,
+    Completeness, Config, Disk, DiskOp, Identity, Record, Recovered, Survey, is_stop_record,
+    open_snapshot, recover, save_snapshot, survey,
 };
 use flotilla_core::types::{Incarnation, Index};
 use flotilla_core::view;
@@ -192,7 +192,7 @@ pub fn logs(bytes: &[u8]) {
 }
 
 /// Checks that, on any disk, recovery either refuses to start or ends in a log without gaps. It
-/// removes nothing, and the next recovery finds the same state.
+/// removes no data, and the next recovery finds the same state.
 pub fn recovery(bytes: &[u8]) {
     let mut disk = Image::described(bytes);
     let surveyed = survey(&disk).expect("this disk can be read");
@@ -209,12 +209,16 @@ pub fn recovery(bytes: &[u8]) {
         return;
     };
     assert_consistent(&recovered);
+    let mut kept = files;
     for op in &recovered.repairs {
-        assert!(!matches!(op, DiskOp::Remove { .. }), "{op:?}");
+        if let DiskOp::Remove { file } = op {
+            assert!(file == "wal-header.tmp" || is_stop_record(file), "{op:?}");
+            kept -= 1;
+        }
         op.execute(&mut disk)
             .unwrap_or_else(|error| panic!("{op:?}: {error}"));
     }
-    assert!(disk.list().len() >= files, "no file replaced another");
+    assert!(disk.list().len() >= kept, "no file replaced another");
     let after = Identity {
         incarnation: Incarnation(identity.incarnation.0 + 1),
         ..identity

@@ -140,6 +140,13 @@ impl Observer for Checker {
         let mut failures = Vec::new();
         for event in &step.events {
             self.expiry_bounds.observe(world, event);
+            if let (
+                Place::Node(node),
+                SimEventKind::DiskRestored { .. } | SimEventKind::FileTorn { .. },
+            ) = (event.place, &event.kind)
+            {
+                self.forget_own_votes(node);
+            }
             match (&event.place, &event.kind) {
                 (Place::Node(node), SimEventKind::Replica(event)) => {
                     self.on_event(world, *node, event, &mut failures);

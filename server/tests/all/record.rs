@@ -140,11 +140,14 @@ fn a_recording_repeats_every_output() -> Result<()> {
 
     // Without a replay, the changes of the steps lead to the same state.
     let observed = read.observe(|_, _| {}).context("its files are whole")?;
-    let [observed, replayed] = [observed.state(), replica.state()].map(|state| {
+    let states = [observed.state(), replica.state()];
+    // The observed log also has what arrived at the end of the shutdown, which the server ignored.
+    let last = replica.state().log.last().index;
+    let [observed, replayed] = states.map(|state| {
         (
             state.term,
             state.applied,
-            state.log.last(),
+            state.log.term_at(last),
             state.cache.digest(),
         )
     });

@@ -119,10 +119,19 @@ fn every_scenario_runs_and_only_these_no_longer_meet_their_expectations() {
           The message number may now name another message in `delay` at 1040ms.
           This release refuses `delay` at 1040ms.
           Expected, but not met in this release: the check "Reads are fresh" fails (found: it passes) and the check "Linearizable" fails (found: it passes).
+        0.8.0/scenarios/rolling-restart.toml
+          This scenario was made with Flotilla 0.8.0.
+          It runs on today's servers, so its timing may differ.
+          Its cluster starts at feature level 10 instead of 8.
+          Expected, but not met in this release: at least 4 terms with a leader (found: 3 terms).
         0.9.0/scenarios/rolling-restart.toml
           This scenario was made with Flotilla 0.9.0.
           It runs on today's servers, so its timing may differ.
           Its cluster starts at feature level 10 instead of 9.
+          Expected, but not met in this release: at least 4 terms with a leader (found: 3 terms).
+        0.10.0/scenarios/rolling-restart.toml
+          This scenario was made with Flotilla 0.10.0.
+          It runs on today's servers, so its timing may differ.
           Expected, but not met in this release: at least 4 terms with a leader (found: 3 terms).
     "#]]
     .assert_eq(&files);

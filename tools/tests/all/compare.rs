@@ -74,53 +74,53 @@ fn a_scenario_has_the_same_result_with_any_number_of_threads_and_a_link() {
 fn an_incident_stands_beside_its_simulation() {
     let options = ["--set", "raft.election_timeout=2s"];
     expect![[r#"
-        With election timeout 2s to 4s, the longest wait is 2.5 s instead of 122 ms
-        The leader n1 was killed. Its commands and faults are simulated with 20 seeds each, so this is an estimate.
+        With election timeout 2s to 4s, the longest wait is 2.6 s instead of 118 ms
+        The leader n2 was killed. Its commands and faults are simulated with 20 seeds each, so this is an estimate.
 
         A  As it is: election timeout 100ms to 200ms
         B  Election timeout 2s to 4s
 
         Longest wait of a client. B is longer for 20 of 20 seeds
-           Real   156 ms
-           A      122 ms  from 100 ms (seed 8) to 184 ms (seed 17)
-           B       2.5 s  from 2.1 s (seed 8) to 3.7 s (seed 17)
+           Real   127 ms
+           A      118 ms  from 87 ms (seed 7) to 176 ms (seed 10)
+           B       2.6 s  from 2 s (seed 7) to 3.8 s (seed 10)
 
-        Commands that failed. The same. Runs with any: 19 of A, 19 of B
+        Commands that failed. The same. Runs with any: 20 of A, 20 of B
            Real        1
-           A        0.95  from 0 (seed 4) to 1 (seed 20)
-           B        0.95  from 0 (seed 4) to 1 (seed 20)
+           A           1
+           B           1
 
         Time to catch up. B is shorter for 20 of 20 seeds
-           A       16 ms  from 4.1 ms (seed 2) to 24 ms (seed 13)
-           B           0  from 0 (seed 1) to 0.4 ms (seed 4)
+           A       12 ms  from 8.3 ms (seed 5) to 26 ms (seed 1)
+           B           0
 
         Usual time of a write. B is longer for 20 of 20 seeds
-           Real   1.9 ms
-           A      1.6 ms  from 1.5 ms (seed 11) to 1.6 ms (seed 9)
-           B        2 ms  from 1.8 ms (seed 11) to 2.3 ms (seed 12)
+           Real   2.8 ms
+           A        2 ms  from 1.9 ms (seed 11) to 2.1 ms (seed 20)
+           B      2.5 ms  from 2.3 ms (seed 6) to 2.7 ms (seed 16)
 
         Answers per second. B has fewer for 20 of 20 seeds
            Real       42
-           A          42  from 42 (seed 9) to 42 (seed 4)
-           B          27  from 19 (seed 17) to 32 (seed 8)
+           A          42  from 42 (seed 5) to 42 (seed 20)
+           B          26  from 19 (seed 10) to 32 (seed 7)
 
         Messages per second. B has fewer for 20 of 20 seeds
-           A         370  from 365 (seed 9) to 376 (seed 11)
-           B         202  from 168 (seed 1) to 217 (seed 8)
+           A         368  from 365 (seed 15) to 370 (seed 7)
+           B         191  from 162 (seed 15) to 223 (seed 7)
 
         Time without a leader. B is longer for 20 of 20 seeds
-           A      128 ms  from 106 ms (seed 8) to 189 ms (seed 17)
-           B       2.5 s  from 2.1 s (seed 8) to 3.7 s (seed 17)
+           A      135 ms  from 105 ms (seed 7) to 193 ms (seed 10)
+           B       2.6 s  from 2 s (seed 7) to 3.8 s (seed 10)
 
-        Usual time to answer: Real 1.8 ms, A 1.6 ms, B 1.9 ms. B is longer for 20 of 20 seeds
+        Usual time to answer: Real 2.5 ms, A 2 ms, B 2.3 ms. B is longer for 20 of 20 seeds
         Elections: Real 1, A 1, B 1. The same
-        Usual time of a read: Real 1.4 ms, A 1.5 ms, B 1.5 ms. No clear difference
-        Hit rate: A 95.8%, B 95.8%. The same
-        Data in the cache: A 6 bytes, B 118 bytes. B has more for 20 of 20 seeds
-        99th percentile: Real 156 ms, A 122 ms, B 2.5 s. B is longer for 20 of 20 seeds
+        Usual time of a read: Real 2.1 ms, A 1.5 ms, B 1.5 ms. No clear difference
+        Hit rate: A 92%, B 92%. The same
+        Data in the cache: A 104 bytes, B 118 bytes. B has more for 19 of 20 seeds
+        99th percentile: Real 127 ms, A 118 ms, B 2.6 s. B is longer for 20 of 20 seeds
 
         All rows count the 108 commands of 2 s around the incident.
-        The simulation begins with an empty cache, and has syncs of about 695 µs and the network of a quiet data center.
+        The simulation begins with an empty cache, and has syncs of about 1 ms and the network of a quiet data center.
         Commands take no time, but a long one delays all servers as it did.
         Scripts don't run: the recorded calls of each are sent as one transaction.
     "#]].assert_eq(&compare("../www/src/state/share/examples/leader-killed.flotilla", &options).0);

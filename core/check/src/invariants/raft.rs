@@ -121,6 +121,19 @@ impl Checker {
         }
     }
 
+    /// Forgets the votes of a server for itself, when its disk goes back in time. If no request of
+    /// that election has arrived, nobody can remind the server of them. If it has won the election,
+    /// Election Safety still reports a second leader.
+    pub(super) fn forget_own_votes(&mut self, node: NodeId) {
+        let own = self
+            .votes
+            .iter()
+            .filter(|((_, voter, _), candidate)| *voter == node && **candidate == node);
+        for vote in Vec::from_iter(own.map(|(vote, _)| *vote)) {
+            self.votes.remove(&vote);
+        }
+    }
+
     fn on_vote(
         &mut self,
         voter: NodeId,

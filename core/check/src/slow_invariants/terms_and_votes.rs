@@ -141,7 +141,9 @@ impl TermsAndVotes {
             return None;
         }
 
-        let receiver = raft(node)?;
+        // At the end of a shutdown, a server ignores all messages.
+        let receiver = world.member(node).filter(|it| !it.is_shutting_down())?;
+        let receiver = receiver.raft();
         if sent.purpose == Purpose::FromLeader && receiver.term() == heard {
             self.heard.insert(node, (receiver.incarnation(), now));
         }

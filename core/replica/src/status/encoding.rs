@@ -52,7 +52,6 @@ impl Question {
 }
 
 /// What a member says in a status.
-#[expect(clippy::large_enum_variant, reason = "it is never stored")]
 pub(super) enum Statement {
     /// A report for the leader, with the parts that may follow it.
     Report(Report, Option<(Addition, Assurances)>),

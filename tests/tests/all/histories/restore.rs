@@ -3,7 +3,7 @@
 use flotilla_core::replica::{DiskHistory, Effects, Member, Replica, Setup};
 use flotilla_core::sim::{Scenario, World};
 use flotilla_core::storage::survey;
-use flotilla_core::types::{HEADER, Instant, Mutants, NodeId};
+use flotilla_core::types::{HEADER, Instant, Level, Mutants, NodeId};
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
@@ -129,7 +129,12 @@ impl Restore {
     pub fn scenario(self) -> Scenario {
         let snapshot_entries = if self.has_snapshots { 2 } else { 1_000 };
         let settings = format!("snapshot.entries = {snapshot_entries}\nraft.trailing_entries = 0");
-        scenario(&settings, self.actions())
+        let mut scenario = scenario(&settings, self.actions());
+        if self.stop == Stop::EarlyCrash {
+            // With nonces, the term's first entry would already differ, as after a busy crash.
+            scenario.server.level = Level::OLDEST;
+        }
+        scenario
     }
 
     pub fn run(self) -> World {

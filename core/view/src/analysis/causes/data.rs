@@ -235,7 +235,11 @@ impl Run<'_> {
             let symptom = match (violation.check, node, standing) {
                 (Check::ElectionSafety, ..) => chain.follow_rival_leaders(),
                 (Check::LeaderCompleteness | Check::StateMachineSafety, _, Some(standing)) => {
-                    chain.follow_lost_commit(&standing)
+                    let symptom = chain.follow_lost_commit(&standing);
+                    if symptom.is_none() {
+                        chain.follow_changed_disk();
+                    }
+                    symptom
                 }
                 (Check::OneVotePerTerm, Some(node), Some(standing)) => {
                     chain.follow_votes(node, standing.term);

@@ -280,7 +280,7 @@ fn the_events_that_steps_mention_happen() {
             (1_061_657, "n1 sends c2 to n2"),
             (1_062_374, "n1 sends c1 to n2"),
             (1_066_020, "n2 wins"),
-            (1_067_624, "n1 has shut down"),
+            (1_071_280, "n1 has shut down"),
             (1_099_724, "c1 gets its answer after 44 ms"),
         ],
     );

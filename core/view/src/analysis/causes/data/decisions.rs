@@ -151,6 +151,18 @@ impl<'a> Chain<'a> {
         ))
     }
 
+    /// Follows the latest start from a disk that a fault has changed. That server may have
+    /// forgotten a term or an entry, so everything that it has decided since is a suspect.
+    pub(super) fn follow_changed_disk(&mut self) {
+        let mut starts = self.milestones().iter().filter(|found| found.is_start());
+        if let Some(start) = starts.rfind(|start| self.disk_fault_before(start).is_some())
+            && let Some(node) = start.node()
+        {
+            self.follow_start(node, start.step());
+            self.suspect(node, start.step()..=self.step);
+        }
+    }
+
     /// Follows the two elections of the latest term that has had two leaders.
     pub(super) fn follow_rival_leaders(&mut self) -> Option<String> {
         let mut elections = self.elections();

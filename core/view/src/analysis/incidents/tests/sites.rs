@@ -75,6 +75,6 @@ fn a_slow_snapshot_names_the_limit_that_binds() {
     };
     expect![[r#"
         It had to fetch a snapshot of 928.7 KiB. With snapshot_inflight = 4 and snapshot_chunk_bytes = 4096, only 16 KiB travel per round trip of 80 ms, so that needs 4.6 s. It caught up after 4.8 s.
-        It had to fetch a snapshot of 929 KiB. It caught up after 349 ms.
+        It had to fetch a snapshot of 929 KiB. It caught up after 422 ms.
     "#]].assert_eq(&["", "as_on_real_server = true"].map(told).concat());
 }
