@@ -213,7 +213,7 @@ pub fn recovery(bytes: &[u8]) {
     for op in &recovered.repairs {
         if let DiskOp::Remove { file } = op {
             assert!(file == "wal-header.tmp" || is_stop_record(file), "{op:?}");
-            kept -= 1;
+            kept -= usize::from(disk.list().iter().any(|listed| listed.name == *file));
         }
         op.execute(&mut disk)
             .unwrap_or_else(|error| panic!("{op:?}: {error}"));

@@ -219,7 +219,10 @@ impl Disk for Image {
     }
 
     fn remove(&mut self, file: &str) -> Result<(), DiskError> {
-        self.take(file).map(|_| ())
+        match self.take(file) {
+            Ok(_) | Err(DiskError::NotFound { .. }) => Ok(()),
+            Err(error) => Err(error),
+        }
     }
 }
 

@@ -120,11 +120,11 @@ impl TrueCopies {
             server.retire_log(has_several_inputs || change.has_stopped_itself);
         }
 
-        let Some(replica) = replica else {
-            // A later write is not one of this log: the server may run in another cluster.
-            server.recording = server.recorded;
-            return None;
-        };
+        if replica.is_none() && world.node(node).replica().is_some() {
+            // It runs with another cluster's id, so it has quarantined its files.
+            (server.recording, server.recorded) = (None, None);
+        }
+        let replica = replica?;
         if is_rewritten {
             server.log = History::default();
         } else if let Some(first) = change.truncated_from {
