@@ -5,8 +5,8 @@
 //! Statuses connect the parts of different servers, so these files implement [`Replica`]. Start
 //! with [`Replica::advance_status`]. `encoding.rs` has the messages, `rounds.rs` the leader's side
 //! and `answering.rs` a member's. In `request_hold.rs`, requests wait until the leader knows the
-//! time. In `conflicts.rs`, a server tells the others why it stops, and in `log_reports.rs`, it asks
-//! them what they have when it starts.
+//! time. In `conflicts.rs`, a server tells the others why it stops, and in `log_reports.rs`, it
+//! asks them what they have when it starts.
 
 mod answering;
 mod conflicts;

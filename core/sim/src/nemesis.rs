@@ -104,7 +104,8 @@ pub struct Nemesis {
     /// writes.
     cleanups: u32,
     episodes: Option<Episodes>,
-    /// How much `FaultKind::ForgetfulDisks` and `FaultKind::DamageTail` may do, and the one in progress.
+    /// How much `FaultKind::ForgetfulDisks` and `FaultKind::DamageTail` may do, and the one in
+    /// progress.
     disk_limits: Limits,
     bad_disks: Option<BadDisks>,
 }

@@ -8,7 +8,7 @@
 //! | a client | renew its session | `keep_alive` |
 //! | a leader | send something to each member | `election_timeout_max` |
 //! | a follower | reply to each request | ten times `election_timeout_max` |
-//! | a server that starts | stop waiting for reports | [`start_wait`](flotilla_raft::Config::start_wait) |
+//! | a server that starts | stop waiting for reports | `Config::start_wait` |
 //!
 //! After each step, [`DeadlineChecker::observe`] updates its own timers from the step's events, and
 //! then compares them with these limits.

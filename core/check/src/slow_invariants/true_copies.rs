@@ -2,9 +2,9 @@
 //!
 //! | name | what must hold |
 //! |---|---|
-//! | `Stored before OK` | Before an OK, each server of a quorum had at some time stored that very entry |
-//! | `Commits the sender's` | A follower commits only entries that the sender had when it sent the message |
-//! | `Keeps committed` | No server gives up what its disk records as committed, except for quarantine |
+//! | `Stored before OK` | Each server of a quorum had at some time stored that very entry |
+//! | `Commits the sender's` | A follower commits only what the sender had at sending time |
+//! | `Keeps committed` | Only quarantine takes away what a disk records as committed |
 //!
 //! Such disks let a term have two leaders, so positions prove nothing. Neither do Raft's own
 //! comparisons, which are under test. `history.rs` hashes the entries themselves instead.

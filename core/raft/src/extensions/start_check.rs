@@ -14,9 +14,9 @@
 //!
 //! A reporter's last entry may be committed without its knowledge. But it may also be lost with the
 //! reporter, so it binds only for the length of the wait, in which the reporter can be elected. The
-//! server goes on asking for up to two waits, so the entry of a reporter that has died stops binding
-//! before those of the living. A committed entry binds for good: the host stores it for the next
-//! start.
+//! server goes on asking for up to two waits, so the entry of a reporter that has died stops
+//! binding before those of the living. A committed entry binds for good: the host stores it for the
+//! next start.
 //!
 //! The host carries the reports. A question brings its sender's report too, so that a server which
 //! is still asking renews its own.
@@ -150,7 +150,7 @@ impl Raft {
         let Some(check) = self.start_check.as_mut().filter(|_| is_voter) else {
             return;
         };
-        // Without a limit, a reporter that restarts again and again could bind this server for ever.
+        // Without a limit, a reporter that keeps restarting could bind this server for ever.
         if now.since(check.started_at) >= wait.times(2) {
             return;
         }

@@ -1,4 +1,5 @@
-//! Sequences in which the check after a start only just protects a write. N2 is the server whose disk is an old copy.
+//! Sequences in which the check after a start only just protects a write. N2 is the server whose
+//! disk is an old copy.
 
 use super::{Cluster, N1, N2, N3, N4, N5, at, paper_config};
 use crate::{Config, Fit, Membership, Raft, Restored, Role};

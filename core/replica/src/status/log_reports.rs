@@ -1,8 +1,8 @@
 //! Carries the questions and answers of a server that has just started, and stores a committed
 //! entry that it turns out to lack. `flotilla_raft` has the rest, in `extensions/start_check.rs`.
 //!
-//! Reports travel as statuses, because a server of release 0.10.0 ignores one that it can't read. It
-//! then counts as silent.
+//! Reports travel as statuses, because a server of release 0.10.0 ignores one that it can't read.
+//! It then counts as silent.
 
 use super::encoding::{LogExchange, Statement};
 use crate::server::Replica;

@@ -5,7 +5,8 @@
 //! functions `is_tolerated` and `suits` name what it leaves out, each case with its reason, and so
 //! does `spread.rs` for the settings.
 //!
-//! A disk that forgets suspends most invariants for the rest of its run, so only some runs have one.
+//! A disk that forgets suspends most invariants for the rest of its run, so only some runs have
+//! one.
 
 mod spread;
 #[cfg(test)]
