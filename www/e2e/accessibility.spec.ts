@@ -133,7 +133,7 @@ async function sizes(page: Page, target: number): Promise<void> {
     f: 'Find a failure',
   })) {
     await page.keyboard.press(key);
-    await expect(panel(page).getByRole('heading', { name: heading })).toBeVisible();
+    await expect(panel(page).getByRole('heading', { name: heading, exact: true })).toBeVisible();
     await check(heading);
   }
 
