@@ -111,7 +111,7 @@ const LARGE = {
 };
 /** The height of a server's further rows, as a share of its first one. */
 const FURTHER_ROW = 0.66;
-/** With cells lower than this, lanes are tight and servers get no line about their caches. */
+/** The lowest cell height that leaves room for wide lanes and a line about each cache. */
 const ROOMY_CELL = 40;
 
 /**

@@ -37,7 +37,7 @@ interface Tag {
   chip?: Chip;
 }
 
-/** With more messages than this, none is drawn. */
+/** The limit on drawn messages. With more than this, none is drawn. */
 const MAX_MESSAGES = 48;
 /** The height of travelling entries, and the sizes of tags, in pixels. */
 const CARRIED_HEIGHT = 18;
