@@ -41,6 +41,7 @@ pub fn open(path: &Path) -> Result<Session> {
 pub fn run(args: &SummaryArgs) -> Result<bool> {
     let mut session =
         open(&args.file).with_context(|| format!("can't read {}", args.file.display()))?;
+    session.summarize_while_running();
     let end = session.frame().end_time;
     session.seek(Instant(end), u64::MAX);
     let summary = session.summary();

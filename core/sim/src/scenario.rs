@@ -72,5 +72,5 @@ pub use schema::{Field, FieldKind, Verb};
 pub(crate) use setting_paths::set_own_setting;
 pub use story::{Story, StoryStage, StoryStep, WhatIf};
 pub use syntax::SyntaxError;
-pub(super) use validate::{MAX_CONNECTIONS, check_totals};
+pub(super) use validate::{MAX_CONNECTIONS, check_counts, count_operations};
 pub use workload::{Distribution, Gaps, Workload};

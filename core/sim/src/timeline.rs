@@ -11,8 +11,9 @@ pub(crate) mod branch;
 mod checkpoints;
 mod times;
 
+use super::disk::SimDisk;
 use super::replay::Recording;
-use super::scenario::{Action, Scenario, TimedAction, bounds, check_totals};
+use super::scenario::{Action, Scenario, TimedAction, bounds, check_counts, count_operations};
 use super::world::World;
 use super::world::step::{SimEventKind, Step};
 use branch::{Branch, branch_point};
@@ -49,6 +50,8 @@ pub struct Timeline<O> {
     last_opened: u32,
     /// The highest id so far, on all branches.
     highest_id: u32,
+    /// The number of clients' operations in the scenario's actions, which has a limit.
+    operations: u64,
 }
 
 /// The world and its observer at one moment.
@@ -58,6 +61,10 @@ struct Moment<O> {
     observer: O,
     /// The cost of a replay from the start to here, in ordinary steps.
     replay_cost: u64,
+    /// The bytes that all servers have written to their disks so far.
+    written: u64,
+    /// The bytes on all disks. It is up to date only in a checkpoint.
+    stored: u64,
 }
 
 /// Why replaying an explored step can't fail: the run is deterministic.
@@ -105,19 +112,26 @@ impl<O: Observer> Moment<O> {
     fn step(&mut self) -> Option<Step> {
         let step = self.world.step()?;
         self.observer.observe(&self.world, &step);
-        self.replay_cost += replay_cost(&step);
+        // Writing a snapshot of a large cache costs by far the most, and gets its own checkpoint.
+        let written = bytes_written(&step);
+        self.replay_cost += 1 + written / BYTES_PER_STEP;
+        self.written += written;
         Some(step)
+    }
+
+    /// Returns how many bytes of this checkpoint's files a later checkpoint no longer has.
+    fn bytes_deleted_by(&self, later: &Moment<O>) -> u64 {
+        let undeleted = self.stored + (later.written - self.written);
+        undeleted.saturating_sub(later.stored).min(self.stored)
     }
 }
 
-/// Returns the cost of replaying a step, in ordinary steps. Writing a snapshot of a large cache
-/// costs by far the most, and gets a checkpoint of its own.
-fn replay_cost(step: &Step) -> u64 {
+fn bytes_written(step: &Step) -> u64 {
     let written = step.events.iter().map(|event| match event.kind {
         SimEventKind::WriteIssued { bytes, .. } => bytes,
         _ => 0,
     });
-    1 + written.sum::<u64>() / BYTES_PER_STEP
+    written.sum()
 }
 
 /// Writing this many bytes takes about as long as an ordinary step.
@@ -136,10 +150,13 @@ impl<O: Observer> Timeline<O> {
     #[must_use]
     pub fn of(world: World, observer: O) -> Timeline<O> {
         let opened = world.scenario().actions.len() as u32;
+        let operations = count_operations(&world.scenario().actions);
         let present = Moment {
             world,
             observer,
             replay_cost: 0,
+            written: 0,
+            stored: 0,
         };
         Timeline {
             checkpoints: Checkpoints::new(present.clone(), checkpoints::SPACING),
@@ -151,6 +168,7 @@ impl<O: Observer> Timeline<O> {
             ids: (1..=opened).collect(),
             last_opened: opened,
             highest_id: opened,
+            operations,
         }
     }
 
@@ -194,13 +212,25 @@ impl<O: Observer> Timeline<O> {
     }
 
     fn add_checkpoint(&mut self) {
-        let present = &mut self.present;
-        let step = present.world.steps();
-        let cost = present.replay_cost;
-        self.checkpoints.add(step, cost, || {
-            present.world.share_equal_parts();
-            present.clone()
-        });
+        let step = self.present.world.steps();
+        let cost = self.present.replay_cost;
+        if !self.checkpoints.is_due(step, cost) {
+            return;
+        }
+
+        self.present.world.share_equal_parts();
+        let mut moment = self.present.clone();
+        let disks = moment.world.nodes().iter().map(|node| node.device().disk());
+        moment.stored = disks.map(SimDisk::used).sum();
+        // A checkpoint gets the current scenario when it is used. If it shared that until then, the
+        // next action would have to copy all earlier ones.
+        let (_, beginning) = self.checkpoints.before(0);
+        let opened = Arc::clone(beginning.world.scenario());
+        moment.world.set_scenario(opened);
+
+        self.checkpoints.add(step, cost, || moment);
+        self.checkpoints
+            .limit_memory(step, Moment::bytes_deleted_by);
     }
 
     /// Runs until `time`, but takes at most `max_steps` steps. Returns true if it reached `time`,
@@ -435,10 +465,10 @@ impl<O: Observer> Timeline<O> {
     /// If the action is impossible, or the scenario has too many actions.
     pub fn act(&mut self, action: Action) -> Result<Step, ConfigError> {
         self.world().require_replay()?;
-        let mut scenario = Scenario::clone(self.world().scenario());
+        let scenario = self.world().scenario();
         let done = self.world().actions_done();
-        let future = scenario.actions.split_off(done);
-        let kept = self.ids[done..].iter().copied().zip(future);
+        let future = &scenario.actions[done..];
+        let kept = self.ids[done..].iter().copied().zip(future.iter().cloned());
         let kept = kept.filter(|(id, _)| *id <= self.last_opened);
         let (kept_ids, kept): (Vec<u32>, Vec<TimedAction>) = kept.unzip();
 
@@ -449,16 +479,18 @@ impl<O: Observer> Timeline<O> {
         let timed = TimedAction { at, action };
         timed.validate(self.world().nodes().len() as u32, scenario.clients.count)?;
 
-        scenario.actions.push(timed);
-        scenario.actions.extend(kept);
-        check_totals(&scenario.actions)?;
+        let new_future = Vec::from_iter([timed].into_iter().chain(kept));
+        let operations = self.operations - count_operations(future) + count_operations(&new_future);
+        check_counts(done + new_future.len(), operations)?;
+
+        self.operations = operations;
 
         self.highest_id += 1;
         self.ids.truncate(done);
         self.ids.push(self.highest_id);
         self.ids.extend(kept_ids);
 
-        self.present.world.set_scenario(Arc::new(scenario));
+        self.present.world.replace_future(new_future);
         self.discard_future();
         Ok(self.step_forward().expect("the action is due"))
     }
@@ -554,6 +586,7 @@ impl<O: Observer> Timeline<O> {
         }
         self.ids.clone_from(&branch.ids);
         self.last_opened = branch.last_opened;
+        self.operations = count_operations(&branch.scenario.actions);
         let world = &mut self.present.world;
         world.set_scenario(Arc::clone(&branch.scenario));
         self.discard_after(common);

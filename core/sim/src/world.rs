@@ -443,6 +443,13 @@ impl World {
         }
     }
 
+    /// Replaces the actions that are not done yet. It copies the others only if they are shared.
+    pub(super) fn replace_future(&mut self, future: impl IntoIterator<Item = TimedAction>) {
+        let actions = &mut Arc::make_mut(&mut self.scenario).actions;
+        actions.truncate(self.next_action);
+        actions.extend(future);
+    }
+
     /// Adds an action behind those of its time. That time must not have passed.
     pub(super) fn add_action(&mut self, action: TimedAction) {
         let actions = &mut Arc::make_mut(&mut self.scenario).actions;

@@ -314,8 +314,11 @@ impl Session {
 
     /// Forgets events after `step`, because history differs from there on.
     fn forget_after(&mut self, step: u64) {
-        self.log.forget_after(&self.timeline, step);
-        self.frame_diff.replace_markers();
+        // Most actions happen at the end of the run, and must not pay for its length.
+        if self.log.extends_past(step) {
+            self.log.forget_after(&self.timeline, step);
+            self.frame_diff.replace_markers();
+        }
         self.logs = Logs::default();
         self.walkthrough = None;
         self.known_steps = None;

@@ -381,8 +381,18 @@ pub(super) fn servers_after(before: u32, timed: &TimedAction) -> u32 {
 }
 
 pub(crate) fn check_totals(actions: &[TimedAction]) -> Result<(), ConfigError> {
-    check_range("the number of actions", actions.len(), 0, bounds::ACTIONS)?;
-    let operations = actions.iter().map(|timed| timed.action.operations()).sum();
+    check_counts(actions.len(), count_operations(actions))
+}
+
+/// Counts the operations that clients send in these actions.
+pub(crate) fn count_operations<'a>(actions: impl IntoIterator<Item = &'a TimedAction>) -> u64 {
+    let actions = actions.into_iter();
+    actions.map(|timed| timed.action.operations()).sum()
+}
+
+/// Checks the number of a scenario's actions, and of the operations in them.
+pub(crate) fn check_counts(actions: usize, operations: u64) -> Result<(), ConfigError> {
+    check_range("the number of actions", actions, 0, bounds::ACTIONS)?;
     let field = "the number of operations of all clients";
     check_range(field, operations, 0, bounds::OPERATIONS)
 }

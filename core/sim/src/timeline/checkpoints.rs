@@ -1,8 +1,9 @@
 //! Checkpoints: saved states of a run, from which any other moment is a short replay away.
 //!
-//! Checkpoints share unchanged data, so their number decides the memory used. They are dense near
-//! the moment shown and near the latest one, where users look around, and sparser further away.
-//! Distances are replay costs, measured in ordinary steps.
+//! Checkpoints share unchanged data, so they need memory for their number, and for the data that
+//! later ones have deleted, such as old snapshots. They are dense near the moment shown and near
+//! the latest one, where users look around, and sparser further away. Distances are replay costs,
+//! measured in ordinary steps.
 
 use flotilla_types::SmallMap;
 
@@ -29,6 +30,9 @@ pub(super) const SPACING: u64 = 2_400;
 const NEAR: u64 = 4;
 /// The distance from which a replay counts as slow. It takes about half a second in a browser.
 const SLOW_REPLAY: u64 = 32_000;
+/// The most bytes of deleted data that distant checkpoints keep in memory. It is half of what the
+/// core should use in a browser.
+const MAX_DELETED_BYTES: u64 = 100 << 20;
 
 impl<T> Checkpoints<T> {
     /// Starts with one checkpoint. `max_distance` is the greatest distance between two, in ordinary
@@ -53,11 +57,17 @@ impl<T> Checkpoints<T> {
         (*step, &checkpoint.moment)
     }
 
+    /// Tells whether the checkpoint before a step is far enough away for another. `cost` is that of
+    /// a replay from the start to that step.
+    pub(super) fn is_due(&self, step: u64, cost: u64) -> bool {
+        let before = self.kept.range(..=step).next_back();
+        before.is_none_or(|(_, before)| cost - before.cost >= SPACING)
+    }
+
     /// Keeps a moment, if the checkpoint before it is far enough away. `cost` is that of a replay
     /// from the start to it.
     pub fn add(&mut self, step: u64, cost: u64, moment: impl FnOnce() -> T) {
-        let before = self.kept.range(..=step).next_back();
-        if before.is_none_or(|(_, before)| cost - before.cost >= SPACING) {
+        if self.is_due(step, cost) {
             let moment = moment();
             self.kept.insert(step, Checkpoint { cost, moment });
             self.thin_out(cost);
@@ -84,6 +94,36 @@ impl<T> Checkpoints<T> {
             }
             needed
         });
+    }
+
+    /// Removes checkpoints until the distant ones keep at most `MAX_DELETED_BYTES` alive. `shown`
+    /// is the step shown, and `deleted` counts the bytes of one checkpoint that a later one lacks.
+    pub(super) fn limit_memory(&mut self, shown: u64, deleted: impl Fn(&T, &T) -> u64) {
+        let (head, _) = self.kept.last().expect("the beginning is a checkpoint");
+        let head = *head;
+        loop {
+            let mut total = 0;
+            let mut least_needed: Option<(u64, u64)> = None;
+            let all = Vec::from_iter(self.kept.iter());
+            for &[(before, _), (step, checkpoint), (after, next)] in all.array_windows() {
+                // The steps just before the shown one and the latest one are replayed often.
+                let is_near = |focus: u64| *step <= focus && focus < after + SPACING;
+                let bytes = deleted(&checkpoint.moment, &next.moment);
+                if bytes == 0 || is_near(shown) || is_near(head) {
+                    continue;
+                }
+
+                // A gap matters least if it is short, compared with how far away it is.
+                total += bytes;
+                let away = shown.abs_diff(*step).min(head - step);
+                least_needed = least_needed.max(Some((away / (after - before), *step)));
+            }
+
+            match least_needed {
+                Some((_, step)) if total > MAX_DELETED_BYTES => self.kept.remove(&step),
+                _ => return,
+            };
+        }
     }
 
     /// Makes the distances greater. Returns false if they were the greatest already.

@@ -1,10 +1,11 @@
 //! Any moment is the same, however it is reached.
 
 use super::checkpoints::SPACING;
-use super::{NEARBY, Timeline};
+use super::{Checkpoints, NEARBY, Timeline};
 use crate::{Action, Cause, Operation, Scenario, TimedAction, World};
 use flotilla_replica::ClientId;
 use flotilla_types::{Duration, Instant, NodeId, with_header};
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 fn scenario() -> Scenario {
@@ -111,6 +112,64 @@ fn checkpoints_are_bounded_in_number_and_distance() {
     assert!(before <= 36, "{before} are left");
     let thinned = timeline.thinned_before().expect("replays are long now");
     assert!(thinned > Instant::ZERO && thinned <= timeline.head());
+}
+
+#[test]
+fn distant_checkpoints_keep_little_deleted_data_alive() {
+    // Every tenth checkpoint has a new snapshot of 30 MiB, and has deleted the one before.
+    let mut checkpoints = Checkpoints::new(0, SPACING);
+    for number in 1..=200 {
+        checkpoints.add(number * SPACING, number * SPACING, || number / 10);
+        let deleted = |older: &u64, newer: &u64| u64::from(older != newer) * (30 << 20);
+        checkpoints.limit_memory(number * SPACING, deleted);
+    }
+
+    let steps = checkpoints.steps();
+    let snapshots = BTreeSet::from_iter(steps.iter().map(|step| checkpoints.before(*step).1));
+    // Three fit into the limit. The others are at the beginning, and in the latest two checkpoints.
+    assert_eq!(snapshots.len(), 6, "{snapshots:?}");
+    assert!(steps.ends_with(&[198, 199, 200].map(|number| number * SPACING)));
+}
+
+#[test]
+fn a_checkpoint_knows_how_much_of_its_disks_is_deleted_later() {
+    let text = with_header!(
+        r#"name = "overwrites"
+        end = "9s"
+        nodes = 1
+        snapshot.entries = 100
+
+        [[actions]]
+        at = "1s"
+        do = "workload"
+        rate = 100
+        keys = 5
+        reads_percent = 0
+        value_least = 999
+        value_most = 999
+    "#
+    );
+    let mut timeline = Timeline::new(Scenario::parse(text).expect("well-formed"), ());
+    timeline.run_until(Instant(30_000_000), u64::MAX, &mut |_, _| {});
+
+    let steps = timeline.checkpoints.steps();
+    let [first, last] =
+        [steps[1], steps[steps.len() - 1]].map(|at| timeline.checkpoints.before(at).1);
+    assert!(first.stored > 50_000, "{}", first.stored);
+    assert_eq!(first.bytes_deleted_by(first), 0);
+    assert_eq!(first.bytes_deleted_by(last), first.stored);
+}
+
+#[test]
+fn an_action_does_not_copy_the_earlier_ones() {
+    let mut timeline = explored();
+    let mut addresses = BTreeSet::new();
+    for _ in 0..3 {
+        timeline.act(Action::Heal {}).expect("possible");
+        addresses.insert(Arc::as_ptr(timeline.world().scenario()));
+        timeline.run_until(Instant(u64::MAX), 2 * SPACING, &mut |_, _| {});
+    }
+    assert_eq!(addresses.len(), 1);
 }
 
 /// A user who goes far back is likely to look around there.

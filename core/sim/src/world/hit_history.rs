@@ -18,15 +18,26 @@ pub struct HitCount {
     pub misses: u64,
 }
 
+impl HitCount {
+    fn plus(self, other: HitCount) -> HitCount {
+        HitCount {
+            hits: self.hits + other.hits,
+            misses: self.misses + other.misses,
+        }
+    }
+}
+
 /// Into how many spans the scenario's duration is divided: enough points for a curve.
-const MAX_SPANS: u64 = 120;
+const SPANS_PER_SCENARIO: u64 = 120;
+/// The most spans that are kept. In a run that goes on long after its end, the spans get longer.
+const MAX_SPANS: u64 = 4 * SPANS_PER_SCENARIO;
 
 impl HitHistory {
     /// Creates the history for a run until `end`. A span is at least 10 ms long.
     #[must_use]
     pub fn new(end: Instant) -> HitHistory {
         HitHistory {
-            span: Duration::micros((end.0 / MAX_SPANS).max(10_000)),
+            span: Duration::micros((end.0 / SPANS_PER_SCENARIO).max(10_000)),
             counts: List::new(),
         }
     }
@@ -35,13 +46,22 @@ impl HitHistory {
         if new == HitCount::default() {
             return;
         }
+        while now.0 / self.span.as_micros() >= MAX_SPANS {
+            self.double_spans();
+        }
+
         let index = (now.0 / self.span.as_micros()) as usize;
         while self.counts.len() <= index {
             self.counts.push_back(HitCount::default());
         }
-        let count = &mut self.counts[index];
-        count.hits += new.hits;
-        count.misses += new.misses;
+        self.counts[index] = self.counts[index].plus(new);
+    }
+
+    fn double_spans(&mut self) {
+        let counts = Vec::from_iter(self.counts());
+        let sum = |pair: &[HitCount]| pair.iter().copied().reduce(HitCount::plus);
+        self.counts = counts.chunks(2).filter_map(sum).collect();
+        self.span = Duration::micros(2 * self.span.as_micros());
     }
 
     #[must_use]
@@ -83,5 +103,11 @@ mod tests {
         history.add(Instant(900_000), count(0, 0));
         let counts: Vec<HitCount> = history.counts().collect();
         assert_eq!(counts, [count(1, 2), count(0, 0), count(3, 0)]);
+
+        history.add(Instant(48_000_000), count(0, 7));
+        assert_eq!(history.span().as_micros(), 200_000);
+        let counts: Vec<HitCount> = history.counts().collect();
+        assert_eq!(counts[..3], [count(1, 2), count(3, 0), count(0, 0)]);
+        assert_eq!(counts[240..], [count(0, 7)]);
     }
 }

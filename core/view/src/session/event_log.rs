@@ -30,6 +30,8 @@ pub(super) struct EventLog {
     pub(super) first_command: Option<u64>,
     pub(super) command_log: CommandLog,
     pub(super) summary: Summary,
+    /// Whether a simulation is summarized as it runs, like a recording.
+    pub(super) summarizes: bool,
     /// The diagnoses that the summary has needed, by event and by the name of the failed check.
     pub(super) diagnoses: SmallMap<(u64, Option<&'static str>), Option<Diagnosis>>,
     pub(super) exchanges: Exchanges,
@@ -89,7 +91,7 @@ impl EventLog {
             self.first_command = Some(step.number);
         }
         self.command_log.observe(world, step);
-        if world.recording().is_some() {
+        if self.summarizes || world.recording().is_some() {
             self.summary.observe(world, step);
         }
         self.exchanges.observe(step);
@@ -131,6 +133,12 @@ impl EventLog {
         Some(event_id(found.step, found.event_index))
     }
 
+    /// Tells whether any step after `step` is recorded.
+    pub(super) fn extends_past(&self, step: u64) -> bool {
+        self.latest_step > step
+    }
+
+    /// Forgets the steps after `step`. Its cost grows with the length of the run.
     pub(super) fn forget_after(&mut self, timeline: &Timeline<RunObserver>, step: u64) {
         let time = timeline.time_of(step);
         let past = self.events.partition_point(|event| event.step <= step);

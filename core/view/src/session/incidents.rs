@@ -8,6 +8,11 @@ use flotilla_sim::World;
 use flotilla_types::ConfigError;
 
 impl Session {
+    /// Summarizes each new step as it is simulated. For a run whose summary is sure to be needed,
+    /// this saves a replay, and the memory of a second cluster.
+    pub fn summarize_while_running(&mut self) {
+        self.log.summarizes = true;
+    }
     /// Prepares [`Session::summary`] and [`Session::sent`] in parts. Returns whether it is done.
     pub fn summarize(&mut self, max_steps: u64) -> bool {
         let summary = &mut self.log.summary;

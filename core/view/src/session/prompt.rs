@@ -13,19 +13,29 @@ use flotilla_sim::{
     Action, Answered, Cause, ClientEvent, Operation, OperationResult, Place, SimEvent,
     SimEventKind, Step,
 };
+use flotilla_types::SmallMap;
 use std::sync::Arc;
 
 /// How many exchanges of one client are shown.
 const SHOWN_EXCHANGES: usize = 100;
 
-/// All exchanges, oldest first. The limit on a scenario's actions bounds their number.
+/// The exchanges of all clients. The limit on a scenario's actions bounds their number.
 #[derive(Debug, Default)]
-pub(super) struct Exchanges(Vec<Exchange>);
+pub(super) struct Exchanges(SmallMap<ClientId, ClientExchanges>);
+
+#[derive(Debug, Default)]
+struct ClientExchanges {
+    /// The client's exchanges, oldest first.
+    all: Vec<Exchange>,
+    /// The indexes in `all` of those without a reply, in ascending order.
+    waiting: Vec<usize>,
+    /// The steps in which the client sent a command or got a reply, in ascending order.
+    changes: Vec<u64>,
+}
 
 #[derive(Debug)]
 struct Exchange {
     step: u64,
-    client: ClientId,
     operation: Operation,
     reply: Option<ExchangeReply>,
 }
@@ -44,12 +54,7 @@ impl Exchanges {
             && let Action::Ask { client, operation } = &**action
             && is_command(operation)
         {
-            self.0.push(Exchange {
-                step: step.number,
-                client: *client,
-                operation: operation.clone(),
-                reply: None,
-            });
+            self.0.get_or_default(*client).send(step.number, operation);
         }
 
         // Without exchanges, skip the search for replies. That saves time in a recording, which has
@@ -58,16 +63,10 @@ impl Exchanges {
             return;
         }
         for (event_index, event) in step.events.iter().enumerate() {
-            let Some((client, answered)) = reply_in(event) else {
-                continue;
-            };
-            let waits = |exchange: &&mut Exchange| {
-                exchange.reply.is_none()
-                    && exchange.client == client
-                    && exchange.operation == *answered.operation
-            };
-            if let Some(exchange) = self.0.iter_mut().find(waits) {
-                exchange.reply = Some(ExchangeReply {
+            if let Some((client, answered)) = reply_in(event)
+                && let Some(exchanges) = self.0.get_mut(&client)
+            {
+                exchanges.receive(ExchangeReply {
                     step: step.number,
                     event_index,
                     answered: Arc::clone(answered),
@@ -79,30 +78,61 @@ impl Exchanges {
     /// Returns the latest step up to `step` in which the client sent a command or got its reply; 0
     /// if there is none.
     pub(super) fn changed_at(&self, client: ClientId, step: u64) -> u64 {
-        let latest = |exchange: &Exchange| {
-            exchange
-                .reply_by(step)
-                .map_or(exchange.step, |reply| reply.step)
-        };
-        self.until(client, step).map(latest).max().unwrap_or(0)
+        let changes = self.0.get(&client).map_or(&[][..], |own| &own.changes);
+        let past = &changes[..changes.partition_point(|change| *change <= step)];
+        past.last().copied().unwrap_or(0)
     }
 
     /// Returns the exchange that began in the step `sent`, as of the step `shown`.
     pub(super) fn sent_in(&self, client: ClientId, sent: u64, shown: u64) -> Option<ExchangeView> {
-        let mut exchanges = self.until(client, shown);
-        Some(exchanges.find(|each| each.step == sent)?.view(shown))
+        let latest = self.until(client, sent.min(shown)).last()?;
+        (latest.step == sent).then(|| latest.view(shown))
     }
 
-    fn until(&self, client: ClientId, step: u64) -> impl Iterator<Item = &Exchange> {
-        let exchanges = self.0.iter();
-        exchanges.filter(move |exchange| exchange.client == client && exchange.step <= step)
+    fn until(&self, client: ClientId, step: u64) -> &[Exchange] {
+        let all = self.0.get(&client).map_or(&[][..], |own| &own.all);
+        &all[..all.partition_point(|exchange| exchange.step <= step)]
     }
 
     pub(super) fn forget_after(&mut self, step: u64) {
-        self.0.retain_mut(|exchange| {
-            exchange.reply.take_if(|reply| reply.step > step);
-            exchange.step <= step
+        for exchanges in self.0.values_mut() {
+            exchanges.forget_after(step);
+        }
+    }
+}
+
+impl ClientExchanges {
+    fn send(&mut self, step: u64, operation: &Operation) {
+        self.waiting.push(self.all.len());
+        self.changes.push(step);
+        self.all.push(Exchange {
+            step,
+            operation: operation.clone(),
+            reply: None,
         });
+    }
+
+    /// Gives a reply to the oldest waiting exchange with its command, if there is one.
+    fn receive(&mut self, reply: ExchangeReply) {
+        let is_answered = |index: &usize| self.all[*index].operation == *reply.answered.operation;
+        if let Some(position) = self.waiting.iter().position(is_answered) {
+            let index = self.waiting.remove(position);
+            self.changes.push(reply.step);
+            self.all[index].reply = Some(reply);
+        }
+    }
+
+    fn forget_after(&mut self, step: u64) {
+        self.changes.retain(|change| *change <= step);
+        self.all.retain(|exchange| exchange.step <= step);
+
+        self.waiting.clear();
+        for (index, exchange) in self.all.iter_mut().enumerate() {
+            exchange.reply.take_if(|reply| reply.step > step);
+            if exchange.reply.is_none() {
+                self.waiting.push(index);
+            }
+        }
     }
 }
 
@@ -139,17 +169,12 @@ impl Session {
     /// Returns the commands of a client, and the replies that it has at the moment shown.
     #[must_use]
     pub fn prompt(&self, client: u32) -> PromptView {
-        let world = self.timeline.world();
-        let mut exchanges = Vec::new();
-        for exchange in self.log.exchanges.0.iter().rev() {
-            if exchange.client.0 == client
-                && exchange.step <= world.steps()
-                && exchanges.len() < SHOWN_EXCHANGES
-            {
-                exchanges.insert(0, exchange.view(world.steps()));
-            }
+        let shown = self.timeline.world().steps();
+        let all = self.log.exchanges.until(ClientId(client), shown);
+        let newest = &all[all.len().saturating_sub(SHOWN_EXCHANGES)..];
+        PromptView {
+            exchanges: newest.iter().map(|exchange| exchange.view(shown)).collect(),
         }
-        PromptView { exchanges }
     }
 
     /// Tells whether the client gets a reply or a message in the step shown, begins to wait, or

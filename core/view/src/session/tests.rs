@@ -7,7 +7,9 @@ use crate::frame::node_views;
 use crate::{MarkerKind, SettingChange, Weight};
 use flotilla_client::OVERLOADED;
 use flotilla_replica::ClientId;
-use flotilla_sim::{Action, ConnectionEvent, Place, SimEvent, SimEventKind, Traffic};
+use flotilla_sim::{
+    Action, ConnectionEvent, Operation, Place, ReadPath, SimEvent, SimEventKind, Traffic,
+};
 use flotilla_types::{Duration, Instant, NodeId};
 
 const SCENARIO: &str = with_header!(
@@ -271,6 +273,29 @@ fn a_fast_run_sends_few_events_until_it_is_quiet() {
 
     session.step_forward();
     assert!(!session.frame().events_replaced);
+}
+
+#[test]
+fn the_frames_of_an_action_do_not_grow_with_the_run() {
+    let mut session = session();
+    session.run_until(Instant(1_500_000), u64::MAX);
+    let mut bytes_of_reads = |count| {
+        let mut total = 0;
+        for _ in 0..count {
+            let get = Operation::Get {
+                key: "a".into(),
+                node: None,
+                path: ReadPath::Quorum,
+            };
+            session.act(get.asked_by(ClientId(1))).expect("a read");
+            session.run_until(session.time() + Duration::millis(400), u64::MAX);
+            total += serde_json::to_string(&session.frame()).expect("JSON").len();
+        }
+        total
+    };
+
+    let [_, early, _, late] = [10, 20, 600, 20].map(&mut bytes_of_reads);
+    assert!(late < early + early / 10, "{early} and {late} bytes");
 }
 
 #[test]
