@@ -13,6 +13,23 @@ pub fn server_limits() -> Result<JsValue, JsError> {
 
 #[wasm_bindgen]
 impl Playground {
+    /// Returns the time of the moment shown.
+    #[must_use]
+    pub fn time(&self) -> f64 {
+        self.0.time().0 as f64
+    }
+
+    /// Returns the number of the step shown.
+    #[must_use]
+    pub fn step(&self) -> f64 {
+        self.0.step() as f64
+    }
+
+    /// Returns why the simulator refused the action of the step shown, if it did.
+    #[must_use]
+    pub fn refusal(&self) -> Option<String> {
+        self.0.refusal()
+    }
     /// Like `runUntil`, but is also done as soon as the transcript of one of `clients` changes.
     #[wasm_bindgen(js_name = runUntilReply)]
     pub fn run_until_reply(&mut self, time: f64, clients: &[u32], max_steps: u32) -> bool {

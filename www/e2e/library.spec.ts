@@ -131,6 +131,7 @@ test('an error tells whether its command may have taken effect', async () => {
   const outcome = (name: string, ...args: string[]): Promise<unknown> =>
     client.command(name, ...args).catch((error) => {
       expect(error).toBeInstanceOf(CommandError);
+      expect(error.name).toBe(error.constructor.name);
       return error instanceof ConnectionError ? `${error.kind}, connection` : error.kind;
     });
   expect(await outcome('INCRBY', 'visits', 'many')).toBe('reply');
@@ -192,7 +193,7 @@ test('waits end although fake timers were on before the import', async () => {
   try {
     const copy = `${new URL('../library/scheduler.ts', import.meta.url)}?with-fake-timers`;
     const { Scheduler }: typeof import('../library/scheduler') = await import(copy);
-    const scheduler = new Scheduler({ frame: { time: 0 } } as never);
+    const scheduler = new Scheduler({ time: 0 } as never);
     await expect(scheduler.wait({ deadline: 0 })).resolves.toBeUndefined();
   } finally {
     mock.timers.reset();

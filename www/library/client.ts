@@ -54,7 +54,7 @@ export class AsyncClient implements Client {
   async sleep(milliseconds: number): Promise<void> {
     let duration: number;
     try {
-      duration = microseconds('the duration', milliseconds, MAX_TIME - this.run.frame.time / 1000);
+      duration = microseconds('the duration', milliseconds, MAX_TIME - this.run.time / 1000);
     } catch (error) {
       return this.#rejectLater(error);
     }

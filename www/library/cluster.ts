@@ -97,7 +97,7 @@ export class Cluster {
 
   /** The simulated time since the start, in milliseconds. */
   get time(): number {
-    return this.#run.frame.time / 1000;
+    return this.#run.time / 1000;
   }
 
   /** The ID of the running leader with the highest term, if there is one. */
@@ -165,7 +165,7 @@ export class Cluster {
    */
   command(name: string, ...args: Argument[]): Reply {
     const request = this.#sender.send(encodeCommand(name, args));
-    while (!this.#sender.hasEnded(request) && this.#run.frame.time < request.deadline) {
+    while (!this.#sender.hasEnded(request) && this.#run.time < request.deadline) {
       this.#run.runUntil(request.deadline, [this.#sender.id]);
     }
     return this.#sender.finish(request);
@@ -226,7 +226,7 @@ export class Cluster {
   /** Simulates the given number of milliseconds. */
   advance(milliseconds: number): void {
     const duration = microseconds('the duration', milliseconds, MAX_TIME - this.time);
-    this.#run.runUntil(this.#run.frame.time + duration);
+    this.#run.runUntil(this.#run.time + duration);
   }
 
   /** Returns all events so far, oldest first, except for routine ones such as messages. */
@@ -236,7 +236,7 @@ export class Cluster {
 
   /** Returns the invariant violations so far. */
   violations(): Violation[] {
-    return this.#run.frame.violations.map(({ time, check, nodes, sentence }) => ({
+    return this.#run.violations.map(({ time, check, nodes, sentence }) => ({
       time: time / 1000,
       invariant: check,
       servers: nodes,
@@ -250,7 +250,7 @@ export class Cluster {
    */
   link(site: string | URL = HOMEPAGE): string {
     if (!/^https?:\/\/./i.test(String(site))) throw invalid('site', site, 'an HTTP or HTTPS URL');
-    const { time, step } = this.#run.frame;
+    const { time, step } = this.#run;
     const toml = this.#run.playground.toml();
     if (new TextEncoder().encode(toml).length > MAX_SCENARIO_BYTES)
       throw new Error('this run is too large for a link: its scenario exceeds 256 KiB');

@@ -9,6 +9,7 @@ export type ErrorKind = 'uncertain' | 'not-applied' | 'reply';
 
 /** A command has failed in the simulated cluster. */
 export class CommandError extends Error {
+  override name = 'CommandError';
   readonly kind: ErrorKind;
 
   constructor(kind: ErrorKind, message: string, options?: { cause?: unknown }) {
@@ -18,7 +19,9 @@ export class CommandError extends Error {
 }
 
 /** A command has failed because its connection did. Any MULTI, WATCH or SELECT is lost with it. */
-export class ConnectionError extends CommandError {}
+export class ConnectionError extends CommandError {
+  override name = 'ConnectionError';
+}
 
 /** Converts an error reply, whose first word tells whether the command may have taken effect. */
 export function replyError(message: string): CommandError {

@@ -10,6 +10,7 @@ import {
   type PageUpdate,
   Playground,
   type SettingChange,
+  type ViolationView,
 } from '../src/wasm/flotilla_web.js';
 import { MAX_TIME } from './arguments.js';
 import type { ClusterEvent } from './types.js';
@@ -22,13 +23,20 @@ type ExplainedEvent = Pick<EventView, 'place' | 'kind' | 'weight' | 'caption' | 
 type TraceLine = ExplainedEvent & { timeUs: number };
 
 export class Run {
-  frame: Frame;
-  /** The state of all servers. A frame has only those that changed. */
-  readonly nodes: NodeView[] = [];
-  /** The messages in flight, by their IDs. */
-  readonly messages = new Map<number, MessageView>();
+  time = 0;
+  step = 0;
   readonly clientCount: number;
   #playground: Playground | undefined;
+  /**
+   * The frame of the current moment, or undefined if it was not needed yet. Building one costs
+   * more than simulating a command.
+   */
+  #frame: Frame | undefined;
+  /** The step of the latest frame that was read. */
+  #frameStep = 0;
+  /** The state of all servers. A frame has only those that changed. */
+  readonly #nodes: NodeView[] = [];
+  readonly #messages = new Map<number, MessageView>();
   readonly #events: ClusterEvent[] = [];
   /** The last step whose events are in `#events`. */
   #collectedStep = 0;
@@ -40,8 +48,22 @@ export class Run {
     const refusal = changes.length > 0 && this.#playground.configure(changes);
     if (refusal) throw new Error(refusal.sentence);
 
-    this.frame = this.#nextFrame();
-    this.clientCount = this.frame.clients.length;
+    this.clientCount = this.#currentFrame().clients.length;
+  }
+
+  get nodes(): readonly NodeView[] {
+    this.#currentFrame();
+    return this.#nodes;
+  }
+
+  /** The messages in flight, by their IDs. */
+  get messages(): ReadonlyMap<number, MessageView> {
+    this.#currentFrame();
+    return this.#messages;
+  }
+
+  get violations(): readonly ViolationView[] {
+    return this.#currentFrame().violations;
   }
 
   get playground(): Playground {
@@ -51,7 +73,7 @@ export class Run {
 
   /** Returns the time that is `duration` from now, or the end of the longest run. */
   timeAfter(duration: number): number {
-    return Math.min(this.frame.time + duration, MAX_TIME * 1000);
+    return Math.min(this.time + duration, MAX_TIME * 1000);
   }
 
   /** Performs an action. Throws if it is malformed, or if the simulator refuses it. */
@@ -59,11 +81,8 @@ export class Run {
     this.playground.act(action);
     this.#update();
 
-    const refusal = this.frame.events.find(
-      ({ step, place, kind }) =>
-        step === this.frame.step && place === 'world' && kind === 'refused',
-    );
-    if (refusal) throw new Error(refusal.caption);
+    const refusal = this.playground.refusal();
+    if (refusal !== undefined) throw new Error(refusal);
   }
 
   /** Simulates until `time`, or until the transcript of one of `clients` changes. */
@@ -79,13 +98,14 @@ export class Run {
 
   /** Returns all events so far. It replays the steps whose events no frame has delivered. */
   events(): ClusterEvent[] {
-    while (this.#collectedStep < this.frame.step) {
-      const { text, next } = this.playground.traceJsonLines(this.#collectedStep, this.frame.step);
+    this.#currentFrame();
+    while (this.#collectedStep < this.step) {
+      const { text, next } = this.playground.traceJsonLines(this.#collectedStep, this.step);
       for (const line of text.split('\n').filter(Boolean)) {
         const event: TraceLine = JSON.parse(line);
         this.#addEvent(event, event.timeUs);
       }
-      this.#collectedStep = next ?? this.frame.step;
+      this.#collectedStep = next ?? this.step;
     }
     return [...this.#events];
   }
@@ -104,14 +124,11 @@ export class Run {
     }
   }
 
-  /** Reads the next frame, and collects its events if they continue `#events` without a gap. */
+  /** Notes that the run has moved on. */
   #update(): void {
-    const wasComplete = this.#collectedStep === this.frame.step;
-    this.frame = this.#nextFrame();
-    if (!wasComplete || this.frame.eventsReplaced) return;
-
-    for (const event of this.frame.events) this.#addEvent(event, event.time);
-    this.#collectedStep = this.frame.step;
+    this.time = this.playground.time();
+    this.step = this.playground.step();
+    this.#frame = undefined;
   }
 
   #addEvent({ place, kind, weight, caption, reason }: ExplainedEvent, time: number): void {
@@ -126,11 +143,22 @@ export class Run {
     });
   }
 
-  #nextFrame(): Frame {
-    const { frame }: PageUpdate = JSON.parse(this.playground.update(0));
-    for (const node of frame.nodes) this.nodes[node.id - 1] = node;
-    for (const id of frame.messagesGone) this.messages.delete(id);
-    for (const message of frame.messages) this.messages.set(message.id, message);
+  /** Returns the frame, whose events are collected if they continue `#events` without a gap. */
+  #currentFrame(): Frame {
+    if (this.#frame) return this.#frame;
+
+    // A glance spares the core a replay if too much has happened for one frame.
+    const { frame }: PageUpdate = JSON.parse(this.playground.update(0, undefined, undefined, true));
+    for (const node of frame.nodes) this.#nodes[node.id - 1] = node;
+    for (const id of frame.messagesGone) this.#messages.delete(id);
+    for (const message of frame.messages) this.#messages.set(message.id, message);
+
+    if (this.#collectedStep === this.#frameStep && !frame.eventsReplaced) {
+      for (const event of frame.events) this.#addEvent(event, event.time);
+      this.#collectedStep = frame.step;
+    }
+    this.#frameStep = frame.step;
+    this.#frame = frame;
     return frame;
   }
 }

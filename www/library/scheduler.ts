@@ -87,7 +87,7 @@ export class Scheduler {
 
   #takeTurn(): void {
     const { deadline } = this.#waits[0] as Wait;
-    const isDue = deadline <= this.run.frame.time;
+    const isDue = deadline <= this.run.time;
     const ended = isDue ? this.#waits[0] : this.#replies.find(({ reply }) => reply?.hasArrived());
     if (ended) {
       this.#waits.splice(this.#waits.indexOf(ended), 1);

@@ -41,7 +41,12 @@ export interface Request {
 type ConnectionState = 'none' | 'plain' | 'stateful';
 
 export class Sender {
-  readonly #commands = redisCommands();
+  /** The names of the commands that only a connection can carry. */
+  readonly #connectionCommands = new Set(
+    redisCommands()
+      .filter(({ blocks, runs }) => blocks || runs === 'connection')
+      .map(({ name }) => name),
+  );
   #connection: ConnectionState = 'none';
 
   /** Creates a sender for the client `id`, which waits `timeout` microseconds for each reply. */
@@ -55,7 +60,7 @@ export class Sender {
   send({ name, line }: Command): Request {
     const usesConnection = this.#needsConnection(name);
     const request = (deadline: number, failure?: unknown): Request => {
-      return { name, step: this.run.frame.step, deadline, usesConnection, failure };
+      return { name, step: this.run.step, deadline, usesConnection, failure };
     };
 
     try {
@@ -112,9 +117,7 @@ export class Sender {
   }
 
   #needsConnection(name: string): boolean {
-    if (this.#connection === 'stateful') return true;
-    const row = this.#commands.find((command) => command.name === name.toLowerCase());
-    return row !== undefined && (row.blocks || row.runs === 'connection');
+    return this.#connection === 'stateful' || this.#connectionCommands.has(name.toLowerCase());
   }
 
   /** Throws if no server runs. `send` would be refused too, but would use up the run's actions. */

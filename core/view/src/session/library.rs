@@ -1,7 +1,8 @@
-//! What only the npm package needs: waiting for several clients at once, a server's log and whole
-//! values, and the limits of a real server.
+//! What only the npm package needs: the state of a run without building a frame, waiting for
+//! several clients at once, a server's log and whole values, and the limits of a real server.
 
 use super::Session;
+use crate::events::RecordedKind;
 use crate::frame::node_views;
 use crate::model::library::CachedKeyView;
 use crate::model::{EntryView, SettingChange};
@@ -9,6 +10,7 @@ use bytes::Bytes;
 use flotilla_cache::{Collection, Entry, ItemRef, Kind};
 use flotilla_redis::{Value, Version, double_text};
 use flotilla_replica::{CacheOverrides, ClientId, Config};
+use flotilla_sim::SimEventKind;
 use flotilla_types::{Instant, Settings};
 
 /// The settings of the cache that limit a command's keys, values, batches and TTLs.
@@ -36,6 +38,30 @@ pub fn server_limits() -> Vec<SettingChange> {
 }
 
 impl Session {
+    /// Returns the time of the moment shown.
+    #[must_use]
+    pub fn time(&self) -> Instant {
+        self.timeline.cursor()
+    }
+
+    /// Returns the number of the step shown.
+    #[must_use]
+    pub fn step(&self) -> u64 {
+        self.timeline.world().steps()
+    }
+
+    /// Returns why the simulator refused the action of the step shown, if it did.
+    #[must_use]
+    pub fn refusal(&self) -> Option<String> {
+        let (events, shown) = (&self.log.events, self.step());
+        let later = &events[events.partition_point(|event| event.step < shown)..];
+        let mut of_step = later.iter().take_while(|event| event.step == shown);
+        let refusal = of_step.find(|recorded| {
+            matches!(&recorded.event, RecordedKind::Event(event)
+                if matches!(event.kind, SimEventKind::ActionRefused { .. }))
+        })?;
+        Some(refusal.view().caption)
+    }
     /// Like [`Session::run_until`], but also stops, and returns true, once one of `clients` gets a
     /// reply or something else changes at its prompt.
     pub fn run_until_reply(&mut self, time: Instant, clients: &[u32], max_steps: u64) -> bool {
