@@ -21,9 +21,9 @@ pub(crate) fn below(root: &Path) -> io::Result<Vec<String>> {
 /// user's own rules don't count, because they may hide a file of the project.
 pub(crate) fn sources(root: &Path) -> io::Result<Vec<String>> {
     let mut walk = WalkBuilder::new(root);
+    // With `git_ignore`, the walk would also parse the files in the directories above the clone.
     walk.standard_filters(false)
-        .git_ignore(true)
-        .require_git(false)
+        .add_custom_ignore_filename(".gitignore")
         .filter_entry(|entry| entry.file_name() != ".git");
     list(root, &mut walk)
 }

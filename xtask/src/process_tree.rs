@@ -17,16 +17,25 @@ pub(crate) struct ProcessTree {
     watchdog: Child,
 }
 
-/// A script that waits until its input closes, and then stops the process `$1` and its descendants.
-/// It interrupts them first, so that test runners can clean up. Three seconds later, it kills them
-/// and whatever they have started meanwhile.
+/// A command that prints a line for each process, which begins with its id and its parent's. Linux
+/// needs no `ps` for that, which a small container lacks.
+#[cfg(unix)]
+const LIST_PROCESSES: &str = cfg_select! {
+    target_os = "linux" => "cat /proc/[0-9]*/stat | sed 's/ (.*) . / /'",
+    _ => "ps -A -o pid= -o ppid=",
+};
+
+/// A script that waits until its input closes, and then stops the process `$1` and its descendants,
+/// which it finds with the command `$2`. It interrupts them first, so that test runners can clean
+/// up. Three seconds later, it kills them and whatever they have started meanwhile.
 ///
 /// Each process is signaled before its children. Otherwise a shell could see its child end, and run
 /// its next command.
 #[cfg(unix)]
 const WATCHDOG: &str = r#"
+    list_processes=$2
     with_descendants() {
-        ps -A -o pid= -o ppid= | awk -v roots="$*" '
+        eval "$list_processes" | awk -v roots="$*" '
             { children[$2] = children[$2] " " $1 }
             END {
                 last = split(roots, queue)
@@ -52,6 +61,7 @@ impl ProcessTree {
         let root = command.spawn()?;
         let watchdog = Command::new("/bin/sh")
             .args(["-c", WATCHDOG, "watchdog", &root.id().to_string()])
+            .arg(LIST_PROCESSES)
             .stdin(Stdio::piped())
             .stdout(Stdio::null())
             .stderr(Stdio::null())
@@ -139,7 +149,11 @@ mod tests {
     /// The terminal sends its signals to one group, and lets only that group read.
     #[test]
     fn a_program_stays_in_the_process_group_of_its_parent() -> io::Result<()> {
-        let script = "test $(ps -o pgid= -p $$) = $(ps -o pgid= -p $PPID)";
+        let script = cfg_select! {
+            target_os = "linux" => "group() { sed 's/.*) //' /proc/$1/stat | cut -d ' ' -f 3; }",
+            _ => "group() { ps -o pgid= -p $1; }",
+        };
+        let script = &format!("{script}; test $(group $$) -eq $(group $PPID)");
         let mut command = Command::new("sh");
         command.args(["-c", script]);
         assert!(ProcessTree::spawn(command)?.root.wait()?.success());

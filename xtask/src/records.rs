@@ -202,6 +202,18 @@ mod tests {
     }
 
     #[test]
+    fn a_gitignore_above_the_clone_is_not_read() -> Result<()> {
+        let sh = Shell::new()?;
+        let home = sh.create_temp_dir()?;
+        sh.change_dir(home.path());
+        sh.write_file(".gitignore", "bin\\\n*.[a-Z]\n*.{swp\n*.rs")?;
+        sh.write_file("clone/lib.rs", "")?;
+
+        assert_eq!(files::sources(&home.path().join("clone"))?, ["lib.rs"]);
+        Ok(())
+    }
+
+    #[test]
     fn only_the_stage_documents_reads_what_the_other_native_stages_ignore() -> Result<()> {
         let sh = crate::project_shell()?;
         let reads_ignored_file = |line: &str| {
