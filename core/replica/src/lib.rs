@@ -18,9 +18,9 @@
 //! # Where to start
 //!
 //! Read `io.rs` for the inputs and effects, and then `step_all` in `server.rs`. A write passes
-//! through `serving.rs`, `persistence/log_queue.rs`, `server/sending.rs` and `serving/applying.rs`.
-//! A *mutant* is an injected bug. In a real server, functions with that word in their names change
-//! nothing, so you can read past them.
+//! through `serving.rs`, `persistence/log_queue.rs`, `server/sending.rs`, a follower's
+//! `server/receiving.rs`, and `serving/applying.rs`. A *mutant* is an injected bug. In a real
+//! server, functions with that word in their names change nothing, so you can read past them.
 //!
 //! | modules | subject |
 //! |---|---|

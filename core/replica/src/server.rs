@@ -7,13 +7,16 @@
 //! 3. It begins the write to the log. This comes last, so that one write has all that the phases
 //!    before have queued.
 //!
+//! The exchange of statuses follows, because it depends on what was just applied. Now and then it
+//! sends a message or proposes an entry, and `process_output` runs a second time for that.
+//!
 //! A step does no I/O and never waits. It fills `Effects`, and the host reports the results as
 //! later inputs. So a client's write takes several steps:
 //!
 //! | server | input | function of `Replica` | result |
 //! |---|---|---|---|
 //! | leader | `Request` | `on_request` in `serving.rs` | a disk write, and appends |
-//! | follower | `Message` | `on_message` | a disk write |
+//! | follower | `Message` | `on_message` in `server/receiving.rs` | a disk write |
 //! | follower | `Durable` | `on_durable` | the acknowledgement leaves |
 //! | leader | `Durable` | `on_durable` | its own copy counts |
 //! | leader | `Message` | `on_message` | a follower's copy counts |
@@ -26,17 +29,17 @@
 
 mod accessors;
 pub(crate) mod mutants;
+mod receiving;
 pub(crate) mod sending;
 pub(crate) mod shutdown;
 mod start;
 
-use crate::bootstrap::history_name::HistoryName;
 use crate::consistency_check::ConsistencyCheck;
 use crate::consistency_check::confirmation::Confirmation;
 use crate::eviction::Eviction;
 use crate::io::error::StopError;
 use crate::io::event::{Event, OperatorRefusal, ReadObstacle, SnapshotReason};
-use crate::io::{DiskQueue, Effects, Envelope, Input, ModelResponse, OperatorCommand, WriteId};
+use crate::io::{DiskQueue, Effects, Input, ModelResponse, OperatorCommand, WriteId};
 use crate::leadership::disk_stall::DiskStall;
 use crate::leadership::promise::StoredPromise;
 use crate::leadership::stall_detector::StallDetector;
@@ -49,10 +52,10 @@ use crate::shared::Shared;
 use crate::status::Statuses;
 use crate::time::Time;
 use flotilla_cache::Command;
-use flotilla_raft::{Message, Output, ReadOutcome};
+use flotilla_raft::{Output, ReadOutcome};
 use flotilla_redis::ScriptEngine;
 use flotilla_storage::{DiskError, Quarantine, Record};
-use flotilla_types::{Address, CalendarTime, Instant, KnownBug, earlier};
+use flotilla_types::{CalendarTime, Instant, KnownBug, earlier};
 use std::iter::Peekable;
 use std::sync::Arc;
 
@@ -202,7 +205,10 @@ impl Replica {
             self.begin_due_work(now, out);
             self.process_output(now, out);
             self.consistency.read_contents(&self.shared, now, out);
-            self.process_status(now, out);
+            let has_output = self.exchange_statuses(now, out);
+            if has_output {
+                self.process_output(now, out);
+            }
             self.measure_writes(now);
             self.assert_invariants();
         }
@@ -273,7 +279,7 @@ impl Replica {
     /// Moves the records of consensus into the log's queue, each with its number.
     fn queue_records(&mut self, now: Instant, out: &mut Effects) {
         let shared = &mut self.shared;
-        shared.note_founding();
+        shared.update_log_founding();
 
         let issued = shared.raft.records_issued();
         let count = shared.output.records.len() as u64;
@@ -342,14 +348,22 @@ impl Replica {
     }
 
     /// Runs the exchange of statuses (`status/`), which may depend on the entries that were just
-    /// applied, and carries out its output.
-    fn process_status(&mut self, now: Instant, out: &mut Effects) {
+    /// applied. Returns whether it has left output to carry out.
+    fn exchange_statuses(&mut self, now: Instant, out: &mut Effects) -> bool {
         if self.shared.failed.is_some() || self.consistency.has_diverged() {
-            return self.consistency.end_if_diverged(&mut self.shared);
+            self.consistency.end_if_diverged(&mut self.shared);
+            return false;
         }
 
         self.advance_status(now, out);
         self.read_ahead();
+        if self.shared.failed.is_some() {
+            // A leader that stops still tells the others why.
+            let messages = &mut self.shared.output.messages;
+            messages.retain(|(_, message)| message.is_status());
+            self.send(out);
+            return false;
+        }
 
         let Output {
             messages,
@@ -360,16 +374,7 @@ impl Replica {
         } = &self.shared.output;
         let is_done =
             messages.is_empty() && records.is_empty() && reads.is_empty() && events.is_empty();
-        if self.shared.failed.is_some() {
-            // A leader that stops has told the others why.
-            self.shared
-                .output
-                .messages
-                .retain(|(_, message)| message.is_status());
-            self.send(out);
-        } else if !is_done || self.consistency.has_diverged() {
-            self.process_output(now, out);
-        }
+        !is_done || self.consistency.has_diverged()
     }
 
     /// The time at which the host must send [`Input::Deadline`], or `None` if the server has
@@ -394,52 +399,6 @@ impl Replica {
             self.consistency.read_contents_at(shared),
         ];
         deadlines.into_iter().fold(None, earlier)
-    }
-
-    fn on_message(&mut self, now: Instant, envelope: Envelope, out: &mut Effects) {
-        let member = &self.shared.member;
-        let name = match HistoryName::decode(envelope.cluster, member.cluster) {
-            Some(name) if envelope.to == member.node => name,
-            _ => {
-                let Envelope { from, cluster, .. } = envelope;
-                let refused = Event::ForeignMessageRefused { from, cluster };
-                return out.events.push(refused);
-            }
-        };
-        self.shared.last_sender = Some(envelope.from);
-        if !self.shared.admits(name, &envelope, out) {
-            return;
-        }
-
-        self.snapshots.note_refusal(&self.shared, &envelope);
-        let Envelope {
-            from: node,
-            from_incarnation: incarnation,
-            to_incarnation,
-            message,
-            ..
-        } = envelope;
-
-        // The sender knows a later incarnation of this server, so this disk is outdated.
-        let checks_incarnation = !self.shared.has_mutant(KnownBug::RecoveryClampsCommit);
-        if to_incarnation > self.shared.raft.incarnation() && checks_incarnation {
-            self.shared.superseded = Some(to_incarnation);
-            let by = to_incarnation;
-            out.events.push(Event::Superseded { by });
-            return;
-        }
-
-        if matches!(message, Message::TimeoutNow(_)) && self.may_transfer_be_late(now) {
-            return out.events.push(Event::LateTransferIgnored { leader: node });
-        }
-
-        self.stalls.on_message(node, &message);
-        let from = Address { node, incarnation };
-        if message.is_status() {
-            self.on_status(now, from, message, out);
-        } else {
-            self.compare_then_pass(now, from, name, message, out);
-        }
     }
 
     fn on_calendar(&mut self, now: Instant, time: CalendarTime) {

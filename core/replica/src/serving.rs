@@ -5,6 +5,7 @@ mod applying;
 pub(crate) mod membership_request;
 pub(crate) mod pending_requests;
 mod redis_commands;
+pub(crate) mod request_hold;
 pub(crate) mod wakeups;
 
 use crate::io::event::{Event, OperatorRefusal, ReadObstacle};
@@ -29,7 +30,7 @@ impl Replica {
         }
 
         // A request normally passes here. It waits while a new leader doesn't know the time yet.
-        self.shared.note_founding();
+        self.shared.update_log_founding();
         let Some(request) = self.hold_back(now, request, out) else {
             return;
         };

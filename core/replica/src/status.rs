@@ -4,9 +4,8 @@
 //!
 //! Statuses connect the parts of different servers, so these files implement [`Replica`]. Start
 //! with [`Replica::advance_status`]. `encoding.rs` has the messages, `rounds.rs` the leader's side
-//! and `answering.rs` a member's. In `request_hold.rs`, requests wait until the leader knows the
-//! time. In `conflicts.rs`, a server tells the others why it stops, and in `log_reports.rs`, it
-//! asks them what they have when it starts.
+//! and `answering.rs` a member's. In `conflicts.rs`, a server tells the others why it stops, and in
+//! `log_reports.rs`, it asks them what they have when it starts.
 
 mod answering;
 mod conflicts;
@@ -14,10 +13,7 @@ mod encoding;
 mod first_raise;
 mod level_upgrade;
 mod log_reports;
-mod request_hold;
 mod rounds;
-
-pub(crate) use request_hold::HeldRequests;
 
 use crate::config::replicated_settings::marked;
 use crate::io::event::SnapshotReason;
@@ -25,6 +21,7 @@ use crate::io::{Effects, Request};
 use crate::leadership::stall_detector::Work;
 use crate::server::Replica;
 use crate::serving::pending_requests::RequestOrigin;
+use crate::serving::request_hold::HeldRequests;
 use crate::time::Source;
 use encoding::{Question, Statement};
 use flotilla_cache::NamedSettings;
@@ -124,7 +121,7 @@ impl Replica {
     }
 
     /// Resets the leader's state if this server has begun or ceased to lead.
-    fn note_leadership(&mut self) {
+    pub(crate) fn note_leadership(&mut self) {
         let leads = self.shared.leads_in();
         if std::mem::replace(&mut self.status.leads, leads) != leads {
             self.forget_time();

@@ -9,17 +9,15 @@
 use super::history_name::{BINDS, HistoryName};
 use crate::config::Setup;
 use crate::config::cache_overrides::CacheOverrides;
-use crate::io::error::StopError;
 use crate::legacy::{FOUNDED, UNFOUNDED};
 use flotilla_types::StableHash;
 
 use crate::config::replicated_settings::marked;
 use crate::consistency_check::history_proof::term_history::TermHistory;
-use crate::io::{Effects, Envelope};
 use crate::server::Replica;
 use crate::shared::Shared;
 use flotilla_cache::{Cache, Config, Founding, NamedSettings, known_at};
-use flotilla_raft::{Entry, Message, Payload, Persist};
+use flotilla_raft::{Entry, Payload, Persist};
 use flotilla_types::{CalendarTime, ClusterId, Index, Level, NodeId, Position};
 use serde::{Deserialize, Serialize};
 
@@ -262,9 +260,9 @@ impl Shared {
         }
     }
 
-    /// Finds the founding among the records that consensus has just produced. A second call changes
-    /// nothing.
-    pub(crate) fn note_founding(&mut self) {
+    /// Updates which founding the log has, from the records that consensus has just produced. A
+    /// second call changes nothing.
+    pub(crate) fn update_log_founding(&mut self) {
         let in_log = &mut self.foundings.in_log;
         if let Some(state) = &self.bootstrap_state {
             *in_log = Some(state.entry);
@@ -283,6 +281,16 @@ impl Shared {
         }
     }
 
+    /// Returns the first index of this server's log that can't be in the log of a server whose
+    /// messages have this name, if there is one.
+    pub(crate) fn first_foreign(&self, name: HistoryName) -> Option<Index> {
+        let own = self.foundings.in_log;
+        match name.founding(own.map(|own| own.id)) {
+            Some(id) => self.foreign_from(id),
+            None => own.map(|own| own.index),
+        }
+    }
+
     /// Returns the index from which this server's log has nothing to do with that of the founding
     /// `id`.
     fn foreign_from(&self, id: u64) -> Option<Index> {
@@ -290,58 +298,6 @@ impl Shared {
             Some(own) if own.id == id => None,
             _ if id & IS_FIRST != 0 => Some(Index(1)),
             own => own.map(|own| own.index),
-        }
-    }
-
-    /// Whether consensus may see the message. Stops the server if a majority has another history.
-    pub(crate) fn admits(
-        &mut self,
-        name: HistoryName,
-        envelope: &Envelope,
-        out: &mut Effects,
-    ) -> bool {
-        if !self.has_guards() {
-            return true;
-        }
-
-        self.note_founding();
-        let message = &envelope.message;
-        let id = name.founding(self.foundings.in_log.map(|own| own.id));
-        let first_foreign = match id {
-            Some(id) => self.foreign_from(id),
-            None => self.foundings.in_log.map(|own| own.index),
-        };
-        let is_from_leader = matches!(
-            message,
-            Message::AppendRequest(_) | Message::SnapshotRequest(_)
-        );
-        let is_current = message.term() >= self.raft.term();
-
-        // Nothing that is committed here belongs to another founding than the sender's.
-        if first_foreign.is_none_or(|from| from > self.raft.commit()) {
-            return true;
-        }
-
-        // The sender lacks the founding that binds this server. If another one binds the sender,
-        // the two have different histories.
-        if name.is_bound() {
-            if is_from_leader {
-                let leader = envelope.from;
-                self.stop(StopError::OtherFounding { leader }, out);
-            }
-            return false;
-        }
-
-        // The sender may only be behind. Pass on its requests only if Raft is sure to refuse them,
-        // for an outdated log or term. Other messages pass.
-        let last = self.raft.log().last();
-        match message {
-            Message::PreVoteRequest(request) => request.last < last,
-            Message::VoteRequest(request) => request.last < last,
-            Message::AppendRequest(_) | Message::SnapshotRequest(_) | Message::TimeoutNow(_) => {
-                !is_current
-            }
-            _ => true,
         }
     }
 }

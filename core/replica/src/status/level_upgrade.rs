@@ -4,11 +4,12 @@
 //! A request for that waits here until the level is reached, and its defaults are in force. Then it
 //! goes through the log as a request for level 2, which changes nothing.
 
-use super::{HeldRequests, INTERVAL};
+use super::INTERVAL;
 use crate::io::{Effects, Outcome, Request, RequestBody};
 use crate::legacy::FOUNDED;
 use crate::server::Replica;
 use crate::serving::pending_requests::RequestOrigin;
+use crate::serving::request_hold::HeldRequests;
 use flotilla_cache::{Command, Raise, Refusal, StampedCommand};
 use flotilla_raft::Role;
 use flotilla_types::{Duration, Instant, Level, NodeId};
@@ -43,7 +44,7 @@ impl Replica {
     }
 
     /// Returns the request, unless this server leads and must raise the level for it first.
-    pub(super) fn hold_raise(&mut self, now: Instant, mut request: Request) -> Option<Request> {
+    pub(crate) fn hold_raise(&mut self, now: Instant, mut request: Request) -> Option<Request> {
         if self.status.leads.is_none() {
             return Some(request);
         }
@@ -153,7 +154,7 @@ impl Replica {
             return false;
         };
         self.status.proposed = position.index;
-        shared.note_founding();
+        shared.update_log_founding();
         true
     }
 }

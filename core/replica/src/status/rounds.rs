@@ -155,7 +155,7 @@ impl Replica {
 
     /// Tells whether this leader can know the time. It doesn't before the first raise, so it serves
     /// no request until then, and changes no setting.
-    pub(super) fn may_know_time(&self, now: Instant) -> bool {
+    pub(crate) fn may_know_time(&self, now: Instant) -> bool {
         self.shared.has_serving_level() && self.is_established(now)
     }
 

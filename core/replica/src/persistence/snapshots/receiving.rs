@@ -128,7 +128,7 @@ impl Snapshots {
             return;
         }
 
-        shared.note_founding();
+        shared.update_log_founding();
         self.is_received_uncompared = !reaches_commit(shared, lineage, theirs);
         let last = lineage.id_at(covers.index).unwrap_or(covers.into());
         let check = shared.check_snapshot(last, theirs, state.digest);
@@ -158,7 +158,7 @@ impl Snapshots {
 
         shared.digest = state.digest;
         shared.bootstrap_state = state.bootstrap_state;
-        shared.note_founding();
+        shared.update_log_founding();
 
         shared.applied = covers;
         shared.reset_history();

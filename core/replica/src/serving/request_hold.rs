@@ -1,7 +1,8 @@
-//! A new leader holds back requests until a majority has answered. Before that it does not know the
-//! time, so it could return a key that has expired, or give a new one too short a life.
+//! The check that every request passes first. A new leader holds back requests until a majority has
+//! sent its status. Before that it does not know the time, so it could return a key that has
+//! expired, or give a new one too short a life.
 //!
-//! A server that awaits the first raise (`first_raise.rs`) redirects every request.
+//! A server that awaits the first raise (`status/first_raise.rs`) redirects every request.
 
 use crate::io::{Consistency, Effects, Request, RequestBody};
 use crate::server::Replica;
@@ -21,7 +22,7 @@ impl HeldRequests {
         HeldRequests { requests, bytes }
     }
 
-    pub(super) fn len(&self) -> usize {
+    pub(crate) fn len(&self) -> usize {
         self.requests.len()
     }
 
@@ -39,7 +40,7 @@ fn size(request: &Request) -> u64 {
 
 impl Replica {
     /// Returns the request, unless it must wait or go to the leader.
-    pub(crate) fn hold_back(
+    pub(super) fn hold_back(
         &mut self,
         now: Instant,
         request: Request,

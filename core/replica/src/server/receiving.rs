@@ -1,0 +1,112 @@
+//! How a message enters a server, and the checks that it passes before Raft sees it. In a healthy
+//! cluster, every message passes them all: it is for this server, from a cluster with the same
+//! founding (`bootstrap/bootstrap_id.rs`), and from a sender that knows no later incarnation of it.
+
+use super::Replica;
+use crate::bootstrap::history_name::HistoryName;
+use crate::io::error::StopError;
+use crate::io::event::Event;
+use crate::io::{Effects, Envelope};
+use crate::shared::Shared;
+use flotilla_raft::Message;
+use flotilla_types::{Address, Instant, KnownBug};
+
+impl Replica {
+    /// Handles a message from another server.
+    pub(super) fn on_message(&mut self, now: Instant, envelope: Envelope, out: &mut Effects) {
+        let member = &self.shared.member;
+        let name = match HistoryName::decode(envelope.cluster, member.cluster) {
+            Some(name) if envelope.to == member.node => name,
+            _ => {
+                let Envelope { from, cluster, .. } = envelope;
+                let refused = Event::ForeignMessageRefused { from, cluster };
+                return out.events.push(refused);
+            }
+        };
+        self.shared.last_sender = Some(envelope.from);
+        if !self.shared.check_founding(name, &envelope, out) {
+            return;
+        }
+
+        self.snapshots.note_refusal(&self.shared, &envelope);
+        let Envelope {
+            from: node,
+            from_incarnation: incarnation,
+            to_incarnation,
+            message,
+            ..
+        } = envelope;
+
+        // The sender knows a later incarnation of this server, so this disk is outdated.
+        let checks_incarnation = !self.shared.has_mutant(KnownBug::RecoveryClampsCommit);
+        if to_incarnation > self.shared.raft.incarnation() && checks_incarnation {
+            self.shared.superseded = Some(to_incarnation);
+            let by = to_incarnation;
+            out.events.push(Event::Superseded { by });
+            return;
+        }
+
+        if matches!(message, Message::TimeoutNow(_)) && self.may_transfer_be_late(now) {
+            return out.events.push(Event::LateTransferIgnored { leader: node });
+        }
+
+        self.stalls.on_message(node, &message);
+        let from = Address { node, incarnation };
+        if message.is_status() {
+            self.on_status(now, from, message, out);
+        } else {
+            self.compare_then_pass(now, from, name, message, out);
+        }
+    }
+}
+
+impl Shared {
+    /// Compares the sender's founding with this server's, and returns whether Raft may see the
+    /// message. Stops the server if a majority has another founding.
+    fn check_founding(
+        &mut self,
+        name: HistoryName,
+        envelope: &Envelope,
+        out: &mut Effects,
+    ) -> bool {
+        if !self.has_guards() {
+            return true;
+        }
+
+        self.note_founding();
+        let message = &envelope.message;
+        let first_foreign = self.first_foreign(name);
+        let is_from_leader = matches!(
+            message,
+            Message::AppendRequest(_) | Message::SnapshotRequest(_)
+        );
+        let is_current = message.term() >= self.raft.term();
+
+        // Nothing that is committed here belongs to another founding than the sender's.
+        if first_foreign.is_none_or(|from| from > self.raft.commit()) {
+            return true;
+        }
+
+        // The sender lacks the founding that binds this server. If another one binds the sender,
+        // the two have different histories.
+        if name.is_bound() {
+            if is_from_leader {
+                let leader = envelope.from;
+                self.stop(StopError::OtherFounding { leader }, out);
+            }
+            return false;
+        }
+
+        // The sender may only be behind. Pass on its requests only if Raft is sure to refuse them,
+        // for an outdated log or term. Other messages pass.
+        let last = self.raft.log().last();
+        match message {
+            Message::PreVoteRequest(request) => request.last < last,
+            Message::VoteRequest(request) => request.last < last,
+            Message::AppendRequest(_) | Message::SnapshotRequest(_) | Message::TimeoutNow(_) => {
+                !is_current
+            }
+            _ => true,
+        }
+    }
+}
