@@ -35,18 +35,11 @@ export function diskFault({ used, capacity, slowness }: DiskView): string | unde
 }
 
 /**
- * Whether a server would find corruption at its next start. What recovery has quarantined does no
- * harm.
- */
-export const isDamaged = (files: readonly FileView[]): boolean =>
-  files.some((file) => file.damaged && file.kind !== 'quarantine');
-
-/**
  * Returns a string such as `4 entries`. For a server that is down, it counts what the next start
  * would find.
  */
 export function entriesText({ status, last }: NodeView, detail: NodeDetail | undefined): string {
-  const readable = status !== 'up' && isDamaged(detail?.disk.files ?? []) ? 'readable ' : '';
+  const readable = status !== 'up' && detail?.disk.damage ? 'readable ' : '';
   const count = last === 0 ? 'no' : `${last}`;
   return `${count} ${readable}${last === 1 ? 'entry' : 'entries'}`;
 }

@@ -39,6 +39,10 @@ export class CustomLogs {
     const isValid = this.isOfRun && stage?.table?.isAtRest && !hasStory;
     return isValid ? this.answers : undefined;
   });
+  /** Who can win, if the run from the typed table has the visitor's rule or an injected bug. */
+  readonly alteredElections: readonly string[] | undefined = $derived.by(() =>
+    this.isOfRun ? this.session.shown.stage?.table?.alteredElections : undefined,
+  );
   /** The table of the open run, unless that is an exercise. */
   readonly #runTable: string | undefined = $derived.by(() => {
     const { stage, exercise } = this.session.shown;
@@ -59,6 +63,11 @@ export class CustomLogs {
         else if (!this.isOfRun) void this.#adopt(table);
       });
     });
+  }
+
+  /** Says whether a server can win an election at the start of the run, and why. */
+  election(id: number): string {
+    return this.alteredElections?.[id - 1] ?? this.answers?.rows[id - 1]?.election ?? '';
   }
 
   async #adopt(table: string): Promise<void> {

@@ -5,12 +5,13 @@
 #[cfg(test)]
 mod tests;
 
+use crate::cluster::connectivity::Candidacy;
 use crate::model::log_analysis::{LargerTable, LogAnswerRow, LogAnswers, LogClaim, LogLoss};
 use flotilla_sim::log_table::{
     Assumption, Fate, Leadership, LogTable, TableEntry, TableRow, TypedTable, Unplayable,
 };
 use flotilla_types::words::{self, list, number, sentence};
-use flotilla_types::{Index, NodeId, Position, Term};
+use flotilla_types::{Index, Mutants, NodeId, Position, RuleKind, Term};
 use std::fmt;
 
 /// Reads a table and answers for the playground, where the servers are n1, n2 and so on.
@@ -77,6 +78,14 @@ pub fn table_answers(typed: &TypedTable, name: &dyn Fn(NodeId) -> String) -> Log
         offer_servers(&mut answers, &larger, possible_from);
     }
     answers
+}
+
+/// Says for each server whether it can win in a run with these rules and injected bugs.
+pub(crate) fn elections(table: &LogTable, mutants: &Mutants) -> Vec<String> {
+    let name = &|node: NodeId| node.to_string();
+    let words = Words { table, name };
+    let servers = table.servers();
+    Vec::from_iter(servers.map(|(node, _)| words.election(node, mutants)))
 }
 
 /// Adds to the verdict that Raft can produce the `larger` table. `possible_from` is the present
@@ -180,26 +189,35 @@ impl Words<'_> {
             terms: row.terms.iter().map(|term| term.0).collect(),
             is_down: row.is_down,
             can_win: self.table.can_win(node),
-            election: self.election(node),
+            election: self.election(node, &Mutants::default()),
         }
     }
 
     /// Says with whose votes a server can win, or why it can't.
-    fn election(&self, node: NodeId) -> String {
+    fn election(&self, node: NodeId, mutants: &Mutants) -> String {
         let table = self.table;
-        let voters = table.voters(node);
+        let candidacy = Candidacy {
+            candidate: node,
+            term: table.term.next(),
+            last: last_entry(table.row(node)),
+        };
+        let servers = table.servers().map(|(other, _)| other);
+        let (voters, refusing): (Vec<NodeId>, Vec<NodeId>) = servers
+            .partition(|&other| candidacy.convinces(other, last_entry(table.row(other)), mutants));
         if !table.is_majority(&voters) {
-            let servers = table.servers().map(|(other, _)| other);
-            let newer = Vec::from_iter(servers.filter(|other| !voters.contains(other)));
-            return match voters.len() {
-                1 => "can't win: every other log is newer".into(),
-                _ => format!("can't win: {} have newer logs", self.names(&newer)),
+            let refusing = self.names(&refusing);
+            return match (mutants.rules().get(RuleKind::Vote), voters.len()) {
+                (Some(_), _) => format!("can't win: your rule says no at {refusing}"),
+                (None, 1) => "can't win: every other log is newer".into(),
+                (None, _) => format!("can't win: {refusing} have newer logs"),
             };
         }
 
-        let running = table.running_voters(node);
+        let is_down = |voter: &NodeId| table.row(*voter).is_down;
+        let mut running = voters.clone();
+        running.retain(|voter| *voter == node || !is_down(voter));
         if !table.is_majority(&running) {
-            let down = Vec::from_iter(voters.into_iter().filter(|&voter| table.row(voter).is_down));
+            let down = Vec::from_iter(voters.into_iter().filter(is_down));
             let are = if down.len() == 1 { "is" } else { "are" };
             return format!("can't win while {} {are} down", self.names(&down));
         }
@@ -326,6 +344,11 @@ impl Words<'_> {
     fn names(&self, nodes: &[NodeId]) -> String {
         list(nodes.iter().copied().map(self.name))
     }
+}
+
+fn last_entry(row: &TableRow) -> Position {
+    let term = row.terms.last().copied().unwrap_or(Term::ZERO);
+    Position::new(term, Index(row.terms.len() as u64))
 }
 
 /// Names entries that are sorted by position: `entries 4 to 6 of term 2 and entry 7 of term 3`.

@@ -4,7 +4,7 @@
 use crate::explain::list;
 use flotilla_replica::Replica;
 use flotilla_sim::{Node, World};
-use flotilla_types::{NodeId, SmallSet};
+use flotilla_types::{KnownBug, Mutants, NodeId, Position, RuleKind, SmallSet, Term};
 
 /// Tells whether messages pass in both directions between two servers.
 pub(crate) fn are_linked(world: &World, one: NodeId, other: NodeId) -> bool {
@@ -60,6 +60,50 @@ fn doubts(voter: &Replica, candidate: &Replica) -> bool {
     voter.raft().awaits_reports() || ahead.is_some_and(|reported| reported.is_ahead_of(last))
 }
 
+/// A server's request for votes in a new term.
+pub(crate) struct Candidacy {
+    pub candidate: NodeId,
+    pub term: Term,
+    /// The candidate's last entry.
+    pub last: Position,
+}
+
+impl Candidacy {
+    /// Returns the request that this server would make next.
+    pub(crate) fn of(replica: &Replica) -> Candidacy {
+        Candidacy {
+            candidate: replica.id(),
+            term: replica.raft().term().next(),
+            last: replica.raft().log().last(),
+        }
+    }
+
+    /// Tells whether `voter`, whose log ends at `last`, grants its vote if that is still free. As
+    /// in a run, a reader's rule or an injected bug replaces Raft's comparison of the logs.
+    pub(crate) fn convinces(&self, voter: NodeId, last: Position, mutants: &Mutants) -> bool {
+        if voter == self.candidate {
+            return true;
+        }
+        // The values are in the order of `RuleKind::values`.
+        let voted_for_none = 0;
+        let values = [
+            self.candidate.0.into(),
+            self.term.0,
+            self.last.term.0,
+            self.last.index.0,
+            voted_for_none,
+            self.term.0,
+            last.term.0,
+            last.index.0,
+        ];
+        let by_raft = last <= self.last;
+        match mutants.rules().get(RuleKind::Vote) {
+            Some(rule) if rule.holds(&values) != by_raft => !by_raft,
+            _ => by_raft || mutants.is_on(KnownBug::VotesWithoutLogCheck),
+        }
+    }
+}
+
 /// A state in which no election can succeed: some servers reach a majority, and each of them is
 /// refused by too many voters.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -100,9 +144,13 @@ impl NoWinner {
             for voter in voters.extract_if(.., |voter| doubts(voter, candidate)) {
                 found.doubting.insert(voter.id());
             }
-            for voter in
-                voters.extract_if(.., |voter| voter.raft().log().last() > raft.log().last())
-            {
+            let candidacy = Candidacy::of(candidate);
+            let refuses_older_log = |voter: &mut &Replica| {
+                let last = voter.raft().log().last();
+                last > candidacy.last
+                    && !candidacy.convinces(voter.id(), last, &world.scenario().mutants)
+            };
+            for voter in voters.extract_if(.., refuses_older_log) {
                 found.with_newer_logs.insert(voter.id());
             }
             if is_majority(candidate, &voters) {

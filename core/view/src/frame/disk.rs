@@ -10,7 +10,7 @@ use crate::model::{
 use flotilla_replica::Replica;
 use flotilla_sim::{FileState, LastCrash, NameChange, Node, PieceState, SimDisk, World};
 use flotilla_storage::{Disk, Record, Wal, is_snapshot_file, segment_file, segment_sequence};
-use flotilla_types::Index;
+use flotilla_types::{Index, NodeId};
 
 /// How many unsynced appends are listed. The rest are only counted.
 const MAX_APPENDS: usize = 50;
@@ -19,6 +19,7 @@ pub(crate) fn disk(node: &Node) -> DiskView {
     let disk = node.device().disk();
     let unsynced = disk.unsynced();
     let appends = unsynced.appends.iter().zip(1..);
+    let files = files(node);
 
     DiskView {
         powered: node.is_powered(),
@@ -26,7 +27,8 @@ pub(crate) fn disk(node: &Node) -> DiskView {
         capacity: disk.capacity().bytes(),
         slowness: node.device().slowness(),
         failing_syncs: disk.failing_syncs(),
-        files: files(node),
+        damage: damage(node.id(), &files),
+        files,
         manifest: node.replica().map(|replica| manifest(replica.wal())),
         unsynced_bytes: unsynced.appends.iter().map(|append| append.bytes).sum(),
         unsynced_appends: appends
@@ -47,6 +49,30 @@ pub(crate) fn disk(node: &Node) -> DiskView {
             .collect(),
         last_crash: node.last_crash().map(crash),
     }
+}
+
+/// Says when a server finds the damage in its files, if there is any. A start reads the whole log,
+/// but no snapshot that is older than the one it uses.
+fn damage(node: NodeId, files: &[FileView]) -> Option<String> {
+    let covered_by = |file: &FileView| {
+        let (index, _) = snapshot_index(&file.name)?;
+        (file.kind == FileKind::Snapshot).then_some(index)
+    };
+    let intact = files.iter().filter(|file| !file.damaged);
+    let newest_intact = intact.filter_map(covered_by).max();
+
+    let damaged = files
+        .iter()
+        .filter(|file| file.damaged && file.kind != FileKind::Quarantine);
+    // `None`, for a file that is read, is the minimum.
+    let unread = damaged.map(|file| covered_by(file).filter(|last| Some(*last) < newest_intact));
+    Some(match unread.min()? {
+        Some(last) => format!(
+            "It is the older snapshot to entry {last}, which {node} doesn't read while it can use \
+             a newer one."
+        ),
+        None => format!("{node} finds out when it reads the file, at its next start."),
+    })
 }
 
 fn manifest(wal: &Wal) -> ManifestView {
@@ -166,14 +192,30 @@ fn files(node: &Node) -> Vec<FileView> {
                 .collect(),
             entries: entries.map(|(first, last)| [first.0, last.0]),
             in_use: in_use(node, &info.name),
-            // A torn segment no longer counts as corrupt once a restarted server has accepted its
-            // shorter length.
-            damaged: flipped || (torn && segment.is_none_or(|segment| segment.len > info.len)),
+            damaged: (flipped || torn) && !is_damage_left_behind(disk, &info.name),
             content,
             name: info.name,
         }
     });
     files.collect()
+}
+
+/// Tells whether a recovery has ended this segment before its damage. The header of the next
+/// segment then counts only the intact records.
+fn is_damage_left_behind(disk: &SimDisk, file: &str) -> bool {
+    let counted_len = || {
+        let sequence = segment_sequence(file)?;
+        let next = disk.read(&segment_file(sequence + 1)).ok()?;
+        let Ok((Record::Segment(header), _)) = Record::decode(&next) else {
+            return None;
+        };
+        let mut previous = header.previous.into_iter();
+        Some(previous.find(|listed| listed.sequence == sequence)?.len)
+    };
+    counted_len().is_some_and(|counted| {
+        let intact: usize = intact_records(disk, file).map(|(_, len)| len).sum();
+        counted <= intact as u64
+    })
 }
 
 /// Tells whether the running server reads or writes this file, or would after a restart.
@@ -213,24 +255,33 @@ fn kind(name: &str) -> FileKind {
 
 /// Returns the lowest and highest index in a segment, as far as it can be read.
 fn indexes(disk: &SimDisk, file: &str) -> Option<(Index, Index)> {
-    let bytes = disk.read(file).ok()?;
-    let mut offset = 0;
     let mut range = None::<(Index, Index)>;
-    while let Ok((record, len)) = Record::decode(&bytes[offset..]) {
+    for (record, _) in intact_records(disk, file) {
         if let Record::Entry(entry) = record {
             let index = entry.position.index;
             let (low, high) = range.unwrap_or((index, index));
             range = Some((low.min(index), high.max(index)));
         }
-        offset += len;
     }
     range
+}
+
+/// Reads a segment's records up to the first bad one, each with its length.
+fn intact_records(disk: &SimDisk, file: &str) -> impl Iterator<Item = (Record, usize)> {
+    let bytes = disk.read(file).unwrap_or_default();
+    let mut offset = 0;
+    std::iter::from_fn(move || {
+        let (record, len) = Record::decode(&bytes[offset..]).ok()?;
+        offset += len;
+        Some((record, len))
+    })
 }
 
 #[cfg(test)]
 mod tests {
     use crate::{FileKind, NodeDetail, Session, StretchState};
-    use flotilla_types::{Instant, with_header};
+    use flotilla_sim::Action;
+    use flotilla_types::{Instant, NodeId, with_header};
 
     /// Syncs take half a second, so a write is unsynced at the crash.
     const SCENARIO: &str = with_header!(
@@ -335,5 +386,51 @@ mod tests {
         assert!(damaged(2_900).is_empty(), "a new write replaced its end");
         assert_eq!(damaged(3_100), log, "a bit is flipped");
         assert_eq!(damaged(4_110), ["wal-00000001.log.quarantine"]);
+    }
+
+    /// Crashes n1 after two snapshots, flips the last byte of its oldest file of a kind, and
+    /// restarts it. Returns what is said about the damage before the restart and after it.
+    fn damage_around_restart(kind: FileKind) -> [Option<String>; 2] {
+        let text = with_header!(
+            "name = 'x'\nend = '9s'\nnodes = 1\n\
+            actions = [\n\
+              { at = '500ms', do = 'put', client = 1, key = 'a', value = '1' },\n\
+              { at = '600ms', do = 'take_snapshot', node = 1 },\n\
+              { at = '700ms', do = 'put', client = 1, key = 'a', value = '2' },\n\
+              { at = '800ms', do = 'take_snapshot', node = 1 },\n\
+              { at = '900ms', do = 'put', client = 1, key = 'a', value = '3' },\n\
+              { at = '1000ms', do = 'crash', node = 1 },\n\
+              { at = '1200ms', do = 'restart', node = 1 },\n\
+            ]\n"
+        );
+        let mut session = Session::parse(text).expect("a scenario");
+        let files = at(&mut session, 1_100).disk.files;
+        let file = files.iter().find(|file| file.kind == kind).expect("a file");
+        let flip = Action::Corrupt {
+            node: NodeId(1),
+            file: file.name.clone(),
+            offset: file.bytes - 1,
+            bit: 0,
+        };
+        session.act(flip).expect("the byte exists");
+        [1_150, 1_300].map(|ms| at(&mut session, ms).disk.damage)
+    }
+
+    #[test]
+    fn a_start_does_not_find_the_damage_of_an_older_snapshot() {
+        let [before, after] = damage_around_restart(FileKind::Snapshot);
+        assert_eq!(before, after);
+        let unread = "It is the older snapshot to entry 3, which n1 doesn't read while it can use \
+                      a newer one.";
+        assert_eq!(after.as_deref(), Some(unread));
+    }
+
+    #[test]
+    fn a_start_leaves_a_damaged_last_record_behind() {
+        let found = "n1 finds out when it reads the file, at its next start.";
+        assert_eq!(
+            damage_around_restart(FileKind::Segment),
+            [Some(found.into()), None]
+        );
     }
 }

@@ -358,6 +358,11 @@ fn compare(
             let last = newest.covers.index;
             format!("Entry {last} of another cluster says nothing about the entries of this one.")
         }
+        (Case::TornTail | Case::SegmentUnfinished, _) if files.has_wrong_last_checksum() => {
+            "A crash during a write can leave a wrong checksum too. No later write follows, so the \
+             server treats this one as incomplete."
+                .into()
+        }
         (case, _) => case.row().situation.into(),
     };
     RecoveryPhase {

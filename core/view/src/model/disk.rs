@@ -16,6 +16,9 @@ border! {
         /// How many syncs fail before one works again.
         pub failing_syncs: u64,
         pub files: Vec<FileView>,
+        /// Says when the server finds out that a file is damaged. None if no file is, apart from
+        /// those that recovery has quarantined.
+        pub damage: Option<String>,
         /// None while the server is down.
         pub manifest: Option<ManifestView>,
         pub unsynced_bytes: u64,

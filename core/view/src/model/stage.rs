@@ -50,6 +50,9 @@ border! {
         pub is_at_rest: bool,
         /// The terms of the entries that the table proves safe. An exercise hides them.
         pub safe: Option<Vec<u64>>,
+        /// Says for each server whether it can win at the start, if the run has a reader's rule or
+        /// an injected bug. The analysis of the logs alone assumes that it has none.
+        pub altered_elections: Option<Vec<String>>,
     }
 
     #[non_exhaustive]

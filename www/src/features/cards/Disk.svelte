@@ -1,5 +1,5 @@
 <script lang="ts">
-import { groupFiles, indexRange, isDamaged } from '../../drawing/disk';
+import { groupFiles, indexRange } from '../../drawing/disk';
 import { formatBytes, formatCount, formatTime } from '../../drawing/format';
 /**
  * The section Disk of a server's card: its files, how much of each is synced, and what its last
@@ -16,7 +16,6 @@ const groups = $derived(groupFiles(disk.files));
 const end = $derived(
   Math.max(1, node.last, ...disk.files.map((file) => indexRange(file)?.[1] ?? 0)),
 );
-const damaged = $derived(isDamaged(disk.files));
 let selected = $state<string>();
 const file = $derived(disk.files.find((candidate) => candidate.name === selected));
 
@@ -42,12 +41,12 @@ function storedText(file: FileView): string {
   {formatBytes(disk.used)}{disk.capacity ? ` of ${formatBytes(disk.capacity)}` : ''}.
   {#if disk.unsyncedBytes > 0}
     A crash now may lose {formatBytes(disk.unsyncedBytes)}.
-  {:else if !damaged}
+  {:else if !disk.damage}
     A crash now would lose nothing.
   {/if}
-  {#if damaged}
+  {#if disk.damage}
     <b class="bad">A file is damaged.</b>
-    n{node.id} finds out when it reads the file, at its next start.
+    {disk.damage}
   {/if}
   {disk.slowness > 1 ? `Each fsync takes ${disk.slowness} times as long.` : ''}
   {disk.failingSyncs > 0 ? `The next ${formatCount(disk.failingSyncs, 'fsync')} will fail.` : ''}

@@ -27,7 +27,9 @@ const worst = $derived(
   <p class="note"><b class="bad">n{node.id} did not start.</b> {node.failure}</p>
 {:else if worst}
   <p class="note" data-outcome={worst.outcome}>
-    {#if worst.gravity === 0}
+    {#if worst.gravity === 0 && detail.disk.damage}
+      <b>All that n{node.id} read at its last start was intact.</b>
+    {:else if worst.gravity === 0}
       <b>All data is intact.</b>
     {:else if worst.gravity <= 2}
       <b>Nothing shows that acknowledged data is missing.</b>
@@ -38,6 +40,9 @@ const worst = $derived(
       {:else if node.status === 'up'}
         It has caught up since: nothing is missing now, and its vote counts again.
       {/if}
+    {/if}
+    {#if detail.disk.damage}
+      But a file is damaged. {detail.disk.damage}
     {/if}
   </p>
 {/if}

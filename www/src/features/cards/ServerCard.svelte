@@ -7,7 +7,7 @@ import Ellipsis from '@lucide/svelte/icons/ellipsis';
 import RefreshCw from '@lucide/svelte/icons/refresh-cw';
 import type { Component } from 'svelte';
 import { clockText } from '../../drawing/clock';
-import { entriesText, isDamaged } from '../../drawing/disk';
+import { entriesText } from '../../drawing/disk';
 import { formatBytes, formatCount, formatDuration, roleWithTerm } from '../../drawing/format';
 import type { DiskView, NodeDetail, NodeView } from '../../engine/core';
 import { isRemoved, replaceServer } from '../../state/commands/cluster';
@@ -92,9 +92,15 @@ function replicationSummary(): string {
   return `n${lagging.node} has ${lagging.matched}`;
 }
 
+function electionText(canWin: boolean): string {
+  if (page.rules.inRun.vote !== '')
+    return `By your rule, it ${canWin ? 'can' : "can't"} win an election.`;
+  return `Its log is ${canWin ? 'new enough' : 'too old'} to win an election.`;
+}
+
 function diskSummary(disk: DiskView): string {
   if (faultContext.machine?.diskHangs) return 'hangs';
-  if (isDamaged(disk.files)) return 'damaged';
+  if (disk.damage) return 'damaged';
   if (disk.unsyncedBytes === 0) return 'all stored';
   return node.durable < node.last ? `storing ${node.last}` : 'storing';
 }
@@ -106,7 +112,7 @@ function recoverySummary(): string {
 
   // A gravity of 0 means that the disk was intact, and one above 2 that data may have been lost.
   const worst = Math.max(...steps.map((step) => step.gravity));
-  if (worst === 0) return 'intact at the last start';
+  if (worst === 0) return detail?.disk.damage ? 'found no damage' : 'intact at the last start';
   if (worst > 2) return node.standing === 'voteOnHold' ? 'vote on hold' : 'repaired, caught up';
   return steps.find((step) => step.gravity === worst)?.outcome ?? '';
 }
@@ -199,9 +205,7 @@ const View = $derived(
       {/if}
       {#if faultContext.machine?.isNewEnough != null}
         <p>
-          {faultContext.machine.isNewEnough
-            ? 'Its log is new enough to win an election.'
-            : 'Its log is too old to win an election.'}
+          {electionText(faultContext.machine.isNewEnough)}
         </p>
       {/if}
       {#if faultContext.machine?.isTimeoutOrdered}

@@ -69,6 +69,12 @@ const renamed = $derived(answers?.rows.filter((row) => !row.name.endsWith(`${row
         {/each}
       </ul>
     {/if}
+    {#if customLogs.alteredElections}
+      <p class="warning small">
+        This run has your rule or an injected bug. It counts for who can win, but the answers about
+        entries hold only for correct Raft.
+      </p>
+    {/if}
     {#each answers.entries as { claim, reason } (claim)}
       <p><b>{claim}</b> {reason}</p>
     {/each}
@@ -79,7 +85,7 @@ const renamed = $derived(answers?.rows.filter((row) => !row.name.endsWith(`${row
     {#if narrow.current || !customLogs.atRest}
       <ul aria-label="Who can win">
         {#each answers.rows.filter(({ election }) => election) as row (row.id)}
-          <li><b>n{row.id}</b> {row.election}</li>
+          <li><b>n{row.id}</b> {customLogs.election(row.id)}</li>
         {/each}
       </ul>
     {/if}

@@ -134,7 +134,7 @@ function withTerm(row: Row): Row {
  */
 function ofTable(row: Row, node: NodeView): Row {
   if (session.shown.leader) return row;
-  const note = customLogs.atRest?.rows[node.id - 1]?.election ?? '';
+  const note = customLogs.atRest ? customLogs.election(node.id) : '';
   return { ...withoutConflicts(row), note };
 }
 

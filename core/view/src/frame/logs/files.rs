@@ -4,8 +4,10 @@
 use super::entries::{push, range_text, within};
 use crate::cluster::{short_name, snapshot_index};
 use crate::model::{BarLook, BarView, EntriesLook, EntriesView, LogRow, LogRowKind};
+use bytes::Bytes;
 use flotilla_storage::{
-    Disk, Ending, Identity, Record, SnapshotError, SurveyedSegment, SurveyedSnapshot, survey,
+    Disk, Ending, Identity, LogEntry, Record, RecordError, SnapshotError, SurveyedSegment,
+    SurveyedSnapshot, survey,
 };
 use flotilla_types::{Index, Position, Term};
 use std::cmp::Reverse;
@@ -13,6 +15,8 @@ use std::cmp::Reverse;
 /// The limit of the indexes that are shown. No log is that long, and JavaScript can't count
 /// further.
 const MAX_INDEX: u64 = 1 << 53;
+/// The offset of the byte that says which kind a record is. Its length and checksum come before.
+const RECORD_KIND_AT: usize = 8;
 
 #[derive(Clone, Debug)]
 pub(crate) struct Files {
@@ -43,6 +47,11 @@ pub(crate) struct SegmentFound {
     /// The records that change the log, each with its offset in the file.
     changes: Vec<(u64, Change)>,
     ending: Ending,
+    /// Whether the first bad record has all its bytes, and fails its checksum.
+    has_wrong_checksum: bool,
+    /// Whether the first bad record, or one after it, is an entry. A log also has other records,
+    /// such as those of the commit index.
+    has_lost_entry: bool,
 }
 
 #[derive(Clone, Copy, Debug)]
@@ -95,12 +104,37 @@ impl Files {
         snapshots.chain(self.segments.iter().filter_map(|segment| segment.owner))
     }
 
-    /// Tells whether every finished snapshot and every durable record can be read.
+    /// Tells whether every finished snapshot, every durable record and the last write can be read.
     pub(crate) fn is_intact(&self) -> bool {
         let is_corrupt = |segment: &SegmentFound| matches!(segment.ending, Ending::Damaged { .. });
         let is_readable =
             |snapshot: &SnapshotFound| snapshot.content.is_ok() || snapshot.file.ends_with(".tmp");
-        !self.segments.iter().any(is_corrupt) && self.snapshots.iter().all(is_readable)
+        !self.segments.iter().any(is_corrupt)
+            && self.torn_segment().is_none()
+            && self.snapshots.iter().all(is_readable)
+    }
+
+    /// Returns the server's newest segment, if the last write to it can't be read.
+    fn torn_segment(&self) -> Option<&SegmentFound> {
+        let newest = self.own_segments().last()?;
+        matches!(newest.ending, Ending::Torn { .. }).then_some(newest)
+    }
+
+    /// Tells whether the last write has a wrong checksum. Recovery treats it like an incomplete
+    /// one.
+    pub(crate) fn has_wrong_last_checksum(&self) -> bool {
+        self.torn_segment()
+            .is_some_and(|segment| segment.has_wrong_checksum)
+    }
+
+    /// Returns the first entry that is lost with the bad record at an offset of a file, or `None`
+    /// if nothing on the disk shows that there was one.
+    pub(crate) fn entry_lost_at(&self, file: &str, offset: u64) -> Option<u64> {
+        let next = self.last_before(file, offset) + 1;
+        let mut segments = self.segments.iter();
+        let existed = segments.any(|segment| segment.file == file && segment.has_lost_entry)
+            || self.log().iter().any(|entries| entries.last >= next);
+        existed.then_some(next)
     }
 
     fn is_own(&self, owner: Identity) -> bool {
@@ -124,7 +158,7 @@ impl Files {
             entries: within(&self.log(), covered + 1, u64::MAX),
             ..LogRow::default()
         };
-        own_row.note = own_note(&own_row);
+        own_row.note = own_note(&own_row, self.torn_segment());
 
         // Leave out the server's intact snapshots up to the one in use: keeping an older one is
         // normal, and not worth a row.
@@ -243,7 +277,7 @@ impl Files {
 /// Replays the segments' records, and returns the resulting log.
 fn log_of<'a>(segments: impl Iterator<Item = &'a SegmentFound>) -> Vec<EntriesView> {
     let mut log: Vec<EntriesView> = Vec::new();
-    let mut ending = Ending::Whole;
+    let mut has_torn_entry = false;
     let mut last = 0;
     for segment in segments {
         if let Some(follows) = segment.follows {
@@ -260,10 +294,10 @@ fn log_of<'a>(segments: impl Iterator<Item = &'a SegmentFound>) -> Vec<EntriesVi
                 }
             }
         }
-        ending = segment.ending;
+        has_torn_entry = matches!(segment.ending, Ending::Torn { .. }) && segment.has_lost_entry;
     }
 
-    if matches!(ending, Ending::Torn { .. }) {
+    if has_torn_entry {
         log.push(EntriesView::new(
             last + 1,
             last + 1,
@@ -286,8 +320,8 @@ fn continue_after(log: &mut Vec<EntriesView>, index: u64) {
     }
 }
 
-/// Describes the server's own row: `44 on its disk, the last write half done`
-fn own_note(row: &LogRow) -> String {
+/// Describes the server's own row: `44 on its disk, the last write is incomplete`
+fn own_note(row: &LogRow, torn: Option<&SegmentFound>) -> String {
     let with_look = |look| {
         row.entries
             .iter()
@@ -301,9 +335,13 @@ fn own_note(row: &LogRow) -> String {
             format!("{last} on its disk")
         })),
         missing.map(|entries| format!("{} can't be read", range_text(entries.first, entries.last))),
-        with_look(EntriesLook::Unreadable)
-            .next()
-            .map(|_| "the last write is incomplete".into()),
+        torn.map(|segment| {
+            if segment.has_wrong_checksum {
+                "the last write has a wrong checksum".into()
+            } else {
+                "the last write is incomplete".into()
+            }
+        }),
     ];
     parts.into_iter().flatten().collect::<Vec<_>>().join(", ")
 }
@@ -346,6 +384,12 @@ impl SegmentFound {
             offset += found.map_or(1, |(_, len)| len);
         }
 
+        let bad = match surveyed.ending {
+            Ending::Whole => &[],
+            Ending::Torn { valid: offset } | Ending::Damaged { offset, .. } => {
+                bytes.get(offset as usize..).unwrap_or_default()
+            }
+        };
         let header = surveyed.header.as_ref();
         SegmentFound {
             file: surveyed.info.name.clone(),
@@ -353,6 +397,26 @@ impl SegmentFound {
             follows: header.map(|header| header.last.index.0.min(MAX_INDEX)),
             changes,
             ending: surveyed.ending,
+            has_wrong_checksum: Record::decode(bad) == Err(RecordError::Checksum),
+            has_lost_entry: has_entry(bad),
         }
     }
+}
+
+/// Tells whether bytes that begin with a bad record have an entry, be it intact or not.
+fn has_entry(bytes: &[u8]) -> bool {
+    let intact = (0..bytes.len()).filter_map(|at| Some((at, Record::decode(&bytes[at..]).ok()?.0)));
+    let mut intact = intact.peekable();
+    let bad_len = intact.peek().map_or(bytes.len(), |(at, _)| *at);
+
+    // Check the length too, because a flipped bit can turn another kind into that of an entry.
+    let mut smallest = Vec::new();
+    let empty_entry = LogEntry {
+        position: Position::ZERO,
+        kind: 0,
+        payload: Bytes::new(),
+    };
+    Record::Entry(empty_entry).encode(&mut smallest);
+    let is_entry = bad_len >= smallest.len() && bytes[RECORD_KIND_AT] == smallest[RECORD_KIND_AT];
+    is_entry || intact.any(|(_, record)| matches!(record, Record::Entry(_)))
 }

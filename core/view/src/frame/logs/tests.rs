@@ -102,7 +102,7 @@ fn a_bar_ends_where_the_snapshot_ends_and_stays_after_a_crash() {
 
     session.run_until(Instant(3_200_000), u64::MAX);
     expect![[r#"
-        Own: [Intact 1-12 snapshot to 12] (Stored 13-14 t1) (Unreadable 15-15 t0) Plain "14 on its disk, the last write is incomplete"
+        Own: [Intact 1-12 snapshot to 12] (Stored 13-14 t1) Plain "14 on its disk, the last write is incomplete"
     "#]].assert_eq(&rows(&mut session, 3));
 }
 

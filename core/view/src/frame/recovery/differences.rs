@@ -285,8 +285,31 @@ impl Comparison<'_> {
         })
     }
 
+    /// Marks the entry that is lost with a bad record, or else the file, with `fault` in its label.
+    fn bad_record(&self, name: &str, offset: u64, fault: &str) -> Highlight {
+        let lost = self.files.entry_lost_at(name, offset);
+        lost.map_or_else(|| file(format!("{}, {fault}", file_name(name))), entry)
+    }
+
     fn of_segments(&self, finding: &Finding) -> Option<(String, Compared<'static>, Highlight)> {
+        let wrong_checksum = |name: &str, offset: u64| {
+            (
+                "its last write has a wrong checksum".into(),
+                (
+                    "checksums",
+                    format!("wrong at byte {offset}"),
+                    "right".into(),
+                ),
+                self.bad_record(name, offset, "last write"),
+            )
+        };
+        let is_checksum_wrong = self.files.has_wrong_last_checksum();
+
         Some(match finding {
+            Finding::TornTail { file, valid, .. } if is_checksum_wrong => {
+                wrong_checksum(file, *valid)
+            }
+            Finding::SegmentUnfinished { file, .. } if is_checksum_wrong => wrong_checksum(file, 0),
             Finding::TornTail { file, valid, lost } => (
                 "its last write is incomplete".into(),
                 (
@@ -294,7 +317,7 @@ impl Comparison<'_> {
                     format!("{lost} bytes of it"),
                     "complete".into(),
                 ),
-                entry(self.files.last_before(file, *valid) + 1),
+                self.bad_record(file, *valid, "last write"),
             ),
             Finding::SegmentUnfinished { file: name, bytes } => (
                 format!("{} is unfinished", file_name(name)),
@@ -312,7 +335,8 @@ impl Comparison<'_> {
                 covered,
             } => {
                 let last = self.files.last_before(name, *offset);
-                let (phrase, compared, highlight) = corruption(last, *offset, *fault);
+                let next = self.bad_record(name, *offset, "damaged");
+                let (phrase, compared, highlight) = corruption(last, *offset, *fault, next);
                 if *covered {
                     let name = file_name(name);
                     (
@@ -352,13 +376,17 @@ impl Comparison<'_> {
     }
 }
 
-/// Describes a corrupt log. `last` is the last entry before the bad record.
-fn corruption(last: u64, offset: u64, fault: Fault) -> (String, Compared<'static>, Highlight) {
+/// Describes a corrupt log. `last` is the last entry before the bad record, which `next` marks.
+fn corruption(
+    last: u64,
+    offset: u64,
+    fault: Fault,
+    next: Highlight,
+) -> (String, Compared<'static>, Highlight) {
     let damaged = match last {
         0 => "its log is damaged from the start".into(),
         _ => format!("its log is damaged after entry {last}"),
     };
-    let next = entry(last + 1);
 
     match fault {
         Fault::Record(_) => {
@@ -377,7 +405,7 @@ fn corruption(last: u64, offset: u64, fault: Fault) -> (String, Compared<'static
         Fault::TermWentDown { after, found } => (
             format!("term {found} follows term {after} in its log"),
             ("next term", found.to_string(), format!("{after} or later")),
-            next,
+            entry(last + 1),
         ),
         Fault::CommittedReplaced { found } => (
             format!("its committed entry {found} was replaced"),

@@ -9,7 +9,7 @@ use crate::{CAPTION_WORDS, RecoveryPhase};
 use disks::{IDENTITY, RESTARTED, Server};
 use expect_test::{expect, expect_file};
 use flotilla_storage::cases::{self, Outcome};
-use flotilla_storage::{Config, Finding, recover};
+use flotilla_storage::{Config, Disk, Finding, recover, segment_file};
 use flotilla_types::{ClusterId, Index, Position};
 
 fn told(phase: &RecoveryPhase) -> String {
@@ -70,6 +70,28 @@ fn every_case_has_its_steps_with_its_own_numbers() {
     }
 
     expect_file!["tests/cases.txt"].assert_eq(&all);
+}
+
+#[test]
+fn no_flipped_bit_in_the_log_gives_right_checksums_or_an_entry_that_never_existed() {
+    let intact = Server::with_history(IDENTITY).disk;
+    let file = segment_file(4);
+    let len = intact.read(&file).expect("it exists").len() as u64;
+
+    for (offset, bit) in (0..len).flat_map(|offset| [(offset, 0), (offset, 2)]) {
+        let mut disk = intact.clone();
+        disk.flip_bit(&file, offset, bit).expect("the byte exists");
+        let found = Found::on(&disk, RESTARTED, None).expect("it is no ordinary start");
+        for phase in &found.phases {
+            let mut entries = phase.rows.iter().flat_map(|row| &row.entries);
+            let mut checksums = phase.table.iter().filter(|row| row.what == "checksums");
+            assert!(
+                entries.all(|entries| entries.last <= 12) && checksums.all(|row| row.differs),
+                "bit {bit} of byte {offset}: {}",
+                told(phase)
+            );
+        }
+    }
 }
 
 #[test]

@@ -4,15 +4,18 @@
 //! The answers about such a table hold only before any action. In a run, a vote may be on its way
 //! or an entry not yet stored, so less is claimed here.
 
+use crate::analysis::log_analysis::elections;
+use crate::cluster::connectivity::Candidacy;
 use crate::model::StageTable;
 use flotilla_raft::rules::{Election, election};
 use flotilla_sim::{Node, World};
 use flotilla_types::Position;
 
-/// Tells whether a majority has logs that are no newer than this server's, be they up or down.
+/// Tells whether a majority, be they up or down, would vote for a server with this one's log.
 /// Returns `None` if it has no election timer, or if no election is to be expected.
 pub(crate) fn is_new_enough(world: &World, node: &Node) -> Option<bool> {
-    let raft = node.replica()?.raft();
+    let replica = node.replica()?;
+    let raft = replica.raft();
     let may_elect = world.are_timers_held() || world.leader().is_none();
     // Claim nothing for a recording, which may lack the other servers' logs.
     if raft.election_timer().is_none() || !may_elect || world.is_replay() {
@@ -26,11 +29,13 @@ pub(crate) fn is_new_enough(world: &World, node: &Node) -> Option<bool> {
             .stored()
             .map_or(Position::ZERO, |stored| stored.last()),
     };
-    let no_newer = world
+    let candidacy = Candidacy::of(replica);
+    let mutants = &world.scenario().mutants;
+    let convinced = world
         .nodes()
         .iter()
-        .filter(|other| last_of(other) <= raft.log().last());
-    let voters = Vec::from_iter(no_newer.map(Node::id));
+        .filter(|other| candidacy.convinces(other.id(), last_of(other), mutants));
+    let voters = Vec::from_iter(convinced.map(Node::id));
     Some(election(raft.membership(), &voters) == Election::Won)
 }
 
@@ -44,10 +49,16 @@ pub(crate) fn is_given(world: &World, entry: Position) -> bool {
 /// Describes the given logs of a run. With `hides_answers`, it calls no entry safe.
 pub(crate) fn table(world: &World, hides_answers: bool) -> Option<StageTable> {
     let table = world.given_logs()?;
-    let safe = || table.safe_entries().iter().map(|index| index.0).collect();
+    let mutants = &world.scenario().mutants;
+    // The proof that an entry is safe relies on Raft's rules.
+    let mut safe = Vec::from_iter(table.safe_entries().iter().map(|term| term.0));
+    if mutants.any() {
+        safe.clear();
+    }
     Some(StageTable {
         text: table.to_string(),
         is_at_rest: world.actions_done() == 0,
-        safe: (!hides_answers).then(safe),
+        safe: (!hides_answers).then_some(safe),
+        altered_elections: (!hides_answers && mutants.any()).then(|| elections(table, mutants)),
     })
 }

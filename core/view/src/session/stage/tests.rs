@@ -363,6 +363,48 @@ fn a_run_from_logs_claims_only_what_the_table_proves() {
 }
 
 #[test]
+fn who_can_win_follows_the_vote_rule_and_the_injected_bug_of_the_run() {
+    let mut said = String::new();
+    for change in [
+        "[rules]\nvote = 'voted_for == none and candidate_last_index >= my_last_index'",
+        "[rules]\nvote = 'candidate_term == my_term and candidate_last_term > my_last_term'",
+        "[rules]\nvote = 'candidate == 3'",
+        "mutants = ['votes-without-log-check']",
+    ] {
+        for id in 1..=3 {
+            let head = with_header!("name = 'x'\nend = '2s'\nlogs = '1 1 1 1 / 1 2 / 1 2'");
+            let action = format!("{{ at = '100ms', do = 'time_out', node = {id} }}");
+            let text = format!("{head}\nactions = [{action}]\n{change}");
+            let mut session = Session::parse(&text).expect("a scenario");
+            let stage = at(&mut session, 1).stage();
+            let table = stage.table.expect("a table");
+            let election = &table.altered_elections.expect("Raft is altered")[id - 1];
+
+            let wins = at(&mut session, 300).timeline.world().elections() > 0;
+            assert_eq!(election.starts_with("can win"), wins, "{text}");
+            assert_eq!(stage.servers[id - 1].is_new_enough, Some(wins), "{text}");
+            assert_eq!(table.safe, Some(Vec::new()));
+            said += &format!("n{id} {election}\n");
+        }
+    }
+    expect_test::expect![[r#"
+        n1 can win, with all three votes
+        n2 can win, with n3
+        n3 can win, with n2
+        n1 can't win: your rule says no at n2 and n3
+        n2 can win, with n1
+        n3 can win, with n1
+        n1 can't win: your rule says no at n2 and n3
+        n2 can't win: your rule says no at n1 and n3
+        n3 can win, with all three votes
+        n1 can win, with all three votes
+        n2 can win, with all three votes
+        n3 can win, with all three votes
+    "#]]
+    .assert_eq(&said);
+}
+
+#[test]
 fn a_lost_write_is_not_ascribed_to_the_entry_that_has_its_index() {
     let text = include_str!("../../../../../tests/scenarios/lost-lock.toml");
     let mut session = Session::parse(text).expect("a scenario");

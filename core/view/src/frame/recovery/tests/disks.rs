@@ -127,6 +127,13 @@ impl Server {
             .expect("the byte exists");
     }
 
+    /// Flips a bit in the last byte of the log.
+    fn damage_last_record(&mut self) {
+        let file = segment_file(4);
+        let len = self.disk.read(&file).expect("it exists").len();
+        self.flip(&file, len as u64 - 1);
+    }
+
     fn damage_entry_10(&mut self) {
         let file = segment_file(3);
         let mut record = Vec::new();
@@ -230,10 +237,23 @@ const OWNERS: [Fault; 10] = [
     }),
 ];
 
-const LOGS: [Fault; 12] = [
+const LOGS: [Fault; 16] = [
     (&[Case::TornTail], |server| {
         server.write(&[entry(2, 13)]);
         server.disk.tear(&segment_file(4), 5).expect("it is longer");
+    }),
+    (&[Case::TornTail], Server::damage_last_record),
+    (&[Case::TornTail], |server| {
+        server.write(&[entry(2, 13)]);
+        server.damage_last_record();
+    }),
+    (&[Case::Damage], |server| {
+        server.damage_last_record();
+        server.write(&[term(3)]);
+    }),
+    (&[Case::SegmentUnfinished], |server| {
+        *server = Server::on(server.disk.clone(), IDENTITY);
+        server.flip(&segment_file(5), 20);
     }),
     (&[Case::SegmentUnfinished], |server| {
         server
