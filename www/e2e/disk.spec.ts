@@ -73,6 +73,22 @@ test('a server finds a flipped bit when it restarts', async ({ page }) => {
   await expect(page.locator('[data-outcome]')).toContainText('may have lacked data');
 });
 
+test('the tools need their numbers, list a saved copy, and fill the disk', async ({ page }) => {
+  await panel(page).locator('[data-kind="segment"]').first().click();
+  const byte = page.getByRole('spinbutton', { name: 'in byte' });
+  await byte.clear();
+  await tool(page, 'Flip a bit').click();
+  // The browser focuses the field that it refuses.
+  await expect(byte).toBeFocused();
+
+  await tool(page, 'Save a disk copy').click();
+  await expect(page.getByLabel('Disk copy')).toHaveValue('n3 at 500 ms');
+
+  await tool(page, 'Full').click();
+  await expect(tool(page, 'Full')).toHaveAttribute('aria-pressed', 'true');
+  await expect(panel(page)).toContainText(/([\d.]+ \w+) of \1/);
+});
+
 test('the disk is accessible and fits a phone', async ({ page }) => {
   await panel(page).locator('[data-kind="segment"]').first().click();
   await accessible(page);

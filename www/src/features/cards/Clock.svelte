@@ -33,7 +33,9 @@ const id = $derived(node.id);
 <form
   onsubmit={(event) => {
     event.preventDefault();
-    session.actions.act({ do: 'jump_clock', node: id, forward: `${by}ms` });
+    const isBack = event.submitter?.getAttribute('value') === 'back';
+    const jump = isBack ? { back: `${by}ms` } : { forward: `${by}ms` };
+    session.actions.act({ do: 'jump_clock', node: id, ...jump });
   }}
 >
   <label>
@@ -41,13 +43,7 @@ const id = $derived(node.id);
     <input type="number" min="1" max="3600000" step="1" required bind:value={by}>
   </label>
   <button class="quiet">Set forward</button>
-  <button
-    class="quiet"
-    type="button"
-    onclick={() => session.actions.act({ do: 'jump_clock', node: id, back: `${by}ms` })}
-  >
-    Set back
-  </button>
+  <button class="quiet" value="back">Set back</button>
 </form>
 
 <style>

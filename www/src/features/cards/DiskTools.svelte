@@ -1,4 +1,5 @@
 <script lang="ts">
+import { diskFault } from '../../drawing/disk';
 import type { Action, FileView, NodeDetail, NodeView } from '../../engine/core';
 /**
  * The buttons at the end of a server's section Disk. They corrupt files, crash the server, and save
@@ -22,13 +23,15 @@ let byte = $state(0);
 let cut = $state(10);
 /** What a crash keeps of the unsynced data. With `drawn`, the simulator decides at random. */
 let keep = $state<'nothing' | 'everything' | 'drawn'>('nothing');
-/**
- * The name of the disk copy to restore. It is empty until one is chosen, and the first is then
- * used.
- */
-let image = $state('');
+/** The name of the disk copy that was last saved or chosen here. */
+let image = $state<string>();
 const images = $derived(detail.savedDisks);
-const restored = $derived(image === '' ? images[0]?.name : image);
+/** The copy to restore: the chosen one while it exists, or else preferably one of this server. */
+const restored = $derived(
+  (images.find(({ name }) => name === image) ?? images.findLast(({ of }) => of === id) ?? images[0])
+    ?.name,
+);
+const isFull = $derived(diskFault(detail.disk) === 'full');
 const name = $derived(file?.name);
 /**
  * Scrolls the tools into view whenever a file is chosen, because on phones the files fill the
@@ -39,6 +42,16 @@ function reveal(tools: HTMLElement): void {
   tools.scrollIntoView({ block: 'nearest' });
 }
 const act = (action: Action): void => void session.actions.act(action);
+
+function submit(event: SubmitEvent, action: Action): void {
+  event.preventDefault();
+  act(action);
+}
+
+function saveCopy(): void {
+  image = `n${id} at ${Math.round(session.shown.time / 1000)} ms`;
+  act({ do: 'keep_image', node: id, image });
+}
 </script>
 
 <section>
@@ -55,39 +68,35 @@ const act = (action: Action): void => void session.actions.act(action);
         -->
         <b class="bad" role="status">{file.damaged ? 'damaged' : ''}</b>
       </legend>
-      <div class="row">
-        <button
-          class="quiet"
-          disabled={file.bytes === 0}
-          onclick={() => act({ do: 'corrupt', node: id, file: file.name, offset: byte, bit: 0 })}
-        >
-          Flip a bit
-        </button>
+      <form
+        class="row"
+        onsubmit={(event) =>
+          submit(event, { do: 'corrupt', node: id, file: file.name, offset: byte, bit: 0 })}
+      >
+        <button class="quiet" disabled={file.bytes === 0}>Flip a bit</button>
         <label>
           in byte
-          <input type="number" min="0" max={file.bytes - 1} bind:value={byte}>
+          <input type="number" min="0" max={file.bytes - 1} required bind:value={byte}>
         </label>
-      </div>
-      <div class="row">
-        <button
-          class="quiet"
-          disabled={isRunning || file.bytes === 0}
-          onclick={() => act({ do: 'tear', node: id, file: file.name, bytes: cut })}
-        >
-          Truncate by
-        </button>
+      </form>
+      <form
+        class="row"
+        onsubmit={(event) => submit(event, { do: 'tear', node: id, file: file.name, bytes: cut })}
+      >
+        <button class="quiet" disabled={isRunning || file.bytes === 0}>Truncate by</button>
         <label>
-          <input type="number" min="1" max={file.bytes} bind:value={cut}>
+          <input type="number" min="1" max={file.bytes} required bind:value={cut}>
           bytes
         </label>
         <button
           class="quiet"
+          type="button"
           disabled={isRunning}
           onclick={() => act({ do: 'remove_file', node: id, file: file.name })}
         >
           Remove file
         </button>
-      </div>
+      </form>
     </fieldset>
   {:else}
     <p class="soft"><Words text="Click a file above to damage it." /></p>
@@ -105,13 +114,9 @@ const act = (action: Action): void => void session.actions.act(action);
     </button>
     <button
       class="quiet"
-      aria-pressed={detail.disk.capacity != null}
+      aria-pressed={isFull}
       onclick={() =>
-        act({
-          do: 'resize_disk',
-          node: id,
-          ...(detail.disk.capacity == null ? { bytes: Math.max(65_536, detail.disk.used) } : {}),
-        })}
+        act({ do: 'resize_disk', node: id, ...(isFull ? {} : { bytes: detail.disk.used }) })}
     >
       Full
     </button>
@@ -146,17 +151,7 @@ const act = (action: Action): void => void session.actions.act(action);
 <section>
   <h3>Copies</h3>
   <div class="row">
-    <button
-      class="quiet"
-      onclick={() =>
-        act({
-          do: 'keep_image',
-          node: id,
-          image: `n${id} at ${Math.round(session.shown.time / 1000)} ms`,
-        })}
-    >
-      Save a disk copy
-    </button>
+    <button class="quiet" onclick={saveCopy}>Save a disk copy</button>
     {#if images.length > 0}
       <button
         class="quiet"
@@ -165,7 +160,7 @@ const act = (action: Action): void => void session.actions.act(action);
       >
         Restore the copy
       </button>
-      <select aria-label="Disk copy" bind:value={image}>
+      <select aria-label="Disk copy" bind:value={() => restored, (chosen) => (image = chosen)}>
         {#each images as saved (saved.name)}
           <option value={saved.name}>{saved.name}</option>
         {/each}

@@ -1,4 +1,5 @@
 <script lang="ts">
+import { flushSync } from 'svelte';
 import { formatCount } from '../../drawing/format';
 import type { Action, EvictionPolicy } from '../../engine/core';
 import { writeTenMegabytes } from '../../state/commands/cluster';
@@ -49,6 +50,7 @@ let maxValueSize = $state(140);
 let path = $state<(typeof READS)[number]['id']>('quorum');
 let ttl = $state(0);
 let readThrough = $state(true);
+let form = $state<HTMLFormElement>();
 
 function start(): void {
   // Leave out the fields that have no effect, or the saved scenario would open with a warning.
@@ -70,7 +72,9 @@ function start(): void {
 }
 function startPreset(preset: (typeof PRESETS)[number]): void {
   ({ rate, keys, reads } = preset);
-  start();
+  // Submit the form, so that the browser checks the fields that a preset doesn't set.
+  flushSync();
+  form?.requestSubmit();
 }
 const leader = $derived(shown.details.find((detail) => detail.id === shown.leader?.id));
 const cache = $derived(leader?.cache ?? undefined);
@@ -110,6 +114,7 @@ const queued = $derived(shown.clients.reduce((sum, client) => sum + client.queue
   <HitRate found={shown.found} />
 {/if}
 <form
+  bind:this={form}
   onsubmit={(event) => {
     event.preventDefault();
     start();
