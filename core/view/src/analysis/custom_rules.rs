@@ -41,6 +41,17 @@ pub(crate) fn with_rule(mutants: Mutants, name: &str, text: &str) -> Result<Muta
     mutants.with_rules(rules.map_err(wrong)?)
 }
 
+/// Tells whether a rule would solve an exercise: whether it survives its test. The test ends early
+/// for a rule that keeps deciding as Raft does, because the playground waits for it.
+pub(crate) fn is_solution(rule: &Expression) -> Result<bool, ConfigError> {
+    const RUNS_LIKE_RAFT: u64 = 30;
+    const MAX_RUNS: u64 = 1_000;
+
+    let RuleSearch(mut test) = RuleSearch::new(rule.kind().name(), &rule.to_string(), MAX_RUNS)?;
+    while (test.runs() < RUNS_LIKE_RAFT || test.runs_that_differ() > 0) && test.run_next() {}
+    Ok(matches!(test.verdict(), RuleVerdict::Survived { .. }))
+}
+
 /// Tests one rule on random runs, while Raft decides the others.
 #[derive(Debug)]
 pub struct RuleSearch(RuleTest);

@@ -3,6 +3,7 @@
 //! The limits here only guide a student, who can edit the file. Grading applies them again.
 
 use super::Session;
+use crate::analysis::custom_rules::{is_solution, with_rule};
 use crate::model::{ExerciseChoices, ExerciseFiles, ExerciseView, GoalChoice};
 use crate::scenario::save_as_test;
 use flotilla_check::Checker;
@@ -262,7 +263,8 @@ impl Session {
     }
 
     /// Saves this run as an exercise: without the actions in `solution`, and with the named
-    /// [`GoalChoice`]s.
+    /// [`GoalChoice`]s. The run's version of the rule that students must write stays only if it is
+    /// wrong, for them to repair.
     ///
     /// # Errors
     /// A field of the exercise is wrong, the end is too far away, or an id is unknown.
@@ -277,6 +279,13 @@ impl Session {
         scenario.name = name.into();
         // Drop the description, which would give away how the run ends.
         scenario.about.clear();
+        // Withhold a right rule from the teacher's copy too, which can be opened and shared.
+        if let Some(kind) = exercise.exercise.rule_kind()
+            && let Some(rule) = scenario.mutants.rules().get(kind)
+            && is_solution(rule)?
+        {
+            scenario.mutants = with_rule(scenario.mutants, kind.name(), "")?;
+        }
         scenario.expect = Expect::default();
         if !goals.is_empty() {
             scenario.expect = self.achieved()?.only(goals);

@@ -1,6 +1,6 @@
 use crate::{Session, SettingChange};
 use flotilla_sim::{Action, Exercise, Scenario};
-use flotilla_types::{Instant, NodeId, with_header};
+use flotilla_types::{Instant, NodeId, RuleKind, with_header};
 
 const SCENARIO: &str = with_header!(
     r#"name = "Two terms"
@@ -186,6 +186,25 @@ fn a_teacher_makes_an_exercise_without_the_solution() {
         Ok(Some(exercise))
     );
     assert_eq!(made.students, made.teachers.replace("right = \"n1\"\n", ""));
+}
+
+#[test]
+fn the_rule_to_write_is_handed_out_only_if_it_needs_repair() {
+    let task = format!("{SCENARIO}[exercise]\ntask = 'Write it.'\nrule = 'vote'");
+    let exercise = file(&open(&task, 0));
+
+    for (vote, is_kept) in [(RuleKind::Vote.of_raft(), false), ("true", true)] {
+        let mut session = open(SCENARIO, 0);
+        session.set_rule("vote", vote).expect("a rule");
+        session.set_rule("commit", "copies > 1").expect("a rule");
+        let made = session.as_exercise("x", exercise.clone(), &[], &[]);
+        let made = made.expect("valid");
+
+        let kept = if is_kept { vote } else { "" };
+        for text in [made.teachers, made.students] {
+            assert_eq!(open(&text, 0).rules(), [kept, "", "copies > 1"]);
+        }
+    }
 }
 
 #[test]
