@@ -120,7 +120,9 @@ fn an_incident_stands_beside_its_simulation() {
         99th percentile: Real 127 ms, A 118 ms, B 2.6 s. B is longer for 20 of 20 seeds
 
         All rows count the 108 commands of 2 s around the incident.
+        Election timers are random: the real n3 timed out after 126 ms, and each run draws its own time. So a run's longest wait can be shorter or longer than the real one.
         The simulation begins with an empty cache, and has syncs of about 1 ms and the network of a quiet data center.
+        The real syncs took from 374 µs to 7 ms, and the real network may differ too, so the usual times are rough.
         Commands take no time, but a long one delays all servers as it did.
         Scripts don't run: the recorded calls of each are sent as one transaction.
     "#]].assert_eq(&compare("../www/src/state/share/examples/leader-killed.flotilla", &options).0);

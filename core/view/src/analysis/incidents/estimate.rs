@@ -147,7 +147,7 @@ impl Summary {
         }
     }
 
-    /// Says how the simulation differs from the real cluster.
+    /// Says how the simulation differs from the real cluster, and what that does to the waits.
     pub(super) fn limits(&self, part: &Part<'_>, is_filled: bool) -> Vec<String> {
         let commands = counted(part.commands.len(), "command", "commands");
         let length = span(part.until.max(part.from).since(part.from));
@@ -162,14 +162,24 @@ impl Summary {
             "an empty cache"
         };
 
-        let mut limits = vec![
-            format!("All rows count the {commands} of {length} {which}."),
-            format!(
-                "The simulation begins with {cache}, and has syncs of about {} and the network of a quiet data center.",
-                span(self.faults.mean_sync_time()),
-            ),
-            "Commands take no time, but a long one delays all servers as it did.".into(),
-        ];
+        let mut limits = vec![format!(
+            "All rows count the {commands} of {length} {which}."
+        )];
+        limits.extend(self.random_timers(part));
+        limits.push(format!(
+            "The simulation begins with {cache}, and has syncs of about {} and the network of a \
+             quiet data center.",
+            span(self.faults.mean_sync_time()),
+        ));
+        if let Some((shortest, longest)) = self.faults.normal_sync_range {
+            limits.push(format!(
+                "The real syncs took from {} to {}, and the real network may differ too, so the \
+                 usual times are rough.",
+                span(shortest),
+                span(longest),
+            ));
+        }
+        limits.push("Commands take no time, but a long one delays all servers as it did.".into());
         if part.commands.iter().any(|command| command.is_script()) {
             limits.push(if self.commands.noted.is_empty() {
                 "Scripts don't run: each is a write that changes nothing.".into()
@@ -178,6 +188,20 @@ impl Summary {
             });
         }
         limits
+    }
+
+    /// Explains why the longest wait differs from the real one, if a timeout has led to an election
+    /// in `part`.
+    fn random_timers(&self, part: &Part<'_>) -> Option<String> {
+        let elections = self.faults.elections.iter();
+        let (winner, waited) = elections
+            .filter(|election| (part.from..=part.until).contains(&election.time))
+            .find_map(|election| Some((election.leader, election.campaign?.waited?)))?;
+        Some(format!(
+            "Election timers are random: the real {winner} timed out after {}, and each run draws \
+             its own time. So a run's longest wait can be shorter or longer than the real one.",
+            span(waited)
+        ))
     }
 
     /// Returns the recorded settings, with disks like the recorded ones.

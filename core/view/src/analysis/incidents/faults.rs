@@ -45,6 +45,8 @@ pub(super) struct Faults {
     normal_syncs: u64,
     /// The total time of those syncs.
     normal_sync_micros: u64,
+    /// The shortest and the longest time of those syncs.
+    pub normal_sync_range: Option<(Duration, Duration)>,
 }
 
 /// The highest entry that any server has applied.
@@ -274,8 +276,11 @@ impl Faults {
                 self.extend(Kind::SlowDisk, Some(node), since, now).count += 1;
             }
             Some(since) => {
+                let took = now.since(since);
+                let (shortest, longest) = self.normal_sync_range.unwrap_or((took, took));
                 self.normal_syncs += 1;
-                self.normal_sync_micros += now.since(since).0;
+                self.normal_sync_micros += took.0;
+                self.normal_sync_range = Some((shortest.min(took), longest.max(took)));
             }
             None => {}
         }
