@@ -45,6 +45,7 @@ import { OwnWrites } from '../state/walkthrough/own-writes.svelte';
 import { WalkthroughPlace } from '../state/walkthrough/place';
 import { Recovery } from '../state/walkthrough/recovery.svelte';
 import { Steps } from '../state/walkthrough/steps';
+import { WorkStore } from '../state/work-store.svelte';
 import { commandTable } from './commands/commands';
 import { keepInputInOrder } from './input-order.svelte';
 
@@ -64,6 +65,7 @@ const RECOVERY_LESSON = 'story-reconcile';
 const LETTER_KEYS = 'flotilla.letter-keys';
 
 export class Page {
+  readonly work = new WorkStore();
   readonly session = new Session();
   readonly inputs = new InputQueue(this.session);
   readonly commands = commandTable(this.session);
