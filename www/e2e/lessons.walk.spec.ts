@@ -1,278 +1,150 @@
 /**
- * Every lesson is played to its end by its own "Show me" moves, without a page, and no challenge is
- * met while a learner only lets time run. Frames are as far apart as on a slow machine.
+ * Every lesson is played to its end by its own "Show me", without a page: on its path, and after
+ * random detours. No challenge is met while a learner only lets time run.
  */
 
-import { readFileSync } from 'node:fs';
-import { fileURLToPath } from 'node:url';
 import { expect, test } from '@playwright/test';
-import type { EventView, PageUpdate } from '../src/engine/core';
+import type { Action } from '../src/engine/core';
 import { LESSONS, lessonEntry, TURNS } from '../src/state/lessons/catalogue';
-import { commandLine } from '../src/state/lessons/command-line';
-import { playUntil } from '../src/state/lessons/conditions';
-import { Demo } from '../src/state/lessons/demo';
-import { isQuestion, type Lesson, type Opening, type RunState } from '../src/state/lessons/lesson';
-import { LessonState } from '../src/state/lessons/lesson-state';
-import { EMPTY_HISTORY, type History, updateHistory } from '../src/state/session/history';
-import { updateMessages } from '../src/state/session/messages';
-import { initSync, Playground } from '../src/wasm/flotilla_web.js';
-
-const near = (path: string): string => fileURLToPath(new URL(path, import.meta.url));
-
-/** Real time between two frames, in microseconds. */
-const FRAME = 75_000;
-const USUAL_SPEED = 1 / 50;
-/** No goal takes longer than this, in microseconds of simulated time. */
-const LONG = 9_000_000;
-
-test.beforeAll(() => {
-  initSync({ module: readFileSync(near('../src/wasm/flotilla_web_bg.wasm')) });
-});
+import { PLAY_BUTTON, playUntil } from '../src/state/lessons/conditions';
+import { isQuestion, type Lesson, type RunState } from '../src/state/lessons/lesson';
+import { Learner } from './learner';
 
 /** A learner who does nothing is given this long, in microseconds of simulated time. */
 const IDLE = 2_000_000;
+/** How many seeds each lesson's detours get. */
+const SEEDS = Number(process.env.DETOUR_SEEDS ?? 1);
+const DETOURS_PER_GOAL = 2;
 
-/** What a lesson sees of the page's session and does to it. */
-class Run {
-  #core: Playground;
-  #history: History = EMPTY_HISTORY;
-  state: RunState;
-  #playing = false;
-  #selected: RunState['selected'];
-
-  /** With `types`, requests are typed at the prompt where that is possible. */
-  constructor(
-    { scenario, at }: Opening,
-    private readonly types = false,
-  ) {
-    const file = near(`../src/state/lessons/scenarios/${scenario}.toml`);
-    this.#core = new Playground(readFileSync(file, 'utf8'));
-    this.#core.runUntil(1_000, 10_000);
-    this.state = this.#draw();
-    if (at !== undefined) {
-      this.#core.seek(at, 10_000_000);
-      this.state = this.#draw();
-    }
-  }
-
-  #draw(): RunState {
-    const known = this.state as RunState | undefined;
-    // While time runs, the details of one server come with each frame, as on the page.
-    const servers = this.#playing && known ? 1 : 9;
-    const { frame, details }: PageUpdate = JSON.parse(this.#core.update(servers));
-    const merge = <T extends { id: number }>(old: readonly T[] | undefined, news: T[]) =>
-      old === undefined || old.length === 0
-        ? news
-        : old.map((known) => news.find((fresh) => fresh.id === known.id) ?? known);
-    const nodes = merge(known?.nodes, frame.nodes);
-    this.#history = updateHistory(this.#history, frame);
-    return {
-      time: frame.time,
-      step: frame.step,
-      nodes,
-      clients: merge(known?.clients, frame.clients),
-      messages: updateMessages(known?.messages ?? [], frame),
-      cuts: frame.cuts,
-      violations: frame.violations,
-      service: frame.service,
-      details: merge(known?.details, details),
-      // No goal reads the stage.
-      stage: undefined,
-      past: this.#history.past,
-      selected: this.#selected,
-      playing: this.#playing,
-    };
-  }
-
-  /** Advances to the next frame. */
-  next(speed = USUAL_SPEED): RunState {
-    if (this.#playing) this.#core.runUntil(this.state.time + Math.round(FRAME * speed), 1_000_000);
-    this.state = this.#draw();
-    return this.state;
-  }
-
-  /** Advances event by event, as people do who want to see everything. */
-  stepForward(): void {
-    this.controls.stepForward();
-    this.state = this.#draw();
-  }
-
-  save(): { toml: string; time: number; step: number } {
-    return { toml: this.#core.toml(), time: this.state.time, step: this.state.step };
-  }
-
-  /** Does what "Try again" does. */
-  return({ toml, time, step }: ReturnType<Run['save']>): void {
-    this.#core = new Playground(toml);
-    this.#core.seek(time, 10_000_000);
-    if (this.state.step !== step) this.#core.goToStep(step);
-    this.#history = EMPTY_HISTORY;
-    this.#playing = false;
-    this.state = this.#draw();
-  }
-
-  goToStart(): void {
-    this.#playing = false;
-    this.#core.seek(0, 10_000_000);
-    this.state = this.#draw();
-  }
-
-  still(): void {
-    this.#playing = false;
-    this.state = this.#draw();
-  }
-
-  readonly controls = {
-    act: (action: Parameters<Playground['act']>[0]) => {
-      this.#playing = false;
-      const line = this.types && commandLine(action);
-      const client = 'client' in action && action.client;
-      this.#core.act(line && client ? { do: 'send', client, lines: [line] } : action);
-    },
-    select: (selection: NonNullable<RunState['selected']>) => {
-      this.#selected = selection;
-    },
-    goTo: ({ step }: EventView) => {
-      this.#playing = false;
-      this.#core.goToStep(step);
-    },
-    stepBack: () => {
-      this.#core.stepBack();
-    },
-    stepForward: () => {
-      this.#playing = false;
-      this.#core.stepForward();
-    },
-    play: () => {
-      this.#playing = true;
-    },
-  };
+async function load(id: string): Promise<Lesson> {
+  const loaded = await lessonEntry(id)?.load();
+  if (loaded === undefined) throw new Error(`there is no lesson ${id}`);
+  return loaded.lesson;
 }
 
-function meet(lessonState: LessonState, run: Run, told: string[]): void {
-  const { goal, lesson, step } = lessonState;
-  if (goal === undefined) return;
-  if (isQuestion(goal)) {
-    const right = goal.choices.filter((_, place) => {
-      const before = lessonState.progress;
-      const isRight = lessonState.answer(place, run.state);
-      lessonState.progress = before;
-      return isRight;
-    });
-    expect(right.length, `${lesson.id}, ${step.title}: one right answer`).toBe(1);
-    lessonState.answer(goal.choices.indexOf(right[0] as (typeof goal.choices)[number]), run.state);
-    return;
-  }
+/** Does something at a goal, before "Show me" is pressed. */
+type Habit = (learner: Learner) => Promise<void>;
 
-  const demo = new Demo(goal.show ?? [], run.controls);
-  const begun = run.state.time;
-  while (!lessonState.update(run.state)) {
-    if (run.state.time - begun > LONG) {
-      const tail = run.state.past
-        .slice(-25)
-        .map((event) => `${event.time} ${event.kind} ${event.caption}`);
-      throw new Error(
-        `${lesson.id}, ${step.title}: "${goal.says}" was not met\n${tail.slice(-2).join('\n')}`,
-      );
+/** Plays a lesson to its end. Without a habit, no goal may need a rebuild. */
+async function walkThrough(lesson: Lesson, habit?: Habit, types = false): Promise<void> {
+  const learner = await Learner.begin(lesson, types);
+  const { state } = learner;
+  for (const [at, step] of lesson.steps.entries()) {
+    await learner.openStep(at);
+    const begin = learner.now.step;
+    while (!state.stepDone) {
+      const { goalKey } = state;
+      await habit?.(learner);
+      if (state.goalKey === goalKey) await learner.showMe();
     }
-    demo.update(lessonState.contextOf(run.state));
-    run.next(step.speed);
-  }
 
-  told.push(`${(run.state.time / 1000).toFixed(1)} ms: ${goal.says}`);
+    if (habit) continue;
+    expect(learner.rebuilds, `${step.title}: rebuilds`).toBe(0);
+    const told = learner.now.past.findLast(({ kind }) => step.endsOn?.some((end) => end === kind));
+    if (step.endsOn)
+      expect(told?.step, `${step.title}: its last caption is of this step`).toBeGreaterThan(begin);
+  }
+  expect(state.progress.over).toBe(true);
 }
 
 /** What learners do instead of what a goal says. */
-const HABITS: Record<string, (run: Run, lesson: LessonState) => void> = {
-  'by someone who steps instead of playing': (run, lesson) => {
-    const { progress } = lesson;
-    for (let steps = 0; steps < 120 && lesson.progress === progress; steps += 1) {
-      run.stepForward();
-      lesson.update(run.state);
-    }
+const HABITS: Record<string, Habit> = {
+  'by someone who steps instead of playing': async (learner) => {
+    const { goalKey } = learner.state;
+    for (let steps = 0; steps < 120 && learner.state.goalKey === goalKey; steps += 1)
+      await learner.command('stepForward');
   },
-  'by someone who goes back as far as possible': (run, lesson) => {
-    run.goToStart();
-    lesson.update(run.state);
-  },
+  'by someone who goes back as far as possible': (learner) => learner.seek(0),
+  'from a rebuilt run at each goal': (learner) => learner.rebuild(),
 };
 
-function walkThrough(lesson: Lesson, habit?: (typeof HABITS)[string], types = false): string[] {
-  const lessonState = new LessonState(lesson);
-  let run = new Run(lesson.opening, types);
-  const told: string[] = [];
-  for (const [place, step] of lesson.steps.entries()) {
-    if (place > 0) lessonState.openStep(place);
-    if (step.open) run = new Run(step.open, types);
-    const begin = run.state.step;
-    while (!lessonState.stepDone) {
-      if (habit && !lessonState.update(run.state)) {
-        const begun = run.save();
-        const { progress } = lessonState;
-        habit(run, lessonState);
-        if (lessonState.progress === progress) {
-          run.return(begun);
-          lessonState.restartGoal();
-        }
-      }
-      if (lessonState.stepDone) break;
-      meet(lessonState, run, told);
-    }
-
-    run.still();
-    if (step.endsOn && !habit) {
-      const told = run.state.past.findLast(({ kind }) =>
-        step.endsOn?.some((ending) => ending === kind),
-      );
-      expect(told?.step, `${step.title}: its last caption is of this step`).toBeGreaterThan(begin);
-    }
-  }
-
-  expect(lessonState.progress.over).toBe(true);
-  return told;
+/** Returns a function that picks from a list, in an order that the seed fixes. */
+function picker(seed: number): <T>(choices: readonly T[]) => T {
+  let state = seed;
+  return <T>(choices: readonly T[]) => {
+    state = (Math.imul(state, 1_664_525) + 1_013_904_223) >>> 0;
+    return choices[Math.floor((state / 2 ** 32) * choices.length)] as T;
+  };
 }
 
-for (const entry of [...LESSONS, ...TURNS]) {
-  test(`the lesson ${entry.id} can be completed`, async () => {
-    const { lesson } = await entry.load();
-    const told = walkThrough(lesson);
-    if (!lesson.needsRequests) walkThrough(lesson, undefined, true);
-    if (process.env.TELL) console.log([entry.id, ...told].join('\n  '));
+/** Lists what a careless click may do. */
+function strayActions(run: RunState, pick: ReturnType<typeof picker>): Action[] {
+  const ids = run.nodes.map(({ id }) => id);
+  const node = pick(ids);
+  const others = ids.filter((id) => id !== node);
+  const client = pick(run.clients).id;
+  const key = pick(['color', 'harbor', 'door', 'visits']);
+  return [
+    { do: 'crash', node },
+    { do: 'restart', node },
+    { do: 'pause', node },
+    { do: 'isolate', node },
+    { do: 'time_out', node },
+    { do: 'partition', groups: [[node, ...others.slice(0, 1)], others.slice(1)] },
+    { do: 'heal' },
+    { do: 'drift_clock', node, ppm: 300_000 },
+    { do: 'change_membership', voters: others },
+    { do: 'put', client, key, value: 'stray' },
+    { do: 'get', client, key },
+    { do: 'increment', client, key },
+    ...run.messages.slice(0, 1).map(({ id }): Action => ({ do: 'drop', message: id })),
+  ];
+}
+
+/** Takes detours of up to four moves each. Some of them meet the goal, in a way of their own. */
+function detours(seed: number): Habit {
+  const pick = picker(seed * 7_919);
+  return async (learner) => {
+    const { goalKey } = learner.state;
+    const moves = [
+      () => learner.tryToAct(pick(strayActions(learner.now, pick))),
+      () => learner.tryToAct(pick(strayActions(learner.now, pick))),
+      () => learner.tryToAct(learner.guide.advice.moves?.[0] ?? { do: 'heal' }),
+      () => learner.play(pick([5_000, 50_000, 400_000])),
+      () => learner.seek(Math.max(0, learner.now.time + pick([-300_000, -20_000, 700_000]))),
+    ];
+    for (let detour = 0; detour < DETOURS_PER_GOAL; detour += 1) {
+      if (detour > 0 && learner.state.goalKey === goalKey) await learner.tryAgain();
+      for (let left = pick([1, 2, 3, 4]); left > 0; left -= 1) await pick(moves)();
+    }
+  };
+}
+
+for (const { id } of [...LESSONS, ...TURNS]) {
+  test(`the lesson ${id} can be completed`, async () => {
+    const lesson = await load(id);
+    await walkThrough(lesson);
+    if (!lesson.needsRequests) await walkThrough(lesson, undefined, true);
   });
 
-  for (const [who, habit] of Object.entries(HABITS)) {
-    test(`the lesson ${entry.id} can be completed ${who}`, async () => {
-      walkThrough((await entry.load()).lesson, habit);
+  for (const [who, habit] of Object.entries(HABITS))
+    test(`the lesson ${id} can be completed ${who}`, async () => {
+      await walkThrough(await load(id), habit);
     });
-  }
 
-  test(`the lesson ${entry.id} is not completed by itself`, async () => {
-    const { lesson } = await entry.load();
-    const first = lesson.steps[0];
-    const last = lesson.steps.at(-1);
-    for (const step of [first, last]) {
-      if (step === undefined) throw new Error('a lesson has steps');
-      const lessonState = new LessonState({ ...lesson, steps: [step] });
-      const run = new Run(step.open ?? lesson.opening);
-      while (!lessonState.stepDone && lessonState.update(run.state)) {}
-      expect(lessonState.stepDone, `${step.title}, at the start`).toBe(false);
-      if (step !== last) continue;
-      run.controls.play();
-      for (const end = run.state.time + IDLE; run.state.time < end; run.next()) {
-        while (!lessonState.stepDone && lessonState.update(run.state)) {}
-      }
-      expect(lessonState.stepDone, `${step.title}, after a while`).toBe(false);
+  for (let seed = 1; seed <= SEEDS; seed += 1)
+    test(`the lesson ${id} can be completed after the detours of seed ${seed}`, async () => {
+      await walkThrough(await load(id), detours(seed));
+    });
+
+  test(`the lesson ${id} is not completed by itself`, async () => {
+    const lesson = await load(id);
+    for (const step of [...lesson.steps.slice(0, 1), ...lesson.steps.slice(-1)]) {
+      const learner = await Learner.begin({ ...lesson, steps: [step] });
+      expect(learner.state.stepDone, `${step.title}, at the start`).toBe(false);
+      if (step !== lesson.steps.at(-1)) continue;
+      await learner.play(IDLE);
+      expect(learner.state.stepDone, `${step.title}, after a while`).toBe(false);
     }
   });
 }
 
 test('Show me meets the challenge of election from any moment', async () => {
-  const lesson = (await lessonEntry('election')?.load())?.lesson;
-  if (lesson === undefined) throw new Error('there is no lesson election');
+  const lesson = await load('election');
   // The step before goes back in time by any amount.
   for (let at = 100_000; at < 700_000; at += 7_000) {
     const opening = { ...lesson.opening, at };
-    walkThrough({ ...lesson, opening, steps: lesson.steps.slice(-1) });
+    await walkThrough({ ...lesson, opening, steps: lesson.steps.slice(-1) });
   }
 });
 
@@ -284,27 +156,94 @@ const PARTS = [
 ] as const;
 for (const [id, action] of PARTS) {
   test(`the challenge of ${id} is not met by ${action.do} alone`, async () => {
-    const lesson = (await lessonEntry(id)?.load())?.lesson;
-    if (lesson === undefined) throw new Error(`there is no lesson ${id}`);
-    const lessonState = new LessonState({ ...lesson, steps: lesson.steps.slice(-1) });
-    const run = new Run(lesson.opening);
-    lessonState.update(run.state);
-    run.controls.act(action);
-    run.controls.play();
-    for (const end = run.state.time + IDLE; run.state.time < end;)
-      expect(lessonState.update(run.next()), `${run.state.time} µs`).toBe(false);
+    const lesson = await load(id);
+    const learner = await Learner.begin({ ...lesson, steps: lesson.steps.slice(-1) });
+    await learner.command('act', action);
+    await learner.play(IDLE);
+    expect(learner.state.progress.met).toEqual([0]);
   });
 }
 
 test('the moves of the hint on leases work, although the first pause comes a frame late', async () => {
-  const lesson = (await lessonEntry('leases')?.load())?.lesson;
-  const last = lesson?.steps.at(-1);
+  const lesson = await load('leases');
+  const last = lesson.steps.at(-1);
   const goal = last?.goals[0];
-  if (!lesson || !last || !goal || isQuestion(goal)) throw new Error('it has no challenge');
+  if (!last || !goal || isQuestion(goal)) throw new Error('it has no challenge');
   const [write = {}, ...moves] = goal.show ?? [];
   // The write is acknowledged at 1,628 ms.
   for (let at = 1_628_000; at < 1_640_000; at += 1_500) {
     const show = [write, playUntil(({ time }) => time >= at), ...moves];
-    walkThrough({ ...lesson, steps: [{ ...last, goals: [{ ...goal, show }] }] });
+    await walkThrough({ ...lesson, steps: [{ ...last, goals: [{ ...goal, show }] }] });
+  }
+});
+
+/** Returns a learner for whom "Show me" has met all goals before the one with this key. */
+async function learnerAt(id: string, goalKey: string): Promise<Learner> {
+  const learner = await Learner.begin(await load(id));
+  const { state } = learner;
+  while (state.goalKey !== goalKey)
+    await (state.stepDone ? learner.openStep(state.progress.at + 1) : learner.showMe());
+  return learner;
+}
+
+/** A goal, what the learner does before playing for a second, and what the lesson then says. */
+const MISSES: readonly [id: string, goalKey: string, actions: Action[], says: RegExp][] = [
+  ['commit', '1.1', [], /stepped down before your write/],
+  ['commit', '1.0', [{ do: 'crash', node: 2 }], /doesn't ask for that: n2 crashes/],
+  ['election', '0.0', [{ do: 'crash', node: 1 }], /doesn't ask for that: n1 crashes/],
+  ['exactly-once', '1.1', [], /has reached c1/],
+  ['leases', '2.1', [], /lease has run out/],
+  [
+    'membership',
+    '0.1',
+    [{ do: 'change_membership', voters: [1, 2, 3], learners: [4] }],
+    /another change/,
+  ],
+  ['partitions', '1.0', [{ do: 'put', client: 1, key: 'color', value: 'x' }], /SET color x/],
+  ['story-conflict', '0.0', [{ do: 'put', client: 1, key: 'k', value: 'v' }], /none of its/],
+];
+for (const [id, goalKey, actions, says] of MISSES) {
+  test(`goal ${goalKey} of ${id} says that it is missed, until Try again`, async () => {
+    const learner = await learnerAt(id, goalKey);
+    for (const action of actions) await learner.command('act', action);
+    await learner.play(1_000_000);
+    expect(learner.state.goalKey).toBe(goalKey);
+    expect(learner.guide.advice.missed).toMatch(says);
+
+    await learner.tryAgain();
+    expect(learner.guide.advice.missed).toBeUndefined();
+  });
+}
+
+test('a goal is not met by another value, nor by seeing an earlier one again', async () => {
+  const partitions = await learnerAt('partitions', '0.0');
+  await partitions.command('act', { do: 'put', client: 1, key: 'color', value: 'green' });
+  await partitions.play(200_000);
+  expect(partitions.state.goalKey).toBe('0.0');
+
+  const commit = await learnerAt('commit', '2.1');
+  await commit.seek(600_000);
+  expect(commit.state.goalKey).toBe('2.1');
+});
+
+test('a result names the servers that the learner has crashed', async () => {
+  const learner = await learnerAt('commit', '0.0');
+  for (const node of [4, 5]) await learner.command('act', { do: 'isolate', node });
+  const crashed = await learnerAt('commit', '2.1');
+  while (learner.state.goalKey !== '2.1')
+    await (learner.state.stepDone
+      ? learner.openStep(learner.state.progress.at + 1)
+      : learner.showMe());
+  expect(learner.state.resultAt(learner.now)).not.toContain('restart');
+  expect(crashed.state.resultAt(crashed.now)).toContain('restart n4 and n5');
+});
+
+test('the challenge on leases is met by doing what is highlighted', async () => {
+  const learner = await learnerAt('leases', '5.0');
+  while (learner.state.goalKey === '5.0') {
+    const { missed, highlights = [], moves = [] } = learner.guide.advice;
+    expect(missed).toBeUndefined();
+    if (highlights.includes(PLAY_BUTTON)) await learner.play(1_500);
+    else await learner.command('act', moves[0] as Action);
   }
 });

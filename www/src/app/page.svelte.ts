@@ -69,7 +69,7 @@ export class Page {
   readonly session = new Session();
   readonly inputs = new InputQueue(this.session);
   readonly commands = commandTable(this.session);
-  readonly lessons = new Lessons(this.session);
+  readonly lessons = new Lessons(this.session, this.work);
   readonly panel = new Panel(this.session);
   readonly views: Views = new Views(this.session.shown, () =>
     // A lesson in such a scenario's run speaks of the ring.

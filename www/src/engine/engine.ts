@@ -155,6 +155,11 @@ export class Engine {
     }
   }
 
+  /** Ends the worker for good. */
+  close(): void {
+    this.#stop('The core was closed', 'It is no longer needed.');
+  }
+
   /** Ends a run at the moment that it has reached. */
   halt(): void {
     if (this.#running) this.#control({ do: 'halt' });

@@ -8,6 +8,7 @@ import { untrack } from 'svelte';
 import type { ClientView, Operation } from '../../engine/core';
 import { getPage } from '../../state/context';
 import { commandLine } from '../../state/lessons/command-line';
+import { PLAY_BUTTON, SEND_BUTTON } from '../../state/lessons/conditions';
 import Facts from '../../ui/Facts.svelte';
 import PanelBody from '../../ui/PanelBody.svelte';
 import PanelHeader from '../../views/PanelHeader.svelte';
@@ -117,7 +118,7 @@ $effect(() => {
             id,
             id === session.shown.leader?.id ? `n${id}, the leader` : `n${id}`,
           ])}
-          waits={waits || lessons.stepDone}
+          waits={!lessons.leadsTo(SEND_BUTTON, !waits)}
           {send}
         />
       {/await}
@@ -138,7 +139,7 @@ $effect(() => {
         {#if waits}
           <p>
             <button
-              class={lessons.stepDone ? 'quiet' : 'solid'}
+              class={lessons.leadsTo(PLAY_BUTTON, true) ? 'solid' : 'quiet'}
               data-paused
               onclick={() => session.playback.togglePlay()}
             >

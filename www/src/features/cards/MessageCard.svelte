@@ -34,7 +34,11 @@ const faults = MESSAGE_FAULTS.filter((fault) => fault.choices === undefined);
     <div class="row">
       {#each faults as fault (fault.id)}
         {const Icon = $derived(fault.icon)}
-        <button class="quiet" onclick={() => session.actions.act(messageAction(fault, '', view))}>
+        <button
+          class="quiet"
+          data-fault={fault.id}
+          onclick={() => session.actions.act(messageAction(fault, '', view))}
+        >
           <Icon />
           {fault.name}
         </button>

@@ -57,7 +57,13 @@ const initial = untrack(() =>
       }),
 );
 let name = $state(initial.name);
-const values = $state<FormValues>({ ...initial.values });
+let values = $state<FormValues>({ ...initial.values });
+// A lesson's next goal may want another request, while the form stays open.
+$effect(() => {
+  if (wanted === undefined) return;
+  name = wanted.do;
+  values = { ...INITIAL_VALUES, ...formValues(wanted) };
+});
 $effect(() => {
   forms.set(formKey, { name, values: { ...values } });
 });

@@ -31,6 +31,10 @@ $effect(() => {
   const { selected } = session.shown;
   if (section && selected !== undefined && 'node' in selected) panel.section = section;
 });
+// The buttons for faults are on the card itself, and in none of its sections.
+$effect(() => {
+  if (lessons.highlights.some((ring) => ring.startsWith('[data-fault'))) panel.section = undefined;
+});
 
 function goalState(index: number): 'met' | 'now' | 'later' {
   if (index < lessons.met) return 'met';

@@ -3,6 +3,7 @@
  * The panel of the open lesson. While another panel has its place, it is `brief`: only a box above
  * the cluster.
  */
+import RotateCcw from '@lucide/svelte/icons/rotate-ccw';
 import { getPage } from '../../state/context';
 import { findSubject } from '../../state/course/course';
 import { isQuestion } from '../../state/lessons/lesson';
@@ -33,6 +34,7 @@ const at = $derived(lessons.at);
 const announcement = $derived.by(() => {
   if (step === undefined) return '';
   if (lessons.stepDone) return lessons.isOver ? 'Well done.' : `Done: ${step.title}.`;
+  if (lessons.missed) return `${lessons.missed} Choose Try again.`;
   const goal = lessons.goal;
   if (goal === undefined) return '';
   return isQuestion(goal) ? goal.asks : `Next: ${goal.says.replace(/\.$/, '')}.`;
@@ -49,6 +51,7 @@ const isSmall = $derived(phone.current && !tall);
 const hasOneText = $derived(brief || isSmall);
 const texts = $derived.by(() => {
   if (lessons.isOver) return [lesson?.close ?? ''];
+  if (lessons.isOnDetour) return [];
   return hasOneText && lessons.goalResult ? [lessons.goalResult] : (step?.text ?? []);
 });
 const reveal = (element: HTMLElement): void => element.scrollIntoView({ block: 'nearest' });
@@ -62,17 +65,37 @@ const reveal = (element: HTMLElement): void => element.scrollIntoView({ block: '
     onlyCurrent={hasOneText || lessons.isOver}
     result={hasOneText ? undefined : lessons.goalResult}
   />
-  {#if (hintShown || lessons.missed) && step?.hint && !lessons.stepDone}
-    <div data-hint {@attach reveal}>
-      <Prose text={lessons.missed ?? step.hint} />
+  {#if lessons.missed}
+    <div data-missed {@attach reveal}><Prose text={lessons.missed} /></div>
+  {:else if hintShown && step?.hint && !lessons.stepDone}
+    <div data-hint {@attach reveal}><Prose text={step.hint} /></div>
+  {/if}
+  {#if lessons.isRebuilding}
+    <p class="soft" role="status">Rebuilding the run…</p>
+  {:else if lessons.offersRebuild && !lessons.stepDone}
+    <p class="soft" data-rebuild>
+      Still stuck?
       <button
-        class="quiet"
-        data-tip="Returns to the moment at which this task began"
-        onclick={() => lessons.tryAgain()}
+        class="link"
+        data-tip="Opens the lesson's run anew, and does the earlier tasks for you"
+        onclick={() => lessons.rebuild()}
       >
-        Try again
+        Rebuild the run
       </button>
-    </div>
+    </p>
+  {/if}
+{/snippet}
+
+{#snippet startOver()}
+  {#if at > 0 || lessons.met > 0}
+    <button
+      class="bare"
+      aria-label="Start over"
+      data-tip="Start over"
+      onclick={() => lessons.startOver()}
+    >
+      <RotateCcw />
+    </button>
   {/if}
 {/snippet}
 
@@ -84,7 +107,15 @@ const reveal = (element: HTMLElement): void => element.scrollIntoView({ block: '
   {:else if lessons.stepDone}
     <button class="solid" data-tip="Next (Enter)" onclick={() => lessons.forward()}>Next</button>
   {:else}
-    <button class="quiet push" aria-pressed={lessons.showing} onclick={() => lessons.show()}>
+    <button
+      class={['push', lessons.missed ? 'solid' : 'quiet']}
+      data-try-again
+      data-tip="Returns to the moment at which this task began"
+      onclick={() => lessons.tryAgain()}
+    >
+      Try again
+    </button>
+    <button class="quiet" aria-pressed={lessons.showing} onclick={() => lessons.show()}>
       Show me
     </button>
     <!-- Hint stands where Next was, so that a second click does not give the solution away. -->
@@ -111,6 +142,7 @@ const reveal = (element: HTMLElement): void => element.scrollIntoView({ block: '
       <Steps
         title={lessons.isOver ? 'Well done' : lesson.title}
         onclose={() => lessons.leave()}
+        beside={startOver}
         label="Steps"
         list={lessons}
         {forward}
@@ -135,10 +167,8 @@ const reveal = (element: HTMLElement): void => element.scrollIntoView({ block: '
 {/if}
 
 <style>
-[data-hint] {
-  display: grid;
-  justify-items: start;
-  gap: 8px;
+[data-hint],
+[data-missed] {
   padding: 10px 14px;
   border-radius: 12px;
   background: color-mix(in srgb, var(--ink) 5%, var(--card));
@@ -161,7 +191,7 @@ const reveal = (element: HTMLElement): void => element.scrollIntoView({ block: '
 /* The footer's width is the same for all buttons, so that nothing moves when the step is done. */
 footer {
   display: flex;
-  flex: 0 0 160px;
+  flex: 0 0 260px;
   justify-content: end;
   gap: 8px;
 }

@@ -1,19 +1,26 @@
 /** The lesson on majorities: how many servers can fail, and what happens when too many do. */
+import { serverNames } from '../../drawing/membership';
 import {
+  ANSWERED_EARLY,
   all,
   allConnected,
   BREAK,
   CLIENT,
+  clientWaits,
   downOrIsolated,
   downServer,
   exists,
+  firstOf,
   follower,
   happened,
   heal,
   isIsolated,
+  isWriteRequest,
+  LEADER_OUT,
   leader,
   leaderConnected,
   leaderDownOrIsolated,
+  not,
   OPEN_ENTRY,
   onServer,
   PLAY,
@@ -22,7 +29,7 @@ import {
   serverElement,
   writeAcknowledged,
 } from './conditions';
-import type { Condition, Lesson } from './lesson';
+import type { Condition, Lesson, RunState } from './lesson';
 
 /** Holds if a server has all pre-votes that the remaining servers can give, which is too few. */
 const tooFewVotes: Condition = (run) => {
@@ -34,6 +41,13 @@ const tooFewVotes: Condition = (run) => {
       remaining.length < votes.needed,
   );
 };
+
+/** Says how to bring back the servers that are out. */
+function howToRepair(run: RunState): string {
+  const heal = 'choose Heal network, under Break something';
+  const down = run.nodes.filter(({ status }) => status !== 'up').map(({ id }) => id);
+  return down.length > 0 ? `Now ${heal}, and restart ${serverNames(down)}.` : `Now ${heal}.`;
+}
 
 export const lesson: Lesson = {
   id: 'commit',
@@ -53,7 +67,9 @@ export const lesson: Lesson = {
         {
           says: 'Crash or isolate two followers',
           result: 'Two servers are out. The other three still reach each other.',
-          when: all(downOrIsolated(2), leaderConnected),
+          when: all(downOrIsolated(2), leaderConnected, not(leaderDownOrIsolated)),
+          allows: ['crash', 'network', 'restart'],
+          missed: [{ when: leaderDownOrIsolated, says: 'That was the leader, not a follower.' }],
           show: [onServer(follower, 'crash'), onServer(follower, 'crash')],
           highlight: [serverElement(follower)],
         },
@@ -80,13 +96,21 @@ export const lesson: Lesson = {
           says: 'Isolate a third server, but not the leader',
           result: 'The leader reaches only one follower now. Two of five servers are no majority.',
           when: all(downOrIsolated(3), leaderConnected),
+          allows: ['network'],
+          missed: [LEADER_OUT],
           show: [onServer(follower, 'isolate')],
           highlight: [serverElement(follower)],
         },
         {
           says: 'Send a write',
           result: 'The write is on its way to the leader.',
-          when: happened('asks'),
+          when: all(({ since }) => since.some(isWriteRequest), leaderConnected),
+          missed: [
+            {
+              when: not(leaderConnected),
+              says: 'The leader has stepped down before your write. Send it before you press Play.',
+            },
+          ],
           show: [put(1, 'lamp', 'out')],
           highlight: [CLIENT],
         },
@@ -110,25 +134,22 @@ export const lesson: Lesson = {
       goals: [
         {
           says: 'Play until a connected server has asked for votes',
-          result:
-            'No server finds more than two votes, so no election begins, and the client keeps trying. Now click the crashed servers to restart them. Heal network is under Break something.',
+          result: (run) =>
+            `No server finds more than two votes, so no election begins, and the client keeps trying. ${howToRepair(run)}`,
           when: tooFewVotes,
-          missed: {
-            when: exists(leader),
-            says: 'A majority is back too early, and has elected a leader. Try again, and play first.',
-          },
           highlight: [PLAY],
         },
         {
           says: 'Get all five servers running and connected',
-          result:
-            'All five servers are back. A server that has crashed has lost its cache, but kept its log.',
-          when: allConnected,
+          result: 'All five servers are back, and each has kept its log.',
+          when: all(allConnected, clientWaits),
+          allows: ['network', 'restart'],
+          missed: [ANSWERED_EARLY],
           show: [heal, restart, restart, restart],
           highlight: [(run) => (run.cuts.length > 0 ? BREAK(run) : serverElement(downServer)(run))],
         },
       ],
-      hint: 'Choose Break something, then Heal network. Click a crashed server and choose Restart.',
+      hint: 'Play first. Then choose Break something, Heal network. If a server is down, click it and choose Restart.',
       speed: 1 / 20,
     },
     {
@@ -151,6 +172,7 @@ export const lesson: Lesson = {
           result:
             'The write is committed at last. If two entries have the same number after #, the servers apply only the first.',
           when: writeAcknowledged,
+          missed: [ANSWERED_EARLY],
           highlight: [PLAY],
         },
       ],
@@ -168,8 +190,12 @@ export const lesson: Lesson = {
           says: 'Crash or isolate two servers, the leader among them',
           result: 'The leader is out, and one follower too. Three servers remain.',
           when: all(downOrIsolated(2), leaderDownOrIsolated),
+          allows: ['crash', 'network', 'restart'],
+          missed: [{ when: downOrIsolated(2), says: 'Two servers are out, but not the leader.' }],
           show: [onServer(leader, 'crash'), onServer(follower, 'crash')],
-          highlight: [serverElement(leader)],
+          highlight: [
+            firstOf([[leaderDownOrIsolated, serverElement(follower)]], serverElement(leader)),
+          ],
         },
         {
           says: 'Send a write, and play until the client gets its OK',

@@ -1,6 +1,24 @@
 /** Building blocks of lessons: which server is meant, what a goal waits for, and how it is met. */
-import type { Action, EventKind, Facts, MessageKind, NodeView, Operation } from '../../engine/core';
-import type { Condition, DemoStep, FindElement, FindServer, Note, RunState } from './lesson';
+import type {
+  Action,
+  EventKind,
+  EventView,
+  Facts,
+  MessageKind,
+  NodeView,
+  Operation,
+} from '../../engine/core';
+import { hasKind } from '../../engine/event-kinds';
+import type {
+  Condition,
+  DemoStep,
+  FindControl,
+  FindElement,
+  FindServer,
+  Note,
+  Remark,
+  RunState,
+} from './lesson';
 
 // Servers.
 
@@ -121,11 +139,11 @@ export const atLeast =
 export const leaderConnected: Condition = (context) =>
   exists(leader, (node) => !isIsolated(context, node.id))(context);
 
-/** Holds if at least `count` servers are down or isolated. */
+/** Holds if exactly `count` servers are down or isolated. */
 export const downOrIsolated =
   (count: number): Condition =>
   (context) =>
-    context.nodes.filter((node) => !isUp(node) || isIsolated(context, node.id)).length >= count;
+    context.nodes.filter((node) => !isUp(node) || isIsolated(context, node.id)).length === count;
 
 /** Holds if at least `count` servers lead at this moment, each its own term. */
 export const leadersAtOnce =
@@ -177,8 +195,34 @@ export const allCaughtUp: Condition = ({ nodes }) => {
 
 const isWritten = (facts: Facts): boolean => facts.is === 'written' || facts.is === 'counted';
 export const writeAcknowledged: Condition = happenedWhere(isWritten);
-/** Holds if a client has asked for a value. */
-export const readSent: Condition = happenedWhere((facts) => facts.is === 'read');
+/** Holds if a client has got its OK for this command, such as `SET color red`. */
+export const acknowledged =
+  (command: string, client?: number): Condition =>
+  ({ since, stage }) =>
+    since.some(
+      ({ facts, place }) =>
+        facts?.is === 'written' &&
+        (client === undefined || place === `c${client}`) &&
+        stage?.entries.some(({ index, text }) => index === facts.version && text === command),
+    );
+
+export const isWriteRequest = (event: EventView): boolean =>
+  hasKind(event, 'asks') && event.facts?.is !== 'read';
+
+/** Holds if a client has sent this command, such as `GET color`, with any options. */
+export const sent =
+  (command: string, client?: number): Condition =>
+  ({ since }) =>
+    since.some(
+      (event) =>
+        hasKind(event, 'asks') &&
+        (client === undefined || event.place === `c${client}`) &&
+        `${event.caption} `.includes(` ${command} `),
+    );
+
+/** Holds if a client waits for an answer. */
+export const clientWaits: Condition = ({ clients }) =>
+  clients.some(({ current }) => current != null);
 /** Holds if a client has read a value. */
 export const valueRead: Condition = happenedWhere(
   (facts) => facts.is === 'found' && facts.value !== undefined,
@@ -214,6 +258,19 @@ export const selected =
 
 /** Holds if the learner went back in time. */
 export const wentBack: Condition = (context) => context.wentBack;
+
+// Ways to miss a goal.
+
+/** The answer that the goal waits for can't come any more. */
+export const ANSWERED_EARLY: Remark = {
+  when: not(clientWaits),
+  says: 'The client has got its answer too early.',
+};
+
+export const LEADER_OUT: Remark = {
+  when: not(leaderConnected),
+  says: 'This task needs the leader, but it is out or has stepped down.',
+};
 
 // Steps of "Show me".
 
@@ -295,24 +352,34 @@ export const messageElement =
     return message && `[data-message="${message.id}"]`;
   };
 
-export const PLAY: FindElement = (run) => (run.playing ? undefined : '[aria-label="Time"] .play');
+export const PLAY_BUTTON = '[aria-label="Time"] .play';
+export const SEND_BUTTON = '[data-send]';
+export const PLAY: FindElement = (run) => (run.playing ? undefined : PLAY_BUTTON);
 export const BACK = element('[aria-label="One event back"]');
-/** A client. While its card is open: the button that sends its request, and then Play. */
-const clientElement =
-  (id: number): FindElement =>
-  (run) => {
-    const { selected } = run;
-    if (selected === undefined || !('client' in selected) || selected.client !== id) {
-      return `[data-client="${id}"]`;
-    }
-    const waits = run.clients.some((client) => client.id === id && client.current != null);
-    return waits ? PLAY(run) : '[data-send]';
+
+/**
+ * A client, and while its card is open the button that sends. Once the client has a request for
+ * this goal, it is Play.
+ */
+export const clientElement =
+  (id: number): FindControl =>
+  (context) => {
+    const { selected, clients, added } = context;
+    const isBusy = clients.some((client) => client.id === id && client.current != null);
+    if (isBusy && added.some(({ place }) => place === `c${id}`)) return PLAY(context);
+    const isOpen = selected !== undefined && 'client' in selected && selected.client === id;
+    return isOpen ? SEND_BUTTON : `[data-client="${id}"]`;
   };
+
+/** Chooses the control of the first condition that holds, or else `otherwise`. */
+export const firstOf =
+  (cases: readonly (readonly [Condition, FindControl])[], otherwise: FindControl): FindControl =>
+  (context) =>
+    (cases.find(([when]) => when(context))?.[1] ?? otherwise)(context);
+
 export const CLIENT = clientElement(1);
 export const SECOND_CLIENT = clientElement(2);
 export const THIRD_CLIENT = clientElement(3);
-export const LOGS = element('[aria-label="Logs"]');
-export const STATUS = element('[data-status]');
 export const MODEL = element('[data-model]');
 /** The button Break something, whose menu has Partition and Heal. */
 export const BREAK = element('[data-break]');

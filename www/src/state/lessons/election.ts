@@ -1,6 +1,7 @@
 /** The lesson on elections: timers, votes, terms, heartbeats, and going back in time. */
 import {
   act,
+  all,
   any,
   atLeast,
   BACK,
@@ -11,14 +12,25 @@ import {
   leader,
   leadersAtOnce,
   messageElement,
+  not,
   onServer,
   PLAY,
   playUntil,
+  server,
   serverElement,
   voteNote,
   wentBack,
 } from './conditions';
-import type { Lesson } from './lesson';
+import type { Condition, Lesson, Remark } from './lesson';
+
+const n1Leads = exists(leader, ({ id }) => id === 1);
+const anotherAsks: Condition = ({ nodes }) =>
+  nodes.some(({ id, role }) => id !== 1 && role !== 'follower');
+/** With other settings, the timers run out in another order. */
+const ANOTHER_IS_FIRST: Remark = {
+  when: anotherAsks,
+  says: "In this run, another server's timer has run out before that of n1.",
+};
 
 export const lesson: Lesson = {
   id: 'election',
@@ -39,7 +51,8 @@ export const lesson: Lesson = {
           says: 'Play until a timer runs out',
           result:
             "n1's timer has run out first, and starts again. n1 asks the others whether they would vote for it. This question is a **pre-vote**, and n1 is a **pre-candidate**.",
-          when: happened('pre-candidate'),
+          when: all(happened('pre-candidate', server(1)), not(anotherAsks)),
+          missed: [ANOTHER_IS_FIRST],
           highlight: [PLAY],
         },
       ],
@@ -55,14 +68,14 @@ export const lesson: Lesson = {
         {
           says: 'Play until another server answers',
           result: 'The others know no leader either, so they give n1 their pre-votes.',
-          when: any(halfway('preVoteResponse'), inFlight('voteRequest'), exists(leader)),
+          when: any(halfway('preVoteResponse'), inFlight('voteRequest'), n1Leads),
           highlight: [PLAY],
         },
         {
           says: 'Play until n1 starts an election, and asks for votes',
           result:
             'A majority would vote for n1. So it becomes a **candidate**: it starts term 1, votes for itself, and asks for real votes.',
-          when: any(halfway('voteRequest'), inFlight('voteResponse'), exists(leader)),
+          when: any(halfway('voteRequest'), inFlight('voteResponse'), n1Leads),
           highlight: [PLAY],
         },
       ],
@@ -81,14 +94,15 @@ export const lesson: Lesson = {
           says: 'Play until another server sends its vote',
           result:
             'All logs are empty, so the log of n1 is new enough. A server stores its vote on its disk before it sends it.',
-          when: any(inFlight('voteResponse'), exists(leader)),
+          when: any(inFlight('voteResponse'), n1Leads),
           highlight: [PLAY],
         },
         {
           says: 'Play until n1 leads',
           result:
             'The first vote has arrived. With its own, n1 has two of three, and does not wait for the other. Like every new leader, it adds an entry to its log.',
-          when: exists(leader),
+          when: n1Leads,
+          missed: [ANOTHER_IS_FIRST],
           highlight: [PLAY],
         },
       ],
@@ -127,6 +141,7 @@ export const lesson: Lesson = {
         {
           says: 'Go back in time',
           when: wentBack,
+          allows: ['past'],
           show: [{ backTo: 'leader' }],
           highlight: [BACK],
         },
@@ -144,10 +159,13 @@ export const lesson: Lesson = {
           says: 'Have two leaders at the same moment, in different terms',
           result: "The old leader hasn't heard of the new term, and still wears its crown.",
           when: leadersAtOnce(2),
-          missed: {
-            when: happened('quorum-lost'),
-            says: 'Nearly: the old leader has noticed that it is alone, just before another server was elected. Try again: isolate it, then choose Break something, All faults, Spread timers.',
-          },
+          allows: ['network', 'server', 'other', 'past'],
+          missed: [
+            {
+              when: happened('quorum-lost'),
+              says: 'Nearly: the old leader has noticed that it is alone, just before another server was elected. Try again: isolate it, then choose Break something, All faults, Spread timers.',
+            },
+          ],
           // Spread the timers, because with random ones the old leader may step down before a new
           // one is elected.
           show: [
@@ -155,7 +173,7 @@ export const lesson: Lesson = {
             onServer(leader, 'isolate'),
             act(() => ({ do: 'spread_timers' })),
           ],
-          highlight: [serverElement(leader)],
+          highlight: [(run) => serverElement(leader)(run) ?? PLAY(run)],
         },
       ],
       hint: 'A crashed leader stops leading. An isolated one needs up to 300 ms to notice.',

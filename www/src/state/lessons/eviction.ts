@@ -3,7 +3,18 @@
  * and gives bad advice.
  */
 import type { NodeView, ServiceMode } from '../../engine/core';
-import { act, all, happened, inFlight, MODEL, messageElement, PLAY, server } from './conditions';
+import {
+  act,
+  all,
+  any,
+  firstOf,
+  happened,
+  inFlight,
+  MODEL,
+  messageElement,
+  PLAY,
+  server,
+} from './conditions';
 import type { Condition, DemoStep, Fact, Lesson, Note, RunState } from './lesson';
 
 const setMode = (mode: ServiceMode): DemoStep => act(() => ({ do: 'model_service', mode }));
@@ -11,6 +22,8 @@ const hasMode =
   (mode: ServiceMode): Condition =>
   (context) =>
     context.service?.mode === mode;
+
+const isMute = any(hasMode('silent'), hasMode('down'));
 
 /** Modes whose answers make no sense. */
 const NONSENSE = ['partial', 'not-a-number', 'out-of-range', 'repeats', 'invents'];
@@ -122,6 +135,7 @@ export const lesson: Lesson = {
           says: 'Switch the model to "lies"',
           result: 'Its answers still look valid, so the leader will follow them.',
           when: hasMode('lies'),
+          allows: ['other'],
           show: [setMode('lies')],
           highlight: [MODEL],
         },
@@ -185,6 +199,7 @@ export const lesson: Lesson = {
           says: 'Switch the model to an invalid answer',
           result: "The model's next answer will be invalid.",
           when: (context) => NONSENSE.includes(context.service?.mode ?? ''),
+          allows: ['other'],
           show: [setMode('not-a-number')],
           highlight: [MODEL],
         },
@@ -217,18 +232,18 @@ export const lesson: Lesson = {
           says: 'Make the model silent or down, and play until the leader stops asking',
           result:
             'The model has not answered, so the leader stops asking again, and evicts by its usual rule.',
-          when: (context) =>
-            ['silent', 'down'].includes(context.service?.mode ?? '') &&
-            happened('model-paused')(context),
+          when: all(isMute, happened('model-paused')),
+          allows: ['other'],
           show: [setMode('down')],
-          highlight: [MODEL],
+          highlight: [firstOf([[isMute, PLAY]], MODEL)],
         },
         {
           says: 'Repair the model, and play until the leader uses its answer',
           result: 'After its pause, the leader has asked again, and has got a valid answer.',
-          when: happened('model-back'),
+          when: all(hasMode('works'), happened('model-back')),
+          allows: ['other'],
           show: [setMode('works')],
-          highlight: [MODEL],
+          highlight: [firstOf([[hasMode('works'), PLAY]], MODEL)],
         },
       ],
       hint: 'Switch the model to "down". When the leader stops asking, switch it to "works" and wait.',

@@ -1,23 +1,28 @@
 /** The lesson on sessions and request numbers: a request that is sent twice is applied once. */
 import {
+  ANSWERED_EARLY,
   all,
   CLIENT,
   dropMessage,
   entryElement,
+  firstOf,
   happened,
   happenedWhere,
   incremented,
   leader,
   leaderChanged,
+  leaderDownOrIsolated,
   messageElement,
   not,
   onServer,
   PLAY,
   request,
+  sent,
+  serverElement,
   stepUntil,
   valueRead,
 } from './conditions';
-import type { Condition, DemoStep, Lesson, RunState } from './lesson';
+import type { Condition, DemoStep, FindControl, Lesson, Remark, RunState } from './lesson';
 
 const increment: DemoStep = request(1, { do: 'increment', key: 'visits' });
 const answered = (run: RunState): boolean => run.clients[0]?.current == null;
@@ -28,6 +33,24 @@ const answerIsNear: Condition = (run) => {
   const node = leader(run);
   const isOpen = node !== undefined && node.last > node.commit;
   return run.clients[0]?.attempts === 1 && (isOpen || answerInFlight(run));
+};
+/** Holds if c1 has sent `INCR visits`, and no client anything else. */
+const oneVisitSent: Condition = all(sent('INCR visits', 1), ({ added }) => added.length === 1);
+const OTHER_REQUESTS: Remark = {
+  when: all(({ added }) => added.length > 0, not(oneVisitSent)),
+  says: 'This task needs exactly one request: `INCR visits`, from c1.',
+};
+const ANSWER_ARRIVED: Remark = {
+  when: incremented,
+  says: 'The answer has reached c1. Drop it before you play on.',
+};
+
+/** The answer to c1, and while its card is open the button Drop. */
+const ANSWER: FindControl = (run) => {
+  const { selected, messages } = run;
+  const answer = messages.find(({ kind }) => kind === 'response');
+  const isOpen = selected && 'message' in selected && selected.message === answer?.id;
+  return isOpen ? '[data-fault="drop"]' : messageElement('response')(run);
 };
 /** The entry of an increment, counted from the end of the leader's log. */
 const incrementAt = (index: number) =>
@@ -41,6 +64,7 @@ export const lesson: Lesson = {
   title: 'Count every visit once',
   opening: { scenario: 'lesson-three', at: 500_000 },
   needsRequests: true,
+  tellsValues: true,
   clients: 1,
   messages: ['request', 'response'],
   steps: [
@@ -58,7 +82,12 @@ export const lesson: Lesson = {
           says: 'Send it, and play until the counter is 1',
           result:
             'The leader has applied write #1, and has answered with the new count, 1. The followers apply it a moment later.',
-          when: happenedWhere((facts) => facts.is === 'counted' && facts.value === 1),
+          when: all(
+            oneVisitSent,
+            happenedWhere((facts) => facts.is === 'counted' && facts.value === 1),
+          ),
+          allows: ['request'],
+          missed: [OTHER_REQUESTS],
           show: [increment],
           highlight: [CLIENT],
         },
@@ -76,7 +105,9 @@ export const lesson: Lesson = {
         {
           says: 'Send `INCR visits`, and play until the leader answers',
           result: 'The leader has counted the visit. Its answer is the framed message beside it.',
-          when: answerInFlight,
+          when: all(oneVisitSent, answerInFlight),
+          allows: ['request'],
+          missed: [OTHER_REQUESTS, ANSWER_ARRIVED],
           slowWhile: answerIsNear,
           show: [increment, stepUntil(answerInFlight)],
           highlight: [CLIENT],
@@ -85,8 +116,10 @@ export const lesson: Lesson = {
           says: 'Click the answer, and drop it',
           result: 'The answer is gone. The leader has counted the visit, but c1 still waits.',
           when: all(happened('dropped'), not(answerInFlight), not(answered)),
+          allows: ['other'],
+          missed: [ANSWER_ARRIVED],
           show: [dropMessage('response', 'c1')],
-          highlight: [messageElement('response')],
+          highlight: [ANSWER],
         },
       ],
       hint: 'Click the marked message and choose Drop. Too late? Press Try again.',
@@ -120,6 +153,7 @@ export const lesson: Lesson = {
           says: 'Play until c1 gets its answer',
           result: 'The leader has remembered the lost answer, and c1 has it now.',
           when: incremented,
+          missed: [ANSWERED_EARLY],
           highlight: [PLAY],
         },
       ],
@@ -140,7 +174,7 @@ export const lesson: Lesson = {
         {
           says: 'Send `GET visits`, and play until c1 gets its answer',
           result: 'The count is right: the two marked entries have added only one visit.',
-          when: valueRead,
+          when: all(sent('GET visits', 1), valueRead),
           show: [request(1, { do: 'get', key: 'visits' })],
           highlight: [CLIENT],
         },
@@ -182,6 +216,10 @@ export const lesson: Lesson = {
           result:
             "The old leader's answer was lost, and c1 has sent its write to the new one. That server has applied the same log, so it knows the number too.",
           when: all(leaderChanged, happened('duplicate', leader)),
+          allows: ['request', 'other', 'crash', 'network'],
+          missed: [
+            { when: incremented, says: 'c1 has its answer, so it will not send that write again.' },
+          ],
           slowWhile: answerIsNear,
           pauses: [
             {
@@ -195,13 +233,23 @@ export const lesson: Lesson = {
             dropMessage('response', 'c1'),
             onServer(leader, 'crash'),
           ],
-          highlight: [(run) => messageElement('response')(run) ?? CLIENT(run)],
+          highlight: [
+            firstOf(
+              [
+                [all(answerIsNear, answerInFlight), ANSWER],
+                [leaderDownOrIsolated, CLIENT],
+                [happened('dropped'), serverElement(leader)],
+              ],
+              CLIENT,
+            ),
+          ],
         },
         {
           says: 'Play until c1 gets its answer',
           result:
             'c1 has the answer that the old leader had given, and the visit has counted once.',
           when: incremented,
+          missed: [ANSWERED_EARLY],
           highlight: [PLAY],
         },
       ],

@@ -2,7 +2,9 @@
  * The lesson Find the bug. Its servers have an injected bug, which the learner exposes and names.
  */
 import {
+  acknowledged,
   act,
+  all,
   any,
   CLIENT,
   checkFailed,
@@ -14,10 +16,9 @@ import {
   PLAY,
   put,
   SECOND_CLIENT,
-  STATUS,
+  sent,
   serverElement,
   valueRead,
-  writeAcknowledged,
 } from './conditions';
 import type { Lesson } from './lesson';
 
@@ -26,6 +27,7 @@ export const lesson: Lesson = {
   title: 'Find the bug',
   opening: { scenario: 'lesson-something-is-wrong', at: 600_000 },
   needsRequests: true,
+  tellsValues: true,
   steps: [
     {
       title: 'Everything works',
@@ -36,13 +38,14 @@ export const lesson: Lesson = {
       goals: [
         {
           says: 'Send the write, and play until the client gets its OK',
-          when: writeAcknowledged,
+          when: acknowledged('SET door open'),
+          allows: ['request'],
           show: [put(1, 'door', 'open')],
           highlight: [CLIENT],
         },
         {
           says: 'Send the read, and play until the client gets the value',
-          when: valueRead,
+          when: all(sent('GET door'), valueRead),
           show: [act(() => ({ do: 'get', client: 1, key: 'door' }))],
           highlight: [CLIENT],
         },
@@ -59,7 +62,12 @@ export const lesson: Lesson = {
       goals: [
         {
           says: 'Isolate the leader',
-          when: exists(isolatedServer, (node) => node.role === 'leader'),
+          when: exists(
+            isolatedServer,
+            ({ role }, { cuts }) => role === 'leader' && cuts.length === 4,
+          ),
+          allows: ['network'],
+          missed: [{ when: exists(isolatedServer), says: 'Isolate only the leader.' }],
           show: [onServer(leader, 'isolate')],
           highlight: [serverElement(leader)],
         },
@@ -81,7 +89,8 @@ export const lesson: Lesson = {
       goals: [
         {
           says: 'Send the write, and play until c2 gets its OK',
-          when: writeAcknowledged,
+          when: acknowledged('SET door closed', 2),
+          allows: ['request'],
           show: [put(2, 'door', 'closed')],
           highlight: [SECOND_CLIENT],
         },
@@ -106,7 +115,7 @@ export const lesson: Lesson = {
               return node && { do: 'get', client: 1, key: 'door', node: node.id };
             }),
           ],
-          highlight: [STATUS, serverElement(oldLeader)],
+          highlight: [CLIENT],
         },
         {
           asks: 'Which bug is it?',

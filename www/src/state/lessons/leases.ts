@@ -1,6 +1,7 @@
 /** The lesson on quorum reads and lease reads, and the clocks that a lease relies on. */
 import { formatDuration } from '../../drawing/format';
 import {
+  acknowledged,
   act,
   all,
   any,
@@ -8,10 +9,11 @@ import {
   CLIENT,
   checkFailed,
   exists,
+  firstOf,
   happened,
-  happenedWhere,
   heal,
   isolatedServer,
+  LEADER_OUT,
   leader,
   leaderChanged,
   leaderConnected,
@@ -21,11 +23,11 @@ import {
   PLAY,
   playUntil,
   put,
-  readSent,
+  sent,
+  server,
   serverElement,
-  writeAcknowledged,
 } from './conditions';
-import type { Condition, DemoStep, FindServer, Lesson, Step } from './lesson';
+import type { Condition, DemoStep, FindServer, Lesson, Remark, Step } from './lesson';
 
 const byLease = (find: FindServer): DemoStep =>
   act((run) => {
@@ -33,19 +35,29 @@ const byLease = (find: FindServer): DemoStep =>
     return node && { do: 'get', client: 1, key: 'harbor', node: node.id, path: 'lease' };
   });
 
-const drift = (find: FindServer, ppm: number): DemoStep =>
-  act((run) => {
-    const node = find(run);
-    return node && { do: 'drift_clock', node: node.id, ppm };
-  });
+const n1 = server(1);
+const n1Isolated = exists(isolatedServer, ({ id }) => id === 1);
+const leaseEnded = exists(n1, (node, run) => (node.lease?.until ?? 0) < run.time);
+const readByLease = all(sent('GET harbor'), happened('lease-read', n1));
+const LEASE_ENDED: Remark = {
+  when: all(n1Isolated, leaseEnded),
+  says: "n1's lease has run out. Send the read before you press Play.",
+};
 
-const writesDone = (count: number): Condition =>
-  happenedWhere((facts) => facts.is === 'written', count);
+const isOpen = acknowledged('SET harbor open');
+const isClosed = acknowledged('SET harbor closed');
+const close = put(2, 'harbor', 'closed', isClosed);
 
-const followerAt =
-  (index: number): FindServer =>
-  (run) =>
-    run.nodes.filter((node) => node.id !== leader(run)?.id)[index];
+/** The drift of each server's clock in the challenge, in ppm. */
+const DRIFTS = [-400_000, 500_000, 500_000];
+/** The first server whose clock is not yet as wrong as the challenge needs. */
+const nextClock: FindServer = (run) =>
+  run.nodes.find(({ id, clock }) => clock.driftPpm / (DRIFTS[id - 1] ?? 1) < 1);
+const driftNext: DemoStep = act((run) => {
+  const node = nextClock(run);
+  return node && { do: 'drift_clock', node: node.id, ppm: DRIFTS[node.id - 1] ?? 0 };
+});
+const leaseLost: Condition = any(happened('quorum-lost'), happened('lease-refused'));
 
 /**
  * The shortest election timer of the scenario, in microseconds. It is a full bar, for the lease
@@ -70,6 +82,7 @@ export const lesson: Lesson = {
   // The lease has its full length only once the followers have stored and sent their promises.
   opening: { scenario: 'lesson-leases', at: 1_600_000 },
   needsRequests: true,
+  tellsValues: true,
   messages: ['response'],
   steps: [
     {
@@ -84,7 +97,8 @@ export const lesson: Lesson = {
           says: 'Send the write, and play until the client gets its OK',
           result:
             "`harbor` is open in the leader's cache. The followers apply the write a moment later.",
-          when: writeAcknowledged,
+          when: isOpen,
+          allows: ['request'],
           show: [put(1, 'harbor', 'open')],
           highlight: [CLIENT],
         },
@@ -92,7 +106,7 @@ export const lesson: Lesson = {
           says: 'Send the read, and play until a majority confirms the leader',
           result:
             'n1 has asked the followers whether it still leads, and only now sends its answer. This **majority read** costs a message to them and back: one **round trip**.',
-          when: happened('read-confirmed'),
+          when: all(sent('GET harbor'), happened('read-confirmed', n1)),
           show: [act(() => ({ do: 'get', client: 1, key: 'harbor' }))],
           highlight: [CLIENT],
         },
@@ -112,7 +126,7 @@ export const lesson: Lesson = {
         {
           says: 'Send the read, and play until the leader answers alone',
           result: 'n1 has answered at once, without a round trip.',
-          when: happened('lease-read'),
+          when: readByLease,
           show: [byLease(leader)],
           highlight: [CLIENT],
         },
@@ -131,7 +145,12 @@ export const lesson: Lesson = {
         {
           says: 'Isolate the leader',
           result: 'n1 reaches no other server, but its lease still runs.',
-          when: exists(isolatedServer, (node) => node.role === 'leader'),
+          when: all(n1Isolated, not(leaseEnded), ({ cuts }) => cuts.length === 4),
+          allows: ['network'],
+          missed: [
+            { when: all(exists(isolatedServer), not(n1Isolated)), says: 'That was a follower.' },
+            LEADER_OUT,
+          ],
           show: [onServer(leader, 'isolate')],
           highlight: [serverElement(leader)],
         },
@@ -139,7 +158,8 @@ export const lesson: Lesson = {
           says: 'Read by lease from it, and play',
           result:
             'n1 answers alone, and that is safe. The others give no vote yet, so no other leader can have written a newer value.',
-          when: happened('lease-read'),
+          when: readByLease,
+          missed: [LEASE_ENDED],
           show: [byLease(isolatedServer)],
           highlight: [CLIENT],
         },
@@ -155,7 +175,7 @@ export const lesson: Lesson = {
         {
           says: 'Play until the lease ends',
           result: 'The lease has ended, a little before the followers may vote again.',
-          when: exists(isolatedServer, (node, run) => (node.lease?.until ?? 0) < run.time),
+          when: leaseEnded,
           highlight: [PLAY],
         },
         {
@@ -163,7 +183,7 @@ export const lesson: Lesson = {
           result:
             'Without a lease, n1 needs a majority again. It reaches none, so the read gets no value.',
           when: all(
-            readSent,
+            sent('GET harbor from n1 by lease'),
             any(
               happened('lease-refused'),
               exists(isolatedServer, (node) => node.role !== 'leader'),
@@ -193,6 +213,7 @@ export const lesson: Lesson = {
           says: 'Heal the network, under Break something',
           result: 'n1 will follow the new leader as soon as it hears from it.',
           when: (context) => context.cuts.length === 0,
+          allows: ['network'],
           show: [heal],
           highlight: [BREAK],
         },
@@ -235,36 +256,53 @@ export const lesson: Lesson = {
           result:
             "n1's lease has outlasted the election, and it has given the old value. So a check fails: reads must be **linearizable**, which means that they see every earlier write.",
           when: any(checkFailed('Reads are fresh'), checkFailed('Linearizable')),
+          allows: ['request', 'server', 'network', 'other'],
           pauses: [
             {
-              when: all(exists(oldLeader), writesDone(2)),
+              when: all(exists(oldLeader), isClosed),
               says: 'The new value has its OK, and n1 still leads. Read by lease from n1, and play.',
-              request: byLease(oldLeader),
+              move: byLease(oldLeader),
             },
             {
               when: exists(oldLeader),
               says: 'Two servers lead. Send `SET harbor closed` with c2, and play.',
+              move: close,
+            },
+            { when: all(isOpen, n1Isolated), says: 'Play until two servers lead.' },
+            {
+              when: all(isOpen, exists(nextClock), not(leaderChanged)),
+              says: 'Now make the clocks wrong: click a server, and then Clock. Set n1 to −400,000 **ppm**, or millionths, which is 40% too slow, and the others to 500,000.',
+              move: driftNext,
             },
             {
-              when: all(writesDone(1), leaderConnected, not(leaderChanged)),
-              says: 'Now make the clocks wrong: click a server, and then Clock. Set n1 to −400,000 **ppm**, or millionths, which is 40% too slow, and the others to 500,000. Isolate n1, and play.',
+              when: all(isOpen, not(leaderChanged)),
+              says: 'The clocks are wrong. Isolate n1.',
+              move: onServer(n1, 'isolate'),
             },
           ],
-          missed: {
-            when: any(happened('quorum-lost'), happened('lease-refused')),
-            says: "n1's lease has ended too early. Try again: set n1's clock to −400,000 ppm and the others to 500,000, before you isolate n1.",
-          },
+          missed: [
+            {
+              when: all(n1Isolated, not(isOpen)),
+              says: 'n1 is isolated too early. Play until `SET harbor open` has its OK first.',
+            },
+            {
+              when: all(leaseLost, exists(nextClock)),
+              says: "n1's lease has ended too early. Set n1's clock to −400,000 ppm and the others to 500,000, before you isolate n1.",
+            },
+            {
+              when: leaseLost,
+              says: "The clocks were wrong enough, but n1's lease has ended before your read. Act whenever the run pauses.",
+            },
+          ],
           show: [
-            put(1, 'harbor', 'open', writeAcknowledged),
-            drift(leader, -400_000),
-            drift(followerAt(0), 500_000),
-            drift(followerAt(1), 500_000),
+            put(1, 'harbor', 'open', isOpen),
+            ...DRIFTS.map(() => driftNext),
             onServer(leader, 'isolate'),
             playUntil(exists(oldLeader)),
-            act(() => ({ do: 'put', client: 2, key: 'harbor', value: 'closed' }), writesDone(2)),
+            close,
             byLease(oldLeader),
           ],
-          highlight: [CLIENT],
+          highlight: [firstOf([[isOpen, PLAY]], CLIENT)],
         },
         {
           asks: 'Would a majority read at n1 have returned the old value too?',

@@ -4,7 +4,7 @@
  */
 
 import type { KeptRun, Session } from '../session/session.svelte';
-import type { Lesson } from './lesson';
+import { type Lesson, openerOf, openingOf } from './lesson';
 import type { Moment } from './place';
 
 /** The lessons' scenario files. Each is loaded when a lesson needs it. */
@@ -24,18 +24,13 @@ export async function scenarioText(name: string): Promise<string> {
   return load();
 }
 
-/** Returns the step that opens the run of step `at`. */
-export const openerOf = ({ steps }: Lesson, at: number): number =>
-  Math.max(
-    0,
-    steps.findLastIndex((step, index) => index <= at && step.open !== undefined),
-  );
-
 export class LessonRuns {
   /** The scenario files of the runs that were left, by the step that opens them. */
   readonly left = new Map<number, string>();
   /** Resolves when all requests so far are done. */
   arrived: Promise<void> = Promise.resolve();
+  /** Whether a scenario has failed to open. */
+  hasFailed = false;
   #pendingRequests = 0;
   /** The lesson's run that the session has opened last. */
   #shown: { opener: number; opened: number } | undefined;
@@ -45,7 +40,7 @@ export class LessonRuns {
     private readonly session: Session,
     private readonly lesson: Lesson,
     /** Called after the last request, or after one whose scenario doesn't open. */
-    private readonly onDone: (failed: boolean) => void,
+    private readonly onDone: () => void,
   ) {}
 
   /** Whether the session has yet to show what the lesson has asked for. */
@@ -89,7 +84,7 @@ export class LessonRuns {
       }
 
       if (shownOpener !== undefined) this.left.set(shownOpener, session.toml());
-      const opening = lesson.steps[opener]?.open ?? lesson.opening;
+      const opening = openingOf(lesson, at);
       // Pass the text as a promise, so that this run is queued now, before any that the learner
       // opens while it loads.
       const text = toml ?? this.left.get(opener) ?? scenarioText(opening.scenario);
@@ -113,8 +108,9 @@ export class LessonRuns {
     this.arrived = this.arrived.then(async () => {
       const worked = !this.#hasSession() || (await action());
       this.#pendingRequests -= 1;
+      this.hasFailed ||= !worked;
       const isFinished = !worked || !this.moving;
-      if (!this.#closed && isFinished) this.onDone(!worked);
+      if (!this.#closed && isFinished) this.onDone();
     });
     return this.arrived;
   }

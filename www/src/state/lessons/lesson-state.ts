@@ -4,6 +4,7 @@
  * playground.
  */
 import type { EventView } from '../../engine/core';
+import { detourIn } from './detours';
 import {
   type Goal,
   type GoalContext,
@@ -45,6 +46,8 @@ const allMet = ({ steps }: Lesson, met: readonly number[]): boolean =>
 export class LessonState {
   readonly lesson: Lesson;
   progress: Progress;
+  /** The keys of the run's actions when the current goal was set. */
+  earlierActions: readonly string[] = [];
   /** The run when the current goal was set. */
   #before: RunState | undefined;
   /** The run at the last update. */
@@ -83,6 +86,12 @@ export class LessonState {
   /** The current goal; undefined if the step is done. */
   get goal(): Step['goals'][number] | undefined {
     return this.step.goals[this.progress.met[this.progress.at] ?? 0];
+  }
+
+  /** The current goal, unless it is a question. */
+  get task(): Goal | undefined {
+    const { goal } = this;
+    return goal === undefined || isQuestion(goal) ? undefined : goal;
   }
 
   get goalKey(): string {
@@ -143,13 +152,21 @@ export class LessonState {
   update(run: RunState): boolean {
     const previous = this.#latest ?? run;
     const context = this.contextOf(run);
-    const { goal } = this;
-    // No goal is met before `STARTED_AT`, because servers that have not started yet look like
-    // crashed ones.
-    if (goal === undefined || isQuestion(goal) || run.time < STARTED_AT) return false;
-    if (!goal.when(context)) return false;
+    const { task } = this;
+    if (task === undefined || !this.counts(context)) return false;
+    if (detourIn(this.lesson, task, context) !== undefined || !task.when(context)) return false;
     this.#completeGoal(previous);
     return true;
+  }
+
+  /** Tells whether the current goal can be met or missed at this moment. */
+  counts({ time, step, before }: GoalContext): boolean {
+    // Servers that have not started yet look like crashed ones.
+    return time >= STARTED_AT && (step >= before.step || this.#allowsPast);
+  }
+
+  get #allowsPast(): boolean {
+    return this.task?.allows?.includes('past') ?? false;
   }
 
   /** Returns the run together with what has changed since the current goal was set. */
@@ -160,7 +177,13 @@ export class LessonState {
     if (run !== this.#latest) this.#addNewEvents(run);
     if (this.#latest !== undefined && run.step < this.#latest.step) this.#wentBack = true;
     this.#latest = run;
-    return { ...run, since: this.#eventsSinceGoal, before, wentBack: this.#wentBack };
+    // A learner who goes back and plays sees the events of earlier goals again.
+    const events = this.#eventsSinceGoal;
+    const since = this.#allowsPast ? events : events.filter(({ step }) => step > before.step);
+    const added = run.actions.filter(
+      ({ key, byHand }) => byHand && !this.earlierActions.includes(key),
+    );
+    return { ...run, since, added, before, wentBack: this.#wentBack };
   }
 
   #setGoal(run: RunState): RunState {

@@ -1,11 +1,12 @@
 /**
  * The parts of a lesson: texts, what each step waits for, and how "Show me" does it. A lesson only
- * describes; `lesson-state.ts` keeps track of it, and `lessons.svelte.ts` shows it.
+ * describes; `guide.ts` leads through it, and `lessons.svelte.ts` shows it.
  */
 
 import type { Majority } from '../../drawing/notes';
 import type {
   Action,
+  ActionView,
   ClientView,
   CutView,
   EventKind,
@@ -19,6 +20,22 @@ import type {
   ViolationView,
 } from '../../engine/core';
 import type { Selected } from '../session/shown-run.svelte';
+
+const DEFAULT_SPEED = 1 / 50;
+
+/**
+ * What an action changes. `server` is any other change of one server, such as of its clock, and
+ * `other` is the rest, such as a change of members or a dropped message.
+ */
+export type ActionKind = 'request' | 'crash' | 'restart' | 'network' | 'disk' | 'server' | 'other';
+
+export interface RunAction extends ActionView {
+  /** Names the action by its time and label, which stay the same when the run is opened again. */
+  readonly key: string;
+  readonly kind: ActionKind;
+  /** The server or client that it is done to, such as `n1`; else `world`. */
+  readonly place: string;
+}
 
 /** The run at the moment shown. */
 export interface RunState {
@@ -34,6 +51,10 @@ export interface RunState {
   readonly stage: StageView | undefined;
   /** The last events, oldest first. */
   readonly past: readonly EventView[];
+  /** All actions of the run, also those after the moment shown. */
+  readonly actions: readonly RunAction[];
+  /** The seed and the injected bugs, as one text. */
+  readonly setup: string;
   readonly selected: Selected;
   readonly playing: boolean;
 }
@@ -42,6 +63,8 @@ export interface RunState {
 export interface GoalContext extends RunState {
   /** The last events since the goal was set, oldest first. */
   readonly since: readonly EventView[];
+  /** The learner's actions since the goal was set. */
+  readonly added: readonly RunAction[];
   /** The run when the goal was set. */
   readonly before: RunState;
   /** Whether the learner has gone back in time since. */
@@ -56,6 +79,9 @@ export interface FindElement {
   /** Finds the element's index, if it is an entry. The logs must give that one a cell. */
   findIndex?: (run: RunState) => number | undefined;
 }
+
+/** A function that returns the CSS selector of a control that leads toward a goal. */
+export type FindControl = (context: GoalContext) => string | undefined;
 
 /** A step of "Show me": first it does something, then time runs. */
 export interface DemoStep {
@@ -77,17 +103,20 @@ export interface Goal {
   readonly says: string;
   readonly when: Condition;
   /**
+   * The kinds of actions that the goal asks for. Any other is a detour; see `detours.ts`. With
+   * `past`, the moments before the goal was set count too, and the learner may act there.
+   */
+  readonly allows?: readonly (ActionKind | 'past')[];
+  /**
    * What has happened when the goal is met. It takes the caption's place at that moment, so it must
    * be true however the learner got there.
    */
   readonly result?: string | ((run: RunState) => string);
   /** How "Show me" does it; without steps, time only has to run. */
   readonly show?: readonly DemoStep[];
-  readonly highlight?: readonly FindElement[];
-  /**
-   * A near miss, in which chance was against the learner, and what to say then beside "Try again".
-   */
-  readonly missed?: Remark;
+  readonly highlight?: readonly FindControl[];
+  /** The ways to miss the goal, and what to say then beside "Try again". The first one counts. */
+  readonly missed?: readonly Remark[];
   /**
    * Moments on the way to the goal at which the learner has to act. The run pauses at each of them,
    * as it does when a goal is met.
@@ -106,8 +135,8 @@ export interface Remark {
 }
 
 export interface Pause extends Remark {
-  /** The request to send now. A client's card opens with it. */
-  readonly request?: DemoStep;
+  /** What to do now. Its control is highlighted, and a client's card opens with its request. */
+  readonly move?: DemoStep;
 }
 
 /** A goal that is met by the right answer. */
@@ -184,6 +213,8 @@ export interface Lesson {
    * answers need.
    */
   readonly needsRequests?: boolean;
+  /** Whether the texts tell values, so that a write is a detour unless a goal asks for requests. */
+  readonly tellsValues?: boolean;
   /** How many clients the stage draws, unless a further one has a request. The default is all. */
   readonly clients?: number;
   /** Whether the stage leaves out the caches, because no step is about values. */
@@ -204,3 +235,16 @@ export interface LessonEntry {
 }
 
 export const isQuestion = (goal: Goal | Question): goal is Question => 'choices' in goal;
+
+export const speedOf = (step: Step): number => step.speed ?? DEFAULT_SPEED;
+
+/** Returns the step that opens the run of step `at`. */
+export const openerOf = ({ steps }: Lesson, at: number): number =>
+  Math.max(
+    0,
+    steps.findLastIndex((step, index) => index <= at && step.open !== undefined),
+  );
+
+/** Returns the scenario that the run of step `at` begins with. */
+export const openingOf = (lesson: Lesson, at: number): Opening =>
+  lesson.steps[openerOf(lesson, at)]?.open ?? lesson.opening;

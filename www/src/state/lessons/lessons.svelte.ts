@@ -8,36 +8,35 @@ import { type KeptRun, RUN_CLOSED, type Session } from '../session/session.svelt
 import { FIRST_SCREEN } from '../share/source-scenario';
 import { RUN_PARAMETERS } from '../url-parameters';
 import type { StepList } from '../walkthrough/steps';
+import type { WorkStore } from '../work-store.svelte';
 import { LESSONS, lessonEntry } from './catalogue';
-import { Demo } from './demo';
 import { StepEnding } from './ending.svelte';
-import { highlightsOf } from './highlights';
+import { Guide } from './guide';
 import { storyOfLesson } from './legacy';
 import {
-  type Goal,
-  type GoalContext,
   isQuestion,
   type Lesson,
   type LessonEntry,
+  openerOf,
   type Pause,
   type RunState,
-  type Step,
+  speedOf,
 } from './lesson';
-import { LessonRuns, openerOf, scenarioText } from './lesson-runs';
+import { LessonRuns, scenarioText } from './lesson-runs';
 import { goalKey, LessonState, type Progress } from './lesson-state';
+import { pageControls, stopPlaying } from './page-controls';
 import { LessonPicture } from './picture.svelte';
-import type { DoneGoal, LessonPlace, Moment } from './place';
+import { type KeptPlace, type LessonPlace, parseKeptPlace } from './place';
+import { runStateOf } from './run-state';
 import { loadProgress, mergeProgress, type SavedProgress, saveProgress } from './saved-progress';
 
-const DEFAULT_SPEED = 1 / 50;
 /** A step that begins this far from the moment shown says so, in microseconds. */
 const MIN_ANNOUNCED_JUMP = 5_000;
 /** The speed before a short moment. Even a slow frame then takes less time than any message. */
 const SLOW_SPEED = 1 / 250;
 const FIRST_KEY = 'color';
 const BEGINS_AT = 'This step begins at';
-
-const speedOf = (step: Step): number => step.speed ?? DEFAULT_SPEED;
+const TRY_AGAIN_BUTTON = '[data-try-again]';
 
 export class Lessons implements StepList {
   lesson: Lesson | undefined = $state.raw();
@@ -46,10 +45,17 @@ export class Lessons implements StepList {
   showing = $state(false);
   /** CSS selectors of elements to highlight. */
   highlights: readonly string[] = $state.raw([]);
-  /** The message for a near miss of the current goal. */
+  /** Why the current goal is missed. */
   missed: string | undefined = $state();
+  /** Whether the learner has left the lesson's path, so that the step's text may be untrue. */
+  isOnDetour = $state(false);
+  /** Whether "Try again" also offers to rebuild the run. */
+  offersRebuild = $state(false);
+  isRebuilding = $state(false);
   /** The moment on the way to the current goal that the run is at. */
   pause: Pause | undefined = $state.raw();
+  /** The actions that lead toward the current goal. */
+  #moves: readonly Action[] = $state.raw([]);
   /** Whether the run rests at the moment at which the step began, or its last goal was met. */
   isAtGoal = $state(false);
   /** What has happened at the last goal, while the run rests there. */
@@ -89,33 +95,27 @@ export class Lessons implements StepList {
 
   readonly picture: LessonPicture;
   readonly #session: Session;
+  readonly #work: WorkStore;
   readonly #ending: StepEnding;
-  #state: LessonState | undefined;
+  #guide: Guide | undefined;
   #runs: LessonRuns | undefined;
-  #demo: Demo | undefined;
   /** The lesson that was asked for last. */
   #wanted: LessonEntry | undefined;
   /** `session.shown.opened` of the run beside which the first lesson is offered. */
   #offeredWith: number | undefined;
   /** The visitor's own speed, which returns when the lesson closes. */
   #speedBeforeLesson: number | undefined;
-  /** The run when the current goal was set. */
-  #goalStart: (Moment & { key: string; toml: string; actions: readonly string[] }) | undefined;
-  /** When each goal was set, by `goalKey`. */
-  #goalStartTimes = new Map<string, Moment>();
-  /** What the learner did for each met goal. */
-  #doneGoals: readonly DoneGoal[] = [];
-  /** Where the learner was when the run had other actions: on the branches that were left. */
-  #progressByActions = new Map<string, { progress: Progress; done: readonly DoneGoal[] }>();
+  /** The progress and the run with which the lesson has opened, until the learner changes them. */
+  #untouched: string | undefined;
+  /** Whether the learner has changed them. */
+  #isTouched = false;
   /** Whether the learner has switched branches since the last update. */
   #switched = false;
   /** Whether the current goal has slowed time down. */
   #isSlowed = false;
-  /** The run's actions at the last update. */
-  #actions: readonly string[] = [];
-
-  constructor(session: Session) {
+  constructor(session: Session, work: WorkStore) {
     this.#session = session;
+    this.#work = work;
     $effect(() => {
       const run = this.#runState();
       void session.branches.switching;
@@ -194,57 +194,65 @@ export class Lessons implements StepList {
     this.#remember({ ...this.savedProgress, greeted: true });
   }
 
+  /** Opens a lesson where the learner has left it, or else at its first step. */
   async begin(id: string): Promise<void> {
     const lesson = await this.#load(id);
     if (lesson === undefined) return;
     this.isResumed = false;
-    const runs = this.#start(new LessonState(lesson));
-    await runs.show(0, undefined);
-    if (this.#runs !== runs) return;
+    const kept = this.#work.read({ kind: 'lesson', id }, parseKeptPlace);
+    let runs = await this.#open(lesson, kept);
+    if (kept && runs.hasFailed && this.lesson === undefined) {
+      this.#work.forget({ kind: 'lesson', id });
+      runs = await this.#open(lesson, undefined);
+    }
+
     // Going to the lesson's first moment has cleared this notice.
-    if (this.#session.former) this.#session.feedback.notice = RUN_CLOSED;
+    if (this.#runs === runs && this.#session.former) this.#session.feedback.notice = RUN_CLOSED;
+  }
+
+  /** Forgets the learner's place in the open lesson, and begins it again. */
+  async startOver(): Promise<void> {
+    const { lesson } = this;
+    if (lesson === undefined) return;
+    this.#work.forget({ kind: 'lesson', id: lesson.id });
+    await this.#open(lesson, undefined);
   }
 
   /** Where the learner is, for a link; undefined outside a lesson and while its run is opened. */
   get place(): LessonPlace | undefined {
-    const state = this.#state;
-    const runs = this.#runs;
-    const start = this.#goalStart;
-    if (state === undefined || runs === undefined || start === undefined) return undefined;
-    const { at, met, answers } = state.progress;
-    return {
-      id: state.lesson.id,
-      at,
-      met,
-      answers,
-      begins: Object.fromEntries(this.#goalStartTimes),
-      runs: Object.fromEntries(runs.left),
-      goalStart: { time: start.time, step: start.step, toml: start.toml },
-      undo: { done: this.#doneGoals, actions: start.actions },
-    };
+    const place = this.#guide?.place;
+    return place && { ...place, runs: Object.fromEntries(this.#runs?.left ?? []) };
   }
 
   /**
    * Continues a lesson with the run and at the moment where it was left. Returns whether that
    * opens.
    */
-  async resume(
-    place: LessonPlace,
-    { toml, time = 0, step = 0, byHand, groups }: KeptRun,
-  ): Promise<boolean> {
+  async resume(place: LessonPlace, run: KeptRun): Promise<boolean> {
     const lesson = await this.#load(place.id);
     if (lesson === undefined) return false;
-
-    const state = LessonState.resumed(lesson, place);
-    const { at, met } = state.progress;
     this.isResumed = true;
+    const runs = await this.#open(lesson, { place, run });
+    return this.#runs === runs;
+  }
+
+  /** Opens a lesson at a place, or at its beginning. Resolves when the run has arrived there. */
+  async #open(
+    lesson: Lesson,
+    from: { place: LessonPlace; run: KeptRun } | undefined,
+  ): Promise<LessonRuns> {
+    const state = from ? LessonState.resumed(lesson, from.place) : new LessonState(lesson);
     const runs = this.#start(state);
-    this.#goalStartTimes = new Map(Object.entries(place.begins));
+    if (from === undefined) {
+      await runs.show(0, undefined);
+      return runs;
+    }
+
+    const { place } = from;
+    const { toml, time = 0, step = 0, byHand, groups } = from.run;
+    const { at } = state.progress;
+    this.#guide?.resume(place);
     for (const [opener, left] of Object.entries(place.runs)) runs.left.set(Number(opener), left);
-    const { done = [], actions = [] } = place.undo ?? {};
-    this.#goalStart = { ...place.goalStart, key: state.goalKey, actions };
-    // A link may name goals that this version of the lesson lacks.
-    this.#doneGoals = done.filter(({ step, goal }) => goal < (met[step] ?? 0));
 
     void runs.show(at, place.goalStart, toml, { byHand, groups });
     // A goal compares the run with what it was when the goal was set.
@@ -253,7 +261,7 @@ export class Lessons implements StepList {
       return true;
     });
     await runs.show(at, { time, step });
-    return this.#runs === runs;
+    return runs;
   }
 
   /**
@@ -276,31 +284,27 @@ export class Lessons implements StepList {
   #start(state: LessonState): LessonRuns {
     this.#speedBeforeLesson ??= this.#session.playback.speed;
     this.#runs?.close();
-    this.#runs = new LessonRuns(this.#session, state.lesson, (failed) =>
-      failed ? this.leave() : this.#updateNow(),
+    const runs: LessonRuns = new LessonRuns(this.#session, state.lesson, () =>
+      runs.hasFailed ? this.leave() : this.#updateNow(),
     );
-    this.#state = state;
+    this.#runs = runs;
+    this.#guide = new Guide(state, pageControls(this.#session, state, runs));
     this.lesson = state.lesson;
-    this.highlights = [];
-    this.missed = undefined;
-    this.#goalStart = undefined;
-    this.#goalStartTimes.clear();
-    this.#forgetActions();
+    this.#untouched = undefined;
+    this.#isTouched = false;
     this.#enterStep();
-    return this.#runs;
+    return runs;
   }
 
   leave(): void {
     this.#session.playback.speed = this.#speedBeforeLesson ?? this.#session.playback.speed;
     this.#speedBeforeLesson = undefined;
 
-    this.#stopShowing();
     this.#runs?.close();
     this.#runs = undefined;
-    this.#state = undefined;
+    this.#guide = undefined;
     this.lesson = undefined;
-    this.progress = undefined;
-    this.highlights = [];
+    this.#showGuide();
     this.isAtGoal = false;
     this.goalResult = undefined;
   }
@@ -311,19 +315,17 @@ export class Lessons implements StepList {
    */
   async go(by: number): Promise<void> {
     const session = this.#session;
-    const state = this.#state;
+    const guide = this.#guide;
     const runs = this.#runs;
-    if (state === undefined || runs === undefined) return;
+    if (guide === undefined || runs === undefined) return;
+    const { state } = guide;
     const from = { at: state.progress.at, time: session.shown.time };
-    state.openStep(from.at + by);
+    const begin = guide.openStep(from.at + by);
     const { at } = state.progress;
     const sameRun = openerOf(state.lesson, at) === openerOf(state.lesson, from.at);
-    if (!sameRun) this.#forgetActions();
+    if (!sameRun) guide.forgetActions();
     if (session.feedback.notice.startsWith(BEGINS_AT)) session.feedback.notice = '';
-    this.#goalStart = undefined;
     this.#enterStep();
-    const begin =
-      this.#goalStartTimes.get(state.goalKey) ?? this.#goalStartTimes.get(goalKey(at, 0));
     await runs.show(at, begin);
     if (
       sameRun &&
@@ -358,13 +360,12 @@ export class Lessons implements StepList {
 
   /** Returns the request to a client that the current goal waits for. */
   requestTo(client: number): Action | undefined {
-    const { goal } = this;
-    if (goal === undefined || isQuestion(goal)) return undefined;
-    const run = this.#untrackedRunState();
-    const steps = this.pause?.request ? [this.pause.request] : goal.show;
-    return steps
-      ?.map((step) => step.act?.(run))
-      .find((action) => action !== undefined && 'client' in action && action.client === client);
+    return this.#moves.find((action) => 'client' in action && action.client === client);
+  }
+
+  /** Tells whether a control is the one to press. Outside a lesson, that is `otherwise`. */
+  leadsTo(selector: string, otherwise: boolean): boolean {
+    return this.lesson ? this.highlights.includes(selector) : otherwise;
   }
 
   async answer(choice: number): Promise<void> {
@@ -381,10 +382,11 @@ export class Lessons implements StepList {
   async #stateOnArrival(): Promise<LessonState | undefined> {
     const { goal } = this;
     await this.#runs?.arrived;
-    return goal === this.goal ? this.#state : undefined;
+    return goal === this.goal ? this.#guide?.state : undefined;
   }
 
   #onAnswered(): void {
+    this.#guide?.onAnswered();
     this.#onGoalMet();
     this.#updateNow();
   }
@@ -393,48 +395,31 @@ export class Lessons implements StepList {
    * Returns to the moment at which the current goal was set, and takes back what was done since.
    */
   tryAgain(): void {
-    this.#stopShowing();
-    const state = this.#state;
-    const start = this.#goalStart;
-    if (state === undefined || start === undefined) return;
-    state.restartGoal();
-    void this.#runs?.show(state.progress.at, start, start.toml);
+    this.wrong = undefined;
+    this.#guide?.tryAgain();
+    this.#showGuide();
+  }
+
+  /** Replaces the run by one in which "Show me" has met the earlier goals. */
+  rebuild(): void {
+    void this.#guide?.rebuild();
+    this.#showGuide();
   }
 
   /** Runs "Show me", which meets the current goal for the learner. */
   async show(): Promise<void> {
     const { goal } = this;
     if (goal === undefined) return;
-    const session = this.#session;
-    if (session.shown.step !== this.#goalStart?.step) this.tryAgain();
-
     if (isQuestion(goal)) {
+      this.tryAgain();
       const state = await this.#stateOnArrival();
-      const isRevealed = state?.reveal(this.#untrackedRunState());
-      if (isRevealed) this.#onAnswered();
+      if (state?.reveal(this.#untrackedRunState())) this.#onAnswered();
       return;
     }
 
     // The demo begins with the first update, and none comes before the run has reached its moment.
-    this.#demo = new Demo(goal.show ?? [], {
-      act: (action) => {
-        this.#stopPlaying();
-        // Show me may act in the past. The branch that this leaves is not the learner's doing.
-        void session.actions.act(action).then(() => {
-          if (session.feedback.left !== undefined) session.feedback.clear();
-        });
-      },
-      select: (selection) => session.select(selection),
-      goTo: ({ time, step }) => void session.playback.seek(time, step),
-      stepBack: () => void session.playback.stepBack(),
-      stepForward: () => void session.playback.stepForward(),
-      play: () => {
-        if (!session.playback.playing && session.playback.target === undefined)
-          session.playback.togglePlay();
-      },
-    });
-    this.showing = true;
-    this.#updateNow();
+    this.#guide?.show();
+    this.#showGuide();
   }
 
   /** Sets the goal at the moment shown, before the learner can do anything. */
@@ -443,25 +428,13 @@ export class Lessons implements StepList {
   }
 
   #enterStep(): void {
-    this.#stopShowing();
-    const state = this.#state;
+    const state = this.#guide?.state;
     if (state === undefined) return;
-    this.progress = state.progress;
+    this.#showGuide();
     this.#isSlowed = false;
+    this.wrong = undefined;
     this.goalResult = undefined;
     if (!state.stepDone) this.#session.playback.speed = speedOf(state.step);
-  }
-
-  /** Forgets the learner's actions, which belong to one run. */
-  #forgetActions(): void {
-    this.#progressByActions.clear();
-    this.#doneGoals = [];
-  }
-
-  #stopShowing(): void {
-    this.#demo = undefined;
-    this.showing = false;
-    this.wrong = undefined;
   }
 
   #untrackedRunState(): RunState {
@@ -470,34 +443,16 @@ export class Lessons implements StepList {
 
   /** Returns the state of the run. An effect that reads this runs for each moment shown. */
   #runState(): RunState {
-    const { time, step, nodes, clients, messages, cuts, violations } = this.#session.shown;
-    const { service, details, history, selected, stage } = this.#session.shown;
-    const { playing } = this.#session.playback;
-    const { past } = history;
-    return {
-      time,
-      step,
-      nodes,
-      clients,
-      messages,
-      cuts,
-      violations,
-      service,
-      details,
-      past,
-      stage,
-      selected,
-      playing,
-    };
+    return runStateOf(this.#session.shown, this.#session.playback.playing);
   }
 
-  /** Checks the goals against the moment shown, and updates the demo and the highlights. */
+  /** Lets the guide check the moment shown, and shows what it finds. */
   #update(run: RunState): void {
-    const state = this.#state;
+    const guide = this.#guide;
     const runs = this.#runs;
     const acted = this.#session.actions.lastByHand !== undefined;
     if (this.offered && (acted || this.#session.shown.opened !== this.#offeredWith)) this.decline();
-    if (state === undefined || runs === undefined || runs.moving) return;
+    if (guide === undefined || runs === undefined || runs.moving) return;
     if (runs.replaced) {
       this.leave();
       return;
@@ -507,136 +462,95 @@ export class Lessons implements StepList {
       return;
     }
 
-    const actions = (this.#session.shown.scenario?.actions ?? []).map(
-      ({ time, label }) => `${time} ${label}`,
-    );
-    this.#followActions(state, actions);
+    if (guide.followActions(run, this.#switched)) this.#enterStep();
+    this.#switched = false;
+    const isMet = guide.update(run);
+    if (isMet) this.#onGoalMet();
 
-    let met = false;
-    while (!state.stepDone) {
-      const { at } = state.progress;
-      const goal = state.progress.met[at] ?? 0;
-      if (!state.update(run)) break;
-      const before = this.#goalStart?.actions ?? actions;
-      const done = actions.filter((action) => !before.includes(action));
-      this.#doneGoals = [...this.#doneGoals, { step: at, goal, actions: done }];
-      met = true;
-    }
-
-    const { goal, goalKey: key } = state;
-    const { time, step } = run;
-    if (this.#goalStart?.key !== key) {
-      this.#goalStart = { key, toml: this.#session.toml(), time, step, actions };
-      if (goal !== undefined) this.#goalStartTimes.set(key, { time, step });
-    }
-    if (met) this.#onGoalMet();
-    else if (!state.stepDone) this.#demo?.update(state.contextOf(run));
-
-    this.isAtGoal = !run.playing && step === this.#goalStart.step;
-    this.#isAtBeginning = step === this.#goalStartTimes.get(goalKey(state.progress.at, 0))?.step;
+    const { state } = guide;
+    const { step } = run;
+    this.isAtGoal = !run.playing && step === guide.start?.step;
+    this.#isAtBeginning = step === guide.begins.get(goalKey(state.progress.at, 0))?.step;
     // A step that is read again has met its goals, but shows its beginning.
     this.goalResult = this.isAtGoal && !this.#isAtBeginning ? state.resultAt(run) : undefined;
 
-    const task = goal === undefined || isQuestion(goal) ? undefined : goal;
-    const context = state.contextOf(run);
-    this.missed = task?.missed?.when(context) ? task.missed.says : undefined;
-    this.#pace(state.step, task, context);
-    const highlights = highlightsOf(goal, run);
-    if (highlights.join() !== this.highlights.join()) this.highlights = highlights;
+    this.#pace(guide, run);
+    this.#showGuide();
+    if (isMet || !run.playing) this.#keepPlace();
   }
 
-  /** Slows down before the moments on the way to a goal, and pauses when one of them begins. */
-  #pace(step: Step, goal: Goal | undefined, context: GoalContext): void {
-    const isSlowed = goal?.slowWhile?.(context) ?? false;
-    if (isSlowed !== this.#isSlowed)
-      this.#session.playback.speed = isSlowed ? SLOW_SPEED : speedOf(step);
-    this.#isSlowed = isSlowed;
+  /** Copies the guide's state into the reactive fields. */
+  #showGuide(): void {
+    const guide = this.#guide;
+    this.progress = guide?.state.progress;
+    this.showing = guide?.isShowing ?? false;
+    this.isRebuilding = guide?.isRebuilding ?? false;
+    this.offersRebuild = guide?.offersRebuild ?? false;
 
-    // Show me acts at these moments by itself.
-    const pause = this.showing ? undefined : goal?.pauses?.find(({ when }) => when(context));
-    if (pause !== undefined && pause !== this.pause) this.#stopPlaying();
+    const { missed, isDetour = false, pause, highlights = [], moves = [] } = guide?.advice ?? {};
+    this.missed = missed;
+    this.isOnDetour = isDetour;
     this.pause = pause;
-  }
-
-  #stopPlaying(): void {
-    if (this.#session.playback.playing) this.#session.playback.togglePlay();
+    const rings = missed === undefined ? highlights : [TRY_AGAIN_BUTTON];
+    if (rings.join() !== this.highlights.join()) this.highlights = rings;
+    if (JSON.stringify(moves) !== JSON.stringify(this.#moves)) this.#moves = moves;
   }
 
   /**
-   * Returns to a goal if the learner has taken back the action that met it. After a switch of
-   * branches, restores the progress that the learner had on that branch.
+   * Slows down before the moments on the way to a goal. Pauses when one of them begins, and when
+   * the goal is missed.
    */
-  #followActions(state: LessonState, actions: readonly string[]): void {
-    const before = this.#actions;
-    this.#actions = actions;
-    if (actions.join() !== before.join())
-      this.#progressByActions.set(before.join(), {
-        progress: state.progress,
-        done: this.#doneGoals,
-      });
+  #pace({ state, advice }: Guide, run: RunState): void {
+    const isSlowed = state.task?.slowWhile?.(state.contextOf(run)) ?? false;
+    if (isSlowed !== this.#isSlowed)
+      this.#session.playback.speed = isSlowed ? SLOW_SPEED : speedOf(state.step);
+    this.#isSlowed = isSlowed;
 
-    const saved = this.#switched ? this.#progressByActions.get(actions.join()) : undefined;
-    this.#switched = false;
-    if (saved) {
-      this.#doneGoals = saved.done;
-      state.restore(saved.progress);
-      this.#enterStep();
-      return;
-    }
-
-    // After a change in the past, actions are missing and there is a new one: then the lesson goes
-    // on.
-    const isUndo =
-      actions.length < before.length && actions.every((action) => before.includes(action));
-    if (!isUndo) return;
-    const at = this.#doneGoals.findIndex((record) =>
-      record.actions.some((action) => !actions.includes(action)),
-    );
-    const undone = this.#doneGoals[at];
-    if (undone === undefined) return;
-    this.#doneGoals = this.#doneGoals.slice(0, at);
-    state.reopen(undone.step, undone.goal);
-    this.#enterStep();
+    const isNewPause = advice.pause !== undefined && advice.pause !== this.pause;
+    const isNewMiss = advice.missed !== undefined && this.missed === undefined;
+    if (isNewPause || isNewMiss) stopPlaying(this.#session);
   }
 
   #onGoalMet(): void {
-    const state = this.#state;
-    if (state === undefined) return;
-    this.#stopShowing();
-    this.progress = state.progress;
+    const guide = this.#guide;
+    if (guide === undefined) return;
+    this.wrong = undefined;
     // Each goal is a moment that the text is about, so the picture stays while the learner reads.
-    if (this.#session.playback.playing) void this.#restAtGoal(state);
-    if (!state.stepDone) return;
-    this.#setBeginOf(state.progress.at + 1);
-    if (state.progress.over) this.complete(state.lesson.id);
+    if (this.#session.playback.playing) void this.#restAtGoal(guide);
+    if (guide.state.progress.over) this.complete(guide.state.lesson.id);
   }
 
   /** Pauses the run. A frame that is under way still arrives, and becomes the goal's moment. */
-  async #restAtGoal(state: LessonState): Promise<void> {
+  async #restAtGoal(guide: Guide): Promise<void> {
     const { queue, shown, playback } = this.#session;
-    const start = this.#goalStart;
-    const actions = this.#actions.join();
+    const { start } = guide;
     playback.togglePlay();
     await queue.drained();
 
-    const isUntouched = start === this.#goalStart && actions === this.#actions.join();
+    const isUntouched = start === guide.start && start?.toml === this.#session.toml();
     if (start === undefined || !isUntouched || playback.moving || shown.step <= start.step) return;
-    const moment = { time: shown.time, step: shown.step };
-    this.#goalStart = { ...start, ...moment };
-    if (state.stepDone) this.#setBeginOf(state.progress.at + 1);
-    else this.#goalStartTimes.set(start.key, moment);
+    guide.restAt(shown);
     this.#updateNow();
   }
 
   /**
-   * Records that step `at` begins where the one before ended. A question takes no time, so it ends
-   * where it was asked.
+   * Stores the place for a later visit, until the lesson is over. Merely opening a lesson, as by
+   * another learner's link, replaces no stored place.
    */
-  #setBeginOf(at: number): void {
-    const next = this.lesson?.steps[at];
-    if (next === undefined || next.open !== undefined || this.#goalStart === undefined) return;
-    const { time, step } = this.#goalStart;
-    this.#goalStartTimes.set(goalKey(at, 0), { time, step });
+  #keepPlace(): void {
+    const { place, lesson, title } = this;
+    if (place === undefined || lesson === undefined || title === undefined) return;
+    const { toml, time = 0, step = 0, byHand = [] } = this.#session.kept;
+    const now = `${place.at} ${place.met} ${toml}`;
+    this.#untouched ??= now;
+    this.#isTouched ||= now !== this.#untouched;
+    if (!this.#isTouched) return;
+
+    const key = { kind: 'lesson', id: lesson.id } as const;
+    const value: KeptPlace = { place, run: { toml, time, step, byHand } };
+    const detail = `Step ${place.at + 1} of ${lesson.steps.length}`;
+    if (this.progress?.over) this.#work.forget(key);
+    else this.#work.keep({ ...key, title, detail, value });
   }
 
   /**

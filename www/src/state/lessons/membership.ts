@@ -5,13 +5,14 @@ import { serverNames } from '../../drawing/membership';
 import type { NodeView } from '../../engine/core';
 import {
   act,
+  all,
   CLIENT,
   entryElement,
   exists,
-  happened,
   leader,
   leaderChanged,
   logElement,
+  not,
   PLAY,
   put,
   selected,
@@ -19,7 +20,16 @@ import {
   serverElement,
   writeAcknowledged,
 } from './conditions';
-import type { DemoStep, Fact, FindElement, FindServer, Lesson, Note, RunState } from './lesson';
+import type {
+  Condition,
+  DemoStep,
+  Fact,
+  FindElement,
+  FindServer,
+  Lesson,
+  Note,
+  RunState,
+} from './lesson';
 
 const voters = (run: RunState): readonly number[] => leader(run)?.membership.voters ?? [];
 
@@ -35,6 +45,22 @@ function noChange(run: RunState): boolean {
   const members = leader(run)?.membership;
   return members?.outgoing.length === 0 && members.committed && !members.nextVoters;
 }
+
+/** Holds if the leader's log has a newer list of members than before. */
+const membersChanged: Condition = (run) =>
+  (leader(run)?.membership.index ?? 0) > (leader(run.before)?.membership.index ?? 0);
+
+/** Holds if one voter has left the cluster, and `isIt` accepts its id. */
+const oneRemoved =
+  (isIt: (id: number, formerLeader: number | undefined) => boolean): Condition =>
+  (run) => {
+    const [gone, ...more] = voters(run.before).filter((id) => !voters(run).includes(id));
+    const isOnlyChange = more.length === 0 && voters(run).length < voters(run.before).length;
+    if (gone === undefined || !isOnlyChange) return false;
+    return leader(run)?.membership.learners.length === 0 && isIt(gone, leader(run.before)?.id);
+  };
+const followerRemoved = oneRemoved((id, formerLeader) => id !== formerLeader);
+const leaderRemoved = oneRemoved((id, formerLeader) => id === formerLeader);
 
 /** Says whether a server is among the old voters, the new ones or both, during joint consensus. */
 function listNote({ id }: NodeView, run: RunState): Note | undefined {
@@ -102,9 +128,16 @@ export const lesson: Lesson = {
           says: 'Ask to make it a voter',
           result:
             'The list of members is an entry in the log. The leader has added such an entry, which names n4.',
-          when: exists(leader, ({ membership }) =>
-            [...membership.voters, ...membership.learners].includes(4),
+          when: all(
+            exists(leader, ({ membership: { nextVoters, voters } }) => {
+              return `${nextVoters ?? voters}` === '1,2,3,4';
+            }),
+            ({ added }) => added.filter(({ kind }) => kind === 'other').length <= 1,
           ),
+          allows: ['other'],
+          missed: [
+            { when: membersChanged, says: 'That is another change. Choose Make a voter, for n4.' },
+          ],
           show: [changeVoters((now) => [...now, 4])],
           section: 'members',
           highlight: [changeElement(server(4), 'voter')],
@@ -125,7 +158,7 @@ export const lesson: Lesson = {
           says: 'Play until n4 has caught up',
           result:
             'n4 has the log. The leader has added one more entry, which begins to make n4 a voter.',
-          when: happened('caught-up'),
+          when: (run) => voters(run).includes(4),
           highlight: [logElement(server(4)), PLAY],
         },
       ],
@@ -167,8 +200,14 @@ export const lesson: Lesson = {
           says: 'Remove a follower, and play until the change is complete',
           result:
             'Three voters remain, so a majority is two again. The removed server still runs, but no longer counts.',
-          when: (context) =>
-            noChange(context) && voters(context).length < voters(context.before).length,
+          when: all(noChange, followerRemoved),
+          allows: ['other'],
+          missed: [
+            {
+              when: all(noChange, membersChanged),
+              says: 'That is another change. Choose Remove, for one follower.',
+            },
+          ],
           show: [changeVoters((now, run) => now.filter((id) => id !== leaving(run)?.id))],
           section: 'members',
           highlight: [changeElement(leaving, 'nonMember')],
@@ -188,8 +227,14 @@ export const lesson: Lesson = {
           says: 'Remove the leader, and play until another server leads',
           result:
             'The old leader has completed the change first, with the same two entries. Then the remaining voters have elected one of them.',
-          when: (context) =>
-            leaderChanged(context) && !voters(context).includes(leader(context.before)?.id ?? 0),
+          when: all(leaderChanged, leaderRemoved),
+          allows: ['other'],
+          missed: [
+            {
+              when: all(noChange, membersChanged, not(leaderRemoved)),
+              says: 'That is another change. Choose Remove, for the leader.',
+            },
+          ],
           show: [changeVoters((now, run) => now.filter((id) => id !== leader(run)?.id))],
           section: 'members',
           highlight: [changeElement(leader, 'nonMember')],

@@ -1,11 +1,14 @@
 /** The lesson on partitions: a leader on the smaller side, and a cluster without any majority. */
 import {
+  ANSWERED_EARLY,
+  acknowledged,
   act,
   all,
   allCaughtUp,
   allConnected,
   BREAK,
   CLIENT,
+  happenedWhere,
   heal,
   leader,
   newLeaderElected,
@@ -13,11 +16,9 @@ import {
   oldLeader,
   PLAY,
   put,
-  readSent,
-  serverElement,
+  sent,
   THIRD_CLIENT,
   valueRead,
-  writeAcknowledged,
 } from './conditions';
 import type { Condition, Lesson, RunState } from './lesson';
 
@@ -47,7 +48,8 @@ const leaderInMinority: Condition = (run) => {
 };
 
 const readsFromSmallerSide: Condition = (run) => {
-  const side = groups(run).find((group) => group.length === 2) ?? [];
+  const old = oldLeader(run);
+  const side = old ? [old.id] : (groups(run).find((group) => group.length === 2) ?? []);
   return run.clients.some(({ readsFrom }) => readsFrom != null && side.includes(readsFrom));
 };
 
@@ -61,6 +63,7 @@ export const lesson: Lesson = {
   title: 'A network cut in two',
   opening: { scenario: 'lesson-partition', at: 600_000 },
   needsRequests: true,
+  tellsValues: true,
   messages: ['request'],
   steps: [
     {
@@ -73,7 +76,8 @@ export const lesson: Lesson = {
           says: 'Send the write, and play until c1 gets its OK',
           result:
             'A majority has stored red, and the leader has applied it. The followers learn of the commit a moment later.',
-          when: writeAcknowledged,
+          when: acknowledged('SET color red', 1),
+          allows: ['request'],
           show: [put(1, 'color', 'red')],
           highlight: [CLIENT],
         },
@@ -99,6 +103,8 @@ export const lesson: Lesson = {
           says: 'Leave the leader with only one follower',
           result: 'No server has crashed. But to each side, it looks as if the other had.',
           when: leaderInMinority,
+          allows: ['network'],
+          missed: [{ when: (run) => groups(run).length > 1, says: 'Those are other groups.' }],
           show: [
             act((run) => {
               const first = leader(run)?.id ?? 1;
@@ -106,7 +112,7 @@ export const lesson: Lesson = {
               return { do: 'partition', groups: [[first, ...rest.slice(0, 1)], rest.slice(1)] };
             }),
           ],
-          highlight: [serverElement(leader), BREAK],
+          highlight: [BREAK],
         },
       ],
       hint: 'Choose Break something, then Partition. Pick the leader and one follower.',
@@ -132,7 +138,8 @@ export const lesson: Lesson = {
           says: 'Send `SET color blue` with c3, and play until it gets its OK',
           result:
             'Three servers have stored blue, so the new leader has committed it. The smaller side knows nothing of it.',
-          when: writeAcknowledged,
+          when: acknowledged('SET color blue', 3),
+          allows: ['request'],
           show: [put(3, 'color', 'blue')],
           highlight: [THIRD_CLIENT],
         },
@@ -151,7 +158,13 @@ export const lesson: Lesson = {
         {
           says: 'Click c1, and send `GET color` to the old leader',
           result: 'The read is on its way.',
-          when: all(readSent, readsFromSmallerSide),
+          when: all(sent('GET color', 1), readsFromSmallerSide),
+          missed: [
+            {
+              when: sent('GET color', 1),
+              says: 'That read does not go to the old leader. Pick it as the server to ask.',
+            },
+          ],
           show: [
             act((run) => {
               const side = groups(run).find((group) => group.length === 2);
@@ -171,6 +184,7 @@ export const lesson: Lesson = {
               : 'No value comes. Only a leader that a majority confirms may answer: a **majority read**. The smaller side has none.',
           when: (context) =>
             context.time > context.before.time + 300_000 && not(valueRead)(context),
+          missed: [{ when: valueRead, says: 'Another kind of read has got a value.' }],
           highlight: [PLAY],
         },
       ],
@@ -188,13 +202,15 @@ export const lesson: Lesson = {
           result:
             'The links work again. The next message will tell the two servers of the newer term.',
           when: allConnected,
+          allows: ['network'],
           show: [heal],
           highlight: [BREAK],
         },
         {
           says: 'Play until the read is answered',
           result: 'The client has tried again, and has got `blue`, never the old value.',
-          when: valueRead,
+          when: happenedWhere((facts) => facts.is === 'found' && facts.value === 'blue'),
+          missed: [ANSWERED_EARLY],
           highlight: [PLAY],
         },
         {
@@ -218,7 +234,9 @@ export const lesson: Lesson = {
       goals: [
         {
           says: 'Cut the network so that no server can be elected',
-          result: "No group has three servers. The leader hasn't noticed that yet.",
+          result: (run) =>
+            `No group has three servers.${leader(run) ? " The leader hasn't noticed that yet." : ''}`,
+          allows: ['network'],
           when: (context) =>
             context.nodes.every((node) => node.status === 'up') && inThreeGroups(context),
           show: [

@@ -40,9 +40,31 @@ export interface LessonPlace {
     | undefined;
 }
 
+/** A place with its run, as the browser keeps it for the next visit. */
+export interface KeptPlace {
+  readonly place: LessonPlace;
+  readonly run: Moment & {
+    readonly toml: string;
+    /** The numbers of the file's actions that the learner has done. */
+    readonly byHand: readonly number[];
+  };
+}
+
+/** Parses a `KeptPlace`, and throws if the value is not one. */
+export function parseKeptPlace(value: unknown): KeptPlace {
+  const { place, run } = parseObject(value);
+  const { toml, byHand } = parseObject(run);
+  return {
+    place: placeOf(place),
+    run: { ...parseMoment(run), toml: parseString(toml), byHand: parseList(byHand, parseCount) },
+  };
+}
+
 /** Parses a `LessonPlace` from JSON, and throws if the text is not one. */
-export function parsePlace(json: string): LessonPlace {
-  const { id, at, met, answers, begins, runs, goalStart, undo } = parseObject(JSON.parse(json));
+export const parsePlace = (json: string): LessonPlace => placeOf(JSON.parse(json));
+
+function placeOf(value: unknown): LessonPlace {
+  const { id, at, met, answers, begins, runs, goalStart, undo } = parseObject(value);
   return withAddedStep({
     id: parseString(id),
     at: parseCount(at),

@@ -4,14 +4,21 @@ import type { NodeView } from '../../engine/core';
 import { hasKind } from '../../engine/event-kinds';
 import {
   act,
+  all,
   allCaughtUp,
+  CLIENT,
+  clientWaits,
   downServer,
   exists,
+  firstOf,
   follower,
+  happened,
   happenedWhere,
-  LOGS,
+  inFlight,
   leader,
+  not,
   onServer,
+  PLAY,
   playUntil,
   put,
   restart,
@@ -20,9 +27,11 @@ import {
   stepUntil,
   storingFollower,
   voteNote,
-  writeAcknowledged,
 } from './conditions';
-import type { DemoStep, FindServer, Lesson, Note, RunState } from './lesson';
+import type { DemoStep, FindControl, FindServer, Lesson, Note, RunState } from './lesson';
+
+/** A server that is down, and once there is none, Play. */
+const RESTART: FindControl = (run) => serverElement(downServer)(run) ?? PLAY(run);
 
 const writes = (count: number): DemoStep =>
   act(() => ({
@@ -79,21 +88,32 @@ export const lesson: Lesson = {
         {
           says: 'Crash a server before its disk has stored an entry',
           when: happenedWhere((facts) => facts.is === 'lost' && facts.bytes > 0),
+          allows: ['crash'],
+          missed: [{ when: exists(downServer), says: 'That disk had stored all of its entries.' }],
+          slowWhile: inFlight('append'),
+          pauses: [
+            {
+              when: exists(storingFollower),
+              says: "A follower's newest entry is dashed. Crash that server now.",
+              move: onServer(storingFollower, 'crash'),
+            },
+          ],
           show: [
             put(1, 'd', '4'),
             stepUntil(exists(storingFollower)),
             onServer(storingFollower, 'crash'),
           ],
-          highlight: [LOGS],
+          highlight: [CLIENT],
         },
         {
           says: 'Get all three servers running and equal',
           when: allCaughtUp,
-          show: [playUntil(writeAcknowledged), restart],
-          highlight: [serverElement(downServer)],
+          allows: ['restart'],
+          show: [playUntil(not(clientWaits)), restart],
+          highlight: [RESTART],
         },
       ],
-      hint: 'Write a key, then step forward until a cell is dashed. Crash that server.',
+      hint: 'Write a key, and play. The run pauses when a cell is dashed. Crash that server.',
     },
     {
       title: 'Half a snapshot',
@@ -110,7 +130,21 @@ export const lesson: Lesson = {
           says: 'Crash a follower, and write until the leader drops the entry that it needs',
           when: exists(leader, entryDropped),
           show: [onServer(follower, 'crash'), writes(40)],
-          highlight: [(run) => (downServer(run) ? SECOND_CLIENT : serverElement(follower))(run)],
+          allows: ['crash', 'other'],
+          highlight: [
+            firstOf(
+              [
+                [
+                  all(exists(downServer), ({ clients }) =>
+                    clients.some((client) => client.hasWorkload),
+                  ),
+                  PLAY,
+                ],
+                [exists(downServer), SECOND_CLIENT],
+              ],
+              serverElement(follower),
+            ),
+          ],
         },
         {
           says: 'Restart it, and crash it when it has a part of the snapshot',
@@ -130,17 +164,29 @@ export const lesson: Lesson = {
               !hasInstalled
             );
           },
+          allows: ['restart', 'crash', 'other'],
+          missed: [
+            { when: happened('snapshot-installed'), says: 'It has got the whole snapshot.' },
+          ],
+          pauses: [
+            {
+              when: exists(receiver),
+              says: 'It has a part of the snapshot. Crash it now.',
+              move: onServer(receiver, 'crash'),
+            },
+          ],
           show: [restart, stepUntil(exists(receiver)), onServer(receiver, 'crash')],
-          highlight: [serverElement(receiver)],
+          highlight: [RESTART],
         },
         {
           says: 'Get all three servers running and equal',
           when: allCaughtUp,
+          allows: ['restart', 'other'],
           show: [restart],
-          highlight: [serverElement(downServer)],
+          highlight: [RESTART],
         },
       ],
-      hint: 'A workload of c2 writes 30 keys in a moment. After the restart, step forward until a piece has arrived.',
+      hint: 'A workload of c2 writes 30 keys in a moment. After the restart, play: the run pauses when a piece has arrived.',
       speed: 1 / 20,
     },
   ],

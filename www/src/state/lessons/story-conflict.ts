@@ -1,19 +1,33 @@
 /** The short lesson "Your turn" after the story "Two logs disagree". */
 import {
   all,
+  BREAK,
   CLIENT,
   exists,
+  firstOf,
   happened,
   heal,
   isolatedServer,
   leader,
+  not,
   onServer,
+  PLAY,
   playUntil,
   put,
   serverElement,
   writeAcknowledged,
 } from './conditions';
-import type { Lesson } from './lesson';
+import type { Condition, Lesson } from './lesson';
+
+/** Holds if an entry of a later term has the index of a client's write. */
+const writeReplaced: Condition = ({ stage }) => {
+  const entries = stage?.entries ?? [];
+  return entries.some(
+    (write) =>
+      write.key != null &&
+      entries.some(({ index, term }) => index === write.index && term > write.term),
+  );
+};
 
 export const lesson: Lesson = {
   id: 'story-conflict',
@@ -30,8 +44,15 @@ export const lesson: Lesson = {
       logs: true,
       goals: [
         {
-          says: 'Have an entry removed and a write acknowledged',
-          when: all(happened('truncated'), writeAcknowledged),
+          says: 'Have the entry of your write removed, and the write acknowledged',
+          when: all(happened('truncated'), writeReplaced, writeAcknowledged),
+          allows: ['network', 'crash', 'restart', 'server', 'other'],
+          missed: [
+            {
+              when: all(writeAcknowledged, not(writeReplaced)),
+              says: 'The write has its OK, but none of its entries has to go. Isolate the leader, and send the write before you play.',
+            },
+          ],
           show: [
             onServer(leader, 'isolate'),
             put(
@@ -43,7 +64,16 @@ export const lesson: Lesson = {
             playUntil(writeAcknowledged),
             heal,
           ],
-          highlight: [serverElement(leader), CLIENT],
+          highlight: [
+            firstOf(
+              [
+                [all(writeAcknowledged, exists(isolatedServer)), BREAK],
+                [writeReplaced, PLAY],
+                [exists(isolatedServer), CLIENT],
+              ],
+              serverElement(leader),
+            ),
+          ],
         },
       ],
       hint: 'Isolate the leader and write with c1. A client without an answer asks another server. Then heal the network.',

@@ -3,15 +3,21 @@
 import type { NodeView } from '../../engine/core';
 import { hasKind } from '../../engine/event-kinds';
 import {
-  downServer,
+  all,
   entryElement,
+  exists,
+  firstOf,
   happened,
   leader,
+  leaderChanged,
+  leaderConnected,
   newLeaderElected,
+  not,
   onServer,
   PLAY,
   playUntil,
   restart,
+  server,
   serverElement,
 } from './conditions';
 import type { Lesson, Note } from './lesson';
@@ -53,11 +59,26 @@ export const lesson: Lesson = {
       goals: [
         {
           says: 'Make n5 the leader, so that it overwrites that entry',
+          allows: ['network', 'crash', 'restart', 'server', 'other', 'past'],
+          missed: [
+            {
+              when: ({ nodes }) => nodes.some(({ commit, id }) => id === 1 && commit > 4),
+              says: 'n1 has committed an entry of its own term, and entry 4 with it. Isolate n1 before you play.',
+            },
+          ],
           // n5 is the only server with another entry at that index.
           when: (context) =>
             context.since.some((event) => hasKind(event, 'truncated') && event.place !== 'n5'),
           show: [onServer(leader, 'isolate'), restart, playUntil(newLeaderElected)],
-          highlight: [serverElement(leader), serverElement(downServer)],
+          highlight: [
+            firstOf(
+              [
+                [all(leaderConnected, not(leaderChanged)), serverElement(leader)],
+                [exists(server(5), ({ status }) => status !== 'up'), serverElement(server(5))],
+              ],
+              PLAY,
+            ),
+          ],
         },
       ],
       hint: 'Isolate n1 before its own entry from term 3 spreads. Then restart n5. Too late? Step back.',

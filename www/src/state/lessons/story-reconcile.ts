@@ -7,6 +7,7 @@ import {
   happened,
   leader,
   onServer,
+  PLAY,
   playUntil,
   put,
   restart,
@@ -44,6 +45,8 @@ export const lesson: Lesson = {
         {
           says: 'Start a new cluster while a server is down',
           when: all(happened('recreated'), exists(downServer)),
+          allows: ['crash', 'restart', 'disk'],
+          missed: [{ when: happened('recreated'), says: 'No server was down.' }],
           show: [
             put(1, 'old', 'life'),
             playUntil(writeAcknowledged),
@@ -55,12 +58,14 @@ export const lesson: Lesson = {
         {
           says: 'Restart the server, so that it checks its disk',
           when: happened('set-aside'),
+          allows: ['restart'],
           show: [
             playUntil(exists(leader)),
             put(2, 'new', 'life'),
             playUntil(writeAcknowledged),
             restart,
           ],
+          highlight: [(run) => serverElement(downServer)(run) ?? PLAY(run)],
         },
         {
           says: 'Go through its steps until it can vote again',

@@ -1,16 +1,17 @@
 /** The short lesson "Your turn" after the story "A write is replicated". */
 import {
+  acknowledged,
   all,
   CLIENT,
   exists,
   follower,
   isolatedServer,
+  LEADER_OUT,
   leader,
   leaderConnected,
   onServer,
   put,
   serverElement,
-  writeAcknowledged,
 } from './conditions';
 import type { Lesson } from './lesson';
 
@@ -29,12 +30,14 @@ export const lesson: Lesson = {
         {
           says: 'Isolate a follower',
           when: all(exists(isolatedServer), leaderConnected),
+          allows: ['network'],
+          missed: [LEADER_OUT],
           show: [onServer(follower, 'isolate')],
           highlight: [serverElement(follower)],
         },
         {
           says: 'Click c1, and send `SET fruit pear`',
-          when: all(writeAcknowledged, (context) =>
+          when: all(acknowledged('SET fruit pear', 1), (context) =>
             context.nodes.some(
               (node) => node.status === 'up' && node.last < (leader(context)?.commit ?? 0),
             ),

@@ -236,7 +236,7 @@ export class ShownRun {
 }
 
 /** Replaces the changed items, and drops those above `lastId`. The others stay the same objects. */
-function mergeById<T extends { id: number }>(
+export function mergeById<T extends { id: number }>(
   previous: readonly T[],
   changed: readonly T[],
   lastId = Number.POSITIVE_INFINITY,

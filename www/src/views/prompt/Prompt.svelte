@@ -129,6 +129,10 @@ function onblur({ currentTarget }: FocusEvent & { currentTarget: HTMLElement }):
   });
 }
 
+// A lesson's next goal may want another line, while the prompt stays open.
+$effect(() => {
+  if (wanted) commandLine.text = wanted;
+});
 onMount(() => {
   if (!commandLine.hasFocus || wanted) commandLine.text = wanted ?? '';
   if (isBelowSteps) return;
