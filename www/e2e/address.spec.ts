@@ -4,6 +4,7 @@
  */
 import type { Page } from '@playwright/test';
 import {
+  alertOf,
   atStep,
   command,
   drop,
@@ -15,6 +16,7 @@ import {
   open,
   openHome,
   panel,
+  reload,
   SMALL,
   server,
   settled,
@@ -106,6 +108,23 @@ isolatedTest('Back and Forward open each run as it was left', async ({ page }) =
   await expect(title(page)).toHaveText('Cause a stale read');
   await open(page, '?scenario=story-crash');
   await expect(step).toHaveAttribute('data-phase', '1');
+});
+
+test('an address that fails stays, and a reload tries it again', async ({ page }) => {
+  for (const address of ['?scenario=later', '?lesson=later', '?exercise=later', '#s7=later']) {
+    await open(page, address);
+    await expect(alertOf(page)).toBeVisible();
+    await expect(page).toHaveURL(({ search, hash }) => search + hash === address);
+  }
+
+  await alertOf(page).getByRole('button', { name: 'Close' }).click();
+  await command(page, 'Crash n2');
+  await reload(page);
+  await expect(alertOf(page)).toContainText('version 7');
+  await expect(server(page, 2)).toHaveAttribute('data-state', 'down');
+
+  await open(page, '?scenario=story-crash).');
+  await isAt(page, '?scenario=story-crash', 'The leader crashes');
 });
 
 test('Back returns to the moment at which a playing run was left', async ({ page }) => {

@@ -1,4 +1,5 @@
 /** The small form of the page fills the frame of an article. */
+import { readFile } from 'node:fs/promises';
 import type { FrameLocator, Page } from '@playwright/test';
 import { CHAPTER_HEIGHT } from '../src/state/share/frame';
 import { toFragment } from '../src/state/share/link';
@@ -142,4 +143,18 @@ test("in a chapter's story, a snapshot's arrow doesn't cross its server's label"
   const arrow = await boxOf(page.locator('[data-snapshot-card="taken"] > path').first());
   const label = await boxOf(server(page, 3).getByText('n3', { exact: true }));
   expect(arrow.y + arrow.height).toBeLessThan(label.y);
+});
+
+test('a frame from before the first step shows that step, and stores nothing', async ({ page }) => {
+  const toml = await readFile('../tests/scenarios/story-write.toml', 'utf8');
+  await page.goto(`./?embed${toFragment({ toml, time: 2_000 })}`);
+  await expect(page.getByRole('heading', { level: 1 })).toContainText('step 1 of');
+  await expect(page.locator('[aria-current="step"] p').first()).toBeVisible();
+
+  const stored = await page.evaluate(async () => [
+    ...Object.keys({ ...localStorage, ...sessionStorage }),
+    ...(await indexedDB.databases()),
+  ]);
+  // The test's browser begins with this item.
+  expect(stored).toEqual(['flotilla.lessons']);
 });

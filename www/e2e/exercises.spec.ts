@@ -67,6 +67,7 @@ test('a student predicts, acts, checks, and hands in the file that the grader is
 
   await page.reload();
   await expect(task(page).getByRole('button', { name: /^Remove: / })).toHaveCount(2);
+  await button(page, 'Hand in to a teacher').click();
   await page.getByLabel('Your name').fill('Ada');
   const graded = await readFile('../tests/exercises/stale-read/right.toml', 'utf8');
   const answer = (text: string) => [
@@ -105,6 +106,7 @@ test('a teacher makes an exercise of a run, and its link has neither solution no
     expect(teachers).toContain(line);
   }
 
+  await expect(panel(page)).toContainText('flotilla-tools grade a-second-leader-teacher.toml');
   expect(teachers).not.toContain('do = "crash"');
   expect(await saved(page, 'Save file')).toBe(teachers.replace(/^(right|reasons) = .*\n/gm, ''));
 
@@ -177,6 +179,7 @@ test('a student tests the given rule, sees it fail, and hands in another', async
   await button(page, 'Write the rule').click();
   await panel(page).getByRole('textbox').fill('candidate_term > 1');
   await button(page, 'Task').click();
+  await button(page, 'Hand in to a teacher').click();
   await page.getByLabel('Your name').fill('Ben');
   const answer = await saved(page, 'Save answer');
   expect(answer).toContain('vote = "candidate_term > 1"');

@@ -33,6 +33,8 @@ export class Host {
   readonly folder = mkdtempSync(join(tmpdir(), 'flotilla-host-'));
   /** The paths that were requested. */
   readonly asked: string[] = [];
+  /** The next request for a path that matches gets an error, which the browser may cache. */
+  failsOnce: RegExp | undefined;
   readonly #server: Server;
   /**
    * The compressed files by their digests. Each is compressed once, so that a measurement does not
@@ -46,6 +48,11 @@ export class Host {
     this.#server = createServer((request, response) => {
       const path = new URL(request.url ?? '/', 'http://host').pathname;
       this.asked.push(path);
+      if (this.failsOnce?.test(path)) {
+        this.failsOnce = undefined;
+        response.writeHead(503).end('Try again');
+        return;
+      }
       const inner = path.startsWith(base) ? path.slice(base.length) : undefined;
       const file = inner === undefined ? undefined : this.#read(inner || 'index.html');
       if (file === undefined) {

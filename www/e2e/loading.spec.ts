@@ -136,6 +136,14 @@ test('the first card keeps the focus and a press while the page loads', async ({
   await expect(page.locator('[aria-current="step"]')).toContainText('SET pet cat');
 });
 
+test("a click before the first card's own script is not lost", async ({ page, host }) => {
+  const release = await holdBack(page, /\/index-[^/]*\.js$/);
+  await page.goto(host.address, { waitUntil: 'commit' });
+  await page.getByRole('button', { name: 'Start the tour' }).click();
+  await release();
+  await expect(page.locator('[aria-current="step"]')).toContainText('SET pet cat');
+});
+
 test('links, embeds and returning visitors get no first card', async ({ page, host }) => {
   await page.route(/\/page-[^/]*\.js$/, () => undefined);
   for (const query of ['?embed', '?scenario=story-write', '']) {

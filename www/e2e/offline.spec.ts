@@ -30,6 +30,13 @@ const askForUpdate = (page: Page) =>
     await (await navigator.serviceWorker.ready).update();
   });
 
+/** Tells whether a new version is still being installed. */
+const isUpdating = (page: Page) =>
+  page.evaluate(async () => {
+    const { installing, waiting } = await navigator.serviceWorker.ready;
+    return installing !== null || waiting !== null;
+  });
+
 /** Asserts that the page and its small form work without a network. */
 async function worksOffline(context: BrowserContext, page: Page, address: string): Promise<void> {
   await context.setOffline(true);
@@ -119,17 +126,33 @@ test('a version that arrives incomplete is not used', async ({ page, context }) 
     const script = readdirSync(join(host.folder, 'assets')).find((name) => name.endsWith('.js'));
     writeFileSync(join(host.folder, 'assets', script ?? ''), 'half of it');
     await expect(askForUpdate(page)).resolves.toBeUndefined();
-    const left = () =>
-      page.evaluate(async () => {
-        const { installing, waiting } = await navigator.serviceWorker.ready;
-        return installing !== null || waiting !== null;
-      });
-    await expect.poll(left).toBe(false);
+    await expect.poll(() => isUpdating(page)).toBe(false);
 
     await page.reload();
     await expect(page.locator('[data-node="1"]')).toBeVisible();
     expect(await version(page)).toBeNull();
     await worksOffline(context, page, host.publicAddress);
+  } finally {
+    host.close();
+  }
+});
+
+test('after a failed deployment, an address that the old version refuses gets the new one', async ({
+  page,
+}) => {
+  const host = await Host.open('/');
+  try {
+    await visit(page, host.publicAddress);
+    host.publish('second');
+    host.failsOnce = /\/page-[^/]*\.js$/;
+    await expect.poll(() => askForUpdate(page).then(() => host.failsOnce)).toBeUndefined();
+    await expect.poll(() => isUpdating(page)).toBe(false);
+
+    const address = `${host.publicAddress}?view=logs#s7=abc`;
+    await page.goto(address);
+    await expect(page.locator('html[data-version="second"]')).toBeAttached();
+    await expect(page.getByRole('alert')).toContainText('version 7');
+    await expect(page).toHaveURL(address);
   } finally {
     host.close();
   }

@@ -86,7 +86,7 @@ async function keepAll(): Promise<void> {
       Object.entries(SITE.files).map(async ([path, digest]) => {
         const old = await older(path);
         const copy = old && (await whole(old, digest));
-        const fresh = copy ?? (await whole(await ask(path), digest));
+        const fresh = copy ?? (await download(path, digest));
         if (fresh === undefined) throw new Error(`${path} is not of version ${SITE.version}`);
         await cache.put(address(path), fresh);
       }),
@@ -98,11 +98,15 @@ async function keepAll(): Promise<void> {
 }
 
 /**
- * Fetches a file. An asset's name has a digest, so the browser's cached copy is good and saves a
- * second download.
+ * Fetches a file, and returns it if it is whole. For an asset, the browser's cached copy saves a
+ * second download. But that may be an error that the host once answered, which only `reload`
+ * replaces.
  */
-const ask = (path: string): Promise<Response> =>
-  fetch(address(path), { cache: path.startsWith('assets/') ? 'force-cache' : 'no-cache' });
+async function download(path: string, digest: string): Promise<Response | undefined> {
+  const ask = async (cache: RequestCache): Promise<Response | undefined> =>
+    whole(await fetch(address(path), { cache }), digest);
+  return (await ask(path.startsWith('assets/') ? 'force-cache' : 'no-cache')) ?? ask('reload');
+}
 
 /** Returns the response, if it is exactly the file that was built. */
 async function whole(response: Response, digest: string): Promise<Response | undefined> {

@@ -54,7 +54,16 @@
       return true;
     }
   }
+  // Marks a button of the first card that is clicked before first-card.ts arrives and takes over.
+  function markChoice(event) {
+    var button = event.target.closest('button');
+    if (!button) return;
+    var earlier = this.querySelector('.chosen');
+    if (earlier) earlier.classList.remove('chosen');
+    button.classList.add('chosen');
+  }
   if (missing.length === 0) {
+    document.getElementById('first-card').onclick = markChoice;
     if (isFirstVisit()) document.documentElement.setAttribute('data-first-visit', '');
     return;
   }

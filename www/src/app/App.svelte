@@ -14,9 +14,9 @@ import Lesson from '../features/learn/Lesson.svelte';
 import Marks from '../features/learn/Marks.svelte';
 import { setPage } from '../state/context';
 import { redirectReplacedLesson } from '../state/lessons/legacy';
-import { hasOwnDraft } from '../state/scenario-draft';
 import { tickWhile } from '../state/session/frames.svelte';
 import { isReloaded } from '../state/share/autosave.svelte';
+import { trimAddress } from '../state/share/link';
 import { liveToken } from '../state/share/recordings';
 import { FIRST_SCREEN } from '../state/share/source-scenario';
 import { flat, phone } from '../ui/phone';
@@ -43,6 +43,7 @@ import { Page } from './page.svelte';
 import Summary from './Summary.svelte';
 import View from './View.svelte';
 
+trimAddress();
 redirectReplacedLesson();
 const page = setPage(new Page());
 const { session, scenarios, panel, views, lessons, tool, recovery, presenting, story } = page;
@@ -273,7 +274,7 @@ async function loadTheRest(): Promise<void> {
 compiledCore.then(loadPanels).catch(() => undefined);
 
 const address = new Address(page, start);
-if (hasOwnDraft()) void address.arrived.then(() => panel.open('edit'));
+if (page.editor.wasEditing) void address.arrived.then(() => panel.open('edit'));
 
 /** Takes the focus from a clicked button, so that keys work as shortcuts again. */
 function releaseFocus(event: MouseEvent): void {

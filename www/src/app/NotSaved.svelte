@@ -1,27 +1,38 @@
 <script lang="ts">
 /**
- * A warning on the stage that the browser doesn't store a changed run, with a button that saves its
- * file.
+ * A warning on the stage that the browser doesn't store a changed run or other work. For a run, it
+ * has a button that saves its file.
  */
 import X from '@lucide/svelte/icons/x';
 import { getPage } from '../state/context';
 
-const { session, scenarios } = getPage();
+const { session, scenarios, work } = getPage();
 const { opened } = $derived(session.shown);
+const isRun = $derived(scenarios.autosave.refused === opened);
 /**
  * The run for which the visitor has closed the warning. `opened` counts the runs, and so identifies
  * one.
  */
 let closed: number | undefined = $state();
+/** Whether the visitor has closed the warning about other work, which then stays closed. */
+let knowsOfWork = $state(false);
+
+function close(): void {
+  if (isRun) closed = opened;
+  knowsOfWork = true;
+}
 </script>
 
-{#if scenarios.autosave.refused === opened && closed !== opened}
+{#if isRun ? closed !== opened : work.isRefused && !knowsOfWork}
   <div class="row floats" role="alert">
     <p class="small">
-      <b class="warn">Your run isn't saved.</b> The browser's storage is full or turned off.
+      <b class="warn">Your {isRun ? 'run' : 'work'} isn't saved.</b> The browser's storage is full
+      or turned off.
     </p>
-    <button class="solid" onclick={() => scenarios.save()}>Save file</button>
-    <button class="bare" aria-label="Close" onclick={() => (closed = opened)}><X /></button>
+    {#if isRun}
+      <button class="solid" onclick={() => scenarios.save()}>Save file</button>
+    {/if}
+    <button class="bare" aria-label="Close" onclick={close}><X /></button>
   </div>
 {/if}
 

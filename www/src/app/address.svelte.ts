@@ -4,12 +4,13 @@
  * The address follows the playground. Home, and each scenario, lesson and exercise that comes with
  * the playground, gets an entry in the browser's history, however it was opened. All other runs
  * have the plain address. Back and Forward open an entry's run as it was left, and after a reload
- * what its address names.
+ * what its address names. An address that fails to open stays, for a newer version to try.
  */
 import { tick } from 'svelte';
 import { on } from 'svelte/events';
 import type { Page } from '../state/context';
 import { isExercise } from '../state/exercises/catalogue';
+import type { Problem } from '../state/session/feedback.svelte';
 import { RUN_CLOSED } from '../state/session/session.svelte';
 import type { Location } from '../state/share/location';
 import { RUN_PARAMETERS } from '../state/url-parameters';
@@ -52,6 +53,8 @@ export class Address {
    */
   #pendingNavigations = $state(0);
   #arrived: Promise<void> = Promise.resolve();
+  /** Why the last address didn't open, if it didn't. */
+  #refusal: Problem | undefined = $state.raw();
 
   /** The name of the run, as in its address: `lesson=election`. */
   readonly #name: string = $derived.by(() => {
@@ -88,6 +91,11 @@ export class Address {
     $effect(() => {
       if (this.#pendingNavigations === 0) this.#remember();
     });
+    // A visitor who has closed the problem is not interrupted, and gets the offer to reload.
+    $effect(() => {
+      const isWaiting = this.#refusal && this.#refusal === page.session.feedback.problem;
+      if (isWaiting && page.offline.isReplaced) location.reload();
+    });
   }
 
   /** Resolves when the playground shows what its address names. */
@@ -99,7 +107,9 @@ export class Address {
     this.#pendingNavigations += 1;
     this.#arrived = this.#arrived
       .then(async () => {
+        const earlier = this.#page.session.feedback.problem;
         await open();
+        this.#noteRefusal(earlier);
         // Wait for Svelte's effects, because one of them ends the lesson after another run has
         // opened.
         await tick();
@@ -109,6 +119,15 @@ export class Address {
       .finally(() => {
         this.#pendingNavigations -= 1;
       });
+  }
+
+  /** Looks for a newer version if opening the address has caused another problem than `earlier`. */
+  #noteRefusal(earlier: Problem | undefined): void {
+    const { problem } = this.#page.session.feedback;
+    const query = new URLSearchParams(location.search);
+    const namesRun = location.hash !== '' || RUN_PARAMETERS.some((name) => query.has(name));
+    this.#refusal = namesRun && problem !== earlier ? problem : undefined;
+    if (this.#refusal) void this.#page.offline.updateNow();
   }
 
   /** Makes the current history entry stand for what the playground shows. */
@@ -122,11 +141,10 @@ export class Address {
     }
     const run = runOfEntry() ?? Math.random();
     this.#written = { run, name: this.#name, opened, isHome: this.#isHome };
-    // The run of the last visit gets its name, and so does one that is open in the place of the
-    // named one.
+    // The run of the last visit gets its name. A link stays, and so does a failed address.
     const query = new URLSearchParams(location.search);
     const needsName = scenarios.continued || NAMES.some((name) => query.has(name));
-    const keepsAddress = !needsName || location.hash !== '';
+    const keepsAddress = !needsName || location.hash !== '' || this.#refusal !== undefined;
     const name = this.#isHome ? HOME : this.#name;
     history.replaceState(run, '', keepsAddress ? location.href : addressOf(name, ''));
   }

@@ -111,10 +111,10 @@ export class Page {
     this.lessons,
     this.recovery,
   );
-  readonly rules = new OwnRules(this.session, this.panel);
-  readonly exercises = new Exercises(this.session, this.panel, this.views, this.rules);
-  readonly draft = new Draft();
-  readonly editor = new ScenarioText(this.session);
+  readonly rules = new OwnRules(this.session, this.panel, this.work);
+  readonly exercises = new Exercises(this.session, this.panel, this.views, this.rules, this.work);
+  readonly draft = new Draft(this.session, this.work);
+  readonly editor = new ScenarioText(this.session, this.work);
   /**
    * The failure search. There is one search at a time, and it goes on while its panel is closed.
    */
@@ -128,6 +128,7 @@ export class Page {
     this.views,
     this.scenarios,
     this.incidents,
+    this.work,
   );
   readonly tool = new FaultTool(this.session);
   readonly zoom = new Zoom(this.session);

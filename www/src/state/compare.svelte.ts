@@ -23,7 +23,9 @@ import { REPLACED } from './session/replaced';
 import type { Session } from './session/session.svelte';
 import { removeChangesFromAddress } from './share/link';
 import type { Scenarios } from './share/scenarios.svelte';
+import { parseComparison, type StoredComparison } from './stored-comparison';
 import type { Views } from './views.svelte';
+import type { WorkKey, WorkStore } from './work-store.svelte';
 
 /** The prefix of a setting's path that changes A, and B too unless that has a value of its own. */
 export const BOTH = 'both.';
@@ -63,6 +65,8 @@ export class Compare {
    * subject is outdated.
    */
   #files: string[] = [];
+  /** The file of a stored comparison's subject, while the open run is that of one of its dots. */
+  #subjectToOpen: { toml: string; insteadOf: string | undefined } | undefined;
   /** Counts the requests for a subject, so that the answer to an outdated one is ignored. */
   #requestCount = 0;
   readonly #workers = new Workers((report) => this.#onReport(report));
@@ -86,15 +90,12 @@ export class Compare {
     private readonly views: Views,
     scenarios: Scenarios,
     private readonly incidents: Incidents,
+    private readonly work: WorkStore,
   ) {
     $effect(() => {
       void session.shown.opened;
       untrack(() => {
-        this.#reset();
-        this.incident = 0;
-        // Clear the changes, because they may name servers and faults that the new scenario lacks.
-        this.#fillForm([], []);
-        this.#changes = [];
+        this.load();
         if (session.shown.opened > 1 && views.shown === 'compare') views.showUsual();
       });
     });
@@ -126,10 +127,45 @@ export class Compare {
     };
   }
 
+  /** The comparison's name in the store. A recording has none, except for the example. */
+  get #key(): WorkKey | undefined {
+    const { origin, sourceScenario } = this.session.provenance;
+    const id = origin ?? sourceScenario;
+    return id === undefined ? undefined : { kind: 'comparison', id };
+  }
+
   /**
-   * Shows the comparison of the current run. The reader's changes stay until another scenario is
-   * opened.
+   * Takes the changes for the open scenario from the store, or else clears them. Those of another
+   * scenario may name servers and faults that this one lacks.
    */
+  load(): void {
+    this.#reset();
+    const stored = this.#key && this.work.read(this.#key, parseComparison);
+    this.incident = stored?.incident ?? 0;
+    this.paths = stored?.paths ?? [];
+    this.drafts = stored?.drafts ?? {};
+    this.#changes = stored?.changes ?? [];
+    const [toml, insteadOf] = stored?.files ?? [];
+    this.#subjectToOpen = toml === undefined ? undefined : { toml, insteadOf };
+  }
+
+  /** Stores the reader's changes. They also replace those of a link, which a reload would open. */
+  #keep(): void {
+    const key = this.#key;
+    if (key === undefined) return;
+    removeChangesFromAddress();
+    const { incident, paths, drafts } = this;
+    if (this.#changes.length === 0 && Object.values(drafts).every((text) => text === undefined)) {
+      this.work.forget(key);
+      return;
+    }
+    const files = this.session.shown.recording ? [] : this.#files;
+    const value: StoredComparison = { incident, paths, drafts, changes: this.#changes, files };
+    const title = this.session.shown.scenario?.name ?? '';
+    this.work.keep({ ...key, title, detail: 'Comparison', value });
+  }
+
+  /** Shows the comparison of the current run, with the reader's last changes for its scenario. */
   open(): void {
     this.panel.close();
     this.views.show('compare');
@@ -165,6 +201,7 @@ export class Compare {
     if (changes === REPLACED) return;
     feedback.clear();
     this.#reopen(changes);
+    this.#keep();
   }
 
   #shownBranch(): number | undefined {
@@ -185,10 +222,17 @@ export class Compare {
     this.drafts = Object.fromEntries(changes.map(({ path, value }) => [path, value]));
   }
 
+  /** Puts what the reader has typed or chosen into a field of the form. */
+  type(path: string, text: string): void {
+    this.drafts[path] = text;
+    this.#keep();
+  }
+
   remove(path: string): void {
     this.paths = this.paths.filter((other) => other !== path);
     this.drafts[path] = undefined;
     this.drafts[BOTH + path] = undefined;
+    this.#keep();
   }
 
   #reset(): void {
@@ -208,7 +252,12 @@ export class Compare {
     this.#reset();
     const request = this.#requestCount;
     this.#files = [session.toml()];
+    const earlier = this.#subjectToOpen;
+    this.#subjectToOpen = undefined;
     try {
+      // The subject is loaded again once its branch is shown.
+      if (earlier?.insteadOf === session.toml())
+        return await session.openAsBranch(earlier.toml, 'Compared');
       // Pause, because Compare hides the run, and the indexes of a recording's incidents must not
       // change.
       if (session.playback.playing) session.playback.togglePlay();
@@ -264,6 +313,7 @@ export class Compare {
     this.report = undefined;
     this.#changes = changes;
     this.isEditing = changes.every(isOfA);
+    this.#keep();
     this.#start();
   }
 
@@ -348,6 +398,7 @@ export class Compare {
       this.#runBranches = [...this.#runBranches, ...created];
 
       this.#files = [this.#files[0] ?? '', session.toml()];
+      this.#keep();
       await session.playback.seek(moment);
       session.feedback.notice = `This is run ${name}, on a branch. The view Compare leads back.`;
     };

@@ -9,6 +9,10 @@ export const LOOPBACK = ['localhost', '127.0.0.1', '[::1]'];
 export class Offline {
   /** Whether a newer version of the playground is available after a reload. */
   newer = $state(false);
+  /** Whether the service worker has that version whole, so that a reload is sure to show it. */
+  isReplaced = $state(false);
+  /** Whether `updateNow` has found a newer version, which is still loading. */
+  isUpdating = $state(false);
   #checkedAt = 0;
   /**
    * The service worker that answers the page's requests. It may change before `begin` is called.
@@ -42,9 +46,24 @@ export class Offline {
     }
   }
 
+  /** Asks the host for a newer version at once, and follows its download. */
+  async updateNow(): Promise<void> {
+    if (this.#controller === null || LOOPBACK.includes(location.hostname)) return;
+    const registration = await navigator.serviceWorker.ready;
+    // This fails without a network.
+    await registration.update().catch(() => undefined);
+
+    const next = registration.installing ?? registration.waiting;
+    this.isUpdating = next !== null;
+    next?.addEventListener('statechange', () => {
+      this.isUpdating = next.state !== 'activated' && next.state !== 'redundant';
+    });
+  }
+
   #watch(container: ServiceWorkerContainer): void {
     const compare = (): void => {
-      if (this.#controller !== null && container.controller !== this.#controller) this.newer = true;
+      this.isReplaced ||= this.#controller !== null && container.controller !== this.#controller;
+      this.newer ||= this.isReplaced;
       this.#controller = container.controller;
     };
     container.addEventListener('controllerchange', compare);

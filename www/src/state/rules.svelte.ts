@@ -8,14 +8,29 @@ import type { RuleDifference, RuleReport } from '../engine/core';
 import type { Report } from '../engine/search/protocol';
 import { Workers } from '../engine/search/workers';
 import type { Panel } from './panel-state.svelte';
+import { parseObject, parseString } from './parse';
 import { RULES, type RuleName } from './rule-texts';
 import { REPLACED } from './session/replaced';
 import type { KeptRun, Session } from './session/session.svelte';
+
+import type { WorkStore } from './work-store.svelte';
 
 export const TEST_RUNS = 1_000;
 
 type Texts = Record<RuleName, string>;
 const NONE: Texts = { vote: '', append: '', commit: '' };
+
+/** A rule that was typed, and not used in a run yet. */
+interface StoredDraft {
+  text: string;
+  /** The run's rule while it was typed. In a run with that rule, the field shows the draft. */
+  replaces: string;
+}
+
+function parseDraft(value: unknown): StoredDraft {
+  const { text, replaces } = parseObject(value);
+  return { text: parseString(text), replaces: parseString(replaces) };
+}
 
 interface Test {
   name: RuleName;
@@ -56,11 +71,14 @@ export class OwnRules {
 
   readonly #session: Session;
   readonly #panel: Panel;
+  readonly #work: WorkStore;
   readonly #workers = new Workers((report) => this.#onReport(report));
 
-  constructor(session: Session, panel: Panel) {
+  constructor(session: Session, panel: Panel, work: WorkStore) {
     this.#panel = panel;
     this.#session = session;
+    this.#work = work;
+    for (const { name } of RULES) this.load(name);
     $effect(() => {
       void session.shown.scenario;
       untrack(() => {
@@ -74,6 +92,33 @@ export class OwnRules {
           });
       });
     });
+  }
+
+  #stored(name: RuleName): StoredDraft | undefined {
+    return this.#work.read({ kind: 'rule', id: name }, parseDraft);
+  }
+
+  /** Shows the stored draft of a rule, if there is one. */
+  load(name: RuleName): void {
+    const stored = this.#stored(name);
+    if (stored === undefined) return;
+    this.drafts[name] = stored.text;
+    this.shown = name;
+  }
+
+  /** Puts what the reader has typed into the field that is shown, and stores it. */
+  type(text: string): void {
+    const name = this.shown;
+    this.drafts[name] = text;
+    const key = { kind: 'rule', id: name } as const;
+    const replaces = this.inRun[name];
+    if (text.trim() === '' || isSameRule(text, replaces)) {
+      this.#work.forget(key);
+      return;
+    }
+    const { origin } = this.replaced ?? this.#session.provenance;
+    const value: StoredDraft = { text, replaces };
+    this.#work.keep({ ...key, title: `Your ${name} rule`, detail: 'Draft', origin, value });
   }
 
   /** The run that an opened failure has replaced. */
@@ -94,7 +139,8 @@ export class OwnRules {
       // Keep the field if a failure has opened with the tested rule, because the reader may have
       // edited it since.
       if (this.test?.name === name && isSameRule(text, this.test.text)) return;
-      this.drafts[name] = text;
+      const stored = this.#stored(name);
+      this.drafts[name] = stored && isSameRule(stored.replaces, text) ? stored.text : text;
       this.shown = name;
     });
     this.inRun = inRun;
@@ -160,6 +206,10 @@ export class OwnRules {
     try {
       if (replaced && !(await this.#session.restore(replaced))) return;
       await this.#session.setRule(name, text);
+      // The rule is now saved with the run, unless the core has refused it.
+      const isSaved = this.#session.feedback.problem === undefined;
+      if (isSaved && this.#stored(name)?.text === text)
+        this.#work.forget({ kind: 'rule', id: name });
       // Let the constructor's effect see the new run.
       await tick();
     } finally {

@@ -2,21 +2,27 @@
  * The text in the editor. It outlasts the panel, and follows the run until the reader changes it.
  */
 import { errorText } from '../engine/error-text';
-import { forgetDraft, saveDraft, savedDraft } from './scenario-draft';
+import { moveOldDraft } from './legacy';
+import { parseString } from './parse';
 import { STARTED_AT } from './session/playback.svelte';
 import { REPLACED } from './session/replaced';
 import type { Session } from './session/session.svelte';
 
+import type { WorkKey, WorkStore } from './work-store.svelte';
+
+const KEY: WorkKey = { kind: 'scenario' };
+
 export class ScenarioText {
   /** What was typed and not run yet. */
-  #draft: string | undefined = $state(savedDraft());
+  #draft: string | undefined = $state();
   /** The run as the core writes it, and as the reader has written it, if that was run. */
   #runText: { written: string; typed: string } | undefined = $state.raw();
   /** What the core had written when the draft began. */
   #draftOf: string | undefined = $state();
   /** Why the last button did nothing. */
   refusal = $state('');
-  isStored = $state(true);
+  /** Whether this tab had a draft when the page loaded, as after a reload during editing. */
+  readonly wasEditing: boolean;
 
   readonly text: string | undefined = $derived(this.#draft ?? this.#runText?.typed);
   readonly isChanged: boolean = $derived(this.#draft !== undefined);
@@ -25,7 +31,30 @@ export class ScenarioText {
     this.isChanged && this.#draftOf !== this.#runText?.written,
   );
 
-  constructor(private readonly session: Session) {}
+  constructor(
+    private readonly session: Session,
+    private readonly work: WorkStore,
+  ) {
+    const hasOwn = work.isOfThisTab(KEY);
+    const hadOld = moveOldDraft((text) => {
+      this.#keep(text);
+      return !work.isRefused;
+    });
+    this.wasEditing = hasOwn || hadOld;
+    this.load();
+  }
+
+  /** Takes the draft from the store. */
+  load(): void {
+    this.#draft = this.work.read(KEY, parseString);
+  }
+
+  #keep(text: string): void {
+    const { shown, provenance } = this.session;
+    const title = shown.scenario?.name ?? 'A scenario';
+    const { origin } = provenance;
+    this.work.keep({ ...KEY, title, detail: 'Edited text, not run yet', origin, value: text });
+  }
 
   /** Reads the run's text from the core. `typed` is the text that has just been run. */
   async read(typed?: string): Promise<void> {
@@ -44,11 +73,11 @@ export class ScenarioText {
     }
     if (!this.isChanged) this.#draftOf = this.#runText?.written;
     this.#draft = text;
-    this.isStored = saveDraft(text);
+    this.#keep(text);
   }
 
   discard(): void {
-    if (this.#draft !== undefined) forgetDraft(this.#draft);
+    this.work.forget(KEY);
     this.#draft = undefined;
   }
 

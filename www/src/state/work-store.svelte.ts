@@ -25,6 +25,8 @@ export interface Work extends WorkKey {
   readonly title: string;
   /** A few words below the title, such as "Step 2 of 5". */
   readonly detail: string;
+  /** The origin of the run that the work belongs to, as `Provenance` has it. */
+  readonly origin?: string | undefined;
   /** The work itself, in a form that JSON can hold. */
   readonly value: unknown;
 }
@@ -44,11 +46,13 @@ export class WorkStore {
   readonly #isEmbedded = isEmbedded();
   /** The work that the browser has not stored, by its item's name. It lasts as long as the page. */
   readonly #unstored = new Map<string, StoredWork>();
+  /** The values that this page has read or written last, as JSON, by their items' names. */
+  readonly #known = new Map<string, string>();
   /** Counts the changes in all tabs, so that `list` and `isRefused` are reactive. */
   #changes = $state(0);
 
   constructor() {
-    $effect(() => on(window, 'storage', () => this.#onChanged()));
+    $effect(() => on(window, 'storage', (event) => this.#onOtherTab(event)));
   }
 
   /**
@@ -56,21 +60,29 @@ export class WorkStore {
    * because it is damaged. Reading is not reactive.
    */
   read<T>(key: WorkKey, parse: (value: unknown) => T): T | undefined {
-    const work = this.#find(key);
+    const name = this.#nameOf(key);
+    const work = this.#find(name);
+    if (work === undefined) return undefined;
+    this.#known.set(name, JSON.stringify(work.value));
     try {
-      return work && parse(work.value);
+      return parse(work.value);
     } catch {
       return undefined;
     }
   }
 
-  /** Stores a piece of work at once, unless it is unchanged. It never throws. */
-  keep(work: Work): void {
-    const before = this.#find(work);
-    const isSame = before && JSON.stringify({ ...work, at: before.at }) === JSON.stringify(before);
-    if (isSame) return;
+  /** Tells whether this tab has changed a piece of work, perhaps before a reload. */
+  isOfThisTab(key: WorkKey): boolean {
+    return this.#load('sessionStorage', this.#nameOf(key)) !== undefined;
+  }
 
+  /** Stores a piece of work at once, unless its value is unchanged. It never throws. */
+  keep(work: Work): void {
     const name = this.#nameOf(work);
+    const value = JSON.stringify(work.value);
+    if (value === this.#known.get(name)) return;
+    this.#known.set(name, value);
+
     const text = JSON.stringify({ ...work, at: Date.now() });
     const results = areasOf(work.kind).map((area) => this.#write(area, name, text));
     if (results.includes(false)) this.#unstored.set(name, JSON.parse(text));
@@ -78,14 +90,17 @@ export class WorkStore {
     this.#onChanged();
   }
 
-  /** Deletes a piece of work that is finished or discarded. Another tab's version of it stays. */
+  /** Deletes a piece of work that is finished or discarded. Another tab's draft of it stays. */
   forget(key: WorkKey): void {
     const name = this.#nameOf(key);
-    const copies = areasOf(key.kind).map((area) => ({ area, work: this.#load(area, name) }));
-    const own = copies.find(({ work }) => work !== undefined)?.work;
-    for (const { area, work } of copies)
-      if (work && JSON.stringify(work) === JSON.stringify(own)) window[area].removeItem(name);
-    if (this.#unstored.delete(name) || own) this.#onChanged();
+    for (const area of areasOf(key.kind)) {
+      const work = this.#load(area, name);
+      const isOwn = key.kind === 'lesson' || JSON.stringify(work?.value) === this.#known.get(name);
+      if (work && isOwn) window[area].removeItem(name);
+    }
+    this.#known.delete(name);
+    this.#unstored.delete(name);
+    this.#onChanged();
   }
 
   /** Lists all work in progress, the newest first. */
@@ -93,7 +108,7 @@ export class WorkStore {
     void this.#changes;
     const names = new Set([...this.#unstored.keys(), ...this.#storedNames()]);
     return [...names]
-      .flatMap((name) => this.#findByName(name) ?? [])
+      .flatMap((name) => this.#find(name) ?? [])
       .sort((one, other) => other.at - one.at);
   }
 
@@ -107,11 +122,7 @@ export class WorkStore {
     return `${this.#prefix}${kind} ${id}`;
   }
 
-  #find(key: WorkKey): StoredWork | undefined {
-    return this.#findByName(this.#nameOf(key));
-  }
-
-  #findByName(name: string): StoredWork | undefined {
+  #find(name: string): StoredWork | undefined {
     return (
       this.#unstored.get(name) ??
       this.#load('sessionStorage', name) ??
@@ -133,9 +144,10 @@ export class WorkStore {
     if (this.#isEmbedded) return undefined;
     try {
       const work: StoredWork = JSON.parse(window[area].getItem(name) ?? '{}');
-      const hasWords = typeof work.title === 'string' && typeof work.detail === 'string';
+      const { id = '', origin = '', title, detail } = work;
+      const hasTexts = [id, origin, title, detail].every((text) => typeof text === 'string');
       const hasKey = KINDS.includes(work.kind) && this.#nameOf(work) === name;
-      return hasWords && hasKey && Number.isFinite(work.at) ? work : undefined;
+      return hasTexts && hasKey && Number.isFinite(work.at) ? work : undefined;
     } catch {
       return undefined;
     }
@@ -150,6 +162,16 @@ export class WorkStore {
     } catch {
       return false;
     }
+  }
+
+  /** Shares this tab's draft again once another tab has deleted the one that had replaced it. */
+  #onOtherTab({ key: name, oldValue, newValue }: StorageEvent): void {
+    if (name !== null && newValue === null) {
+      const own = this.#load('sessionStorage', name);
+      const text = JSON.stringify(own);
+      if (own && text !== oldValue) this.#write('localStorage', name, text);
+    }
+    this.#onChanged();
   }
 
   #onChanged(): void {

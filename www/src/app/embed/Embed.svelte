@@ -54,6 +54,8 @@ async function begin(): Promise<void> {
   scenarios.builtIn = await session.queue.library('scenarios');
   await scenarios.startFresh(query.get('scenario') ?? undefined);
   await story.showNamed(query);
+  // A link's moment may lie before the first step, where the frame would have no text.
+  if (page.embedsStory && !story.showsText && !story.asks) await story.show(0);
   tellsStory = page.embedsStory;
   frameElement?.dispatchEvent(new Event(READY));
   // A link stays paused at its moment.

@@ -65,7 +65,7 @@ function label({ choices, labels }: CompareField, choice: string): string {
       class={{ differs: value !== ofA }}
       disabled={isIncident && side === 'A'}
       {value}
-      onchange={({ currentTarget }) => (compare.drafts[key] = currentTarget.value)}
+      onchange={({ currentTarget }) => compare.type(key, currentTarget.value)}
     >
       {#each new Set([...field.choices, field.value, value]) as choice (choice)}
         <option value={choice}>{label(field, choice)}</option>
@@ -79,7 +79,7 @@ function label({ choices, labels }: CompareField, choice: string): string {
       spellcheck="false"
       autocomplete="off"
       {value}
-      oninput={({ currentTarget }) => (compare.drafts[key] = currentTarget.value)}
+      oninput={({ currentTarget }) => compare.type(key, currentTarget.value)}
       {@attach key === focusedPath && takeFocus}
     >
   {/if}
@@ -132,7 +132,7 @@ function label({ choices, labels }: CompareField, choice: string): string {
         rows="10"
         spellcheck="false"
         value={compare.drafts[TEXT] ?? subject.toml}
-        oninput={({ currentTarget }) => (compare.drafts[TEXT] = currentTarget.value)}
+        oninput={({ currentTarget }) => compare.type(TEXT, currentTarget.value)}
       ></textarea>
       {@render remove(TEXT, 'the scenario of B')}
     </div>

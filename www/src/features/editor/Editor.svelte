@@ -158,7 +158,7 @@ function mount(host: HTMLElement, FieldClass: typeof Field): () => void {
         Begin to type in the list of actions, or press Ctrl Space, to see what fits.
       </p>
     {/if}
-    {#if editor.isChanged && !editor.isStored}
+    {#if editor.isChanged && page.work.isRefused}
       <p class="bad">The browser doesn't store this text. Press Ctrl S to save it.</p>
     {/if}
   </div>

@@ -1,59 +1,69 @@
 <script lang="ts">
 /** The part of the panel Make an exercise in which a teacher writes questions and their answers. */
 import Plus from '@lucide/svelte/icons/plus';
-import { SvelteMap } from 'svelte/reactivity';
 import { getPage } from '../../state/context';
-import { choicesOf } from '../../state/exercises/draft.svelte';
+import {
+  choicesOf,
+  type DraftQuestion,
+  editLines,
+  rightOf,
+} from '../../state/exercises/draft-question';
 
 const { draft } = getPage();
+const { questions } = $derived(draft.form);
+
+function markRight(question: DraftQuestion, text: string): void {
+  const right = choicesOf(question).find((choice) => choice.text.trim() === text);
+  for (const line of question.lines) line.isRight = line === right;
+}
 </script>
 
 <section aria-label="Questions">
   <h3>Questions before playing</h3>
-  {#each draft.questions as question, at (question)}
+  {#each questions as question, at (question)}
+    {const right = $derived(rightOf(question))}
     {const choices = $derived(choicesOf(question))}
     <fieldset aria-label="Question {at + 1}">
       <label class="labeled">Question {at + 1} <input required bind:value={question.ask}></label>
       <label class="labeled">
         Choices, one per line. Leave empty for free text.
-        <textarea rows="3" bind:value={question.choices}></textarea>
+        <textarea
+          rows="3"
+          value={question.lines.map(({ text }) => text).join('\n')}
+          oninput={(event) =>
+            (question.lines = editLines(question.lines, event.currentTarget.value))}
+        ></textarea>
       </label>
       <div class="row">
         {#if choices.length > 0}
           <label class="labeled grow">
             Correct answer
-            <select bind:value={question.right}>
+            <select
+              value={right}
+              onchange={(event) => markRight(question, event.currentTarget.value)}
+            >
               <option value="">None: not graded</option>
-              {#each choices as choice (choice)}
-                <option>{choice}</option>
+              {#each choices as { text } (text)}
+                <option value={text.trim()}>{text}</option>
               {/each}
             </select>
           </label>
         {/if}
-        <button type="button" class="soft push" onclick={() => draft.questions.splice(at, 1)}>
+        <button type="button" class="soft push" onclick={() => questions.splice(at, 1)}>
           Remove
         </button>
       </div>
-      {#each choices.includes(question.right)
-        ? choices.filter((option) => option !== question.right)
-        : [] as choice (choice)}
+      {#each right === ''
+        ? []
+        : choices.filter(({ text }) => text.trim() !== right) as choice (choice.text)}
         <label class="labeled">
-          Why "{choice}" is wrong
-          <input
-            placeholder="Shown in an exercise for practice"
-            value={question.reasons.get(choice) ?? ''}
-            oninput={(event) => question.reasons.set(choice, event.currentTarget.value)}
-          >
+          Why "{choice.text.trim()}" is wrong
+          <input placeholder="Shown in an exercise for practice" bind:value={choice.reason}>
         </label>
       {/each}
     </fieldset>
   {/each}
-  <button
-    type="button"
-    class="quiet"
-    onclick={() =>
-      draft.questions.push({ ask: '', choices: '', right: '', reasons: new SvelteMap() })}
-  >
+  <button type="button" class="quiet" onclick={() => questions.push({ ask: '', lines: [] })}>
     <Plus /> Add a question
   </button>
 </section>

@@ -3,12 +3,11 @@
  * The panel Make an exercise, which turns the open run into one. The teacher's own actions are its
  * solution.
  */
-import { untrack } from 'svelte';
 import { capitalize, formatTime } from '../../drawing/format';
 import type { ExerciseChoices, ExerciseFiles, ExerciseTask, GoalChoice } from '../../engine/core';
 import { errorText } from '../../engine/error-text';
 import { getPage } from '../../state/context';
-import { toQuestion } from '../../state/exercises/draft.svelte';
+import { toQuestion } from '../../state/exercises/draft-question';
 import { VERB_GROUPS, verbList } from '../../state/exercises/verbs';
 import { RULES } from '../../state/rule-texts';
 import { ofOpenRun, REPLACED } from '../../state/session/replaced';
@@ -20,18 +19,19 @@ import DraftQuestions from './DraftQuestions.svelte';
 import Option from './Option.svelte';
 
 const { session, draft } = getPage();
+const { form } = $derived(draft);
 /**
  * How many of the last actions can be part of the solution. Earlier actions are always given to the
  * students.
  */
 const MAX_LISTED = 30;
 
-$effect(() => {
-  const { opened } = session.shown;
-  untrack(() => draft.useRun(opened));
-});
+/** Names an action in the draft. Its id would not outlast a reload. */
+const nameOf = (time: number, label: string): string => `${time} ${label}`;
 const actions = $derived(session.shown.scenario?.actions.slice(-MAX_LISTED) ?? []);
-const solution = $derived(actions.filter(({ id, byHand }) => draft.solution[id] ?? byHand));
+const solution = $derived(
+  actions.filter(({ time, label, byHand }) => form.solution[nameOf(time, label)] ?? byHand),
+);
 const ids = $derived(solution.map(({ id }) => id));
 const start = $derived(Math.min(session.shown.time, solution[0]?.time ?? session.shown.time));
 
@@ -57,10 +57,10 @@ $effect(() => {
  * other solutions.
  */
 const isGoal = ({ name, isMetAnyway }: GoalChoice): boolean =>
-  draft.goals[name] ?? (!isMetAnyway && !['alerts', 'hit_percent_at_least'].includes(name));
+  form.goals[name] ?? (!isMetAnyway && !['alerts', 'hit_percent_at_least'].includes(name));
 const goals = $derived(choices.goals.filter(isGoal));
 const isAllowed = ({ name, verbs }: (typeof VERB_GROUPS)[number]): boolean =>
-  draft.groups[name] ?? verbs.some((verb) => choices.verbs.includes(verb));
+  form.groups[name] ?? verbs.some((verb) => choices.verbs.includes(verb));
 const ofGroups = $derived(VERB_GROUPS.filter(isAllowed).flatMap(({ verbs }) => verbs));
 /**
  * The kinds of actions (verbs) that the solution uses and no allowed group has. They are allowed
@@ -81,18 +81,18 @@ const bugs = $derived.by(() => {
 
 function files(): Promise<ExerciseFiles> {
   const exercise: ExerciseTask = {
-    task: draft.task.trim(),
+    task: form.task.trim(),
     start: `${start}us`,
     allow: [...new Set([...ofGroups, ...alsoNeeded])],
-    bugs: draft.hidesBug ? bugs : [],
-    show_answers: draft.showsAnswers,
-    ...(draft.maxActions === null ? {} : { actions_at_most: draft.maxActions }),
-    ...(draft.rule === '' ? {} : { rule: draft.rule }),
+    bugs: form.hidesBug ? bugs : [],
+    show_answers: form.showsAnswers,
+    ...(form.maxActions === null ? {} : { actions_at_most: form.maxActions }),
+    ...(form.rule === '' ? {} : { rule: form.rule }),
   };
-  const file = { exercise, questions: draft.questions.map(toQuestion), answer: {} };
+  const file = { exercise, questions: form.questions.map(toQuestion), answer: {} };
   const names = goals.map(({ name }) => name);
   return session.queue
-    .ask('asExercise', draft.name.trim(), file, Uint32Array.from(ids), names)
+    .ask('asExercise', form.name.trim(), file, Uint32Array.from(ids), names)
     .then(ofOpenRun);
 }
 
@@ -103,7 +103,7 @@ function files(): Promise<ExerciseFiles> {
 const OUTPUTS: Record<string, (made: ExerciseFiles, name: string) => Promise<string>> = {
   async teachers({ teachers }, name) {
     saveToml(`${name}-teacher`, teachers);
-    return `Saved. To grade: cargo xtask grade ${name}-teacher.toml FOLDER`;
+    return `Saved. To grade: flotilla-tools grade ${name}-teacher.toml FOLDER`;
   },
   async students({ students }, name) {
     saveToml(name, students);
@@ -120,7 +120,7 @@ async function submit(event: SubmitEvent): Promise<void> {
   event.preventDefault();
   const output = OUTPUTS[event.submitter?.getAttribute('value') ?? ''];
   try {
-    result = { text: (await output?.(await files(), stem(draft.name))) ?? '', isBad: false };
+    result = { text: (await output?.(await files(), stem(form.name))) ?? '', isBad: false };
   } catch (error) {
     result = { text: `${capitalize(errorText(error))}.`, isBad: true };
   }
@@ -140,9 +140,9 @@ async function submit(event: SubmitEvent): Promise<void> {
       {#if start >= session.shown.endTime}
         <p class="bad">The run is over by then. Go back on the timeline.</p>
       {/if}
-      <label class="labeled">Title <input required bind:value={draft.name}></label>
+      <label class="labeled">Title <input required bind:value={form.name}></label>
       <label class="labeled"
-        >Task <textarea required rows="3" bind:value={draft.task}></textarea></label
+        >Task <textarea required rows="3" bind:value={form.task}></textarea></label
       >
       <DraftQuestions />
       <fieldset>
@@ -155,7 +155,7 @@ async function submit(event: SubmitEvent): Promise<void> {
         {#each actions as { id, label, time } (id)}
           <Option
             checked={ids.includes(id)}
-            onchange={(on) => (draft.solution[id] = on)}
+            onchange={(on) => (form.solution[nameOf(time, label)] = on)}
             text={label}
             note={formatTime(time)}
           />
@@ -168,7 +168,7 @@ async function submit(event: SubmitEvent): Promise<void> {
           {#each choices.goals as goal (goal.name)}
             <Option
               checked={isGoal(goal)}
-              onchange={(on) => (draft.goals[goal.name] = on)}
+              onchange={(on) => (form.goals[goal.name] = on)}
               text={capitalize(goal.what)}
             />
           {/each}
@@ -184,7 +184,7 @@ async function submit(event: SubmitEvent): Promise<void> {
         {#each VERB_GROUPS as group (group.name)}
           <Option
             checked={isAllowed(group)}
-            onchange={(on) => (draft.groups[group.name] = on)}
+            onchange={(on) => (form.groups[group.name] = on)}
             text={group.name}
           />
         {/each}
@@ -195,11 +195,11 @@ async function submit(event: SubmitEvent): Promise<void> {
       <div class="pair">
         <label class="labeled">
           Maximum actions
-          <input type="number" min="0" max="10000" placeholder="Any" bind:value={draft.maxActions}>
+          <input type="number" min="0" max="10000" placeholder="Any" bind:value={form.maxActions}>
         </label>
         <label class="labeled">
           Rule to write
-          <select bind:value={draft.rule}>
+          <select bind:value={form.rule}>
             <option value="">None</option>
             {#each RULES as { name, tab } (name)}
               <option value={name}>{tab}</option>
@@ -210,19 +210,19 @@ async function submit(event: SubmitEvent): Promise<void> {
       <div>
         {#if bugs.length > 0}
           <Option
-            checked={draft.hidesBug}
-            onchange={(on) => (draft.hidesBug = on)}
+            checked={form.hidesBug}
+            onchange={(on) => (form.hidesBug = on)}
             text="Hide the injected bug: students make a check fail, and name the bug"
           />
         {/if}
         <Option
-          checked={draft.showsAnswers}
-          onchange={(on) => (draft.showsAnswers = on)}
+          checked={form.showsAnswers}
+          onchange={(on) => (form.showsAnswers = on)}
           text="For practice: show the right answers"
         />
       </div>
       <section aria-label="Hand out">
-        {#if goals.length === 0 && draft.rule === '' && !draft.hidesBug}
+        {#if goals.length === 0 && form.rule === '' && !form.hidesBug}
           <p class="warn small">This exercise has no goal, so only its questions give points.</p>
         {/if}
         <div class="row">
@@ -239,6 +239,14 @@ async function submit(event: SubmitEvent): Promise<void> {
           A link can't keep a secret: a determined student can read a hidden bug in it, or watch the
           run before predicting.
         </p>
+        {#if !draft.isEmpty}
+          <div class="row">
+            <span class="soft small grow">Your draft stays in this browser.</span>
+            <button type="button" class="quiet" onclick={() => draft.discard()}>
+              Discard draft
+            </button>
+          </div>
+        {/if}
       </section>
     </form>
   {/if}

@@ -11,7 +11,7 @@ import Outcome from './Outcome.svelte';
 let { file }: { file: Exercise } = $props();
 const { session, exercises } = getPage();
 
-const { chosen } = exercises;
+const { chosen } = $derived(exercises);
 const isAnswered = (at: number): boolean =>
   session.shown.headTime >= (exercises.moments[at] ?? session.shown.endTime);
 /** Tells whether the moment shown is that of an answer. The run's end shows the last one again. */
@@ -32,7 +32,7 @@ function reveal(element: HTMLElement): () => void {
 function submit(event: SubmitEvent): void {
   event.preventDefault();
   session.feedback.notice = '';
-  void exercises.answer({ predictions: file.questions.map((_, at) => chosen.get(at) ?? '') });
+  void exercises.confirm(file.questions.map((_, at) => chosen[at] ?? ''));
 }
 </script>
 
@@ -45,8 +45,8 @@ function submit(event: SubmitEvent): void {
         {#each choices ?? [] as choice, place (place)}
           <Option
             group="question-{at}"
-            checked={chosen.get(at) === choice}
-            onchange={() => chosen.set(at, choice)}
+            checked={chosen[at] === choice}
+            onchange={() => exercises.choose(at, choice)}
             text={choice}
           />
         {:else}
@@ -55,8 +55,8 @@ function submit(event: SubmitEvent): void {
             rows="3"
             maxlength="4000"
             aria-label={ask}
-            value={chosen.get(at) ?? ''}
-            oninput={(event) => chosen.set(at, event.currentTarget.value)}
+            value={chosen[at] ?? ''}
+            oninput={(event) => exercises.choose(at, event.currentTarget.value)}
           ></textarea>
         {/each}
       </fieldset>

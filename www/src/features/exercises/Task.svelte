@@ -9,6 +9,7 @@ import { capitalize, formatTime } from '../../drawing/format';
 import type { Expectation } from '../../engine/core';
 import { errorText } from '../../engine/error-text';
 import { getPage } from '../../state/context';
+import { isExercise } from '../../state/exercises/catalogue';
 import { verbList } from '../../state/exercises/verbs';
 import { REPLACED } from '../../state/session/replaced';
 import { saveToml, stem } from '../../state/share/files';
@@ -78,13 +79,14 @@ async function check(): Promise<void> {
 const bugText = (bug: string): string =>
   session.catalogue.mutants.find(({ name }) => name === bug)?.description ?? bug;
 
+/** Whether the answer is for a teacher. In the course it isn't, unless the student says so. */
+let hasTeacher = $derived(!isExercise(exercises.origin));
 let student = $derived(answer.student ?? '');
 let saved = $state('');
 let form: HTMLElement | undefined = $state();
 async function handIn(event: SubmitEvent): Promise<void> {
   event.preventDefault();
-  // Strip the accents from the student's name, for the file's name.
-  const name = stem(`${scenarios.stem} ${student.normalize('NFD').replace(/\p{M}/gu, '')}`);
+  const name = stem(`${scenarios.stem} ${student}`);
   await exercises.answer({ student: student.trim() });
   if (!(await exercises.useRule())) return;
   await exercises.judge();
@@ -181,13 +183,21 @@ async function handIn(event: SubmitEvent): Promise<void> {
             {/each}
           </section>
         {/if}
-        <form id="hand-in" aria-label="Hand in" onsubmit={handIn} bind:this={form}>
-          <label class="labeled">
-            Your name, for the answer
-            <input required maxlength="200" autocomplete="name" bind:value={student}>
-          </label>
-          <p class="small" role="status">{saved}</p>
-        </form>
+        {#if hasTeacher}
+          <form id="hand-in" aria-label="Hand in" onsubmit={handIn} bind:this={form}>
+            <label class="labeled">
+              Your name, for the answer
+              <input required maxlength="200" autocomplete="name" bind:value={student}>
+            </label>
+            <p class="small" role="status">{saved}</p>
+          </form>
+        {:else}
+          <p class="small">
+            <button class="link soft" onclick={() => (hasTeacher = true)}>
+              Hand in to a teacher
+            </button>
+          </p>
+        {/if}
       </div>
     {/if}
   </PanelBody>
@@ -215,7 +225,9 @@ async function handIn(event: SubmitEvent): Promise<void> {
           {goals.length > 0 ? 'Check at the end' : 'Go to the end'}
         </button>
       {/if}
-      <button class="quiet" form="hand-in">Save answer</button>
+      {#if hasTeacher}
+        <button class="quiet" form="hand-in">Save answer</button>
+      {/if}
     {/if}
   </div>
 {/if}

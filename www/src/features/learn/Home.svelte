@@ -9,10 +9,12 @@ import { getPage, type Page } from '../../state/context';
 import { COURSE, countDone } from '../../state/course/course';
 import { nextNamedSubject, openSubject } from '../../state/course/subjects';
 import { TOPICS } from '../../state/course/topics';
+import { continueWork } from '../../state/in-progress';
 import { openExample } from '../../state/share/recordings';
 import { MANUAL } from '../../ui/external-links';
 import { phone } from '../../ui/phone';
 import RecentRuns from './RecentRuns.svelte';
+import ReturnList from './ReturnList.svelte';
 import TopicCard from './TopicCard.svelte';
 
 const page = getPage();
@@ -51,6 +53,10 @@ function leaveFor(open: (page: Page) => unknown): void {
   panel.close();
   void open(page);
 }
+
+const inProgress = $derived(
+  page.work.list.map((work) => ({ ...work, open: () => leaveFor(() => continueWork(page, work)) })),
+);
 
 const moreTools: readonly Item[] = ['start-from-logs', 'make-exercise'].map((id) => {
   const { name, icon, tip, run } = page.commands.get(id);
@@ -95,6 +101,7 @@ function tourButton(): string {
     {/if}
     <button class="quiet" onclick={() => leaveFor(() => page.startTour())}>{tourButton()}</button>
   </div>
+  <ReturnList label="In progress" noun="items" entries={inProgress} />
 
   <div class="topics">
     {#each TOPICS as topic, place (topic.name)}

@@ -63,7 +63,8 @@ for (const type of ['pointerup', 'pointercancel'])
     pressed = undefined;
   });
 
-firstCard.addEventListener('click', (event) => {
+// This replaces the handler of browser.js, which has marked an earlier click in the same way.
+firstCard.onclick = (event) => {
   const control = controlOf(event);
   // A link for another tab is left to the browser.
   if (!control || (hasModifier(event) && control.matches('a'))) return;
@@ -72,4 +73,4 @@ firstCard.addEventListener('click', (event) => {
   takeChoice();
   control.classList.add('chosen');
   listener?.();
-});
+};

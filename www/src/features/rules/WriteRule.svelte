@@ -83,7 +83,7 @@ async function insert(name: string): Promise<void> {
   const to = field?.selectionEnd ?? text.length;
   const before = text.slice(0, from);
   const typed = `${before}${/[^\s(]$/.test(before) ? ' ' : ''}${name} `;
-  rules.drafts[rules.shown] = typed + text.slice(to);
+  rules.type(typed + text.slice(to));
   await tick();
   field?.focus();
   field?.setSelectionRange(typed.length, typed.length);
@@ -122,7 +122,8 @@ function onkeydown(event: KeyboardEvent): void {
       aria-invalid={error !== undefined}
       aria-describedby="rule-help"
       bind:this={field}
-      bind:value={rules.drafts[rules.shown]}
+      value={text}
+      oninput={(event) => rules.type(event.currentTarget.value)}
       {onkeydown}
     ></textarea>
     <div id="rule-help" class="small">

@@ -1,62 +1,87 @@
 /**
  * The exercise that a teacher is writing. It outlasts its panel, so that the run can change
- * meanwhile.
+ * meanwhile, and it is stored until the teacher discards it.
  */
-import type { SvelteMap } from 'svelte/reactivity';
-import type { Question } from '../../engine/core';
-
-export interface DraftQuestion {
-  ask: string;
-  /** The choices, one in each line. */
-  choices: string;
-  /** The text of the right choice, or an empty string if the question is not graded. */
-  right: string;
-  /** Why each wrong choice is wrong, by its text. */
-  reasons: SvelteMap<string, string>;
-}
+import { untrack } from 'svelte';
+import { parseList, parseObject, parseRecord, parseString } from '../parse';
+import type { Session } from '../session/session.svelte';
+import type { WorkKey, WorkStore } from '../work-store.svelte';
+import type { ChoiceLine, DraftQuestion } from './draft-question';
 
 /** What the teacher has switched on or off; the rest has its default. */
 type Switched = Record<string, boolean>;
 
-export class Draft {
-  name = $state('');
-  task = $state('');
-  questions: DraftQuestion[] = $state([]);
-  /** Which actions belong to the solution, by their ids. The ids are valid for one run. */
-  solution: Switched = $state({});
-  goals: Switched = $state({});
+/** What the panel's fields hold. Browsers have stored these names. */
+interface Form {
+  name: string;
+  task: string;
+  questions: DraftQuestion[];
+  /** Which actions belong to the solution, by their times and labels. */
+  solution: Switched;
+  goals: Switched;
   /** Which groups of actions students may use, by their names in `verbs.ts`. */
-  groups: Switched = $state({});
-  maxActions: number | null = $state(null);
-  hidesBug = $state(false);
+  groups: Switched;
+  maxActions: number | null;
+  hidesBug: boolean;
   /** The name of the rule that students must write, or an empty string for none. */
-  rule = $state('');
-  showsAnswers = $state(false);
-  #run: number | undefined;
+  rule: string;
+  showsAnswers: boolean;
+}
 
-  /** Forgets the solution and the goals if they were chosen for another run. The texts stay. */
-  useRun(run: number): void {
-    if (this.#run !== run) {
-      this.solution = {};
-      this.goals = {};
-    }
-    this.#run = run;
+const KEY: WorkKey = { kind: 'exercise' };
+const emptyForm = (): Form => parseForm({});
+
+export class Draft {
+  form: Form = $state(emptyForm());
+  readonly isEmpty: boolean = $derived(JSON.stringify(this.form) === JSON.stringify(emptyForm()));
+
+  constructor(
+    session: Session,
+    private readonly work: WorkStore,
+  ) {
+    this.load();
+    $effect(() => {
+      const value = $state.snapshot(this.form);
+      const title = value.name.trim() || 'An exercise';
+      const origin = untrack(() => session.provenance.origin);
+      if (this.isEmpty) work.forget(KEY);
+      else work.keep({ ...KEY, title, detail: 'Draft of an exercise', origin, value });
+    });
+  }
+
+  /** Takes the form from the store. */
+  load(): void {
+    this.form = this.work.read(KEY, parseForm) ?? emptyForm();
+  }
+
+  discard(): void {
+    this.form = emptyForm();
   }
 }
 
-export const choicesOf = ({ choices }: DraftQuestion): string[] => [
-  ...new Set(
-    choices
-      .split('\n')
-      .map((line) => line.trim())
-      .filter(Boolean),
-  ),
-];
+/** Parses a stored form. A missing field is empty. */
+function parseForm(value: unknown): Form {
+  const form = parseObject(value);
+  return {
+    name: parseString(form.name ?? ''),
+    task: parseString(form.task ?? ''),
+    questions: parseList(form.questions ?? [], parseQuestion),
+    solution: parseRecord(form.solution ?? {}, Boolean),
+    goals: parseRecord(form.goals ?? {}, Boolean),
+    groups: parseRecord(form.groups ?? {}, Boolean),
+    maxActions: typeof form.maxActions === 'number' ? form.maxActions : null,
+    hidesBug: form.hidesBug === true,
+    rule: parseString(form.rule ?? ''),
+    showsAnswers: form.showsAnswers === true,
+  };
+}
 
-export function toQuestion(question: DraftQuestion): Question {
-  const { ask, right } = question;
-  const choices = choicesOf(question);
-  if (!choices.includes(right)) return { ask: ask.trim(), choices };
-  const reasons = choices.map((choice) => question.reasons.get(choice)?.trim() ?? '');
-  return { ask: ask.trim(), choices, right, ...(reasons.some(Boolean) && { reasons }) };
+function parseQuestion(value: unknown): DraftQuestion {
+  const { ask, lines } = parseObject(value);
+  return { ask: parseString(ask), lines: parseList(lines, parseLine) };
+}
+
+function parseLine(value: unknown): ChoiceLine {
+  const { text, isRight, reason } = parseObject(value);
+  return { text: parseString(text), isRight: isRight === true, reason: parseString(reason) };
 }

@@ -1,18 +1,19 @@
 /** Shows the task of an exercise, and passes a student's answers to the core. */
 import { untrack } from 'svelte';
-import { SvelteMap } from 'svelte/reactivity';
 import type { StudentAnswer } from '../../engine/core';
 import type { Panel } from '../panel-state.svelte';
+import { parseRecord, parseString } from '../parse';
 import { RULES, type RuleName } from '../rule-texts';
 import type { OwnRules } from '../rules.svelte';
 import { isSameRule } from '../rules.svelte';
 import type { Session } from '../session/session.svelte';
 import type { Views } from '../views.svelte';
+import type { WorkKey, WorkStore } from '../work-store.svelte';
 import { EXERCISES } from './catalogue';
 
 export class Exercises {
-  /** Answers that are not confirmed yet, by the place of their question. They outlast the panel. */
-  readonly chosen = new SvelteMap<number, string>();
+  /** Answers that are not confirmed yet, by the place of their question. */
+  chosen: Readonly<Record<number, string>> = $state.raw({});
   /** The origin of the last exercise, and the rule that it asks for. */
   #last: { origin: string | undefined; rule: RuleName | undefined } | undefined = $state.raw();
 
@@ -21,6 +22,7 @@ export class Exercises {
     private readonly panel: Panel,
     private readonly views: Views,
     private readonly rules: OwnRules,
+    private readonly work: WorkStore,
   ) {}
 
   /** Shows the task when an exercise opens, and when its questions hold the run. Call it once. */
@@ -43,7 +45,26 @@ export class Exercises {
     const { exercise } = this.session.shown;
     const rule = RULES.find(({ name }) => name === exercise?.file.exercise.rule)?.name;
     this.#last = { origin: this.session.provenance.origin, rule };
-    this.chosen.clear();
+    this.chosen = this.work.read(this.#key, (value) => parseRecord(value, parseString)) ?? {};
+  }
+
+  /** The name of the open exercise's unconfirmed answers in the store. */
+  get #key(): WorkKey {
+    return { kind: 'answers', id: this.session.provenance.origin };
+  }
+
+  /** Notes the answer to a question, until all are confirmed. */
+  choose(question: number, text: string): void {
+    this.chosen = { ...this.chosen, [question]: text };
+    const title = this.session.shown.scenario?.name ?? '';
+    this.work.keep({ ...this.#key, title, detail: 'Answers not confirmed', value: this.chosen });
+  }
+
+  /** Puts the answers to all questions into the run, which is saved with them. */
+  async confirm(predictions: string[]): Promise<void> {
+    const key = this.#key;
+    await this.answer({ predictions });
+    if (this.session.playback.heldAt === undefined) this.work.forget(key);
   }
 
   /**

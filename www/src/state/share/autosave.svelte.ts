@@ -21,6 +21,9 @@ export class Autosave {
    */
   refused: number | undefined = $state();
 
+  /** The fragment of the link that was tried last, if it didn't open. */
+  refusedLink: string | undefined;
+
   readonly #database = new RunDatabase();
   /** The time of the last change of each run that can be opened again, by its file. */
   readonly #changedAt = new Map<string, number>();
@@ -64,7 +67,10 @@ export class Autosave {
     return workOn(origin, await this.session.queue.whileBusy(() => this.#read()));
   }
 
-  /** Begins to save. Returns the run to continue, unless the address asks for another. */
+  /**
+   * Begins to save. Returns the run to continue, unless the address asks for another. If the last
+   * visit ended in a lesson, it makes the address ask for that.
+   */
   async begin(): Promise<SavedRun | undefined> {
     this.#isEnabled = true;
     window.setInterval(() => this.#save(), SAVE_EVERY);
@@ -75,7 +81,7 @@ export class Autosave {
     const storedInTab = readRunOfTab();
     if (storedInTab) this.#changedAt.set(storedInTab.toml, storedInTab.at);
 
-    // Only a reload continues a lesson or a replay.
+    // Only a reload continues a replay, or a lesson at this tab's own place.
     const isReload = isReloaded();
     if (
       isReload &&
@@ -95,6 +101,12 @@ export class Autosave {
 
     const query = new URLSearchParams(location.search);
     if (RUN_PARAMETERS.some((name) => query.has(name))) return undefined;
+    if (runs[0]?.lessonId) {
+      query.set('lesson', runs[0].lessonId);
+      history.replaceState(history.state, '', `?${query}`);
+      return undefined;
+    }
+
     // Prefer this tab's run if it is changed, then the newest changed run, then this tab's, then
     // the newest.
     return [preferred, ...runs].find((run) => run?.changed) ?? preferred ?? runs[0];
@@ -120,6 +132,8 @@ export class Autosave {
       replay: file === undefined ? undefined : kind,
       pending: [],
       fragment: window.location.hash,
+      isLinkRefused: window.location.hash === this.refusedLink,
+      lessonId: locator.unfinishedLesson,
     };
   }
 
@@ -129,7 +143,9 @@ export class Autosave {
     const { opened } = this.session.shown;
     const before = this.#last?.opened === opened ? this.#last.run : undefined;
     const isEdit = before !== undefined && before.toml !== current.toml;
-    const changedAt = isEdit ? undefined : (before?.at ?? this.#changedAt.get(current.toml));
+    // A lesson counts as new whenever it is opened, so that the next visit returns to it.
+    const storedAt = current.lesson ? undefined : this.#changedAt.get(current.toml);
+    const changedAt = isEdit ? undefined : (before?.at ?? storedAt);
     const run: SavedRun = { ...current, at: changedAt ?? Date.now() };
     this.#last = { run, opened };
     if (run.changed) this.#changedAt.set(run.toml, run.at);
@@ -142,7 +158,8 @@ export class Autosave {
     this.#written = text;
     writeRunOfTab(run);
     // The next visit need not continue a run that was only opened.
-    if (run.replay || (!run.changed && run.time <= STARTED_AT)) return;
+    const isOnlyOpened = !run.changed && run.time <= STARTED_AT;
+    if (run.replay || (isOnlyOpened && !run.lessonId && !before?.lessonId)) return;
 
     // Another name means that the editor has put another scenario in its place.
     const earlier = run.changed && before?.changed && before.name === run.name ? before : undefined;

@@ -1,11 +1,11 @@
 /** Downloads files, reads scenario files, and writes to the clipboard. */
 import { checkFileSize, checkSavable, MAX_SCENARIO_BYTES } from './size-limits';
 
-/** Turns a scenario's name into a file name without an extension. */
+/** Turns a name into a file name without an extension. It keeps the letters of every script. */
 export const stem = (name: string, otherwise = 'scenario'): string =>
   name
     .toLowerCase()
-    .replaceAll(/[^a-z0-9]+/g, '-')
+    .replaceAll(/[^\p{L}\p{M}\p{N}]+/gu, '-')
     .replaceAll(/^-|-$/g, '') || otherwise;
 
 /** Offers a file for download. */

@@ -37,6 +37,17 @@ const MAX_LINKED_TRACE = 8 << 20;
 const VERSION = 1;
 const CORRUPT_LINK = 'The link is damaged. Copy it again, up to its end.';
 
+/** The punctuation that a chat may take for the end of a link, perhaps percent-encoded. */
+const TRAILING_PUNCTUATION =
+  /(?:[.,;:!?)\]}>'"”’»。]|%22|%27|%3E|%E2%80%9[9D]|%C2%BB|%E3%80%82){1,8}$/;
+
+/** Removes the punctuation of a surrounding sentence from the end of the address. */
+export function trimAddress(): void {
+  const { pathname, search, hash } = location;
+  const trimmed = (search + hash).replace(TRAILING_PUNCTUATION, '');
+  if (trimmed !== search + hash) history.replaceState(history.state, '', pathname + trimmed);
+}
+
 /** Encodes a run. Throws if it is too long for `fromFragment` to read. */
 export function toFragment(shared: SharedRun): string {
   const text = deflate(shared.toml);
@@ -87,7 +98,8 @@ function split(fragment: string): [string, URLSearchParams] {
     );
   }
 
-  const match = /^#[sr](\d{1,9})=([^&]*)((?:&.*)?)$/s.exec(fragment);
+  const trimmed = fragment.replace(TRAILING_PUNCTUATION, '');
+  const match = /^#[sr](\d{1,9})=([^&]*)((?:&.*)?)$/s.exec(trimmed);
   if (match === null) {
     throw new Error(
       `the link holds no session: it must begin with #s${VERSION}=, but begins with ${fragment.slice(0, 24)}`,

@@ -34,6 +34,11 @@ export class Locator {
     return this.lessons.lesson !== undefined && here.lesson === undefined;
   }
 
+  /** The id of the open lesson, unless it is over. */
+  get unfinishedLesson(): string | undefined {
+    return this.lessons.isOver ? undefined : this.lessons.lesson?.id;
+  }
+
   get here(): Location {
     return { ...this.withoutMoment, ...this.moment };
   }

@@ -23,6 +23,10 @@ export interface SavedRun extends Omit<Location, 'file'> {
   pending: readonly Action[];
   /** The fragment of the address: a reload continues the run, another link opens its own. */
   fragment: string;
+  /** Whether that link didn't open, so that a reload tries it again first. */
+  isLinkRefused?: boolean | undefined;
+  /** The unfinished lesson that the run is part of. `WorkStore` has the place in it. */
+  lessonId?: string | undefined;
   /** When it was changed last, or else opened. Watching a run doesn't make it newer. */
   at: number;
 }

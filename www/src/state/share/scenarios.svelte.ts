@@ -23,7 +23,7 @@ import {
 import type { Locator } from './location';
 import { HEADER } from './newest-level';
 import { hasTrace, saveTrace, traceFragment } from './open-trace';
-import { fetchExample, liveToken, openAnyFile, openLive } from './recordings';
+import { EXAMPLE, fetchExample, liveToken, openAnyFile, openExample, openLive } from './recordings';
 import { isUnansweredExercise, type SavedRun } from './saved-run';
 import { checkFileSize, tooLargeToSave } from './size-limits';
 import { sourceScenarioByName } from './source-scenario';
@@ -96,7 +96,12 @@ export class Scenarios {
 
   /** Opens the saved run, else what the address asks for, or the first scenario. */
   async begin(saved: SavedRun | undefined): Promise<void> {
-    if (saved && (await this.#continue(saved))) return;
+    if (saved?.isLinkRefused && (await this.openLink())) return;
+    const problemOfLink = this.#session.feedback.problem;
+    if (saved && (await this.#continue(saved))) {
+      this.#session.feedback.problem ??= problemOfLink;
+      return;
+    }
     const problem = this.#session.feedback.problem;
     await this.startFresh();
     this.#session.feedback.problem ??= problem;
@@ -140,18 +145,34 @@ export class Scenarios {
     // An exercise's link is not opened again, because that would continue the student's saved work.
     if (!this.#session.shown.exercise && (await this.openLink())) return;
     if (this.#session.recordingOrTrace) return this.#session.playback.seek(0);
-    const { origin = '' } = this.#session.provenance;
+    await this.openOrigin(this.#session.provenance.origin ?? '');
+  }
+
+  /** Opens a run anew from its origin: the id of something built in, or a scenario's text. */
+  async openOrigin(origin: string): Promise<void> {
     if (this.builtIn.some(({ id }) => id === origin)) await this.openBuiltIn(origin);
     else if (isExercise(origin)) await this.#beginExercise(origin);
+    else if (origin === EXAMPLE) await openExample(this.#session);
     else await this.#session.open(origin);
   }
 
-  /** Opens the link in the address, else the built-in scenario `id`, else the first one. */
+  /** Shows a run with this origin: the open one, else the newest saved one, else a new one. */
+  async returnTo(origin = this.builtIn[0]?.id ?? ''): Promise<void> {
+    if (origin === this.#session.provenance.origin) return;
+    this.#clearAddress();
+    const saved = (await this.autosave.recent()).find((run) => run.origin === origin);
+    if (!saved || !(await this.#continue(saved))) await this.openOrigin(origin);
+  }
+
+  /**
+   * Opens the link in the address, else the built-in scenario `id`, else the first one. A link that
+   * doesn't open stays in the address.
+   */
   async startFresh(id?: string): Promise<void> {
     this.dismiss();
-    if ((await this.openLink()) || (id !== undefined && (await this.openBuiltIn(id)))) return;
+    if ((await this.openLink()) || (id !== undefined && (await this.#openById(id)))) return;
     const problem = this.#session.feedback.problem;
-    await this.openBuiltIn(this.builtIn[0]?.id ?? '');
+    await this.#openById(this.builtIn[0]?.id ?? '');
     this.#session.feedback.problem ??= problem;
   }
 
@@ -182,10 +203,13 @@ count = 2
 
   /** Opens a built-in scenario. Returns whether it could be opened. */
   async openBuiltIn(id: string): Promise<boolean> {
-    const text = this.#session.queue.library('scenarioText', id);
-    if (!(await this.#session.open(text, { basis: id }, id))) return false;
+    if (!(await this.#openById(id))) return false;
     this.#clearAddress();
     return true;
+  }
+
+  #openById(id: string): Promise<boolean> {
+    return this.#session.open(this.#session.queue.library('scenarioText', id), { basis: id }, id);
   }
 
   /**
@@ -217,6 +241,8 @@ count = 2
       if (opened) this.linkedChanges = linked.changes ?? [];
     });
     if (opened) this.dismiss();
+    if (fragment !== '' && fragment === location.hash)
+      this.autosave.refusedLink = opened || isContinued ? undefined : fragment;
     return opened || isContinued;
   }
 

@@ -2,9 +2,11 @@
 /**
  * The error box on the stage, which takes the caption's place when a command or a file is refused.
  */
+import { getPage } from '../../state/context';
 import type { Problem } from '../../state/session/feedback.svelte';
 
 let { problem, onclose }: { problem: Problem; onclose: () => void } = $props();
+const { offline } = getPage();
 </script>
 
 <div class="problem floats" role="alert">
@@ -15,7 +17,16 @@ let { problem, onclose }: { problem: Problem; onclose: () => void } = $props();
   <!-- A long text is scrolled, by keyboard too. -->
   <!-- svelte-ignore a11y_no_noninteractive_tabindex -->
   <pre role="region" tabindex="0" aria-label="What is wrong">{problem.text}</pre>
-  <p class="soft small">Nothing has changed.</p>
+  {#if offline.newer}
+    <div class="row">
+      <p class="soft small grow">Nothing has changed. A new version is available.</p>
+      <button class="quiet" onclick={() => location.reload()}>Reload</button>
+    </div>
+  {:else if offline.isUpdating}
+    <p class="small">A new version is loading. It will try this address again.</p>
+  {:else}
+    <p class="soft small">Nothing has changed.</p>
+  {/if}
 </div>
 
 <style>
