@@ -65,7 +65,7 @@ export class Compare {
    * subject is outdated.
    */
   #files: string[] = [];
-  /** The file of a stored comparison's subject, while the open run is that of one of its dots. */
+  /** The file of a stored comparison's subject, and of the run that gives way to it. */
   #subjectToOpen: { toml: string; insteadOf: string | undefined } | undefined;
   /** Counts the requests for a subject, so that the answer to an outdated one is ignored. */
   #requestCount = 0;
@@ -95,7 +95,7 @@ export class Compare {
     $effect(() => {
       void session.shown.opened;
       untrack(() => {
-        this.load();
+        this.#load();
         if (session.shown.opened > 1 && views.shown === 'compare') views.showUsual();
       });
     });
@@ -138,15 +138,25 @@ export class Compare {
    * Takes the changes for the open scenario from the store, or else clears them. Those of another
    * scenario may name servers and faults that this one lacks.
    */
-  load(): void {
+  #load(): void {
     this.#reset();
     const stored = this.#key && this.work.read(this.#key, parseComparison);
     this.incident = stored?.incident ?? 0;
     this.paths = stored?.paths ?? [];
     this.drafts = stored?.drafts ?? {};
     this.#changes = stored?.changes ?? [];
+    // The run of a dot may be open, but it is never the subject.
     const [toml, insteadOf] = stored?.files ?? [];
     this.#subjectToOpen = toml === undefined ? undefined : { toml, insteadOf };
+  }
+
+  /** Shows the stored comparison of the open scenario, in the run that it was made for. */
+  openStored(): void {
+    this.#load();
+    const subject = this.#subjectToOpen;
+    if (subject && subject.toml !== this.session.toml()) subject.insteadOf = this.session.toml();
+    this.open();
+    void this.#loadSubject();
   }
 
   /** Stores the reader's changes. They also replace those of a link, which a reload would open. */

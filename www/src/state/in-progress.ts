@@ -1,6 +1,5 @@
 /** Opens a piece of work from the store, in the run that it belongs to. */
 import type { Page } from './context';
-import { openSubject } from './course/subjects';
 import { RULES } from './rule-texts';
 import type { Work } from './work-store.svelte';
 
@@ -8,14 +7,14 @@ export async function continueWork(page: Page, { kind, id = '', origin }: Work):
   const { scenarios, panel } = page;
   switch (kind) {
     case 'lesson':
-      return openSubject(page, { kind, id });
+      if (page.lessons.lesson?.id !== id) await page.lessons.begin(id);
+      return;
     case 'answers':
       // A saved run of this exercise would have confirmed answers.
       return scenarios.openOrigin(id);
     case 'comparison':
       await scenarios.returnTo(id);
-      page.compare.load();
-      return page.compare.open();
+      return page.compare.openStored();
     case 'scenario':
       await scenarios.returnTo(origin);
       page.editor.load();
