@@ -251,7 +251,7 @@ test('the card of a message says what it is, delays it, duplicates it and drops 
   await panel(page).getByRole('button', { name: 'Drop' }).click();
   await expect(message).toHaveCount(0);
   await expect(present(page)).toHaveAttribute('data-present', 'dropped');
-  await expect(panel(page)).toContainText('This message has arrived or was not sent yet.');
+  await expect(panel(page)).toContainText('This message was dropped, so it never arrives.');
 });
 
 test('isolating, partitioning and healing are drawn', async ({ page }) => {

@@ -14,6 +14,7 @@ import Lesson from '../features/learn/Lesson.svelte';
 import Marks from '../features/learn/Marks.svelte';
 import { setPage } from '../state/context';
 import { redirectReplacedLesson } from '../state/lessons/legacy';
+import { isQuestion } from '../state/lessons/lesson';
 import { hasOwnDraft } from '../state/scenario-draft';
 import { tickWhile } from '../state/session/frames.svelte';
 import { isReloaded } from '../state/share/autosave.svelte';
@@ -99,18 +100,48 @@ $effect(() => {
     if (hintIndex === HINTS.length) clearInterval(timer);
   }, HINT_TIME);
 });
-// Close a sheet when a fault is picked: it would cover the servers to choose from, and the caption.
+// Close a sheet when a fault is picked: it would take the room of the servers to choose from.
 $effect(() => {
   if (!tool.fault || !sheets.current) return;
-  // The steps of an action stay, so that they continue after the fault.
-  untrack(() => (page.walkthroughs.actionWalkthrough ? panel.clear() : panel.close()));
+  // The steps of an action and the task of an exercise stay, because they go on after the fault.
+  untrack(() => {
+    const hasTask = panel.has('task');
+    if (page.walkthroughs.actionWalkthrough) panel.clear();
+    else panel.close();
+    if (hasTask) panel.openBelow('task');
+  });
+});
+// A card gives the sheet back to its lesson when that has a result to tell, or a question to ask.
+const needsSheet = $derived(
+  lessons.goalResult !== undefined || (lessons.goal !== undefined && isQuestion(lessons.goal)),
+);
+$effect(() => {
+  void lessons.goal;
+  if (!needsSheet) return;
+  untrack(() => {
+    if (!sheets.current || panel.shown !== 'card') return;
+    page.commandLine.hasFocus = false;
+    panel.clear();
+  });
 });
 /** Whether the lesson is shown in brief, because another panel has taken its place. */
 const brief = $derived(inLesson && isPanelOpen);
 /** The height of the caption, which is above the view on phones, in pixels. */
 const CAPTION_HEIGHT = 60;
-const NOTICE_HEIGHT = 12;
-const captionHeight = $derived(CAPTION_HEIGHT + (feedback.notice === '' ? 0 : NOTICE_HEIGHT));
+/** The distance of the caption, and of a notice in its place, from the stage's top. */
+const TOP_MARGIN = { caption: 12, toast: 4 };
+/** The height that the cluster needs on a phone. The caption gets only what is left beyond it. */
+const MIN_CLUSTER_HEIGHT = 260;
+/** How much of the logs the sheet of a long step may cover. The cluster gives up the rest. */
+const MAX_LOGS_COVERED = 40;
+let captionTextHeight = $state(0);
+let toastHeight = $state(0);
+/** The caption's room. It grows for a notice, but not for an event, which would move the servers. */
+const captionHeight = $derived(
+  feedback.notice === '' && feedback.problem === undefined
+    ? CAPTION_HEIGHT
+    : Math.max(CAPTION_HEIGHT, TOP_MARGIN.caption + captionTextHeight),
+);
 /**
  * Whether the caption needs the visitor's attention: a fault waits for its target, or a problem is
  * shown.
@@ -144,7 +175,8 @@ const hasOffers = $derived(!isLoading && !inLesson && !tool.fault && !presenting
 const isSmall = $derived(phone.current || flat.current);
 const isAboutLogs = $derived(
   (panel.shown === 'story' && views.showsServers) ||
-    (lessons.step?.logs === true && !(flat.current && brief)),
+    (panel.shown === 'task' && views.showsServers && !flat.current) ||
+    (lessons.step?.logs === true && !(isSmall && brief)),
 );
 const showsTable = $derived(Boolean(session.shown.stage?.table) && !isPanelOpen && !flat.current);
 /** Small screens have room for the logs only while a text is about them. */
@@ -165,21 +197,13 @@ const hidesTime = $derived(
 const hidesTimeline = $derived(logsOnStage && low.current && phone.current && story.isShown);
 let logsHeight = $state(0);
 let height = $state(0);
-/**
- * Whether a phone shows the caption during a lesson. The first card leaves room for it only on a
- * tall phone.
- */
-const aboveLesson = $derived(
-  phone.current && !isPanelOpen && (inLesson || (offersLesson && height > 560)),
-);
 let offerHeight = $state(0);
 let lessonHeight = $state(0);
 let panelHeight = $state(0);
 /** The part of the stage that a sheet may cover. */
 const sheetPart = $derived.by(() => {
-  if (!logsOnStage) return 0.54;
-  if (panel.shown === 'story') return 0.44;
-  return isPanelOpen ? 0.46 : 0.42;
+  if (panel.shown === 'story' && logsOnStage) return views.shown === 'logs' ? 0.36 : 0.44;
+  return brief || (logsOnStage && (isPanelOpen || low.current)) ? 0.46 : 0.54;
 });
 const sheetHeight = $derived(Math.min(Math.round(sheetPart * height), 400));
 /** The most height that the cluster gives up. A sheet that is enlarged further covers it. */
@@ -191,23 +215,43 @@ const columnWidth = $derived.by(() => {
   if (panel.shown === 'source' && !medium.current) return 668;
   return panel.isWide ? 432 : 362;
 });
-/** How much of each edge of the stage is covered by panels, lessons and logs, in pixels. */
+const logsRoom = $derived(logsOnStage && showsStrip ? logsHeight : 0);
+/** The sheet of a long step first takes room from the logs, so that the cluster stays put. */
+const logsCovered = $derived(
+  sheets.current && story.isShown && logsRoom > 0
+    ? Math.min(Math.max(0, panelHeight - sheetHeight), MAX_LOGS_COVERED)
+    : 0,
+);
+/** The height that a sheet and the logs above it take from the cluster. */
+const sheetRoom = $derived.by(() => {
+  const cardHeight = inLesson ? lessonHeight : offerHeight;
+  return Math.min(isPanelOpen ? panelHeight - logsCovered : cardHeight, maxCovered) + logsRoom;
+});
+/** Whether a phone shows the caption above a lesson or the first card, which must leave it room. */
+const aboveLesson = $derived.by(() => {
+  if (!phone.current || isPanelOpen) return false;
+  if (inLesson) return height - sheetRoom - CAPTION_HEIGHT >= MIN_CLUSTER_HEIGHT;
+  return offersLesson && height > 560;
+});
+const showsCaption = $derived.by(() => {
+  const hasRoom = (sheets.current ? sheetRoom : logsRoom) === 0 && !(flat.current && brief);
+  return (hasCaption && hasRoom) || aboveLesson || needsAttention;
+});
+/** Whether a notice stands alone, because there is no room for the caption. */
+const hasToast = $derived(feedback.notice !== '' && !showsCaption);
+/** How much of each edge of the stage is covered by panels, lessons, notices and logs, in pixels. */
 const covered = $derived.by(() => {
-  const logs = logsOnStage && showsStrip ? logsHeight : 0;
   if (sheets.current) {
-    const cardHeight = inLesson ? lessonHeight : offerHeight;
-    // The sheet of a long step takes room from the logs, so that the cluster stays put.
-    const panelSheet = story.isShown && logsOnStage && showsStrip ? sheetHeight : panelHeight;
-    const sheet = isPanelOpen ? panelSheet : cardHeight;
-    const bottom = Math.min(sheet, maxCovered) + logs;
+    const lessonRoom = brief ? lessonHeight : 0;
+    const noticeRoom = hasToast ? TOP_MARGIN.toast + toastHeight : 0;
     const captionRoom = aboveLesson || (phone.current && needsAttention) ? captionHeight : 0;
-    const top = brief ? lessonHeight : captionRoom;
-    return { left: 0, right: 0, top, bottom };
+    return { left: 0, right: 0, top: lessonRoom + noticeRoom + captionRoom, bottom: sheetRoom };
   }
 
   const left = offersLesson;
   const right = isPanelOpen || inLesson;
-  if (flat.current) return { left: left ? 308 : 0, right: right ? 308 : 0, top: 0, bottom: logs };
+  if (flat.current)
+    return { left: left ? 308 : 0, right: right ? 308 : 0, top: 0, bottom: logsRoom };
   return {
     left: left ? 392 : 0,
     right: 0,
@@ -309,6 +353,7 @@ function releaseFocus(event: MouseEvent): void {
   style:--right="{covered.right}px"
   style:--top="{phone.current && covered.bottom === 0 ? captionHeight : covered.top}px"
   style:--bottom="{covered.bottom}px"
+  style:--brief="{brief && sheets.current ? lessonHeight : 0}px"
 >
   {#if startError !== ''}
     <StartFailed reason={startError} />
@@ -341,12 +386,10 @@ function releaseFocus(event: MouseEvent): void {
         <View />
       </div>
     {/if}
-    {#if (hasCaption && covered.bottom === 0 && !(flat.current && brief)) ||
-      aboveLesson ||
-      needsAttention}
-      <div class="caption"><Caption /></div>
-    {:else if feedback.notice !== ''}
-      <div class="toast floats"><Notice /></div>
+    {#if showsCaption}
+      <div class="caption" bind:clientHeight={captionTextHeight}><Caption /></div>
+    {:else if hasToast}
+      <div class="toast floats" bind:clientHeight={toastHeight}><Notice /></div>
     {/if}
     {#if hasOffers && covered.bottom === 0 && !phone.current}
       <Offers />
@@ -361,9 +404,7 @@ function releaseFocus(event: MouseEvent): void {
         class={['strip', { crowded: flat.current && session.shown.nodes.length > 3 }]}
         bind:clientHeight={logsHeight}
       >
-        <LogStrip
-          covered={sheets.current && story.isShown ? Math.max(0, panelHeight - sheetHeight) : 0}
-        />
+        <LogStrip covered={logsCovered} />
       </div>
     {/if}
     {#if inLesson}
@@ -439,10 +480,10 @@ main.has-column {
   top: 40px;
   bottom: 8px;
 }
-/* A notice lies above everything else while a sheet leaves no room for the caption. */
+/* A notice stands above the drawing while a sheet leaves no room for the caption. */
 .toast {
   position: absolute;
-  inset: calc(var(--top) + 4px) calc(var(--right) + 4px) auto 4px;
+  inset: calc(var(--brief) + 4px) calc(var(--right) + 4px) auto 4px;
   z-index: 4;
   display: flex;
   align-items: center;
@@ -509,7 +550,7 @@ footer {
 footer.low {
   padding-block: 4px;
 }
-footer.low :global(.timeline) {
+footer.low :global(:is(.timeline, .clock)) {
   display: none;
 }
 footer.empty {
@@ -524,7 +565,7 @@ footer.loading {
     margin: 0 8px;
   }
   .caption {
-    inset: 12px 16px auto;
+    inset: calc(var(--brief) + 12px) 16px auto;
     flex-wrap: wrap;
     row-gap: 0;
     justify-content: start;

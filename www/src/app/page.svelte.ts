@@ -130,7 +130,13 @@ export class Page {
   readonly tool = new FaultTool(this.session);
   readonly zoom = new Zoom(this.session);
   readonly focus: Focus = new Focus(this.session, () => this.lessons.hidesBug);
-  readonly figure = new Figure(this.session, this.panel, this.focus, this.story);
+  readonly figure: Figure = new Figure(
+    this.session,
+    this.panel,
+    this.focus,
+    this.story,
+    () => this.isTeaching,
+  );
   readonly source = new RuleSource(this.session, this.panel, this.focus);
   readonly diagram = new SequenceDiagram(this.session);
   readonly prompt = new Prompt(this.session, this.walkthroughs, this.story);

@@ -337,7 +337,7 @@ function placeCaches(area: StageArea, stage: StageLayout, plan: Plan): Box[] | u
   if (nodes.length > 2 && Math.max(...heights) - Math.min(...heights) < radius + MIN_RING_RISE)
     return undefined;
 
-  const model = area.model ? [modelBox(stage.model)] : [];
+  const model = area.model ? [modelBox(stage.model, area.narrow)] : [];
   const notes = noteBoxes(stage, model);
   if (area.notes && notes.length === 0) return undefined;
 

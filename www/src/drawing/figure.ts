@@ -32,7 +32,7 @@ export interface Additions {
   figure: FigureSize | undefined;
   /** Whether steps are told. On a small stage, clients then show only their names. */
   isTold: boolean;
-  /** Whether such clients get a line each for their commands and answers. */
+  /** Whether a small stage gives clients without a card a line each, for command and answer. */
   hasClientLines: boolean;
 }
 export interface FigurePlace {
@@ -46,7 +46,7 @@ interface Arranged {
 }
 
 export const CLIENT_LINE = 17;
-const MAX_CLIENT_LINES = 2;
+const MAX_CLIENT_LINES = 3;
 /** The rows that fit into a strip. More rows stand side by side, in a higher strip. */
 export const STRIP_ROWS = 3;
 const MARGIN = 8;
@@ -102,13 +102,14 @@ export function arrangeWith(
 ): Arranged {
   const arrangeIn = (rest: StageArea, place?: FigurePlace): Arranged => {
     const layout = arrangeStage(rest, servers, clients, groups);
-    // In a low ring, messages and partition labels would cover the servers, so the clients give up
-    // their cards.
-    const isLow = ringHeight(layout) < LOW_RING;
-    if (!isTold || !rest.narrow || (layout.clientSize === 'card' && !isLow))
+    // In a low ring, a step's messages and partition labels would cover the servers, so the clients
+    // give up their cards.
+    const isLow = isTold && ringHeight(layout) < LOW_RING;
+    const keepsCards = layout.clientSize === 'card' && !isLow;
+    if (!(isTold || hasClientLines) || !rest.narrow || keepsCards)
       return { layout, place, clientLines: 0 };
     const clientLines = hasClientLines ? Math.min(clients, MAX_CLIENT_LINES) : 0;
-    const above = { ...rest, names: true, bottom: rest.bottom + clientLines * CLIENT_LINE };
+    const above = { ...rest, names: isTold, bottom: rest.bottom + clientLines * CLIENT_LINE };
     return { layout: arrangeStage(above, servers, clients, groups), place, clientLines };
   };
 
@@ -165,7 +166,7 @@ function placeNear(size: FigureSize, area: StageArea, stage: StageLayout): Figur
   const server = nodes[size.server - 1];
   if (server === undefined) return undefined;
   const room = { ...roomOf(area), bottom: Math.min(roomOf(area).bottom, stage.bottom) };
-  const cards = [...cardsOf(stage), ...(area.model ? [modelBox(stage.model)] : [])];
+  const cards = [...cardsOf(stage), ...(area.model ? [modelBox(stage.model, area.narrow)] : [])];
   const crowns = nodes.map((at) =>
     around(at, CROWN_BOX.side, radius * CROWN_BOX.radiiAbove, radius + CROWN_BOX.belowCircle),
   );

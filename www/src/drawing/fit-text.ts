@@ -37,6 +37,12 @@ export function cutTo(text: string, room: number, size: number): string {
   return `${kept.trimEnd()}…`;
 }
 
+/** Cuts a command. It drops the stub of a word, since "ma…" could be "maybe" or "majority". */
+export function cutCommand(command: string, room: number, size: number): string {
+  const cut = cutTo(command, room, size);
+  return cut === command ? command : cut.replace(/,? [a-z]{1,3}…$/, '…');
+}
+
 /** Breaks a text into lines at its spaces. */
 export function wrapTo(text: string, room: number, size: number): string[] {
   const lines: string[] = [];

@@ -623,8 +623,9 @@ export const around = ({ x, y }: Point, side: number, above: number, below: numb
   top: y - above,
   bottom: y + below,
 });
-/** Returns what the eviction model covers, with its label. */
-export const modelBox = (center: Point): Box => around(center, 50, 30, 60);
+/** Returns what the eviction model covers, with its hit rate. A `narrow` stage has no curve. */
+export const modelBox = (center: Point, narrow: boolean): Box =>
+  around(center, 50, 30, narrow ? 60 : 92);
 export const distanceToBox = ({ x, y }: Point, { left, right, top, bottom }: Box): number =>
   Math.hypot(Math.max(left - x, 0, x - right), Math.max(top - y, 0, y - bottom));
 export const overlap = (a: Box, b: Box): boolean =>

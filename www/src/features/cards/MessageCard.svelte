@@ -1,6 +1,7 @@
 <script lang="ts">
 import { KIND_NAMES } from '../../drawing/format';
-import type { MessageDetail } from '../../engine/core';
+import type { MessageDetail, MessageView } from '../../engine/core';
+import { hasKind } from '../../engine/event-kinds';
 import { MESSAGE_FAULTS, messageAction } from '../../state/commands/faults';
 /**
  * The card of a selected message: its fields, and buttons that drop, duplicate, deliver or delay
@@ -16,6 +17,25 @@ const { session } = getPage();
 let by = $state(20);
 const view = $derived(detail?.view);
 const faults = MESSAGE_FAULTS.filter((fault) => fault.choices === undefined);
+
+/** The message as it was last seen on its way, and the step of the run at which that was. */
+let lastSeen: { view: MessageView; step: number } | undefined = $state.raw();
+$effect(() => {
+  if (view) lastSeen = { view, step: session.shown.step };
+});
+/** What to say while the message is not on its way. */
+const absence = $derived.by(() => {
+  const { selected, time, history } = session.shown;
+  const id = selected && 'message' in selected ? selected.message : undefined;
+  if (lastSeen === undefined || lastSeen.view.id !== id) return 'This message is not on its way.';
+  if (time <= lastSeen.view.sentAt && session.shown.step < lastSeen.step)
+    return 'This message has not been sent yet.';
+
+  const nextStep = lastSeen.step + 1;
+  return history.past.some((event) => event.step === nextStep && hasKind(event, 'dropped'))
+    ? 'This message was dropped, so it never arrives.'
+    : 'This message is no longer on its way.';
+});
 </script>
 
 <PanelHeader
@@ -53,7 +73,7 @@ const faults = MESSAGE_FAULTS.filter((fault) => fault.choices === undefined);
     </form>
     <Facts rows={detail.fields.map(({ name, value }) => [name, value])} />
   {:else}
-    <p class="soft">This message has arrived or was not sent yet.</p>
+    <p class="soft">{absence}</p>
   {/if}
 </PanelBody>
 

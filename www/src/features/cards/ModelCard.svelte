@@ -9,6 +9,7 @@ import { getPage } from '../../state/context';
 import Facts from '../../ui/Facts.svelte';
 import PanelBody from '../../ui/PanelBody.svelte';
 import PanelHeader from '../../views/PanelHeader.svelte';
+import HitRate from './HitRate.svelte';
 
 let { service }: { service: ServiceView } = $props();
 const { session } = getPage();
@@ -30,11 +31,6 @@ const leaderText = $derived.by(() => {
 
 <PanelHeader title="Model" about={service.mode.replaceAll('-', ' ')} />
 <PanelBody label="Model">
-  <p>
-    The leader asks the model which keys are worth least, and evicts them through the log. If an
-    answer makes no sense, a fixed rule decides.
-  </p>
-  <p data-says>Now it {service.description}.</p>
   <div class="row" role="group" aria-label="Behavior">
     {#each service.modes as behavior (behavior.mode)}
       <button
@@ -47,6 +43,14 @@ const leaderText = $derived.by(() => {
       </button>
     {/each}
   </div>
+  <p data-says>Now it {service.description}.</p>
+  {#if session.shown.found}
+    <HitRate found={session.shown.found} />
+  {/if}
+  <p>
+    The leader asks the model which keys are worth least, and evicts them through the log. If an
+    answer makes no sense, a fixed rule decides.
+  </p>
   <Facts
     rows={[
       ['Questions', `${service.asked} asked, ${service.answered} answered`],

@@ -10,6 +10,7 @@ import { goalKey } from '../../state/lessons/lesson-state';
 import Choices from '../../ui/Choices.svelte';
 import Facts from '../../ui/Facts.svelte';
 import Prose from '../../ui/Prose.svelte';
+import { phone } from '../../ui/phone';
 
 interface Props {
   onlyCurrent: boolean;
@@ -38,7 +39,7 @@ function goalState(index: number): 'met' | 'now' | 'later' {
 }
 </script>
 
-{#if facts.length > 0 && !onlyCurrent}
+{#if facts.length > 0 && panel.shown === undefined && !lessons.isOver}
   <div data-facts><Facts rows={facts} /></div>
 {/if}
 <ul aria-label="Goals">
@@ -59,7 +60,9 @@ function goalState(index: number): 'met' | 'now' | 'later' {
         {const right = $derived(answer && goal.choices[answer.choice])}
         <div class="question">
           <strong>{goal.asks}</strong>
-          {#if state === 'now'}
+          {#if state === 'now' && phone.current && panel.shown !== undefined}
+            <button class="quiet" onclick={panel.close}>Show the choices</button>
+          {:else if state === 'now'}
             <Choices
               choices={goal.choices.map(({ text }) => text)}
               wrong={wrong === undefined
@@ -140,6 +143,13 @@ li:not([hidden]) {
 }
 strong {
   font-weight: 600;
+}
+:global(.sheets) [data-facts] {
+  padding-block: 4px;
+}
+:global(.sheets) [data-facts] > :global(dl) {
+  row-gap: 0;
+  font-size: 13px;
 }
 /* The goal stays in sight while the text scrolls. */
 :global(.sheets) ul:not(:has(li:not([hidden]) .question)) {

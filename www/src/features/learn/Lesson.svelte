@@ -169,19 +169,19 @@ footer {
   height: auto;
   max-height: var(--sheet);
 }
+/* Above a sheet, the buttons have a row of their own. */
 :global(.sheets) .brief {
-  inset: 8px 8px auto;
-  border-radius: 12px;
+  inset: 0 0 auto;
+  flex-direction: column;
+  align-items: stretch;
+  gap: 0;
+  padding: 4px 12px;
 }
-:global(.sheets) .brief [data-hint] {
-  display: none;
+:global(.sheets) .task {
+  flex: none;
 }
 :global(.sheets) footer {
-  flex-basis: 64px;
-}
-:global(.sheets) .brief:not(.done) footer {
-  overflow: hidden;
-  visibility: hidden;
+  flex-basis: auto;
 }
 @media (max-height: 499px) {
   /* The brief lesson takes the caption's place. */
@@ -190,9 +190,6 @@ footer {
   }
   footer {
     flex-basis: auto;
-  }
-  .brief:not(.done) footer {
-    display: none;
   }
 }
 </style>

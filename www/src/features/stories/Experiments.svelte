@@ -85,6 +85,12 @@ p {
     display: none;
   }
 }
+/* On a low phone, the ending leaves the room of the progress to the logs. */
+@media (max-width: 699px) and (max-height: 719px) {
+  .next.finished {
+    display: none;
+  }
+}
 /* A flat sheet leaves the room of the progress and the question to the answer's reason. */
 @media (max-height: 499px) {
   .next > :global(:not(.next-buttons)) {

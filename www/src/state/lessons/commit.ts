@@ -107,6 +107,7 @@ export const lesson: Lesson = {
         'Can the servers elect another leader? A pre-candidate asks which servers would vote for it. Its dots count them, and it needs three.',
       ],
       source: 'Raft paper, section 2',
+      logs: true,
       goals: [
         {
           says: 'Play until a connected server has asked for votes',

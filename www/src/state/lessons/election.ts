@@ -100,6 +100,7 @@ export const lesson: Lesson = {
         "Every 50 ms, the leader sends a **heartbeat**, to show that it is alive. Each of its messages fills a follower's ring again, so no follower starts an election.",
       ],
       source: 'Raft paper, section 5.2',
+      logs: true,
       goals: [
         {
           says: 'Play until both others have heard from n1',

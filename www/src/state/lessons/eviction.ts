@@ -64,6 +64,7 @@ export const lesson: Lesson = {
         'The usual rule first evicts keys that were used only once. The leader also counts the misses that variants of that rule would cause.',
       ],
       source: 'Flotilla manual, Eviction',
+      logs: true,
       note: cacheNote,
       facts: misses,
       goals: [
@@ -85,6 +86,7 @@ export const lesson: Lesson = {
         'This is a new run, with a **model**: a program of yours that tells the leader which keys are worth least. The **hit rate** below it is the share of reads that find their key.',
       ],
       source: 'Flotilla manual, Eviction',
+      logs: true,
       note: cacheNote,
       goals: [
         {

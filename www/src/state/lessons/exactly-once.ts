@@ -51,6 +51,7 @@ export const lesson: Lesson = {
         'c1 numbers its writes, and the logs show that number after #. The servers remember the numbers of each client, in its **session**.',
       ],
       source: 'Raft dissertation, section 6.3',
+      logs: true,
       key: 'visits',
       numbersWrites: true,
       goals: [
@@ -174,6 +175,7 @@ export const lesson: Lesson = {
         'Count a visit, drop its answer, and crash the leader. Will the next leader recognize the write when c1 sends it again?',
       ],
       source: 'Raft dissertation, section 6.3',
+      logs: true,
       key: 'visits',
       numbersWrites: true,
       goals: [

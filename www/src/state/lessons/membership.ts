@@ -91,6 +91,7 @@ export const lesson: Lesson = {
         "n1, n2 and n3 are the cluster's **voters**: the servers that count in a majority. n4 and n5 are running, but are not members yet, so their logs are empty. Let n4 join.",
       ],
       source: 'Raft paper, section 6',
+      logs: true,
       goals: [
         {
           says: 'Click n4',
@@ -160,6 +161,7 @@ export const lesson: Lesson = {
         'Click a follower, and remove it. This takes the same two entries: first both lists, then only the new one.',
       ],
       source: 'Raft paper, section 6',
+      logs: true,
       facts: lists,
       note: listNote,
       goals: [
@@ -181,6 +183,7 @@ export const lesson: Lesson = {
       title: 'Challenge: remove the leader',
       text: ['Remove the leader itself, and get an OK for a write from the next one.'],
       source: 'Raft dissertation, section 4.2.2',
+      logs: true,
       facts: lists,
       note: listNote,
       goals: [

@@ -50,8 +50,11 @@ export class Figure {
     const { isShown, isTold, view, generated } = this.story;
     const sizes = this.#reserved.concat(this.#unplanned ?? []).map(evidenceSize);
     if (isShown && view?.lag) sizes.unshift(chartSize(view.lag));
-    // Generated steps show each request and reply as a chip.
-    return { figure: roomForAll(sizes), isTold, hasClientLines: generated === undefined };
+    // Generated steps show each request and reply as a chip, and a card needs the room of the lines.
+    const hasClientLines = isTold
+      ? generated === undefined
+      : this.isTeaching() && this.panel.shown !== 'card';
+    return { figure: roomForAll(sizes), isTold, hasClientLines };
   });
 
   constructor(
@@ -59,6 +62,7 @@ export class Figure {
     private readonly panel: Panel,
     private readonly focus: Focus,
     private readonly story: Story,
+    private readonly isTeaching: () => boolean,
   ) {
     $effect(() => {
       const event = this.#explained;

@@ -121,11 +121,17 @@ export class Tour {
         untrack(() => this.#complete(view?.tour.shown ?? []));
     });
 
-    // Each part counts for the story that it covers, once its last step is read.
+    // Each part counts for the story that it covers, once its last step is read. A subject is
+    // complete from its first step on, so the steps that are over must be its own.
     $effect(() => {
-      if (!this.#isTourRun || !story.isOver || story.isPreparing) return;
-      const parts = PARTS.filter(({ subjects }) => subjects.every((subject) => this.has(subject)));
-      const ids = [...parts.map((part) => part.story), ...(this.isComplete ? [TOUR] : [])];
+      if (!this.#isTourRun || !story.isOver || story.steps.length === 0 || story.isPreparing) return;
+      const read = session.tour?.filter(({ time }) => this.#actionTimes.includes(time)) ?? [];
+      const parts = PARTS.filter(
+        ({ subjects }) =>
+          subjects.every((subject) => this.has(subject)) &&
+          read.some(({ subject }) => subjects.includes(subject)),
+      );
+      const ids = [...parts.map((part) => part.story), ...(this.isAtEnd ? [TOUR] : [])];
       untrack(() => {
         for (const id of ids) lessons.complete(id);
       });

@@ -56,8 +56,10 @@ const lines = $derived.by(() => {
   const isLong = widthOf(role.text, size.font) > size.room;
   const roleLines = isLong ? role.text.replace(/ (?!.* )|(?<=-)/, '\n').split('\n') : [role.text];
   const votes = isUp && node.role !== 'leader' ? node.votes : undefined;
+  // Where two lines would run into those of the next row, the usual role goes without saying.
+  const isImplied = role.text === 'follower' && server.height < 3 * size.line;
   const all = [
-    ...roleLines.map((text) => ({ ...role, text })),
+    ...(isImplied ? [] : roleLines).map((text) => ({ ...role, text })),
     { text: isUp && reports('term') ? `term ${node.term}` : '', tone: '' },
     { text: note ?? fault ?? '', tone: note ? '' : 'warn' },
     { text: votes ? formatCount(votes.granted.length, 'vote') : '', tone: '' },

@@ -14,11 +14,17 @@ const namesCluster = $derived(
 );
 
 const leader = $derived(shown.leader?.progress.length ? `n${shown.leader.id}` : undefined);
+const hasConflict = $derived(
+  shown.logs?.servers.some(({ rows }) =>
+    rows.some(({ entries }) => entries.some(({ differs }) => differs)),
+  ),
+);
 </script>
 
 {#snippet item(look: string, path: string, text: string)}
+  {const width = $derived(look === 'next' || look === 'applied' ? 12 : 22)}
   <li>
-    <svg width={look === 'next' || look === 'applied' ? 12 : 22} height="16" aria-hidden="true">
+    <svg {width} height="16" viewBox="0 0 {width} 16" preserveAspectRatio="none" aria-hidden="true">
       <path class={look} d={path} />
     </svg>
     {text}
@@ -36,6 +42,9 @@ const leader = $derived(shown.leader?.progress.length ? `n${shown.leader.id}` : 
   {/if}
   {@render item('stored', 'M2 2h18v12H2z', 'stored')}
   {@render item('committed', 'M2 2h18v12H2z', 'committed')}
+  {#if hasConflict}
+    {@render item('differs', 'M2 2h18v12H2z', 'conflict')}
+  {/if}
   {@render item('applied', 'M6 4l5 9H1z', 'applied')}
   {#if leader}
     {@render item('match', 'M1 7v4h20V7', narrow ? 'match' : `known to match ${leader}`)}
@@ -67,6 +76,13 @@ li {
 .narrow li {
   gap: 2px;
 }
+/* Narrower samples keep the legend on one line, so that the logs don't move when it grows. */
+.narrow svg {
+  width: 11px;
+}
+.narrow path {
+  vector-effect: non-scaling-stroke;
+}
 path {
   fill: none;
   stroke: var(--ink);
@@ -85,6 +101,10 @@ path {
 .committed {
   fill: var(--term);
   stroke: var(--term);
+}
+.differs {
+  stroke: var(--bad);
+  stroke-width: 2;
 }
 .applied {
   fill: var(--ink);

@@ -16,6 +16,8 @@ const { shown } = session;
 
 /** The width of the word beside the arrow, with an index, in pixels. */
 const LABEL_WIDTH = 76;
+/** Between lower rows than this, the word would touch the next one. The legend still has it. */
+const MIN_LABELED_HEIGHT = 24;
 
 const { node, rows } = $derived(server);
 const { axis } = $derived(drawn);
@@ -34,7 +36,7 @@ const next = $derived.by(() => {
   const x = start + 6;
   const isFolded = axis.gaps?.some(([first, last]) => first <= index && index <= last);
   const text = isFolded ? `next: ${index}` : 'next';
-  return { index, x, text, isAtEdge: x + (isFolded ? LABEL_WIDTH : 38) > drawn.width };
+  return { index, x, text, isFolded, isAtEdge: x + (isFolded ? LABEL_WIDTH : 38) > drawn.width };
 });
 /** The applied index, unless a row already marks it as unusual. */
 const applied = $derived(isUp && rows.every(({ row }) => row.applied == null) ? node.applied : 0);
@@ -78,7 +80,7 @@ const cached = $derived.by(() => {
       data-tip="n{leader?.id} sends entry {next.index} to n{node.id} next"
     >
       <path d="M0 14V4m-4 4l4-4l4 4" />
-      {#if !next.isAtEdge}
+      {#if !next.isAtEdge && (next.isFolded || log.height >= MIN_LABELED_HEIGHT)}
         <text x="8" y="14">{next.text}</text>
       {/if}
     </g>

@@ -1,6 +1,6 @@
 <script lang="ts">
 import { CLIENT_LINE } from '../../drawing/figure';
-import { cutTo } from '../../drawing/fit-text';
+import { cutCommand } from '../../drawing/fit-text';
 import { answerColor, shorten, withoutPadding } from '../../drawing/format';
 import type { StageLayout } from '../../drawing/geometry';
 /**
@@ -23,7 +23,7 @@ const { subject } = getPage();
     data-client-line={id}
   >
     <tspan>c{id}</tspan>
-    {cutTo(withoutPadding(command), 0.6 * (stage.right - stage.left), 13)}:
+    {cutCommand(withoutPadding(command), 0.6 * (stage.right - stage.left), 13)}:
     <tspan style:fill={waits ? 'var(--soft)' : answerColor(client)}>
       {shorten(withoutPadding(told), 14)}
     </tspan>

@@ -1,5 +1,5 @@
 <script lang="ts">
-import { cutTo } from '../../drawing/fit-text';
+import { cutCommand, cutTo } from '../../drawing/fit-text';
 import { answerColor, withoutPadding } from '../../drawing/format';
 import { CARD } from '../../drawing/geometry';
 /**
@@ -14,7 +14,7 @@ const INSET = 11;
 const ROOM = CARD.width - 2 * INSET;
 /** Widths are estimated a little too high, so a line may count on a part of the margin. */
 const SLACK = 7;
-const line = (text: string): string => cutTo(withoutPadding(text), ROOM + SLACK, 13);
+const line = (text: string): string => cutCommand(withoutPadding(text), ROOM + SLACK, 13);
 </script>
 
 <g transform="translate({INSET - CARD.width / 2} {-CARD.height / 2})">

@@ -261,6 +261,9 @@ const alert = $derived(up && showsAlerts ? node.alerts[0] : undefined);
         <tspan x="0" dy={at * 11.5}>{line}</tspan>
       {/each}
     </text>
+  {:else if votes && !hidesPreVote}
+    <!-- The dots leave a small circle no room for the role, so it takes the crown's place. -->
+    <text class="role over" y={-radius - 9} font-size="12">{role}</text>
   {/if}
   {#each dots as dot (dot.id)}
     {const y = $derived(radius * (big ? 0.47 : 0.3))}

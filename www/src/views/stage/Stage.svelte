@@ -207,7 +207,7 @@ const hasKeyLine = $derived(
   arranged.caches.length === 0 &&
     !shown.trace &&
     !figure.lag &&
-    Boolean(story.isShown || lessons.key),
+    Boolean(story.isShown || lessons.key || page.panel.shown === 'task'),
 );
 /** Where the lines of text below the cluster begin. */
 const linesTop = $derived(arranged.bottom - (hasKeyLine ? KEY_LINE_HEIGHT : 0));
@@ -280,7 +280,7 @@ $effect(() => {
 });
 const notes = $derived(lessons.picture.notes);
 const showsNotes = $derived(notes.some((note) => note !== undefined));
-const noteRooms = $derived(noteBoxes(stage, service ? [around(stage.model, 46, 30, 60)] : []));
+const noteRooms = $derived(noteBoxes(stage, service ? [modelBox(stage.model, narrow)] : []));
 const majorities = $derived(
   placeMajorities(story.present?.subject?.majorities ?? lessons.picture.majorities, stage),
 );
@@ -357,7 +357,7 @@ const placedMessages = $derived(manyMessages ? placeMessages(messages, routeOf, 
 const textBoxes: readonly Box[] = $derived([
   ...viewSwitchOf(area),
   { left: 0, right: width, top: linesTop, bottom: height },
-  ...(hasModel ? [modelBox(stage.model)] : []),
+  ...(hasModel ? [modelBox(stage.model, narrow)] : []),
   ...(fitted.place && (figure.evidence || figure.lag) ? [fitted.place.box] : []),
   ...[...groupLabels, ...majorities].flatMap((label) => label?.box ?? []),
   ...noteRooms.filter((_, at) => hasTimeoutButtons || notes[at]),

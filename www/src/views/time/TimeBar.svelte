@@ -200,7 +200,6 @@ function nameWithKey(id: string): string {
     grid-template-columns: 1fr auto;
     gap: 4px;
   }
-  .clock,
   .right > :not(.undo) :global(svg) {
     display: none;
   }
@@ -220,6 +219,21 @@ function nameWithKey(id: string): string {
     font-size: 14px;
     line-height: 1.1;
     white-space: normal;
+  }
+}
+/* On a phone, the clock stands at the end of the timeline's row. */
+@media (max-width: 699px) and (min-height: 500px) {
+  .bar {
+    position: relative;
+  }
+  .bar > :global(.timeline) {
+    margin-right: 72px;
+  }
+  .clock {
+    position: absolute;
+    top: 9px;
+    right: 0;
+    font-size: 13px;
   }
 }
 @media (min-width: 700px) and (max-width: 999px) {

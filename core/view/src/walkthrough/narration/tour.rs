@@ -34,7 +34,8 @@ fn replication(headline: &Fact) -> Option<String> {
         ),
         Fact::Appends { leader, .. } => format!(
             "Each server keeps a log, a numbered list of entries. The rows below the servers are \
-             these logs. {leader} adds your write at the end, and sends it to the followers."
+             these logs. {leader} adds your write at the end, and sends it to the followers. Each \
+             entry notes its term, a numbered period with at most one leader."
         ),
         Fact::Accepts { .. } => "A follower adds the entry only if it has the one before it. It \
             tells the leader once the entry is stored on its disk, where a crash can't erase it. \
@@ -201,8 +202,8 @@ fn foreign_snapshot(headline: &Fact) -> Option<String> {
         Fact::Recovers {
             server, stage: 1, ..
         } => format!(
-            "{server} restarts, and reads its disk. Each file names the cluster that wrote it, by \
-             a random ID."
+            "{server} restarts, and reads its disk. Checksums show whether a file is damaged. Each \
+             file also names the cluster that wrote it, by a random ID."
         ),
         Fact::Recovers { stage: 2, .. } => "It moves the file out of the way, and deletes \
             nothing. Then it starts from its own data."
