@@ -37,8 +37,17 @@ const SOLUTIONS: Record<string, (page: Page) => Promise<void>> = {
     await expect(ending(page)).toBeVisible({ timeout: 120_000 });
   },
   'predict-a-partition': async (page) => {
-    for (const question of await panel(page).getByRole('group').all())
-      await question.getByRole('radio').first().check();
+    const choose = async (place: number): Promise<void> => {
+      await expect(button(page, 'Confirm answers')).toBeVisible();
+      for (const question of await panel(page).getByRole('group').all())
+        await question.getByRole('radio').nth(place).check();
+    };
+    // The first choices are wrong, and the second ones right.
+    await choose(0);
+    await readToEnd(page);
+    expect(await page.evaluate(() => localStorage['flotilla.lessons'])).not.toContain('predict');
+    await page.getByRole('button', { name: 'answer again' }).click();
+    await choose(1);
   },
   'stale-read': async (page) => {
     await page.getByRole('radio').first().check();

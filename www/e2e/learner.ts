@@ -5,6 +5,7 @@ import { expect } from '@playwright/test';
 import type { Action } from '../src/engine/core';
 import type { Args, Method, Update, UpdateOptions } from '../src/engine/protocol';
 import { commandLine } from '../src/state/lessons/command-line';
+import { PLAY_BUTTON } from '../src/state/lessons/conditions';
 import { Guide } from '../src/state/lessons/guide';
 import {
   isQuestion,
@@ -141,6 +142,37 @@ export class Learner {
     while (this.#run.playing && this.now.time < end) await this.#frame();
     this.#run.playing = false;
     await this.#frame();
+  }
+
+  /** Uses the first highlighted control, or Play if that is among them. */
+  async pressHighlighted(): Promise<void> {
+    const { missed, highlights = [], moves = [] } = this.guide.advice;
+    const [ring = PLAY_BUTTON] = highlights;
+    const { selected, nodes } = this.now;
+    if (missed !== undefined) throw new Error(`${this.state.step.title}: ${missed}`);
+    // A ring on a message or a log only points at what there is to watch.
+    if (highlights.includes(PLAY_BUTTON) || moves.length + highlights.length === 0)
+      return this.play(1);
+    if (ring.includes('back')) return this.command('stepBack');
+
+    const [, part = '', id] = /data-(\w+)(?:="(\w+)")?/.exec(ring) ?? [];
+    const card = { [part]: Number(id) || true } as NonNullable<RunState['selected']>;
+    const opensCard = ['node', 'client', 'message', 'model'].includes(part);
+    if (opensCard && JSON.stringify(card) !== JSON.stringify(selected)) {
+      this.#run.controls.select(card);
+      return this.#frame();
+    }
+
+    const node = nodes.find(({ id }) => selected && 'node' in selected && selected.node === id);
+    const verb = id === 'crash' && node?.status !== 'up' ? 'restart' : id;
+    const move =
+      part === 'fault' && node
+        ? ({ do: verb, node: node.id } as Action)
+        : moves.find(
+            (action) =>
+              (part === 'send') === 'client' in action && !('node' in action && part === 'break'),
+          );
+    return move ? this.command('act', move) : this.play(1);
   }
 
   tryAgain(): Promise<void> {

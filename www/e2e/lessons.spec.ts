@@ -222,6 +222,69 @@ isolatedTest('after a reload, Undo reopens the goal that its action had met', as
   await expect(page.locator('[data-goal="met"]')).toHaveCount(0);
 });
 
+isolatedTest(
+  'a lesson keeps its step and goals in a closed tab and behind another subject, until Start over',
+  async ({ page, context }) => {
+    await openLesson(page, 'commit');
+    await showUntil(page, 2);
+    await command(page, 'Isolate n3');
+    await expect(page.locator('[data-goal="met"]')).toHaveCount(1);
+    const isThere = async (tab: Page): Promise<void> => {
+      await expect(tab.locator('[data-lesson="commit"][data-step="2"]')).toBeVisible();
+      await expect(tab.locator('[data-goal="met"]')).toHaveCount(1);
+      await expect(server(tab, 5)).toHaveAttribute('data-state', 'down');
+    };
+    await reload(page);
+    await isThere(page);
+    await page.close();
+
+    const tab = await context.newPage();
+    await tab.goto('./');
+    await isThere(tab);
+    await command(tab, 'A job queue');
+    await expect(lesson(tab)).toHaveCount(0);
+    await command(tab, 'How many servers can fail?');
+    await isThere(tab);
+
+    await lesson(tab).getByRole('button', { name: 'Start over' }).click();
+    await expect(tab.locator('[data-lesson][data-step="1"]')).toBeVisible();
+    await expect(server(tab, 5)).toHaveAttribute('data-state', 'follower');
+  },
+);
+
+test('a missed goal highlights Try again, and a rebuilt run leads on', async ({ page }) => {
+  const tryAgain = lesson(page).getByRole('button', { name: 'Try again' });
+  await openLesson(page, 'commit');
+  await showUntil(page, 2);
+  await command(page, 'Isolate n3');
+  await goTo(page, 2_000_000);
+  await expect(page.locator('[data-missed]')).toContainText('before your write');
+  await expect(page.locator('.solid:visible')).toHaveText(['Try again']);
+
+  await tryAgain.click();
+  await expect(page.locator('[data-missed]')).toHaveCount(0);
+  await lesson(page).getByRole('button', { name: 'Rebuild the run' }).click();
+  await expect(page.locator('[data-rebuild], [data-rebuilding]')).toHaveCount(0);
+  await showUntil(page, 3);
+});
+
+test("an open card follows the lesson's goal, and leads to no lost one", async ({ page }) => {
+  await openLesson(page, 'leases');
+  await page.locator('[data-client="1"]').click();
+  await page.locator('[data-send].solid').click();
+  await page.locator('[data-paused].solid').click();
+  const operation = page.getByRole('combobox', { name: 'Operation' });
+  await expect(operation.locator('option:checked')).toHaveText('GET');
+
+  await openLesson(page, 'exactly-once');
+  await showUntil(page, 2);
+  await page.locator('[data-client="1"]').click();
+  await page.locator('[data-send].solid').click();
+  await page.locator('[data-paused].solid').click();
+  await expect(page.locator('[data-goal="now"]')).toContainText('drop it');
+  await expect(page.locator('.solid:visible')).toHaveCount(0);
+});
+
 test('on a phone, the logs are shown beside the text while a step is about them', async ({
   page,
 }) => {

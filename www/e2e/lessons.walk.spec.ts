@@ -6,7 +6,7 @@
 import { expect, test } from '@playwright/test';
 import type { Action } from '../src/engine/core';
 import { LESSONS, lessonEntry, TURNS } from '../src/state/lessons/catalogue';
-import { PLAY_BUTTON, playUntil } from '../src/state/lessons/conditions';
+import { playUntil } from '../src/state/lessons/conditions';
 import { isQuestion, type Lesson, type RunState } from '../src/state/lessons/lesson';
 import { Learner } from './learner';
 
@@ -56,6 +56,14 @@ const HABITS: Record<string, Habit> = {
   },
   'by someone who goes back as far as possible': (learner) => learner.seek(0),
   'from a rebuilt run at each goal': (learner) => learner.rebuild(),
+  'by someone who presses what is highlighted': async (learner) => {
+    const { state } = learner;
+    const { goalKey, task } = state;
+    for (let presses = 0; task && state.goalKey === goalKey; presses += 1) {
+      if (presses > 1_000) throw new Error(`${task.says}: ${learner.guide.advice.highlights}`);
+      await learner.pressHighlighted();
+    }
+  },
 };
 
 /** Returns a function that picks from a list, in an order that the seed fixes. */
@@ -236,14 +244,4 @@ test('a result names the servers that the learner has crashed', async () => {
       : learner.showMe());
   expect(learner.state.resultAt(learner.now)).not.toContain('restart');
   expect(crashed.state.resultAt(crashed.now)).toContain('restart n4 and n5');
-});
-
-test('the challenge on leases is met by doing what is highlighted', async () => {
-  const learner = await learnerAt('leases', '5.0');
-  while (learner.state.goalKey === '5.0') {
-    const { missed, highlights = [], moves = [] } = learner.guide.advice;
-    expect(missed).toBeUndefined();
-    if (highlights.includes(PLAY_BUTTON)) await learner.play(1_500);
-    else await learner.command('act', moves[0] as Action);
-  }
 });

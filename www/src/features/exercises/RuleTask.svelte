@@ -7,6 +7,7 @@ import { formatCount } from '../../drawing/format';
 import { getPage } from '../../state/context';
 import type { RuleName } from '../../state/rule-texts';
 import { isSameRule } from '../../state/rules.svelte';
+import Hints from '../../views/Hints.svelte';
 import Outcome from './Outcome.svelte';
 
 let { name }: { name: RuleName } = $props();
@@ -31,6 +32,7 @@ const result = $derived.by(() => {
     {result}
     <button class="link" onclick={() => exercises.writeRule()}>Edit and test</button>
   </Outcome>
+  <Hints />
 </section>
 
 <style>

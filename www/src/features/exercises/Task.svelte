@@ -58,6 +58,19 @@ const areGoalsMet = $derived(areFinal && met === goals.length);
 const lacksBug = $derived(exercise?.rightBug != null && answer.bug !== exercise.rightBug);
 const isSolved = $derived(exercises.rule ? exercises.isRuleRepaired : areGoalsMet && !lacksBug);
 
+/** Whether the task is only to predict, and a prediction is wrong. */
+const isMispredicted = $derived(
+  goals.length === 0 &&
+    (exercise?.file.questions ?? []).some(
+      ({ right }, at) => right !== undefined && answer.predictions?.[at] !== right,
+    ),
+);
+
+async function answerAgain(start: number): Promise<void> {
+  await playback.seek(start);
+  await exercises.answer({ predictions: [] });
+}
+
 function verdict(): string {
   if (!areGoalsMet) return `${met} of ${goals.length} met`;
   return lacksBug ? 'Now name the bug' : 'All goals met';
@@ -202,7 +215,7 @@ async function handIn(event: SubmitEvent): Promise<void> {
     {/if}
   </PanelBody>
   {#if isSolved}
-    <Solved />
+    <Solved isSolved={!isMispredicted} />
   {/if}
   <div class="row next">
     {#if playback.heldAt !== undefined}
@@ -211,6 +224,10 @@ async function handIn(event: SubmitEvent): Promise<void> {
       {#if exercises.rule && goals.length === 0}
         <button class={isSolved ? 'quiet' : 'solid'} onclick={() => exercises.writeRule()}>
           Write the rule
+        </button>
+      {:else if atEnd && isMispredicted && isExercise(exercises.origin)}
+        <button class="quiet" onclick={() => answerAgain(exercise.start)}>
+          Not all were right: answer again
         </button>
       {:else if atEnd}
         <button class="quiet" onclick={() => playback.seek(exercise.start)}>

@@ -26,7 +26,7 @@ const current = $derived(Math.min(lessons.met, goals.length - 1));
 const resultAt = $derived(goals.findLastIndex((goal, at) => at < lessons.met && !isQuestion(goal)));
 
 const facts = $derived(lessons.picture.facts);
-const section = $derived(lessons.goal && !isQuestion(lessons.goal) && lessons.goal.section);
+const { section } = $derived(lessons);
 // Open a server's card on the section that has the goal's button.
 $effect(() => {
   const { selected } = session.shown;

@@ -71,7 +71,7 @@ const reveal = (element: HTMLElement): void => element.scrollIntoView({ block: '
     <div data-hint {@attach reveal}><Prose text={step.hint} /></div>
   {/if}
   {#if lessons.isRebuilding}
-    <p class="soft" role="status">Rebuilding the run…</p>
+    <p class="soft" role="status" data-rebuilding>Rebuilding the run…</p>
   {:else if lessons.offersRebuild && !lessons.stepDone}
     <p class="soft" data-rebuild>
       Still stuck?

@@ -9,6 +9,7 @@ import { getPage } from '../../state/context';
 import { RULES } from '../../state/rule-texts';
 import { isSameRule } from '../../state/rules.svelte';
 import PanelBody from '../../ui/PanelBody.svelte';
+import Hints from '../../views/Hints.svelte';
 import PanelHeader from '../../views/PanelHeader.svelte';
 import Solved from '../../views/Solved.svelte';
 import RuleResult from './RuleResult.svelte';
@@ -141,6 +142,9 @@ function onkeydown(event: KeyboardEvent): void {
   </div>
   {#if test}
     <RuleResult />
+  {/if}
+  {#if exercises.rule === rules.shown}
+    <Hints />
   {/if}
   <table>
     <thead>

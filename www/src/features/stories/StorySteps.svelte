@@ -48,7 +48,7 @@ const learned = $derived.by(() => {
   const text = LEARNED[builtInId ?? ''];
   const hasBug = run === 'whatIf' && session.shown.scenario?.mutants.length;
   return text && hasBug
-    ? `Without this bug, ${text.charAt(0).toLowerCase()}${text.slice(1)}`
+    ? `As the first run has shown, ${text.charAt(0).toLowerCase()}${text.slice(1)}`
     : text;
 });
 /** The short lesson "Your turn" that is offered at the story's end. */

@@ -9,6 +9,8 @@ export interface ExerciseEntry {
   about: string;
   /** The moments at which the run shows the answer to each question, in microseconds. */
   moments?: readonly number[];
+  /** Hints for the rule that it asks for. Each gives away more than the one before. */
+  hints?: readonly string[];
 }
 
 export const EXERCISES: readonly ExerciseEntry[] = [
@@ -37,6 +39,10 @@ export const EXERCISES: readonly ExerciseEntry[] = [
     id: 'repair-the-vote',
     title: 'Repair the vote rule',
     about: 'Write the rule that keeps committed entries.',
+    hints: [
+      "n1's log has five entries, the last from term 1. n2's has three, the last from term 2. The leader of term 2 was elected without n1's last entries, so they were never committed. Which log is newer?",
+      'Compare `candidate_last_term` with `my_last_term` first. The last indexes decide only if those are equal. Join the two cases with `or`, in parentheses.',
+    ],
   },
 ];
 

@@ -84,7 +84,7 @@ export const lesson: Lesson = {
     {
       title: 'One vote per term',
       text: [
-        'Each server votes once per term, and only for a candidate whose log is at least as new as its own. The note below each server shows its vote.',
+        'Each server votes once per term, as its note shows, and only for a log that is at least as new as its own. The log whose last entry has the later term is newer. In the same term, the longer one is.',
       ],
       source: 'Raft paper, sections 5.2 and 5.4.1',
       logs: true,

@@ -1,15 +1,22 @@
 /** Chooses the controls that get a ring while a lesson's goal is open. */
 import type { Action } from '../../engine/core';
+import type { Section } from '../panel-state.svelte';
 import { clientElement, isIsolated, PLAY } from './conditions';
-import type { Goal, GoalContext, Pause } from './lesson';
+import type { FindControl, Goal, GoalContext, Pause } from './lesson';
+
+/** The sections of a server's card that have the controls for these actions. */
+export const SECTIONS: Partial<Record<Action['do'], Section>> = {
+  change_membership: 'members',
+  drift_clock: 'clock',
+  recreate_cluster: 'disk',
+};
 
 /** Returns the CSS selectors of the controls to highlight. */
 export function highlightsOf(goal: Goal, pause: Pause | undefined, run: GoalContext): string[] {
   const moves = movesOf(goal, pause, run);
-  const [move] = moves;
-  const selectors =
-    pause?.move && move ? [targetOf(move, run)] : (goal.highlight ?? []).map((find) => find(run));
-  return selectors.flatMap((selector) => inCard(selector, moves, run) ?? []);
+  const target = pause?.move && moves[0] && targetOf(moves[0]);
+  const controls = target ? [target] : (goal.highlight ?? []);
+  return controls.flatMap((find) => inCard(find(run), moves, run) ?? []);
 }
 
 /** Returns the actions that lead toward the goal from here. */
@@ -19,9 +26,9 @@ export function movesOf(goal: Goal, pause: Pause | undefined, run: GoalContext):
 }
 
 /** Returns the client or the server whose card has the control for an action. */
-function targetOf(action: Action, run: GoalContext): string | undefined {
-  if ('client' in action && action.client) return clientElement(action.client)(run);
-  return 'node' in action ? `[data-node="${action.node}"]` : undefined;
+function targetOf(action: Action): FindControl | undefined {
+  if ('client' in action && action.client) return clientElement(action.client);
+  return 'node' in action ? () => `[data-node="${action.node}"]` : undefined;
 }
 
 /**

@@ -124,8 +124,6 @@ export interface Goal {
   readonly pauses?: readonly Pause[];
   /** Time passes slowly while this holds, so that no frame skips a short moment that follows. */
   readonly slowWhile?: Condition;
-  /** The section that a server's card opens on, because it has the button for this goal. */
-  readonly section?: 'members';
 }
 
 /** What to tell the learner while a condition holds. */

@@ -12,6 +12,7 @@ import type { WorkStore } from '../work-store.svelte';
 import { LESSONS, lessonEntry } from './catalogue';
 import { StepEnding } from './ending.svelte';
 import { Guide } from './guide';
+import { SECTIONS } from './highlights';
 import { storyOfLesson } from './legacy';
 import {
   isQuestion,
@@ -90,6 +91,8 @@ export class Lessons implements StepList {
     this.progress?.over === true && this.step === this.lesson?.steps.at(-1),
   );
   readonly title: string | undefined = $derived(this.lesson && lessonEntry(this.lesson.id)?.name);
+  /** The section of a server's card that has the control for the next move. */
+  readonly section = $derived(this.#moves[0] && SECTIONS[this.#moves[0].do]);
   /** Whether the learner has to find the bug that is on. */
   readonly hidesBug = $derived(this.lesson?.id === 'mistake' && this.progress?.over !== true);
 

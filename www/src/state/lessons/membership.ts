@@ -140,7 +140,6 @@ export const lesson: Lesson = {
             { when: membersChanged, says: 'That is another change. Choose Make a voter, for n4.' },
           ],
           show: [changeVoters((now) => [...now, 4])],
-          section: 'members',
           highlight: [changeElement(server(4), 'voter')],
         },
       ],
@@ -211,7 +210,6 @@ export const lesson: Lesson = {
             },
           ],
           show: [changeVoters((now, run) => now.filter((id) => id !== leaving(run)?.id))],
-          section: 'members',
           highlight: [changeElement(leaving, 'nonMember')],
         },
       ],
@@ -239,7 +237,6 @@ export const lesson: Lesson = {
             },
           ],
           show: [changeVoters((now, run) => now.filter((id) => id !== leader(run)?.id))],
-          section: 'members',
           highlight: [changeElement(leader, 'nonMember')],
         },
         {

@@ -18,6 +18,7 @@ import {
 import type { FindElement, FindServer, Lesson } from './lesson';
 
 const third = server(3);
+const recreate = act((run) => ({ do: 'recreate_cluster', except: [downServer(run)?.id ?? 3] }));
 /**
  * A voter with a new incarnation: it had lost its data, and the entry that restores its vote is
  * committed.
@@ -47,13 +48,20 @@ export const lesson: Lesson = {
           when: all(happened('recreated'), exists(downServer)),
           allows: ['crash', 'restart', 'disk'],
           missed: [{ when: happened('recreated'), says: 'No server was down.' }],
+          pauses: [
+            {
+              when: exists(downServer),
+              says: 'Start a new cluster without that server, in the section Disk of its card',
+              move: recreate,
+            },
+          ],
           show: [
             put(1, 'old', 'life'),
             playUntil(writeAcknowledged),
             onServer(third, 'crash'),
-            act(() => ({ do: 'recreate_cluster', except: [3] })),
+            recreate,
           ],
-          highlight: [serverElement(third)],
+          highlight: [serverElement((run) => downServer(run) ?? third(run))],
         },
         {
           says: 'Restart the server, so that it checks its disk',
