@@ -173,7 +173,11 @@ const act = (action: Action): void => void session.actions.act(action);
     {/if}
   </div>
   <p class="row">
-    <button class="quiet" onclick={() => act({ do: 'recreate_cluster', except: [id] })}>
+    <button
+      class="quiet"
+      data-recreate
+      onclick={() => act({ do: 'recreate_cluster', except: [id] })}
+    >
       New cluster without n{id}
     </button>
   </p>

@@ -3,7 +3,6 @@
  * The panel of the open lesson. While another panel has its place, it is `brief`: only a box above
  * the cluster.
  */
-import RotateCcw from '@lucide/svelte/icons/rotate-ccw';
 import { getPage } from '../../state/context';
 import { findSubject } from '../../state/course/course';
 import { isQuestion } from '../../state/lessons/lesson';
@@ -47,6 +46,10 @@ $effect(() => {
   hintShown = false;
 });
 const isSmall = $derived(phone.current && !tall);
+/** Whether Start over is shown. A small sheet has room for it only when a learner returns. */
+const offersStart = $derived(
+  (at > 0 || lessons.met > 0) && !lessons.isOver && !(isSmall && lessons.isTouched),
+);
 /** Whether a goal's result takes the place of the step's text, for lack of room. */
 const hasOneText = $derived(brief || isSmall);
 const texts = $derived.by(() => {
@@ -67,7 +70,8 @@ const reveal = (element: HTMLElement): void => element.scrollIntoView({ block: '
   />
   {#if lessons.missed}
     <div data-missed {@attach reveal}><Prose text={lessons.missed} /></div>
-  {:else if hintShown && step?.hint && !lessons.stepDone}
+  {/if}
+  {#if hintShown && step?.hint && !lessons.stepDone}
     <div data-hint {@attach reveal}><Prose text={step.hint} /></div>
   {/if}
   {#if lessons.isRebuilding}
@@ -86,19 +90,6 @@ const reveal = (element: HTMLElement): void => element.scrollIntoView({ block: '
   {/if}
 {/snippet}
 
-{#snippet startOver()}
-  {#if at > 0 || lessons.met > 0}
-    <button
-      class="bare"
-      aria-label="Start over"
-      data-tip="Start over"
-      onclick={() => lessons.startOver()}
-    >
-      <RotateCcw />
-    </button>
-  {/if}
-{/snippet}
-
 {#snippet forward()}
   {#if lessons.isOver}
     {#if brief}
@@ -108,19 +99,21 @@ const reveal = (element: HTMLElement): void => element.scrollIntoView({ block: '
     <button class="solid" data-tip="Next (Enter)" onclick={() => lessons.forward()}>Next</button>
   {:else}
     <button
-      class={['push', lessons.missed ? 'solid' : 'quiet']}
+      class={['push help', lessons.missed ? 'solid' : 'quiet']}
       data-try-again
       data-tip="Returns to the moment at which this task began"
       onclick={() => lessons.tryAgain()}
     >
       Try again
     </button>
-    <button class="quiet" aria-pressed={lessons.showing} onclick={() => lessons.show()}>
+    <button class="quiet help" aria-pressed={lessons.showing} onclick={() => lessons.show()}>
       Show me
     </button>
     <!-- Hint stands where Next was, so that a second click does not give the solution away. -->
     {#if step?.hint}
-      <button aria-expanded={hintShown} onclick={() => (hintShown = !hintShown)}>Hint</button>
+      <button class="help" aria-expanded={hintShown} onclick={() => (hintShown = !hintShown)}>
+        Hint
+      </button>
     {/if}
   {/if}
 {/snippet}
@@ -142,7 +135,6 @@ const reveal = (element: HTMLElement): void => element.scrollIntoView({ block: '
       <Steps
         title={lessons.isOver ? 'Well done' : lesson.title}
         onclose={() => lessons.leave()}
-        beside={startOver}
         label="Steps"
         list={lessons}
         {forward}
@@ -152,6 +144,11 @@ const reveal = (element: HTMLElement): void => element.scrollIntoView({ block: '
             {@render task(true)}
             {#if source && !isSmall}
               <span class="soft small">{source}</span>
+            {/if}
+            {#if offersStart}
+              <p class="soft">
+                <button class="link" onclick={() => lessons.startOver()}>Start over</button>
+              </p>
             {/if}
           {/if}
         {/snippet}
@@ -173,6 +170,10 @@ const reveal = (element: HTMLElement): void => element.scrollIntoView({ block: '
   border-radius: 12px;
   background: color-mix(in srgb, var(--ink) 5%, var(--card));
 }
+/* Three of these share a row with Back. */
+.help {
+  padding-inline: 8px;
+}
 .brief {
   position: absolute;
   inset: 16px 16px auto;
@@ -191,7 +192,7 @@ const reveal = (element: HTMLElement): void => element.scrollIntoView({ block: '
 /* The footer's width is the same for all buttons, so that nothing moves when the step is done. */
 footer {
   display: flex;
-  flex: 0 0 260px;
+  flex: 0 0 230px;
   justify-content: end;
   gap: 8px;
 }

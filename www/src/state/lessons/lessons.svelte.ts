@@ -68,7 +68,9 @@ export class Lessons implements StepList {
   savedProgress: SavedProgress = $state.raw(loadProgress());
   /** Whether the first lesson is offered. */
   offered = $state(false);
-  /** Whether the lesson has opened where someone left it. */
+  /** Whether the learner has changed the progress or the run since the lesson has opened. */
+  isTouched = $state(false);
+  /** Whether a link or a reload has opened the lesson, which then keeps the view. */
   isResumed = false;
 
   readonly titles: readonly string[] = $derived(this.lesson?.steps.map(({ title }) => title) ?? []);
@@ -110,8 +112,6 @@ export class Lessons implements StepList {
   #speedBeforeLesson: number | undefined;
   /** The progress and the run with which the lesson has opened, until the learner changes them. */
   #untouched: string | undefined;
-  /** Whether the learner has changed them. */
-  #isTouched = false;
   /** Whether the learner has switched branches since the last update. */
   #switched = false;
   /** Whether the current goal has slowed time down. */
@@ -294,7 +294,7 @@ export class Lessons implements StepList {
     this.#guide = new Guide(state, pageControls(this.#session, state, runs));
     this.lesson = state.lesson;
     this.#untouched = undefined;
-    this.#isTouched = false;
+    this.isTouched = false;
     this.#enterStep();
     return runs;
   }
@@ -546,8 +546,8 @@ export class Lessons implements StepList {
     const { toml, time = 0, step = 0, byHand = [] } = this.#session.kept;
     const now = `${place.at} ${place.met} ${toml}`;
     this.#untouched ??= now;
-    this.#isTouched ||= now !== this.#untouched;
-    if (!this.#isTouched) return;
+    this.isTouched ||= now !== this.#untouched;
+    if (!this.isTouched) return;
 
     const key = { kind: 'lesson', id: lesson.id } as const;
     const value: KeptPlace = { place, run: { toml, time, step, byHand } };

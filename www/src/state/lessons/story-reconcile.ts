@@ -4,6 +4,7 @@ import {
   all,
   downServer,
   exists,
+  firstOf,
   happened,
   leader,
   onServer,
@@ -11,6 +12,7 @@ import {
   playUntil,
   put,
   restart,
+  selected,
   server,
   serverElement,
   writeAcknowledged,
@@ -61,7 +63,12 @@ export const lesson: Lesson = {
             onServer(third, 'crash'),
             recreate,
           ],
-          highlight: [serverElement((run) => downServer(run) ?? third(run))],
+          highlight: [
+            firstOf(
+              [[selected(downServer), () => '[data-recreate]']],
+              serverElement((run) => downServer(run) ?? third(run)),
+            ),
+          ],
         },
         {
           says: 'Restart the server, so that it checks its disk',
@@ -76,9 +83,9 @@ export const lesson: Lesson = {
           highlight: [(run) => serverElement(downServer)(run) ?? PLAY(run)],
         },
         {
-          says: 'Go through its steps until it can vote again',
+          says: 'Play until it can vote again, or choose Show the steps',
           when: exists(renewedVoter),
-          highlight: [NEXT],
+          highlight: [NEXT, PLAY],
         },
       ],
       hint: 'Write a key first, so that n3 has data. "New cluster without n3" is in n3\'s Disk section.',
