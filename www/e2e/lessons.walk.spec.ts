@@ -223,6 +223,19 @@ for (const [id, goalKey, actions, says] of MISSES) {
   });
 }
 
+test('Show me and Try again rebuild a run in which the goal was lost when it was set', async () => {
+  for (const way of ['showMe', 'tryAgain'] as const) {
+    // With a follower isolated too, the other two can't elect the leader that the next goal needs.
+    const learner = await learnerAt('story-crash', '0.0');
+    await learner.command('act', { do: 'isolate', node: 2 });
+    await learner.command('act', { do: 'crash', node: 1 });
+    if (way === 'tryAgain') await learner.play(1_000_000);
+    await learner[way]();
+    expect(learner.rebuilds).toBe(1);
+    expect(learner.now.cuts).toEqual([]);
+  }
+});
+
 test('a goal is not met by another value, nor by seeing an earlier one again', async () => {
   const partitions = await learnerAt('partitions', '0.0');
   await partitions.command('act', { do: 'put', client: 1, key: 'color', value: 'green' });

@@ -128,7 +128,7 @@ export const lesson: Lesson = {
             'The rings have run down a little, and the heartbeats are on their way. They also say which entries are committed.',
           when: halfway('heartbeat'),
           slowWhile: inFlight('heartbeat'),
-          highlight: [messageElement('heartbeat')],
+          highlight: [messageElement('heartbeat'), PLAY],
         },
       ],
       hint: 'Watch the rings. They fill up whenever a heartbeat arrives.',

@@ -62,7 +62,7 @@ export class Guide {
   #furthest: Checkpoint | undefined;
   /** The checkpoint that the learner has returned to. */
   #tried: Checkpoint | undefined;
-  /** A checkpoint at which its goal is already missed. */
+  /** A checkpoint whose goal is missed there already, or by merely playing as it asks. */
   #hopeless: Checkpoint | undefined;
   /** The checkpoint that the last rebuild has made. */
   #rebuilt: Checkpoint | undefined;
@@ -133,7 +133,7 @@ export class Guide {
     this.#actions = [];
   }
 
-  /** Checks the goals against the moment shown, and advances the demo. Returns whether one is met. */
+  /** Checks the goals at the moment shown, and advances the demo. Returns whether one is met. */
   update(run: RunState): boolean {
     const { state } = this;
     if (this.isRebuilding) return false;
@@ -151,8 +151,10 @@ export class Guide {
 
     const context = state.contextOf(run);
     this.advice = this.#adviceAt(context);
-    const isAtStart = run.step === this.start?.step && context.added.length === 0;
-    if (isAtStart && this.advice.missed !== undefined) this.#hopeless = this.start;
+    const hadNoChoice = run.step === this.start?.step || state.task?.show === undefined;
+    const isHopeless =
+      this.advice.missed !== undefined && hadNoChoice && context.added.length === 0;
+    if (isHopeless) this.#hopeless = this.start;
     this.#advanceDemo(context);
     return isMet;
   }
@@ -236,7 +238,7 @@ export class Guide {
     }
   }
 
-  /** Returns to where the current goal was set. If it was already missed there, rebuilds the run. */
+  /** Returns to where the current goal was set. If that is hopeless, rebuilds the run. */
   tryAgain(): void {
     this.#demo = undefined;
     this.#tried = this.start;

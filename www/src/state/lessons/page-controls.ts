@@ -3,7 +3,7 @@ import { Engine } from '../../engine/engine';
 import { errorText } from '../../engine/error-text';
 import type { Session } from '../session/session.svelte';
 import type { Guide, GuideControls } from './guide';
-import { openingOf } from './lesson';
+import { openingOf, speedOf } from './lesson';
 import { type LessonRuns, scenarioText } from './lesson-runs';
 import type { LessonState } from './lesson-state';
 
@@ -45,6 +45,9 @@ export function pageControls(
 async function rebuildOffscreen(session: Session, state: LessonState): Promise<Guide | undefined> {
   const { lesson, progress } = state;
   stopPlaying(session);
+  // At a higher speed, a frame can skip the moment that the goal waits for.
+  session.playback.speed = speedOf(state.step);
+
   const engine = new Engine(() => undefined);
   try {
     const { rebuild } = await import('./rebuild');

@@ -49,6 +49,14 @@ export const lesson: Lesson = {
           allows: ['network', 'crash', 'restart', 'server', 'other'],
           missed: [
             {
+              when: all(
+                writeAcknowledged,
+                not(writeReplaced),
+                exists(isolatedServer, (node) => node.last > node.commit),
+              ),
+              says: "The isolated server's entry only opens a session, as a client's first command does. Send your write in the tab Request.",
+            },
+            {
               when: all(writeAcknowledged, not(writeReplaced)),
               says: 'The write has its OK, but none of its entries has to go. Isolate the leader, and send the write before you play.',
             },
