@@ -61,6 +61,7 @@ isolatedTest('drafts survive, and Home leads back to each in its run', async ({ 
 
   await continueFromHome(next, 'Homework 1');
   await expect(next).toHaveURL(/scenario=leader-crash/);
+  for (const name of ['Discard draft', 'Restore draft']) await button(next, name).click();
   await expect(next.getByRole('combobox', { name: 'Correct answer' })).toHaveValue('n3 wins');
   await button(next, 'Discard draft').click();
 

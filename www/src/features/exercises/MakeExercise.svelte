@@ -239,14 +239,17 @@ async function submit(event: SubmitEvent): Promise<void> {
           A link can't keep a secret: a determined student can read a hidden bug in it, or watch the
           run before predicting.
         </p>
-        {#if !draft.isEmpty}
-          <div class="row">
-            <span class="soft small grow">Your draft stays in this browser.</span>
+        <div class="row">
+          {#if !draft.isEmpty}
             <button type="button" class="quiet" onclick={() => draft.discard()}>
               Discard draft
             </button>
-          </div>
-        {/if}
+          {:else if draft.discarded}
+            <button type="button" class="quiet" onclick={() => draft.restore()}>
+              Restore draft
+            </button>
+          {/if}
+        </div>
       </section>
     </form>
   {/if}

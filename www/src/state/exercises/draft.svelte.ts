@@ -34,6 +34,8 @@ const emptyForm = (): Form => parseForm({});
 export class Draft {
   form: Form = $state(emptyForm());
   readonly isEmpty: boolean = $derived(JSON.stringify(this.form) === JSON.stringify(emptyForm()));
+  /** The form that was discarded last, so that a careless click can be taken back. */
+  discarded: Form | undefined = $state.raw();
 
   constructor(
     session: Session,
@@ -55,7 +57,12 @@ export class Draft {
   }
 
   discard(): void {
+    this.discarded = $state.snapshot(this.form);
     this.form = emptyForm();
+  }
+
+  restore(): void {
+    this.form = this.discarded ?? this.form;
   }
 }
 
