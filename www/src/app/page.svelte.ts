@@ -69,7 +69,7 @@ export class Page {
   readonly session = new Session();
   readonly inputs = new InputQueue(this.session);
   readonly commands = commandTable(this.session);
-  readonly lessons = new Lessons(this.session);
+  readonly lessons = new Lessons(this.session, this.work);
   readonly panel = new Panel(this.session);
   readonly views: Views = new Views(this.session.shown, () =>
     // A lesson in such a scenario's run speaks of the ring.
@@ -133,7 +133,13 @@ export class Page {
   readonly tool = new FaultTool(this.session);
   readonly zoom = new Zoom(this.session);
   readonly focus: Focus = new Focus(this.session, () => this.lessons.hidesBug);
-  readonly figure = new Figure(this.session, this.panel, this.focus, this.story);
+  readonly figure: Figure = new Figure(
+    this.session,
+    this.panel,
+    this.focus,
+    this.story,
+    () => this.isTeaching,
+  );
   readonly source = new RuleSource(this.session, this.panel, this.focus);
   readonly diagram = new SequenceDiagram(this.session);
   readonly prompt = new Prompt(this.session, this.walkthroughs, this.story);
