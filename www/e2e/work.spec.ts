@@ -75,6 +75,31 @@ isolatedTest('drafts survive, and Home leads back to each in its run', async ({ 
   await accessible(next);
 });
 
+isolatedTest(
+  'a lesson goes on at its step after a closed tab, and another subject',
+  async ({ page }) => {
+    const secondStep = '[data-lesson="election"][data-step="2"]';
+    await open(page, '?scenario=leader-crash');
+    await command(page, 'Crash n2');
+    await command(page, 'Electing a leader');
+    await button(page, 'Show me').click();
+    await button(page, 'Next').click();
+    await expect(page.locator(secondStep)).toBeVisible();
+    await reload(page);
+    await expect(page.locator(secondStep)).toBeVisible();
+
+    const next = await returnLater(page);
+    await expect(next.locator(secondStep)).toBeVisible();
+    await expect(next).toHaveURL(/\?lesson=election$/);
+
+    await openHome(next);
+    await next.getByRole('region', { name: 'Your recent runs' }).getByRole('button').click();
+    await expect(title(next)).toHaveText('Leader crash');
+    await continueFromHome(next, 'Electing a leader Step 2');
+    await expect(next.locator(secondStep)).toBeVisible();
+  },
+);
+
 isolatedTest('two tabs keep their own drafts, and neither deletes the other', async ({ page }) => {
   const other = await page.context().newPage();
   for (const [tab, text] of [

@@ -122,8 +122,7 @@ function onkeydown(event: KeyboardEvent): void {
       aria-invalid={error !== undefined}
       aria-describedby="rule-help"
       bind:this={field}
-      value={text}
-      oninput={(event) => rules.type(event.currentTarget.value)}
+      bind:value={() => text, (typed) => rules.type(typed)}
       {onkeydown}
     ></textarea>
     <div id="rule-help" class="small">

@@ -1,6 +1,7 @@
 /**
  * Where a learner is in a lesson, as links hold it. Old links stay valid: fields may only be added.
  */
+import { parseCount, parseList, parseObject, parseRecord, parseString } from '../parse';
 import type { Answer } from './lesson-state';
 
 export interface Moment {
@@ -96,21 +97,6 @@ function withAddedStep(place: LessonPlace): LessonPlace {
   };
 }
 
-function parseObject(value: unknown): Record<string, unknown> {
-  if (typeof value !== 'object' || value === null) throw new TypeError('not an object');
-  return { ...value };
-}
-
-function parseCount(value: unknown): number {
-  if (typeof value === 'number' && Number.isSafeInteger(value) && value >= 0) return value;
-  throw new TypeError('not a whole number');
-}
-
-function parseString(value: unknown): string {
-  if (typeof value !== 'string') throw new TypeError('not a text');
-  return value;
-}
-
 function parseMoment(value: unknown): Moment {
   const { time, step } = parseObject(value);
   return { time: parseCount(time), step: parseCount(step) };
@@ -134,9 +120,3 @@ function parseDoneGoal(value: unknown): DoneGoal {
     actions: parseList(actions, parseString),
   };
 }
-
-const parseList = <T>(value: unknown, parse: (one: unknown) => T): T[] =>
-  Object.values(parseObject(value)).map(parse);
-
-const parseRecord = <T>(value: unknown, parse: (one: unknown) => T): Record<string, T> =>
-  Object.fromEntries(Object.entries(parseObject(value)).map(([key, entry]) => [key, parse(entry)]));
