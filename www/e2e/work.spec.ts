@@ -61,6 +61,7 @@ isolatedTest('drafts survive, and Home leads back to each in its run', async ({ 
 
   await continueFromHome(next, 'Homework 1');
   await expect(next).toHaveURL(/scenario=leader-crash/);
+  for (const name of ['Discard draft', 'Restore draft']) await button(next, name).click();
   await expect(next.getByRole('combobox', { name: 'Correct answer' })).toHaveValue('n3 wins');
   await button(next, 'Discard draft').click();
 
@@ -73,6 +74,31 @@ isolatedTest('drafts survive, and Home leads back to each in its run', async ({ 
   await expect(inProgress(next).getByRole('button')).toHaveText([/Your vote rule/]);
   await accessible(next);
 });
+
+isolatedTest(
+  'a lesson goes on at its step after a closed tab, and another subject',
+  async ({ page }) => {
+    const secondStep = '[data-lesson="election"][data-step="2"]';
+    await open(page, '?scenario=leader-crash');
+    await command(page, 'Crash n2');
+    await command(page, 'Electing a leader');
+    await button(page, 'Show me').click();
+    await button(page, 'Next').click();
+    await expect(page.locator(secondStep)).toBeVisible();
+    await reload(page);
+    await expect(page.locator(secondStep)).toBeVisible();
+
+    const next = await returnLater(page);
+    await expect(next.locator(secondStep)).toBeVisible();
+    await expect(next).toHaveURL(/\?lesson=election$/);
+
+    await openHome(next);
+    await next.getByRole('region', { name: 'Your recent runs' }).getByRole('button').click();
+    await expect(title(next)).toHaveText('Leader crash');
+    await continueFromHome(next, 'Electing a leader Step 2');
+    await expect(next.locator(secondStep)).toBeVisible();
+  },
+);
 
 isolatedTest('two tabs keep their own drafts, and neither deletes the other', async ({ page }) => {
   const other = await page.context().newPage();
