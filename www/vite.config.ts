@@ -6,6 +6,7 @@ import { svelte } from '@sveltejs/vite-plugin-svelte';
 import { defineConfig } from 'vite';
 import { REPOSITORY, SITE_DIR } from './manual/address.ts';
 import { site, WORKER_ENTRY, withoutPolicy } from './offline/site.ts';
+import { inEm } from './src/ui/media-query.ts';
 
 export default defineConfig({
   // A missing file is an error, not the page.
@@ -13,6 +14,20 @@ export default defineConfig({
   // The site works from any folder of any static file server.
   base: './',
   plugins: [svelte(), withoutPolicy(), site()],
+  css: {
+    postcss: {
+      plugins: [
+        {
+          postcssPlugin: 'media-queries-in-em',
+          Once(sheet) {
+            sheet.walkAtRules('media', (rule) => {
+              rule.params = inEm(rule.params);
+            });
+          },
+        },
+      ],
+    },
+  },
   define: {
     CORE_SIZE: statSync(new URL('src/wasm/flotilla_web_bg.wasm', import.meta.url)).size,
     REPOSITORY: JSON.stringify(REPOSITORY),

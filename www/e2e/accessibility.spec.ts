@@ -13,9 +13,12 @@ import {
   isolatedTest,
   open,
   panel,
+  play,
   stepUntil,
   test,
+  time,
 } from './cluster';
+import { boxOf } from './position';
 
 interface State {
   what: string;
@@ -150,6 +153,34 @@ test.describe('with fingers', () => {
   isolatedTest('no target is smaller than 44 px', async ({ page }) => {
     await sizes(page, 44);
   });
+});
+
+isolatedTest(
+  "the page follows the browser's font size, and so does the pointer",
+  async ({ page }) => {
+    const browser = await page.context().newCDPSession(page);
+    await browser.send('Page.setFontSizes', { fontSizes: { standard: 32 } });
+    await open(page);
+    // The layout is that of a window of half the size, which has no room for Share.
+    await expect(page.getByRole('button', { name: 'Share' })).toBeHidden();
+    await expect.poll(async () => (await boxOf(play(page, 'Play'))).height).toBeGreaterThan(80);
+    await fits(page);
+
+    const timeline = page.getByRole('slider', { name: 'Timeline' });
+    await page.locator('[data-rail]').click();
+    const share = (await time(page)) / Number(await timeline.getAttribute('max'));
+    expect(share).toBeCloseTo(0.5, 1);
+  },
+);
+
+isolatedTest('a contrast theme draws the timeline and the main button', async ({ page }) => {
+  await page.emulateMedia({ forcedColors: 'active' });
+  await open(page, '?scenario=story-write');
+  const fillOf = (selector: string): Promise<string> =>
+    page.locator(selector).evaluate((element) => getComputedStyle(element).backgroundColor);
+  const ground = await fillOf('body');
+  for (const selector of ['.rail .all', '.rail .done', '.rail .knob', 'button.solid.forward'])
+    expect(await fillOf(selector), selector).not.toBe(ground);
 });
 
 test('the theme can be chosen and is remembered', async ({ page }) => {

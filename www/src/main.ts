@@ -18,8 +18,8 @@
  *
  * - State belongs in the stores of `Page`, and not in a module, because tests show the playground
  *   many times without loading it again.
- * - Code that measures the pointer or an element uses `ui/scale.svelte.ts`, because Present scales
- *   the whole page.
+ * - Code that measures the pointer or an element uses `ui/scale.svelte.ts`, because Present and the
+ *   browser's font size scale the whole page.
  * - A sentence stays in one text or in inline elements, because a browser translates the parts
  *   around a button one by one. An element that holds only a key, a value, a command or a reply
  *   gets `translate="no"`.

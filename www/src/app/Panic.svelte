@@ -38,7 +38,7 @@ function startOver(): void {
 
 <style>
 pre {
-  max-height: 40vh;
+  max-height: 40cqh;
   overflow: auto;
 }
 </style>

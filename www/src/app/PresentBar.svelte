@@ -61,16 +61,8 @@ onMount(() => {
 </header>
 
 <style>
-/* Everything grows together, so the parts of the page need no second layout. */
 :global([data-presenting] #page) {
   grid-template-rows: 40px minmax(0, 1fr) auto;
-  width: calc(100% / var(--scale));
-  height: calc(100% / var(--scale));
-  transform: scale(var(--scale));
-  transform-origin: 0 0;
-}
-:global([data-presenting] body) {
-  overflow: hidden;
 }
 :global([data-presenting] #page .caption > p) {
   font-size: 21px;

@@ -16,8 +16,7 @@ export class Presenting {
         (innerWidth.current ?? 0) / LAYOUT.width,
         (innerHeight.current ?? 0) / LAYOUT.height,
       );
-      scale.by = this.isOn ? Math.max(1, fittingScale) : 1;
-      document.documentElement.style.setProperty('--scale', String(scale.by));
+      scale.ofPresent = this.isOn ? fittingScale : 0;
       document.documentElement.toggleAttribute('data-presenting', this.isOn);
     });
     // Stop presenting when Share opens, because its pictures need the playground at its usual size.

@@ -1,11 +1,38 @@
 /**
- * Converts window coordinates to layout ones. While presenting, the page is laid out small and
- * drawn larger.
+ * Scales the page, and converts window coordinates to layout ones. With a larger font in the
+ * browser's settings, and while presenting, the page is laid out small and drawn larger. So the
+ * texts in its drawings grow like all others, and keep their room.
  */
 import type { Point } from '../drawing/geometry';
+import { USUAL_FONT_SIZE } from './media-query';
 
-/** Pixels of the window for one pixel of the layout. */
-export const scale = $state({ by: 1 });
+class Scale {
+  /** The browser's font size, as a multiple of the usual one. */
+  ofFont = $state(1);
+  /** The scale that Present needs, or 0 while it is off. */
+  ofPresent = $state(0);
+  /** Pixels of the window for one pixel of the layout. */
+  readonly by = $derived(Math.max(this.ofFont, this.ofPresent));
+}
+export const scale = new Scale();
+
+/** Applies the scale to the document, and follows the browser's font size. Call it once. */
+export function followScale(): void {
+  // A width is measured, because a minimum font size changes the font but not the media queries.
+  const ruler = document.createElement('div');
+  ruler.style.cssText = 'position: fixed; width: 1rem';
+  document.body.append(ruler);
+  new ResizeObserver(() => {
+    scale.ofFont = ruler.clientWidth / USUAL_FONT_SIZE || 1;
+  }).observe(ruler);
+
+  $effect.root(() => {
+    $effect(() => {
+      document.documentElement.style.setProperty('--scale', String(scale.by));
+      document.documentElement.toggleAttribute('data-scaled', scale.by !== 1);
+    });
+  });
+}
 
 /** Returns where the pointer is within an element, in pixels of the layout. */
 export function pointIn(element: Element | undefined, event: MouseEvent): Point {
@@ -16,12 +43,16 @@ export function pointIn(element: Element | undefined, event: MouseEvent): Point 
   return { x: (event.clientX - x) / by, y: (event.clientY - y) / by };
 }
 
-/** Returns where an element is on the page, in pixels of the layout. */
-export function boxOf(element: Element | null | undefined): DOMRect | undefined {
-  const box = element?.getBoundingClientRect();
+/** Returns where an element or a range of text is on the page, in pixels of the layout. */
+export function layoutBox(part: Element | Range): DOMRect {
+  const box = part.getBoundingClientRect();
   const { by } = scale;
-  return box && new DOMRect(box.x / by, box.y / by, box.width / by, box.height / by);
+  return new DOMRect(box.x / by, box.y / by, box.width / by, box.height / by);
 }
+
+/** Like `layoutBox`, for an element that may be missing. */
+export const boxOf = (element: Element | null | undefined): DOMRect | undefined =>
+  element ? layoutBox(element) : undefined;
 
 /** Pixels of the screen for one pixel of the layout. */
 export const canvasRatio = (): number => (devicePixelRatio || 1) * scale.by;

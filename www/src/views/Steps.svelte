@@ -6,9 +6,9 @@
 import Check from '@lucide/svelte/icons/check';
 import type { Snippet } from 'svelte';
 import { on } from 'svelte/events';
-import { MediaQuery } from 'svelte/reactivity';
 import type { StepList } from '../state/walkthrough/steps';
 import PanelBody from '../ui/PanelBody.svelte';
+import { sizeQuery } from '../ui/phone';
 import Quoting from '../ui/Quoting.svelte';
 import PanelHeader from './PanelHeader.svelte';
 import StepProgress from './StepProgress.svelte';
@@ -53,7 +53,7 @@ const titles = $derived.by(() => {
 });
 
 /** A window with room for the list of all steps around the current one. */
-const tall = new MediaQuery('(min-width: 700px) and (min-height: 800px)');
+const tall = sizeQuery('(min-width: 700px) and (min-height: 800px)');
 let showsAll = $derived(tall.current);
 
 /** Goes to a step of the list, which then closes unless the window has room for it. */

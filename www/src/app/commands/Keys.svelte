@@ -101,8 +101,8 @@ const keys = [
   z-index: 19;
   display: grid;
   gap: 16px;
-  width: min(760px, calc(100vw - 16px));
-  max-height: calc(100dvh - 32px);
+  width: min(760px, calc(100cqw - 16px));
+  max-height: calc(100cqh - 32px);
   padding: 20px 24px 24px;
   overflow: auto;
   translate: -50% -50%;

@@ -136,14 +136,14 @@ function close(): void {
 :global(.menu) {
   z-index: 20;
   min-width: 216px;
-  max-width: min(376px, calc(100vw - 24px));
-  max-height: var(--bits-dropdown-menu-content-available-height, 90vh);
+  max-width: min(376px, calc(100cqw - 24px));
+  max-height: var(--bits-dropdown-menu-content-available-height, 90cqh);
   padding: 8px;
   overflow: auto;
   outline: none;
 }
 :global(.menu.columns) {
-  max-width: calc(100vw - 24px);
+  max-width: calc(100cqw - 24px);
   columns: 2;
   column-gap: 8px;
 }
@@ -228,7 +228,7 @@ function close(): void {
   }
   :global(.menu.floats) {
     max-width: none;
-    max-height: 80vh;
+    max-height: 80cqh;
     padding: 12px 8px;
     border-radius: 20px 20px 0 0;
   }

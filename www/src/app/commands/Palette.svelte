@@ -125,7 +125,7 @@ function initField(field: HTMLInputElement): void {
   top: 56px;
   left: 50%;
   z-index: 19;
-  width: min(580px, calc(100vw - 16px));
+  width: min(580px, calc(100cqw - 16px));
   padding: 8px;
   translate: -50%;
   outline: none;
@@ -147,7 +147,7 @@ input {
   outline: none;
 }
 .results {
-  max-height: min(60vh, 400px);
+  max-height: min(60cqh, 400px);
   overflow-y: auto;
   padding-top: 8px;
 }

@@ -3,17 +3,17 @@
  * The panel Start from custom logs: the field for a table of logs, and what Raft's rules say about
  * that table.
  */
-import { MediaQuery } from 'svelte/reactivity';
 import { getPage } from '../../state/context';
 import { EXAMPLES } from '../../state/example-logs';
 import PanelBody from '../../ui/PanelBody.svelte';
+import { sizeQuery } from '../../ui/phone';
 import PanelHeader from '../../views/PanelHeader.svelte';
 
 const page = getPage();
 const { customLogs } = page;
 const answers = $derived(customLogs.answers);
 const id = $props.id();
-const narrow = new MediaQuery('(max-width: 1099px), (max-height: 499px)');
+const narrow = sizeQuery('(max-width: 1099px), (max-height: 499px)');
 let showsHow = $state(false);
 
 const examples = EXAMPLES.map(({ name, text }) => ({ name, run: () => customLogs.type(text) }));

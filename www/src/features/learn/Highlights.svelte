@@ -47,7 +47,7 @@ function measure(): Box[] {
     const box = boxOf(drawn ?? element);
     const elementMargin = element?.matches('[data-log]') ? ROW_MARGIN : MARGIN;
     const margin = drawn ? 0 : elementMargin;
-    const room = boxOf(body) ?? { top: 0, bottom: innerHeight };
+    const room = boxOf(body) ?? { top: 0, bottom: Infinity };
     if (box === undefined || box.width === 0 || box.bottom < room.top || box.top > room.bottom)
       return [];
 

@@ -152,7 +152,7 @@ header,
 }
 h2 {
   flex: auto;
-  font-size: clamp(24px, 4vw, 30px);
+  font-size: clamp(24px, 4cqw, 30px);
   letter-spacing: -0.025em;
 }
 header {

@@ -4,7 +4,6 @@
  * that lead on.
  */
 import { untrack } from 'svelte';
-import { MediaQuery } from 'svelte/reactivity';
 import { getPage } from '../../state/context';
 import { findSubject } from '../../state/course/course';
 import { LEARNED } from '../../state/course/words';
@@ -12,7 +11,7 @@ import { TURNS } from '../../state/lessons/catalogue';
 import { copy } from '../../state/share/files';
 import { stepsReport } from '../../state/share/reports';
 import { STORY } from '../../state/walkthrough/transition';
-import { flat, phone } from '../../ui/phone';
+import { flat, phone, sizeQuery } from '../../ui/phone';
 import CopyMarkdown from '../../views/CopyMarkdown.svelte';
 import Ending from '../../views/Ending.svelte';
 import PanelEvidence from '../../views/PanelEvidence.svelte';
@@ -62,7 +61,7 @@ const offersCopy = $derived(
   story.isOver && !isSmall && !walkthroughs.isOnTour && !page.presenting.isOn,
 );
 /** A window without room for both a card of evidence and the ending. Why? still has the card. */
-const short = new MediaQuery('max-height: 859px');
+const short = sizeQuery('max-height: 859px');
 /** A recovery from a snapshot can be shown with or without the bug of trusting it unchecked. */
 const offersSnapshotWhatIf = $derived(recovery.view?.trusted != null && !walkthroughs.isOnTour);
 

@@ -4,6 +4,7 @@
  * because the page's style sheets don't apply within an image.
  */
 import { wrapTo } from '../../drawing/fit-text';
+import { boxOf, layoutBox } from '../../ui/scale.svelte';
 
 /** Styles that are also SVG attributes. An opacity comes before the color that scales it. */
 const STYLES = [
@@ -90,7 +91,7 @@ function svgText(element: SVGSVGElement, margin: number): string {
 }
 
 async function paintDrawing(ctx: CanvasRenderingContext2D, element: SVGSVGElement): Promise<void> {
-  const { left, top, width, height } = element.getBoundingClientRect();
+  const { left, top, width, height } = layoutBox(element);
   if (width === 0 || height === 0) return;
   const isClipped =
     element.hasAttribute('viewBox') || getComputedStyle(element).overflow === 'hidden';
@@ -137,7 +138,7 @@ function paintText(ctx: CanvasRenderingContext2D, node: Text): void {
   for (const { 0: word, index } of node.data.matchAll(/[^\s-]+-?|-/g)) {
     range.setStart(node, index);
     range.setEnd(node, index + word.length);
-    const { left, top, width } = range.getBoundingClientRect();
+    const { left, top, width } = layoutBox(range);
     ctx.fillText(word, left, top + ctx.measureText(word).fontBoundingBoxAscent, width);
   }
 }
@@ -154,7 +155,7 @@ async function paint(ctx: CanvasRenderingContext2D, element: Element): Promise<v
   const isShown = style.display === 'contents' || element.checkVisibility();
   if (!isShown || style.visibility === 'hidden' || element.matches(LEFT_OUT)) return;
 
-  const box = element.getBoundingClientRect();
+  const box = layoutBox(element);
   ctx.save();
   ctx.globalAlpha *= Number(style.opacity);
   if (element instanceof HTMLCanvasElement) {
@@ -184,11 +185,9 @@ async function paint(ctx: CanvasRenderingContext2D, element: Element): Promise<v
 
 /** Returns the stage without what a sheet covers of it, and with the log strip below it. */
 function areaOf(stage: Element, strip: Element | null): DOMRect {
-  const { x, y, width, bottom } = stage.getBoundingClientRect();
+  const { x, y, width, bottom } = layoutBox(stage);
   const sheet = stage.matches('.sheets') ? stage.querySelector('[data-panel]') : null;
-  const end = strip
-    ? strip.getBoundingClientRect().bottom + MARGIN / 2
-    : (sheet?.getBoundingClientRect().top ?? bottom);
+  const end = strip ? layoutBox(strip).bottom + MARGIN / 2 : (boxOf(sheet)?.top ?? bottom);
   return new DOMRect(x - MARGIN / 2, y, width + MARGIN, end - y);
 }
 

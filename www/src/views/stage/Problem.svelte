@@ -28,7 +28,7 @@ strong {
   color: var(--bad);
 }
 pre {
-  max-height: 30vh;
+  max-height: 30cqh;
   margin: 4px 0 8px;
   overflow: auto;
 }

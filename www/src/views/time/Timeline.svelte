@@ -10,6 +10,7 @@ import type { Span } from '../../drawing/time-axis';
 import type { ActionView, Marker } from '../../engine/core';
 import { getPage } from '../../state/context';
 import { ACTION_WAITS } from '../../state/session/actions.svelte';
+import { pointIn } from '../../ui/scale.svelte';
 
 const page = getPage();
 const { session, zoom, views, diagram, incidents } = page;
@@ -194,15 +195,13 @@ let tip: { at: number; text: string } | undefined = $state.raw();
 
 const timeAt = (at: number): number =>
   Math.round(zoom.span.from + (Math.min(Math.max(at, 0), width) / Math.max(1, width)) * length);
-const pointerX = (event: PointerEvent): number =>
-  event.clientX - (zoom.timeline?.getBoundingClientRect().left ?? 0);
+const pointerX = (event: PointerEvent): number => pointIn(zoom.timeline, event).x;
 const pixelAt = (time: number): number => share(time) * width;
 const halfWidth = ({ name }: Mark): number => (name.length * LETTER_WIDTH) / 2;
 /** Returns the marks at the pointer, or whose names are there, the nearest first. */
 function marksAt(event: PointerEvent, reach = MARK_HIT_DISTANCE): Mark[] {
   const at = pointerX(event);
-  const rail = zoom.timeline?.getBoundingClientRect();
-  const onNames = event.clientY < (rail?.top ?? 0) + NAME_HEIGHT;
+  const onNames = pointIn(zoom.timeline, event).y < NAME_HEIGHT;
   const distance = (mark: Mark): number => {
     const moved = names.get(mark);
     const named = onNames && moved !== undefined;
@@ -576,6 +575,16 @@ i {
   font-size: 12px;
   white-space: nowrap;
   pointer-events: none;
+}
+@media (forced-colors: active) {
+  i {
+    background: var(--wire);
+  }
+  .all {
+    height: 2px;
+    margin-top: 1px;
+    opacity: 1;
+  }
 }
 @media (max-width: 699px) {
   .timeline {
