@@ -12,6 +12,7 @@ import {
   open,
   openHome,
   panel,
+  reload,
   SMALL,
   settled,
   test,
@@ -116,7 +117,10 @@ test('the answer is hidden until its step, and closing the ending turns the bug 
   await press(page, CRASH);
   await press(page, 'Next');
   await press(page, 'Next');
+  await reload(page);
   await expect(stepTitle(page)).toHaveText('n3 wants to lead');
+  const progress = await page.evaluate(() => localStorage.getItem('flotilla.lessons'));
+  expect(JSON.parse(progress ?? '{}').done).toEqual(['story-write']);
   await expect(page.locator('.later h3')).toHaveText(['Step 4', 'Step 5', 'Step 6', 'Step 7']);
   await press(page, 'Yes: n3 asked first');
   await expect(page.locator('[data-answer]')).toContainText(

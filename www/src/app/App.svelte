@@ -5,7 +5,6 @@
  * sheet over the stage's bottom.
  */
 import { type Component, untrack } from 'svelte';
-import { MediaQuery } from 'svelte/reactivity';
 import { compiledCore } from '../engine/download';
 import { errorText } from '../engine/error-text';
 import FirstCard from '../features/learn/FirstCard.svelte';
@@ -20,7 +19,7 @@ import { tickWhile } from '../state/session/frames.svelte';
 import { isReloaded } from '../state/share/autosave.svelte';
 import { liveToken } from '../state/share/recordings';
 import { FIRST_SCREEN } from '../state/share/source-scenario';
-import { flat, phone } from '../ui/phone';
+import { flat, phone, sizeQuery } from '../ui/phone';
 import EntryFlights from '../views/EntryFlights.svelte';
 import LogsView from '../views/logs/LogsView.svelte';
 import Caption from '../views/stage/Caption.svelte';
@@ -56,10 +55,10 @@ Object.assign(globalThis, {
     page.commands.all.map(({ id, run, isDisabled }) => [id, () => isDisabled?.(page) || run(page)]),
   ),
 });
-const medium = new MediaQuery('max-width: 1099px');
-const low = new MediaQuery('max-height: 719px');
+const medium = sizeQuery('max-width: 1099px');
+const low = sizeQuery('max-height: 719px');
 /** Whether lessons and panels lie at the bottom, below the cluster, instead of beside it. */
-const sheets = new MediaQuery(
+const sheets = sizeQuery(
   '(max-width: 699px) and (min-height: 500px), (max-width: 999px) and (orientation: portrait)',
 );
 
@@ -130,10 +129,8 @@ const brief = $derived(inLesson && isPanelOpen);
 const CAPTION_HEIGHT = 60;
 /** The distance of the caption, and of a notice in its place, from the stage's top. */
 const TOP_MARGIN = { caption: 12, toast: 4 };
-/** The height that the cluster needs on a phone. The caption gets only what is left beyond it. */
-const MIN_CLUSTER_HEIGHT = 260;
-/** How much of the logs the sheet of a long step may cover. The cluster gives up the rest. */
-const MAX_LOGS_COVERED = 40;
+/** The height that a phone's cluster keeps beside a lesson's caption, and beside a card. */
+const CLUSTER_HEIGHT = { withCaption: 260, withCard: 200 };
 let captionTextHeight = $state(0);
 let toastHeight = $state(0);
 /** The caption's room. It grows for a notice, but not for an event, which would move the servers. */
@@ -203,7 +200,9 @@ let panelHeight = $state(0);
 /** The part of the stage that a sheet may cover. */
 const sheetPart = $derived.by(() => {
   if (panel.shown === 'story' && logsOnStage) return views.shown === 'logs' ? 0.36 : 0.44;
-  return brief || (logsOnStage && (isPanelOpen || low.current)) ? 0.46 : 0.54;
+  if (logsOnStage && (isPanelOpen || low.current)) return 0.46;
+  const spare = brief ? 1 - (lessonHeight + CLUSTER_HEIGHT.withCard) / height : 1;
+  return Math.max(0.4, Math.min(0.54, spare));
 });
 const sheetHeight = $derived(Math.min(Math.round(sheetPart * height), 400));
 /** The most height that the cluster gives up. A sheet that is enlarged further covers it. */
@@ -216,11 +215,9 @@ const columnWidth = $derived.by(() => {
   return panel.isWide ? 432 : 362;
 });
 const logsRoom = $derived(logsOnStage && showsStrip ? logsHeight : 0);
-/** The sheet of a long step first takes room from the logs, so that the cluster stays put. */
+/** The sheet of a long step takes room from the logs, so that the cluster stays put. */
 const logsCovered = $derived(
-  sheets.current && story.isShown && logsRoom > 0
-    ? Math.min(Math.max(0, panelHeight - sheetHeight), MAX_LOGS_COVERED)
-    : 0,
+  sheets.current && story.isShown && logsRoom > 0 ? Math.max(0, panelHeight - sheetHeight) : 0,
 );
 /** The height that a sheet and the logs above it take from the cluster. */
 const sheetRoom = $derived.by(() => {
@@ -230,7 +227,7 @@ const sheetRoom = $derived.by(() => {
 /** Whether a phone shows the caption above a lesson or the first card, which must leave it room. */
 const aboveLesson = $derived.by(() => {
   if (!phone.current || isPanelOpen) return false;
-  if (inLesson) return height - sheetRoom - CAPTION_HEIGHT >= MIN_CLUSTER_HEIGHT;
+  if (inLesson) return height - sheetRoom - CAPTION_HEIGHT >= CLUSTER_HEIGHT.withCaption;
   return offersLesson && height > 560;
 });
 const showsCaption = $derived.by(() => {
@@ -250,8 +247,10 @@ const covered = $derived.by(() => {
 
   const left = offersLesson;
   const right = isPanelOpen || inLesson;
-  if (flat.current)
-    return { left: left ? 308 : 0, right: right ? 308 : 0, top: 0, bottom: logsRoom };
+  if (flat.current) {
+    const bottom = brief ? lessonHeight : logsRoom;
+    return { left: left ? 308 : 0, right: right ? 308 : 0, top: 0, bottom };
+  }
   return {
     left: left ? 392 : 0,
     right: 0,
@@ -366,7 +365,7 @@ function releaseFocus(event: MouseEvent): void {
       {:else}
         <FittedStage
           {page}
-          fits={logsOnStage ? 'ring' : undefined}
+          fits={logsOnStage || (isSmall && brief) ? 'ring' : undefined}
           inset={covered}
           {narrow}
           explains={explained === 'timer' && !isPanelOpen}

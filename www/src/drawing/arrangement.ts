@@ -338,6 +338,8 @@ function placeCaches(area: StageArea, stage: StageLayout, plan: Plan): Box[] | u
     return undefined;
 
   const model = area.model ? [modelBox(stage.model, area.narrow)] : [];
+  if (model.some((box) => nodes.some((node) => distanceToBox(node, box) < radius)))
+    return undefined;
   const notes = noteBoxes(stage, model);
   if (area.notes && notes.length === 0) return undefined;
 

@@ -24,7 +24,8 @@ function isShownNow(at: number): boolean {
 
 /** Keeps an answer in view, also when the ending takes some of the room. */
 function reveal(element: HTMLElement): () => void {
-  const observer = new ResizeObserver(() => element.scrollIntoView({ block: 'nearest' }));
+  const answer = element.parentElement ?? element;
+  const observer = new ResizeObserver(() => answer.scrollIntoView({ block: 'nearest' }));
   observer.observe(element.closest('.body') ?? element);
   return () => observer.disconnect();
 }

@@ -169,27 +169,30 @@ footer {
   height: auto;
   max-height: var(--sheet);
 }
-/* Above a sheet, the buttons have a row of their own. */
 :global(.sheets) .brief {
   inset: 0 0 auto;
-  flex-direction: column;
-  align-items: stretch;
-  gap: 0;
-  padding: 4px 12px;
 }
-:global(.sheets) .task {
-  flex: none;
+/* A result is told in the sheet, where it takes no room from the servers. */
+:global(.sheets) .task > :global(p) {
+  display: none;
 }
-:global(.sheets) footer {
-  flex-basis: auto;
+/* On a small screen, the buttons have a row of their own. */
+@media (max-width: 699px), (max-height: 499px) {
+  .brief {
+    flex-direction: column;
+    align-items: stretch;
+    gap: 0;
+    padding: 4px 12px;
+  }
+  .task,
+  footer {
+    flex: none;
+  }
 }
 @media (max-height: 499px) {
   /* The brief lesson takes the caption's place. */
   .brief {
-    inset: auto calc(var(--right) + 8px) 8px 8px;
-  }
-  footer {
-    flex-basis: auto;
+    inset: auto calc(var(--right) + 8px) 0 0;
   }
 }
 </style>

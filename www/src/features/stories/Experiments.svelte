@@ -85,9 +85,10 @@ p {
     display: none;
   }
 }
-/* On a low phone, the ending leaves the room of the progress to the logs. */
+/* On a low phone, the last step concludes the tour by itself, and the logs keep their room. */
 @media (max-width: 699px) and (max-height: 719px) {
-  .next.finished {
+  .next.finished,
+  .finished + :global([data-ending] [data-learned]) {
     display: none;
   }
 }

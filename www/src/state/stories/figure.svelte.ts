@@ -46,14 +46,22 @@ export class Figure {
   readonly #unplanned: Evidence | undefined = $derived.by(() =>
     this.story.isShown ? undefined : this.evidence,
   );
+  /**
+   * Whether a lesson or an exercise needs the clients' replies on the stage. Those of a workload
+   * pass too quickly to be read, and an open card needs their room.
+   */
+  readonly #teachesReplies: boolean = $derived.by(
+    () =>
+      this.isTeaching() &&
+      this.panel.shown !== 'card' &&
+      !this.session.shown.clients.some(({ hasWorkload }) => hasWorkload),
+  );
   readonly additions: Additions = $derived.by(() => {
     const { isShown, isTold, view, generated } = this.story;
     const sizes = this.#reserved.concat(this.#unplanned ?? []).map(evidenceSize);
     if (isShown && view?.lag) sizes.unshift(chartSize(view.lag));
-    // Generated steps show each request and reply as a chip, and a card needs the room of the lines.
-    const hasClientLines = isTold
-      ? generated === undefined
-      : this.isTeaching() && this.panel.shown !== 'card';
+    // Generated steps show each request and reply as a chip.
+    const hasClientLines = isTold ? generated === undefined : this.#teachesReplies;
     return { figure: roomForAll(sizes), isTold, hasClientLines };
   });
 

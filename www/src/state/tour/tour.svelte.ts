@@ -124,7 +124,8 @@ export class Tour {
     // Each part counts for the story that it covers, once its last step is read. A subject is
     // complete from its first step on, so the steps that are over must be its own.
     $effect(() => {
-      if (!this.#isTourRun || !story.isOver || story.steps.length === 0 || story.isPreparing) return;
+      if (!this.#isTourRun || !story.isOver || story.steps.length === 0 || story.isPreparing)
+        return;
       const read = session.tour?.filter(({ time }) => this.#actionTimes.includes(time)) ?? [];
       const parts = PARTS.filter(
         ({ subjects }) =>

@@ -73,7 +73,7 @@ let {
 /**
  * The radius that each kind of role needs to be written out. Smaller circles show the name alone.
  */
-const MIN_ROLE_RADIUS = { short: 28, long: 34, candidate: 46 };
+const MIN_ROLE_RADIUS = { short: 28, long: 34, candidate: 40 };
 
 const up = $derived(node.status === 'up' && !recovering);
 const status = $derived.by(() => {

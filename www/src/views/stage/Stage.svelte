@@ -207,6 +207,8 @@ const hasKeyLine = $derived(
   arranged.caches.length === 0 &&
     !shown.trace &&
     !figure.lag &&
+    // Beside the first card, the caption has this place.
+    inset.left === 0 &&
     Boolean(story.isShown || lessons.key || page.panel.shown === 'task'),
 );
 /** Where the lines of text below the cluster begin. */

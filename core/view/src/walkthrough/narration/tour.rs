@@ -202,8 +202,8 @@ fn foreign_snapshot(headline: &Fact) -> Option<String> {
         Fact::Recovers {
             server, stage: 1, ..
         } => format!(
-            "{server} restarts, and reads its disk. Checksums show whether a file is damaged. Each \
-             file also names the cluster that wrote it, by a random ID."
+            "{server} restarts. Checksums show if a file is damaged. A random ID names the cluster \
+             that wrote it."
         ),
         Fact::Recovers { stage: 2, .. } => "It moves the file out of the way, and deletes \
             nothing. Then it starts from its own data."
