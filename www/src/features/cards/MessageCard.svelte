@@ -54,7 +54,11 @@ const absence = $derived.by(() => {
     <div class="row">
       {#each faults as fault (fault.id)}
         {const Icon = $derived(fault.icon)}
-        <button class="quiet" onclick={() => session.actions.act(messageAction(fault, '', view))}>
+        <button
+          class="quiet"
+          data-fault={fault.id}
+          onclick={() => session.actions.act(messageAction(fault, '', view))}
+        >
           <Icon />
           {fault.name}
         </button>
