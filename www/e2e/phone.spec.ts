@@ -42,7 +42,7 @@ test('a task stays open while a fault is chosen', async ({ page }) => {
   await button(page, 'Break something').click();
   await choose(page, 'Isolate');
   await server(page, 3).click();
-  await expect(page.getByRole('region', { name: 'Your actions' })).toContainText('n3');
+  await expect(page.getByRole('region', { name: 'Your actions' })).toContainText('network cut');
 });
 
 test('a notice covers no server', async ({ page }) => {

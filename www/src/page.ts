@@ -1,9 +1,6 @@
 /** Mounts the full page. `embed.ts` mounts the small one for frames. */
 import { mount, unmount } from 'svelte';
 import App from './app/App.svelte';
-import { followScale } from './ui/scale.svelte';
-
-followScale();
 
 export function show(target: HTMLElement): void {
   const app = mount(App, { target });

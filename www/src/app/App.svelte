@@ -19,6 +19,7 @@ import { isReloaded } from '../state/share/autosave.svelte';
 import { trimAddress } from '../state/share/link';
 import { liveToken } from '../state/share/recordings';
 import { FIRST_SCREEN } from '../state/share/source-scenario';
+import PageScale from '../ui/PageScale.svelte';
 import { flat, phone, sizeQuery } from '../ui/phone';
 import EntryFlights from '../views/EntryFlights.svelte';
 import LogsView from '../views/logs/LogsView.svelte';
@@ -111,10 +112,12 @@ $effect(() => {
     if (hasTask) panel.openBelow('task');
   });
 });
-// A card gives the sheet back to its lesson when that has a result to tell, or a question to ask.
+/** Whether the lesson has more to say than fits above a card: a result, a miss or a question. */
 const needsSheet = $derived(
-  lessons.goalResult !== undefined || (lessons.goal !== undefined && isQuestion(lessons.goal)),
+  Boolean(lessons.goalResult ?? lessons.missed) ||
+    (lessons.goal !== undefined && isQuestion(lessons.goal)),
 );
+// A card then gives the sheet back to the lesson, once for each goal.
 $effect(() => {
   void lessons.goal;
   if (!needsSheet) return;
@@ -446,6 +449,7 @@ function releaseFocus(event: MouseEvent): void {
   <EntryFlights />
 {/if}
 <DropAndPaste />
+<PageScale />
 {#if Floating}
   <Floating />
 {/if}

@@ -1,10 +1,9 @@
 /**
- * Scales the page, and converts window coordinates to layout ones. With a larger font in the
+ * The page's scale, and the conversion of window coordinates by it. With a larger font in the
  * browser's settings, and while presenting, the page is laid out small and drawn larger. So the
  * texts in its drawings grow like all others, and keep their room.
  */
 import type { Point } from '../drawing/geometry';
-import { USUAL_FONT_SIZE } from './media-query';
 
 class Scale {
   /** The browser's font size, as a multiple of the usual one. */
@@ -15,24 +14,6 @@ class Scale {
   readonly by = $derived(Math.max(this.ofFont, this.ofPresent));
 }
 export const scale = new Scale();
-
-/** Applies the scale to the document, and follows the browser's font size. Call it once. */
-export function followScale(): void {
-  // A width is measured, because a minimum font size changes the font but not the media queries.
-  const ruler = document.createElement('div');
-  ruler.style.cssText = 'position: fixed; width: 1rem';
-  document.body.append(ruler);
-  new ResizeObserver(() => {
-    scale.ofFont = ruler.clientWidth / USUAL_FONT_SIZE || 1;
-  }).observe(ruler);
-
-  $effect.root(() => {
-    $effect(() => {
-      document.documentElement.style.setProperty('--scale', String(scale.by));
-      document.documentElement.toggleAttribute('data-scaled', scale.by !== 1);
-    });
-  });
-}
 
 /** Returns where the pointer is within an element, in pixels of the layout. */
 export function pointIn(element: Element | undefined, event: MouseEvent): Point {

@@ -203,7 +203,7 @@ footer {
   inset: 0 0 auto;
 }
 /* A result is told in the sheet, where it takes no room from the servers. */
-:global(.sheets) .task > :global(p) {
+:global(.sheets) .task > :global(p:not(.soft)) {
   display: none;
 }
 /* On a small screen, the buttons have a row of their own. */

@@ -80,15 +80,13 @@ li {
 .narrow svg {
   width: 11px;
 }
-.narrow path {
-  vector-effect: non-scaling-stroke;
-}
 path {
   fill: none;
   stroke: var(--ink);
   stroke-width: 1.5;
   stroke-linecap: round;
   stroke-linejoin: round;
+  vector-effect: non-scaling-stroke;
 }
 .unstored {
   stroke: var(--soft);

@@ -44,6 +44,8 @@ interface Props {
   hidesPreVote: boolean;
   /** Whether it begins a row of the view Logs, which writes its role and term beside it. */
   inRow?: boolean;
+  /** Whether a word may stand above the server. The chips of a step need that room. */
+  hasRoomAbove?: boolean;
   tabindex: 0 | -1;
   onclick: () => void;
 }
@@ -66,6 +68,7 @@ let {
   showsAlerts,
   hidesPreVote,
   inRow = false,
+  hasRoomAbove = false,
   tabindex,
   onclick,
 }: Props = $props();
@@ -261,7 +264,7 @@ const alert = $derived(up && showsAlerts ? node.alerts[0] : undefined);
         <tspan x="0" dy={at * 11.5}>{line}</tspan>
       {/each}
     </text>
-  {:else if votes && !hidesPreVote}
+  {:else if votes && hasRoomAbove}
     <!-- The dots leave a small circle no room for the role, so it takes the crown's place. -->
     <text class="role over" y={-radius - 9} font-size="12">{role}</text>
   {/if}

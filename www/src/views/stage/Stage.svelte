@@ -537,6 +537,7 @@ function onkeydown(event: KeyboardEvent): void {
             muted={subject.mutesServer(node.id)}
             recovering={recovery.checks(node)}
             hidesPreVote={walkthroughs.isOnTour}
+            hasRoomAbove={!story.isOpen && !subject.named}
             showsAlerts={!showsRecovery && !story.isShown && !page.isTeaching}
             tabindex={tabindex(`[data-node="${node.id}"]`)}
             onclick={() => page.clickServer(node)}
