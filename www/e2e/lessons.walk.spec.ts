@@ -55,7 +55,11 @@ const HABITS: Record<string, Habit> = {
       await learner.command('stepForward');
   },
   'by someone who goes back as far as possible': (learner) => learner.seek(0),
-  'from a rebuilt run at each goal': (learner) => learner.rebuild(),
+  'from rebuilt runs': async (learner) => {
+    // Each rebuild replays the goals before it, so only a longer run tries one at every goal.
+    const { goal, step } = learner.state;
+    if (SEEDS > 1 || goal === step.goals.at(-1)) await learner.rebuild();
+  },
   'by someone who presses what is highlighted': async (learner) => {
     const { state } = learner;
     const { goalKey, task } = state;

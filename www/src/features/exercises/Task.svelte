@@ -66,11 +66,6 @@ const isMispredicted = $derived(
     ),
 );
 
-async function answerAgain(start: number): Promise<void> {
-  await playback.seek(start);
-  await exercises.answer({ predictions: [] });
-}
-
 function verdict(): string {
   if (!areGoalsMet) return `${met} of ${goals.length} met`;
   return lacksBug ? 'Now name the bug' : 'All goals met';
@@ -226,7 +221,7 @@ async function handIn(event: SubmitEvent): Promise<void> {
           Write the rule
         </button>
       {:else if atEnd && isMispredicted && isExercise(exercises.origin)}
-        <button class="quiet" onclick={() => answerAgain(exercise.start)}>
+        <button class="quiet" onclick={() => scenarios.startOver()}>
           Not all were right: answer again
         </button>
       {:else if atEnd}
