@@ -1,11 +1,12 @@
 /** "Show me": does what a goal waits for, step by step, so that the learner can watch. */
 import type { Action, EventView } from '../../engine/core';
+import type { Selected } from '../session/shown-run.svelte';
 import type { DemoStep, GoalContext } from './lesson';
 
 /** What a demo can do with the run. */
 export interface DemoControls {
   act: (action: Action) => void;
-  select: (what: { node: number } | { model: true }) => void;
+  select: (what: Selected) => void;
   goTo: (event: EventView) => void;
   stepBack: () => void;
   stepForward: () => void;
