@@ -166,10 +166,9 @@ isolatedTest(
     await expect.poll(async () => (await boxOf(play(page, 'Play'))).height).toBeGreaterThan(80);
     await fits(page);
 
-    const timeline = page.getByRole('slider', { name: 'Timeline' });
+    const end = Number(await page.getByRole('slider', { name: 'Timeline' }).getAttribute('max'));
     await page.locator('[data-rail]').click();
-    const share = (await time(page)) / Number(await timeline.getAttribute('max'));
-    expect(share).toBeCloseTo(0.5, 1);
+    await expect.poll(async () => (await time(page)) / end).toBeCloseTo(0.5, 1);
   },
 );
 

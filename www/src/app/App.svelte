@@ -137,7 +137,7 @@ const TOP_MARGIN = { caption: 12, toast: 4 };
 const CLUSTER_HEIGHT = { withCaption: 260, withCard: 200 };
 let captionTextHeight = $state(0);
 let toastHeight = $state(0);
-/** The caption's room. It grows for a notice, but not for an event, which would move the servers. */
+/** The caption's room. It grows for a notice, but not for each event: that would move servers. */
 const captionHeight = $derived(
   feedback.notice === '' && feedback.problem === undefined
     ? CAPTION_HEIGHT
@@ -240,7 +240,7 @@ const showsCaption = $derived.by(() => {
 });
 /** Whether a notice stands alone, because there is no room for the caption. */
 const hasToast = $derived(feedback.notice !== '' && !showsCaption);
-/** How much of each edge of the stage is covered by panels, lessons, notices and logs, in pixels. */
+/** How much of each edge of the stage panels, lessons, notices and logs cover, in pixels. */
 const covered = $derived.by(() => {
   if (sheets.current) {
     const lessonRoom = brief ? lessonHeight : 0;

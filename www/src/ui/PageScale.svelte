@@ -13,7 +13,7 @@ $effect(() => {
 });
 </script>
 
-<!-- A width is measured, because a minimum font size changes the font but not the media queries. -->
+<!-- This measures a width, because a minimum font size changes fonts but not media queries. -->
 <div bind:clientWidth={fontSize}></div>
 
 <style>
