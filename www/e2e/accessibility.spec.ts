@@ -167,8 +167,9 @@ isolatedTest(
     await fits(page);
 
     const end = Number(await page.getByRole('slider', { name: 'Timeline' }).getAttribute('max'));
-    await page.locator('[data-rail]').click();
-    await expect.poll(async () => (await time(page)) / end).toBeCloseTo(0.5, 1);
+    const rail = await boxOf(page.locator('[data-rail]'));
+    await page.mouse.click(rail.x + 0.3 * rail.width, rail.y + 0.7 * rail.height);
+    await expect.poll(async () => (await time(page)) / end).toBeCloseTo(0.3, 1);
   },
 );
 

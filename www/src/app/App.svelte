@@ -206,7 +206,7 @@ const sheetPart = $derived.by(() => {
   if (panel.shown === 'story' && logsOnStage) return views.shown === 'logs' ? 0.36 : 0.44;
   if (logsOnStage && (isPanelOpen || low.current)) return 0.46;
   const spare = brief ? 1 - (lessonHeight + CLUSTER_HEIGHT.withCard) / height : 1;
-  return Math.max(0.4, Math.min(0.54, spare));
+  return Math.max(0.5, Math.min(0.54, spare));
 });
 const sheetHeight = $derived(Math.min(Math.round(sheetPart * height), 400));
 /** The most height that the cluster gives up. A sheet that is enlarged further covers it. */

@@ -130,7 +130,7 @@ export class Tour {
       const parts = PARTS.filter(
         ({ subjects }) =>
           subjects.every((subject) => this.has(subject)) &&
-          read.some(({ subject }) => subjects.includes(subject)),
+          subjects.some((subject) => read.some((completed) => completed.subject === subject)),
       );
       const ids = [...parts.map((part) => part.story), ...(this.isAtEnd ? [TOUR] : [])];
       untrack(() => {
