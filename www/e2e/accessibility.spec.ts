@@ -166,10 +166,10 @@ isolatedTest(
     await expect.poll(async () => (await boxOf(play(page, 'Play'))).height).toBeGreaterThan(80);
     await fits(page);
 
-    const timeline = page.getByRole('slider', { name: 'Timeline' });
-    await page.locator('[data-rail]').click();
-    const share = (await time(page)) / Number(await timeline.getAttribute('max'));
-    expect(share).toBeCloseTo(0.5, 1);
+    const end = Number(await page.getByRole('slider', { name: 'Timeline' }).getAttribute('max'));
+    const rail = await boxOf(page.locator('[data-rail]'));
+    await page.mouse.click(rail.x + 0.3 * rail.width, rail.y + 0.7 * rail.height);
+    await expect.poll(async () => (await time(page)) / end).toBeCloseTo(0.3, 1);
   },
 );
 
