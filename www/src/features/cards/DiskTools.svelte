@@ -168,7 +168,11 @@ function saveCopy(): void {
     {/if}
   </div>
   <p class="row">
-    <button class="quiet" onclick={() => act({ do: 'recreate_cluster', except: [id] })}>
+    <button
+      class="quiet"
+      data-recreate
+      onclick={() => act({ do: 'recreate_cluster', except: [id] })}
+    >
       New cluster without n{id}
     </button>
   </p>

@@ -33,6 +33,7 @@ const at = $derived(lessons.at);
 const announcement = $derived.by(() => {
   if (step === undefined) return '';
   if (lessons.stepDone) return lessons.isOver ? 'Well done.' : `Done: ${step.title}.`;
+  if (lessons.missed) return `${lessons.missed} Choose Try again.`;
   const goal = lessons.goal;
   if (goal === undefined) return '';
   return isQuestion(goal) ? goal.asks : `Next: ${goal.says.replace(/\.$/, '')}.`;
@@ -45,10 +46,15 @@ $effect(() => {
   hintShown = false;
 });
 const isSmall = $derived(phone.current && !tall);
+/** Whether Start over is shown. A small sheet has room for it only when a learner returns. */
+const offersStart = $derived(
+  (at > 0 || lessons.met > 0) && !lessons.isOver && !(isSmall && lessons.isTouched),
+);
 /** Whether a goal's result takes the place of the step's text, for lack of room. */
 const hasOneText = $derived(brief || isSmall);
 const texts = $derived.by(() => {
   if (lessons.isOver) return [lesson?.close ?? ''];
+  if (lessons.isOnDetour) return [];
   return hasOneText && lessons.goalResult ? [lessons.goalResult] : (step?.text ?? []);
 });
 const reveal = (element: HTMLElement): void => element.scrollIntoView({ block: 'nearest' });
@@ -62,17 +68,25 @@ const reveal = (element: HTMLElement): void => element.scrollIntoView({ block: '
     onlyCurrent={hasOneText || lessons.isOver}
     result={hasOneText ? undefined : lessons.goalResult}
   />
-  {#if (hintShown || lessons.missed) && step?.hint && !lessons.stepDone}
-    <div data-hint {@attach reveal}>
-      <Prose text={lessons.missed ?? step.hint} />
+  {#if lessons.missed}
+    <div data-missed {@attach reveal}><Prose text={lessons.missed} /></div>
+  {/if}
+  {#if hintShown && step?.hint && !lessons.stepDone}
+    <div data-hint {@attach reveal}><Prose text={step.hint} /></div>
+  {/if}
+  {#if lessons.isRebuilding}
+    <p class="soft" role="status" data-rebuilding>Rebuilding the run…</p>
+  {:else if lessons.offersRebuild && !lessons.stepDone}
+    <p class="soft" data-rebuild>
+      Still stuck?
       <button
-        class="quiet"
-        data-tip="Returns to the moment at which this task began"
-        onclick={() => lessons.tryAgain()}
+        class="link"
+        data-tip="Opens the lesson's run anew, and does the earlier tasks for you"
+        onclick={() => lessons.rebuild()}
       >
-        Try again
+        Rebuild the run
       </button>
-    </div>
+    </p>
   {/if}
 {/snippet}
 
@@ -84,12 +98,22 @@ const reveal = (element: HTMLElement): void => element.scrollIntoView({ block: '
   {:else if lessons.stepDone}
     <button class="solid" data-tip="Next (Enter)" onclick={() => lessons.forward()}>Next</button>
   {:else}
-    <button class="quiet push" aria-pressed={lessons.showing} onclick={() => lessons.show()}>
+    <button
+      class={['push help', lessons.missed ? 'solid' : 'quiet']}
+      data-try-again
+      data-tip="Returns to the moment at which this task began"
+      onclick={() => lessons.tryAgain()}
+    >
+      Try again
+    </button>
+    <button class="quiet help" aria-pressed={lessons.showing} onclick={() => lessons.show()}>
       Show me
     </button>
     <!-- Hint stands where Next was, so that a second click does not give the solution away. -->
     {#if step?.hint}
-      <button aria-expanded={hintShown} onclick={() => (hintShown = !hintShown)}>Hint</button>
+      <button class="help" aria-expanded={hintShown} onclick={() => (hintShown = !hintShown)}>
+        Hint
+      </button>
     {/if}
   {/if}
 {/snippet}
@@ -121,6 +145,11 @@ const reveal = (element: HTMLElement): void => element.scrollIntoView({ block: '
             {#if source && !isSmall}
               <span class="soft small">{source}</span>
             {/if}
+            {#if offersStart}
+              <p class="soft">
+                <button class="link" onclick={() => lessons.startOver()}>Start over</button>
+              </p>
+            {/if}
           {/if}
         {/snippet}
         {#snippet below()}
@@ -135,13 +164,15 @@ const reveal = (element: HTMLElement): void => element.scrollIntoView({ block: '
 {/if}
 
 <style>
-[data-hint] {
-  display: grid;
-  justify-items: start;
-  gap: 8px;
+[data-hint],
+[data-missed] {
   padding: 10px 14px;
   border-radius: 12px;
   background: color-mix(in srgb, var(--ink) 5%, var(--card));
+}
+/* Three of these share a row with Back. */
+.help {
+  padding-inline: 8px;
 }
 .brief {
   position: absolute;
@@ -161,7 +192,7 @@ const reveal = (element: HTMLElement): void => element.scrollIntoView({ block: '
 /* The footer's width is the same for all buttons, so that nothing moves when the step is done. */
 footer {
   display: flex;
-  flex: 0 0 160px;
+  flex: 0 0 230px;
   justify-content: end;
   gap: 8px;
 }
@@ -170,29 +201,29 @@ footer {
   max-height: var(--sheet);
 }
 :global(.sheets) .brief {
-  inset: 8px 8px auto;
-  border-radius: 12px;
+  inset: 0 0 auto;
 }
-:global(.sheets) .brief [data-hint] {
+/* A result is told in the sheet, where it takes no room from the servers. */
+:global(.sheets) .task > :global(p:not(.soft)) {
   display: none;
 }
-:global(.sheets) footer {
-  flex-basis: 64px;
-}
-:global(.sheets) .brief:not(.done) footer {
-  overflow: hidden;
-  visibility: hidden;
+/* On a small screen, the buttons have a row of their own. */
+@media (max-width: 699px), (max-height: 499px) {
+  .brief {
+    flex-direction: column;
+    align-items: stretch;
+    gap: 0;
+    padding: 4px 12px;
+  }
+  .task,
+  footer {
+    flex: none;
+  }
 }
 @media (max-height: 499px) {
   /* The brief lesson takes the caption's place. */
   .brief {
-    inset: auto calc(var(--right) + 8px) 8px 8px;
-  }
-  footer {
-    flex-basis: auto;
-  }
-  .brief:not(.done) footer {
-    display: none;
+    inset: auto calc(var(--right) + 8px) 0 0;
   }
 }
 </style>

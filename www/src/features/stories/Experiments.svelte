@@ -85,6 +85,13 @@ p {
     display: none;
   }
 }
+/* On a low phone, the last step concludes the tour by itself, and the logs keep their room. */
+@media (max-width: 699px) and (max-height: 719px) {
+  .next.finished,
+  .finished + :global([data-ending] [data-learned]) {
+    display: none;
+  }
+}
 /* A flat sheet leaves the room of the progress and the question to the answer's reason. */
 @media (max-height: 499px) {
   .next > :global(:not(.next-buttons)) {

@@ -4,12 +4,15 @@ import {
   all,
   downServer,
   exists,
+  firstOf,
   happened,
   leader,
   onServer,
+  PLAY,
   playUntil,
   put,
   restart,
+  selected,
   server,
   serverElement,
   writeAcknowledged,
@@ -17,6 +20,7 @@ import {
 import type { FindElement, FindServer, Lesson } from './lesson';
 
 const third = server(3);
+const recreate = act((run) => ({ do: 'recreate_cluster', except: [downServer(run)?.id ?? 3] }));
 /**
  * A voter with a new incarnation: it had lost its data, and the entry that restores its vote is
  * committed.
@@ -44,28 +48,44 @@ export const lesson: Lesson = {
         {
           says: 'Start a new cluster while a server is down',
           when: all(happened('recreated'), exists(downServer)),
+          allows: ['crash', 'restart', 'disk'],
+          missed: [{ when: happened('recreated'), says: 'No server was down.' }],
+          pauses: [
+            {
+              when: exists(downServer),
+              says: 'Start a new cluster without that server, in the section Disk of its card',
+              move: recreate,
+            },
+          ],
           show: [
             put(1, 'old', 'life'),
             playUntil(writeAcknowledged),
             onServer(third, 'crash'),
-            act(() => ({ do: 'recreate_cluster', except: [3] })),
+            recreate,
           ],
-          highlight: [serverElement(third)],
+          highlight: [
+            firstOf(
+              [[selected(downServer), () => '[data-recreate]']],
+              serverElement((run) => downServer(run) ?? third(run)),
+            ),
+          ],
         },
         {
           says: 'Restart the server, so that it checks its disk',
           when: happened('set-aside'),
+          allows: ['restart'],
           show: [
             playUntil(exists(leader)),
             put(2, 'new', 'life'),
             playUntil(writeAcknowledged),
             restart,
           ],
+          highlight: [(run) => serverElement(downServer)(run) ?? PLAY(run)],
         },
         {
-          says: 'Go through its steps until it can vote again',
+          says: 'Play until it can vote again, or choose Show the steps',
           when: exists(renewedVoter),
-          highlight: [NEXT],
+          highlight: [NEXT, PLAY],
         },
       ],
       hint: 'Write a key first, so that n3 has data. "New cluster without n3" is in n3\'s Disk section.',

@@ -207,7 +207,9 @@ const hasKeyLine = $derived(
   arranged.caches.length === 0 &&
     !shown.trace &&
     !figure.lag &&
-    Boolean(story.isShown || lessons.key),
+    // Beside the first card, the caption has this place.
+    inset.left === 0 &&
+    Boolean(story.isShown || lessons.key || page.panel.shown === 'task'),
 );
 /** Where the lines of text below the cluster begin. */
 const linesTop = $derived(arranged.bottom - (hasKeyLine ? KEY_LINE_HEIGHT : 0));
@@ -280,7 +282,7 @@ $effect(() => {
 });
 const notes = $derived(lessons.picture.notes);
 const showsNotes = $derived(notes.some((note) => note !== undefined));
-const noteRooms = $derived(noteBoxes(stage, service ? [around(stage.model, 46, 30, 60)] : []));
+const noteRooms = $derived(noteBoxes(stage, service ? [modelBox(stage.model, narrow)] : []));
 const majorities = $derived(
   placeMajorities(story.present?.subject?.majorities ?? lessons.picture.majorities, stage),
 );
@@ -357,7 +359,7 @@ const placedMessages = $derived(manyMessages ? placeMessages(messages, routeOf, 
 const textBoxes: readonly Box[] = $derived([
   ...viewSwitchOf(area),
   { left: 0, right: width, top: linesTop, bottom: height },
-  ...(hasModel ? [modelBox(stage.model)] : []),
+  ...(hasModel ? [modelBox(stage.model, narrow)] : []),
   ...(fitted.place && (figure.evidence || figure.lag) ? [fitted.place.box] : []),
   ...[...groupLabels, ...majorities].flatMap((label) => label?.box ?? []),
   ...noteRooms.filter((_, at) => hasTimeoutButtons || notes[at]),
@@ -535,6 +537,7 @@ function onkeydown(event: KeyboardEvent): void {
             muted={subject.mutesServer(node.id)}
             recovering={recovery.checks(node)}
             hidesPreVote={walkthroughs.isOnTour}
+            hasRoomAbove={!story.isOpen && !subject.named}
             showsAlerts={!showsRecovery && !story.isShown && !page.isTeaching}
             tabindex={tabindex(`[data-node="${node.id}"]`)}
             onclick={() => page.clickServer(node)}
