@@ -18,6 +18,7 @@ mod compare;
 mod custom_rules;
 mod decision;
 mod editor;
+mod edits;
 mod exercise;
 pub mod failure_search;
 mod incidents;

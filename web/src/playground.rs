@@ -329,11 +329,6 @@ impl Playground {
         Ok(self.0.remove_action(id)?)
     }
 
-    /// Removes several actions as one change. With `bugs`, it also makes those the injected bugs.
-    pub fn undo(&mut self, ids: &[u32], bugs: Option<Vec<String>>) -> Result<String, JsError> {
-        Ok(self.0.undo(ids, bugs.as_deref())?)
-    }
-
     /// Like `removeAction`, but reschedules the action. Returns nothing if its time is unchanged.
     #[wasm_bindgen(js_name = moveAction)]
     pub fn move_action(&mut self, id: u32, time: f64) -> Result<Option<String>, JsError> {
@@ -472,7 +467,7 @@ impl Playground {
         to_js(&self.0.as_test()?)
     }
 
-    /// Restarts the run with another seed.
+    /// Restarts the run with another seed, on a branch.
     pub fn reseed(&mut self, seed: f64) -> Result<(), JsError> {
         if seed.fract() != 0.0 || seed < 0.0 {
             let reason = format!("seed is {seed}, but must be a whole number from 0");
@@ -499,7 +494,7 @@ impl Playground {
         to_js(&refused.map(SettingRefusal::from))
     }
 
-    /// Restarts the run with exactly these injected bugs.
+    /// Restarts the run with exactly these injected bugs, on a branch.
     #[wasm_bindgen(js_name = setMutants)]
     pub fn set_mutants(&mut self, names: Vec<String>) -> Result<(), JsError> {
         Ok(self.0.set_mutants(&names)?)

@@ -11,6 +11,16 @@ impl Playground {
         to_js(&self.0.story())
     }
 
+    /// Like `act`, but also drops the scenario's own later actions.
+    #[wasm_bindgen(js_name = actInsteadOfScript)]
+    pub fn act_instead_of_script(
+        &mut self,
+        #[wasm_bindgen(unchecked_param_type = "Action")] action: JsValue,
+    ) -> Result<Option<String>, JsError> {
+        let action = serde_wasm_bindgen::from_value(action)?;
+        Ok(self.0.act_instead_of_script(action)?)
+    }
+
     /// Switches to the "What if" branch. Returns whether the session had to restart for that.
     #[wasm_bindgen(js_name = openWhatIf)]
     pub fn open_what_if(&mut self) -> bool {

@@ -93,21 +93,23 @@ test('an action right before a reload is kept', async ({ page }) => {
   await expect(server(page, 3)).toHaveAttribute('data-state', 'down');
 });
 
-isolatedTest('damaged undo groups get a plain sentence, and undo still works', async ({ page }) => {
-  await open(page);
-  await work(page);
-  await page.addInitScript(() => {
-    const left = JSON.parse(sessionStorage.getItem('flotilla.left') ?? '{}');
-    sessionStorage.setItem(
-      'flotilla.left',
-      JSON.stringify({ ...left, groups: [null, { ids: 7 }] }),
-    );
+for (const [what, damage] of Object.entries({
+  edits: { edits: { undo: [null, { name: 7 }], redo: [] } },
+  'undo groups': { edits: null, groups: [null, { ids: 7 }] },
+})) {
+  isolatedTest(`damaged ${what} get a plain sentence, and undo still works`, async ({ page }) => {
+    await open(page);
+    await work(page);
+    await page.addInitScript((fields) => {
+      const left = JSON.parse(sessionStorage.getItem('flotilla.left') ?? '{}');
+      sessionStorage.setItem('flotilla.left', JSON.stringify({ ...left, ...fields }));
+    }, damage);
+    await page.reload();
+    await expect(page.getByText('The saved undo history is damaged')).toBeVisible();
+    await page.keyboard.press('ControlOrMeta+z');
+    await expect(server(page, 2)).not.toHaveAttribute('data-state', 'down');
   });
-  await page.reload();
-  await expect(page.getByText('The saved undo history is damaged')).toBeVisible();
-  await page.keyboard.press('ControlOrMeta+z');
-  await expect(server(page, 2)).not.toHaveAttribute('data-state', 'down');
-});
+}
 
 isolatedTest('a tab that crashes loses at most a second', async ({ page, context }) => {
   await page.clock.install();

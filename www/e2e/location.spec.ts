@@ -26,9 +26,7 @@ const button = (page: Page, name: string) => page.getByRole('button', { name, ex
 test.describe('in a new profile', () => {
   test.use({ ...FIRST_VISIT, reducedMotion: 'reduce' });
 
-  test("an action in a story marks the story's own, and undo returns to it after a reload", async ({
-    page,
-  }) => {
+  test('undo returns from an action in a story to its step, after a reload', async ({ page }) => {
     await open(page);
     await command(page, 'Show Summary');
     await command(page, 'A follower catches up');
@@ -37,7 +35,7 @@ test.describe('in a new profile', () => {
     await atStep(page, 2);
     const story = (await heading(page).textContent()) ?? '';
     await command(page, 'Crash n2');
-    await expect(panel(page)).toContainText('n3 crashes (scripted)');
+    await expect(heading(page)).toHaveText('You crashed n2');
 
     await reload(page);
     await expect(heading(page)).toHaveText('You crashed n2');

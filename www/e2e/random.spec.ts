@@ -16,6 +16,7 @@ import {
   test,
   testWithConsoleErrors,
 } from './cluster';
+import { generator } from './generator';
 import { boxOf } from './position';
 
 declare const flotilla: {
@@ -41,15 +42,6 @@ const SEED = Number(process.env.FLOTILLA_SEED ?? 1);
 /** The commands that leave the page or the run, or keep all processors busy. */
 const LEFT_OUT = /^(open|save|find|help|home|failure|rule|bugs|fastest|reopen|cluster-\d)$/;
 const CLICKABLE = `:is([data-panel]:not([data-panel="share"]), [data-lesson], .caption) button:enabled, [data-node], [data-client], [data-cached], [data-follow]`;
-
-/** Park and Miller's generator. */
-function generator(seed: number): () => number {
-  let state = seed;
-  return () => {
-    state = (state * 48_271) % 2_147_483_647;
-    return state;
-  };
-}
 
 /** Runs a command, or without one clicks something. Returns what it did. */
 const act = (page: Page, id: string | undefined, draw: number): Promise<string> =>

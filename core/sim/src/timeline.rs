@@ -554,6 +554,8 @@ impl<O: Observer> Timeline<O> {
         }
         self.ids.clone_from(&branch.ids);
         self.last_opened = branch.last_opened;
+        let highest_id = self.highest_id.max(self.last_opened);
+        self.highest_id = self.ids.iter().copied().fold(highest_id, u32::max);
         let world = &mut self.present.world;
         world.set_scenario(Arc::clone(&branch.scenario));
         self.discard_after(common);

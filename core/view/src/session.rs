@@ -117,29 +117,6 @@ impl Session {
         Session::of_world(World::new(Arc::new(scenario)))
     }
 
-    /// Restarts the run with `scenario`, and keeps an open recording, exercise or story.
-    fn restart(&mut self, scenario: Scenario) {
-        let story = self.story.take();
-        let keys = std::mem::take(&mut self.keys);
-        let comments = Arc::clone(&self.comments);
-        let changes = self.changes + 1;
-
-        *self = match self.timeline.world().recording() {
-            Some(recording) => {
-                Session::of_world(World::recorded(Arc::new(scenario), Arc::clone(recording)))
-            }
-            None => Session::with_exercise(scenario, self.exercise.take()),
-        };
-
-        self.story = story.map(|story| OpenStory {
-            is_restarted: true,
-            ..story
-        });
-        self.keys = keys;
-        self.comments = comments;
-        self.changes = changes;
-    }
-
     fn of_world(world: World) -> Session {
         Session {
             timeline: Timeline::of(world, RunObserver::default()),
@@ -182,14 +159,14 @@ impl Session {
         };
         let exercise = exercise.map(|file| OpenExercise::new(file, &scenario));
         Ok(Session {
-            story: story.map(|file| OpenStory::new(file, &scenario)),
+            story: story.map(|file| OpenStory { file }),
             comments: Arc::new(comments),
             notice,
             ..Session::with_exercise(scenario, exercise)
         })
     }
 
-    /// Starts the scenario again with another seed.
+    /// Starts the scenario again with another seed, and keeps the former run as a branch.
     ///
     /// # Errors
     /// The seed is not below 2^53.
@@ -198,7 +175,7 @@ impl Session {
         let mut scenario = Scenario::clone(self.timeline.world().scenario());
         scenario.seed = seed;
         scenario.validate()?;
-        self.restart(scenario);
+        self.branch_with_settings(scenario, &format!("Seed {seed}"));
         Ok(())
     }
 

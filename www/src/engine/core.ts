@@ -28,6 +28,7 @@ import init, {
   textWithStep,
   withAction,
 } from '../wasm/flotilla_web.js';
+import { filesBeforeGroups } from './legacy';
 import { keepPanicMessages } from './panic';
 
 export type * from '../wasm/flotilla_web.js';
@@ -69,6 +70,7 @@ export const LIBRARY = {
   checkText,
   completeText,
   textWithStep,
+  filesBeforeGroups,
 };
 export type Library = typeof LIBRARY;
 

@@ -4,7 +4,7 @@ use super::Session;
 use crate::explain::actions;
 use crate::model::{ActionFacts, ActionView};
 use flotilla_sim::{Branch, TimedAction};
-use flotilla_types::{ConfigError, Instant, Mutants};
+use flotilla_types::{ConfigError, Instant};
 
 impl Session {
     /// Marks actions of a run that was just opened as the visitor's, so that they can be taken
@@ -58,36 +58,12 @@ impl Session {
     /// # Errors
     /// The current branch has no action with this id, or it adds a server that a later one names.
     pub fn remove_action(&mut self, id: u32) -> Result<String, ConfigError> {
-        self.undo(&[id], None)
-    }
-
-    /// Removes several actions as one change. With `bugs`, it also makes those the injected bugs.
-    /// Otherwise this is like [`Session::remove_action`].
-    ///
-    /// # Errors
-    /// An action can't be removed, or the bugs can't be switched. The run then stays as it is.
-    pub fn undo(&mut self, ids: &[u32], bugs: Option<&[String]>) -> Result<String, ConfigError> {
+        self.check_own(id)?;
         let mut branch = self.timeline.branch();
-        let mut removed = Vec::new();
-        for &id in ids {
-            self.check_own(id)?;
-            removed.push(branch.remove(id)?);
-        }
+        let TimedAction { at, action } = branch.remove(id)?;
         check_servers(&branch)?;
-
-        let mut differs_from = removed.iter().map(|timed| timed.at).min();
-        if let Some(bugs) = bugs {
-            self.check_not_fixed("the choice of injected bugs")?;
-            let rules = *branch.scenario().mutants.rules();
-            branch.set_mutants(Mutants::named(bugs)?.with_rules(rules)?);
-            differs_from = None;
-        }
-
-        let name = match removed.last() {
-            Some(timed) => format!("Removed: {}", actions::label(&timed.action)),
-            None => "Injected bug switched back".into(),
-        };
-        Ok(self.change_to(&branch, differs_from.unwrap_or(Instant::ZERO), &name))
+        let name = format!("Removed: {}", actions::label(&action));
+        Ok(self.change_to(&branch, at, &name))
     }
 
     /// Continues with an action at another time; otherwise like [`Session::remove_action`]. Returns

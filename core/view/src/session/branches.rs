@@ -1,8 +1,10 @@
 //! Branches of a run: after an action in the past, the former history can still be opened.
 //!
 //! A branch stores the scenario that reproduces its history, not the history itself. Other settings
-//! or another scenario give a branch with an [`Origin`] of its own. Another seed or injected bug
-//! starts a run without branches. A saved file has only the current branch.
+//! or another scenario give a branch with an [`Origin`] of its own. A saved file has only the
+//! current branch. `versions.rs` has the states of the run to which Undo and Redo return.
+
+mod versions;
 
 use super::Session;
 use super::story::OpenStory;
@@ -12,6 +14,7 @@ use flotilla_sim::editing::Comments;
 use flotilla_sim::{Branch, Cause, Place, Recording, Scenario, ScenarioError, Step, Story, World};
 use flotilla_types::{ConfigError, Instant};
 use std::sync::{Arc, OnceLock};
+use versions::Versions;
 
 /// How many branches are kept besides the current one. The oldest is deleted first.
 const MAX_KEPT: usize = 32;
@@ -78,6 +81,9 @@ pub(super) struct Branches {
     origin: OnceLock<Arc<Origin>>,
     /// The recording, kept here while a branch without it is shown.
     pub(super) recording: Option<Arc<Recording>>,
+    /// The names of the branches that `MAX_KEPT` has displaced, until the reader is told.
+    displaced: Vec<String>,
+    versions: Versions,
 }
 
 impl Default for Branches {
@@ -91,6 +97,8 @@ impl Default for Branches {
             highest_id: id,
             origin: OnceLock::new(),
             recording: None,
+            displaced: Vec::new(),
+            versions: Versions::default(),
         }
     }
 }
@@ -112,7 +120,7 @@ impl Branches {
     fn keep(&mut self, branch: KeptBranch) {
         self.kept.push(branch);
         if self.kept.len() > MAX_KEPT {
-            self.kept.remove(0);
+            self.displaced.push(self.kept.remove(0).label.name);
         }
     }
 
@@ -180,7 +188,34 @@ pub(super) fn name_for(step: &Step) -> String {
     }
 }
 
+/// Names a branch after the injected bug that starts it: `Bug: votes twice`
+pub(super) fn name_for_bug(bug: &str) -> String {
+    format!("Bug: {}", bug.replace('-', " "))
+}
+
+/// Removes control characters from a name, and cuts it to the maximum length.
+fn valid_name(name: &str) -> String {
+    let letters = name.trim().chars().filter(|letter| !letter.is_control());
+    String::from_iter(letters.take(MAX_NAME_CHARS))
+}
+
+/// Tells whether two scenarios differ in more than their actions, injected bugs and Raft settings,
+/// which are all that a timeline can switch.
+pub(super) fn needs_restart(shown: &Scenario, other: &Scenario) -> bool {
+    let mut switched = shown.clone();
+    switched.actions.clone_from(&other.actions);
+    switched.mutants = other.mutants;
+    switched.server.raft.clone_from(&other.server.raft);
+    switched != *other
+}
+
 impl Session {
+    /// Returns the names of the branches that were deleted since the last call, to make room for
+    /// newer ones.
+    pub fn take_displaced_branches(&mut self) -> Vec<String> {
+        std::mem::take(&mut self.branches.displaced)
+    }
+
     /// Lists all branches, including the current one, oldest first.
     #[must_use]
     pub fn branches(&self) -> Vec<BranchView> {
@@ -195,11 +230,10 @@ impl Session {
     pub(super) fn current_branch(&self) -> KeptBranch {
         let timeline = &self.timeline;
         let head = timeline.replay_from(timeline.head_step());
-        let origin = self.branches.origin.get_or_init(|| Arc::new(self.origin()));
         KeptBranch {
             label: self.branches.shown.clone(),
             branch: timeline.branch(),
-            origin: Arc::clone(origin),
+            origin: self.shared_origin(),
             comments: Arc::clone(&self.comments),
             left_at: RunPosition {
                 time: timeline.cursor(),
@@ -262,7 +296,7 @@ impl Session {
         Ok(former)
     }
 
-    /// Restarts on a branch with other settings, and keeps the story or the recording.
+    /// Restarts on a branch with other settings, and keeps the story, exercise or recording.
     pub(super) fn branch_with_settings(&mut self, scenario: Scenario, name: &str) {
         self.branch_off(scenario, self.origin(), name);
     }
@@ -275,6 +309,11 @@ impl Session {
             is_recorded: false,
         };
         self.branch_off(scenario, origin, name)
+    }
+
+    /// Returns the origin that the current branch shares with those that need no restart.
+    fn shared_origin(&self) -> Arc<Origin> {
+        Arc::clone(self.branches.origin.get_or_init(|| Arc::new(self.origin())))
     }
 
     fn origin(&self) -> Origin {
@@ -299,10 +338,14 @@ impl Session {
             self.branches.shown = same.label;
             self.branches.keep(former);
         } else {
+            let has_same_actions = scenario.actions == former.branch.scenario().actions;
             self.restart_from(Arc::new(scenario), Arc::new(origin));
-            let letters = name.trim().chars().filter(|letter| !letter.is_control());
-            let name = String::from_iter(letters.take(MAX_NAME_CHARS));
-            self.branches.start(former, Instant::ZERO, &name);
+            if has_same_actions {
+                // The reader's actions stay marked as done by hand.
+                self.timeline.number_as(&former.branch);
+            }
+            self.branches
+                .start(former, Instant::ZERO, &valid_name(name));
         }
         former_name
     }
@@ -313,8 +356,7 @@ impl Session {
     }
 
     fn restart_from(&mut self, scenario: Arc<Scenario>, origin: Arc<Origin>) {
-        let story = origin.story.clone();
-        let story = story.map(|file| OpenStory::new(file, &scenario));
+        let story = origin.story.clone().map(|file| OpenStory { file });
         let recording = self.latest_recording();
         let world = self.initial_world(scenario, &origin);
         *self = Session {
@@ -324,6 +366,7 @@ impl Session {
                 ..std::mem::take(&mut self.branches)
             },
             story,
+            exercise: self.exercise.take(),
             comments: Arc::clone(&self.comments),
             keys: std::mem::take(&mut self.keys),
             changes: self.changes + 1,
@@ -337,10 +380,14 @@ impl Session {
     }
 
     fn initial_world(&self, scenario: Arc<Scenario>, origin: &Origin) -> World {
-        match self.latest_recording() {
+        let mut world = match self.latest_recording() {
             Some(recording) if origin.is_recorded => World::recorded(scenario, recording),
             _ => World::new(scenario),
+        };
+        if self.hides_bug() {
+            world.hide_bugs();
         }
+        world
     }
 
     /// Returns a kept branch's world before its first step.
@@ -369,7 +416,7 @@ impl Session {
 
     /// Switches the timeline to `branch`. Only the shared history remains, and running on simulates
     /// the rest.
-    fn switch_timeline_to(&mut self, branch: &Branch) {
+    pub(super) fn switch_timeline_to(&mut self, branch: &Branch) {
         self.timeline.switch_to(branch);
         self.forget_after(self.timeline.head_step());
         self.frame_diff.replace_events();
@@ -404,6 +451,7 @@ impl Session {
             &mut self.branches.kept[index].label
         };
         label.name = name.into();
+        self.branches.versions.restored_at = None;
         Ok(())
     }
 
@@ -412,6 +460,7 @@ impl Session {
     pub fn delete_branch(&mut self, id: u32) -> Result<(), ConfigError> {
         let index = self.branches.index_of(id)?;
         self.branches.kept.remove(index);
+        self.branches.versions.restored_at = None;
         Ok(())
     }
 }

@@ -1,6 +1,7 @@
 //! The session's methods for the invariants at the moment shown, for the history of clients'
 //! requests, and for switching on injected bugs and custom rules.
 
+use super::branches::name_for_bug;
 use super::commands::redis_keys;
 use super::{CheckedRun, Session};
 use crate::explain::requests;
@@ -51,7 +52,8 @@ pub(super) fn states(checks: &CheckedRun, world: &World) -> Vec<CheckState> {
 }
 
 impl Session {
-    /// Starts the scenario again with exactly these injected bugs; its seed and actions stay.
+    /// Starts the scenario again with exactly these injected bugs, and keeps the former run as a
+    /// branch. The seed and the actions stay.
     ///
     /// # Errors
     /// A name is unknown. The run then stays as it is.
@@ -59,11 +61,17 @@ impl Session {
         self.check_not_fixed("the choice of injected bugs")?;
         let mut scenario = Scenario::clone(self.timeline.world().scenario());
         scenario.mutants = Mutants::named(names)?.with_rules(*scenario.mutants.rules())?;
-        self.restart(scenario);
+        let branch_name = match names {
+            [] => "No injected bug".into(),
+            [bug] => name_for_bug(bug),
+            bugs => format!("{} injected bugs", bugs.len()),
+        };
+        self.branch_with_settings(scenario, &branch_name);
         Ok(())
     }
 
-    /// Starts the scenario again with an expression for one rule; an empty string restores Raft's.
+    /// Starts the scenario again with an expression for one rule, and keeps the former run as a
+    /// branch. An empty string restores Raft's rule.
     ///
     /// # Errors
     /// The name is unknown, or the text is no expression. The run then stays as it is.
@@ -71,7 +79,8 @@ impl Session {
         self.check_own_rule(name)?;
         let mut scenario = Scenario::clone(self.timeline.world().scenario());
         scenario.mutants = crate::analysis::custom_rules::with_rule(scenario.mutants, name, text)?;
-        self.restart(scenario);
+        let owner = if text.is_empty() { "Raft's" } else { "Your" };
+        self.branch_with_settings(scenario, &format!("{owner} {name} rule"));
         Ok(())
     }
 

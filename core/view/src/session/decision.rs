@@ -2,6 +2,7 @@
 //! rule.
 
 use super::Session;
+use super::branches::name_for_bug;
 use crate::decision;
 use crate::events::{split_event_id, views};
 use crate::model::{DecisionView, EventView, Evidence};
@@ -61,7 +62,7 @@ impl Session {
     pub fn branch_with_bug(&mut self, bug: &str) -> Result<String, ConfigError> {
         let enabled_bugs = self.timeline.world().scenario().mutants.bugs();
         let names = enabled_bugs.map(|enabled| enabled.name()).chain([bug]);
-        self.branch_with_bugs(names, &format!("Bug: {}", bug.replace('-', " ")))
+        self.branch_with_bugs(names, &name_for_bug(bug))
     }
 
     pub(super) fn branch_with_bugs<'a>(

@@ -4,12 +4,13 @@
 mod lag;
 
 use super::Session;
+use super::branches::{name_for, needs_restart};
 use crate::decision::evidence::evidence_at;
 use crate::events::views;
 use crate::model::{EventView, StepSubject, StoryRun, StoryStepView, StoryView};
 use crate::walkthrough::Scene;
-use flotilla_sim::{Scenario, Step, Story, StoryStep, World, branch_point};
-use flotilla_types::{Duration, Instant, NodeId};
+use flotilla_sim::{Action, Scenario, Step, Story, StoryStep, World, branch_point};
+use flotilla_types::{ConfigError, Duration, Instant, NodeId};
 use std::sync::Arc;
 
 /// The limit of simulator steps for finding a story's moments, because the playground waits
@@ -22,25 +23,9 @@ const MAX_MISSES: u32 = 3;
 #[derive(Debug)]
 pub(super) struct OpenStory {
     pub file: Story,
-    /// Whether the session has begun again with another seed or other settings. No branch leads
-    /// back then.
-    pub is_restarted: bool,
 }
 
 impl OpenStory {
-    pub fn new(file: Story, shown: &Scenario) -> OpenStory {
-        // A branch can differ from the story's scenario (`told`) only in these fields. Any other
-        // difference means that returning to the story needs a restart.
-        let mut branch = file.told.clone();
-        branch.actions.clone_from(&shown.actions);
-        branch.mutants = shown.mutants;
-        branch.server.raft.clone_from(&shown.server.raft);
-        OpenStory {
-            file,
-            is_restarted: branch != *shown,
-        }
-    }
-
     fn run(&self, shown: &Scenario) -> StoryRun {
         match &self.file.what_if {
             _ if *shown == self.file.told => StoryRun::Told,
@@ -152,23 +137,53 @@ impl Session {
     }
 
     fn continue_with(&mut self, scenario: Scenario, name: &str) -> bool {
-        let restarted = self.story.take_if(|story| story.is_restarted);
-        let needs_restart = restarted.is_some();
-        if let Some(open) = restarted {
-            self.restart(open.file.told.clone());
-            self.story = Some(OpenStory {
-                is_restarted: false,
-                ..open
-            });
-        }
         let shown = self.timeline.world().scenario();
-        if **shown != scenario {
+        let restarts = needs_restart(shown, &scenario);
+        if restarts {
+            self.branch_with_settings(scenario, name);
+            let mut branch = self.timeline.branch();
+            branch.mark_as_scripted();
+            self.timeline.number_as(&branch);
+        } else if **shown != scenario {
             let at = branch_point(shown, &scenario).unwrap_or(Instant::ZERO);
             let mut branch = self.timeline.branch_with(scenario);
             branch.mark_as_scripted();
             self.change_to(&branch, at, name);
         }
-        needs_restart
+        restarts
+    }
+
+    /// Like [`Session::act`], but also drops the scenario's own later actions, so that the reader's
+    /// action alone decides what follows. The former branch keeps them.
+    ///
+    /// # Errors
+    /// The action names something that does not exist. The run then stays as it is.
+    pub fn act_instead_of_script(&mut self, action: Action) -> Result<Option<String>, ConfigError> {
+        let former = self.current_branch();
+        let former_name = former.label.name.clone();
+        let has_branched = self.act(action)?.is_some();
+        let action_step = self.timeline.world().steps();
+
+        let mut branch = self.timeline.branch();
+        let later = branch.actions().skip(self.timeline.world().actions_done());
+        let later_ids = Vec::from_iter(later.map(|(id, _)| id));
+        if later_ids.is_empty() {
+            return Ok(has_branched.then_some(former_name));
+        }
+        for id in later_ids {
+            branch.remove(id)?;
+        }
+
+        // A dropped action may have been due at this very moment. The timeline then goes back to
+        // before that moment, so its steps are taken again.
+        self.switch_timeline_to(&branch);
+        self.go_to_step(action_step - 1);
+        let step = std::iter::from_fn(|| self.next_step()).find(|step| step.number == action_step);
+        let step = step.expect("the branches agree up to the action");
+        if !has_branched {
+            self.branches.start(former, step.time, &name_for(&step));
+        }
+        Ok(Some(former_name))
     }
 
     pub(super) fn story_toml(&self) -> String {

@@ -27,6 +27,7 @@ import Plug from '@lucide/svelte/icons/plug';
 import Plus from '@lucide/svelte/icons/plus';
 import Presentation from '@lucide/svelte/icons/presentation';
 import Radar from '@lucide/svelte/icons/radar';
+import Redo from '@lucide/svelte/icons/redo-2';
 import Scale from '@lucide/svelte/icons/scale';
 import Search from '@lucide/svelte/icons/search';
 import Share from '@lucide/svelte/icons/share';
@@ -42,12 +43,7 @@ import ZoomIn from '@lucide/svelte/icons/zoom-in';
 import ZoomOut from '@lucide/svelte/icons/zoom-out';
 import type { EventFilter } from '../../engine/core';
 import { CLUSTER_COMMANDS } from '../../state/commands/cluster';
-import {
-  CLUSTER_SIZES,
-  type Command,
-  type CommandTable,
-  removalName,
-} from '../../state/commands/command';
+import { CLUSTER_SIZES, type Command, type CommandTable } from '../../state/commands/command';
 import { ELECTION_COMMANDS } from '../../state/commands/elections';
 import { FAULTS } from '../../state/commands/faults';
 import { REAL_SERVER_COMMAND } from '../../state/commands/real-server';
@@ -399,11 +395,17 @@ const COMMANDS: readonly Command[] = [
     icon: Undo,
     key: 'Ctrl Z',
     keywords: 'take it back delete remove the last action',
-    nameNow: ({ session: { actions } }) => {
-      const last = actions.lastByHand;
-      return last && actions.isInLastGroup(last.id) ? removalName(actions, last) : undefined;
-    },
-    run: ({ session }) => session.actions.undo(),
+    nameNow: ({ session: { edits } }) => edits.toUndo && `Undo: ${edits.toUndo.name}`,
+    run: ({ session }) => session.edits.undo(),
+  },
+  {
+    id: 'redo',
+    name: 'Redo',
+    icon: Redo,
+    key: 'Ctrl Shift Z',
+    keywords: 'again restore the undone change',
+    nameNow: ({ session: { edits } }) => edits.toRedo && `Redo: ${edits.toRedo.name}`,
+    run: ({ session }) => session.edits.redo(),
   },
   // What happened.
   {

@@ -184,7 +184,7 @@ function allResults(page: Page): SearchResult[] {
   const write = { name: 'Send a write', icon: Send, run: () => page.ownWrites.send() };
 
   const actions =
-    session.shown.scenario?.actions.filter(({ id }) => !session.actions.isInLastGroup(id)) ?? [];
+    session.shown.scenario?.actions.filter(({ id }) => !session.actions.isOfLastEdit(id)) ?? [];
   const removals = actions.toReversed().map((action) => ({
     name: removalName(session.actions, action),
     icon: Undo,

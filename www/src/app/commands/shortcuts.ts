@@ -10,9 +10,14 @@ const NAMES: Readonly<Record<string, string>> = {
   '=': '+',
 };
 
+const UNDO = 'Ctrl Z';
+const REDO = 'Ctrl Shift Z';
+
 /** Returns what was pressed, as the table of commands writes it: `Shift G`, `Ctrl K`. */
 export function keyOf(event: KeyboardEvent): string {
   const latin = latinKey(event);
+  // Windows has a second shortcut for Redo. On macOS, Cmd Y belongs to the browser.
+  if (event.ctrlKey && !event.shiftKey && latin.toUpperCase() === 'Y') return REDO;
   const key = NAMES[latin] ?? (latin.length === 1 ? latin.toUpperCase() : latin);
   const control = event.ctrlKey || event.metaKey ? 'Ctrl ' : '';
   // Shift is ignored for signs such as ?, because only some keyboards need it for them.
@@ -40,9 +45,9 @@ export function onKey(event: KeyboardEvent, page: Page): void {
     return;
   }
 
-  // In a field with text, Ctrl Z undoes the typing.
+  // In a field with text, Undo and Redo are about the typing.
   const field = target?.closest<HTMLInputElement>('input:read-write, textarea');
-  if (field?.value && keyOf(event) === 'Ctrl Z') return;
+  if (field?.value && [UNDO, REDO].includes(keyOf(event))) return;
 
   if (!control) {
     // Find anything may still be loading, so keep what is typed for it.

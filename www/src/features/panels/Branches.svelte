@@ -42,7 +42,8 @@ const selectText = (field: HTMLInputElement): void => field.select();
 <PanelHeader title="Branches" />
 <PanelBody label="Branches">
   <p class="soft">
-    Change a setting or something in the past, and a new branch begins. The old one stays here.
+    Change a setting or something in the past, and a new branch begins. The old one stays here. A
+    reload keeps only the current branch.
   </p>
   <ul>
     {#each list as branch (branch.id)}

@@ -52,4 +52,4 @@ export const CLUSTER_SIZES = [3, 5, 7] as const;
 
 /** Names what `Actions.undoOrRemove` does to an action, such as `Undo: n1 crashed`. */
 export const removalName = (actions: Actions, { id, label }: ActionView): string =>
-  `${actions.isInLastGroup(id) ? 'Undo' : 'Remove'}: ${label}`;
+  `${actions.isOfLastEdit(id) ? 'Undo' : 'Remove'}: ${label}`;

@@ -85,6 +85,13 @@ export const liveMenu = (page: Page): MenuEntry[] => [
   ...simulationItems(page),
 ];
 
+/** Returns the items Undo and Redo, as far as they have something to do. */
+function editItems(page: Page): MenuEntry[] {
+  const { toUndo, toRedo } = page.session.edits;
+  const ids = [...(toUndo ? ['undo'] : []), ...(toRedo ? ['redo'] : [])];
+  return ids.length > 0 ? [...items(page, ...ids), 'line'] : [];
+}
+
 export const runMenu = (page: Page): MenuEntry[] => [
   ...(page.session.shown.recording
     ? [{ text: aboutRecording(page.session.shown.recording) }]
@@ -96,6 +103,7 @@ export const runMenu = (page: Page): MenuEntry[] => [
         })),
       ]),
   'line',
+  ...editItems(page),
   ...items(page, 'settings', 'compare-settings', 'branches', 'edit', 'open', 'save'),
   'line',
   ...(page.session.shown.isReplay ? [] : [...items(page, 'add-server', 'sites'), 'line' as const]),

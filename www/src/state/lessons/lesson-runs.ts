@@ -75,7 +75,7 @@ export class LessonRuns {
     at: number,
     moment: Moment | undefined,
     toml?: string,
-    own?: Pick<KeptRun, 'byHand' | 'groups'>,
+    own?: Pick<KeptRun, 'byHand' | 'edits' | 'groups'>,
   ): Promise<void> {
     return this.request(async () => {
       const { session, lesson } = this;

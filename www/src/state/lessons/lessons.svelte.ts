@@ -230,7 +230,7 @@ export class Lessons implements StepList {
    */
   async resume(
     place: LessonPlace,
-    { toml, time = 0, step = 0, byHand, groups }: KeptRun,
+    { toml, time = 0, step = 0, byHand, edits, groups }: KeptRun,
   ): Promise<boolean> {
     const lesson = await this.#load(place.id);
     if (lesson === undefined) return false;
@@ -246,7 +246,7 @@ export class Lessons implements StepList {
     // A link may name goals that this version of the lesson lacks.
     this.#doneGoals = done.filter(({ step, goal }) => goal < (met[step] ?? 0));
 
-    void runs.show(at, place.goalStart, toml, { byHand, groups });
+    void runs.show(at, place.goalStart, toml, { byHand, edits, groups });
     // A goal compares the run with what it was when the goal was set.
     void runs.request(async () => {
       state.contextOf(this.#untrackedRunState());

@@ -1,6 +1,6 @@
 /**
  * Changes the run by hand: adds the visitor's actions, such as a crash or a request, moves them and
- * undoes them.
+ * removes them.
  */
 
 import type { Action, ActionView } from '../../engine/core';
@@ -8,10 +8,10 @@ import { type Args, NOT_OF_TRACES } from '../../engine/protocol';
 import { verbList } from '../exercises/verbs';
 import type { Branches } from './branches.svelte';
 import { type CommandQueue, withoutProxies } from './command-queue.svelte';
+import type { Edits } from './edits.svelte';
 import type { Feedback } from './feedback.svelte';
 import type { Playback } from './playback.svelte';
 import type { ShownRun } from './shown-run.svelte';
-import { type StepBookmark, type UndoGroup, UndoHistory } from './undo-history.svelte';
 
 /**
  * The longest that a visitor's action is delayed by other events of the same instant, in
@@ -19,20 +19,20 @@ import { type StepBookmark, type UndoGroup, UndoHistory } from './undo-history.s
  */
 export const ACTION_WAITS = 10;
 
+const SCRIPT_DROPPED = "This is your run now: the story's later actions won't happen.";
+
 /** An action, a pause between two actions in microseconds, or other work between them. */
 export type Move = Action | { pause: number } | (() => Promise<unknown>);
 
 /** An observer of the visitor's actions, which opens the steps that explain their consequences. */
 export interface ActionListener {
   onActed(ids: readonly number[], actions: readonly Action[], isPromised: boolean): Promise<void>;
-  /** The step that is shown or approached, if a walkthrough is open. */
-  readonly bookmark: StepBookmark | undefined;
+  /** Whether the visitor's action takes the place of the scenario's later ones, as in a story. */
+  readonly replacesScript: boolean;
   /** Skips the rest of the motion toward a step. Returns undefined if there is none. */
   finishMotion(): Promise<void> | undefined;
-  /** Called after an undo, with the step that was shown before the undone gesture. */
-  onUndone(formerStep: StepBookmark | undefined): Promise<void>;
-  /** Leaves a story's "What if". It is undefined in any other run. */
-  readonly leaveWhatIf: (() => Promise<void>) | undefined;
+  /** Called after an action was moved or removed. With `keepsStep`, the current step stays so. */
+  onRearranged(keepsStep: boolean): Promise<void>;
   /** Returns the moment to show once an action is removed, if not the present one. */
   momentWithout(action: ActionView): number | undefined;
   /** Called before a change that no steps follow. */
@@ -43,8 +43,8 @@ export class Actions {
   listener: ActionListener | undefined;
   /** Returns further actions that must come first. */
   actionsBefore: ((actions: readonly Action[]) => Move[]) | undefined;
-  /** Called with the actions that were undone or removed. */
-  onUndone: ((removed: readonly ActionView[]) => void) | undefined;
+  /** Called with an action that was removed. */
+  onRemoved: ((removed: ActionView) => void) | undefined;
   /**
    * Carries out an action on the real cluster, or says why it can't. Only a live recording sets
    * this.
@@ -54,65 +54,32 @@ export class Actions {
   pending: readonly Action[] = [];
   /** The pending action that the core is working on. */
   current: Action | undefined;
-  readonly history: UndoHistory;
-  /** Whether an undo is in progress. The listener hears of it at its end. */
-  isUndoing = false;
-  /** Whether `group` is collecting actions. */
-  #isGrouping = false;
-  /** Settles when the last gesture or undo is done. It is undefined if none is in progress. */
-  #lastChange: Promise<unknown> | undefined;
 
   constructor(
     private readonly shown: ShownRun,
     private readonly queue: CommandQueue,
     private readonly playback: Playback,
     private readonly branches: Branches,
+    private readonly edits: Edits,
     private readonly feedback: Feedback,
-  ) {
-    this.history = new UndoHistory(shown);
-  }
+  ) {}
 
   /**
-   * Makes one undo of all actions and switches of injected bugs that `change` makes. Outside a
-   * group, each call of `act`, `actAndExplain` or `carryOut` is one undo.
+   * Makes one edit of all that `change` does. Outside a group, each call of `act`, `actAndExplain`
+   * or `carryOut` is one edit. Without a `name`, it is called after its last action.
    */
-  group<T>(change: () => Promise<T>): Promise<T> {
-    if (this.#isGrouping) return change();
-    return this.#record(async () => {
-      this.#isGrouping = true;
-      try {
-        await this.listener?.finishMotion();
-        return await change();
-      } finally {
-        this.#isGrouping = false;
-      }
+  group<T>(change: () => Promise<T>, name?: string): Promise<T | undefined> {
+    return this.edits.group(name, async () => {
+      await this.listener?.finishMotion();
+      return change();
     });
   }
 
-  #record<T>(change: () => Promise<T>): Promise<T> {
-    const isOnRealCluster = this.shown.isReplay && this.actOnCluster !== undefined;
-    if (this.#isGrouping || isOnRealCluster) return change();
-    return this.#exclusively(() => {
-      const end = this.history.begin(this.listener?.bookmark);
-      return change().finally(end);
-    });
-  }
-
-  /** Like `#record`, but returns false if another run has opened before the actions' turn. */
-  #recordActions(act: () => Promise<boolean>): Promise<boolean> {
-    const { opened } = this.shown;
-    return this.#record(async () => opened === this.shown.opened && act());
-  }
-
-  /** Keeps changes from interleaving, since scripts and forms don't wait in the input queue. */
-  #exclusively<T>(change: () => Promise<T>): Promise<T> {
-    const done = this.queue
-      .whileBusy(() => this.#lastChange?.then(change, change) ?? change())
-      .finally(() => {
-        if (this.#lastChange === done) this.#lastChange = undefined;
-      });
-    this.#lastChange = done;
-    return done;
+  /** Records `moves` as an edit, unless real servers carry them out. Returns whether they worked. */
+  async #record(moves: readonly Move[], act: () => Promise<boolean>): Promise<boolean> {
+    const simulates = moves.some((move) => 'do' in move && move.do === 'simulate');
+    if (this.shown.isReplay && this.actOnCluster && !simulates) return act();
+    return (await this.edits.record(undefined, act)) ?? false;
   }
 
   /**
@@ -120,12 +87,12 @@ export class Actions {
    * Returns whether all worked.
    */
   act(...actions: Action[]): Promise<boolean> {
-    return this.#recordActions(() => this.#actAndTell(actions, false));
+    return this.#record(actions, () => this.#actAndTell(actions, false));
   }
 
   /** Like `act`, but pauses the run and always opens the steps, for a button that promises them. */
   actAndExplain(...moves: Move[]): Promise<boolean> {
-    return this.#recordActions(() => this.#actAndTell(moves, true));
+    return this.#record(moves, () => this.#actAndTell(moves, true));
   }
 
   async #actAndTell(moves: readonly Move[], isPromised: boolean): Promise<boolean> {
@@ -140,7 +107,7 @@ export class Actions {
     const { isReplay } = this.shown;
     if (!(await this.#actAll([...prerequisites, ...moves]))) return false;
 
-    const ids = this.history.idsByHand;
+    const ids = this.shown.idsByHand;
     if (!isReplay && actions.length > 0)
       await this.listener?.onActed(ids.slice(-actions.length), actions, isPromised);
     return true;
@@ -150,7 +117,7 @@ export class Actions {
    * Like `act`, but opens no steps. It closes any open ones, because they would no longer be true.
    */
   carryOut(...actions: Action[]): Promise<boolean> {
-    return this.#recordActions(() => {
+    return this.#record(actions, () => {
       this.listener?.onOutdated();
       return this.#actAll(actions);
     });
@@ -197,24 +164,18 @@ export class Actions {
         }
 
         this.current = copy;
+        const method = this.listener?.replacesScript ? 'actInsteadOfScript' : 'act';
         const update = await this.queue.engine
-          .go(this.playback.updateOptions(), 'act', copy)
+          .go(this.playback.updateOptions(), method, copy)
           .finally(() => {
             this.current = undefined;
           });
 
         this.feedback.problem = undefined;
-        const oldBranch = update.result;
-        const before = this.#byHand;
+        const before = this.shown.scenario?.actions ?? [];
         this.playback.show(update);
-        if (oldBranch !== undefined) {
-          this.feedback.left = oldBranch;
-          const dropped = before.filter(({ id }) =>
-            this.#byHand.every((action) => action.id !== id),
-          );
-          this.feedback.notice = branchNotice(oldBranch, dropped);
-          void this.branches.refresh();
-        }
+        this.edits.onActionAdded(this.lastByHand?.label ?? '');
+        if (update.result !== undefined) this.#reportBranch(update.result, before);
         return true;
       })
       .finally(() => {
@@ -223,26 +184,44 @@ export class Actions {
     return done ?? false;
   }
 
+  /** Says that the old run is now `oldBranch`, and which of the actions `before` only it has. */
+  #reportBranch(oldBranch: string, before: readonly ActionView[]): void {
+    const present = new Set(this.shown.scenario?.actions.map(({ id }) => id));
+    const dropped = before.filter(({ id }) => !present.has(id));
+    if (dropped.some(({ byHand }) => !byHand)) this.edits.announce(SCRIPT_DROPPED, oldBranch);
+    else {
+      this.feedback.left = oldBranch;
+      this.feedback.notice = branchNotice(oldBranch, dropped);
+    }
+    void this.branches.refresh();
+  }
+
   /** Removes one action. The run continues without it, and the old run stays as a branch. */
   async removeAction(id: number): Promise<void> {
     const removed = this.shown.scenario?.actions.find((action) => action.id === id);
-    const moment = removed && this.listener?.momentWithout(removed);
-    const notice = `Removed: "${removed?.label}".`;
-    const isDone = await this.#changeActions(notice, moment, 'removeAction', id);
-    if (isDone && removed) this.onUndone?.([removed]);
+    await this.edits.record(`removing "${removed?.label}"`, async () => {
+      const moment = removed && this.listener?.momentWithout(removed);
+      const notice = `Removed: "${removed?.label}".`;
+      const isDone = await this.#rearrange(notice, moment, 'removeAction', id);
+      if (isDone && removed) this.onRemoved?.(removed);
+    });
   }
 
-  /** Tells whether an action is among those that undo reverts next. */
-  isInLastGroup(id: number): boolean {
-    return this.history.last?.ids.includes(id) === true;
+  /** Tells whether an action was added by the edit that Undo reverts next. */
+  isOfLastEdit(id: number): boolean {
+    const added = this.edits.toUndo?.added ?? 0;
+    return added > 0 && this.shown.idsByHand.slice(-added).includes(id);
   }
 
   undoOrRemove(id: number): Promise<void> {
-    return this.isInLastGroup(id) ? this.undo() : this.removeAction(id);
+    return this.isOfLastEdit(id) ? this.edits.undo() : this.removeAction(id);
   }
 
   async moveAction(id: number, time: number): Promise<void> {
-    await this.#changeActions('', undefined, 'moveAction', id, time);
+    const moved = this.shown.scenario?.actions.find((action) => action.id === id);
+    await this.edits.record(`moving "${moved?.label}"`, () =>
+      this.#rearrange('', undefined, 'moveAction', id, time),
+    );
   }
 
   readonly #byHand = $derived.by(
@@ -258,57 +237,20 @@ export class Actions {
     this.#byHand.find(({ time }) => time > this.shown.time && time <= this.shown.headTime),
   );
 
-  get canUndo(): boolean {
-    return this.history.last !== undefined || this.listener?.leaveWhatIf !== undefined;
-  }
-
-  /** Reverts the visitor's last gesture, and returns to the step at which it was made. */
-  undo(): Promise<void> {
-    return this.#exclusively(async () => {
-      const { last } = this.history;
-      if (last) await this.#revert(last);
-      else if (this.listener?.leaveWhatIf) await this.listener.leaveWhatIf();
-      else this.feedback.notice = 'There is nothing to undo.';
-    });
-  }
-
-  async #revert(group: UndoGroup): Promise<void> {
-    const { ids, formerBugs, formerStep } = group;
-    const undone = this.#byHand.filter(({ id }) => ids.includes(id));
-    const bugs = formerBugs && [...formerBugs];
-    const moment = formerStep?.time ?? this.playback.playsTo;
-    if (moment !== undefined) this.playback.halt();
-
-    this.isUndoing = true;
-    const notice = undoNotice(undone);
-    const isDone = await this.#changeActions(notice, moment, 'undo', Uint32Array.from(ids), bugs);
-    this.isUndoing = false;
-    if (!isDone) return;
-
-    this.history.onUndone(group);
-    this.onUndone?.(undone);
-    await this.listener?.onUndone(formerStep);
-  }
-
-  /** Changes the past, and shows `moment` or else the present one. Returns whether that worked. */
-  async #changeActions<M extends 'removeAction' | 'moveAction' | 'undo'>(
+  /**
+   * Moves or removes an action. Then it shows `moment`, or else the current step or the present
+   * moment. Returns whether that worked.
+   */
+  async #rearrange<M extends 'removeAction' | 'moveAction'>(
     notice: string,
     moment: number | undefined,
     method: M,
     ...args: Args<M>
   ): Promise<boolean> {
-    const wanted = moment ?? this.playback.target ?? this.shown.time;
-    const { playing } = this.playback;
-    const { opened } = this.shown;
-    const changed = this.playback.execute(method, ...args);
-    // Both commands are queued at once, so that no query reaches the run before it has come this
-    // far again.
-    const seeking = this.playback.seek(wanted);
-    const oldBranch = await changed;
-    await seeking;
-    if (opened !== this.shown.opened) return false;
-    if (playing && !this.playback.playing) this.playback.togglePlay();
+    const change = () => this.playback.execute(method, ...args);
+    const oldBranch = await this.branches.rewrite(moment, change);
     if (oldBranch === undefined) return false;
+    await this.listener?.onRearranged(moment === undefined);
 
     this.feedback.left = oldBranch;
     // Keep a notice that a later action of the visitor has set meanwhile.
@@ -316,13 +258,6 @@ export class Actions {
     void this.branches.refresh();
     return true;
   }
-}
-
-/** Returns the notice after an undo of these actions. Without any, only a bug was switched. */
-function undoNotice(undone: readonly ActionView[]): string {
-  const last = undone.at(-1);
-  if (last === undefined) return 'Undone: switching the injected bug.';
-  return `Undone: "${last.label}"${undone.length > 1 ? ' and what came with it' : ''}.`;
 }
 
 function forbiddenNotice(allowed: readonly string[]): string {

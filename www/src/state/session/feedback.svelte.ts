@@ -24,6 +24,11 @@ export class Feedback {
     this.#notice = text;
   }
 
+  /** Appends a sentence to the notice. */
+  add(sentence: string): void {
+    this.#notice = `${this.#notice} ${sentence}`.trim();
+  }
+
   /** Removes the notice that is shown. */
   dismiss(): void {
     if (this.#notice === '') this.originNotice = '';

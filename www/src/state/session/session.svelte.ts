@@ -3,34 +3,33 @@
  * after the core has stopped.
  *
  * Its first fields have the other jobs: `shown` holds the data on the screen, `queue` talks to the
- * core, `playback` moves through time, and `actions` changes the run. Each depends only on the
- * fields declared before it.
+ * core, `playback` moves through time, `edits` records all changes, and `actions` changes the run.
+ * Each imports only the fields declared before it.
  */
 
-import { formatTime } from '../../drawing/format';
+import { formatTime, settingName } from '../../drawing/format';
 import type { KeyName, SettingChange, SettingRefusal } from '../../engine/core';
 import type { CoreStopped } from '../../engine/engine';
-import type { RunSource, Update } from '../../engine/protocol';
+import type { Args, RunSource, Update } from '../../engine/protocol';
 import { Actions } from './actions.svelte';
 import { Branches } from './branches.svelte';
 import { Catalogue } from './catalogue.svelte';
 import { CommandQueue, withoutProxies } from './command-queue.svelte';
+import {
+  type EditHistory,
+  isIntact,
+  NO_EDITS,
+  SWITCHING_BUG,
+  type TourProgress,
+} from './edit-history';
+import { Edits } from './edits.svelte';
 import { Feedback, type Problem } from './feedback.svelte';
+import { areIntactGroups, editsOfGroups, type UndoGroup } from './legacy';
 import { Playback, STARTED_AT } from './playback.svelte';
 import { Provenance, type SavedProvenance } from './provenance.svelte';
 import { type OrReplaced, REPLACED } from './replaced';
 import { ALL_SERVERS, type Selected, ShownRun } from './shown-run.svelte';
 import { publish } from './test-access';
-import type { UndoGroup } from './undo-history.svelte';
-
-/** A completed subject of the tour. */
-export interface TourProgress {
-  subject: string;
-  /** The time of the action that has completed it. */
-  time: number;
-  /** The time of the first action, if the tour's own experiment has completed it. */
-  since?: number | undefined;
-}
 
 /** Where and how a run opens. */
 interface Opening extends Omit<SavedProvenance, 'origin'> {
@@ -41,7 +40,8 @@ interface Opening extends Omit<SavedProvenance, 'origin'> {
    * scripted.
    */
   byHand?: readonly number[] | undefined;
-  /** How those actions are grouped for undo. */
+  edits?: EditHistory | undefined;
+  /** What releases up to 0.10.0 have saved in place of `edits`. */
   groups?: readonly UndoGroup[] | undefined;
   tour?: readonly TourProgress[] | undefined;
   /** Whether the moment is so near that nothing needs to be drawn before it. */
@@ -67,6 +67,13 @@ export const RUN_CLOSED = 'Your last run is closed.';
 
 const UNDO_DAMAGED = 'The saved undo history is damaged, so Undo reverts one action at a time.';
 
+/** Names the edit that makes these changes, such as `changing "Heartbeat interval"`. */
+function nameOfChanges(changes: readonly SettingChange[]): string {
+  const [first, second] = changes;
+  if (first === undefined || second !== undefined) return `changing ${changes.length} settings`;
+  return `changing "${settingName(first.path.split('.').at(-1) ?? '')}"`;
+}
+
 export class Session {
   readonly shown = new ShownRun();
   readonly feedback = new Feedback();
@@ -82,12 +89,22 @@ export class Session {
     this.playback,
     this.feedback,
     (first) => this.#showNewRun(first, this.shown.selected),
+    (name, change) => this.edits.record(name, change),
+  );
+  readonly edits: Edits = new Edits(
+    this,
+    this.shown,
+    this.queue,
+    this.playback,
+    this.branches,
+    this.feedback,
   );
   readonly actions = new Actions(
     this.shown,
     this.queue,
     this.playback,
     this.branches,
+    this.edits,
     this.feedback,
   );
   readonly provenance = new Provenance(this.shown, this.actions, this.branches);
@@ -178,15 +195,14 @@ export class Session {
 
   /** The part of `kept` that stays the same while the run plays. */
   get keptWithoutMoment(): KeptRun {
-    const { history } = this.actions;
     return {
       toml: this.toml(),
       file: this.recordingOrTrace,
       ...this.provenance.saved,
       tour: this.tour,
       // A simulation after a recording opens as that recording, without its actions.
-      byHand: this.recordingOrTrace ? [] : this.shown.actionNumbers(history.idsByHand),
-      groups: this.recordingOrTrace ? [] : history.saved,
+      byHand: this.recordingOrTrace ? [] : this.shown.actionNumbers(this.shown.idsByHand),
+      edits: this.recordingOrTrace ? NO_EDITS : this.edits.saved,
       hasBranches: this.branches.list.length > 1,
     };
   }
@@ -213,7 +229,7 @@ export class Session {
     // If it fails, the command below handles that: until then, the error must not count as
     // unhandled.
     loading.catch(() => undefined);
-    let isUndoIntact = true;
+    const isUndoIntact = at?.edits ? isIntact(at.edits) : areIntactGroups(at?.groups ?? []);
     const opened = await this.queue.runInTurn(title, async () => {
       const content = await this.queue.whileSlow(() => loading);
       // `servers: 0` leaves out the servers' details, which `#showNewRun` fetches once they have
@@ -230,9 +246,10 @@ export class Session {
       this.#crashedToml = undefined;
       if (at?.byHand?.length)
         await this.queue.engine.ask('restoreByHand', Uint32Array.from(at.byHand));
+      const opening = isUndoIntact ? at : { ...at, edits: undefined, groups: [] };
+      this.edits.reset(opening?.edits ?? (await this.#editsOfGroups(first, opening)));
 
       await this.#showNewRun(first, selected, at?.isNear ? at.time : undefined);
-      isUndoIntact = this.actions.history.restore(at?.groups ?? []);
       this.playback.playing = false;
       this.feedback.problem = undefined;
       this.onOpened?.(at?.time);
@@ -256,6 +273,17 @@ export class Session {
     else feedback.notice = aboutFile || (former ? RUN_CLOSED : '');
     if (!isUndoIntact) feedback.notice = UNDO_DAMAGED;
     return true;
+  }
+
+  /** Makes a history for a run that opens without one, given its `first` update. */
+  async #editsOfGroups({ scenarioFile }: Update, at: Opening | undefined): Promise<EditHistory> {
+    const { byHand = [], groups = [], tour, time = STARTED_AT } = at ?? {};
+    if (scenarioFile === undefined || byHand.length + groups.length === 0) return NO_EDITS;
+    const { toml, scenario } = scenarioFile;
+    return editsOfGroups(
+      { toml, actions: scenario.actions, byHand, groups, tour, time },
+      this.queue,
+    );
   }
 
   /** Whether another release has made the run. Its stored step numbers then mean nothing here. */
@@ -290,14 +318,17 @@ export class Session {
    * clients.
    */
   async switchRun(method: 'openWhatIf' | 'returnToStory'): Promise<void> {
-    this.playback.halt();
-    await this.queue.runCommand("Can't open this branch", async () => {
-      const update = await this.queue.engine.go(this.playback.updateOptions(), method);
-      this.provenance.uneditedFiles.push(update.scenarioFile?.toml);
-      if (update.result) this.shown.clients = [];
-      this.playback.show(update);
+    const name = method === 'openWhatIf' ? 'opening "What if"' : 'returning to the story';
+    await this.edits.record(name, async () => {
+      this.playback.halt();
+      await this.queue.runCommand("Can't open this branch", async () => {
+        const update = await this.queue.engine.go(this.playback.updateOptions(), method);
+        this.provenance.uneditedFiles.push(update.scenarioFile?.toml);
+        if (update.result) this.shown.clients = [];
+        this.playback.show(update);
+      });
+      await this.branches.refresh();
     });
-    await this.branches.refresh();
   }
 
   /** @throws Error if no scenario file or link can describe this run. */
@@ -313,15 +344,22 @@ export class Session {
     if (former !== undefined) await this.restore(former);
   }
 
+  /** Starts the same scenario with another seed, and keeps the former run as a branch. */
   async reseed(seed?: number): Promise<void> {
     const { selected } = this.shown;
-    await this.queue.runCommand("Can't use this seed", async () => {
+    await this.#edit('changing the seed', "Can't use this seed", async () => {
       const chosen = seed ?? (await this.queue.engine.library('freshSeed'));
       await this.#showNewRun(
         await this.queue.engine.go({ servers: 0 }, 'reseed', chosen),
         selected,
       );
+      await this.branches.offerWayBack(undefined);
     });
+  }
+
+  /** Runs a command as the edit `name`. If it fails, reports a problem with this title. */
+  #edit<T>(name: string, title: string, command: () => Promise<T>): Promise<T | undefined> {
+    return this.edits.record(name, () => this.queue.runCommand(title, command));
   }
 
   /**
@@ -331,13 +369,10 @@ export class Session {
   async configure(changes: SettingChange[]): Promise<SettingRefusal | undefined> {
     const copy = withoutProxies(changes);
     const targetTime = this.playback.target ?? this.shown.time;
-    const done = await this.queue.runCommand("Can't use these settings", async () => {
-      // Both requests leave at once, so that a save can't get between them and miss the change.
-      const [branches, first] = await Promise.all([
-        this.queue.engine.ask('branches'),
+    const done = await this.#edit(nameOfChanges(copy), "Can't use these settings", async () => {
+      const [first, former] = await this.branches.leave(() =>
         this.queue.engine.go({ servers: 0 }, 'configure', copy),
-      ]);
-      const former = branches.find(({ shown }) => shown);
+      );
       if (first.result !== undefined) return { refusal: first.result };
       const { playing } = this.playback;
       const { selected } = this.shown;
@@ -345,7 +380,7 @@ export class Session {
       void this.playback.seek(targetTime);
       this.playback.playing = playing;
       this.feedback.notice = 'The scenario ran again with the new settings.';
-      await this.#offerWayBack(former?.name);
+      await this.branches.offerWayBack(former);
       return { refusal: undefined };
     });
     if (done) return done.refusal;
@@ -360,12 +395,16 @@ export class Session {
    * @throws Error with what is wrong in the text. The current run then stays.
    */
   openAsBranch(text: string, name: string): Promise<void> {
-    return this.#openBranch('openAsBranch', text, name);
+    return this.edits.record('editing the scenario', () =>
+      this.#openBranch('openAsBranch', text, name),
+    );
   }
 
   /** Like `openAsBranch`, for an encoded run of a comparison. */
   openComparedRun(encoded: string, name: string): Promise<void> {
-    return this.#openBranch('openComparedRun', encoded, name);
+    return this.edits.record(`opening run ${name}`, () =>
+      this.#openBranch('openComparedRun', encoded, name),
+    );
   }
 
   #openBranch(
@@ -377,37 +416,19 @@ export class Session {
     return this.queue.enqueue(async () => {
       const first = await this.queue.engine.go({ servers: 0 }, method, text, name);
       await this.#showNewRun(first, this.shown.selected);
-      await this.#offerWayBack(first.result);
+      await this.branches.offerWayBack(first.result);
       if (this.feedback.left) this.feedback.notice = `The old run is now branch "${first.result}".`;
     });
   }
 
-  /**
-   * Offers to return to the branch `name`, unless it is still shown. Call this inside a queued
-   * command.
-   */
-  async #offerWayBack(name: string | undefined): Promise<void> {
-    this.branches.list = await this.queue.engine.ask('branches');
-    if (this.branches.list.some((branch) => branch.name === name && !branch.shown))
-      this.feedback.left = name;
-  }
-
   /** Runs the same scenario with these injected bugs, up to the moment shown. */
   async setMutants(names: readonly string[]): Promise<void> {
-    const targetTime = this.playback.target ?? this.shown.time;
-    const copy = [...names];
-    const { selected } = this.shown;
-    await this.queue.runCommand("Can't switch this on", async () => {
-      await this.#showNewRun(
-        await this.queue.engine.go({ servers: 0 }, 'setMutants', copy),
-        selected,
-      );
-      void this.playback.seek(targetTime);
-      this.feedback.notice =
-        copy.length === 0
-          ? 'The injected bug is off, and the scenario ran again.'
-          : 'The scenario ran again with the injected bug.';
-    });
+    const notice =
+      names.length === 0
+        ? 'The injected bug is off, and the scenario ran again.'
+        : 'The scenario ran again with the injected bug.';
+    const rerun = this.#rerun(notice, 'setMutants', [...names]);
+    await this.#edit(SWITCHING_BUG, "Can't switch this on", rerun);
   }
 
   /**
@@ -415,16 +436,28 @@ export class Session {
    * rule.
    */
   async setRule(name: string, text: string): Promise<void> {
+    const notice = `The scenario ran again with ${text === '' ? "Raft's" : 'your'} rule.`;
+    const rerun = this.#rerun(notice, 'setRule', name, text);
+    await this.#edit(`changing the ${name} rule`, "Can't use this rule", rerun);
+  }
+
+  /** Returns a command that restarts the run by `method`, and runs it up to the moment shown. */
+  #rerun<M extends 'setMutants' | 'setRule'>(
+    notice: string,
+    method: M,
+    ...args: Args<M>
+  ): () => Promise<void> {
     const targetTime = this.playback.target ?? this.shown.time;
     const { selected } = this.shown;
-    await this.queue.runCommand("Can't use this rule", async () => {
-      await this.#showNewRun(
-        await this.queue.engine.go({ servers: 0 }, 'setRule', name, text),
-        selected,
+    return async () => {
+      const [first, former] = await this.branches.leave(() =>
+        this.queue.engine.go({ servers: 0 }, method, ...args),
       );
+      await this.#showNewRun(first, selected);
       void this.playback.seek(targetTime);
-      this.feedback.notice = `The scenario ran again with ${text === '' ? "Raft's" : 'your'} rule.`;
-    });
+      this.feedback.notice = notice;
+      await this.branches.offerWayBack(former);
+    };
   }
 
   /**

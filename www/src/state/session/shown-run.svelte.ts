@@ -61,6 +61,11 @@ export class ShownRun {
   openedSettings: readonly SettingsTable[] | undefined = $state.raw();
   hasStory = $state(false);
   scenario: ScenarioView | undefined = $state.raw();
+  /** The ids of the visitor's actions on this branch, in the order in which they were done. */
+  readonly idsByHand: readonly number[] = $derived.by(() => {
+    const actions = this.scenario?.actions ?? [];
+    return actions.flatMap(({ id, byHand }) => (byHand ? id : [])).sort((a, b) => a - b);
+  });
   /** Facts about each of the scenario's actions, by its id. */
   actionFacts: ReadonlyMap<number, ActionFacts> = $state.raw(new Map());
   settings: readonly SettingsTable[] = $state.raw([]);
@@ -149,6 +154,11 @@ export class ShownRun {
   actionNumbers(ids: readonly number[]): number[] {
     const numbers = new Map(this.scenario?.actions.map(({ id }, index) => [id, index + 1]));
     return ids.flatMap((id) => numbers.get(id) ?? []);
+  }
+
+  /** Returns the ids of the actions with these numbers. It is the inverse of `actionNumbers`. */
+  actionIds(numbers: readonly number[]): number[] {
+    return numbers.flatMap((number) => this.scenario?.actions[number - 1]?.id ?? []);
   }
 
   /** Returns what the faults need to know of a server. */

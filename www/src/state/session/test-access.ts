@@ -25,6 +25,7 @@ export function publish(session: Session): void {
   add(queue, 'library', 'ask');
   add(playback, 'playing', 'playsTo', 'speed', 'togglePlay', 'tick', 'stepForward', 'jump');
   addAs('goTo', playback, 'seek');
-  add(actions, 'lastByHand', 'undo');
+  add(actions, 'lastByHand');
+  add(session.edits, 'undo');
   Object.assign(globalThis, { flotilla });
 }

@@ -4,6 +4,7 @@ import { withoutPadding } from '../../drawing/format';
 import type { DecisionView, EventView, StageEntry } from '../../engine/core';
 import { hasKind } from '../../engine/event-kinds';
 import type { Panel } from '../panel-state.svelte';
+import { SWITCHING_BUG } from '../session/edit-history';
 import type { Focus } from '../session/focus.svelte';
 import { REPLACED } from '../session/replaced';
 import type { Session } from '../session/session.svelte';
@@ -52,18 +53,22 @@ export class RuleSource {
     const { decision, event } = this.shown;
     if (!decision?.bug || !event || this.isBranching) return;
 
-    const { playback, branches, feedback, shown } = this.session;
+    const { playback, branches, edits, feedback, shown } = this.session;
     const { opened } = shown;
     this.isBranching = true;
     try {
       const entry = await this.#committedBy(event);
       if (opened !== shown.opened) return;
 
-      // Both at once, so that nothing is asked of the run before it has come this far again.
-      const [left] = await Promise.all([
-        playback.execute('branchWithBug', decision.bug),
-        playback.seek(event.time),
-      ]);
+      const { bug } = decision;
+      const left = await edits.record(SWITCHING_BUG, async () => {
+        // Both at once, so that nothing is asked of the run before it has come this far again.
+        const [name] = await Promise.all([
+          playback.execute('branchWithBug', bug),
+          playback.seek(event.time),
+        ]);
+        return name;
+      });
       if (left === undefined || opened !== shown.opened) return;
 
       if (!(await this.#showIgnored(decision.bug, entry))) {

@@ -6,7 +6,8 @@
 import { untrack } from 'svelte';
 import type { ActionView, NextExperiment, TourOffer, TourSubject } from '../../engine/core';
 import type { Lessons } from '../lessons/lessons.svelte';
-import type { Session, TourProgress } from '../session/session.svelte';
+import { SWITCHING_BUG, type TourProgress } from '../session/edit-history';
+import type { Session } from '../session/session.svelte';
 import type { SavedRun } from '../share/saved-run';
 import type { Scenarios } from '../share/scenarios.svelte';
 import { FIRST_SCREEN } from '../share/source-scenario';
@@ -108,10 +109,9 @@ export class Tour {
     private readonly lessons: Lessons,
     private readonly recovery: Recovery,
   ) {
-    session.actions.onUndone = (removed) => {
-      const vacated = new Set(removed.map(({ time }) => time));
-      for (const { time } of session.shown.scenario?.actions ?? []) vacated.delete(time);
-      session.tour = session.tour?.filter(({ time }) => !vacated.has(time));
+    session.actions.onRemoved = (removed) => {
+      if (session.shown.scenario?.actions.some(({ time }) => time === removed.time)) return;
+      session.tour = session.tour?.filter(({ time }) => time !== removed.time);
     };
 
     // A subject also counts if the visitor has brought it about by hand, and read its steps.
@@ -148,7 +148,7 @@ export class Tour {
     const { session } = this;
     if (!this.#hasBug) return;
     await session.queue.whileBusy(() =>
-      session.actions.group(() => this.recovery.setTrust(false, session.shown.time)),
+      session.actions.group(() => this.recovery.setTrust(false, session.shown.time), SWITCHING_BUG),
     );
     session.feedback.notice = 'The injected bug is off again.';
   }
@@ -163,11 +163,11 @@ export class Tour {
   }
 
   /** Carries out an experiment, so that one undo reverts all of it. */
-  async start({ prepare, run }: Plan): Promise<void> {
+  async start({ name, prepare, run }: Plan): Promise<void> {
     const { session, story } = this;
     await session.queue.whileBusy(async () => {
       if (prepare) await story.whilePreparing(prepare);
-      await session.actions.group(() => story.whilePreparing(run));
+      await session.actions.group(() => story.whilePreparing(run), name);
     });
   }
 

@@ -16,9 +16,10 @@ import { phone } from '../../ui/phone';
 import type { Lessons } from '../lessons/lessons.svelte';
 import type { Panel } from '../panel-state.svelte';
 import type { ActionListener } from '../session/actions.svelte';
+import type { StepBookmark } from '../session/edit-history';
+import type { StepKeeper } from '../session/edits.svelte';
 import { REPLACED } from '../session/replaced';
 import type { Session } from '../session/session.svelte';
-import type { StepBookmark } from '../session/undo-history.svelte';
 import { readSetting, writeSetting } from '../stored-setting';
 import type { Story } from '../stories/story.svelte';
 import { questionOf } from '../tour/subjects';
@@ -44,7 +45,7 @@ const USUAL_CALLS = 5;
  */
 const SETTING = 'flotilla.steps';
 
-export class WalkthroughController implements ActionListener {
+export class WalkthroughController implements ActionListener, StepKeeper {
   #state: WalkthroughState = $state.raw({ task: 'free', walkthrough: undefined, offered: [] });
   #setting: string | null = $state(readSetting(SETTING));
   /** What the core has found for the last walkthrough of actions. */
@@ -84,8 +85,9 @@ export class WalkthroughController implements ActionListener {
     private readonly story: Story,
     private readonly lessons: Lessons,
   ) {
-    const { shown, playback, actions } = session;
+    const { shown, playback, actions, branches } = session;
     actions.listener = this;
+    session.edits.stepKeeper = this;
     session.onOpened = (time) => this.#onOpened(time);
     panel.onStepsClosed = () => void this.#dispatch({ is: 'closed' });
 
@@ -99,8 +101,8 @@ export class WalkthroughController implements ActionListener {
     });
     $effect(() => {
       void shown.scenario;
-      // A new action of the visitor comes through `onActed`, and an undo through `onUndone`.
-      if (actions.pending.length === 0 && !actions.isUndoing)
+      // The visitor's own changes come through `onActed`, `onRearranged` and `onRestored`.
+      if (actions.pending.length === 0 && !branches.isRewriting)
         untrack(() => void this.#onActionsChanged());
     });
     // The last step describes its own moment, so it goes when the run plays past it.
@@ -264,20 +266,37 @@ export class WalkthroughController implements ActionListener {
     return this.story.finishMotion();
   }
 
-  async onUndone(formerStep: StepBookmark | undefined): Promise<void> {
-    if (formerStep === undefined) return this.#onActionsChanged();
-    const { followed, position, stoppedAt } = formerStep;
+  async onRestored(step: StepBookmark | undefined): Promise<void> {
+    if (step === undefined) return this.onOutdated();
+    const { followed, position, stoppedAt } = step;
     this.story.choose(position);
     await this.open(followed ? { of: 'actions', ...followed } : STORY);
     if (stoppedAt !== undefined) await this.story.stopAt(stoppedAt);
   }
 
-  get leaveWhatIf(): (() => Promise<void>) | undefined {
-    if (this.story.written?.run !== 'whatIf' || this.task !== 'free') return undefined;
-    return async () => {
-      await this.open(STORY);
-      await this.story.returnToStory();
-    };
+  /** Finds the steps again. A step is true only of its own moment, which may now be another. */
+  async onRearranged(keepsStep: boolean): Promise<void> {
+    const { story } = this;
+    const { shown, playback } = this.session;
+    const followed = this.actionWalkthrough?.ids;
+    if (!keepsStep || followed === undefined || playback.playing) return this.#onActionsChanged();
+
+    const { at, current, isOver } = story;
+    // The core finds steps only in a run that has come as far as their first action.
+    const first = shown.scenario?.actions.find(({ id }) => followed.includes(id));
+    if (first && first.time > shown.time) await playback.seek(first.time);
+    await this.#onActionsChanged();
+    if (first === undefined || this.actionWalkthrough === undefined) return;
+
+    const last = story.steps.length - 1;
+    const same = story.steps.findIndex(({ step }) => step.title === current?.step.title);
+    if (isOver) await story.show(last);
+    else await story.show(same >= 0 ? same : Math.min(at, last));
+  }
+
+  /** Whether a story's written steps are open, so that an action asks "what if" of that story. */
+  get replacesScript(): boolean {
+    return this.task === 'free' && this.current?.of === 'story';
   }
 
   /** Removing an action returns to the step at which it was done. */

@@ -72,7 +72,7 @@ export class WalkthroughPlace {
     const from = kind === 'from' ? numbers.shift() : undefined;
     const question = kind === 'tour' ? SUBJECTS[(numbers.shift() ?? 0) - 1] : undefined;
     const areOwn = kind === 'own' || kind === 'tour';
-    const ids = numbers.flatMap((number) => session.shown.scenario?.actions[number - 1]?.id ?? []);
+    const ids = session.shown.actionIds(numbers);
     const isOpen = await walkthroughs.open({ of: 'actions', ids, areOwn, from, question });
     this.story.choose(Number(position));
     return isOpen;

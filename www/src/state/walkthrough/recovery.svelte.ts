@@ -5,6 +5,7 @@
 import { untrack } from 'svelte';
 import { lastOf } from '../../drawing/log-axis';
 import type { KeyRecovery, LogRow, NodeView, RecoveryView } from '../../engine/core';
+import { SWITCHING_BUG } from '../session/edit-history';
 import type { Session } from '../session/session.svelte';
 import type { Story } from '../stories/story.svelte';
 import type { WalkthroughController } from './controller.svelte';
@@ -165,6 +166,6 @@ export class Recovery {
       feedback.notice = isThere
         ? `The injected bug is ${view.trusted ? 'off' : 'on'} in this branch.`
         : 'With this change, the run differs before that recovery.';
-    });
+    }, SWITCHING_BUG);
   }
 }

@@ -30,8 +30,9 @@ function go(event: MouseEvent & { currentTarget: HTMLElement }, isForward: boole
 
 /** Returns a command's name with its shortcut, such as `One event back (←)`. */
 function nameWithKey(id: string): string {
-  const { name, key } = page.commands.get(id);
-  return key ? `${name} (${key})` : name;
+  const command = page.commands.get(id);
+  const name = command.nameNow?.(page) ?? command.name;
+  return command.key ? `${name} (${command.key})` : name;
 }
 </script>
 
@@ -88,9 +89,9 @@ function nameWithKey(id: string): string {
       <button
         class="quiet undo"
         aria-label="Undo"
-        disabled={!session.actions.canUndo}
+        disabled={session.edits.toUndo === undefined}
         data-tip={nameWithKey('undo')}
-        onclick={() => session.actions.undo()}
+        onclick={() => session.edits.undo()}
       >
         <Undo />
         <span>Undo</span>

@@ -278,7 +278,7 @@ function onclick(event: MouseEvent): void {
 }
 
 const removalLabel = (id: number): string =>
-  session.actions.isInLastGroup(id) ? 'Undo' : 'Remove this action';
+  session.actions.isOfLastEdit(id) ? 'Undo' : 'Remove this action';
 
 function release(): void {
   drag = undefined;

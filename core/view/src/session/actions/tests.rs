@@ -253,26 +253,6 @@ fn the_facts_of_an_action_name_its_mark() {
 }
 
 #[test]
-fn undo_reverts_actions_and_injected_bugs_as_one_change() {
-    let mut session = session();
-    let before = session.toml();
-    session.trust_snapshots(true).expect("no exercise");
-    session.run_until(END, u64::MAX);
-    for node in [1, 2] {
-        let crash = Action::crash(NodeId(node));
-        session.act(crash).expect("it is up");
-    }
-
-    let changed = session.toml();
-    assert!(session.undo(&[5, 99], Some(&[])).is_err());
-    assert_eq!(session.toml(), changed);
-
-    session.undo(&[5, 6], Some(&[])).expect("both exist");
-    assert_eq!(session.toml(), before);
-    assert_eq!(session.branches().len(), 2);
-}
-
-#[test]
 fn an_action_that_was_undone_and_repeated_keeps_its_new_id() {
     let mut session = session();
     session.remove_action(4).expect("it exists");

@@ -183,13 +183,44 @@ fn the_oldest_of_too_many_branches_is_deleted() {
     unlike.dedup();
     assert_eq!(unlike.len(), all.len(), "{all:?}");
     assert!(!all.contains(&"Original".into()), "the oldest is deleted");
+
+    let displaced = session.take_displaced_branches();
+    assert_eq!((displaced.len(), displaced[0].as_str()), (4, "Original"));
+    assert!(session.take_displaced_branches().is_empty());
 }
 
 #[test]
-fn another_run_starts_without_branches() {
+fn another_seed_bug_or_rule_keeps_the_branches_and_the_readers_marks() {
     let (mut session, _) = branched();
-    session.reseed(4).expect("a seed");
-    assert_eq!(names(&session), ["Original"]);
+    let actions = session.scenario().actions;
+    session.reseed(44).expect("a seed");
+    session.set_mutants(&["votes-twice".into()]).expect("a bug");
+    session.set_rule("vote", "true").expect("a rule");
+
+    let added = ["Seed 44", "Bug: votes twice", "Your vote rule"];
+    assert_eq!(names(&session)[2..], added);
+    assert_eq!(session.scenario().actions, actions);
+}
+
+#[test]
+fn a_series_of_undos_makes_one_branch_and_redoing_them_removes_it() {
+    let (mut session, _) = branched();
+    let before = names(&session);
+    for id in 0..3 {
+        session.keep_version(id, &[0, 1]);
+        session.act(Action::Heal {}).expect("always possible");
+    }
+    session.keep_version(3, &[0, 1, 2]);
+
+    for id in [2, 1, 0, 1] {
+        assert_eq!(session.restore_version(id, "Undone"), Ok(false));
+        assert_eq!(names(&session)[2..], ["Undone"]);
+    }
+    session.restore_version(3, "Redone").expect("it is kept");
+    assert_eq!(names(&session), before);
+
+    session.keep_version(4, &[3]);
+    assert!(session.restore_version(2, "Undone").is_err());
 }
 
 fn set(session: &mut Session, path: &str, value: &str) -> Result<(), String> {

@@ -348,6 +348,32 @@ fn a_change_can_prevent_a_step_and_there_is_a_way_back() {
 }
 
 #[test]
+fn an_action_instead_of_the_script_drops_even_an_action_of_the_same_moment() {
+    let text = flotilla_types::with_header!(
+        r#"name = "x"
+        end = "2s"
+        nodes = 3
+        actions = [
+            { at = "1s", do = "crash", node = 1 },
+            { at = "1s", do = "crash", node = 2 },
+            { at = "1500ms", do = "restart", node = 1 },
+        ]"#
+    );
+    let mut session = open(text);
+    while session.timeline.world().actions_done() == 0 {
+        session.step_forward();
+    }
+
+    let former = session.act_instead_of_script(flotilla_sim::Action::Heal {});
+    assert_eq!(former, Ok(Some("Original".into())));
+    let actions = session.scenario().actions;
+    let by_hand = Vec::from_iter(actions.iter().map(|action| action.by_hand));
+    assert_eq!(by_hand, [false, true]);
+    assert_eq!(session.timeline.world().actions_done(), 2);
+    assert_eq!(session.branches().len(), 2);
+}
+
+#[test]
 fn a_story_goes_on_after_a_step_that_never_comes() {
     let text = flotilla_types::with_header!(
         r#"name = "x"
