@@ -32,12 +32,13 @@ async function toLastStep(page: Page): Promise<void> {
 }
 
 async function dragMark(page: Page, name: string, pixels: number): Promise<void> {
+  const before = await scenarioText(page);
   const { x, y, width, height } = await boxOf(page.locator(`[data-mark="${name}"]`));
   await page.mouse.move(x + width / 2, y + height / 2);
   await page.mouse.down();
   await page.mouse.move(x + width / 2 + pixels, y + height / 2, { steps: 3 });
   await page.mouse.up();
-  await settled(page);
+  expect(await scenarioText(page)).not.toBe(before);
 }
 
 test('Undo and Redo name each edit, and outlast a reload', async ({ page }) => {
@@ -46,7 +47,7 @@ test('Undo and Redo name each edit, and outlast a reload', async ({ page }) => {
   const texts = [await scenarioText(page)];
   for (const edit of [
     () => command(page, 'Crash n2'),
-    () => dragMark(page, 'n2 crashed', -40),
+    () => goTo(page, 3_000_000).then(() => dragMark(page, 'n2 crashed', -40)),
     () => command(page, 'Run with another seed'),
   ]) {
     await edit();
