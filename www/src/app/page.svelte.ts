@@ -45,6 +45,7 @@ import { OwnWrites } from '../state/walkthrough/own-writes.svelte';
 import { WalkthroughPlace } from '../state/walkthrough/place';
 import { Recovery } from '../state/walkthrough/recovery.svelte';
 import { Steps } from '../state/walkthrough/steps';
+import { WorkStore } from '../state/work-store.svelte';
 import { commandTable } from './commands/commands';
 import { keepInputInOrder } from './input-order.svelte';
 
@@ -64,10 +65,11 @@ const RECOVERY_LESSON = 'story-reconcile';
 const LETTER_KEYS = 'flotilla.letter-keys';
 
 export class Page {
+  readonly work = new WorkStore();
   readonly session = new Session();
   readonly inputs = new InputQueue(this.session);
   readonly commands = commandTable(this.session);
-  readonly lessons = new Lessons(this.session);
+  readonly lessons = new Lessons(this.session, this.work);
   readonly panel = new Panel(this.session);
   readonly views: Views = new Views(this.session.shown, () =>
     // A lesson in such a scenario's run speaks of the ring.
@@ -109,10 +111,10 @@ export class Page {
     this.lessons,
     this.recovery,
   );
-  readonly rules = new OwnRules(this.session, this.panel);
-  readonly exercises = new Exercises(this.session, this.panel, this.views, this.rules);
-  readonly draft = new Draft();
-  readonly editor = new ScenarioText(this.session);
+  readonly rules = new OwnRules(this.session, this.panel, this.work);
+  readonly exercises = new Exercises(this.session, this.panel, this.views, this.rules, this.work);
+  readonly draft = new Draft(this.session, this.work);
+  readonly editor = new ScenarioText(this.session, this.work);
   /**
    * The failure search. There is one search at a time, and it goes on while its panel is closed.
    */
@@ -126,11 +128,18 @@ export class Page {
     this.views,
     this.scenarios,
     this.incidents,
+    this.work,
   );
   readonly tool = new FaultTool(this.session);
   readonly zoom = new Zoom(this.session);
   readonly focus: Focus = new Focus(this.session, () => this.lessons.hidesBug);
-  readonly figure = new Figure(this.session, this.panel, this.focus, this.story);
+  readonly figure: Figure = new Figure(
+    this.session,
+    this.panel,
+    this.focus,
+    this.story,
+    () => this.isTeaching,
+  );
   readonly source = new RuleSource(this.session, this.panel, this.focus);
   readonly diagram = new SequenceDiagram(this.session);
   readonly prompt = new Prompt(this.session, this.walkthroughs, this.story);

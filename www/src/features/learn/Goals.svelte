@@ -10,6 +10,7 @@ import { goalKey } from '../../state/lessons/lesson-state';
 import Choices from '../../ui/Choices.svelte';
 import Facts from '../../ui/Facts.svelte';
 import Prose from '../../ui/Prose.svelte';
+import { phone } from '../../ui/phone';
 
 interface Props {
   onlyCurrent: boolean;
@@ -25,11 +26,15 @@ const current = $derived(Math.min(lessons.met, goals.length - 1));
 const resultAt = $derived(goals.findLastIndex((goal, at) => at < lessons.met && !isQuestion(goal)));
 
 const facts = $derived(lessons.picture.facts);
-const section = $derived(lessons.goal && !isQuestion(lessons.goal) && lessons.goal.section);
+const { section } = $derived(lessons);
 // Open a server's card on the section that has the goal's button.
 $effect(() => {
   const { selected } = session.shown;
   if (section && selected !== undefined && 'node' in selected) panel.section = section;
+});
+// The buttons for faults are on the card itself, and in none of its sections.
+$effect(() => {
+  if (lessons.highlights.some((ring) => ring.startsWith('[data-fault'))) panel.section = undefined;
 });
 
 function goalState(index: number): 'met' | 'now' | 'later' {
@@ -38,7 +43,7 @@ function goalState(index: number): 'met' | 'now' | 'later' {
 }
 </script>
 
-{#if facts.length > 0 && !onlyCurrent}
+{#if facts.length > 0 && panel.shown === undefined && !lessons.isOver}
   <div data-facts><Facts rows={facts} /></div>
 {/if}
 <ul aria-label="Goals">
@@ -59,7 +64,9 @@ function goalState(index: number): 'met' | 'now' | 'later' {
         {const right = $derived(answer && goal.choices[answer.choice])}
         <div class="question">
           <strong>{goal.asks}</strong>
-          {#if state === 'now'}
+          {#if state === 'now' && phone.current && panel.shown !== undefined}
+            <button class="quiet" onclick={panel.close}>Show the choices</button>
+          {:else if state === 'now'}
             <Choices
               choices={goal.choices.map(({ text }) => text)}
               wrong={wrong === undefined
@@ -140,6 +147,13 @@ li:not([hidden]) {
 }
 strong {
   font-weight: 600;
+}
+:global(.sheets) [data-facts] {
+  padding-block: 4px;
+}
+:global(.sheets) [data-facts] > :global(dl) {
+  row-gap: 0;
+  font-size: 13px;
 }
 /* The goal stays in sight while the text scrolls. */
 :global(.sheets) ul:not(:has(li:not([hidden]) .question)) {

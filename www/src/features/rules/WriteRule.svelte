@@ -9,6 +9,7 @@ import { getPage } from '../../state/context';
 import { RULES } from '../../state/rule-texts';
 import { isSameRule } from '../../state/rules.svelte';
 import PanelBody from '../../ui/PanelBody.svelte';
+import Hints from '../../views/Hints.svelte';
 import PanelHeader from '../../views/PanelHeader.svelte';
 import Solved from '../../views/Solved.svelte';
 import RuleResult from './RuleResult.svelte';
@@ -83,7 +84,7 @@ async function insert(name: string): Promise<void> {
   const to = field?.selectionEnd ?? text.length;
   const before = text.slice(0, from);
   const typed = `${before}${/[^\s(]$/.test(before) ? ' ' : ''}${name} `;
-  rules.drafts[rules.shown] = typed + text.slice(to);
+  rules.type(typed + text.slice(to));
   await tick();
   field?.focus();
   field?.setSelectionRange(typed.length, typed.length);
@@ -122,7 +123,8 @@ function onkeydown(event: KeyboardEvent): void {
       aria-invalid={error !== undefined}
       aria-describedby="rule-help"
       bind:this={field}
-      bind:value={rules.drafts[rules.shown]}
+      value={text}
+      oninput={(event) => rules.type(event.currentTarget.value)}
       {onkeydown}
     ></textarea>
     <div id="rule-help" class="small">
@@ -140,6 +142,9 @@ function onkeydown(event: KeyboardEvent): void {
   </div>
   {#if test}
     <RuleResult />
+  {/if}
+  {#if exercises.rule === rules.shown}
+    <Hints />
   {/if}
   <table>
     <thead>

@@ -7,6 +7,7 @@ import {
   happened,
   leader,
   onServer,
+  PLAY,
   playUntil,
   put,
   restart,
@@ -17,6 +18,7 @@ import {
 import type { FindElement, FindServer, Lesson } from './lesson';
 
 const third = server(3);
+const recreate = act((run) => ({ do: 'recreate_cluster', except: [downServer(run)?.id ?? 3] }));
 /**
  * A voter with a new incarnation: it had lost its data, and the entry that restores its vote is
  * committed.
@@ -44,23 +46,34 @@ export const lesson: Lesson = {
         {
           says: 'Start a new cluster while a server is down',
           when: all(happened('recreated'), exists(downServer)),
+          allows: ['crash', 'restart', 'disk'],
+          missed: [{ when: happened('recreated'), says: 'No server was down.' }],
+          pauses: [
+            {
+              when: exists(downServer),
+              says: 'Start a new cluster without that server, in the section Disk of its card',
+              move: recreate,
+            },
+          ],
           show: [
             put(1, 'old', 'life'),
             playUntil(writeAcknowledged),
             onServer(third, 'crash'),
-            act(() => ({ do: 'recreate_cluster', except: [3] })),
+            recreate,
           ],
-          highlight: [serverElement(third)],
+          highlight: [serverElement((run) => downServer(run) ?? third(run))],
         },
         {
           says: 'Restart the server, so that it checks its disk',
           when: happened('set-aside'),
+          allows: ['restart'],
           show: [
             playUntil(exists(leader)),
             put(2, 'new', 'life'),
             playUntil(writeAcknowledged),
             restart,
           ],
+          highlight: [(run) => serverElement(downServer)(run) ?? PLAY(run)],
         },
         {
           says: 'Go through its steps until it can vote again',
