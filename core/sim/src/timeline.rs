@@ -545,6 +545,10 @@ impl<O: Observer> Timeline<O> {
     /// Switches to another branch. The part that both share stays explored. If the cursor lies
     /// beyond it, it goes back to the end of that part.
     pub fn switch_to(&mut self, branch: &Branch) {
+        // The branch may come from another timeline, which has given out more ids.
+        let highest_id = self.highest_id.max(branch.last_opened);
+        self.highest_id = branch.ids.iter().copied().fold(highest_id, u32::max);
+
         let (common, last) = self.shared_with(branch);
         let cursor = self.cursor.min(last);
         if self.world().steps() > common {
@@ -554,8 +558,6 @@ impl<O: Observer> Timeline<O> {
         }
         self.ids.clone_from(&branch.ids);
         self.last_opened = branch.last_opened;
-        let highest_id = self.highest_id.max(self.last_opened);
-        self.highest_id = self.ids.iter().copied().fold(highest_id, u32::max);
         let world = &mut self.present.world;
         world.set_scenario(Arc::clone(&branch.scenario));
         self.discard_after(common);
