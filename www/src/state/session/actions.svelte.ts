@@ -75,7 +75,7 @@ export class Actions {
     });
   }
 
-  /** Records `moves` as an edit, unless real servers carry them out. Returns whether they worked. */
+  /** Records `moves` as an edit, unless real servers carry them out. Returns `act`'s result. */
   async #record(moves: readonly Move[], act: () => Promise<boolean>): Promise<boolean> {
     const simulates = moves.some((move) => 'do' in move && move.do === 'simulate');
     if (this.shown.isReplay && this.actOnCluster && !simulates) return act();

@@ -47,7 +47,7 @@ export class Edits {
   #gesture: Gesture | undefined;
   /** Whether `group` is collecting changes. */
   #isGrouping = false;
-  /** Settles when the last gesture, undo or redo is done. It is undefined if none is in progress. */
+  /** Settles when the last gesture, undo or redo is done, if one is in progress. */
   #lastChange: Promise<unknown> | undefined;
   #lastVersionId = 0;
 

@@ -1,4 +1,4 @@
-/** Reads the undo groups that releases up to 0.10.0 have saved with a run, as a history of edits. */
+/** Converts the undo groups that releases up to 0.10.0 have saved into a history of edits. */
 import type { ActionView } from '../../engine/core';
 import type { CommandQueue } from './command-queue.svelte';
 import {
