@@ -577,6 +577,10 @@ impl<O: Observer> Timeline<O> {
     /// Switches to another branch. The part that both share stays explored. If the cursor lies
     /// beyond it, it goes back to the end of that part.
     pub fn switch_to(&mut self, branch: &Branch) {
+        // The branch may come from another timeline, which has given out more ids.
+        let highest_id = self.highest_id.max(branch.last_opened);
+        self.highest_id = branch.ids.iter().copied().fold(highest_id, u32::max);
+
         let (common, last) = self.shared_with(branch);
         let cursor = self.cursor.min(last);
         if self.world().steps() > common {

@@ -252,12 +252,12 @@ export class Lessons implements StepList {
     }
 
     const { place } = from;
-    const { toml, time = 0, step = 0, byHand, groups } = from.run;
+    const { toml, time = 0, step = 0, byHand, edits, groups } = from.run;
     const { at } = state.progress;
     this.#guide?.resume(place);
     for (const [opener, left] of Object.entries(place.runs)) runs.left.set(Number(opener), left);
 
-    void runs.show(at, place.goalStart, toml, { byHand, groups });
+    void runs.show(at, place.goalStart, toml, { byHand, edits, groups });
     // A goal compares the run with what it was when the goal was set.
     void runs.request(async () => {
       state.contextOf(this.#untrackedRunState());
