@@ -110,26 +110,28 @@ impl Config {
         }
     }
 
-    /// Returns the limit that a Redis command exceeds. Which arguments are keys is not known until
-    /// it runs, so each gets the larger of the limits for keys and values.
+    /// Returns the limit that a Redis command exceeds.
     fn command_refusal(&self, command: &RedisCommand) -> Option<Refusal> {
         let one_key = self.key_bytes + self.value_bytes + OPTION_BYTES;
         let given = command.size() as u64;
         let limit = self.batch_bytes.max(one_key);
-        let longest = self.key_bytes.max(self.value_bytes);
-        if given > longest
-            && let Some(word) = command
-                .words
-                .iter()
-                .find(|word| word.len() as u64 > longest)
+        if given > self.value_bytes
+            && let Some(refusal) = self.check_words(&command.words)
         {
-            return self.check_value(word);
+            return Some(refusal);
         }
         match command.words.len() {
             0 => Some(Refusal::NothingToDo),
             _ if given > limit => Some(Refusal::BatchTooLarge { given, limit }),
             _ => check_database(command.database),
         }
+    }
+
+    /// Checks the length of a Redis command's words. Which of them are keys is not known until it
+    /// runs, so each gets the larger of the limits for keys and values.
+    pub(super) fn check_words(&self, words: &[Bytes]) -> Option<Refusal> {
+        let longest = self.key_bytes.max(self.value_bytes);
+        self.check_value(words.iter().find(|word| word.len() as u64 > longest)?)
     }
 
     fn check_page(&self, limit: u32) -> Option<Refusal> {

@@ -88,6 +88,8 @@ pub(crate) fn run(
             function(keyspace, &words[1..], engine)
         }
         Run::Read(_) => {
+            // A command that is refused for its number of keys must not get them tracked.
+            check_keys(keyspace, row, words)?;
             keyspace.note_reads(row.keys(words));
             run_read(keyspace, row, words)
         }
@@ -189,6 +191,26 @@ mod tests {
                 tester.ask(line).to_string()
             });
             assert_eq!(new, format!("{old} (cache.{setting})"), "{line}");
+        }
+    }
+
+    #[test]
+    fn from_level_11_on_a_script_can_store_no_longer_word_than_a_client() {
+        for call in ["HSET k f", "SADD k", "RPUSH k", "ZADD k 1", "XADD k * f"] {
+            let reply = |level, bytes| {
+                // The script is stored first, because the lower limit would refuse it too.
+                let mut tester = Tester::at(level, Config::default());
+                let name = tester.ask(&format!("SCRIPT LOAD '{call} {}'", "x".repeat(bytes)));
+                let limits = ["key_bytes", "value_bytes"].map(|name| (name.into(), "40".into()));
+                tester.apply(Operation::Configure(limits.into()));
+                tester.ask(&format!("EVALSHA {name} 0")).to_string()
+            };
+
+            let stored = reply(Level::ELEVEN, 40);
+            assert!(!stored.contains("ERR"), "{call}: {stored}");
+            assert_eq!(reply(Level::TEN, 41), stored, "{call}");
+            let refused = reply(Level::ELEVEN, 41);
+            assert!(refused.contains("(cache.value_bytes)"), "{call}: {refused}");
         }
     }
 

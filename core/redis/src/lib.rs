@@ -75,7 +75,7 @@ pub use levels::{ALL_COMMANDS, operation_level, query_level};
 pub use pattern::{matches, matches_with_work};
 pub use resp::{Value, Version};
 pub use script_engine::{Script, ScriptContext, ScriptEngine, ScriptError, Stopped};
-pub use scripts::is_reading_script;
+pub use scripts::{is_eval, is_reading_script};
 pub use streams::id as stream_id;
 pub use syntax::random_word;
 pub use table::{COMMANDS, lacking_commands};

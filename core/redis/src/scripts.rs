@@ -90,7 +90,8 @@ fn body(source: &[u8]) -> Result<Body<'_>, Error> {
 }
 
 /// Tells whether the command is EVAL or EVALSHA, with or without `_RO`.
-pub(crate) fn is_eval(row: &Command) -> bool {
+#[must_use]
+pub fn is_eval(row: &Command) -> bool {
     matches!(row.run, Run::Script(_)) && row.keys != Keys::None
 }
 
@@ -299,6 +300,9 @@ impl<'a, 'b> Context<'a, 'b> {
 
     fn run(&mut self, words: &[Bytes]) -> Outcome {
         let row = find_at(self.keyspace.level(), words)?;
+        if !self.keyspace.follows(OldRule::ScriptsPassLongWords) {
+            self.keyspace.check_words(words)?;
+        }
         match row.run {
             Run::Write(_) if self.access == Access::OnlyReads => Err(Error::new(
                 "Write commands are not allowed from read-only scripts.",

@@ -122,6 +122,8 @@ old_rules! {
         MemoryAccessIsFree,
         /// A pattern on which the matcher gives up fails the command only if that runs out of work.
         UndecidedPatternsPass,
+        /// A script may pass a command words that exceed `value_bytes`, such as a long member.
+        ScriptsPassLongWords,
     }
 }
 

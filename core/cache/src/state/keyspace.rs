@@ -374,6 +374,12 @@ impl Keyspace<'_> {
         }
     }
 
+    /// Refuses a script's call if a word is longer than one in a client's command may be.
+    pub fn check_words(&self, words: &[Bytes]) -> Result<(), Refusal> {
+        let refusal = self.config.check_words(words);
+        refusal.map_or(Ok(()), |refusal| Err(self.refuse(refusal)))
+    }
+
     fn check_sizes(&self, key: &[u8], value_bytes: usize) -> Result<(), Refusal> {
         match self.config.check_key_length(key) {
             Some(refusal) => Err(self.refuse(refusal)),
