@@ -53,6 +53,15 @@ fn connections_are_listed_monitored_and_killed() -> Result<()> {
         "{line}"
     );
 
+    for (filter, name) in [
+        ("KILL ID 0", "client-id"),
+        ("LIST ID -1", "client-id"),
+        ("KILL MAXAGE 0", "maxage"),
+    ] {
+        let error = Value::Error(format!("ERR {name} should be greater than 0"));
+        assert_eq!(operator.ask(&format!("CLIENT {filter}"))?, error);
+    }
+
     assert_eq!(
         operator.ask(&format!("CLIENT KILL ID {id}"))?,
         Value::Integer(1)

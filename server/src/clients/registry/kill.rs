@@ -1,10 +1,10 @@
 //! CLIENT KILL.
 
-use super::list::keep_type;
+use super::list::{keep_type, positive};
 use super::{Client, Registry};
 use crate::inbox::Event;
 use bytes::Bytes;
-use flotilla_redis::{Error, Outcome, Value, integer, quoted};
+use flotilla_redis::{Error, Outcome, Value, quoted};
 use std::net::SocketAddr;
 
 impl Registry {
@@ -22,11 +22,11 @@ impl Registry {
                         &value.to_ascii_lowercase()[..],
                     ) {
                         (b"ID", id) => {
-                            let id = integer(id)?;
+                            let id = positive("client-id", id)?;
                             clients.retain(|client| client.id.0 == id);
                         }
                         (b"MAXAGE", age) => {
-                            let age = integer(age)?;
+                            let age = positive("maxage", age)?;
                             clients.retain(|client| {
                                 client.connected.elapsed().as_secs() as i64 >= age
                             });

@@ -81,7 +81,7 @@ impl Registry {
             [option, ids @ ..] if option.eq_ignore_ascii_case(b"ID") && !ids.is_empty() => {
                 let ids = ids
                     .iter()
-                    .map(|id| integer(id))
+                    .map(|id| positive("client-id", id))
                     .collect::<Result<std::collections::BTreeSet<_>, _>>()?;
                 clients.retain(|client| ids.contains(&client.id.0));
             }
@@ -95,6 +95,14 @@ impl Registry {
                 .collect::<String>()
                 .into(),
         ))
+    }
+}
+
+/// Parses the value of a filter that must be above 0. The error calls it `name`.
+pub(super) fn positive(name: &str, value: &[u8]) -> Result<i64, Error> {
+    match integer(value)? {
+        number @ 1.. => Ok(number),
+        _ => Err(Error::new(format_args!("{name} should be greater than 0"))),
     }
 }
 
