@@ -84,6 +84,8 @@ struct Write {
     sent_at: Instant,
     /// The writes that were in flight already.
     ahead: Load,
+    /// How long the oldest of them had been in flight.
+    ahead_for: Duration,
     /// The flow of each operation. It is empty in the lane of small writes, which are all plain.
     flows: Vec<Option<Flow>>,
     send_state: SendState,
@@ -220,11 +222,13 @@ impl WriteWindow {
         load: Load,
         flows: Vec<Option<Flow>>,
     ) {
+        let oldest = self.in_flight.values().map(|write| write.sent_at).min();
         let write = Write {
             lane,
             load,
             sent_at: now,
             ahead: self.load(),
+            ahead_for: now.since(oldest.unwrap_or(now)),
             flows,
             send_state: self.estimators[lane as usize].send_state(),
             abandoned: None,
@@ -328,7 +332,10 @@ impl WriteWindow {
     fn fitting_bytes(&self, write: &Write, delay: Duration) -> u64 {
         let committed = write.ahead.bytes + write.load.bytes;
         let allowed = self.allowed_delay();
-        let fitting = committed.saturating_mul(allowed.0) / delay.0.max(1);
+        // The writes ahead may have been nearly done, so their time counts if it is longer. BBR
+        // samples its delivery rate likewise.
+        let took = delay.max(write.ahead_for);
+        let fitting = committed.saturating_mul(allowed.0) / took.0.max(1);
         // Other servers see the same spare time, and may use it at the same moment. So take only
         // half of what fits, or twice what was committed if that is more.
         let cautious = (fitting / 2).max(2 * committed);
@@ -407,6 +414,26 @@ mod tests {
     fn the_faster_writes_are_committed_the_more_of_them_fit() {
         let fitting = [1, 25, 250, 900].map(|ms| fill(&mut after(&[ms]), Lane::Large, 100_000));
         assert_eq!(fitting, [48, 4, 2, 1]);
+    }
+
+    /// A link has become slow, and a small write follows the last bytes of a large one.
+    #[test]
+    fn a_quick_reply_behind_a_slow_write_does_not_widen_the_window() {
+        let mut window = after(&[]);
+        send_plain(&mut window, CallId(1), Lane::Large, 500_000);
+        let small = Load::default();
+        window.on_sent(
+            Instant(1_000_000),
+            CallId(2),
+            Lane::Small,
+            small,
+            Vec::new(),
+        );
+
+        for call in [CallId(1), CallId(2)] {
+            window.on_applied(Instant(1_010_000), call, &Answer::Advanced);
+            assert!(window.byte_limit() <= 200_000, "{}", window.byte_limit());
+        }
     }
 
     #[test]
