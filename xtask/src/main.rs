@@ -142,7 +142,11 @@ Benchmark:
   bench memory    Compare the memory per key with Valkey, for strings and small collections
     --keys N        Number of keys [default: 400000]
     --program PATH  Benchmark another server binary
-  bench types     Compare with Redis on large hashes, lists, sets, sorted sets and streams
+  bench commands  Compare the CPU time of every family of commands with Valkey
+    --sizes LIST    Members in each collection [default: 10,1000]
+    --load COMMANDS Run this load instead of the built-in ones (repeatable)
+    --program PATH  Benchmark another server binary
+  bench types     Compare the memory and the stalls of large collections with Redis
     --members N     Collection size [default: both 100000 and 1000000]
   bench trace [FILE]
                   Replay a cache trace, or a read-mostly workload, on real servers and Redis
@@ -212,7 +216,9 @@ fn run() -> Result<()> {
                 build_server()?;
                 return delegate("flotilla-bench", "release", Some(benchmark), args);
             }
-            Some(benchmark) if ["catch-up", "memory", "overload"].contains(&&*benchmark) => {
+            Some(benchmark)
+                if ["catch-up", "commands", "memory", "overload"].contains(&&*benchmark) =>
+            {
                 require(&[&C_COMPILER])?;
                 build_server()?;
                 return delegate("flotilla-bench", "release", Some(benchmark), args);

@@ -62,11 +62,12 @@ fn main() -> ExitCode {
         "reads" => reads::compare(if quick { 2_000 } else { 50_000 }, rounds),
         "simulation" => world::compare(if quick { 10 } else { 60 }, rounds),
         "hit-ratio" => return hit_ratio::run(),
-        name @ ("server" | "catch-up" | "memory" | "overload" | "scale" | "stalls" | "trace"
-        | "types") => {
+        name @ ("server" | "catch-up" | "commands" | "memory" | "overload" | "scale" | "stalls"
+        | "trace" | "types") => {
             let run = match name {
                 "server" => server::run,
                 "catch-up" => server::catch_up::run,
+                "commands" => server::commands::run,
                 "memory" => server::memory::run,
                 "overload" => server::overload::run,
                 "scale" => server::scale::run,

@@ -5,6 +5,7 @@
 //! to the leader, which is the shortest way for every server.
 
 pub mod catch_up;
+pub mod commands;
 mod disk;
 mod etcd;
 pub mod memory;
@@ -27,6 +28,8 @@ use std::process::Command;
 use std::time::Duration;
 
 const TARGET: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../target");
+
+const VALKEY: &str = "valkey-server";
 
 /// Bytes of each value, unless a row names others.
 const VALUE_BYTES: usize = 100;

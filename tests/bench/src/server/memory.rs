@@ -4,7 +4,7 @@
 //! after it is written, because a read might leave a copy behind.
 
 use super::process::Usage;
-use super::{redis, temp_dir, version};
+use super::{VALKEY, redis, temp_dir, version};
 use anyhow::{Context, Result, bail};
 use flotilla_soak::client::{Client, Reply};
 use flotilla_soak::cluster::{Cluster, PATIENCE, built_server};
@@ -13,7 +13,6 @@ use std::path::{Path, PathBuf};
 use std::thread::sleep;
 use std::time::Duration;
 
-const VALKEY: &str = "valkey-server";
 const DEFAULT_KEYS: u64 = 400_000;
 const PIPELINE: u64 = 250;
 /// The time for a snapshot to finish, and for an allocator to return free memory.

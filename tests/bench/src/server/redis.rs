@@ -2,8 +2,8 @@
 
 use super::process::Child;
 use super::{Load, Measurement, Operation, SECONDS, Subject, TARGET};
-use anyhow::{Context, Result, ensure};
-use flotilla_soak::client::Client;
+use anyhow::{Context, Result, bail, ensure};
+use flotilla_soak::client::{Client, Reply};
 use flotilla_soak::cluster::{PATIENCE, free_ports, wait_for};
 use std::path::Path;
 use std::process::Command;
@@ -24,6 +24,14 @@ pub fn start_as(program: &str, dir: &Path, flags: &[&str]) -> Result<(Child, u16
     let server = Child::start(&mut command)?;
     wait_for("Redis", || Client::connect(port, PATIENCE).ok())?;
     Ok((server, port))
+}
+
+/// Reads this many replies, and fails at the first error among them.
+pub fn receive(client: &mut Client, replies: usize) -> Result<()> {
+    (0..replies).try_for_each(|_| match client.receive()? {
+        Reply::Error(error) => bail!("{error}"),
+        _ => Ok(()),
+    })
 }
 
 pub fn subject((server, port): &(Child, u16)) -> Subject {

@@ -4,7 +4,7 @@
 use super::pairs::{quartiles, wait_until_idle};
 use super::process::Child;
 use super::scale::writes_during;
-use super::{Measurement, VALUE_BYTES, redis, version, work};
+use super::{Measurement, VALKEY, VALUE_BYTES, redis, version, work};
 use anyhow::{Context, Result};
 use clap::Parser;
 use flotilla_soak::client::Client;
@@ -13,7 +13,6 @@ use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 use std::{fs, thread};
 
-const VALKEY: &str = "valkey-server";
 const RUN: Duration = Duration::from_secs(5);
 
 #[derive(Parser)]

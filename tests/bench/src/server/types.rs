@@ -1,12 +1,12 @@
-//! Measures one large value of each type on three Flotilla servers, and on one of Redis: the time
-//! of commands, the memory, and whether a server is busy with it for so long that another one is
-//! elected.
+//! Measures one large value of each type on three Flotilla servers, and on one of Redis: its
+//! memory, and whether a server is busy with it for so long that another one is elected.
 
 use super::process::{self, Usage};
-use super::{redis, version};
+use super::redis::{self, receive};
+use super::version;
 use anyhow::{Context, Result, bail, ensure};
 use flotilla_core::types::Rng;
-use flotilla_soak::client::{Client, Reply};
+use flotilla_soak::client::Client;
 use flotilla_soak::cluster::{Cluster, PATIENCE, built_server, wait_for};
 use std::fs;
 use std::path::Path;
@@ -17,25 +17,19 @@ use std::time::{Duration, Instant};
 const SIZES: [u64; 2] = [100_000, 1_000_000];
 const KEY: &str = "large";
 
-const CONNECTIONS: usize = 50;
-const PIPELINE: usize = 16;
-/// How long each row is measured, on Flotilla and on Redis.
-const ROW_DURATION: Duration = Duration::from_millis(800);
 /// How many members are sent before a reply is read, and how many of them one command adds.
 const FILL: u64 = 10_000;
 const FILL_COMMAND: u64 = 500;
 /// How long the servers are watched while they free a value.
 const FREEING: Duration = Duration::from_millis(500);
 
-/// A data type and the commands to measure. In commands, `KEY` is the key, `N` a random rank, `N+9`
-/// nine more, `ID` the id of that entry, `MEMBER` that member, and `NEW` a member that is not
-/// there. None changes the number of members for long.
+/// A data type, and the command that fills it.
 struct Type {
     name: &'static str,
     add_command: &'static str,
-    /// The arguments of `add_command` for each member.
+    /// The arguments of `add_command` for each member. `N` is its rank, `ID` its id, `MEMBER` its
+    /// name, and `NEW` a random value.
     member_pattern: &'static str,
-    rows: &'static [(&'static str, &'static [&'static str])],
 }
 
 const TYPES: [Type; 5] = [
@@ -43,49 +37,26 @@ const TYPES: [Type; 5] = [
         name: "hash",
         add_command: "HSET",
         member_pattern: "MEMBER NEW",
-        rows: &[
-            ("HGET", &["HGET KEY MEMBER"]),
-            ("HDEL, HSET", &["HDEL KEY MEMBER", "HSET KEY MEMBER NEW"]),
-        ],
     },
     Type {
         name: "list",
         add_command: "RPUSH",
         member_pattern: "MEMBER",
-        rows: &[
-            ("LINDEX anywhere", &["LINDEX KEY N"]),
-            ("LSET anywhere", &["LSET KEY N NEW"]),
-            ("RPUSH, LPOP", &["RPUSH KEY NEW", "LPOP KEY"]),
-        ],
     },
     Type {
         name: "set",
         add_command: "SADD",
         member_pattern: "MEMBER",
-        rows: &[
-            ("SISMEMBER", &["SISMEMBER KEY MEMBER"]),
-            ("SREM, SADD", &["SREM KEY MEMBER", "SADD KEY MEMBER"]),
-        ],
     },
     Type {
         name: "sorted set",
         add_command: "ZADD",
         member_pattern: "N MEMBER",
-        rows: &[
-            ("ZRANK", &["ZRANK KEY MEMBER"]),
-            ("ZRANGE of 10 anywhere", &["ZRANGE KEY N N+9"]),
-            ("ZINCRBY", &["ZINCRBY KEY N MEMBER"]),
-            ("ZADD, ZPOPMIN", &["ZADD KEY N NEW", "ZPOPMIN KEY"]),
-        ],
     },
     Type {
         name: "stream",
         add_command: "XADD",
         member_pattern: "ID field MEMBER",
-        rows: &[
-            ("XRANGE of 10 anywhere", &["XRANGE KEY ID + COUNT 10"]),
-            ("XADD with MAXLEN", &["XADD KEY MAXLEN SIZE * field NEW"]),
-        ],
     },
 ];
 
@@ -99,10 +70,7 @@ impl Words {
     /// Fills in a command's pattern for the member at `rank`. Members have 16 bytes.
     fn of(&mut self, pattern: &str, rank: u64) -> Vec<String> {
         let word = |word| match word {
-            "KEY" => KEY.into(),
-            "SIZE" => self.size.to_string(),
             "N" => rank.to_string(),
-            "N+9" => (rank + 9).to_string(),
             "ID" => format!("{}-0", rank + 1),
             "MEMBER" => format!("member:{rank:09}"),
             "NEW" => format!("new:{:012x}", self.rng.below(1 << 48)),
@@ -110,21 +78,11 @@ impl Words {
         };
         pattern.split(' ').map(word).collect()
     }
-
-    fn pipeline(&mut self, patterns: &[&str]) -> Vec<Vec<String>> {
-        let mut commands = Vec::new();
-        while commands.len() < PIPELINE {
-            let rank = self.rng.below(self.size);
-            commands.extend(patterns.iter().map(|pattern| self.of(pattern, rank)));
-        }
-        commands
-    }
 }
 
-/// The rows of the three tables.
+/// The rows of the two tables.
 #[derive(Default)]
 struct Tables {
-    commands: String,
     memory: String,
     waits: String,
 }
@@ -149,8 +107,6 @@ pub fn run() -> Result<()> {
 
     println!(
         "{}, {} cores. {}, with `appendfsync always`. Members have 16 bytes, as have the values of a hash.\n\n\
-         Commands per second from {CONNECTIONS} connections to the leader, each with {PIPELINE} at a time, for {ROW_DURATION:?}:\n\n\
-         | type | members | commands | Flotilla, 3 servers | Redis, 1 server | ratio |\n|---|--:|---|--:|--:|--:|\n{}\n\
          Bytes for each member in one server, right after filling:\n\n\
          | type | members | resident, Flotilla | Redis | ratio | `used_memory`, Flotilla | Redis |\n|---|--:|--:|--:|--:|--:|--:|\n{}\n\
          The longest wait of another client's GET in ms, and when there were elections. Writes of 1 MiB bring the snapshot about:\n\n\
@@ -158,7 +114,6 @@ pub fn run() -> Result<()> {
         process::processor_name()?,
         thread::available_parallelism()?,
         version("redis-server")?,
-        tables.commands,
         tables.memory,
         tables.waits
     );
@@ -195,7 +150,7 @@ fn measure(kind: &Type, size: u64, dir: &Path, tables: &mut Tables) -> Result<()
         fill(port, kind, words).and(cluster.wait_until_whole())
     })?;
     let ours = memory(port, &processes)?;
-    let fill_redis = fill(redis_port, kind, words)?;
+    fill(redis_port, kind, words)?;
     let other = memory(redis_port, &[redis.id()])?;
     let per_member =
         |full: [f64; 2], empty: [f64; 2]| [0, 1].map(|at| (full[at] - empty[at]) / size as f64);
@@ -208,34 +163,15 @@ fn measure(kind: &Type, size: u64, dir: &Path, tables: &mut Tables) -> Result<()
 
     let snapshot = phase("a snapshot", &mut || wait_for_snapshots(&cluster, port))?;
     // Wait for Redis to finish rewriting its log, which would take CPU time from Flotilla.
-    let wait_for_idle_redis = || {
-        wait_for("Redis to rewrite its log", || {
-            let mut client = Client::connect(redis_port, PATIENCE).ok()?;
-            (client.info("aof_rewrite_in_progress").ok()? == "0").then_some(())
-        })
-    };
-    let mut rows = String::new();
-    phase("commands", &mut || {
-        kind.rows.iter().try_for_each(|(name, patterns)| {
-            wait_for_idle_redis()?;
-            let ours = rate(port, patterns, words)?;
-            cluster.wait_until_whole()?;
-            let other = rate(redis_port, patterns, words)?;
-            rows += &format!(
-                "{cells} {name} | {ours:.0} | {other:.0} | {:.2} |\n",
-                ours / other
-            );
-            Ok(())
-        })
+    wait_for("Redis to rewrite its log", || {
+        let mut client = Client::connect(redis_port, PATIENCE).ok()?;
+        (client.info("aof_rewrite_in_progress").ok()? == "0").then_some(())
     })?;
 
     let delete = |port| ask(port, &["DEL", KEY]).map(|()| sleep(FREEING));
     let deleting = phase("DEL", &mut || delete(port))?;
     let redis_deleting = longest_wait(redis_port, &mut || delete(redis_port))?;
-    let mut fill_ours = 0.0;
-    phase("filling again", &mut || {
-        fill(port, kind, words).map(|rate| fill_ours = rate)
-    })?;
+    phase("filling again", &mut || fill(port, kind, words))?;
     let expiry = phase("expiry", &mut || {
         ask(port, &["PEXPIRE", KEY, "1"])?;
         let is_gone = |node| cluster.info(node, "cache_keys").as_deref() == Some("0");
@@ -244,10 +180,6 @@ fn measure(kind: &Type, size: u64, dir: &Path, tables: &mut Tables) -> Result<()
         })
     })?;
 
-    let ratio = fill_ours / fill_redis;
-    tables.commands += &format!(
-        "{cells} filling, in members from 1 connection | {fill_ours:.0} | {fill_redis:.0} | {ratio:.2} |\n{rows}"
-    );
     let elections = if elections.is_empty() {
         "none".into()
     } else {
@@ -288,13 +220,6 @@ fn ask(port: u16, words: &[&str]) -> Result<()> {
     receive(&mut client, 1)
 }
 
-fn receive(client: &mut Client, replies: usize) -> Result<()> {
-    (0..replies).try_for_each(|_| match client.receive()? {
-        Reply::Error(error) => bail!("{error}"),
-        _ => Ok(()),
-    })
-}
-
 /// Runs `work`, and returns the longest wait of a client that reads another key meanwhile, in
 /// milliseconds.
 fn longest_wait(port: u16, work: &mut dyn FnMut() -> Result<()>) -> Result<f64> {
@@ -317,10 +242,9 @@ fn longest_wait(port: u16, work: &mut dyn FnMut() -> Result<()>) -> Result<f64> 
     })
 }
 
-/// Adds all members to the value, and returns members per second.
-fn fill(port: u16, kind: &Type, words: &mut Words) -> Result<f64> {
+/// Adds all members to the value.
+fn fill(port: u16, kind: &Type, words: &mut Words) -> Result<()> {
     let mut client = Client::connect(port, PATIENCE)?;
-    let begin = Instant::now();
     let members_per_command = if kind.add_command == "XADD" {
         1
     } else {
@@ -342,29 +266,7 @@ fn fill(port: u16, kind: &Type, words: &mut Words) -> Result<f64> {
         client.send_all(&commands)?;
         receive(&mut client, commands.len())?;
     }
-    Ok(words.size as f64 / begin.elapsed().as_secs_f64())
-}
-
-/// Returns commands per second. Each connection sends its next commands as soon as it has its
-/// replies.
-fn rate(port: u16, patterns: &[&str], words: &mut Words) -> Result<f64> {
-    let connect = |_| Client::connect(port, PATIENCE);
-    let mut clients = (0..CONNECTIONS)
-        .map(connect)
-        .collect::<Result<Vec<_>, _>>()?;
-    let begin = Instant::now();
-    let mut rounds = 0;
-    while begin.elapsed() < ROW_DURATION {
-        for client in &mut clients {
-            receive(client, if rounds == 0 { 0 } else { PIPELINE })?;
-            client.send_all(&words.pipeline(patterns))?;
-        }
-        rounds += 1;
-    }
-    clients
-        .iter_mut()
-        .try_for_each(|client| receive(client, PIPELINE))?;
-    Ok((rounds * CONNECTIONS * PIPELINE) as f64 / begin.elapsed().as_secs_f64())
+    Ok(())
 }
 
 /// Writes until every server has finished a snapshot that has the whole value.
