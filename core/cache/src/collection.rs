@@ -9,6 +9,7 @@
 //! Small hashes and sets keep the order of Redis's compact [encodings](encoding). As in Redis, they
 //! are searched linearly.
 
+mod builder;
 mod encoding;
 #[cfg(test)]
 mod form_tests;
@@ -22,6 +23,7 @@ mod tests;
 mod tree;
 mod trees;
 
+pub use builder::{Aggregate, SetBuilder};
 pub use encoding::{Encoding, MAX_LISTPACK_MEMBERS};
 pub use groups::{Consumer, ConsumerId, Group, GroupMut, Pending};
 pub use item::{Item, ItemRef, StreamId};
@@ -130,6 +132,7 @@ impl Collection {
     }
 
     #[must_use]
+    #[inline]
     pub fn len(&self) -> usize {
         match &self.form {
             Form::Packed(packed) => packed.len(),
@@ -174,8 +177,8 @@ impl Collection {
     /// then no longer dense.
     #[inline]
     fn unpack(&mut self) {
-        if let Form::Packed(packed) = &self.form {
-            self.form = Form::Trees(Trees::of(self.kind, packed.iter()).into());
+        if let Some(items) = self.packed_rows() {
+            self.form = Form::Trees(Trees::of(self.kind, items.into_iter()).into());
             self.is_dense = false;
             self.limits = Limits::NARROW;
         }
@@ -220,7 +223,7 @@ impl Collection {
         ranks: Range<usize>,
     ) -> impl DoubleEndedIterator<Item = ItemRef<'_>> + ExactSizeIterator {
         let ranks = ranks.start..ranks.end.min(self.len());
-        packed::slots(ranks, |rank| self.leaf(rank)).map(Slot::read)
+        packed::items(ranks, |rank| self.leaf(rank))
     }
 
     pub fn iter(&self) -> impl DoubleEndedIterator<Item = ItemRef<'_>> + ExactSizeIterator {

@@ -201,6 +201,7 @@ impl RedisCommand {
 
     /// Returns the bytes of its arguments.
     #[must_use]
+    #[inline]
     pub fn size(&self) -> usize {
         self.words.iter().skip(1).map(Bytes::len).sum()
     }

@@ -85,8 +85,8 @@ pub use cluster_settings::{
 };
 pub use codec::DecodeError;
 pub use collection::{
-    Collection, Consumer, ConsumerId, Encoding, Group, GroupMut, Item, ItemRef, Kind,
-    MAX_LISTPACK_MEMBERS, MAX_PACKED_ITEMS, Pending, StreamId,
+    Aggregate, Collection, Consumer, ConsumerId, Encoding, Group, GroupMut, Item, ItemRef, Kind,
+    MAX_LISTPACK_MEMBERS, MAX_PACKED_ITEMS, Pending, SetBuilder, StreamId,
 };
 pub use command::{
     Answer, Apply, Condition, Configure, EntryId, Expiry, Operation, ReadCount, RedisCommand,

@@ -308,8 +308,10 @@ impl Store {
 
     /// Brings these keys into the processor's cache. See [`prefetch`].
     pub(super) fn prefetch<'a>(&self, keys: impl Iterator<Item = &'a Bytes>) {
+        // A store of fewer keys stays in that cache, so a second lookup would only add work.
+        const MIN_KEYS: usize = 4_096;
         let may_be_several = keys.size_hint().1 > Some(1);
-        if CAN_PREFETCH && may_be_several {
+        if CAN_PREFETCH && may_be_several && self.entries.len() >= MIN_KEYS {
             self.prefetch_hashed(&Vec::from_iter(keys.map(|key| self.secret.hash(key))));
         }
     }

@@ -88,6 +88,86 @@ fn masked(value: &[u8], bits: Range<usize>) -> impl Iterator<Item = (usize, u8, 
     })
 }
 
+/// Splits a range into the bits before its first whole byte, its whole bytes, and the bits after.
+fn split_at_bytes(value: &[u8], bits: Range<usize>) -> (Range<usize>, &[u8], Range<usize>) {
+    let start = bits.start.next_multiple_of(8).min(bits.end);
+    let end = (bits.end / 8 * 8).max(start);
+    (bits.start..start, &value[start / 8..end / 8], end..bits.end)
+}
+
+/// The bytes that are counted or searched together, with vector instructions.
+const BLOCK_BYTES: usize = 64;
+
+/// Adds two blocks to `sum`, in each bit position separately, and returns the carries.
+fn add_blocks(
+    sum: &mut [u8; BLOCK_BYTES],
+    one: &[u8; BLOCK_BYTES],
+    other: &[u8; BLOCK_BYTES],
+) -> [u8; BLOCK_BYTES] {
+    let mut carries = [0; BLOCK_BYTES];
+    for at in 0..BLOCK_BYTES {
+        let half = one[at] ^ other[at];
+        carries[at] = (one[at] & other[at]) | (half & sum[at]);
+        sum[at] ^= half;
+    }
+    carries
+}
+
+/// Counts the set bits by the method of Harley and Seal (arXiv:1611.07612): it adds up eight blocks
+/// bit by bit, and counts only the carries. Not every target has an instruction that counts bits.
+fn count_ones(bytes: &[u8]) -> usize {
+    let count = |block: &[u8; BLOCK_BYTES]| -> usize {
+        let words = block.as_chunks().0.iter();
+        words
+            .map(|word| u64::from_le_bytes(*word).count_ones() as usize)
+            .sum()
+    };
+    let (blocks, last_bytes) = bytes.as_chunks();
+    let (groups, last_blocks) = blocks.as_chunks();
+
+    let [mut ones, mut twos, mut fours] = [[0; BLOCK_BYTES]; 3];
+    let mut eights = 0;
+    for [a, b, c, d, e, f, g, h] in groups {
+        let (ab, cd) = (add_blocks(&mut ones, a, b), add_blocks(&mut ones, c, d));
+        let first_half = add_blocks(&mut twos, &ab, &cd);
+        let (ef, gh) = (add_blocks(&mut ones, e, f), add_blocks(&mut ones, g, h));
+        let second_half = add_blocks(&mut twos, &ef, &gh);
+        eights += count(&add_blocks(&mut fours, &first_half, &second_half));
+    }
+
+    let in_groups = 8 * eights + 4 * count(&fours) + 2 * count(&twos) + count(&ones);
+    let in_blocks: usize = last_blocks.iter().map(count).sum();
+    let in_bytes: u32 = last_bytes.iter().map(|byte| byte.count_ones()).sum();
+    in_groups + in_blocks + in_bytes as usize
+}
+
+fn count_in_range(value: &[u8], bits: Range<usize>) -> usize {
+    let (before, whole, after) = split_at_bytes(value, bits);
+    let edges = masked(value, before).chain(masked(value, after));
+    let in_edges = edges.map(|(_, byte, mask)| (byte & mask).count_ones() as usize);
+    count_ones(whole) + in_edges.sum::<usize>()
+}
+
+/// Returns the position of the first bit in the range that equals `is_set`.
+fn find_in_range(value: &[u8], bits: Range<usize>, is_set: bool) -> Option<usize> {
+    // An exclusive or with this byte leaves the wanted bits set.
+    let unwanted = if is_set { 0 } else { 0xff };
+    let search = |bits| {
+        masked(value, bits).find_map(|(at, byte, mask)| {
+            let wanted = mask & (byte ^ unwanted);
+            (wanted != 0).then(|| at * 8 + wanted.leading_zeros() as usize)
+        })
+    };
+    let lacks_bit =
+        |block: &&[u8; BLOCK_BYTES]| block.iter().fold(0, |any, byte| any | (byte ^ unwanted)) == 0;
+
+    let (before, whole, after) = split_at_bytes(value, bits);
+    search(before.clone()).or_else(|| {
+        let skipped = whole.as_chunks().0.iter().take_while(lacks_bit).count();
+        search(before.end + 8 * BLOCK_BYTES * skipped..after.end)
+    })
+}
+
 pub(crate) fn bitcount(keyspace: &Keyspace<'_>, args: &[Bytes]) -> Outcome {
     let Some(entry) = keyspace.string(&args[0])? else {
         return Ok(Value::Integer(0));
@@ -103,9 +183,7 @@ pub(crate) fn bitcount(keyspace: &Keyspace<'_>, args: &[Bytes]) -> Outcome {
     };
     // Each byte of 8 bits is charged like two copied bytes, here and in `bitpos`.
     keyspace.count_bytes(bits.len() / 4);
-    let counts =
-        masked(entry.value(), bits).map(|(_, byte, mask)| (byte & mask).count_ones() as usize);
-    Ok(counts.sum::<usize>().into())
+    Ok(count_in_range(entry.value(), bits).into())
 }
 
 pub(crate) fn bitpos(keyspace: &Keyspace<'_>, args: &[Bytes]) -> Outcome {
@@ -116,10 +194,7 @@ pub(crate) fn bitpos(keyspace: &Keyspace<'_>, args: &[Bytes]) -> Outcome {
     };
 
     let bits = range(entry.value(), &args[2..])?;
-    let found = masked(entry.value(), bits.clone()).find_map(|(at, byte, mask)| {
-        let wanted = mask & if is_set { byte } else { !byte };
-        (wanted != 0).then(|| at * 8 + wanted.leading_zeros() as usize)
-    });
+    let found = find_in_range(entry.value(), bits.clone(), is_set);
     let scanned = found.map_or(bits.len(), |found| found - bits.start);
     keyspace.count_part(scanned / 4, bits.len() / 4);
 
@@ -130,14 +205,27 @@ pub(crate) fn bitpos(keyspace: &Keyspace<'_>, args: &[Bytes]) -> Outcome {
     Ok(found.or(beyond).map_or(Value::Integer(-1), Value::from))
 }
 
+/// Combines each byte of `result` with that of `value`, which counts as padded with zeros. It is
+/// generic, so that each operation gets its own vectorized loop.
+fn combine(result: &mut [u8], value: &[u8], operation: impl Fn(u8, u8) -> u8) {
+    let (overlap, rest) = result.split_at_mut(value.len());
+    for (byte, other) in overlap.iter_mut().zip(value) {
+        *byte = operation(*byte, *other);
+    }
+    for byte in rest {
+        *byte = operation(*byte, 0);
+    }
+}
+
 pub(crate) fn bitop(keyspace: &mut Keyspace<'_>, args: &[Bytes]) -> Outcome {
     let destination = &args[1];
     let sources = &args[2..];
-    let (start, combine): (u8, fn(u8, u8) -> u8) = match &args[0].to_ascii_uppercase()[..] {
-        b"AND" => (0xff, |a, b| a & b),
-        b"OR" => (0, |a, b| a | b),
-        b"XOR" => (0, |a, b| a ^ b),
-        b"NOT" if sources.len() == 1 => (0, |_, b| !b),
+    type Step = fn(&mut [u8], &[u8]);
+    let (start, step): (u8, Step) = match &args[0].to_ascii_uppercase()[..] {
+        b"AND" => (0xff, |result, value| combine(result, value, |a, b| a & b)),
+        b"OR" => (0, |result, value| combine(result, value, |a, b| a | b)),
+        b"XOR" => (0, |result, value| combine(result, value, |a, b| a ^ b)),
+        b"NOT" if sources.len() == 1 => (0, |result, value| combine(result, value, |_, b| !b)),
         b"NOT" => {
             return Err(Error::new(
                 "BITOP NOT must be called with a single source key.",
@@ -152,12 +240,7 @@ pub(crate) fn bitop(keyspace: &mut Keyspace<'_>, args: &[Bytes]) -> Outcome {
     keyspace.charge(len as u64 * values.len() as u64 / 4)?;
     let mut result = vec![start; len];
     for value in values {
-        for (byte, other) in result
-            .iter_mut()
-            .zip(value.iter().chain(core::iter::repeat(&0)))
-        {
-            *byte = combine(*byte, *other);
-        }
+        step(&mut result, value);
     }
 
     match len {
@@ -169,7 +252,36 @@ pub(crate) fn bitop(keyspace: &mut Keyspace<'_>, args: &[Bytes]) -> Outcome {
 
 #[cfg(test)]
 mod tests {
+    use super::{bit, count_in_range, find_in_range};
     use crate::testing::check;
+    use flotilla_types::Rng;
+
+    #[test]
+    fn counts_and_searches_agree_with_reading_each_bit() {
+        let mut rng = Rng::new(1);
+        for round in 0..600 {
+            // Few changed bytes leave long runs for a search to skip.
+            let mut value = vec![[0, 0xff][round % 2]; 1 + rng.below(2_000) as usize];
+            for _ in 0..[0, 2, 2_000][round % 3] {
+                let at = rng.below(value.len() as u64) as usize;
+                value[at] = rng.below(256) as u8;
+            }
+            let start = rng.below(8 * value.len() as u64);
+            let most = [12, 8 * value.len() as u64][usize::from(round % 5 > 0)];
+            let bits = start as usize..(8 * value.len()).min((start + rng.below(most)) as usize);
+
+            let equal_to = |is_set| {
+                let value = &value;
+                bits.clone()
+                    .filter(move |at| bit(value, *at as u64) == is_set)
+            };
+            assert_eq!(count_in_range(&value, bits.clone()), equal_to(true).count());
+            for is_set in [false, true] {
+                let found = find_in_range(&value, bits.clone(), is_set);
+                assert_eq!(found, equal_to(is_set).next(), "{bits:?}");
+            }
+        }
+    }
 
     #[test]
     fn bits_are_set_counted_and_found() {

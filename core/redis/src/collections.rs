@@ -4,18 +4,18 @@ use crate::arguments::{Error, Options, Outcome, VALID_CURSORS, cursor, integer};
 use crate::double::double_text;
 use crate::interpreter::check_reply_size;
 use crate::keys::{CURSOR_BASE, ScanOptions, is_match};
-use crate::resp::Value;
+use crate::listing::{Part, charge_element, list, strings};
+use crate::resp::{Shape, Value};
 use bytes::Bytes;
 use core::ops::Range;
 use flotilla_cache::{Collection, ItemRef, Keyspace, Kind, MAX_PACKED_ITEMS, OldRule, Refusal};
 use flotilla_types::NumberMap;
+use std::borrow::Cow;
 
 /// The work charged for finding an item by its name or its rank.
 pub(crate) const FIND_WORK: u64 = 20;
 /// The work charged for iterating over an item.
 pub(crate) const VISIT_WORK: u64 = 2;
-/// The work charged for copying an item into a reply, besides its bytes.
-const COPY_WORK: u64 = 8;
 
 /// As in Redis, a scan returns a collection of this size in one page.
 const SINGLE_PAGE_ITEMS: usize = 128;
@@ -50,27 +50,23 @@ pub(crate) fn listed(
     let mut bytes = 0;
     for value in values {
         bytes += value.size();
-        check_reply_size(keyspace, bytes)?;
-        keyspace.count_memory_access(COPY_WORK);
-        keyspace.charge(VISIT_WORK)?;
+        charge_element(keyspace, bytes)?;
         elements.push(value);
     }
     Ok(elements)
 }
 
-/// Builds a reply of the items' names. With `second`, each is paired with that function's result.
-pub(crate) fn reply(
+/// Builds a reply of the items' names. With `second`, each is paired with that part.
+pub(crate) fn reply<'a>(
     keyspace: &Keyspace<'_>,
-    items: &mut dyn Iterator<Item = ItemRef<'_>>,
-    second: Option<fn(ItemRef<'_>) -> Value>,
+    items: impl ExactSizeIterator<Item = ItemRef<'a>>,
+    second: Option<Part>,
 ) -> Outcome {
-    let mut values = items.flat_map(|item| [Some(name(item)), second.map(|second| second(item))]);
-    let elements = listed(keyspace, &mut values.by_ref().flatten())?;
-    Ok(if second.is_some() {
-        Value::Pairs(elements)
-    } else {
-        Value::Array(elements)
-    })
+    let (shape, parts): (_, &[_]) = match second {
+        Some(second) => (Shape::Pairs, &[Part::Name, second]),
+        None => (Shape::Array, &[Part::Name]),
+    };
+    Ok(list(keyspace, shape, items, parts)?)
 }
 
 /// Returns how many bytes a collection may grow if `args` are added as this many items.
@@ -177,13 +173,12 @@ pub(crate) fn random(keyspace: &Keyspace<'_>, args: &[Bytes], kind: Kind) -> Out
 
     let count = integer(count)?;
     let mut options = Options(&args[2..]);
-    let second: Option<fn(ItemRef<'_>) -> Value> =
-        match (options.name().as_deref(), kind, options.0) {
-            (None, ..) => None,
-            (Some(b"WITHVALUES"), Kind::Hash, []) => Some(value),
-            (Some(b"WITHSCORES"), Kind::SortedSet, []) => Some(score(keyspace)),
-            _ => return Err(Error::syntax()),
-        };
+    let second = match (options.name().as_deref(), kind, options.0) {
+        (None, ..) => None,
+        (Some(b"WITHVALUES"), Kind::Hash, []) => Some(Part::Value),
+        (Some(b"WITHSCORES"), Kind::SortedSet, []) => Some(Part::Score),
+        _ => return Err(Error::syntax()),
+    };
     // As in Redis, the reply's length must fit an `i64`, so pairs halve the highest count.
     if count.unsigned_abs() > i64::MAX as u64 >> u32::from(second.is_some()) {
         return Err(Error::new("value is out of range"));
@@ -191,8 +186,17 @@ pub(crate) fn random(keyspace: &Keyspace<'_>, args: &[Bytes], kind: Kind) -> Out
 
     let collection = keyspace.collection(&args[0], kind)?;
     if count < 0 {
-        let mut items = (count..0).map_while(|_| random_item(keyspace, collection));
-        return reply(keyspace, &mut items, second);
+        // The first draw is charged even if the collection is empty.
+        let Some(first) = random_item(keyspace, collection) else {
+            return reply(keyspace, core::iter::empty(), second);
+        };
+        // A count beyond `usize` exceeds the size limit of a reply long before it ends.
+        let count = usize::try_from(count.unsigned_abs()).unwrap_or(usize::MAX);
+        let items = (0..count).map(|at| match at {
+            0 => first,
+            _ => random_item(keyspace, collection).expect("it is not empty"),
+        });
+        return reply(keyspace, items, second);
     }
 
     let mut ranks = random_ranks(keyspace, count as u64, collection.len())?;
@@ -203,8 +207,16 @@ pub(crate) fn random(keyspace: &Keyspace<'_>, args: &[Bytes], kind: Kind) -> Out
     {
         ranks.reverse();
     }
-    let mut items = ranks.into_iter().filter_map(|rank| collection.get(rank));
-    reply(keyspace, &mut items, second)
+    reply(keyspace, at_ranks(collection, &ranks), second)
+}
+
+/// Yields the items at these ranks, which must exist.
+pub(crate) fn at_ranks<'a>(
+    collection: &'a Collection,
+    ranks: &[usize],
+) -> impl ExactSizeIterator<Item = ItemRef<'a>> {
+    let item = |rank: &usize| collection.get(*rank).expect("the rank is below the length");
+    ranks.iter().map(item)
 }
 
 /// Returns what an item counts towards the size limit of a scan's page. It allows 64 bytes for
@@ -272,15 +284,17 @@ pub(crate) fn scan(keyspace: &Keyspace<'_>, args: &[Bytes], kind: Kind) -> Outco
         last = Some(item.cursor());
         keyspace.charge(VISIT_WORK)?;
         if is_match(keyspace, pattern, item.name())? {
-            found.push(name(item));
-            found.extend(match kind {
-                Kind::Hash if with_values => Some(value(item)),
-                Kind::SortedSet => Some(Value::text(score(keyspace)(item).to_string())),
-                _ => None,
-            });
+            found.push(Cow::Borrowed(item.name()));
+            match kind {
+                Kind::Hash if with_values => found.push(item.value().into()),
+                Kind::SortedSet => {
+                    found.push(score(keyspace)(item).to_string().into_bytes().into())
+                }
+                _ => {}
+            }
         }
     }
-    let page = [Value::text(next.to_string()), Value::Array(found)];
+    let page = [Value::text(next.to_string()), strings(keyspace, &found)];
     Ok(page.into_iter().collect())
 }
 

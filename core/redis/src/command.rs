@@ -167,12 +167,23 @@ pub(crate) fn find_at(level: Level, words: &[Bytes]) -> Result<&'static Command,
     }
 }
 
-/// A hash table with linear probing, from a command's name to its index in [`COMMANDS`].
+/// The [key] of each row's name.
+static KEYS: [u128; COMMANDS.len()] = {
+    let mut keys = [0; COMMANDS.len()];
+    let mut row = 0;
+    while row < COMMANDS.len() {
+        keys[row] = key(COMMANDS[row].name.as_bytes()).expect("a name has at most 16 bytes");
+        row += 1;
+    }
+    keys
+};
+
+/// A hash table with linear probing, from a command's key to its index in [`COMMANDS`].
 static INDEX: [u16; SLOTS] = {
     let mut index = [EMPTY; SLOTS];
     let mut row = 0;
     while row < COMMANDS.len() {
-        let mut slot = slot(COMMANDS[row].name.as_bytes());
+        let mut slot = slot(KEYS[row]);
         while index[slot] != EMPTY {
             slot = (slot + 1) % SLOTS;
         }
@@ -184,14 +195,24 @@ static INDEX: [u16; SLOTS] = {
 const SLOTS: usize = (4 * COMMANDS.len()).next_power_of_two();
 const EMPTY: u16 = u16::MAX;
 
-/// Hashes a name to its first slot, ignoring case.
-const fn slot(mut name: &[u8]) -> usize {
-    let mut hash = 0;
+/// Turns a name into a number that ignores case, and is compared in one step. Returns `None` if no
+/// command can have the name.
+const fn key(mut name: &[u8]) -> Option<u128> {
+    if name.len() > size_of::<u128>() || matches!(name, [0, ..]) {
+        return None;
+    }
+    let mut key = 0;
     while let [byte, rest @ ..] = name {
-        hash = (hash * 31 + byte.to_ascii_lowercase() as usize) % SLOTS;
+        key = key << 8 | byte.to_ascii_lowercase() as u128;
         name = rest;
     }
-    hash
+    Some(key)
+}
+
+/// Returns the first slot of a key, by Fibonacci hashing.
+const fn slot(key: u128) -> usize {
+    let folded = key as u64 ^ (key >> 64) as u64;
+    (folded.wrapping_mul(0x9e37_79b9_7f4a_7c15) >> (64 - SLOTS.ilog2())) as usize
 }
 
 /// Returns the rows as they are at a level.
@@ -200,11 +221,16 @@ pub fn commands_at(level: Level) -> impl Iterator<Item = &'static Command> {
 }
 
 pub(crate) fn named(level: Level, name: &[u8]) -> Option<&'static Command> {
-    // `EMPTY` is beyond `COMMANDS`, so the probing ends at the first empty slot.
-    let rows = (slot(name)..).map_while(|slot| COMMANDS.get(usize::from(INDEX[slot % SLOTS])));
-    rows.into_iter()
-        .find(|row| row.name.as_bytes().eq_ignore_ascii_case(name))?
-        .at(level)
+    let key = key(name)?;
+    let mut slot = slot(key);
+    loop {
+        // `EMPTY` is beyond `KEYS`, so the probing ends at the first empty slot.
+        let row = usize::from(INDEX[slot % SLOTS]);
+        if *KEYS.get(row)? == key {
+            return COMMANDS[row].at(level);
+        }
+        slot += 1;
+    }
 }
 
 /// Returns the error for a command without a row. It begins with the words of Redis, which some
@@ -242,6 +268,9 @@ impl Command {
     /// Returns this row of [`COMMANDS`] as it is at a level. `None` if that level lacks the
     /// command.
     fn at(&'static self, level: Level) -> Option<&'static Command> {
+        if level == Level::NEWEST {
+            return Some(self);
+        }
         let later = REPLACED.iter().filter(|(by, _)| *by > level);
         let replaced = later
             .flat_map(|(_, rows)| *rows)
@@ -353,6 +382,9 @@ mod tests {
                 .find(|name| named(Level::TWO, name.as_bytes()).is_some()),
             None
         );
+        for name in ["", "\0get", "get\0", "xzremrangebyscore", "eval\x7fro"] {
+            assert!(named(Level::NEWEST, name.as_bytes()).is_none(), "{name:?}");
+        }
         for row in REPLACED.iter().flat_map(|(_, rows)| *rows) {
             assert_eq!(COMMANDS[row.number()].name, row.name);
         }

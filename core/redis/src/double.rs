@@ -1,5 +1,7 @@
 //! Floats as text.
 
+use core::fmt::Write;
+
 /// Up to here, Redis writes an integer with all its digits.
 const MAX_PLAIN_INTEGER: f64 = (1_u64 << 62) as f64;
 
@@ -7,19 +9,32 @@ const MAX_PLAIN_INTEGER: f64 = (1_u64 << 62) as f64;
 /// (`d2string` and `fpconv_dtoa`).
 #[must_use]
 pub fn double_text(number: f64) -> String {
-    if number.fract() == 0.0 && number != 0.0 && number.abs() <= MAX_PLAIN_INTEGER {
-        return itoa::Buffer::new().format(number as i64).into();
+    let mut text = String::new();
+    set_double_text(&mut text, number);
+    text
+}
+
+/// Like [`double_text`], but reuses a string.
+pub(crate) fn set_double_text(text: &mut String, number: f64) {
+    text.clear();
+    // Comparing the bits leaves out -0.
+    let integer = number as i64;
+    if (integer as f64).to_bits() == number.to_bits() && number.abs() <= MAX_PLAIN_INTEGER {
+        return text.push_str(itoa::Buffer::new().format(integer));
     }
-    let Some((mantissa, exponent)) = scientific(number) else {
-        return number.to_string().to_lowercase();
-    };
-    let digits = mantissa.bytes().filter(u8::is_ascii_digit).count() as i32;
-    // Redis chooses the notation by the power of ten of the last digit. The bounds are those of
-    // `fpconv_dtoa`.
-    match exponent + 1 - digits {
-        -6..=7 => number.to_string(),
-        _ if exponent.abs() < 4 => number.to_string(),
-        _ => format!("{mantissa}e{exponent:+}"),
+
+    // Redis chooses the notation by the magnitude, and by the power of ten of the last digit. The
+    // bounds are those of `fpconv_dtoa`.
+    write!(text, "{number}").expect("a string has room");
+    let is_plain = (1e-3..1e4).contains(&number.abs())
+        || match text.split_once('.') {
+            Some((_, decimals)) => decimals.len() <= 6,
+            None => text.len() - text.trim_end_matches('0').len() <= 7,
+        };
+    if is_plain {
+        text.make_ascii_lowercase();
+    } else if let Some((mantissa, exponent)) = scientific(number) {
+        *text = format!("{mantissa}e{exponent:+}");
     }
 }
 
@@ -43,7 +58,37 @@ fn scientific(number: f64) -> Option<(String, i32)> {
 
 #[cfg(test)]
 mod tests {
-    use super::{double_text, level_two_text};
+    use super::{MAX_PLAIN_INTEGER, double_text, level_two_text, scientific};
+    use flotilla_types::Rng;
+
+    /// Chooses the notation from the digits and the exponent, as `fpconv_dtoa` does.
+    fn naive_text(number: f64) -> String {
+        if number.fract() == 0.0 && number != 0.0 && number.abs() <= MAX_PLAIN_INTEGER {
+            return (number as i64).to_string();
+        }
+        let Some((mantissa, exponent)) = scientific(number) else {
+            return number.to_string().to_lowercase();
+        };
+        let digits = mantissa.bytes().filter(u8::is_ascii_digit).count() as i32;
+        if (-6..=7).contains(&(exponent + 1 - digits)) || exponent.abs() < 4 {
+            return number.to_string();
+        }
+        format!("{mantissa}e{exponent:+}")
+    }
+
+    #[test]
+    fn the_notation_agrees_with_a_naive_choice() {
+        let mut rng = Rng::new(1);
+        for digits in 0..19 {
+            for exponent in -30..30 {
+                let mantissa = 1 + rng.below(10_u64.pow(digits));
+                let number: f64 = format!("{mantissa}e{exponent}").parse().unwrap();
+                for number in [number, -number, number.next_down(), number.next_up(), 0.0] {
+                    assert_eq!(double_text(number), naive_text(number));
+                }
+            }
+        }
+    }
 
     #[test]
     fn each_level_keeps_its_layout() {

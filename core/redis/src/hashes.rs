@@ -1,9 +1,10 @@
 //! Hashes: fields with values.
 
 use crate::arguments::{Error, Outcome, integer, number};
-use crate::collections::{bulk, growth, listed, name, value};
+use crate::collections::{bulk, growth};
+use crate::listing::{Part, list};
 use crate::numbers::{decimal, sum};
-use crate::resp::Value;
+use crate::resp::{Shape, Value};
 use crate::strings::pairs;
 use bytes::Bytes;
 use flotilla_cache::{ItemRef, Keyspace, Kind::Hash, Refusal};
@@ -57,21 +58,19 @@ pub(crate) fn hstrlen(keyspace: &Keyspace<'_>, args: &[Bytes]) -> Outcome {
 }
 
 /// Runs HKEYS or HVALS.
-pub(crate) fn all(
-    keyspace: &Keyspace<'_>,
-    args: &[Bytes],
-    part: fn(ItemRef<'_>) -> Value,
-) -> Outcome {
-    let mut parts = keyspace.collection(&args[0], Hash)?.iter().map(part);
-    Ok(Value::Array(listed(keyspace, &mut parts)?))
+pub(crate) fn all(keyspace: &Keyspace<'_>, args: &[Bytes], part: Part) -> Outcome {
+    let fields = keyspace.collection(&args[0], Hash)?.iter();
+    Ok(list(keyspace, Shape::Array, fields, &[part])?)
 }
 
 pub(crate) fn hgetall(keyspace: &Keyspace<'_>, args: &[Bytes]) -> Outcome {
     let fields = keyspace.collection(&args[0], Hash)?.iter();
-    let mut parts = fields.flat_map(|field| [name(field), value(field)]);
-    let mut all = listed(keyspace, &mut parts)?.into_iter();
-    let pairs = core::iter::from_fn(|| all.next().zip(all.next()));
-    Ok(Value::Map(pairs.collect()))
+    Ok(list(
+        keyspace,
+        Shape::Map,
+        fields,
+        &[Part::Name, Part::Value],
+    )?)
 }
 
 pub(crate) fn hincrby(keyspace: &mut Keyspace<'_>, args: &[Bytes]) -> Outcome {

@@ -10,7 +10,7 @@ use crate::arguments::{Error, Outcome};
 use crate::resp::Value;
 use bytes::Bytes;
 use flotilla_cache::{Entry, KeyEvent, Keyspace};
-use sketch::{Changes, INDEX_BITS, REGISTERS, Sketch, dense};
+use sketch::{Changes, INDEX_BITS, REGISTERS, Sketch, dense, used_groups};
 
 /// The bits of a hash that don't choose the register.
 const RANK_BITS: usize = 64 - INDEX_BITS;
@@ -72,15 +72,29 @@ fn tau(mut share: f64) -> f64 {
     sum / 3.0
 }
 
+/// Counts the registers that have each value.
+fn histogram(registers: &[u8]) -> [u32; 64] {
+    // Neighbors often have the same value. With a table each, they don't wait for one counter.
+    let mut tables = [[0_u32; 64]; 8];
+    for (_, group) in used_groups(registers) {
+        for (table, value) in tables.iter_mut().zip(group) {
+            table[usize::from(value & 63)] += 1;
+        }
+    }
+
+    let mut counts = [0; 64];
+    for value in 1..counts.len() {
+        counts[value] = tables.iter().map(|table| table[value]).sum();
+    }
+    counts[0] = REGISTERS as u32 - counts.iter().sum::<u32>();
+    counts
+}
+
 /// Estimates the number of elements by Otmar Ertl's method (arXiv:1702.01284). IEEE 754 fixes the
 /// result of each operation, also of the square root.
 fn estimate(registers: &[u8]) -> i64 {
-    let mut counts = [0_u32; 64];
-    registers
-        .iter()
-        .for_each(|value| counts[usize::from(*value)] += 1);
     let total = REGISTERS as f64;
-    let counts = counts.map(f64::from);
+    let counts = histogram(registers).map(f64::from);
     let highest = total * tau((total - counts[RANK_BITS + 1]) / total);
     let middle = counts[1..=RANK_BITS]
         .iter()
@@ -177,14 +191,12 @@ pub(crate) fn pfcount(keyspace: &Keyspace<'_>, keys: &[Bytes]) -> Outcome {
 /// Runs PFMERGE, whose destination is also one of the sources.
 pub(crate) fn pfmerge(keyspace: &mut Keyspace<'_>, keys: &[Bytes]) -> Outcome {
     let (registers, is_dense) = union(keyspace, keys)?;
-    let mut sketch = Sketch::default();
     keyspace.charge(2 * REGISTERS_WORK)?;
-    if is_dense {
-        sketch.make_dense();
-    }
-    for (index, value) in (0..).zip(registers).filter(|(_, value)| *value > 0) {
-        sketch.raise(index, value);
-    }
+    let sketch = if is_dense {
+        Sketch::dense_of(&registers)
+    } else {
+        Sketch::smallest_of(&registers)
+    };
     keyspace.set_value(&keys[0], &sketch.encode())?;
     keyspace.notify(KeyEvent::string("pfadd"), &keys[0]);
     Ok(Value::OK)
@@ -192,6 +204,42 @@ pub(crate) fn pfmerge(keyspace: &mut Keyspace<'_>, keys: &[Bytes]) -> Outcome {
 
 #[cfg(test)]
 mod tests {
+    use super::{REGISTERS, Sketch, histogram};
+    use flotilla_types::Rng;
+
+    #[test]
+    fn whole_sketches_agree_with_one_register_at_a_time() {
+        let mut rng = Rng::new(1);
+        for (raises, highest) in [(0, 1), (200, 32), (200, 40), (5_000, 1), (50_000, 63)] {
+            let mut registers = vec![0; REGISTERS];
+            let mut merged = vec![0; REGISTERS];
+            for _ in 0..2 {
+                let mut source = Sketch::default();
+                for _ in 0..raises {
+                    let index = rng.below(REGISTERS as u64) as usize;
+                    let value = 1 + rng.below(highest) as u8;
+                    source.raise(index as u16, value);
+                    registers[index] = value.max(registers[index]);
+                }
+                source.merge_into(&mut merged);
+            }
+            assert!(merged == registers, "{raises}");
+
+            let mut counts = [0; 64];
+            let mut smallest = Sketch::default();
+            let mut dense = Sketch::dense_of(&[0; REGISTERS]);
+            for (index, &value) in (0..).zip(&registers) {
+                counts[usize::from(value)] += 1;
+                if value > 0 {
+                    smallest.raise(index, value);
+                    dense.raise(index, value);
+                }
+            }
+            assert_eq!(histogram(&registers), counts);
+            assert!(Sketch::smallest_of(&registers).encode() == smallest.encode());
+            assert!(Sketch::dense_of(&registers).encode() == dense.encode());
+        }
+    }
     #[test]
     fn it_counts_different_elements_and_refuses_other_strings() {
         crate::testing::check(

@@ -19,6 +19,7 @@ pub fn execute(
     engine: Option<&dyn ScriptEngine>,
 ) -> Bytes {
     let words = &command.words;
+    keyspace.resp3.set(command.resp3);
     let outcome = find_at(keyspace.level(), words).and_then(|row| {
         oom::before_command(keyspace, row, words);
         run(keyspace, row, words, engine)
@@ -30,6 +31,7 @@ pub fn execute(
 #[must_use]
 pub fn read(keyspace: &Keyspace<'_>, command: &RedisCommand) -> Vec<Bytes> {
     let words = &command.words;
+    keyspace.resp3.set(command.resp3);
     let outcome = find_at(keyspace.level(), words).and_then(|row| run_read(keyspace, row, words));
     reply(keyspace, outcome).pieces(Version::of(command))
 }
@@ -42,6 +44,7 @@ pub fn read_with_scripts(
     engine: Option<&dyn ScriptEngine>,
 ) -> Vec<Bytes> {
     let words = &command.words;
+    keyspace.resp3.set(command.resp3);
     let outcome = find_at(keyspace.level(), words).and_then(|row| {
         if is_eval(row) && !keyspace.follows(OldRule::NoReadingScripts) {
             run(keyspace, row, words, engine)
@@ -110,10 +113,11 @@ fn run_read(keyspace: &Keyspace<'_>, row: &Command, words: &[Bytes]) -> Outcome 
     };
     // Two kinds of reply need no size check: a single value, which `value_bytes` limits, and that
     // of a command without keys, such as KEYS, which has its own limit.
+    let size = reply.size();
     if !matches!(reply, Value::Bulk(_)) && row.keys != Keys::None {
-        check_reply_size(keyspace, reply.size())?;
+        check_reply_size(keyspace, size)?;
     }
-    keyspace.count_bytes(reply.size());
+    keyspace.count_bytes(size);
     Ok(reply)
 }
 
@@ -128,6 +132,7 @@ fn check_keys(keyspace: &Keyspace<'_>, row: &Command, words: &[Bytes]) -> Result
 }
 
 /// Refuses a reply of more bytes than the setting `found_bytes` allows.
+#[inline]
 pub(crate) fn check_reply_size(keyspace: &Keyspace<'_>, bytes: usize) -> Result<(), Refusal> {
     let found = bytes as u64;
     let limit = keyspace.limits().found_bytes;

@@ -2,8 +2,9 @@
 
 use crate::arguments::{Error, Options, Outcome, cursor, database, integer, number};
 use crate::interpreter::check_reply_size;
+use crate::listing::strings;
 use crate::pattern::matches_with_work;
-use crate::resp::Value;
+use crate::resp::{HEADER_BYTES, Value};
 use bytes::Bytes;
 use flotilla_cache::{
     Collection, Encoding, Entry, EntryId, KeyEvent, Keyspace, Kind, MAX_WORK, OldRule, Refusal,
@@ -300,8 +301,7 @@ pub(crate) fn keys(keyspace: &Keyspace<'_>, args: &[Bytes]) -> Outcome {
         .filter_map(|(_, entry)| entry)
     {
         if is_match(keyspace, &args[0], entry.key())? {
-            let name = name(entry);
-            bytes += name.size() as u64;
+            bytes += (HEADER_BYTES + entry.key().len()) as u64;
             if bytes > limit {
                 return Err(keyspace
                     .refuse(Refusal::FoundTooLarge {
@@ -310,10 +310,10 @@ pub(crate) fn keys(keyspace: &Keyspace<'_>, args: &[Bytes]) -> Outcome {
                     })
                     .into());
             }
-            found.push(name);
+            found.push(entry.key());
         }
     }
-    Ok(Value::Array(found))
+    Ok(strings(keyspace, &found))
 }
 
 /// A cursor is this plus the entry where the next page begins. The offset tells it from a cursor of
@@ -339,8 +339,7 @@ pub(crate) fn scan(keyspace: &Keyspace<'_>, args: &[Bytes]) -> Outcome {
     let mut visits_left = count * MAX_VISITS_PER_KEY;
     let mut bytes = 0;
     for (id, entry) in keyspace.entries(EntryId(from.unwrap_or(u64::MAX))) {
-        let name = entry.map(name);
-        bytes += name.as_ref().map_or(0, Value::size);
+        bytes += entry.map_or(0, |entry| HEADER_BYTES + entry.key().len());
         // Keys may take only half of the size limit, which leaves room for the cursor.
         if visits_left == 0 || (!found.is_empty() && check_reply_size(keyspace, 2 * bytes).is_err())
         {
@@ -355,13 +354,13 @@ pub(crate) fn scan(keyspace: &Keyspace<'_>, args: &[Bytes]) -> Outcome {
                 .is_none_or(|name| name.eq_ignore_ascii_case(entry.type_name().as_bytes()))
             && is_match(keyspace, pattern, entry.key())?
         {
-            found.extend(name);
+            found.push(entry.key());
         }
     }
 
     Ok(Value::Array(vec![
         Value::text(next.to_string()),
-        Value::Array(found),
+        strings(keyspace, &found),
     ]))
 }
 

@@ -10,7 +10,8 @@
 //! results. Start reading at `table.rs`, and go on with `interpreter.rs`.
 //!
 //! Most files hold one family of commands. Beside them, `arguments.rs` and `inline_parser.rs` parse
-//! input, `resp.rs` encodes replies, and `oom.rs` and `levels.rs` decide which commands may run.
+//! input, `resp.rs` and `listing.rs` encode replies, and `oom.rs` and `levels.rs` decide which
+//! commands may run.
 //!
 //! To add a command, add a row to `table.rs`, and its function and test to the file of its family,
 //! such as `strings.rs`. `COMMAND`, `docs/reference/commands.md` and random commands follow from
@@ -37,6 +38,7 @@ mod interpreter;
 mod keys;
 mod lcs;
 mod levels;
+mod listing;
 mod lists;
 #[cfg(test)]
 mod long_string_tests;

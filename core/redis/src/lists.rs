@@ -2,7 +2,7 @@
 
 use crate::arguments::{Error, Options, Outcome, at_least, integer};
 use crate::blocking::{first_with_items, multiple_pop};
-use crate::collections::{VISIT_WORK, bulk, growth, listed, name, ranks, remove_ranks};
+use crate::collections::{VISIT_WORK, bulk, growth, name, ranks, remove_ranks, reply};
 use crate::resp::Value;
 use bytes::Bytes;
 use core::ops::Range;
@@ -37,11 +37,14 @@ impl End {
     /// Iterates over `items`, beginning at this end.
     pub(crate) fn first<'a, T>(
         self,
-        mut items: impl DoubleEndedIterator<Item = T> + 'a,
-    ) -> impl Iterator<Item = T> + 'a {
-        core::iter::from_fn(move || match self {
-            End::Left => items.next(),
-            End::Right => items.next_back(),
+        mut items: impl DoubleEndedIterator<Item = T> + ExactSizeIterator + 'a,
+    ) -> impl ExactSizeIterator<Item = T> + 'a {
+        (0..items.len()).map(move |_| {
+            let item = match self {
+                End::Left => items.next(),
+                End::Right => items.next_back(),
+            };
+            item.expect("the length is exact")
         })
     }
 
@@ -102,10 +105,7 @@ fn take_many(keyspace: &mut Keyspace<'_>, key: &[u8], end: End, count: u64) -> O
         return Ok(Value::NilArray);
     }
     let mut ranks = end.ranks(count, list.len());
-    let elements = Value::Array(listed(
-        keyspace,
-        &mut end.first(list.items(ranks.clone())).map(name),
-    )?);
+    let elements = reply(keyspace, end.first(list.items(ranks.clone())), None)?;
     remove_ranks(keyspace, key, List, end.pop_event(), &mut ranks).and(Ok(elements))
 }
 
@@ -175,8 +175,7 @@ pub(crate) fn lrange(keyspace: &Keyspace<'_>, args: &[Bytes]) -> Outcome {
     let start = integer(&args[1])?;
     let stop = integer(&args[2])?;
     let list = keyspace.collection(&args[0], List)?;
-    let mut elements = list.items(ranks(start, stop, list.len())).map(name);
-    Ok(Value::Array(listed(keyspace, &mut elements)?))
+    reply(keyspace, list.items(ranks(start, stop, list.len())), None)
 }
 
 pub(crate) fn ltrim(keyspace: &mut Keyspace<'_>, args: &[Bytes]) -> Outcome {
@@ -232,10 +231,12 @@ fn search(
 ) -> Result<Vec<usize>, Refusal> {
     let ranks = end.ranks(within, list.len());
     let mut found = Vec::new();
-    for (item, rank) in end.first(list.items(ranks.clone()).zip(ranks)) {
+    for (item, rank) in end.first(list.items(ranks.clone())).zip(end.first(ranks)) {
         keyspace.count_bytes(element.len().min(item.name().len()));
         keyspace.charge(VISIT_WORK)?;
-        found.extend((item.name() == element).then_some(rank));
+        if item.name() == element {
+            found.push(rank);
+        }
         if found.len() as u64 == count {
             break;
         }

@@ -25,12 +25,19 @@ pub fn matches_with_work(pattern: &[u8], text: &[u8]) -> (bool, u64) {
     let mut text_at = 0;
     let mut star = None;
     let mut steps = 0;
-    while text_at < text.len() && steps < MAX_WORK * STEPS_PER_WORK {
+    let max_steps = MAX_WORK * STEPS_PER_WORK;
+    while text_at < text.len() && steps < max_steps {
         let (is_match, len) = first_part(&pattern[pattern_at..], text[text_at]);
         steps += 1 + len as u64;
         if pattern.get(pattern_at) == Some(&b'*') {
             pattern_at += 1;
             star = Some((pattern_at, text_at));
+            if pattern_at == pattern.len() {
+                // A final `*` matches the rest. Each byte of it counts as a step.
+                let skipped = ((text.len() - text_at) as u64).min(max_steps.saturating_sub(steps));
+                steps += skipped;
+                text_at += skipped as usize;
+            }
         } else if is_match {
             pattern_at += len;
             text_at += 1;
@@ -54,6 +61,7 @@ pub fn matches_with_work(pattern: &[u8], text: &[u8]) -> (bool, u64) {
 }
 
 /// Tells whether the first part of the pattern matches the byte, and how long that part is.
+#[inline]
 fn first_part(pattern: &[u8], byte: u8) -> (bool, usize) {
     let (mut members, is_negated) = match pattern {
         [] => return (false, 0),

@@ -1,11 +1,12 @@
 //! Parts of a sorted set: by rank, by score, or by name if all scores are equal.
 
 use crate::arguments::{Error, Options, Outcome, integer, lenient_float};
-use crate::collections::{FIND_WORK, ranks, remove_ranks, reply, score};
+use crate::collections::{FIND_WORK, ranks, remove_ranks, reply};
+use crate::listing::Part;
 use crate::lists::End;
 use bytes::Bytes;
 use core::ops::Range;
-use flotilla_cache::{Collection, Keyspace, Kind::SortedSet};
+use flotilla_cache::{Collection, Keyspace, Kind::SortedSet, SetBuilder};
 
 #[derive(Clone, Copy, PartialEq)]
 pub(crate) enum By {
@@ -178,12 +179,8 @@ impl Query {
 pub(crate) fn range(keyspace: &Keyspace<'_>, args: &[Bytes], fixed: Option<(By, End)>) -> Outcome {
     let query = Query::read(args, fixed)?;
     let (set, ranks) = query.select(keyspace, args)?;
-    let mut members = query.from.first(set.items(ranks));
-    reply(
-        keyspace,
-        &mut members,
-        query.with_scores.then_some(score(keyspace)),
-    )
+    let members = query.from.first(set.items(ranks));
+    reply(keyspace, members, query.with_scores.then_some(Part::Score))
 }
 
 pub(crate) fn zrangestore(keyspace: &mut Keyspace<'_>, args: &[Bytes]) -> Outcome {
@@ -192,12 +189,13 @@ pub(crate) fn zrangestore(keyspace: &mut Keyspace<'_>, args: &[Bytes]) -> Outcom
         return Err(Error::syntax());
     }
     let (set, ranks) = query.select(keyspace, &args[1..])?;
-    let mut result = keyspace.new_collection(SortedSet);
+    let mut result = SetBuilder::like(&keyspace.new_collection(SortedSet));
     for member in set.items(ranks.clone()) {
         keyspace.count_bytes(member.name().len());
         keyspace.charge(FIND_WORK)?;
-        result.put_score(member.name(), member.score());
+        result.put(member.name(), member.score());
     }
+    let result = result.finish();
     keyspace.store_and_notify(&args[0], result, "zrangestore")?;
     Ok(ranks.len().into())
 }

@@ -5,7 +5,7 @@ use crate::arguments::number;
 use crate::double::{double_text, level_two_text};
 use bytes::Bytes;
 use core::fmt::{self, Display, Formatter};
-use flotilla_cache::{OldRule, RedisCommand, text};
+use flotilla_cache::{Keyspace, OldRule, RedisCommand, text};
 use flotilla_types::Level;
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -42,15 +42,59 @@ pub enum Value {
     BigNumber(Bytes),
     /// A string with its format, like `txt`.
     Verbatim([u8; 3], Bytes),
+    /// An array, a set or a map that a command has encoded already, in its client's version.
+    Encoded {
+        bytes: Bytes,
+        /// The sum of its elements' [sizes](Value::size).
+        elements_size: usize,
+    },
 }
 
 impl Version {
     #[must_use]
     pub fn of(command: &RedisCommand) -> Version {
-        if command.resp3 {
+        Version::of_flag(command.resp3)
+    }
+
+    /// Returns the version of the client or the script whose command is running.
+    pub(crate) fn of_keyspace(keyspace: &Keyspace<'_>) -> Version {
+        Version::of_flag(keyspace.resp3.get())
+    }
+
+    fn of_flag(resp3: bool) -> Version {
+        if resp3 {
             Version::Resp3
         } else {
             Version::Resp2
+        }
+    }
+}
+
+/// How a reply groups its elements: like the [`Value`] of the same name.
+#[derive(Clone, Copy, PartialEq)]
+pub(crate) enum Shape {
+    Array,
+    Set,
+    Map,
+    Pairs,
+}
+
+impl Shape {
+    /// Writes the header for `len` elements, where a pair counts as two.
+    pub(crate) fn begin(self, version: Version, len: usize, out: &mut Vec<u8>) {
+        let (kind, count) = match (self, version) {
+            (Shape::Array, _) | (_, Version::Resp2) => (b'*', len),
+            (Shape::Set, Version::Resp3) => (b'~', len),
+            (Shape::Map, Version::Resp3) => (b'%', len / 2),
+            (Shape::Pairs, Version::Resp3) => (b'*', len / 2),
+        };
+        header(out, kind, count as i64);
+    }
+
+    /// Writes the header of a pair, if this shape has one.
+    pub(crate) fn begin_pair(self, version: Version, out: &mut Vec<u8>) {
+        if (self, version) == (Shape::Pairs, Version::Resp3) {
+            header(out, b'*', 2);
         }
     }
 }
@@ -88,7 +132,7 @@ impl FromIterator<Value> for Value {
 }
 
 /// The bytes that are counted for a value's type and length in RESP, which is more than they take.
-const HEADER_BYTES: usize = 16;
+pub(crate) const HEADER_BYTES: usize = 16;
 
 /// The length from which a string is shared rather than copied into a reply.
 const SHARED_BYTES: usize = 512;
@@ -144,6 +188,7 @@ impl Value {
                 | Value::BigNumber(bytes)
                 | Value::Verbatim(_, bytes) => bytes.len(),
                 Value::Error(text) => text.len(),
+                Value::Encoded { elements_size, .. } => *elements_size,
                 Value::Array(items) | Value::Set(items) | Value::Pairs(items) => items
                     .iter()
                     .map(Value::size)
@@ -163,18 +208,28 @@ impl Value {
 
     #[must_use]
     pub fn encoded(&self, version: Version) -> Bytes {
-        if matches!(self, Value::Status(text) if text == "OK") {
-            return Bytes::from_static(b"+OK\r\n");
+        // The most common replies need no allocation.
+        match self {
+            Value::Status(text) if text == "OK" => return Bytes::from_static(b"+OK\r\n"),
+            Value::Integer(0) => return Bytes::from_static(b":0\r\n"),
+            Value::Integer(1) => return Bytes::from_static(b":1\r\n"),
+            Value::Encoded { bytes, .. } => return bytes.clone(),
+            _ => {}
         }
-        let mut out = Vec::with_capacity(self.size());
-        self.encode(version, &mut out);
         // With spare capacity, `Bytes` would need a second allocation.
+        let digits = |number: u64| number.checked_ilog10().unwrap_or(0) as usize + 1;
+        let mut out = Vec::with_capacity(match self {
+            Value::Integer(number @ 0..) => ":\r\n".len() + digits(*number as u64),
+            Value::Bulk(bytes) => "$\r\n\r\n".len() + digits(bytes.len() as u64) + bytes.len(),
+            _ => self.size(),
+        });
+        self.encode(version, &mut out);
         out.into_boxed_slice().into()
     }
 
     /// Encodes the value in pieces. Each long string is a piece of its own, so it is not copied.
     pub(crate) fn pieces(&self, version: Version) -> Vec<Bytes> {
-        if self.size() < SHARED_BYTES {
+        if matches!(self, Value::Encoded { .. }) || self.size() < SHARED_BYTES {
             return vec![self.encoded(version)];
         }
         let mut pieces = Vec::new();
@@ -206,15 +261,19 @@ impl Value {
     }
 
     fn encode(&self, version: Version, out: &mut Vec<u8>) {
-        let choose = |resp2, resp3| {
-            if version == Version::Resp2 {
-                resp2
-            } else {
-                resp3
+        let mut list = |shape: Shape, items: &[Value]| {
+            shape.begin(version, items.len(), out);
+            for pair in items.chunks(2) {
+                shape.begin_pair(version, out);
+                pair.iter().for_each(|item| item.encode(version, out));
             }
         };
 
         match (self, version) {
+            (Value::Array(items), _) => list(Shape::Array, items),
+            (Value::Set(items), _) => list(Shape::Set, items),
+            (Value::Pairs(items), _) => list(Shape::Pairs, items),
+            (Value::Encoded { bytes, .. }, _) => out.extend_from_slice(bytes),
             (Value::Status(text), _) => line(out, b'+', text),
             (Value::Error(text), _) => line(out, b'-', text.as_bytes()),
             (Value::Integer(number), _) => header(out, b':', *number),
@@ -229,18 +288,10 @@ impl Value {
             (Value::Verbatim(format, text), Version::Resp3) => {
                 string(out, b'=', &[format, &b":"[..], text].concat())
             }
-            (Value::Double(number), Version::Resp2) => string(out, b'$', number.as_bytes()),
-            (Value::Double(number), Version::Resp3) => line(out, b',', number.as_bytes()),
+            (Value::Double(number), _) => double(out, version, number),
             (Value::Boolean(yes), Version::Resp2) => header(out, b':', (*yes).into()),
             (Value::Boolean(yes), Version::Resp3) => {
                 line(out, b'#', if *yes { b"t" } else { b"f" })
-            }
-            (Value::Pairs(items), Version::Resp3) => {
-                header(out, b'*', items.len() as i64 / 2);
-                for pair in items.chunks(2) {
-                    header(out, b'*', 2);
-                    pair.iter().for_each(|item| item.encode(version, out));
-                }
             }
             (Value::NestedMap(pairs), Version::Resp2) => {
                 header(out, b'*', pairs.len() as i64);
@@ -250,22 +301,8 @@ impl Value {
                     value.encode(version, out);
                 }
             }
-            (Value::Array(items) | Value::Set(items) | Value::Pairs(items), _) => {
-                let kind = if matches!(self, Value::Set(_)) {
-                    choose(b'*', b'~')
-                } else {
-                    b'*'
-                };
-                header(out, kind, items.len() as i64);
-                items.iter().for_each(|item| item.encode(version, out));
-            }
             (Value::Map(pairs) | Value::NestedMap(pairs), _) => {
-                header(
-                    out,
-                    choose(b'*', b'%'),
-                    // RESP2 counts keys and values, and RESP3 pairs.
-                    pairs.len() as i64 * i64::from(choose(2, 1)),
-                );
+                Shape::Map.begin(version, 2 * pairs.len(), out);
                 pairs
                     .iter()
                     .flat_map(|(key, value)| [key, value])
@@ -293,13 +330,32 @@ fn line(out: &mut Vec<u8>, kind: u8, text: &[u8]) {
     out.extend_from_slice(b"\r\n");
 }
 
+#[inline]
 fn header(out: &mut Vec<u8>, kind: u8, number: i64) {
-    out.push(kind);
-    out.extend_from_slice(itoa::Buffer::new().format(number).as_bytes());
-    out.extend_from_slice(b"\r\n");
+    // Most lengths have one or two digits, and a copy of a fixed size needs no call.
+    let digit = |value: i64| b'0' + value as u8;
+    match number {
+        0..10 => out.extend_from_slice(&[kind, digit(number), b'\r', b'\n']),
+        10..100 => {
+            out.extend_from_slice(&[kind, digit(number / 10), digit(number % 10), b'\r', b'\n'])
+        }
+        _ => {
+            out.push(kind);
+            out.extend_from_slice(itoa::Buffer::new().format(number).as_bytes());
+            out.extend_from_slice(b"\r\n");
+        }
+    }
 }
 
-fn string(out: &mut Vec<u8>, kind: u8, bytes: &[u8]) {
+pub(crate) fn double(out: &mut Vec<u8>, version: Version, text: &str) {
+    match version {
+        Version::Resp2 => string(out, b'$', text.as_bytes()),
+        Version::Resp3 => line(out, b',', text.as_bytes()),
+    }
+}
+
+#[inline]
+pub(crate) fn string(out: &mut Vec<u8>, kind: u8, bytes: &[u8]) {
     header(out, kind, bytes.len() as i64);
     out.extend_from_slice(bytes);
     out.extend_from_slice(b"\r\n");
@@ -368,6 +424,9 @@ impl Display for Value {
             Value::Nil | Value::NilArray => f.write_str("nil"),
             Value::Double(number) => f.write_str(number),
             Value::Boolean(yes) => yes.fmt(f),
+            Value::Encoded { bytes, .. } => {
+                Value::decode(&mut &bytes[..]).ok_or(fmt::Error)?.fmt(f)
+            }
         }
     }
 }

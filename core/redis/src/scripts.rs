@@ -333,7 +333,9 @@ impl<'a, 'b> Context<'a, 'b> {
 
 impl ScriptContext for Context<'_, '_> {
     fn call(&mut self, words: &[Bytes], version: Version) -> Result<Value, Stopped> {
+        let client_has_resp3 = self.keyspace.resp3.replace(version == Version::Resp3);
         let outcome = self.run(words);
+        self.keyspace.resp3.set(client_has_resp3);
         let reply = match reply(self.keyspace, outcome) {
             plain @ (Value::Status(_)
             | Value::Error(_)

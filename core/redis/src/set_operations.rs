@@ -4,10 +4,13 @@
 //! one that is not an integer. So from level 7 on, results are built in the same steps as in Redis.
 
 use crate::arguments::{Error, Options, Outcome, at_least, counted_keys, float, number};
-use crate::collections::{FIND_WORK, reply, score};
+use crate::collections::{FIND_WORK, reply};
+use crate::listing::Part;
 use crate::sets;
 use bytes::Bytes;
-use flotilla_cache::{Collection, Encoding, ItemRef, Keyspace, Kind, OldRule, Refusal};
+use flotilla_cache::{
+    Aggregate, Collection, Encoding, ItemRef, Keyspace, Kind, OldRule, Refusal, SetBuilder,
+};
 
 #[derive(Clone, Copy, PartialEq)]
 pub(crate) enum Combination {
@@ -15,8 +18,6 @@ pub(crate) enum Combination {
     Intersection,
     Difference,
 }
-
-type Aggregate = fn(f64, f64) -> f64;
 
 /// Replaces NaN by 0, as Redis does.
 fn or_zero(score: f64) -> f64 {
@@ -107,12 +108,14 @@ impl<'a> Sources<'a> {
         self.keyspace.charge(FIND_WORK)
     }
 
-    fn put(&self, result: &mut Collection, member: ItemRef<'_>, score: f64) -> Result<(), Refusal> {
+    fn put(
+        &self,
+        result: &mut SetBuilder<'a>,
+        member: ItemRef<'a>,
+        score: f64,
+    ) -> Result<(), Refusal> {
         self.charge(member)?;
-        match self.kind {
-            Kind::Set => result.put(member.name(), &[]),
-            _ => result.put_score(member.name(), score),
-        };
+        result.put(member.name(), score);
         Ok(())
     }
 
@@ -160,28 +163,25 @@ impl<'a> Sources<'a> {
             self.sort();
         }
 
-        let mut result = self.keyspace.new_collection(self.kind);
+        let mut result = SetBuilder::like(&self.keyspace.new_collection(self.kind));
+        result.aggregate = self.aggregate;
         for (set, weight) in &self.weighted_sets {
             for member in set.iter() {
-                let weighted = or_zero(member.score() * weight);
-                let previous = result.find(member.name()).map(ItemRef::score);
-                let score =
-                    previous.map_or(weighted, |previous| (self.aggregate)(previous, weighted));
-                self.put(&mut result, member, score)?;
+                self.put(&mut result, member, or_zero(member.score() * weight))?;
             }
         }
-        Ok(result)
+        Ok(result.finish())
     }
 
     fn intersection(mut self) -> Result<Collection, Refusal> {
         self.sort();
-        let mut result = self.empty_like_first();
+        let mut result = SetBuilder::like(&self.empty_like_first());
         for member in self.first().iter() {
             if let Some(score) = self.common(member)? {
                 self.put(&mut result, member, score)?;
             }
         }
-        Ok(result)
+        Ok(result.finish())
     }
 
     /// Tells whether Redis would build a difference from the remaining members alone. If the other
@@ -194,15 +194,16 @@ impl<'a> Sources<'a> {
 
     fn difference(self) -> Result<Collection, Refusal> {
         let filters = self.keeps_order() && self.redis_filters_first();
-        let mut result = if filters {
+        let mut copy = SetBuilder::like(&if filters {
             self.empty_like_first()
         } else {
             self.keyspace.new_collection(self.kind)
-        };
+        });
         for member in self.first().iter() {
-            self.put(&mut result, member, member.score())?;
+            self.put(&mut copy, member, member.score())?;
         }
 
+        let mut result = copy.finish();
         for (set, _) in &self.weighted_sets[1..] {
             let smaller = if set.len() < result.len() {
                 *set
@@ -274,11 +275,8 @@ pub(crate) fn store_sets(keyspace: &mut Keyspace<'_>, keys: &[Bytes], how: Combi
 
 pub(crate) fn sorted(keyspace: &Keyspace<'_>, args: &[Bytes], how: Combination) -> Outcome {
     let (sources, with_scores) = Sources::sorted(keyspace, args, how)?;
-    reply(
-        keyspace,
-        &mut sources.combine(how)?.iter(),
-        with_scores.then_some(score(keyspace)),
-    )
+    let result = sources.combine(how)?;
+    reply(keyspace, result.iter(), with_scores.then_some(Part::Score))
 }
 
 pub(crate) fn store_sorted(

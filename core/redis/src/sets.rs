@@ -1,8 +1,9 @@
 //! Sets: distinct members. `set_operations.rs` has their unions, intersections and differences.
 
 use crate::arguments::{Error, Outcome, at_least};
-use crate::collections::{FIND_WORK, growth, listed, name, random_ranks, remove, remove_ranks};
-use crate::resp::Value;
+use crate::collections::{FIND_WORK, at_ranks, growth, name, random_ranks, remove, remove_ranks};
+use crate::listing::{Part, list};
+use crate::resp::{Shape, Value};
 use bytes::Bytes;
 use flotilla_cache::Encoding;
 use flotilla_cache::{Collection, Keyspace, Kind::Set, OldRule};
@@ -19,7 +20,7 @@ pub(crate) fn sadd(keyspace: &mut Keyspace<'_>, args: &[Bytes]) -> Outcome {
 }
 
 pub(crate) fn members(keyspace: &Keyspace<'_>, set: &Collection) -> Outcome {
-    Ok(Value::Set(listed(keyspace, &mut set.iter().map(name))?))
+    Ok(list(keyspace, Shape::Set, set.iter(), &[Part::Name])?)
 }
 
 pub(crate) fn sismember(keyspace: &Keyspace<'_>, args: &[Bytes]) -> Outcome {
@@ -64,14 +65,13 @@ pub(crate) fn spop(keyspace: &mut Keyspace<'_>, args: &[Bytes]) -> Outcome {
     };
     let set = keyspace.collection(&args[0], Set)?;
     let ranks = random_ranks(keyspace, count.unwrap_or(1), set.len())?;
-    let mut popped = ranks.iter().filter_map(|rank| set.get(*rank)).map(name);
     let reply = match count {
         // Redis lists a whole set as SUNION does.
         Some(_) if set.encoding().is_compact() && ranks.len() == set.len() => {
             members(keyspace, &set.reencoded(Encoding::Intset))?
         }
-        Some(_) => Value::Set(listed(keyspace, &mut popped)?),
-        None => popped.next().unwrap_or(Value::Nil),
+        Some(_) => list(keyspace, Shape::Set, at_ranks(set, &ranks), &[Part::Name])?,
+        None => at_ranks(set, &ranks).next().map_or(Value::Nil, name),
     };
     remove_ranks(keyspace, &args[0], Set, "spop", &mut ranks.into_iter()).and(Ok(reply))
 }

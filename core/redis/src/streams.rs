@@ -2,10 +2,11 @@
 
 use crate::arguments::{Error, Options, Outcome, at_least, integer};
 use crate::blocking::milliseconds;
-use crate::collections::{FIND_WORK, bulk, growth, listed};
+use crate::collections::{FIND_WORK, bulk, growth};
 use crate::interpreter::check_reply_size;
+use crate::listing::Listing;
 use crate::lists::End;
-use crate::resp::Value;
+use crate::resp::{Shape, Value};
 use bytes::Bytes;
 use core::ops::Range;
 use flotilla_cache::{Collection, ItemRef, Keyspace, Kind::Stream, OldRule, StreamId};
@@ -51,7 +52,17 @@ pub(crate) fn bound(word: &[u8], end: End) -> Result<StreamId, Error> {
 }
 
 pub(crate) fn id_text(id: StreamId) -> Value {
-    Value::text(id.to_string())
+    let mut text = Vec::new();
+    set_id_text(&mut text, id);
+    bulk(&text)
+}
+
+/// Replaces `text` with an id. It is several times as fast as `Display`.
+fn set_id_text(text: &mut Vec<u8>, id: StreamId) {
+    text.clear();
+    text.extend_from_slice(itoa::Buffer::new().format(id.milliseconds).as_bytes());
+    text.push(b'-');
+    text.extend_from_slice(itoa::Buffer::new().format(id.sequence).as_bytes());
 }
 
 pub(crate) fn existing<'a>(
@@ -79,10 +90,20 @@ fn entries(
     count: u64,
 ) -> Outcome {
     let items = from.first(stream.items(ranks));
-    let mut entries = items
-        .take(count.min(stream.len() as u64) as usize)
-        .map(entry);
-    Ok(Value::Array(listed(keyspace, &mut entries)?))
+    let items = items.take(count.min(stream.len() as u64) as usize);
+
+    let mut listing = Listing::new(keyspace, Shape::Array, items.len());
+    let mut id = Vec::new();
+    for item in items {
+        let fields = item.borrowed_fields();
+        set_id_text(&mut id, item.id());
+        listing.array(2);
+        listing.string(&id);
+        listing.array(fields.len());
+        fields.iter().for_each(|field| listing.string(field));
+        listing.charge()?;
+    }
+    Ok(listing.finish())
 }
 
 pub(crate) fn range(keyspace: &Keyspace<'_>, args: &[Bytes], from: End) -> Outcome {

@@ -16,6 +16,7 @@ use crate::command::ServerCommand::{
 };
 use crate::command::{AwaitedKeys, Command, Family, Flag, Keys, TimeoutPlace};
 use crate::expiry::{EX, EXAT, PX, PXAT};
+use crate::listing::Part;
 use crate::lists::End::{Left, Right};
 use crate::ranges::By;
 use crate::resp::Value;
@@ -147,7 +148,7 @@ pub static COMMANDS: &[Command] = table! {
             "key field increment", "Increments the integer in a field";
         "hincrbyfloat" 4 ONE         [Fast DenyOom] 2 => Write(hashes::hincrbyfloat),
             "key field fraction", "Increments the floating-point number in a field";
-        "hkeys"        2 ONE         [Unordered]   2 => Read(|keyspace, args| hashes::all(keyspace, args, collections::name)),
+        "hkeys"        2 ONE         [Unordered]   2 => Read(|keyspace, args| hashes::all(keyspace, args, Part::Name)),
             "key", "Returns all fields";
         "hlen"         2 ONE         [Fast]        2 => Read(|keyspace, args| collections::len(keyspace, args, Hash)),
             "key", "Counts the fields";
@@ -165,7 +166,7 @@ pub static COMMANDS: &[Command] = table! {
             "key field value", "Sets a field if it does not exist";
         "hstrlen"      3 ONE         [Fast]        2 => Read(hashes::hstrlen),
             "key field", "Returns the length of a field's value";
-        "hvals"        2 ONE         [Unordered]   2 => Read(|keyspace, args| hashes::all(keyspace, args, collections::value)),
+        "hvals"        2 ONE         [Unordered]   2 => Read(|keyspace, args| hashes::all(keyspace, args, Part::Value)),
             "key", "Returns the values of all fields";
     }
     List {

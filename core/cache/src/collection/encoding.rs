@@ -9,7 +9,7 @@
 
 use super::packed::{Packed, Slot, partition_point};
 use super::trees::Trees;
-use super::{Collection, Form, ItemRef, Kind, search_sorted};
+use super::{Collection, Form, ItemRef, Kind, SetBuilder, search_sorted};
 use serde::{Deserialize, Serialize};
 
 /// The most fields of a compact hash, and the most members of an intset.
@@ -49,7 +49,7 @@ impl Encoding {
 }
 
 /// Parses a member of an intset. Other spellings of an integer, such as `+1` and `01`, are strings.
-fn integer(member: &[u8]) -> Option<i64> {
+pub(super) fn integer(member: &[u8]) -> Option<i64> {
     match member {
         [b'0'] | [b'1'..=b'9', ..] | [b'-', b'1'..=b'9', ..] => {
             str::from_utf8(member).ok()?.parse().ok()
@@ -73,8 +73,8 @@ impl Collection {
         self.encoding
     }
 
-    /// Returns the result of adding the items, in order, to an empty collection with this encoding.
-    /// It takes bounded time, because a large collection would end up unchanged.
+    /// Returns the result of adding the members of a set or a sorted set, in order, to an empty one
+    /// with this encoding. It takes bounded time, because a large one would end up unchanged.
     #[must_use]
     pub fn reencoded(&self, encoding: Encoding) -> Collection {
         if self.len() > MAX_COMPACT_ITEMS
@@ -83,12 +83,14 @@ impl Collection {
             return self.clone();
         }
 
-        let mut copy = Collection::with_encoding(self.kind, encoding);
+        let mut copy = SetBuilder::like(&Collection::with_encoding(self.kind, encoding));
         for item in self.iter() {
-            copy.put(item.name(), item.value());
+            copy.put(item.name(), item.score());
         }
-        copy.changes = self.changes;
-        copy
+        Collection {
+            changes: self.changes,
+            ..copy.finish()
+        }
     }
 
     /// Sets the encoding that a snapshot names before the items. Returns false if it is impossible.
@@ -130,12 +132,7 @@ impl Collection {
         if self.encoding == Encoding::Intset && integer(name).is_none() {
             self.encoding = Encoding::Listpack;
         }
-        let max_items = match (self.encoding, self.kind) {
-            (Encoding::General, _) => return,
-            (Encoding::Intset, _) | (Encoding::Listpack, Kind::Hash) => MAX_COMPACT_ITEMS,
-            (Encoding::Listpack, _) => MAX_LISTPACK_MEMBERS,
-        };
-        if self.len() <= max_items && is_short(name, value) {
+        if fits(self.encoding, self.kind, self.len(), name, value) {
             return;
         }
 
@@ -176,6 +173,16 @@ pub(super) fn rank_in_intset<'a>(
     partition_point(len, |rank| {
         read_at(rank).and_then(|other| integer(other.name)) < Some(number)
     })
+}
+
+/// Tells whether an encoding allows a collection of `len` items, and this item's lengths.
+pub(super) fn fits(encoding: Encoding, kind: Kind, len: usize, name: &[u8], value: &[u8]) -> bool {
+    let max_items = match (encoding, kind) {
+        (Encoding::General, _) => return true,
+        (Encoding::Intset, _) | (Encoding::Listpack, Kind::Hash) => MAX_COMPACT_ITEMS,
+        (Encoding::Listpack, _) => MAX_LISTPACK_MEMBERS,
+    };
+    len <= max_items && is_short(name, value)
 }
 
 fn is_short(name: &[u8], value: &[u8]) -> bool {

@@ -87,6 +87,7 @@ impl Item {
         }
     }
 
+    #[inline]
     pub(super) fn read(&self) -> ItemRef<'_> {
         let (name, value) = self.bytes.split_at(self.name_len as usize);
         ItemRef {
@@ -169,6 +170,7 @@ impl<'a> ItemRef<'a> {
     }
 
     #[must_use]
+    #[inline]
     pub fn score(self) -> f64 {
         self.value.try_into().map_or(1.0, f64::from_le_bytes)
     }
@@ -180,6 +182,12 @@ impl<'a> ItemRef<'a> {
 
     #[must_use]
     pub fn fields(self) -> Vec<Bytes> {
+        postcard::from_bytes(self.value).unwrap_or_default()
+    }
+
+    /// Like [`ItemRef::fields`], but copies no bytes.
+    #[must_use]
+    pub fn borrowed_fields(self) -> Vec<&'a [u8]> {
         postcard::from_bytes(self.value).unwrap_or_default()
     }
 

@@ -77,19 +77,28 @@ impl Packed {
         }
     }
 
-    /// Packs the items. Returns `None` if they exceed a limit, or one doesn't belong to this kind.
+    /// Tells whether the items are within the limits, and all belong to this kind.
+    pub(super) fn holds<'a>(
+        mut items: impl ExactSizeIterator<Item = ItemRef<'a>> + Clone,
+        kind: Kind,
+        limits: Limits,
+    ) -> bool {
+        limits.allow(items.len(), items.clone().map(ItemRef::len).sum())
+            && items.all(|item| suits(kind, item))
+    }
+
+    /// Packs the items, if one allocation [holds](Packed::holds) them.
     pub(super) fn of<'a>(
         items: impl ExactSizeIterator<Item = ItemRef<'a>> + Clone,
         kind: Kind,
         limits: Limits,
     ) -> Option<Packed> {
-        let len = items.len();
-        let data_end: usize = items.clone().map(ItemRef::len).sum();
-        let all_suit = items.clone().all(|item| suits(kind, item));
-        if !limits.allow(len, data_end) || !all_suit {
+        if !Packed::holds(items.clone(), kind, limits) {
             return None;
         }
 
+        let len = items.len();
+        let data_end: usize = items.clone().map(ItemRef::len).sum();
         let lengths_end = data_end + len * lengths_per_item(kind);
         let mut packed = Packed {
             bytes: vec![0; lengths_end + len * tags_per_item(kind)],
@@ -106,11 +115,13 @@ impl Packed {
         Some(packed)
     }
 
+    #[inline]
     pub(super) fn len(&self) -> usize {
         self.len.into()
     }
 
     /// Returns the bytes of all names and values.
+    #[inline]
     pub(super) fn data_bytes(&self) -> usize {
         self.data_end.into()
     }
@@ -135,23 +146,30 @@ impl Packed {
         }
     }
 
+    #[inline]
     fn item_bytes(&self, rank: usize) -> usize {
         let (name_len, value_len) = self.lengths(rank);
         name_len + value_len
     }
 
-    /// Returns an item's name and value.
+    /// Returns the name and the value of the item whose data begins at `start`.
     #[inline(always)]
-    fn parts(&self, rank: usize) -> (&[u8], &[u8]) {
+    fn parts(&self, rank: usize, start: usize) -> (&[u8], &[u8]) {
         let (name_len, value_len) = self.lengths(rank);
-        self.bytes[self.start(rank)..][..name_len + value_len].split_at(name_len)
+        self.bytes[start..][..name_len + value_len].split_at(name_len)
     }
 
     /// Returns an item. In a hash or a set its sort key is 0, because few callers need the hash.
     // Inlining this would slow down the searches of large collections.
     #[inline(never)]
     pub(super) fn read(&self, rank: usize) -> ItemRef<'_> {
-        let (name, value) = self.parts(rank);
+        self.read_at(rank, self.start(rank))
+    }
+
+    /// Like [`Packed::read`], for a caller that knows where the item's data begins.
+    #[inline(always)]
+    fn read_at(&self, rank: usize, start: usize) -> ItemRef<'_> {
+        let (name, value) = self.parts(rank, start);
         let mut item = ItemRef {
             name,
             value,
@@ -166,7 +184,7 @@ impl Packed {
     }
 
     pub(super) fn iter(&self) -> impl Iterator<Item = ItemRef<'_>> {
-        (0..self.len()).map(|rank| self.read(rank))
+        items(0..self.len(), |_| (Leaf::Packed(self), 0))
     }
 
     /// Looks up an item and its rank in a hash, a set or a sorted set. `order` is the name's hash.
@@ -175,7 +193,7 @@ impl Packed {
         let mut rank = 0;
         loop {
             rank += position(&tags[rank..], order as u8)?;
-            let (found, value) = self.parts(rank);
+            let (found, value) = self.parts(rank, self.start(rank));
             if found == name {
                 return Some((
                     rank,
@@ -393,6 +411,7 @@ pub(super) enum Leaf<'a> {
 }
 
 impl<'a> Leaf<'a> {
+    #[inline]
     pub(super) fn len(self) -> usize {
         match self {
             Leaf::Items(items) => items.len(),
@@ -400,6 +419,7 @@ impl<'a> Leaf<'a> {
         }
     }
 
+    #[inline]
     pub(super) fn slot(self, at: usize) -> Option<Slot<'a>> {
         match self {
             Leaf::Items(items) => items.get(at).map(Slot::Item),
@@ -425,6 +445,7 @@ impl<'a> Slot<'a> {
     }
 
     /// Returns an item of a tree that is never packed.
+    #[inline]
     pub(super) fn item(self) -> &'a Item {
         match self {
             Slot::Item(item) => item,
@@ -446,5 +467,31 @@ pub(super) fn slots<'a>(
             (leaf, first) = leaf_of(rank);
         }
         leaf.slot(rank - first).expect("the leaf has the rank")
+    })
+}
+
+/// Like [`slots`], but reads the items. It finds a packed item from the neighbor that it has just
+/// read, instead of adding up all lengths before it.
+pub(super) fn items<'a>(
+    ranks: Range<usize>,
+    leaf_of: impl Fn(usize) -> (Leaf<'a>, usize),
+) -> impl DoubleEndedIterator<Item = ItemRef<'a>> + ExactSizeIterator {
+    // The leaf of the latest packed item, its rank there, and where its data lies.
+    let mut latest: Option<(&Packed, usize, Range<usize>)> = None;
+    slots(ranks, leaf_of).map(move |slot| {
+        let Slot::Packed(packed, at) = slot else {
+            return slot.item().read();
+        };
+        let start = match latest
+            .take()
+            .filter(|(leaf, ..)| core::ptr::eq(*leaf, packed))
+        {
+            Some((_, neighbor, data)) if at == neighbor + 1 => data.end,
+            Some((_, neighbor, data)) if at + 1 == neighbor => data.start - packed.item_bytes(at),
+            _ => packed.start(at),
+        };
+        let item = packed.read_at(at, start);
+        latest = Some((packed, at, start..start + item.len()));
+        item
     })
 }

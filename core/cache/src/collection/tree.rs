@@ -52,6 +52,22 @@ impl Tree {
         Tree { node, len, last }
     }
 
+    /// Builds a tree of full nodes from the leaves up. If `kind` is given, it packs the leaves.
+    pub(super) fn of_items(items: Vec<Item>, kind: Option<Kind>) -> Tree {
+        let mut level = full_nodes(items, |items| {
+            let mut leaf = Node::Leaf(items);
+            if let Some(kind) = kind {
+                leaf.pack(kind);
+            }
+            leaf
+        });
+        while level.len() > 1 {
+            level = full_nodes(level, Node::Branch);
+        }
+        level.pop().unwrap_or(Tree::new())
+    }
+
+    #[inline]
     pub(super) fn len(&self) -> usize {
         self.len
     }
@@ -90,6 +106,7 @@ impl Tree {
 
     /// Finds the first item of a sorted tree that is not below `order`, and its rank. `is_below`
     /// decides for items whose order is equal.
+    #[inline]
     pub(super) fn search(
         &self,
         order: u64,
@@ -277,6 +294,18 @@ impl Node {
             Node::Branch(children) => children.len(),
         }
     }
+}
+
+/// Divides items or subtrees among as few nodes as hold them.
+fn full_nodes<T: Clone>(all: Vec<T>, node: impl Fn(EcoVec<T>) -> Node) -> Vec<Tree> {
+    let count = all.len().div_ceil(NODE_CAPACITY - 1);
+    let mut all = all.into_iter();
+    let next = |_| {
+        let mut part = EcoVec::with_capacity(NODE_CAPACITY.min(all.len()));
+        part.extend(all.by_ref().take(NODE_CAPACITY - 1));
+        Tree::of(node(part))
+    };
+    (0..count).map(next).collect()
 }
 
 /// Returns the index of the child that has the rank, or else of the last one. Makes `rank` relative

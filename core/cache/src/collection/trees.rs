@@ -26,19 +26,29 @@ pub(super) static NO_TREES: Trees = Trees {
 };
 
 impl Trees {
-    /// Builds the trees from items in the order of their ranks.
+    /// Builds the trees from items in the order of [`Trees::items`].
     pub(super) fn of<'a>(kind: Kind, items: impl Iterator<Item = ItemRef<'a>>) -> Trees {
-        let mut trees = NO_TREES.clone();
-        for (mut rank, mut item) in items.enumerate() {
+        let items = Vec::from_iter(items.map(|mut item| {
             if !kind.is_sequence() {
                 item.order = kind.order(item.name);
             }
-            if kind == Kind::SortedSet {
-                (rank, _) = search_sorted(&trees.items, item.order, item.name);
-            }
-            trees.insert(kind, rank, item.to_item());
+            item.to_item()
+        }));
+
+        let mut by_score = Vec::new();
+        if kind == Kind::SortedSet {
+            by_score.extend(items.iter().map(Item::by_score));
+            by_score.sort_unstable_by(|one, other| {
+                (one.order.cmp(&other.order)).then_with(|| one.name().cmp(other.name()))
+            });
         }
-        trees
+
+        Trees {
+            bytes: items.iter().map(Item::len).sum(),
+            items: Tree::of_items(items, kind.is_sequence().then_some(kind)),
+            second: Tree::of_items(by_score, None),
+            last_id: StreamId::MIN,
+        }
     }
 
     /// Returns the tree that has the items in the order of their ranks.

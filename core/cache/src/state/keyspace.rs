@@ -74,6 +74,8 @@ pub struct Keyspace<'a> {
     read_keys: Option<ReadKeys>,
     /// Whether a script is calling the present command.
     pub is_in_script: bool,
+    /// Whether the present command's reply is in RESP3. The interpreter sets it.
+    pub resp3: Cell<bool>,
 }
 
 enum Access<'a> {
@@ -126,9 +128,11 @@ impl<'a> Keyspace<'a> {
             refusal: Cell::new(None),
             read_keys: None,
             is_in_script: false,
+            resp3: Cell::new(false),
         }
     }
 
+    #[inline]
     fn state(&self) -> &State {
         match &self.access {
             Access::Read(state) => state,
@@ -138,6 +142,7 @@ impl<'a> Keyspace<'a> {
 
     /// Returns the cluster's level, but at least 2, the first with Redis commands.
     #[must_use]
+    #[inline]
     pub fn level(&self) -> Level {
         self.state().level.max(Level::TWO)
     }
@@ -165,6 +170,7 @@ impl<'a> Keyspace<'a> {
     }
 
     /// Remembers that the command has reached a limit, so that its error can name the setting.
+    #[cold]
     pub fn refuse(&self, refusal: Refusal) -> Refusal {
         self.refusal.set(Some(refusal.clone()));
         refusal
@@ -223,6 +229,7 @@ impl<'a> Keyspace<'a> {
     }
 
     /// Counts work before it is done. After a refusal, it refuses all work.
+    #[inline]
     pub fn charge(&self, work: u64) -> Result<(), Refusal> {
         self.count(work);
         match self.work_left.get() {
@@ -242,6 +249,7 @@ impl<'a> Keyspace<'a> {
 
     /// Counts the work of reading or copying scattered data. Without it, a command could run long
     /// enough to cause an election.
+    #[inline]
     pub fn count_memory_access(&self, work: u64) {
         if !self.follows(OldRule::MemoryAccessIsFree) {
             self.count(work);
@@ -249,6 +257,7 @@ impl<'a> Keyspace<'a> {
     }
 
     /// Counts the work of copying or comparing bytes, without failing.
+    #[inline]
     pub fn count_bytes(&self, bytes: usize) {
         self.count(bytes as u64 / BYTES_PER_WORK);
     }

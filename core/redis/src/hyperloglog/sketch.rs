@@ -38,28 +38,44 @@ impl Default for Sketch {
     }
 }
 
-fn unpack([a, b, c]: [u8; 3]) -> [u8; 4] {
-    [
-        a & 63,
-        (a >> 6 | b << 2) & 63,
-        (b >> 4 | c << 4) & 63,
-        c >> 2,
-    ]
+/// Spreads the low 48 bits, which are eight registers, over a byte each. Each step moves the upper
+/// half of every group of registers up.
+fn unpack(bits: u64) -> [u8; 8] {
+    let fours = bits & 0xff_ffff | (bits & 0xffff_ff00_0000) << 8;
+    let pairs = fours & 0x0000_0fff_0000_0fff | (fours & 0x00ff_f000_00ff_f000) << 4;
+    (pairs & 0x003f_003f_003f_003f | (pairs & 0x0fc0_0fc0_0fc0_0fc0) << 2).to_le_bytes()
 }
 
-fn pack([a, b, c, d]: [u8; 4]) -> [u8; 3] {
-    [a | b << 6, b >> 2 | c << 4, c >> 4 | d << 2]
+/// The inverse of [`unpack`].
+fn pack(registers: [u8; 8]) -> u64 {
+    let bytes = u64::from_le_bytes(registers);
+    let pairs = bytes & 0x003f_003f_003f_003f | bytes >> 2 & 0x0fc0_0fc0_0fc0_0fc0;
+    let fours = pairs & 0x0000_0fff_0000_0fff | pairs >> 4 & 0x00ff_f000_00ff_f000;
+    fours & 0xff_ffff | fours >> 8 & 0xffff_ff00_0000
+}
+
+/// Reads a little-endian number of at most eight bytes.
+fn read_bits(bytes: &[u8]) -> u64 {
+    let mut word = [0; 8];
+    word[..bytes.len()].copy_from_slice(bytes);
+    u64::from_le_bytes(word)
+}
+
+/// Yields each group of eight registers that are not all 0, with the index of its first.
+pub(super) fn used_groups(registers: &[u8]) -> impl Iterator<Item = (usize, &[u8; 8])> {
+    let groups = registers.as_chunks().0.iter().enumerate();
+    groups.filter_map(|(at, group)| (*group != [0; 8]).then_some((8 * at, group)))
 }
 
 /// Raises register `index`, which is one of the four in `bytes`, to `value`. Returns whether it was
 /// lower.
 fn raise_packed(bytes: &mut [u8; 3], index: u16, value: u8) -> bool {
-    let mut four = unpack(*bytes);
+    let mut registers = unpack(read_bits(bytes));
     let at = usize::from(index % 4);
-    let is_lower = four[at] < value;
+    let is_lower = registers[at] < value;
     if is_lower {
-        four[at] = value;
-        *bytes = pack(four);
+        registers[at] = value;
+        bytes.copy_from_slice(&pack(registers).to_le_bytes()[..3]);
     }
     is_lower
 }
@@ -109,6 +125,25 @@ impl Changes {
 }
 
 impl Sketch {
+    pub(super) fn dense_of(registers: &[u8]) -> Sketch {
+        let mut packed = vec![[0; 3]; REGISTERS / 4];
+        let (places, _) = packed.as_flattened_mut().as_chunks_mut::<6>();
+        for (place, group) in places.iter_mut().zip(registers.as_chunks().0) {
+            place.copy_from_slice(&pack(*group).to_le_bytes()[..6]);
+        }
+        Sketch::Dense(packed)
+    }
+
+    /// Builds a sketch that is sparse if the registers allow it.
+    pub(super) fn smallest_of(registers: &[u8]) -> Sketch {
+        let mut sketch = Sketch::default();
+        for (first, group) in used_groups(registers) {
+            for (index, value) in (first..).zip(group).filter(|(_, value)| **value > 0) {
+                sketch.raise(index as u16, *value);
+            }
+        }
+        sketch
+    }
     pub(super) fn decode(value: &[u8]) -> Result<Sketch, Error> {
         if let Some(packed) = dense(value) {
             return Ok(Sketch::Dense(packed.to_vec()));
@@ -142,24 +177,28 @@ impl Sketch {
         matches!(self, Sketch::Dense(_))
     }
 
-    pub(super) fn make_dense(&mut self) {
+    fn make_dense(&mut self) {
         let mut registers = vec![0; REGISTERS];
         self.merge_into(&mut registers);
-        *self = Sketch::Dense(registers.as_chunks().0.iter().copied().map(pack).collect());
+        *self = Sketch::dense_of(&registers);
     }
 
     /// Raises each of `registers` to the value that it has here.
     pub(super) fn merge_into(&self, registers: &mut [u8]) {
-        let mut raise = |index: usize, value: u8| registers[index] = registers[index].max(value);
         match self {
-            Sketch::Sparse(set) => set
-                .iter()
-                .for_each(|(index, value)| raise(usize::from(*index), *value)),
+            Sketch::Sparse(set) => {
+                for (index, value) in set {
+                    let register = &mut registers[usize::from(*index)];
+                    *register = *value.max(register);
+                }
+            }
             Sketch::Dense(packed) => {
-                let values = packed.iter().copied().flat_map(unpack);
-                values
-                    .enumerate()
-                    .for_each(|(index, value)| raise(index, value));
+                // Unpack all first, because the compiler vectorizes the two loops only separately.
+                let (groups, _) = packed.as_flattened().as_chunks::<6>();
+                let unpacked = Vec::from_iter(groups.iter().map(|bytes| unpack(read_bits(bytes))));
+                for (register, value) in registers.iter_mut().zip(unpacked.as_flattened()) {
+                    *register = *value.max(register);
+                }
             }
         }
     }
@@ -171,6 +210,9 @@ impl Sketch {
             self.make_dense();
         }
         match self {
+            Sketch::Sparse(set) if set.last().is_none_or(|(last, _)| *last < index) => {
+                set.push((index, value))
+            }
             Sketch::Sparse(set) => match set.binary_search_by_key(&index, |(index, _)| *index) {
                 Ok(at) if set[at].1 >= value => return false,
                 Ok(at) => set[at].1 = value,
@@ -186,7 +228,7 @@ impl Sketch {
 
 /// Decodes sparse registers. Returns `None` unless the runs cover exactly all registers.
 fn decode_runs(mut body: &[u8]) -> Option<Vec<(u16, u8)>> {
-    let mut set = Vec::new();
+    let mut set = Vec::with_capacity(body.len().min(SPARSE_BYTES_MAX));
     let mut next = 0_u16;
     while usize::from(next) < REGISTERS {
         let byte = *body.split_off_first()?;
@@ -196,7 +238,9 @@ fn decode_runs(mut body: &[u8]) -> Option<Vec<(u16, u8)>> {
             _ => {
                 let more = u16::from(byte & 3);
                 let value = (byte >> 2 & 31) + 1;
-                set.extend((next..=next + more).map(|index| (index, value)));
+                for index in next..next + more + 1 {
+                    set.push((index, value));
+                }
                 more
             }
         };

@@ -95,9 +95,10 @@ pub fn run() -> Result<()> {
 
     let mut rows = Vec::new();
     for load in loads {
-        eprintln!("{}, at size {}", load.text, load.size);
         let text = load.text;
-        rows.push(measure(load, &servers).with_context(|| format!("`{text}`"))?);
+        let row = measure(load, &servers).with_context(|| format!("`{text}`"))?;
+        eprintln!("{:.2} for {text}, at size {}", row.ratio(), row.load.size);
+        rows.push(row);
     }
 
     println!(
