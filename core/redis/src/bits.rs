@@ -99,6 +99,7 @@ fn split_at_bytes(value: &[u8], bits: Range<usize>) -> (Range<usize>, &[u8], Ran
 const BLOCK_BYTES: usize = 64;
 
 /// Adds two blocks to `sum`, in each bit position separately, and returns the carries.
+#[inline(always)]
 fn add_blocks(
     sum: &mut [u8; BLOCK_BYTES],
     one: &[u8; BLOCK_BYTES],

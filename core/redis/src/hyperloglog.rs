@@ -10,7 +10,7 @@ use crate::arguments::{Error, Outcome};
 use crate::resp::Value;
 use bytes::Bytes;
 use flotilla_cache::{Entry, KeyEvent, Keyspace};
-use sketch::{Changes, INDEX_BITS, REGISTERS, Sketch, dense, used_groups};
+use sketch::{Changes, INDEX_BITS, REGISTERS, Sketch, dense, for_used_groups};
 
 /// The bits of a hash that don't choose the register.
 const RANK_BITS: usize = 64 - INDEX_BITS;
@@ -76,11 +76,11 @@ fn tau(mut share: f64) -> f64 {
 fn histogram(registers: &[u8]) -> [u32; 64] {
     // Neighbors often have the same value. With a table each, they don't wait for one counter.
     let mut tables = [[0_u32; 64]; 8];
-    for (_, group) in used_groups(registers) {
+    for_used_groups(registers, |_, group| {
         for (table, value) in tables.iter_mut().zip(group) {
             table[usize::from(value & 63)] += 1;
         }
-    }
+    });
 
     let mut counts = [0; 64];
     for value in 1..counts.len() {

@@ -47,6 +47,7 @@ impl<'a> Listing<'a> {
     }
 
     /// Begins an inner array, whose `len` elements must follow.
+    #[inline]
     pub(crate) fn array(&mut self, len: usize) {
         self.size += HEADER_BYTES;
         Shape::Array.begin(self.version, len, &mut self.out);

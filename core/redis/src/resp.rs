@@ -211,6 +211,7 @@ impl Value {
         // The most common replies need no allocation.
         match self {
             Value::Status(text) if text == "OK" => return Bytes::from_static(b"+OK\r\n"),
+            Value::Status(text) if text == "QUEUED" => return Bytes::from_static(b"+QUEUED\r\n"),
             Value::Integer(0) => return Bytes::from_static(b":0\r\n"),
             Value::Integer(1) => return Bytes::from_static(b":1\r\n"),
             Value::Encoded { bytes, .. } => return bytes.clone(),

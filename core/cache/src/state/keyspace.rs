@@ -242,6 +242,7 @@ impl<'a> Keyspace<'a> {
 
     /// Counts work without failing, where the size limits bound it. The next `charge` may then
     /// fail.
+    #[inline]
     fn count(&self, work: u64) {
         self.work_left
             .set(self.work_left.get().saturating_sub(work));

@@ -40,6 +40,7 @@ impl Default for Sketch {
 
 /// Spreads the low 48 bits, which are eight registers, over a byte each. Each step moves the upper
 /// half of every group of registers up.
+#[inline]
 fn unpack(bits: u64) -> [u8; 8] {
     let fours = bits & 0xff_ffff | (bits & 0xffff_ff00_0000) << 8;
     let pairs = fours & 0x0000_0fff_0000_0fff | (fours & 0x00ff_f000_00ff_f000) << 4;
@@ -47,6 +48,7 @@ fn unpack(bits: u64) -> [u8; 8] {
 }
 
 /// The inverse of [`unpack`].
+#[inline]
 fn pack(registers: [u8; 8]) -> u64 {
     let bytes = u64::from_le_bytes(registers);
     let pairs = bytes & 0x003f_003f_003f_003f | bytes >> 2 & 0x0fc0_0fc0_0fc0_0fc0;
@@ -55,16 +57,21 @@ fn pack(registers: [u8; 8]) -> u64 {
 }
 
 /// Reads a little-endian number of at most eight bytes.
+#[inline]
 fn read_bits(bytes: &[u8]) -> u64 {
     let mut word = [0; 8];
     word[..bytes.len()].copy_from_slice(bytes);
     u64::from_le_bytes(word)
 }
 
-/// Yields each group of eight registers that are not all 0, with the index of its first.
-pub(super) fn used_groups(registers: &[u8]) -> impl Iterator<Item = (usize, &[u8; 8])> {
-    let groups = registers.as_chunks().0.iter().enumerate();
-    groups.filter_map(|(at, group)| (*group != [0; 8]).then_some((8 * at, group)))
+/// Visits each group of eight registers that are not all 0, with the index of its first.
+#[inline]
+pub(super) fn for_used_groups(registers: &[u8], mut visit: impl FnMut(usize, [u8; 8])) {
+    for (at, group) in registers.as_chunks().0.iter().enumerate() {
+        if *group != [0; 8] {
+            visit(8 * at, *group);
+        }
+    }
 }
 
 /// Raises register `index`, which is one of the four in `bytes`, to `value`. Returns whether it was
@@ -137,11 +144,13 @@ impl Sketch {
     /// Builds a sketch that is sparse if the registers allow it.
     pub(super) fn smallest_of(registers: &[u8]) -> Sketch {
         let mut sketch = Sketch::default();
-        for (first, group) in used_groups(registers) {
-            for (index, value) in (first..).zip(group).filter(|(_, value)| **value > 0) {
-                sketch.raise(index as u16, *value);
+        for_used_groups(registers, |first, group| {
+            for (index, value) in (first..).zip(group) {
+                if value > 0 {
+                    sketch.raise(index as u16, value);
+                }
             }
-        }
+        });
         sketch
     }
     pub(super) fn decode(value: &[u8]) -> Result<Sketch, Error> {
