@@ -38,10 +38,12 @@ impl Default for Sketch {
     }
 }
 
-/// Spreads the low 48 bits, which are eight registers, over a byte each. Each step moves the upper
-/// half of every group of registers up.
+/// Spreads eight registers over a byte each. Each step moves the upper half of every group of
+/// registers up.
 #[inline]
-fn unpack(bits: u64) -> [u8; 8] {
+fn unpack([[a, b, c], [d, e, f]]: [[u8; 3]; 2]) -> [u8; 8] {
+    let bits =
+        u64::from(u32::from_le_bytes([a, b, c, d])) | u64::from(u16::from_le_bytes([e, f])) << 32;
     let fours = bits & 0xff_ffff | (bits & 0xffff_ff00_0000) << 8;
     let pairs = fours & 0x0000_0fff_0000_0fff | (fours & 0x00ff_f000_00ff_f000) << 4;
     (pairs & 0x003f_003f_003f_003f | (pairs & 0x0fc0_0fc0_0fc0_0fc0) << 2).to_le_bytes()
@@ -49,19 +51,12 @@ fn unpack(bits: u64) -> [u8; 8] {
 
 /// The inverse of [`unpack`].
 #[inline]
-fn pack(registers: [u8; 8]) -> u64 {
+fn pack(registers: [u8; 8]) -> [[u8; 3]; 2] {
     let bytes = u64::from_le_bytes(registers);
     let pairs = bytes & 0x003f_003f_003f_003f | bytes >> 2 & 0x0fc0_0fc0_0fc0_0fc0;
     let fours = pairs & 0x0000_0fff_0000_0fff | pairs >> 4 & 0x00ff_f000_00ff_f000;
-    fours & 0xff_ffff | fours >> 8 & 0xffff_ff00_0000
-}
-
-/// Reads a little-endian number of at most eight bytes.
-#[inline]
-fn read_bits(bytes: &[u8]) -> u64 {
-    let mut word = [0; 8];
-    word[..bytes.len()].copy_from_slice(bytes);
-    u64::from_le_bytes(word)
+    let [a, b, c, _, d, e, f, _] = fours.to_le_bytes();
+    [[a, b, c], [d, e, f]]
 }
 
 /// Visits each group of eight registers that are not all 0, with the index of its first.
@@ -77,12 +72,12 @@ pub(super) fn for_used_groups(registers: &[u8], mut visit: impl FnMut(usize, [u8
 /// Raises register `index`, which is one of the four in `bytes`, to `value`. Returns whether it was
 /// lower.
 fn raise_packed(bytes: &mut [u8; 3], index: u16, value: u8) -> bool {
-    let mut registers = unpack(read_bits(bytes));
+    let mut registers = unpack([*bytes, [0; 3]]);
     let at = usize::from(index % 4);
     let is_lower = registers[at] < value;
     if is_lower {
         registers[at] = value;
-        bytes.copy_from_slice(&pack(registers).to_le_bytes()[..3]);
+        [*bytes, _] = pack(registers);
     }
     is_lower
 }
@@ -134,9 +129,9 @@ impl Changes {
 impl Sketch {
     pub(super) fn dense_of(registers: &[u8]) -> Sketch {
         let mut packed = vec![[0; 3]; REGISTERS / 4];
-        let (places, _) = packed.as_flattened_mut().as_chunks_mut::<6>();
+        let (places, _) = packed.as_chunks_mut();
         for (place, group) in places.iter_mut().zip(registers.as_chunks().0) {
-            place.copy_from_slice(&pack(*group).to_le_bytes()[..6]);
+            *place = pack(*group);
         }
         Sketch::Dense(packed)
     }
@@ -203,8 +198,10 @@ impl Sketch {
             }
             Sketch::Dense(packed) => {
                 // Unpack all first, because the compiler vectorizes the two loops only separately.
-                let (groups, _) = packed.as_flattened().as_chunks::<6>();
-                let unpacked = Vec::from_iter(groups.iter().map(|bytes| unpack(read_bits(bytes))));
+                let mut unpacked = [[0; 8]; REGISTERS / 8];
+                for (group, bytes) in unpacked.iter_mut().zip(packed.as_chunks().0) {
+                    *group = unpack(*bytes);
+                }
                 for (register, value) in registers.iter_mut().zip(unpacked.as_flattened()) {
                     *register = *value.max(register);
                 }
