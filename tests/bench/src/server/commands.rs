@@ -19,6 +19,8 @@ const CONNECTIONS: usize = 4;
 const PIPELINE: usize = 32;
 /// How many different pipelines a load sends in turn.
 const PIPELINES: usize = 32;
+/// How many commands are sent together to create a load's data.
+const FILL_PIPELINE: usize = 1_000;
 /// How often the servers take turns on a load.
 const TURNS: u32 = 2;
 /// The CPU time that a server uses in each turn.
@@ -137,7 +139,7 @@ fn measure<'a>(load: Load<'a>, servers: &[Server; 2]) -> Result<Row<'a>> {
     let data = load.data();
     for server in servers {
         let mut client = Client::connect(server.port, PATIENCE)?;
-        for commands in data.chunks(PIPELINE) {
+        for commands in data.chunks(FILL_PIPELINE) {
             client.send_all(commands)?;
             redis::receive(&mut client, commands.len())?;
         }
