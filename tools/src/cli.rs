@@ -182,7 +182,7 @@ pub struct SweepArgs {
     #[arg(long, value_name = "MODE", value_parser = mode())]
     pub mode: Vec<RunMode>,
     /// The highest feature level for the runs of --seeds. By default, two seeds in three use the
-    /// newest level, and the rest level 10. A lower level is taken as 10
+    /// newest level, and the rest the previous one, which is also the minimum
     #[arg(long, value_parser = crate::pool::read_level)]
     pub level: Option<Level>,
     /// Add the runs listed in this file, one `MODE SEED [LEVEL]` per line (repeatable)

@@ -3,8 +3,9 @@
 use flotilla_types::{ConfigError, Duration, Settings, settings};
 
 settings! {
-    /// Timeouts and limits of one server. All servers of a cluster should use the same values.
-    /// Lease reads require equal values if Raft is embedded on its own.
+    /// Timeouts and limits of one server. Any mixture of values in a cluster is safe, but a
+    /// follower stays with a leader only if its election timeout exceeds that leader's heartbeat
+    /// interval.
     pub struct Config {
         /// The minimum election timeout: how long a follower waits for a leader's message before it
         /// starts an election. Must be at least twice the heartbeat interval. Each timeout is

@@ -1,9 +1,9 @@
 //! All cases that recovery distinguishes.
 //!
 //! [`recover`](super::recover) names one of them for each finding, and the case decides what the
-//! server does. The table in `docs/reference/recovery.md`, the page's explanations and the test
-//! that reaches every case read this table. The page also quotes the rows as they stand in this
-//! file.
+//! server does. The page's explanations and the test that reaches every case read this table, and
+//! `docs/reference/recovery.md` lists the cases in which an operator must act. The page also quotes
+//! the rows as they stand in this file.
 
 use serde::Serialize;
 
@@ -50,7 +50,7 @@ pub struct Row {
     pub source: &'static str,
 }
 
-/// All cases, in the order of the documentation.
+/// All cases, in the order of their declaration.
 #[must_use]
 pub fn all() -> &'static [Row] {
     ROWS

@@ -1,8 +1,8 @@
 //! The model of the learned eviction policy: in a thread of the server, or as a service over HTTP
 //! and JSON.
 //!
-//! No write waits for it, and the core checks every answer. `docs/reference/eviction.md` describes
-//! the requests.
+//! No write waits for it, and the core checks every answer. `eviction_model.md`, beside this file,
+//! describes the requests.
 
 mod http;
 

@@ -2,7 +2,7 @@
 //!
 //! Lost, corrupt or foreign data is a warning. What an ordinary crash leaves behind is `info`, and
 //! the steps of every start are `debug`. The field `case` names the finding's row in
-//! `docs/reference/recovery.md`.
+//! `core/storage/src/cases.rs`. `docs/reference/recovery.md` repeats the advice of the warnings.
 
 use super::advice::EMPTY_DIRECTORY;
 use flotilla_storage::{AsideReason, Finding, SnapshotError};

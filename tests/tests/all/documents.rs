@@ -5,7 +5,7 @@ mod generated;
 
 use flotilla_core::cache::AddedConfig;
 use flotilla_core::check::Check;
-use flotilla_core::redis::{COMMANDS, Command, Family, Run, commands_at, lacking_commands};
+use flotilla_core::redis::{COMMANDS, Family, lacking_commands};
 use flotilla_core::replica::Config;
 use flotilla_core::replica::monitoring::AlertKind;
 use flotilla_core::sim::{Action, FieldKind, RunMode, Scenario, editing};
@@ -22,13 +22,10 @@ fn table(head: &str, rows: impl IntoIterator<Item = String>) -> String {
     format!("| {head} |\n|{line}\n{rows}\n")
 }
 
-/// The sources outside this manual, in brackets.
+/// The sources other than this manual and Flotilla's own releases, in brackets.
 fn cited(sources: &str) -> String {
-    let others = Vec::from_iter(
-        sources
-            .split("; ")
-            .filter(|source| !source.starts_with("docs/")),
-    );
+    let is_own = |source: &str| source.starts_with("docs/") || source.starts_with("Flotilla ");
+    let others = Vec::from_iter(sources.split("; ").filter(|source| !is_own(source)));
     if others.is_empty() {
         String::new()
     } else {
@@ -37,20 +34,25 @@ fn cited(sources: &str) -> String {
 }
 
 #[test]
-fn every_case_of_recovery_is_documented() {
-    let row = |case: &Row| {
-        let why = format!("{}{}", case.explanation, cited(case.source));
-        // The reference uses the same term as the server's log.
-        let outcome = if case.outcome == Outcome::SetAside {
-            "quarantined".to_string()
-        } else {
-            case.outcome.to_string()
-        };
-        format!("`{}` | {} | {outcome} | {why}", case.id, case.situation)
-    };
-    let head = "case | condition | outcome | explanation and remedy";
-    let text = table(head, cases::all().iter().map(row));
+fn every_case_of_recovery_that_refuses_a_start_is_documented() {
+    let refuses = |case: &&Row| case.outcome == Outcome::Refused;
+    let row = |case: &Row| format!("`{}` | {} | {}", case.id, case.situation, case.explanation);
+    let head = "case | condition | explanation and remedy";
+    let text = table(head, cases::all().iter().filter(refuses).map(row));
     check("reference/recovery.md", "the cases", &text);
+}
+
+#[test]
+fn every_case_of_recovery_that_may_lose_data_is_documented() {
+    let page = include_str!("../../../docs/reference/recovery.md");
+    for case in cases::all() {
+        let is_named = page.contains(&format!("`{}`", case.id));
+        assert!(
+            is_named || case.outcome != Outcome::VoteOnHold,
+            "recovery.md must say what to check after `{}`",
+            case.id
+        );
+    }
 }
 
 #[test]
@@ -160,7 +162,7 @@ fn every_command_is_documented() {
     let mut text = String::new();
     for family in COMMANDS.chunk_by(|one, next| one.family == next.family) {
         text += &format!(
-            "## {}\n\n| command | what it does | from level |\n|---|---|--:|\n",
+            "## {}\n\n| command | what it does |\n|---|---|\n",
             heading(family[0].family)
         );
         for row in family {
@@ -169,50 +171,11 @@ fn every_command_is_documented() {
                 row.name.to_uppercase(),
                 row.syntax.replace('|', "\\|")
             );
-            text += &format!(
-                "| `{}` | {} | {} |\n",
-                usage.trim_end(),
-                row.summary,
-                levels(row)
-            );
+            text += &format!("| `{}` | {} |\n", usage.trim_end(), row.summary);
         }
         text += "\n";
     }
     check("reference/commands.md", "the commands", &text);
-}
-
-/// The level from which a client can use a command, and the later ones that its options need.
-fn levels(row: &Command) -> String {
-    // A server answers these itself. Their rows say only from which level `COMMAND` lists them.
-    match row.run {
-        Run::Sentinel => return Level::ONE.to_string(),
-        Run::Server(_) => return row.level.to_string(),
-        _ => {}
-    }
-    let mut text = row.level.to_string();
-    let mut known = options(row, row.level);
-    for level in (row.level.number() + 1..).map_while(Level::new) {
-        let all = options(row, level);
-        let added = Vec::from_iter(all.iter().copied().filter(|option| !known.contains(option)));
-        if !added.is_empty() {
-            text += &format!("; {level} for `{}`", added.join("`, `"));
-        }
-        known = all;
-    }
-    text
-}
-
-fn options(row: &Command, level: Level) -> Vec<&'static str> {
-    let row = commands_at(level).find(|command| command.name == row.name);
-    let syntax = row.expect("no level removes a command").syntax;
-    // The translation for level 1 lacks the conditions of EXPIRE.
-    let syntax = if level == Level::ONE {
-        syntax.trim_end_matches("[NX|XX|GT|LT]")
-    } else {
-        syntax
-    };
-    let words = syntax.split(|letter: char| !letter.is_ascii_uppercase());
-    words.filter(|word| !word.is_empty()).collect()
 }
 
 fn heading(family: Family) -> &'static str {
@@ -356,7 +319,7 @@ fn the_manual_and_the_help_name_the_newest_level() {
     for (text, before, expected) in [
         (upgrade, "config set level ", format!("{level}\n")),
         (levels, "the newest level, ", format!("{level},")),
-        (levels, &format!("\n| {level} | "), release.to_string()),
+        (levels, "came with release ", release.to_string()),
         (scenarios, "flotilla = ", level.to_string()),
         (scenarios, "release = ", format!("\"{release}\"")),
         (help, "the newest level, ", format!("{level}.")),

@@ -71,7 +71,8 @@ macro_rules! cache_settings {
 cache_settings! {
     // Levels 1 and 2.
     {
-        /// The capacity in bytes of keys and values. A write that needs room evicts other keys.
+        /// The capacity in bytes of keys and values. When it is reached, the policy decides whether
+        /// a write evicts other keys or fails.
         capacity_bytes: u64 = 64 << 20, in 1 << 10..=1 << 40, "bytes";
         /// The eviction policy, which decides which keys are evicted first.
         policy as "maxmemory-policy": PolicyKind = PolicyKind::S3Fifo, in 0..=4;

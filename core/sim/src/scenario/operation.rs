@@ -130,8 +130,7 @@ described! {
             name: String,
             value: String,
         },
-        /// Raises the cluster to feature level 2, which every cluster is above. To raise the level,
-        /// use `set_setting`.
+        /// Has no effect. To raise the feature level, use `set_setting`.
         RaiseLevel {},
         /// Sends a Redis command.
         Redis {

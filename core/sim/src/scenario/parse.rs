@@ -43,7 +43,7 @@ pub enum ScenarioError {
 /// The top-level fields of a file: name, description and kind.
 #[rustfmt::skip]
 pub(super) const TOP_LEVEL: [(&str, &str, FieldKind); 13] = [
-    ("flotilla", "The file format version, and the feature level at which its cluster starts. A level below 10 is taken as 10.", FieldKind::Count),
+    ("flotilla", "The file format version, and the feature level at which its cluster starts. A level that is too old is taken as the oldest supported one.", FieldKind::Count),
     ("release", "The release that made the file. Every file runs with today's behavior.", FieldKind::Text),
     ("name", "The title of the run.", FieldKind::Text),
     ("about", "What the run shows.", FieldKind::Text),
