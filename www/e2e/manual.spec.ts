@@ -4,6 +4,7 @@ import { join, posix } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { ROOT } from '../manual/address';
 import { ENTRIES, PARTS } from '../manual/contents';
+import { find, indexOf } from '../manual/ranking';
 import { TOPICS } from '../src/state/course/topics';
 import { lessonEntry } from '../src/state/lessons/catalogue';
 import { RECOVERY, SOURCE_RULES } from '../src/state/source/catalogue';
@@ -121,6 +122,28 @@ isolatedTest(
     await expect(page.getByRole('button', { name: 'Check failed' })).toBeVisible();
   },
 );
+
+testWithConsoleErrors('a search ranks the page about a subject above mentions of it', () => {
+  const index = indexOf(JSON.parse(readFileSync(new URL('docs/search.json', SITE), 'utf8')));
+  const expected = {
+    backup: 'operate/backup.html',
+    backups: 'operate/backup.html',
+    'client failover': 'use/failover.html',
+    evict: 'reference/eviction.html',
+    failover: 'use/failover.html',
+    'feature level': 'reference/levels.html',
+    install: 'start/install.html',
+    kubernetes: 'deploy/index.html',
+    lock: 'use/patterns.html',
+    metrics: 'reference/metrics.html',
+    monitoring: 'operate/monitoring.html',
+    'no-leader': 'reference/alerts.html#no-leader',
+    tls: 'operate/security.html',
+    upgrade: 'operate/upgrade.html',
+  };
+  const first = Object.keys(expected).map((query) => [query, find(index, query)[0]?.id]);
+  expect(Object.fromEntries(first)).toEqual(expected);
+});
 
 isolatedTest(
   "Find anything leads to the manual's search, which knows the same words",

@@ -1,55 +1,14 @@
 /** Searches the manual in the browser. Its text is loaded when the reader begins to type. */
 
-import MiniSearch, { type SearchResult } from 'minisearch';
-import { wordingsOf } from '../src/app/commands/synonyms.ts';
+import type { SearchResult } from 'minisearch';
 import { latinKey } from '../src/ui/keyboard.ts';
-
-export interface Section {
-  /** Its address, from the root of the manual. */
-  id: string;
-  /** The page of a section, or the part of a page. */
-  parent: string;
-  heading: string;
-  text: string;
-}
+import { find, type Index, indexOf } from './ranking.ts';
 
 const MAX_RESULTS = 20;
 const root = document.documentElement.dataset.root;
 
-/** Ranks the pages that explain a term above the lists that only mention it. */
-function weightOf(id: string): number {
-  if (/^(how|design)\//.test(id)) return 2;
-  return /^reference\/(actions|metrics|scenario-settings)\./.test(id) ? 0.25 : 1;
-}
-
-async function load(): Promise<MiniSearch<Section>> {
-  const fields = ['heading', 'parent', 'text'];
-  const index = new MiniSearch<Section>({
-    fields,
-    storeFields: fields,
-    tokenize: (text) => text.split(/[^\p{L}\p{N}]+/u),
-    searchOptions: {
-      boost: { heading: 3 },
-      boostDocument: weightOf,
-      prefix: true,
-    },
-  });
-  index.addAll(await (await fetch(`${root}search.json`)).json());
-  return index;
-}
-
-function find(index: MiniSearch<Section>, query: string): SearchResult[] {
-  const all = wordingsOf(query).flatMap((wording) =>
-    index.search(wording, { combineWith: 'AND' }).map((found) => ({ ...found, wording })),
-  );
-  if (all.length === 0) return index.search(query, { fuzzy: 0.2 });
-
-  // A name such as `no-leader` consists of common words, so sections that have it whole come first.
-  const hasWhole = ({ heading, text, wording }: SearchResult): number =>
-    Number(`${heading} ${text}`.toLowerCase().includes(wording));
-  return all
-    .sort((one, other) => hasWhole(other) - hasWhole(one))
-    .filter((found, at) => at === all.findIndex(({ id }) => id === found.id));
+async function load(): Promise<Index> {
+  return indexOf(await (await fetch(`${root}search.json`)).json());
 }
 
 function element<Tag extends keyof HTMLElementTagNameMap>(tag: Tag, ...content: (Node | string)[]) {
@@ -90,7 +49,7 @@ export function offerSearch(menu: HTMLElement): void {
   const status = menu.querySelector('p');
   const list = menu.querySelector('ol');
   if (!field || !status || !list) throw new Error('page.njk has no search');
-  let loading: Promise<MiniSearch<Section>> | undefined;
+  let loading: Promise<Index> | undefined;
 
   const show = async (): Promise<void> => {
     try {

@@ -4,13 +4,13 @@
  * it.
  */
 import { readFileSync, rmSync } from 'node:fs';
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import Eleventy, { type Config } from '@11ty/eleventy';
 import { defineConfig } from 'vite';
 import { REPOSITORY, ROOT, SITE_DIR } from './address.ts';
 import { ENTRIES, PARTS } from './contents.ts';
 import { markdown, type Place } from './markdown.ts';
-import type { Section } from './search.ts';
+import type { Section } from './ranking.ts';
 
 const OUTPUT = `${SITE_DIR}/docs`;
 
@@ -25,12 +25,14 @@ const plain = (html: string): string =>
     .trim();
 
 function sections({ data: { entry }, content }: Rendered): Section[] {
+  const name = basename(entry.path.replace(/\/?index\.html$/, ''), '.html');
   const all = content.matchAll(/<h(\d) id="(.*?)">(.*?)<\/h\d>(.*?)(?=<h\d id=|$)/gs);
   return Array.from(all, ([, level, anchor, heading = '', text = '']) => ({
     id: level === '1' ? entry.path : `${entry.path}#${anchor}`,
     parent: level === '1' ? entry.part : entry.title,
     heading: plain(heading),
     text: plain(text),
+    ...(level === '1' && { subject: `${entry.title} ${plain(heading)} ${name}` }),
   }));
 }
 
