@@ -30,8 +30,9 @@ function go(event: MouseEvent & { currentTarget: HTMLElement }, isForward: boole
 
 /** Returns a command's name with its shortcut, such as `One event back (←)`. */
 function nameWithKey(id: string): string {
-  const { name, key } = page.commands.get(id);
-  return key ? `${name} (${key})` : name;
+  const command = page.commands.get(id);
+  const name = command.nameNow?.(page) ?? command.name;
+  return command.key ? `${name} (${command.key})` : name;
 }
 </script>
 
@@ -88,9 +89,9 @@ function nameWithKey(id: string): string {
       <button
         class="quiet undo"
         aria-label="Undo"
-        disabled={!session.actions.canUndo}
+        disabled={session.edits.toUndo === undefined}
         data-tip={nameWithKey('undo')}
-        onclick={() => session.actions.undo()}
+        onclick={() => session.edits.undo()}
       >
         <Undo />
         <span>Undo</span>
@@ -200,7 +201,6 @@ function nameWithKey(id: string): string {
     grid-template-columns: 1fr auto;
     gap: 4px;
   }
-  .clock,
   .right > :not(.undo) :global(svg) {
     display: none;
   }
@@ -220,6 +220,21 @@ function nameWithKey(id: string): string {
     font-size: 14px;
     line-height: 1.1;
     white-space: normal;
+  }
+}
+/* On a phone, the clock stands at the end of the timeline's row. */
+@media (max-width: 699px) and (min-height: 500px) {
+  .bar {
+    position: relative;
+  }
+  .bar > :global(.timeline) {
+    margin-right: 72px;
+  }
+  .clock {
+    position: absolute;
+    top: 9px;
+    right: 0;
+    font-size: 13px;
   }
 }
 @media (min-width: 700px) and (max-width: 999px) {
