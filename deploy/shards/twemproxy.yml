@@ -1,4 +1,4 @@
-# Spreads keys over the clusters of haproxy.cfg. docs/operate/sharding.md has the steps.
+# Spreads keys over the clusters of haproxy.cfg. deploy/README.md has the steps.
 flotilla:
   listen: 127.0.0.1:6379
   redis: true

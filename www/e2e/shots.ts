@@ -93,6 +93,11 @@ const GUIDE: Record<string, (page: Page) => Promise<unknown>> = {
       await settled(page);
     }
   },
+  logs: async (page) => {
+    await open(page, '?scenario=story-figure-7&step=4');
+    await atStep(page, 4);
+    await page.locator('[data-log="5"] [data-row="removed"]').first().waitFor();
+  },
   recording: async (page) => {
     await openHome(page);
     await page.getByRole('button', { name: 'A real incident' }).click();
