@@ -1,6 +1,7 @@
 //! All keys with their values, their exact size in bytes and their expiry.
 
 mod changes;
+mod omitted_keys;
 mod undo;
 mod value;
 

@@ -291,6 +291,10 @@ impl<W> Calls<W> {
         self.client.answers_in(replica.cache())
     }
 
+    pub(crate) fn has_stale_reads(&self) -> bool {
+        self.consistency == Consistency::Stale
+    }
+
     fn max_combined(&self) -> usize {
         MAX_COMBINED.min(self.limits.batch_operations as usize)
     }

@@ -50,6 +50,7 @@ use pending_command::awaits_raise;
 use sentinel::Sentinel;
 use std::collections::{BTreeMap, BTreeSet};
 use tracking::{Arrived, Tracking};
+use waiting::may_subscribe;
 
 /// How many requests may be in flight. Questions that come meanwhile form the next ones.
 const WINDOW: u64 = 16;
@@ -137,6 +138,8 @@ struct Shared {
     calls: Calls<Waiter>,
     waits: Waits<ConnectionId>,
     subscribers: Subscribers<ConnectionId>,
+    /// The connections whose next command waits for the subscriptions up to a number.
+    behind_subscriptions: BTreeSet<(u64, ConnectionId)>,
     sentinel: Sentinel,
     tracking: Tracking,
     /// When WAIT asks again.
@@ -159,9 +162,6 @@ struct Shared {
     limits: ClusterSettings,
     /// The cached scripts. They only tell which commands to try as reads, so they may be outdated.
     scripts: Scripts,
-    /// Whether a transaction that only reads is tried outside the log. With stale reads it is not,
-    /// because a transaction is always linearizable.
-    reads_transactions: bool,
     voters: usize,
     /// The replica has shut down, so the connections are about to close.
     has_stopped: bool,
@@ -180,6 +180,11 @@ enum Waiter {
 }
 
 impl Shared {
+    /// Tells whether a transaction that only reads is tried outside the log. With stale reads it is
+    /// not, because a transaction is always linearizable.
+    fn reads_transactions(&self) -> bool {
+        !self.calls.has_stale_reads()
+    }
     /// Returns the reply to a command for which the cluster gave no answer.
     fn failure(&self, error: CallError) -> Error {
         if self.calls.awaits_raise() && !error.is_uncertain() {
@@ -224,6 +229,7 @@ impl<H: ConnectionHost> Connections<H> {
                 calls,
                 waits: Waits::default(),
                 subscribers: Subscribers::new(config.server),
+                behind_subscriptions: BTreeSet::new(),
                 sentinel: Sentinel::new(config),
                 tracking: Tracking::new(config),
                 timers: BTreeSet::new(),
@@ -234,7 +240,6 @@ impl<H: ConnectionHost> Connections<H> {
                 level: Level::NEWEST,
                 limits: config.limits.clone().into(),
                 scripts: Scripts::default(),
-                reads_transactions: config.reads != Consistency::Stale,
                 voters: config.servers as usize,
                 applied: Index::ZERO,
                 applied_level: Level::ONE,
@@ -261,6 +266,11 @@ impl<H: ConnectionHost> Connections<H> {
     /// Queues a connection's commands, each of at least one word. The host bounds how many of them
     /// are without a reply.
     pub fn receive(&mut self, id: ConnectionId, commands: Vec<Vec<Bytes>>) {
+        // A subscription must begin before the commands that arrive after it, even if their
+        // connections are touched already.
+        if commands.iter().any(|words| may_subscribe(&words[0])) {
+            self.touched.insert(0, id);
+        }
         self.change(id, |connection, _| {
             connection.received.extend(commands.into_iter().map(Ok));
         });
@@ -438,6 +448,7 @@ impl<H: ConnectionHost> Connections<H> {
 
         loop {
             self.dispatch_answers();
+            self.give_up_late_reads();
             self.release_held();
             self.invalidate_expired(replica);
             self.check_freshness();
@@ -625,6 +636,17 @@ impl<H: ConnectionHost> Connections<H> {
         }
     }
 
+    /// Lets the connections go on whose commands no longer wait for a subscription.
+    fn wake_behind_subscriptions(&mut self) {
+        let uncommitted = self.shared.subscribers.first_uncommitted();
+        while let Some(&(after, id)) = self.shared.behind_subscriptions.first()
+            && after < uncommitted
+        {
+            self.shared.behind_subscriptions.pop_first();
+            self.change(id, |_, _| {});
+        }
+    }
+
     /// Advances blocking commands and subscriptions, and forwards their results and questions.
     fn advance_waiting(&mut self, replica: &Replica) {
         let shared = &mut self.shared;
@@ -643,6 +665,7 @@ impl<H: ConnectionHost> Connections<H> {
                 connection.on_delivery(delivery, shared)
             });
         }
+        self.wake_behind_subscriptions();
 
         let shared = &mut self.shared;
         for question in shared.waits.take_questions() {

@@ -4,6 +4,11 @@
 //! connection gets exactly the messages of the entries between its SUBSCRIBE and its UNSUBSCRIBE,
 //! which are those whose PUBLISH counted it as a receiver. Whenever that can't be kept up, the
 //! connection is closed.
+//!
+//! A client need not wait for the reply to SUBSCRIBE. Celery reads a result on a second connection
+//! right away, and relies on a message if that is absent. So the server's later commands wait until
+//! the subscription is [committed](Subscribers::first_uncommitted), though not until it is applied
+//! here.
 
 mod cleanup;
 mod local;
@@ -33,8 +38,10 @@ pub struct Subscribers<W> {
     all: BTreeMap<u64, Subscriber<W>>,
     /// The subscribers' ids, by scope and name.
     by_name: [BTreeMap<Bytes, BTreeSet<u64>>; 3],
-    /// The number of the latest question to the cluster.
-    changes: u64,
+    /// The number of the latest change that a connection has asked for.
+    pub(crate) latest_change: u64,
+    /// The numbers of the changes that subscribe, and are neither committed nor given up.
+    uncommitted: BTreeSet<u64>,
     cleanups: Cleanups,
     questions: Vec<SubscriberTicket>,
     deliveries: Vec<(W, Delivery)>,
@@ -53,10 +60,23 @@ struct Subscriber<W> {
     names: [BTreeSet<Bytes>; 3],
     bytes: usize,
     /// The changes without a delivery, oldest first.
-    wanted: VecDeque<Subscribing>,
+    wanted: VecDeque<Wanted>,
+    /// How many of `wanted`, from the front, the cluster has answered before this server has
+    /// applied them.
+    answered: usize,
+    /// The question about the changes after those.
     pending: Option<Pending>,
     /// After a batch was refused, so many changes are asked for one by one.
     unbatched: usize,
+}
+
+/// A change that has no delivery yet.
+#[derive(Clone, Debug)]
+struct Wanted {
+    number: u64,
+    change: Subscribing,
+    /// The cluster's refusal, which waits for the deliveries of earlier changes.
+    refusal: Option<Error>,
 }
 
 /// The question that a subscriber waits for.
@@ -101,7 +121,7 @@ pub struct Subscribed {
 pub struct SubscriberTicket {
     /// One or more changes.
     changes: Vec<Change>,
-    /// The question's number, or `None` if no connection waits for it.
+    /// The number of the last change, or `None` if no connection waits for it.
     number: Option<u64>,
 }
 
@@ -146,14 +166,47 @@ impl<W> Subscriber<W> {
         }
     }
 
+    /// Tells whether the cluster was asked for none of the changes without a delivery.
+    fn is_first_unasked(&self) -> bool {
+        self.answered == 0 && self.pending.is_none()
+    }
+
+    /// Begins a question about the queued changes, unless there is none or one is pending.
+    fn next_question(&mut self, server: NodeId, subscriber: u64) -> Option<SubscriberTicket> {
+        if self.pending.is_some() {
+            return None;
+        }
+        let most = if self.unbatched > 0 { 1 } else { usize::MAX };
+        let batch = self.wanted.range(self.answered..).take(most);
+        let number = batch.clone().next_back()?.number;
+        let changes = Vec::from_iter(batch.map(|wanted| wanted.change.change(server, subscriber)));
+
+        let left = changes.len();
+        self.pending = Some(Pending { number, left });
+        let number = Some(number);
+        Some(SubscriberTicket { changes, number })
+    }
+
+    /// Notes that the outcome of the next `count` changes is known.
+    fn settle(&mut self, count: usize, uncommitted: &mut BTreeSet<u64>) {
+        for wanted in self.wanted.iter().skip(self.answered).take(count) {
+            uncommitted.remove(&wanted.number);
+        }
+        self.answered += count;
+        self.unbatched = self.unbatched.saturating_sub(count);
+        self.pending.take_if(|pending| {
+            pending.left -= count;
+            pending.left == 0
+        });
+    }
+
     /// Removes the oldest change, which is getting its reply.
-    fn end_first(&mut self) {
+    fn end_first(&mut self, uncommitted: &mut BTreeSet<u64>) {
+        if self.answered == 0 {
+            self.settle(1, uncommitted);
+        }
+        self.answered -= 1;
         self.wanted.pop_front();
-        self.unbatched = self.unbatched.saturating_sub(1);
-        self.pending
-            .iter_mut()
-            .for_each(|pending| pending.left -= 1);
-        self.pending.take_if(|pending| pending.left == 0);
     }
 
     fn subscribed(&self) -> Subscribed {
@@ -183,7 +236,8 @@ impl<W: Clone> Subscribers<W> {
             level: Level::NEWEST,
             all: BTreeMap::new(),
             by_name: Default::default(),
-            changes: 0,
+            latest_change: 0,
+            uncommitted: BTreeSet::new(),
             cleanups: Cleanups::default(),
             questions: Vec::new(),
             deliveries: Vec::new(),
@@ -207,11 +261,27 @@ impl<W: Clone> Subscribers<W> {
             names: Default::default(),
             bytes: 0,
             wanted: VecDeque::new(),
+            answered: 0,
             pending: None,
             unbatched: 0,
         });
-        state.wanted.push_back(wanted);
+
+        self.latest_change += 1;
+        if wanted.adds {
+            self.uncommitted.insert(self.latest_change);
+        }
+        state.wanted.push_back(Wanted {
+            number: self.latest_change,
+            change: wanted,
+            refusal: None,
+        });
         self.ask_next(subscriber);
+    }
+
+    /// Returns the number of the oldest subscription that the cluster has yet to commit, or
+    /// `u64::MAX` if there is none.
+    pub(crate) fn first_uncommitted(&self) -> u64 {
+        self.uncommitted.first().copied().unwrap_or(u64::MAX)
     }
 
     /// Ends all subscriptions of a subscriber. The number is not used again.
@@ -223,6 +293,9 @@ impl<W: Clone> Subscribers<W> {
             for name in names {
                 remove(by_name, name, subscriber);
             }
+        }
+        for wanted in &state.wanted {
+            self.uncommitted.remove(&wanted.number);
         }
         if !state.is_local() {
             self.remove_from_cluster(subscriber);
@@ -288,35 +361,37 @@ impl<W: Clone> Subscribers<W> {
             return self.on_cleanup_answer(ticket, answers);
         }
 
-        let state = ticket.changes[0].subscriber().and_then(|id| {
-            let state = self.all.get_mut(&id)?;
-            (state.pending?.number == ticket.number?).then_some((id, state))
-        });
+        // This server may have applied the changes already, or their connection may have left.
+        let Some(id) = ticket.changes[0].subscriber() else {
+            return;
+        };
+        let Some(state) = self.all.get_mut(&id) else {
+            return;
+        };
+        let is_asked = |pending: &Pending| Some(pending.number) == ticket.number;
+        let Some(Pending { left, .. }) = state.pending.filter(is_asked) else {
+            return;
+        };
 
-        match (answers.as_deref(), state) {
+        match answers.as_deref() {
             // No answers mean that the cluster has not executed the change, so ask again.
-            (Ok([]), Some(_)) => self.questions.push(ticket),
-            (Ok([Answer::Refused(_) | Answer::BatchNotDone { .. }]), Some((id, state)))
-                if ticket.changes.len() > 1 =>
-            {
+            Ok([]) => self.questions.push(ticket),
+            Ok([Answer::Refused(_) | Answer::BatchNotDone { .. }]) if left > 1 => {
                 state.pending = None;
-                state.unbatched = ticket.changes.len();
-                self.ask_next(id);
+                state.unbatched = left;
             }
-            (Ok([Answer::Refused(refusal)]), Some((id, state))) => {
-                state.end_first();
-                let refused = Delivery::Refused(Error::refused(refusal.clone(), self.level));
-                self.deliveries.push((state.waiter.clone(), refused));
-                self.ask_next(id);
+            Ok([Answer::Refused(refusal)]) => {
+                let error = Error::refused(refusal.clone(), self.level);
+                state.wanted[state.answered].refusal = Some(error);
+                state.settle(left, &mut self.uncommitted);
             }
-            (Err(_), Some((id, _))) => {
-                self.close(
-                    id,
-                    "the cluster has not confirmed a change of its subscriptions",
-                );
-            }
-            _ => {}
+            Ok(_) => state.settle(left, &mut self.uncommitted),
+            Err(_) => self.close(
+                id,
+                "the cluster has not confirmed a change of its subscriptions",
+            ),
         }
+        self.ask_next(id);
     }
 
     /// Closes all connections, and ends their subscriptions with one question.
@@ -424,45 +499,36 @@ impl<W: Clone> Subscribers<W> {
             replies.push(state.confirmation(adds, scope, None));
         }
 
-        state.end_first();
+        state.end_first(&mut self.uncommitted);
         let changed = Delivery::Changed(replies, state.subscribed());
         self.deliveries.push((state.waiter.clone(), changed));
     }
 
-    /// Sends a subscriber's queued changes to the cluster, as one batch. One by one they would fall
-    /// behind the client's other connections, and Celery, which does not wait for the reply to
-    /// SUBSCRIBE, would miss results.
+    /// Delivers a subscriber's oldest changes as far as they need no entry, and sends the queued
+    /// ones to the cluster as one batch. A batch waits for the answer to the one before it, because
+    /// requests may overtake each other.
     fn ask_next(&mut self, subscriber: u64) {
-        while let Some(state) = self
-            .all
-            .get_mut(&subscriber)
-            .filter(|state| state.pending.is_none())
-        {
+        while let Some(state) = self.all.get_mut(&subscriber) {
             let Some(first) = state.wanted.front() else {
                 if state.subscribed() == Subscribed::default() {
                     self.all.remove(&subscriber);
                 }
                 return;
             };
-            if !state.is_changed_by(first) || state.stays_local(first) {
-                let Subscribing { adds, scope, names } = first.clone();
+
+            if let Some(error) = first.refusal.clone() {
+                state.end_first(&mut self.uncommitted);
+                let refused = Delivery::Refused(error);
+                self.deliveries.push((state.waiter.clone(), refused));
+            } else if state.is_first_unasked()
+                && (!state.is_changed_by(&first.change) || state.stays_local(&first.change))
+            {
+                let Subscribing { adds, scope, names } = first.change.clone();
                 self.apply(subscriber, adds, scope, &names);
-                continue;
-            }
-            let left = if state.unbatched > 0 {
-                1
             } else {
-                state.wanted.len()
-            };
-            let change = |wanted: &Subscribing| wanted.change(self.server, subscriber);
-            let changes = state.wanted.iter().take(left).map(change).collect();
-            self.changes += 1;
-            state.pending = Some(Pending {
-                number: self.changes,
-                left,
-            });
-            let number = Some(self.changes);
-            self.questions.push(SubscriberTicket { changes, number });
+                let ticket = state.next_question(self.server, subscriber);
+                return self.questions.extend(ticket);
+            }
         }
     }
 

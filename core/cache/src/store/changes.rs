@@ -3,6 +3,7 @@
 //! Every change of a key passes through the store, so none is missed. The collection is local to a
 //! server, and affects no result, work or digest. A rollback removes its part of it.
 
+use super::omitted_keys::OmittedKeys;
 use super::{Entry, Store};
 use crate::log_command::Command;
 use crate::{Cache, EntryId, Sequence, SessionId};
@@ -24,6 +25,8 @@ pub struct ChangedKeys {
     pub index: Index,
     request: Option<(SessionId, Sequence)>,
     pub accesses: Vec<KeyAccess>,
+    /// The changes that `accesses` has no room for. A rollback leaves them in.
+    omitted: OmittedKeys,
     /// The operation that is running, or has run last.
     operation: Option<usize>,
     size: Size,
@@ -104,10 +107,16 @@ impl ChangedKeys {
         self.size.changed > 0
     }
 
-    /// Tells whether `accesses` lists every change. Otherwise any key may have changed.
+    /// Tells whether `accesses` lists every change.
     #[must_use]
     pub fn has_all_changes(&self) -> bool {
         self.size.changed <= MAX_BYTES
+    }
+
+    /// Tells whether `accesses` may lack the change of a key that begins with `prefix`.
+    #[must_use]
+    pub fn may_omit(&self, prefix: &[u8]) -> bool {
+        !self.has_all_changes() && self.omitted.may_match(prefix)
     }
 
     #[must_use]
@@ -129,12 +138,15 @@ impl ChangedKeys {
             _ => &mut self.size.changed,
         };
         *bytes = bytes.saturating_add(KEY_BYTES + key.len());
-        if *bytes <= MAX_BYTES {
-            self.accesses.push(KeyAccess {
+        match kind {
+            _ if *bytes <= MAX_BYTES => self.accesses.push(KeyAccess {
                 key: Bytes::copy_from_slice(key),
                 kind,
                 operation,
-            });
+            }),
+            AccessKind::Read => {}
+            AccessKind::Change | AccessKind::Expiry(_) => self.omitted.add(key),
+            AccessKind::Flush => self.omitted.add_all(),
         }
     }
 
@@ -212,6 +224,7 @@ impl Cache {
             index,
             request,
             accesses: Vec::new(),
+            omitted: OmittedKeys::default(),
             operation: None,
             size: Size::default(),
             savepoints: Vec::new(),

@@ -58,9 +58,13 @@ impl<H: ConnectionHost> Connection<H> {
             Ok(Begun::Ask(command)) if command.is_empty_batch() => {
                 self.answered(command, Answer::Batch(Vec::new()), shared);
             }
-            Ok(Begun::Ask(command)) => {
+            Ok(Begun::Ask(mut command)) => {
                 if command.pauses() {
                     self.pause = Pause::Answer;
+                }
+                // A stale read promises no order, and must work without a leader.
+                if command.writes || !shared.calls.has_stale_reads() {
+                    command.after_subscription = shared.subscribers.latest_change;
                 }
                 self.needs_cluster = true;
                 self.pending.push_back(command);

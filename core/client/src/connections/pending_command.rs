@@ -21,6 +21,10 @@ pub(super) struct PendingCommand {
     pub purpose: Purpose,
     /// Whether CLIENT TRACKING covers the keys that it reads.
     pub is_tracked: bool,
+    /// Whether its answer as a read is of no use, because the keys that it has read are unknown.
+    pub has_unknown_reads: bool,
+    /// It waits until the server's subscriptions up to this number are committed.
+    pub after_subscription: u64,
 }
 
 /// What becomes of the answer.
@@ -66,6 +70,8 @@ impl PendingCommand {
             writes: true,
             purpose,
             is_tracked: false,
+            has_unknown_reads: false,
+            after_subscription: 0,
         }
     }
 

@@ -30,11 +30,19 @@ impl<H: ConnectionHost> Connection<H> {
         let Some(first) = self.pending.front_mut() else {
             return;
         };
+        let uncommitted = shared.subscribers.first_uncommitted();
+        let is_ready = |command: &PendingCommand| command.after_subscription < uncommitted;
+        if !is_ready(first) {
+            let waiting = (first.after_subscription, self.id);
+            shared.behind_subscriptions.insert(waiting);
+            return;
+        }
         if let Operation::Read(Query::Copies(entry)) = &mut first.operation {
             *entry = self.last_write;
         }
 
-        let max_commands = self.trackable(MAX_BATCH_COMMANDS);
+        let next = self.pending.iter().take(MAX_BATCH_COMMANDS);
+        let max_commands = self.trackable(next.take_while(|command| is_ready(command)).count());
         let upcoming = self.pending.iter().take(max_commands);
         let mut queries = upcoming.clone().map_while(PendingCommand::query).peekable();
         let asked = match queries.peek().map(ReadKind::of) {
@@ -94,7 +102,7 @@ impl<H: ConnectionHost> Connection<H> {
                 if command.needs_log(&answer, shared) {
                     // The later reads are repeated too, to keep their order.
                     self.pending.push_front(command);
-                    let later = answers.filter(|_| shared.reads_transactions);
+                    let later = answers.filter(|_| shared.reads_transactions());
                     let discarded = [answer].into_iter().chain(later);
                     for (command, answer) in self.pending.iter_mut().zip(discarded) {
                         command.discard_read(&answer, shared);

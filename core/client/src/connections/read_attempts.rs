@@ -3,7 +3,8 @@
 //!
 //! One read sees one entry, so it is as atomic as a transaction. But it may end early, it goes on
 //! after an error, and it applies the limits to each command alone. In these cases only the log
-//! gives the right reply.
+//! gives the right reply. The log also shows this server which keys a script has read, if a client
+//! tracks them and another server has run it.
 
 use super::Shared;
 use super::pending_command::{PendingCommand, Purpose};
@@ -33,7 +34,7 @@ fn replies(answer: &Answer) -> &[Answer] {
     }
 }
 
-fn is_error(answer: &Answer) -> bool {
+pub(super) fn is_error(answer: &Answer) -> bool {
     matches!(answer, Answer::Reply(reply) if reply.starts_with(b"-"))
 }
 
@@ -45,6 +46,9 @@ fn is_script_missing(answer: &Answer) -> bool {
 impl PendingCommand {
     /// Tells whether the command must be repeated in the log, given its answer as a read.
     pub(super) fn needs_log(&self, answer: &Answer, shared: &Shared) -> bool {
+        if self.has_unknown_reads {
+            return true;
+        }
         if !self.is_transaction() {
             // Caching a script is a write.
             return is_script_missing(answer);

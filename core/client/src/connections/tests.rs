@@ -10,6 +10,7 @@ use crate::{Answers, CallError};
 use bytes::Bytes;
 use flotilla_cache::{Answer, Config, Found, NamedSettings, Refusal, Seen};
 use flotilla_redis::{Error, ServerCommand, Value, Version, split_line};
+use flotilla_replica::Consistency;
 use flotilla_types::{Duration, Index, Level, NodeId, Rng};
 
 const ID: ConnectionId = ConnectionId(1);
@@ -138,6 +139,29 @@ fn messages_keep_their_order_behind_the_reply_to_a_write() {
         client.answer(Ok(replies(reply)));
     }
     assert_eq!(client.replies(), ":1 :2 >1 +a >1 +b ");
+}
+
+#[test]
+fn a_command_waits_for_the_subscriptions_that_came_before_it_unless_it_is_a_stale_read() {
+    for (reads, asked) in [
+        (Consistency::Quorum, "nothing"),
+        (Consistency::Stale, "read GET a"),
+    ] {
+        let mut config = ConnectionsConfig::new(NodeId(1), 1, Config::default());
+        config.reads = reads;
+        let mut client = Client::with(&config);
+        let subscriber = ConnectionId(2);
+        let connections = &mut client.connections;
+        connections.open(subscriber, Host);
+        connections.change(ID, |_, _| {});
+        connections.receive(subscriber, vec![vec!["subscribe".into(), "news".into()]]);
+        assert_eq!(client.send("GET a\n").asks(), asked);
+
+        client.connections.remove(subscriber);
+        client.connections.wake_behind_subscriptions();
+        client.connections.advance_touched();
+        assert_eq!(client.connections.by_id[&ID].in_flight, 1);
+    }
 }
 
 #[test]

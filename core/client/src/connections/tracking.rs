@@ -7,7 +7,8 @@
 //!    server has applied by then, so each later change finds the registration. The entry that the
 //!    answer names tells which of those changes the reply includes.
 //! 2. A read in the log is registered when this server applies it, in order with the changes around
-//!    it. An answer that depends on its entry waits until then (`questions.rs`).
+//!    it. An answer that depends on its entry waits until then (`questions.rs`). A script that
+//!    another server has run is repeated in the log (`unknown_reads.rs`).
 //! 3. An invalidation follows the reply that it makes stale, or that of the connection's own write,
 //!    and precedes all later replies (`messages.rs`).
 //! 4. If the server can't tell which keys have changed, it names all tracked keys. `freshness.rs`
@@ -25,6 +26,7 @@ mod messages;
 mod questions;
 mod readers;
 mod tracker;
+mod unknown_reads;
 
 pub(super) use commands::{changes_tracking, is_tracking, waits_for_replies};
 pub(super) use questions::Arrived;
@@ -41,6 +43,7 @@ use messages::Invalidation;
 use questions::{Held, Own};
 use readers::Readers;
 use std::collections::BTreeSet;
+use tracker::Mode;
 
 const CHANGES_MISSED: &str =
     "it tracks keys with BCAST, and this server can't name all that have changed";
@@ -57,6 +60,8 @@ pub(super) struct Tracking {
     readers: Readers,
     prefixes: Prefixes,
     pub held: Held,
+    /// The connections that may have [late reads](unknown_reads::LateRead).
+    late_readers: BTreeSet<ConnectionId>,
     expiry: Expiry,
     /// The invalidations that are on their way from one connection to another.
     redirected: Vec<(ConnectionId, ConnectionId, Invalidation)>,
@@ -132,7 +137,7 @@ impl<H: ConnectionHost> Connections<H> {
             _ if self.shared.tracking.clients.is_empty() => {}
             Notice::Changed(changes) => self.follow_entry(changes),
             Notice::ScriptsRead(reads) => self.follow_scripts(reads),
-            Notice::Skipped => self.on_gap(applied),
+            Notice::Skipped => self.on_gap(applied, |_| true),
             _ => {}
         }
     }
@@ -140,18 +145,16 @@ impl<H: ConnectionHost> Connections<H> {
     /// Registers the reads of an entry and invalidates its changes, in their order.
     fn follow_entry(&mut self, changes: &ChangedKeys) {
         let entry = changes.index;
-        if !changes.has_all_changes() {
-            return self.on_gap(entry);
-        }
-
         let own_commands = self.own_commands(changes);
+        let late_reads = self.take_late_reads(changes);
         let mut batch = Batch::default();
         for access in &changes.accesses {
             let key = &access.key;
             let own = (access.operation).and_then(|position| own_commands.get(&position).copied());
             match access.kind {
                 AccessKind::Read => {
-                    if let Some(own) = own.filter(|own| own.is_tracked) {
+                    let late = || late_reads.get(&access.operation?).copied();
+                    if let Some(own) = own.or_else(late).filter(|own| own.is_tracked) {
                         self.change_tracker(own.connection, |tracker, readers| {
                             tracker.add(key, own.number, Index::ZERO, readers);
                         });
@@ -168,6 +171,12 @@ impl<H: ConnectionHost> Connections<H> {
                 }),
             }
         }
+
+        if !changes.has_all_changes() {
+            let is_missed = |prefix: &[u8]| changes.may_omit(prefix);
+            self.on_gap(entry, is_missed);
+            batch.remove_prefixes(is_missed);
+        }
         self.broadcast(batch);
     }
 
@@ -180,22 +189,23 @@ impl<H: ConnectionHost> Connections<H> {
         }
     }
 
-    /// Handles changes up to `entry` whose keys this server will never know.
-    fn on_gap(&mut self, entry: Index) {
+    /// Handles changes up to `entry` whose keys this server will never know. `is_missed` tells
+    /// whether one of them may begin with a prefix.
+    fn on_gap(&mut self, entry: Index, is_missed: impl Fn(&[u8]) -> bool) {
         self.shared.tracking.gap_resets += 1;
-        self.invalidate_all(entry);
-        for id in self.shared.tracking.prefixes.clients() {
+        let missing = self.shared.tracking.prefixes.clients(is_missed);
+        self.change_all_trackers(|tracker, readers| {
+            if tracker.mode != Mode::Broadcast || missing.contains(&tracker.id) {
+                tracker.invalidate_all(entry, readers);
+            }
+        });
+        for id in missing {
             self.change(id, |connection, _| {
                 connection
                     .closing
                     .get_or_insert(Closing::CutOff(CHANGES_MISSED));
             });
         }
-    }
-
-    /// Invalidates all keys, as if `entry` had changed them.
-    fn invalidate_all(&mut self, entry: Index) {
-        self.change_all_trackers(|tracker, readers| tracker.invalidate_all(entry, readers));
     }
 
     fn change_tracker(
@@ -231,7 +241,7 @@ impl<H: ConnectionHost> Connections<H> {
         }
         if is_overdue {
             shared.tracking.lag_resets += 1;
-            self.invalidate_all(applied);
+            self.change_all_trackers(|tracker, readers| tracker.invalidate_all(applied, readers));
         }
     }
 

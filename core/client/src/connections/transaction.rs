@@ -140,7 +140,7 @@ impl Transaction {
         }
 
         let queued = open.unwrap_or_default();
-        let is_read = shared.reads_transactions
+        let is_read = shared.reads_transactions()
             && !queued.writes
             && !queued.operations.is_empty()
             && watched.is_empty();

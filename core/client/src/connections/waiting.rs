@@ -21,6 +21,11 @@ pub(super) fn changes_subscriptions(row: &Command) -> bool {
     matches!(row.run, Run::Server(Subscribe(_) | Unsubscribe(_)))
 }
 
+/// Tells whether a command's name ends with SUBSCRIBE, which is cheaper than looking it up.
+pub(super) fn may_subscribe(name: &[u8]) -> bool {
+    (name.last_chunk::<9>()).is_some_and(|end| end.eq_ignore_ascii_case(b"SUBSCRIBE"))
+}
+
 pub(super) fn waits(row: &Command, words: &[Bytes]) -> bool {
     changes_subscriptions(row) || row.flags.contains(&Flag::Blocking) && blocking(words).is_some()
 }
@@ -57,7 +62,7 @@ impl<H: ConnectionHost> Connection<H> {
             self.check_in_time(shared)?;
         }
         if let Some(tracker) = &mut self.tracker {
-            tracker.on_block(number, &command, &blocking);
+            tracker.on_block(number, &command, &blocking, &shared.limits.config);
         }
         self.pause = Pause::Blocked(number);
         self.needs_cluster = true;

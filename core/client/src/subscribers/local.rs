@@ -47,7 +47,7 @@ impl Subscribing {
 impl<W> Subscriber<W> {
     /// Tells whether the cluster knows nothing of this subscriber.
     pub(super) fn is_local(&self) -> bool {
-        self.session.is_none() && self.pending.is_none()
+        self.session.is_none() && self.is_first_unasked()
     }
 
     pub(super) fn stays_local(&self, wanted: &Subscribing) -> bool {

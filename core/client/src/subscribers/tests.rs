@@ -144,6 +144,33 @@ fn changes_that_wait_share_an_entry_and_a_refused_one_leaves_the_others_alone() 
 }
 
 #[test]
+fn a_lagging_server_asks_for_each_change_once_the_one_before_it_is_answered() {
+    let mut server = Server::new();
+    let too_long = format!("SUBSCRIBE {}", "x".repeat(257));
+    for line in ["SUBSCRIBE a", "UNSUBSCRIBE a", &too_long, "SUBSCRIBE b"] {
+        let ticket = server.ask(1, line).subscribers.take_questions().remove(0);
+        let is_awaited = server.subscribers.first_uncommitted() < u64::MAX;
+        assert_eq!(is_awaited, !line.starts_with("UN"));
+
+        let answers = server.cluster.answer(ticket.asked());
+        server.subscribers.on_answer(ticket, &answers);
+        assert_eq!(server.subscribers.first_uncommitted(), u64::MAX);
+    }
+    assert_eq!(server.cluster.write("PUBLISH b done"), "1");
+    assert_eq!(server.subscribers.take_deliveries(), []);
+
+    let mut deliveries = server.deliveries();
+    assert!(deliveries.remove(2).contains("257 bytes"));
+    let expected = [
+        "1: [[subscribe a 1]]",
+        "1: [[unsubscribe a 0]]",
+        "1: [[subscribe b 1]]",
+        "1: [message b done]",
+    ];
+    assert_eq!(deliveries, expected);
+}
+
+#[test]
 fn a_duplicate_publishes_once_and_an_undone_transaction_never() {
     let mut server = Server::new();
     server.ask(1, "SUBSCRIBE a").deliveries();

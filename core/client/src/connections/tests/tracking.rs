@@ -2,6 +2,7 @@
 
 use super::{Client, Host, ID, replies};
 use crate::connections::tracking::Arrived;
+use crate::testing::{Cluster, command};
 use crate::{Closing, ConnectionId, ConnectionsConfig, Sent};
 use bytes::Bytes;
 use flotilla_cache::{
@@ -168,6 +169,65 @@ fn an_entry_with_too_many_keys_names_all_tracked_ones_and_closes_broadcast_clien
     });
     let expected = [("*1\r\n$1\r\nk\r\n", false), ("_\r\n", true)];
     assert!(outputs.eq(expected.map(|(keys, is_closed)| (Some(keys.into()), is_closed))));
+}
+
+#[test]
+fn an_entry_with_too_many_keys_spares_a_prefix_whose_keys_are_all_listed() {
+    let mut client = tracking_client("BCAST PREFIX k");
+    let others = (0..9).map(|number| vec![number; 1 << 20].into());
+    let notice = changes(2, ["k".into()].into_iter().chain(others).collect());
+    client.connections.invalidate_for(&notice, Index(2));
+
+    assert_eq!(client.send("").replies(), INVALIDATION);
+    assert_eq!(client.apply_change(3).replies(), INVALIDATION);
+}
+
+#[test]
+fn a_read_above_the_limit_on_keys_registers_none_of_them() {
+    let keys = " k".repeat(1 + Config::default().batch_operations as usize);
+    let line = format!("MGET{keys}\n");
+    let mut client = tracking_client("");
+    assert_eq!(client.send(&line).connections.tracking_stats().items, 0);
+    assert_eq!(client.answer_read(1, "-ERR").replies(), "-ERR ");
+
+    // The cluster's limit is higher than this server knows.
+    client.send(&line).asks();
+    assert!(client.answer_read(1, "*0").asks().starts_with("write MGET"));
+}
+
+/// Returns a client that has the reply to its script in entry 5, which its server still lacks.
+fn after_late_script() -> Client {
+    let mut client = tracking_client("");
+    client.send("EVAL script 0\n").answer_read(5, ":1");
+    client.connections.release_held();
+    assert_eq!(client.send("").replies(), ":1 ");
+    client
+}
+
+#[test]
+fn the_undeclared_keys_of_a_late_script_are_tracked_from_its_entry_on() {
+    let mut client = after_late_script();
+    assert_eq!(client.apply_change(4).replies(), "");
+
+    // This entry reads what the script would.
+    let mut cluster = Cluster::new();
+    let request = cluster.request(Operation::Redis(command("GET k")));
+    cluster.cache.collect_changes(Index(5), &request);
+    cluster.apply(request);
+    let notice = Notice::Changed(cluster.cache.take_changes().expect("it has run"));
+    client.connections.invalidate_for(&notice, Index(5));
+
+    assert_eq!(client.apply_change(6).replies(), INVALIDATION);
+}
+
+#[test]
+fn a_late_script_whose_entry_shows_no_keys_invalidates_everything() {
+    let mut client = after_late_script();
+    for (applied, message) in [(4, ""), (5, ">2 $10 invalidate _ "), (6, "")] {
+        client.connections.shared.applied = Index(applied);
+        client.connections.give_up_late_reads();
+        assert_eq!(client.send("").replies(), message);
+    }
 }
 
 #[test]

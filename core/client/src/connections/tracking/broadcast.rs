@@ -23,8 +23,10 @@ impl Prefixes {
         self.0.len()
     }
 
-    pub fn clients(&self) -> BTreeSet<ConnectionId> {
-        self.0.values().flatten().copied().collect()
+    /// Returns the clients of the prefixes that `is_selected` accepts.
+    pub fn clients(&self, is_selected: impl Fn(&[u8]) -> bool) -> BTreeSet<ConnectionId> {
+        let selected = self.0.iter().filter(|(prefix, _)| is_selected(prefix));
+        selected.flat_map(|(_, clients)| clients).copied().collect()
     }
 
     pub fn add(&mut self, prefix: Bytes, id: ConnectionId) {
@@ -67,6 +69,10 @@ impl<'a> Batch<'a> {
         for prefix in prefixes.of(key) {
             self.0.entry(prefix.clone()).or_default().push((key, own));
         }
+    }
+
+    pub fn remove_prefixes(&mut self, is_removed: impl Fn(&[u8]) -> bool) {
+        self.0.retain(|prefix, _| !is_removed(prefix));
     }
 }
 

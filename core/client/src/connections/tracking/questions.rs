@@ -2,8 +2,8 @@
 //!
 //! What commands in the log have read and changed is known only once this server has applied their
 //! entry. If the leader's answer comes first, it is *held* until then. If the entry takes an
-//! election timeout, or never shows its keys, the declared keys stand in for the real ones. So
-//! they do for a read-only script that another server runs.
+//! election timeout, or never shows its keys, the declared keys stand in for the real ones, and
+//! `unknown_reads.rs` takes care of the others.
 
 use super::messages::Invalidation;
 use super::readers::Readers;
@@ -16,8 +16,8 @@ use crate::connections::host::{ConnectionHost, ConnectionId};
 use crate::connections::pending_command::{PendingCommand, commands_in};
 use crate::connections::{Connections, Shared, Waiter};
 use bytes::Bytes;
-use flotilla_cache::{Answer, ChangedKeys, RedisCommand, ScriptReads};
-use flotilla_redis::{Blocking, Run, find, keys_of};
+use flotilla_cache::{Answer, ChangedKeys, Config, RedisCommand, ScriptReads};
+use flotilla_redis::{Blocking, Run, find, is_eval};
 use flotilla_replica::ClientId;
 use flotilla_types::{Duration, Index, Instant};
 use std::collections::BTreeMap;
@@ -73,7 +73,7 @@ impl Held {
 pub(super) struct Question {
     /// Whether it awaits its answers. A blocking command does not count.
     pub is_open: bool,
-    is_in_log: bool,
+    pub is_in_log: bool,
     /// What its commands may do, in order, each with the command's number.
     declared: Vec<(u64, Declared)>,
     /// What it has really read, if this server has run its scripts outside the log. That replaces
@@ -87,28 +87,53 @@ pub(super) struct Question {
     attempt_position: usize,
 }
 
+impl Question {
+    /// Returns the numbers of the tracked commands whose keys this server does not know, if their
+    /// answers are from the entry `index`.
+    pub fn unknown_reads(&self, index: Index) -> Vec<u64> {
+        let accesses = match &self.observed {
+            _ if self.is_followed => return Vec::new(),
+            Some((seen, observed)) if *seen == index => observed,
+            _ => &self.declared,
+        };
+        let unknown = (accesses.iter()).filter(|(_, access)| matches!(access, Declared::ReadAny));
+        unknown.map(|(number, _)| *number).collect()
+    }
+}
+
 #[derive(Clone, Debug)]
 pub(super) enum Declared {
     Read(Bytes),
+    /// A read of keys that are not listed.
+    ReadAny,
     Write(Bytes),
     /// FLUSHDB, FLUSHALL or SWAPDB.
     WriteAll,
-    /// A script, which may also use keys that it does not declare.
+    /// A script, which may also write keys that it does not declare.
     Script,
 }
 
 /// Lists what a command may do. A script may write its keys after it has read them.
-pub(super) fn declared_by(command: &RedisCommand) -> Vec<Declared> {
+fn declared_by(command: &RedisCommand, limits: &Config) -> Vec<Declared> {
     let Ok(row) = find(&command.words) else {
         return Vec::new();
     };
     let reads = || row.keys(&command.words).cloned().map(Declared::Read);
     let writes = || row.keys(&command.words).cloned().map(Declared::Write);
+    let exceeds_limits = row.keys(&command.words).len() as u64 > limits.batch_operations
+        || command.size() as u64 > limits.batch_bytes;
     match row.run {
         _ if matches!(row.name, "flushall" | "flushdb" | "swapdb") => vec![Declared::WriteAll],
+        // The cluster will refuse it, unless `limits` are outdated. Registering its keys would only
+        // take time, and displace those of other clients.
+        Run::Read(_) if exceeds_limits => vec![Declared::ReadAny],
         Run::Read(_) => reads().collect(),
         Run::Write(_) => writes().collect(),
-        Run::Script(_) => reads().chain(writes()).chain([Declared::Script]).collect(),
+        Run::Script(_) => {
+            let undeclared = is_eval(row).then_some(Declared::ReadAny);
+            let all = reads().chain(undeclared).chain(writes());
+            all.chain([Declared::Script]).collect()
+        }
         _ => Vec::new(),
     }
 }
@@ -121,20 +146,26 @@ impl Tracker {
 
     /// Handles a command that may block. A later invalidation can't wait for its reply, which may
     /// never come. So the reply is followed by one for the keys that it reads, and is not cached.
-    pub fn on_block(&mut self, number: u64, command: &RedisCommand, blocking: &Blocking) {
+    pub fn on_block(
+        &mut self,
+        number: u64,
+        command: &RedisCommand,
+        blocking: &Blocking,
+        limits: &Config,
+    ) {
         self.question = Question {
             is_in_log: true,
             pop: (blocking.pops && blocking.group.is_none()).then_some(number),
             ..Question::default()
         };
-        for declared in declared_by(command) {
+        for declared in declared_by(command, limits) {
             match declared {
                 Declared::Read(key)
                     if self.tracks_next_read() || self.prefix_of(&key).is_some() =>
                 {
                     self.queue.push(number, Invalidation::of(&[&key]));
                 }
-                Declared::Read(_) => {}
+                Declared::Read(_) | Declared::ReadAny => {}
                 write => self.question.declared.push((number, write)),
             }
         }
@@ -144,7 +175,7 @@ impl Tracker {
     fn needs_entry(&self) -> bool {
         let needs_it = |(_, declared): &(u64, Declared)| match declared {
             Declared::Write(key) => self.tracks(key),
-            Declared::Read(_) | Declared::WriteAll | Declared::Script => true,
+            Declared::Read(_) | Declared::ReadAny | Declared::WriteAll | Declared::Script => true,
         };
         self.question.is_in_log && self.question.declared.iter().any(needs_it)
     }
@@ -173,7 +204,7 @@ impl Tracker {
                     self.invalidate_after(number, &key, readers);
                 }
                 Declared::WriteAll if is_ahead => self.invalidate_all_after(number, readers),
-                Declared::Write(_) | Declared::WriteAll | Declared::Script => {}
+                Declared::ReadAny | Declared::Write(_) | Declared::WriteAll | Declared::Script => {}
             }
         }
         self.end_reads(readers);
@@ -216,9 +247,10 @@ impl<H: ConnectionHost> Connection<H> {
 
         for command in self.pending.iter().take(self.in_flight) {
             tracker.last_asked = command.number;
-            for declared in commands_in(command.operations()).flat_map(declared_by) {
+            let parts = commands_in(command.operations());
+            for declared in parts.flat_map(|part| declared_by(part, &shared.limits.config)) {
                 match &declared {
-                    Declared::Read(_) if !command.is_tracked => continue,
+                    Declared::Read(_) | Declared::ReadAny if !command.is_tracked => continue,
                     Declared::Read(key) if !is_in_log => {
                         tracker.begin_read(key, &mut shared.tracking.readers);
                     }
@@ -263,6 +295,7 @@ impl<H: ConnectionHost> Connection<H> {
     }
 
     fn finish_question(&mut self, arrived: Arrived, shared: &mut Shared) {
+        self.track_unknown_reads(&arrived, shared);
         let Arrived { answers, index, .. } = arrived;
         // A command that has failed leaves nothing to cache. If it is applied later, its changes
         // are invalidated like any others.
@@ -322,7 +355,10 @@ impl<H: ConnectionHost> Connections<H> {
     /// Tracks the keys that read-only scripts have read, instead of their declared ones.
     pub(super) fn follow_scripts(&mut self, reads: &ScriptReads) {
         let Shared {
-            calls, tracking, ..
+            calls,
+            tracking,
+            limits,
+            ..
         } = &mut self.shared;
         for (positions, waiter) in calls.readers_of(ClientId(reads.client), reads.request) {
             if let Waiter::Connection(id) = waiter
@@ -338,10 +374,15 @@ impl<H: ConnectionHost> Connections<H> {
 
                 let mut observed = Vec::new();
                 for (position, (pending, command)) in tracked {
-                    let keys = reads.keys.get(&position).cloned();
-                    for key in keys.unwrap_or_else(|| keys_of(command).cloned().collect()) {
-                        tracker.begin_read(&key, &mut tracking.readers);
-                        observed.push((pending.number, Declared::Read(key)));
+                    let accesses = match reads.keys.get(&position) {
+                        Some(keys) => keys.iter().cloned().map(Declared::Read).collect(),
+                        None => declared_by(command, &limits.config),
+                    };
+                    for access in accesses {
+                        if let Declared::Read(key) = &access {
+                            tracker.begin_read(key, &mut tracking.readers);
+                        }
+                        observed.push((pending.number, access));
                     }
                 }
                 tracker.question.observed = Some((reads.index, observed));

@@ -1,8 +1,10 @@
 //! One connection's tracking: its options, and the keys that its client may have cached.
 
+use super::EVERY_ENTRY;
 use super::messages::{Invalidation, Queue};
 use super::questions::{Own, Question};
 use super::readers::{Key, Readers};
+use super::unknown_reads::LateRead;
 use crate::connections::host::ConnectionId;
 use bytes::Bytes;
 use flotilla_types::Index;
@@ -27,6 +29,8 @@ pub(in crate::connections) struct Tracker {
     cached: BTreeMap<Key, Cached>,
     /// The keys of the reads in flight, each with the latest entry that has changed it meanwhile.
     reading: BTreeMap<Key, Index>,
+    /// The replies that the client may have cached, and whose keys are not known yet.
+    pub(super) late_reads: Vec<LateRead>,
     /// The number of the latest command that has asked the cluster, and does not block.
     pub(super) last_asked: u64,
     /// The number of the latest command that has added to `cached`.
@@ -68,6 +72,7 @@ impl Tracker {
             has_exception: false,
             cached: BTreeMap::new(),
             reading: BTreeMap::new(),
+            late_reads: Vec::new(),
             last_asked: 0,
             last_cached: 0,
             question: Question::default(),
@@ -103,9 +108,11 @@ impl Tracker {
         candidates.find(|prefix| key.starts_with(prefix))
     }
 
-    /// Tells whether a change of this key concerns the client.
+    /// Tells whether a change of this key may concern the client.
     pub(super) fn tracks(&self, key: &[u8]) -> bool {
-        self.cached.contains_key(key) || self.prefix_of(key).is_some()
+        self.cached.contains_key(key)
+            || self.prefix_of(key).is_some()
+            || !self.late_reads.is_empty()
     }
 
     /// Returns the number of a command, if it is one of this connection.
@@ -191,6 +198,7 @@ impl Tracker {
         for (key, cached) in self.take_all(entry, readers) {
             self.queue.push(cached.number, Invalidation::of(&[&key]));
         }
+        self.give_up_late_reads(EVERY_ENTRY);
 
         // A server that is cut off gives its outstanding replies only after a timeout. So one
         // message precedes them, and another one follows them.
@@ -207,6 +215,7 @@ impl Tracker {
         for key in self.take_all(Index::ZERO, readers).keys() {
             self.queue.push(number, Invalidation::of(&[key]));
         }
+        self.give_up_late_reads(EVERY_ENTRY);
         if self.mode == Mode::Broadcast {
             self.queue.push(number, Invalidation::All);
         }
