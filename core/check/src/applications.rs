@@ -114,10 +114,10 @@ impl Applications {
     }
 
     /// Notes the servers' clocks and timeouts, on which the times of replies depend, and their
-    /// flushes.
+    /// flushes and snapshots.
     pub(super) fn observe_servers(&mut self, world: &World, step: &Step) {
         self.longest_timeout = self.longest_timeout.max(world.longest_election_timeout());
-        self.local_caches.observe_servers(step);
+        self.local_caches.observe_servers(world, step);
 
         for server in world.nodes().iter().map(Node::id) {
             if timers_wrong_until(world, step, server, MAX_DRIFT_PPM).is_none() {

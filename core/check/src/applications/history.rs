@@ -93,6 +93,8 @@ pub(super) struct Op {
     /// For each command, how many calls it makes if it is a script.
     commands: Vec<Option<usize>>,
     pub is_transaction: bool,
+    /// Whether it has a script that declares no key.
+    pub has_undeclared_keys: bool,
     /// Whether a read in this operation may see an old state.
     pub may_be_stale: bool,
     /// For a transaction, the ids of the WATCH commands before it.
@@ -360,7 +362,7 @@ fn calls(words: Vec<String>) -> (Vec<Call>, Option<usize>) {
         reply: Reply::Nil,
     };
     let script = match &words[..] {
-        [name, source, ..] if name == "EVAL" => source.strip_prefix("calls:"),
+        [name, source, ..] if name == "EVAL" || name == "EVAL_RO" => source.strip_prefix("calls:"),
         _ => None,
     };
 
@@ -496,6 +498,10 @@ impl Connection {
         };
         *self.pending.back_mut()? = Some(id);
 
+        // A script that may write goes through the log, and so does a transaction.
+        let may_skip_log = !is_transaction && commands[0][0] != "EVAL";
+        let declares_none = |words: &Vec<String>| words[0].starts_with("EVAL") && words.len() == 3;
+        let has_undeclared_keys = commands.iter().any(declares_none);
         let (calls, commands): (Vec<_>, Vec<_>) = commands.into_iter().map(calls).unzip();
         let calls = calls.concat();
         // Random commands have keys of all names, so their keys select no topic.
@@ -511,8 +517,7 @@ impl Connection {
             connection: self.id,
             topic,
             database: self.database.clone(),
-            // `[None]` is a single command that is not a script.
-            may_be_stale: self.has_stale_reads && !is_transaction && commands == [None],
+            may_be_stale: self.has_stale_reads && may_skip_log,
             watches: if is_transaction {
                 std::mem::take(&mut self.watches)
             } else {
@@ -521,6 +526,7 @@ impl Connection {
             calls,
             commands,
             is_transaction,
+            has_undeclared_keys,
             sent: now,
             ended: None,
             outcome: Outcome::Open,

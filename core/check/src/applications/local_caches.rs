@@ -3,26 +3,35 @@
 //! the invalidation is due. So a quiet cluster leaves no stale value in any cache. After the
 //! connection's own write, it is due before the next reply.
 //!
-//! Some client libraries ignore an invalidation without keys. So that counts only for BCAST, and
-//! in a run that has flushed a database.
+//! Some client libraries ignore an invalidation without keys. So that counts only where a server
+//! has no key to name: for BCAST, for a value that was read before a flush, and for one that a
+//! script has read without declaring its key.
+//!
+//! A client may not notice that it has lost its tracking. So only a snapshot may close a connection
+//! with BCAST, because no entry changes too many of the keys `tracked:…`.
 
 use super::CheckResult;
 use super::history::{Call, History, HistoryEvent, Op, Reply, Topic};
 use flotilla_cache::{Command, Operation};
+use flotilla_raft::Event as RaftEvent;
 use flotilla_replica::{ClientId, Event};
-use flotilla_sim::{SimEvent, SimEventKind, Step};
+use flotilla_sim::{ClosedBy, Place, SimEventKind, Step, World};
 use flotilla_types::Instant;
 use std::collections::BTreeMap;
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct LocalCaches {
     by_connection: BTreeMap<usize, LocalCache>,
-    has_flushed: bool,
 }
 
 /// The cache of one connection.
-#[derive(Clone, Debug, Default)]
+#[derive(Clone, Debug)]
 struct LocalCache {
+    client: ClientId,
+    /// When its server has last applied a flush.
+    flushed_at: Option<Instant>,
+    /// Whether its server has installed a snapshot since tracking began.
+    has_skipped_entries: bool,
     /// Whether the client has asked for NOLOOP. It then drops the keys that it writes by itself.
     no_loop: bool,
     is_broadcast: bool,
@@ -53,14 +62,43 @@ fn flushes(operation: &Operation) -> bool {
     }
 }
 
-impl LocalCaches {
-    /// Notes whether a server has applied a flush in this step.
-    pub(super) fn observe_servers(&mut self, step: &Step) {
-        let is_flush = |event: &SimEvent| {
-            matches!(&event.kind, SimEventKind::Replica(Event::Applied { command: Command::Apply(apply), .. })
-                if flushes(&apply.operation))
+impl LocalCache {
+    /// Drops the values that an invalidation concerns.
+    fn invalidate(&mut self, history: &History, keys: &[String]) {
+        let has_no_name = |read: &Op| {
+            self.is_broadcast || read.has_undeclared_keys || Some(read.sent.time) <= self.flushed_at
         };
-        self.has_flushed |= !self.by_connection.is_empty() && step.events.iter().any(is_flush);
+        self.values.retain(|key, cached| match keys {
+            [] => !has_no_name(&history[cached.read]),
+            named => !named.contains(key),
+        });
+        self.written.retain(|key, _| self.values.contains_key(key));
+    }
+}
+
+impl LocalCaches {
+    /// Notes the flushes and snapshots that the connections' servers have applied in this step.
+    pub(super) fn observe_servers(&mut self, world: &World, step: &Step) {
+        for event in &step.events {
+            let (Place::Node(server), SimEventKind::Replica(kind)) = (event.place, &event.kind)
+            else {
+                continue;
+            };
+            let caches = self.by_connection.values_mut();
+            let caches = caches.filter(|cache| world.server_of(cache.client) == Some(server));
+            match kind {
+                Event::Applied {
+                    command: Command::Apply(apply),
+                    ..
+                } if flushes(&apply.operation) => {
+                    caches.for_each(|cache| cache.flushed_at = Some(step.time));
+                }
+                Event::Raft(RaftEvent::SnapshotInstalled { .. }) => {
+                    caches.for_each(|cache| cache.has_skipped_entries = true);
+                }
+                _ => {}
+            }
+        }
     }
 
     pub(super) fn judge(&mut self, history: &History, event: &HistoryEvent) -> CheckResult {
@@ -71,13 +109,18 @@ impl LocalCaches {
             }
             HistoryEvent::Invalidated { connection, keys } => {
                 if let Some(cache) = self.by_connection.get_mut(connection) {
-                    let clears = keys.is_empty() && (cache.is_broadcast || self.has_flushed);
-                    let is_kept = |key: &String| !clears && !keys.contains(key);
-                    cache.values.retain(|key, _| is_kept(key));
-                    cache.written.retain(|key, _| is_kept(key));
+                    cache.invalidate(history, keys);
                 }
             }
-            HistoryEvent::Closed { connection, .. } => drop(self.by_connection.remove(connection)),
+            HistoryEvent::Closed { connection, by, .. } => {
+                if let Some(cache) = self.by_connection.remove(connection)
+                    && !cache.has_skipped_entries
+                    && let ClosedBy::CutOff(why) = by
+                    && why.contains("BCAST")
+                {
+                    return Err(format!("{} is closed needlessly: {why}", cache.client));
+                }
+            }
             _ => {}
         }
         Ok(())
@@ -103,9 +146,16 @@ impl LocalCaches {
             && (call.name(), call.word(1), call.word(2)) == ("CLIENT", "TRACKING", "ON")
             && op.is_done()
         {
-            let cache = self.by_connection.entry(op.connection).or_default();
-            cache.no_loop = call.last_word() == "NOLOOP";
-            cache.is_broadcast = call.word(3) == "BCAST";
+            let cache = LocalCache {
+                client: op.client,
+                flushed_at: None,
+                has_skipped_entries: false,
+                no_loop: call.last_word() == "NOLOOP",
+                is_broadcast: call.word(3) == "BCAST",
+                written: BTreeMap::new(),
+                values: BTreeMap::new(),
+            };
+            self.by_connection.insert(op.connection, cache);
         }
         if op.topic != Topic::Tracked {
             return;

@@ -1,5 +1,8 @@
 //! Checks Pub/Sub: as long as its connection is open, a subscriber gets each message once, in order
 //! and without a gap. For the same time, the reply to PUBLISH counts that subscriber.
+//!
+//! A subscription holds from its reply, or from an earlier reply to a command that its client has
+//! sent after it on another connection.
 
 use super::history::{Call, History, HistoryEvent, Op, Outcome, Reply};
 use super::{CALM_DEADLINE, CheckResult};
@@ -13,10 +16,11 @@ pub(super) struct PubSub {
     published: BTreeMap<String, Publication>,
     /// The operations whose messages a subscriber has got.
     delivered: BTreeSet<usize>,
-    /// The subscribers by connection, from the reply to SUBSCRIBE until that to RESET.
+    /// The subscribers by connection, from when SUBSCRIBE holds until the reply to RESET.
     subscribers: BTreeMap<usize, Subscriber>,
-    /// The connections that have sent SUBSCRIBE, and when earlier subscriptions ended.
-    subscribing: BTreeSet<usize>,
+    /// The connections that have sent SUBSCRIBE, each with that operation.
+    subscribing: BTreeMap<usize, usize>,
+    /// When earlier subscriptions ended.
     ended: Vec<Instant>,
     /// By text, how many subscribers have got it.
     receivers: BTreeMap<String, i64>,
@@ -89,7 +93,7 @@ impl PubSub {
                     .iter()
                     .any(|call| self.feed.is_subscribed_by(call))
                 {
-                    self.subscribing.insert(history[*op].connection);
+                    self.subscribing.insert(history[*op].connection, *op);
                 }
                 for (call_index, call) in history[*op].calls.iter().enumerate() {
                     let Some(text) = self.feed.message_of(call) else {
@@ -107,7 +111,10 @@ impl PubSub {
                     }
                 }
             }
-            HistoryEvent::Ended(op) => return self.on_ended(&history[*op], is_calm),
+            HistoryEvent::Ended(op) => {
+                self.follow_earlier_subscriptions(history, &history[*op]);
+                return self.on_ended(&history[*op], is_calm);
+            }
             HistoryEvent::Message { connection, text } => {
                 return self.on_message(history, *connection, text);
             }
@@ -119,9 +126,31 @@ impl PubSub {
         Ok(())
     }
 
+    /// Counts the subscriptions that the client has sent before `op`, if that is a read or has
+    /// published something. They must also get the messages of `op` itself.
+    fn follow_earlier_subscriptions(&mut self, history: &History, op: &Op) {
+        let texts = || {
+            op.calls
+                .iter()
+                .filter_map(|call| self.feed.message_of(call))
+        };
+        let is_current_read = !op.may_be_stale && op.calls_of("GET").next().is_some();
+        if !op.is_done() || !(is_current_read || texts().next().is_some()) {
+            return;
+        }
+
+        let subscriptions = self.subscribing.values().map(|id| &history[*id]);
+        for earlier in subscriptions.filter(|other| other.client == op.client && other.id < op.id) {
+            let subscriber = self.subscribers.entry(earlier.connection).or_default();
+            for text in texts().filter(|text| !subscriber.received.contains(*text)) {
+                subscriber.awaited.entry(text.into()).or_default();
+            }
+        }
+    }
+
     fn end(&mut self, connection: usize, now: Instant) {
         self.subscribers.remove(&connection);
-        let was_subscribing = self.subscribing.remove(&connection);
+        let was_subscribing = self.subscribing.remove(&connection).is_some();
         if was_subscribing {
             self.ended.push(now);
         }
@@ -159,6 +188,7 @@ impl PubSub {
                 _ if self.feed.is_subscribed_by(call) && op.is_done() => {
                     self.subscribers.entry(op.connection).or_default();
                 }
+                _ if self.feed.is_subscribed_by(call) => self.end(op.connection, op.sent.time),
                 ("RESET", _) => self.end(op.connection, op.sent.time),
                 (_, Some(text)) => {
                     self.judge_count(op, call, is_calm)?;

@@ -10,7 +10,7 @@ use flotilla_types::{Duration, HEADER, Instant, Mutants, NodeId};
 use std::collections::BTreeSet;
 
 /// Each part is `wait`, or a client with a command (`1 GET k`), its reply (`> :1`) or both, or with
-/// a message (`1 ! +m`). Returns the check that fails.
+/// a message (`1 ! +m`). `1/2` is the second connection of client 1. Returns the check that fails.
 fn failure(history: &str) -> Option<&'static str> {
     let mut checks = Applications::of(Some(RunMode::ShippedCalm))?;
     let mut now = Instant::ZERO;
@@ -39,11 +39,12 @@ fn failure(history: &str) -> Option<&'static str> {
             (!reply.is_empty()).then(|| kind(encoded(reply))),
         ];
 
-        let client = ClientId(client.parse().expect("a number"));
+        let (client, connection) = client.split_once('/').unwrap_or((client, "1"));
+        let [client, connection] = [client, connection].map(|text| text.parse().expect("a number"));
         let events = traffic
             .into_iter()
             .flatten()
-            .map(|traffic| ConnectionEvent::new(client, 1, traffic));
+            .map(|traffic| ConnectionEvent::new(ClientId(client), connection, traffic));
         checks
             .observe(now, &Vec::from_iter(events), |_| true)
             .err()
@@ -102,6 +103,8 @@ fn each_check_tells_a_wrong_history_from_a_right_one() {
         ("Numbered messages", published, "1 ! +a, 1 ! +b", "1 ! +b"),
         ("Numbered messages", published, "1 ! +a", "1 ! +a, 1 ! +a"),
         ("Numbered messages", "1 SUBSCRIBE news > +OK, 2 PUBLISH news a > {}, 1 ! +a", ":1", ":0"),
+        ("Numbered messages", "1 SUBSCRIBE news, {} GET news > $-1, 3 PUBLISH news a > :0, 1 > +OK, wait", "2", "1/2"),
+        ("Numbered messages", "1 SUBSCRIBE news, {} PUBLISH news a > :0, 1 > +OK, wait", "2", "1/2"),
         ("Notifications", noted, &set_a, &set_b),
         ("Notifications", &format!("1 PSUBSCRIBE __key* > +OK, 2 SET noted:a x > {{}}, {set_a}"), "+OK", "-OOM"),
         ("Notifications", &both_set, &expired_a, &expired_b),
@@ -112,6 +115,7 @@ fn each_check_tells_a_wrong_history_from_a_right_one() {
         ("Local caches", &format!("{tracks}, 1 GET tracked:a, {{}}, 2 GET tracked:a > +y, wait"), &format!("1 > +x, {named}"), &format!("{named}, 1 > +x")),
         ("Local caches", "1 CLIENT TRACKING ON {} > +OK, 1 GET tracked:a > +x, 2 DEL tracked:a > :1, 1 ! *2 +invalidate $-1, wait", "BCAST", "NOLOOP"),
         ("Local caches", &format!("{cached}, 1 SET tracked:a y > +OK, {{}}"), &format!("{named}, 1 PING > +PONG"), &format!("1 PING > +PONG, {named}")),
+        ("Local caches", &format!("{tracks}, 1 EVAL_RO 'calls: GET tracked:a' {{}} > *1 +x, 2 DEL tracked:a > :1, 1 ! *2 +invalidate $-1, wait"), "0", "1 tracked:a"),
         ("Locks", "1 SET lock:200 a NX > +OK, 2 SET lock:200 b NX > {}", "$-1", "+OK"),
         ("Locks", "1 SET lock:200 a NX > +OK, wait, 2 GET lock:200 > {}", "$-1", "+a"),
         ("Locks", "1 SET lock:200 a NX > +OK, 2 GET lock:200 > {}", "+a", "$-1"),

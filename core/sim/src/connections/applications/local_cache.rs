@@ -1,9 +1,9 @@
 //! The application `local_cache`, which uses client-side caching for the keys `tracked:…`. All its
 //! connections write. The first one also reads without a cache, and so shows the true values. Each
 //! other one tracks keys in some mode, and reads those that its cache lacks or that it has just
-//! written, in pipelines, transactions and scripts.
+//! written, in pipelines, transactions and scripts. Some scripts don't declare the key.
 
-use super::{Draw, Turn, is_error, transaction};
+use super::{Draw, Turn, is_error, script, transaction};
 use flotilla_redis::Value;
 use flotilla_types::Duration;
 use std::collections::{BTreeSet, VecDeque};
@@ -50,10 +50,25 @@ fn write(draw: &mut Draw, key: &str) -> Vec<String> {
     }
 }
 
+/// Builds a script that changes more keys than a server lists for one entry, but no tracked one. It
+/// moves a long key back and forth between two databases of its own. A second key moves along,
+/// because consecutive changes of one key are listed once.
+fn change_many_other_keys() -> String {
+    let long = "x".repeat(16_000);
+    let mut calls = vec!["SELECT 14".into(), format!("MSET {long} x short x")];
+    calls.extend(vec!["SWAPDB 14 15".into(); 530]);
+    calls.push(format!("DEL {long} short"));
+    script(&calls)
+}
+
 impl LocalCache {
     pub(super) fn turn(&mut self, draw: &mut Draw) -> Turn {
         let key = key(draw.rng.below(KEYS));
         if draw.index == 0 {
+            // That invalidates all tracked keys, which would hide other faults if all runs did it.
+            if draw.seed.is_multiple_of(3) && draw.percent(3) {
+                return Turn::of([change_many_other_keys()]);
+            }
             let writes = draw.percent(50);
             return Turn::of(if writes { write(draw, &key) } else { audit() });
         }
@@ -90,6 +105,10 @@ impl LocalCache {
         let mut read = match options {
             // This is what valkey-go and rueidis send.
             "OPTIN" => transaction([format!("PTTL {key}"), get.clone()]),
+            _ if draw.percent(30) => {
+                let name = draw.one_of(["EVAL", "EVAL_RO"]);
+                vec![format!("{name} 'calls: {get}' 0")]
+            }
             _ => vec![get.clone()],
         };
 

@@ -1,5 +1,6 @@
 //! A simulated application that publishes and subscribes. Every other connection subscribes to the
-//! channel `news`, by its name or by a pattern.
+//! channel `news`, by its name or by a pattern. The others publish and read meanwhile, without
+//! waiting for the replies to those subscriptions.
 
 use super::{Draw, Memory, Turn, script, transaction};
 
@@ -12,14 +13,16 @@ pub(super) fn turn(draw: &mut Draw, memory: &Memory) -> Turn {
             1 => vec![script(&[one]), other],
             // The transaction is rolled back, so no subscriber may get its message.
             2 => [transaction([one, "LSET absent 0 x".into()]), vec![other]].concat(),
+            3 => vec!["GET news".into()],
             _ => vec![one, other],
         });
     }
 
     let (lines, memory) = match (memory, draw.rng.below(6)) {
         (Memory::Nothing, 0..2) => (vec!["PSUBSCRIBE n*s"], Memory::Subscribed),
+        // As with Celery, the subscription that matters is queued behind another change.
         (Memory::Nothing, _) => (
-            vec!["SUBSCRIBE news", "SUBSCRIBE other"],
+            vec!["SUBSCRIBE other", "SUBSCRIBE news"],
             Memory::Subscribed,
         ),
         // An empty pipeline makes the program reconnect.
