@@ -61,6 +61,11 @@ export class ShownRun {
   openedSettings: readonly SettingsTable[] | undefined = $state.raw();
   hasStory = $state(false);
   scenario: ScenarioView | undefined = $state.raw();
+  /** The ids of the visitor's actions on this branch, in the order in which they were done. */
+  readonly idsByHand: readonly number[] = $derived.by(() => {
+    const actions = this.scenario?.actions ?? [];
+    return actions.flatMap(({ id, byHand }) => (byHand ? id : [])).sort((a, b) => a - b);
+  });
   /** Facts about each of the scenario's actions, by its id. */
   actionFacts: ReadonlyMap<number, ActionFacts> = $state.raw(new Map());
   settings: readonly SettingsTable[] = $state.raw([]);
@@ -151,6 +156,11 @@ export class ShownRun {
     return ids.flatMap((id) => numbers.get(id) ?? []);
   }
 
+  /** Returns the ids of the actions with these numbers. It is the inverse of `actionNumbers`. */
+  actionIds(numbers: readonly number[]): number[] {
+    return numbers.flatMap((number) => this.scenario?.actions[number - 1]?.id ?? []);
+  }
+
   /** Returns what the faults need to know of a server. */
   placeOf(node: NodeView): FaultContext {
     const detail = this.details.find((candidate) => candidate.id === node.id);
@@ -236,7 +246,7 @@ export class ShownRun {
 }
 
 /** Replaces the changed items, and drops those above `lastId`. The others stay the same objects. */
-function mergeById<T extends { id: number }>(
+export function mergeById<T extends { id: number }>(
   previous: readonly T[],
   changed: readonly T[],
   lastId = Number.POSITIVE_INFINITY,
