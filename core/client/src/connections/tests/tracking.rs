@@ -11,9 +11,17 @@ use flotilla_cache::{
 use flotilla_redis::Version;
 use flotilla_types::{Index, LogTime, NodeId};
 
+/// The limit on the keys of one command.
+const MAX_KEYS: u64 = 200;
+
 /// Returns a client that speaks RESP3, and has turned on tracking with these options.
 fn tracking_client(options: &str) -> Client {
-    let mut config = ConnectionsConfig::new(NodeId(1), 1, Config::default());
+    let limits = Config {
+        batch_operations: MAX_KEYS,
+        batch_bytes: 8 << 20,
+        ..Config::default()
+    };
+    let mut config = ConnectionsConfig::new(NodeId(1), 1, limits);
     config.has_tracking = true;
     let mut client = Client::with(&config);
     client.track(ID, options);
@@ -184,7 +192,7 @@ fn an_entry_with_too_many_keys_spares_a_prefix_whose_keys_are_all_listed() {
 
 #[test]
 fn a_read_above_the_limit_on_keys_registers_none_of_them() {
-    let keys = " k".repeat(1 + Config::default().batch_operations as usize);
+    let keys = " k".repeat(1 + MAX_KEYS as usize);
     let line = format!("MGET{keys}\n");
     let mut client = tracking_client("");
     assert_eq!(client.send(&line).connections.tracking_stats().items, 0);

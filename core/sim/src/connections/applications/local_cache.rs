@@ -50,15 +50,16 @@ fn write(draw: &mut Draw, key: &str) -> Vec<String> {
     }
 }
 
-/// Builds a script that changes more keys than a server lists for one entry, but no tracked one. It
+/// Runs a script that changes more keys than a server lists for one entry, but no tracked one. It
 /// moves a long key back and forth between two databases of its own. A second key moves along,
 /// because consecutive changes of one key are listed once.
-fn change_many_other_keys() -> String {
+fn change_many_other_keys() -> Turn {
     let long = "x".repeat(16_000);
-    let mut calls = vec!["SELECT 14".into(), format!("MSET {long} x short x")];
+    let mut calls = vec![format!("MSET {long} x short x")];
     calls.extend(vec!["SWAPDB 14 15".into(); 530]);
     calls.push(format!("DEL {long} short"));
-    script(&calls)
+    // After a SELECT inside a script, the check of linearizability would give up on all keys.
+    Turn::of(["SELECT 14".into(), script(&calls), "SELECT 0".into()])
 }
 
 impl LocalCache {
@@ -67,7 +68,7 @@ impl LocalCache {
         if draw.index == 0 {
             // That invalidates all tracked keys, which would hide other faults if all runs did it.
             if draw.seed.is_multiple_of(3) && draw.percent(3) {
-                return Turn::of([change_many_other_keys()]);
+                return change_many_other_keys();
             }
             let writes = draw.percent(50);
             return Turn::of(if writes { write(draw, &key) } else { audit() });
