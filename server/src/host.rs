@@ -19,7 +19,7 @@ use crate::clients::registry::Registry;
 use crate::clients::session::Session;
 use crate::cluster::announce::SentinelReport;
 use crate::cluster::heartbeat_relay::HeartbeatRelay;
-use crate::cluster::peer::{Connection, Frame, Link, MAX_FRAME, Traffic};
+use crate::cluster::peer::{ConnectionSerial, Frame, Link, MAX_FRAME, Traffic};
 use crate::disk::DiskThreads;
 use crate::inbox::{Event, Events};
 use crate::observability::http::Probes;
@@ -103,7 +103,7 @@ pub struct Host {
     peers: BTreeMap<(NodeId, Traffic), Link>,
     /// The newest connection over which another server forwards requests. Their answers go back
     /// there. A server that restarts numbers its requests anew, and ignores answers to others.
-    forwarders: BTreeMap<NodeId, (Connection, Link)>,
+    forwarders: BTreeMap<NodeId, (ConnectionSerial, Link)>,
     /// When the loop last checked whether the process had stood still.
     ran_at: Instant,
     /// Once the replica has shut down: when this server ends at the latest.

@@ -2,7 +2,7 @@
 
 use crate::clients::session::Session;
 use crate::cluster::control_message::{AdminCommand, ControlMessage};
-use crate::cluster::peer::{Connection, Link, Traffic};
+use crate::cluster::peer::{ConnectionSerial, Link, Traffic};
 use bytes::Bytes;
 use flotilla_client::{CommandNumber, ConnectionId, ConnectionOutput};
 use flotilla_redis::{Error, Value};
@@ -135,7 +135,7 @@ pub enum Event {
     /// Another server has connected to this one, to forward requests.
     Accepted {
         from: NodeId,
-        connection: Connection,
+        connection: ConnectionSerial,
         link: Link,
     },
     Message(Envelope),
@@ -148,7 +148,7 @@ pub enum Event {
     /// A request that another server has forwarded.
     Request(Request),
     Closed {
-        connection: Connection,
+        connection: ConnectionSerial,
     },
     /// A connection with another server was closed because its bytes were corrupted.
     ChecksumMismatch,

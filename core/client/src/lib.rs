@@ -1,4 +1,11 @@
-//! The client's half of the protocol: it makes sure that the cluster carries out each request once.
+//! The two sides of a server that face its clients, both without sockets:
+//!
+//! - The *front end* (`front_end.rs`) serves the connections of Redis clients. It is most of this
+//!   crate, and the place to begin if you follow a command from its socket.
+//! - The *client* of the cluster (`client.rs`) makes sure that each request is carried out once.
+//!   The front end sends all commands through one of these.
+//!
+//! # The client
 //!
 //! [`Client`] is a pure state machine, like the replica. Its host passes in the time, calls and
 //! answers, and sends what the client returns. Every client of a Raft cluster must do four things,
@@ -19,28 +26,20 @@
 //!
 //! The client knows nothing of networks, keys or workloads. Start with `call.rs`, then `client.rs`
 //! and `in_flight.rs`.
-//!
-//! [`Connections`] serves Redis clients with one such client. `batcher.rs` ([`Calls`]) combines
-//! their commands into requests, `blocking.rs` (`Waits`) holds those that wait in a blocking
-//! command, and `subscribers.rs` those that wait for messages.
 
-mod batcher;
-mod blocking;
 mod call;
 mod client;
-mod connections;
+mod front_end;
 mod in_flight;
-mod large_answers;
-mod subscribers;
 #[cfg(test)]
 mod testing;
 
-pub use batcher::{Answered, Answers, Asked, Calls, ReadKind, may_answer_locally};
 pub use call::{Call, CallError, CallId, CallResult, Config, Event, Output, Reply, RetryReason};
 pub use client::Client;
-pub use connections::{
+pub use front_end::batcher::{Answered, Answers, Asked, Batcher, ReadKind, may_answer_locally};
+pub use front_end::connections::{
     Announcement, Caller, Closing, CommandNumber, ConnectionHost, ConnectionId, ConnectionOutput,
     ConnectionState, Connections, ConnectionsConfig, Finished, Handled, OVERLOADED, Sent,
     TrackingStats, transaction_undone,
 };
-pub use large_answers::fit_response;
+pub use front_end::large_answers::fit_response;

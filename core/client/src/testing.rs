@@ -1,6 +1,6 @@
 //! A cache that stands for a cluster, and what else the tests of several modules use.
 
-use crate::{Answers, Asked, Calls, Client};
+use crate::{Answers, Asked, Batcher, Client};
 use flotilla_cache::{
     Answer, Applier, Apply, Cache, Command, Config, Founding, Keyspace, Notice, Operation, Query,
     RedisCommand, Sequence, SessionId, StampedCommand,
@@ -22,8 +22,8 @@ pub(crate) fn command(line: &str) -> RedisCommand {
     RedisCommand::new(split_line(line.as_bytes()).expect("its quotes are closed"))
 }
 
-/// Returns a `Calls` with a wide window and high limits.
-pub(crate) fn calls() -> Calls<u32> {
+/// Returns a `Batcher` with a wide window and high limits.
+pub(crate) fn batcher() -> Batcher<u32> {
     let second = Duration::secs(1);
     let config = crate::Config {
         window: 64,
@@ -39,7 +39,7 @@ pub(crate) fn calls() -> Calls<u32> {
         ..Config::default()
     };
     let client = Client::new(ClientId(1), config, 1, Rng::new(1));
-    Calls::new(client, limits, Consistency::Quorum)
+    Batcher::new(client, limits, Consistency::Quorum)
 }
 
 pub(crate) fn text(answer: &Answer) -> String {

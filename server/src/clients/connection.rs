@@ -1,6 +1,6 @@
 //! The task that serves the socket of one Redis client. It parses commands, passes them to the
 //! server's main loop (`host.rs`), writes the replies, and bounds the memory of both. Start reading
-//! at `Connection::exchange`.
+//! at `ClientSocket::exchange`.
 
 mod graceful_close;
 mod output;
@@ -78,7 +78,7 @@ async fn expired(timer: Option<(Instant, Timer)>) -> Option<Timer> {
     Some(timer)
 }
 
-pub struct Connection {
+pub struct ClientSocket {
     registry: Arc<Registry>,
     client: Arc<Client>,
     from_loop: mpsc::UnboundedReceiver<ToSocket>,
@@ -113,26 +113,26 @@ pub struct Connection {
     is_too_large: bool,
 }
 
-impl Drop for Connection {
+impl Drop for ClientSocket {
     fn drop(&mut self) {
         self.registry.remove(&self.client);
         self.tell(FromSocket::Closed);
     }
 }
 
-impl Connection {
+impl ClientSocket {
     pub fn new(
         id: ConnectionId,
         address: SocketAddr,
         port: ClientPort,
         registry: &Arc<Registry>,
-    ) -> Connection {
+    ) -> ClientSocket {
         let (socket, from_loop) = mpsc::unbounded_channel();
         let share = registry.budget.share(id.0, socket.clone());
         let client = registry.add(id, address, port, socket);
         let session = Session::new(Arc::clone(registry), Arc::clone(&client));
 
-        let connection = Connection {
+        let connection = ClientSocket {
             registry: Arc::clone(registry),
             client,
             from_loop,

@@ -1,6 +1,6 @@
 //! Accepts Redis clients, as many as `maxclients` allows at both ports together.
 
-use super::connection::{AUTH_TIMEOUT, Connection, Input, close_with};
+use super::connection::{AUTH_TIMEOUT, ClientSocket, Input, close_with};
 use super::registry::{ClientPort, Registry};
 use super::reserved_connections;
 use crate::inbox::Event;
@@ -66,7 +66,7 @@ pub async fn accept(
         // A socket for both families shows an IPv4 address in the form of IPv6.
         address.set_ip(address.ip().to_canonical());
         opened += 1;
-        let connection = Connection::new(connection_id(server, opened), address, port, &registry);
+        let connection = ClientSocket::new(connection_id(server, opened), address, port, &registry);
         let tls = tls.clone();
         tokio::spawn(async move {
             if let Err(error) = serve(connection, socket, tls.as_deref()).await {
@@ -107,7 +107,7 @@ async fn next(
     }
 }
 
-async fn serve(connection: Connection, socket: TcpStream, tls: Option<&Tls>) -> io::Result<()> {
+async fn serve(connection: ClientSocket, socket: TcpStream, tls: Option<&Tls>) -> io::Result<()> {
     // Requests and replies are small and urgent.
     socket.set_nodelay(true)?;
     if tls.is_some() && !timeout(AUTH_TIMEOUT, tls::is_offered(&socket)).await?? {

@@ -116,7 +116,7 @@ pub enum Traffic {
 
 /// The serial number of a connection that was accepted from another server.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Connection(pub u64);
+pub struct ConnectionSerial(pub u64);
 
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum FrameError {
@@ -356,7 +356,7 @@ pub(crate) async fn accept(
     let logged = Arc::new(Mutex::new(BTreeMap::<String, Instant>::new()));
     let permits = Arc::new(Semaphore::new(connections));
 
-    for connection in (1..).map(Connection) {
+    for connection in (1..).map(ConnectionSerial) {
         let permit = Arc::clone(&permits).acquire_owned().await;
         let (socket, address) = accept::next(&listener, "a server").await;
         let inbox = inbox.clone();
@@ -391,7 +391,7 @@ pub(crate) async fn accept(
 async fn receive(
     network: &Arc<Network>,
     socket: TcpStream,
-    connection: Connection,
+    connection: ConnectionSerial,
     inbox: &Inbox,
 ) -> io::Result<()> {
     // Most frames are small and urgent.

@@ -15,7 +15,7 @@ const MAX_REPLY_BYTES: usize = 4 << 10;
 
 #[derive(Default)]
 pub struct ClientNotes {
-    connections: BTreeMap<ConnectionId, Connection>,
+    connections: BTreeMap<ConnectionId, NotedConnection>,
     /// Counts the calls of `begin_again`.
     beginning: u64,
     /// The encoded notes that are not in a frame yet.
@@ -23,7 +23,7 @@ pub struct ClientNotes {
 }
 
 #[derive(Default)]
-struct Connection {
+struct NotedConnection {
     /// The value of `ClientNotes::beginning` when a note last described this connection.
     described: Option<u64>,
     /// For each command without a reply, whether it is private: it or its reply may have a
@@ -63,7 +63,7 @@ fn redacted(reply: &[u8]) -> Bytes {
     }
 }
 
-impl Connection {
+impl NotedConnection {
     fn describe(&mut self, client: &Client, beginning: u64, notes: &mut Vec<u8>) {
         if self.described != Some(beginning) {
             self.described = Some(beginning);

@@ -5,7 +5,7 @@ use crate::Node;
 use crate::connections::BrokenConnections;
 use flotilla_cache::Answer;
 use flotilla_client::{
-    Answered, Asked, Call, CallError, CallId, Calls, Client, Event, Output, Reply,
+    Answered, Asked, Batcher, Call, CallError, CallId, Client, Event, Output, Reply,
 };
 use flotilla_replica::monitoring::ClientWrites;
 use flotilla_replica::{ClientId, Consistency, Response};
@@ -21,7 +21,7 @@ pub(super) enum Protocol {
 /// moves to another.
 #[derive(Clone, Debug)]
 pub(super) struct Proxied {
-    calls: Calls<CallId>,
+    batcher: Batcher<CallId>,
     config: ClientConfig,
     /// See [`flotilla_client::ConnectionsConfig::has_reliable_links`].
     has_reliable_links: bool,
@@ -35,13 +35,13 @@ pub(super) struct Proxied {
     open: SmallMap<CallId, Asked>,
 }
 
-/// Creates the calls of a server's connections.
-fn calls(
+/// Creates the batcher of a server's connections.
+fn batcher(
     client: Client,
     limits: flotilla_cache::Config,
     has_reliable_links: bool,
-) -> Calls<CallId> {
-    Calls::new(client, limits, Consistency::Quorum).as_in_server(has_reliable_links)
+) -> Batcher<CallId> {
+    Batcher::new(client, limits, Consistency::Quorum).as_in_server(has_reliable_links)
 }
 
 impl Protocol {
@@ -57,7 +57,7 @@ impl Protocol {
             return Protocol::Direct(Box::new(client));
         }
         Protocol::Proxied(Box::new(Proxied {
-            calls: calls(
+            batcher: batcher(
                 client,
                 flotilla_cache::Config::default(),
                 has_reliable_links,
@@ -76,7 +76,7 @@ impl Protocol {
     pub(super) fn client(&self) -> &Client {
         match self {
             Protocol::Direct(client) => client,
-            Protocol::Proxied(proxied) => proxied.calls.client(),
+            Protocol::Proxied(proxied) => proxied.batcher.client(),
         }
     }
 
@@ -91,7 +91,7 @@ impl Protocol {
     pub(super) fn client_writes(&self, server: NodeId) -> Option<ClientWrites> {
         match self {
             Protocol::Proxied(proxied) if self.server() == Some(server) => {
-                Some(proxied.calls.client_writes())
+                Some(proxied.batcher.client_writes())
             }
             Protocol::Proxied(_) | Protocol::Direct(_) => None,
         }
@@ -106,7 +106,7 @@ impl Protocol {
     pub(super) fn add_server(&mut self, server: NodeId) {
         match self {
             Protocol::Direct(client) => client.add_server(server),
-            // `Calls` learns of new members from its own server.
+            // `Batcher` learns of new members from its own server.
             Protocol::Proxied(proxied) => proxied.runs.push(None),
         }
     }
@@ -122,7 +122,7 @@ impl Protocol {
         match self {
             Protocol::Direct(client) => client.deadline(),
             Protocol::Proxied(proxied) => {
-                earlier(proxied.calls.deadline(), proxied.broken.next_end())
+                earlier(proxied.batcher.deadline(), proxied.broken.next_end())
             }
         }
     }
@@ -149,9 +149,9 @@ impl Protocol {
             Protocol::Direct(client) => client.on_deadline(now, out),
             Protocol::Proxied(proxied) => {
                 for server in proxied.broken.take_ended(now) {
-                    proxied.calls.on_disconnected(now, server);
+                    proxied.batcher.on_disconnected(now, server);
                 }
-                proxied.calls.on_deadline(now);
+                proxied.batcher.on_deadline(now);
                 proxied.flush(now, out);
             }
         }
@@ -167,7 +167,7 @@ impl Protocol {
         match self {
             Protocol::Direct(client) => client.on_response(now, from, response, out),
             Protocol::Proxied(proxied) => {
-                proxied.calls.on_response(now, from, response);
+                proxied.batcher.on_response(now, from, response);
                 proxied.flush(now, out);
             }
         }
@@ -184,7 +184,7 @@ impl Protocol {
             let has_stopped = last_run.is_some() && *last_run != run(node);
             *last_run = run(node);
             if has_stopped {
-                proxied.calls.on_disconnected(now, node.id());
+                proxied.batcher.on_disconnected(now, node.id());
             }
         }
         let node_of = |server: NodeId| &nodes[server.0 as usize - 1];
@@ -198,7 +198,7 @@ impl Protocol {
             .server
             .and_then(|(server, _)| node_of(server).replica())
         {
-            proxied.calls.follow(now, replica);
+            proxied.batcher.follow(now, replica);
         }
         proxied.flush(now, out);
     }
@@ -207,13 +207,13 @@ impl Protocol {
 impl Proxied {
     fn ask(&mut self, now: Instant, call: CallId) {
         if let Some(asked) = self.open.get(&call) {
-            self.calls.ask(now, asked.clone(), call);
+            self.batcher.ask(now, asked.clone(), call);
         }
     }
 
     /// Moves to the next running server, and fails all calls that were open at the former one.
     fn fail_over(&mut self, nodes: &[Node], out: &mut Output) {
-        let id = self.calls.client().id();
+        let id = self.batcher.client().id();
         // Ids count from 1, so a server's id is the index of the next one. Client n begins with
         // server n.
         let first = self.server.map_or(id.0 - 1, |(server, _)| server.0) as usize;
@@ -237,7 +237,7 @@ impl Proxied {
         let client = Client::new(id, self.config.for_one_client(), nodes.len() as u32, rng);
         let limits = replica.cache().config().clone();
         let client = client.with_first_request(first_request);
-        self.calls = calls(client, limits, self.has_reliable_links);
+        self.batcher = batcher(client, limits, self.has_reliable_links);
         self.broken = BrokenConnections::default();
         self.server = Some((node.id(), node.runs()));
     }
@@ -246,23 +246,23 @@ impl Proxied {
     fn flush(&mut self, now: Instant, out: &mut Output) {
         // A slow answer shortens the time for which the other writes may wait, so their deadline
         // may have passed already.
-        if self.calls.deadline().is_some_and(|due| due <= now) {
-            self.calls.on_deadline(now);
+        if self.batcher.deadline().is_some_and(|due| due <= now) {
+            self.batcher.on_deadline(now);
         }
-        self.calls.send(now);
+        self.batcher.send(now);
 
         for Answered {
             waiter: call,
             answers,
             index,
             ..
-        } in self.calls.take_answers()
+        } in self.batcher.take_answers()
         {
             let result = match answers.map(|mut answers| answers.pop()) {
                 // The request ended before it reached this call, so send the call again.
                 Ok(None) => {
                     self.ask(now, call);
-                    self.calls.send(now);
+                    self.batcher.send(now);
                     continue;
                 }
                 // Other writes may have the same entry, and so the same version. `Series` tells the
@@ -278,7 +278,7 @@ impl Proxied {
             out.events.push(Event::Answered { call, result });
         }
 
-        out.events.extend(self.calls.take_events());
-        out.requests.extend(self.calls.take_requests());
+        out.events.extend(self.batcher.take_events());
+        out.requests.extend(self.batcher.take_requests());
     }
 }

@@ -25,7 +25,7 @@ impl Bench {
         }
     }
 
-    /// Calls the client one millisecond later and returns the requests that it sends.
+    /// Batcher the client one millisecond later and returns the requests that it sends.
     fn call(&mut self, call: impl FnOnce(&mut Client, Instant, &mut ClientOutput)) -> Vec<Request> {
         self.now = self.now + Duration::millis(1);
         call(&mut self.client, self.now, &mut self.out);

@@ -1,6 +1,6 @@
 //! A connection without a socket, and with the core's connections but no cluster.
 
-use super::Connection;
+use super::ClientSocket;
 use super::output::MAX_UNSENT;
 use crate::clients::budget::Budget;
 use crate::clients::registry::{ClientPort, Registry};
@@ -14,7 +14,7 @@ use flotilla_types::{ClusterId, Incarnation, Instant, NodeId, Rng};
 const ID: ConnectionId = ConnectionId(1);
 
 struct Client {
-    connection: Connection,
+    connection: ClientSocket,
     events: Events,
     connections: Connections<Session>,
     replica: Replica,
@@ -54,7 +54,7 @@ impl Client {
         };
 
         Client {
-            connection: Connection::new(ID, address, port, &registry),
+            connection: ClientSocket::new(ID, address, port, &registry),
             events,
             connections: Connections::new(&connections, Rng::new(1)),
             replica: Replica::start_from(

@@ -95,7 +95,7 @@ impl<H: ConnectionHost> Connections<H> {
         // Writes that are queued but not sent yet may be outdated too. Return them to their
         // connections, so that they get the same check.
         let is_connection = |waiter: &Waiter| matches!(waiter, Waiter::Connection(_));
-        self.shared.calls.hand_back_writes(is_connection);
+        self.shared.batcher.hand_back_writes(is_connection);
         for id in Vec::from_iter(self.by_id.keys().copied()) {
             self.change(id, Connection::hold);
         }

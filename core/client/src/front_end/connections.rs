@@ -3,7 +3,7 @@
 //! A client may send many commands before it reads a reply. They take effect in their order,
 //! whatever happens to the cluster meanwhile: a connection asks the cluster one *question* (a group
 //! of reads or writes) at a time, and the commands that arrive before its answer form the next one.
-//! [`Calls`] combines the questions of all connections into requests.
+//! [`Batcher`] combines the questions of all connections into requests.
 //!
 //! It knows nothing of sockets, passwords or statistics: those belong to a [`ConnectionHost`].
 //! Start with `connection.rs` (the order of commands and replies), then `commands.rs` and
@@ -34,9 +34,9 @@ pub use pipeline::OVERLOADED;
 pub use sentinel::Announcement;
 pub use tracking::TrackingStats;
 
-use crate::blocking::{WaitTicket, Waits};
-use crate::subscribers::{SubscriberTicket, Subscribers};
-use crate::{Answered, Asked, CallError, Calls, Client, Config, Event};
+use crate::front_end::blocking::{WaitTicket, Waits};
+use crate::front_end::subscribers::{SubscriberTicket, Subscribers};
+use crate::{Answered, Asked, Batcher, CallError, Client, Config, Event};
 use bytes::Bytes;
 use connection::Connection;
 use flotilla_cache::{ClusterSettings, Notice, Scripts};
@@ -135,7 +135,7 @@ pub struct Connections<H> {
 /// What all connections use.
 #[derive(Clone, Debug)]
 struct Shared {
-    calls: Calls<Waiter>,
+    batcher: Batcher<Waiter>,
     waits: Waits<ConnectionId>,
     subscribers: Subscribers<ConnectionId>,
     /// The connections whose next command waits for the subscriptions up to a number.
@@ -183,11 +183,11 @@ impl Shared {
     /// Tells whether a transaction that only reads is tried outside the log. With stale reads it is
     /// not, because a transaction is always linearizable.
     fn reads_transactions(&self) -> bool {
-        !self.calls.has_stale_reads()
+        !self.batcher.has_stale_reads()
     }
     /// Returns the reply to a command for which the cluster gave no answer.
     fn failure(&self, error: CallError) -> Error {
-        if self.calls.awaits_raise() && !error.is_uncertain() {
+        if self.batcher.awaits_raise() && !error.is_uncertain() {
             return awaits_raise();
         }
         error.into()
@@ -199,7 +199,7 @@ impl Shared {
             Waiter::Connection(id) => Some(id),
             Waiter::Wait(_) | Waiter::Subscriber(_) | Waiter::Freshness | Waiter::CatchUp => None,
         };
-        self.calls
+        self.batcher
             .ask_for(connection, after, self.now, asked, waiter);
     }
 }
@@ -220,13 +220,13 @@ impl<H: ConnectionHost> Connections<H> {
             client_rng,
         )
         .with_first_request(rng.between(1 << 32, 1 << 52));
-        let calls = Calls::new(client, config.limits.clone(), config.reads)
+        let batcher = Batcher::new(client, config.limits.clone(), config.reads)
             .as_in_server(config.has_reliable_links);
 
         Connections {
             by_id: BTreeMap::new(),
             shared: Shared {
-                calls,
+                batcher,
                 waits: Waits::default(),
                 subscribers: Subscribers::new(config.server),
                 behind_subscriptions: BTreeSet::new(),
@@ -354,7 +354,7 @@ impl<H: ConnectionHost> Connections<H> {
 
         let shared = &mut self.shared;
         let cache = replica.cache();
-        let session = shared.calls.client().session();
+        let session = shared.batcher.client().session();
         for notice in notices {
             shared.waits.on_notice(notice, cache);
             shared
@@ -362,7 +362,7 @@ impl<H: ConnectionHost> Connections<H> {
                 .on_notice(notice, session, cache.subscriptions());
         }
 
-        shared.calls.follow(now, replica);
+        shared.batcher.follow(now, replica);
 
         // Until it has applied an entry, a server doesn't know the level, and assumes the newest.
         // The cluster refuses what is too new for it.
@@ -386,13 +386,13 @@ impl<H: ConnectionHost> Connections<H> {
     /// table.
     #[must_use]
     pub fn local_answers(&self, replica: &Replica) -> Vec<Response> {
-        self.shared.calls.local_answers(replica)
+        self.shared.batcher.local_answers(replica)
     }
 
     /// See [`Client::is_snapshot_reply_index`](crate::Client::is_snapshot_reply_index).
     #[must_use]
     pub fn is_snapshot_reply_index(&self, index: Index) -> bool {
-        self.shared.calls.client().is_snapshot_reply_index(index)
+        self.shared.batcher.client().is_snapshot_reply_index(index)
     }
 
     pub fn on_response(&mut self, now: Instant, from: NodeId, response: Response) {
@@ -400,25 +400,25 @@ impl<H: ConnectionHost> Connections<H> {
             self.end_last_tries();
         }
         self.shared.sentinel.on_response(from);
-        self.shared.calls.on_response(now, from, response);
+        self.shared.batcher.on_response(now, from, response);
     }
 
-    /// See [`Calls::on_unreachable`].
+    /// See [`Batcher::on_unreachable`].
     pub fn on_unreachable(&mut self, now: Instant, server: NodeId, request: &Request) {
         self.end_last_tries();
         self.shared.sentinel.on_unreachable(server);
-        self.shared.calls.on_unreachable(now, server, request);
+        self.shared.batcher.on_unreachable(now, server, request);
     }
 
     /// See [`Client::on_disconnected`].
     pub fn on_disconnected(&mut self, now: Instant, server: NodeId) {
-        self.shared.calls.on_disconnected(now, server);
+        self.shared.batcher.on_disconnected(now, server);
     }
 
     /// Begins the shutdown: subscribers are closed, and blocking commands take nothing more.
     pub fn shut_down(&mut self) {
         self.is_shutting_down = true;
-        let session = self.shared.calls.client().session();
+        let session = self.shared.batcher.client().session();
         self.shared.subscribers.shut_down(session);
     }
 
@@ -437,7 +437,7 @@ impl<H: ConnectionHost> Connections<H> {
 
     #[must_use]
     pub fn client_writes(&self) -> ClientWrites {
-        self.shared.calls.client_writes()
+        self.shared.batcher.client_writes()
     }
 
     /// Handles timers and answers, begins the commands that can run, and builds requests.
@@ -457,8 +457,8 @@ impl<H: ConnectionHost> Connections<H> {
             self.advance_waiting(replica);
             if self.touched.is_empty() {
                 // Send only when no connection can advance, so that all questions share requests.
-                self.shared.calls.send(now);
-                if !self.shared.calls.has_answers() {
+                self.shared.batcher.send(now);
+                if !self.shared.batcher.has_answers() {
                     debug_assert!(
                         !(self.are_idle() && self.shared.waits.has_only_claims())
                             || self.shared.unread.holds_waits(),
@@ -482,7 +482,7 @@ impl<H: ConnectionHost> Connections<H> {
         };
 
         let deadlines = [
-            shared.calls.deadline(),
+            shared.batcher.deadline(),
             wait_deadline,
             shared.sentinel.deadline(),
             shared.tracking.deadline(),
@@ -498,37 +498,37 @@ impl<H: ConnectionHost> Connections<H> {
         // has since timed out. Drop such retries, because the client may have moved on.
         if self.shared.unread.may_have_expired_requests {
             self.shared.unread.may_have_expired_requests = false;
-            self.shared.calls.drop_expired_requests();
+            self.shared.batcher.drop_expired_requests();
         }
-        self.shared.calls.take_requests()
+        self.shared.batcher.take_requests()
     }
 
     pub fn take_output(&mut self) -> Vec<ConnectionOutput> {
-        self.shared.calls.reply_budget.clear();
+        self.shared.batcher.reply_budget.clear();
         std::mem::take(&mut self.output)
     }
 
     /// Pauses reads whenever the replies that the host has not [taken](Connections::take_output)
     /// exceed `bytes`.
     pub fn set_reply_room(&mut self, bytes: u64) {
-        self.shared.calls.reply_budget.set(bytes);
+        self.shared.batcher.reply_budget.set(bytes);
     }
 
-    /// See [`Calls::take_events`].
+    /// See [`Batcher::take_events`].
     pub fn take_events(&mut self) -> Vec<Event> {
-        self.shared.calls.take_events()
+        self.shared.batcher.take_events()
     }
 
     /// Tells whether the cluster has answered all questions.
     #[must_use]
     pub fn are_idle(&self) -> bool {
-        self.shared.calls.are_idle()
+        self.shared.batcher.are_idle()
     }
 
     /// Returns the client that asks for all connections.
     #[must_use]
     pub fn client(&self) -> &Client {
-        self.shared.calls.client()
+        self.shared.batcher.client()
     }
 }
 
@@ -543,8 +543,8 @@ impl<H: ConnectionHost> Connections<H> {
 
     fn on_time(&mut self, replica: &Replica) {
         let now = self.shared.now;
-        if self.shared.calls.deadline().is_some_and(|due| due <= now) {
-            self.shared.calls.on_deadline(now);
+        if self.shared.batcher.deadline().is_some_and(|due| due <= now) {
+            self.shared.batcher.on_deadline(now);
         }
         while let Some((_, id)) = self.shared.timers.first().filter(|(at, _)| *at <= now) {
             let id = *id;
@@ -584,14 +584,14 @@ impl<H: ConnectionHost> Connections<H> {
             metrics.leader == Some(self.server)
                 && replica.raft().membership().standing(node) == Standing::NonMember
         };
-        let session = shared.calls.client().session();
+        let session = shared.batcher.client().session();
         shared
             .subscribers
             .end_former(session, cache.subscriptions(), was_removed);
     }
 
     fn dispatch_answers(&mut self) {
-        for answered in self.shared.calls.take_answers() {
+        for answered in self.shared.batcher.take_answers() {
             let Answered {
                 waiter,
                 answers,

@@ -393,7 +393,7 @@ mod tests {
     /// Returns a window with a request timeout of 1 s, after writes of 100 kB have taken these
     /// milliseconds, one after the other.
     fn after(delays: &[u64]) -> WriteWindow {
-        let mut window = WriteWindow::new(crate::testing::calls().client().config());
+        let mut window = WriteWindow::new(crate::testing::batcher().client().config());
         for delay in delays {
             send_plain(&mut window, CallId(1), Lane::Large, 100_000);
             window.on_applied(Instant(1_000 * delay), CallId(1), &Answer::Advanced);

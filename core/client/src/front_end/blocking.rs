@@ -102,7 +102,7 @@ enum Due {
     Served(Key, Instant),
 }
 
-/// A question for [`Calls::ask_for`](crate::Calls::ask_for). The ticket comes back with the
+/// A question for [`Batcher::ask_for`](crate::Batcher::ask_for). The ticket comes back with the
 /// answer.
 #[derive(Clone, Debug)]
 #[non_exhaustive]
@@ -206,7 +206,7 @@ impl<W> Waits<W> {
     }
 
     /// Reports that the client has left. Returns the wait if it has an attempt, which the host
-    /// [withdraws](crate::Calls::withdraw). It ends without an answer, unless that attempt has
+    /// [withdraws](crate::Batcher::withdraw). It ends without an answer, unless that attempt has
     /// taken something.
     pub fn leave(&mut self, connection: i64) -> Option<u64> {
         let number = *self.numbers.get(&connection)?;

@@ -18,20 +18,20 @@ const ASKING: [&str; 5] = [
 
 fn at(level: Level, applied: u64) -> Client {
     let mut client = Client::new();
-    let calls = &mut client.connections.shared.calls;
-    calls.follow_level(level, Index(applied));
+    let batcher = &mut client.connections.shared.batcher;
+    batcher.follow_level(level, Index(applied));
     client
 }
 
 /// Sends what was asked, and returns the number of requests.
 fn requests(connections: &mut Connections<Host>) -> usize {
-    connections.shared.calls.send(Instant::ZERO);
+    connections.shared.batcher.send(Instant::ZERO);
     connections.take_requests().len()
 }
 
 fn time_out(client: &mut Client) -> String {
     let late = Instant::ZERO + super::ConnectionsConfig::REQUEST_TIMEOUT;
-    client.connections.shared.calls.on_deadline(late);
+    client.connections.shared.batcher.on_deadline(late);
     client.connections.dispatch_answers();
     client.send("").replies()
 }
@@ -42,8 +42,8 @@ fn a_command_waits_for_the_raise() {
         let mut client = at(Level::NINE, 5);
         assert_eq!(requests(&mut client.send(command).connections), 0);
 
-        let calls = &mut client.connections.shared.calls;
-        calls.follow_level(Level::OLDEST, Index(6));
+        let batcher = &mut client.connections.shared.batcher;
+        batcher.follow_level(Level::OLDEST, Index(6));
         assert_eq!(requests(&mut client.connections), 1, "{command}");
     }
 }

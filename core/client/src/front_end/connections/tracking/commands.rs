@@ -3,9 +3,9 @@
 use super::broadcast::Prefixes;
 use super::readers::ITEM_BYTES;
 use super::tracker::{Mode, Tracker};
-use crate::connections::Shared;
-use crate::connections::connection::Connection;
-use crate::connections::host::{ConnectionHost, ConnectionId, ConnectionState};
+use crate::front_end::connections::Shared;
+use crate::front_end::connections::connection::Connection;
+use crate::front_end::connections::host::{ConnectionHost, ConnectionId, ConnectionState};
 use bytes::Bytes;
 use flotilla_redis::{Error, Outcome, Value, integer, quoted};
 
@@ -14,19 +14,22 @@ fn is_any(word: &Bytes, names: [&str; 2]) -> bool {
 }
 
 /// Tells whether the arguments of CLIENT begin with TRACKING or CACHING, and the host has those.
-pub(in crate::connections) fn changes_tracking(args: &[Bytes], shared: &Shared) -> bool {
+pub(in crate::front_end::connections) fn changes_tracking(args: &[Bytes], shared: &Shared) -> bool {
     shared.tracking.is_supported && is_any(&args[0], ["TRACKING", "CACHING"])
 }
 
 /// Tells whether [`Connection::run_tracking`] handles these arguments of CLIENT.
-pub(in crate::connections) fn is_tracking(args: &[Bytes], shared: &Shared) -> bool {
+pub(in crate::front_end::connections) fn is_tracking(args: &[Bytes], shared: &Shared) -> bool {
     changes_tracking(args, shared)
         || shared.tracking.is_supported && is_any(&args[0], ["GETREDIR", "TRACKINGINFO"])
 }
 
 /// Tells whether the arguments of CLIENT begin with TRACKING, which waits for all earlier replies.
 /// So each command has one set of options from its beginning to its reply.
-pub(in crate::connections) fn waits_for_replies(args: &[Bytes], shared: &Shared) -> bool {
+pub(in crate::front_end::connections) fn waits_for_replies(
+    args: &[Bytes],
+    shared: &Shared,
+) -> bool {
     shared.tracking.is_supported && args[0].eq_ignore_ascii_case(b"TRACKING")
 }
 
@@ -179,7 +182,7 @@ impl Tracker {
 
 impl<H: ConnectionHost> Connection<H> {
     /// Runs command `number`, for whose arguments [`is_tracking`] holds.
-    pub(in crate::connections) fn run_tracking(
+    pub(in crate::front_end::connections) fn run_tracking(
         &mut self,
         number: u64,
         args: &[Bytes],
@@ -230,7 +233,7 @@ impl<H: ConnectionHost> Connection<H> {
         Ok(())
     }
 
-    pub(in crate::connections) fn stop_tracking(&mut self, shared: &mut Shared) {
+    pub(in crate::front_end::connections) fn stop_tracking(&mut self, shared: &mut Shared) {
         let Some(mut tracker) = self.tracker.take() else {
             return;
         };

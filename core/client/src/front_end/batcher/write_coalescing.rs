@@ -2,7 +2,7 @@
 
 use super::cost::Flow;
 use super::writes::{bytes_of, ping};
-use super::{Calls, InFlight, Lane, Load, MAX_SERIES_BYTES, Writers};
+use super::{Batcher, InFlight, Lane, Load, MAX_SERIES_BYTES, Writers};
 use crate::Call;
 use flotilla_cache::Operation;
 use flotilla_redis::{ALL_COMMANDS, operation_level};
@@ -21,7 +21,7 @@ struct Series<W> {
     load: Load,
 }
 
-impl<W> Calls<W> {
+impl<W> Batcher<W> {
     /// Sends one series from the queue of this lane. Returns false if that is empty.
     pub(super) fn send_writes(&mut self, now: Instant, lane: Lane) -> bool {
         let mut series = self.take_series(now, lane);

@@ -7,8 +7,8 @@
 use super::cost::{Costs, Flow};
 use super::lane::SMALL_BYTES;
 use super::{
-    ACKNOWLEDGE_AFTER, Answered, Calls, InFlight, LARGE_ANSWER_BYTES, Lane, MAX_COMBINED, NOT_SENT,
-    Question, Writers, answers,
+    ACKNOWLEDGE_AFTER, Answered, Batcher, InFlight, LARGE_ANSWER_BYTES, Lane, MAX_COMBINED,
+    NOT_SENT, Question, Writers, answers,
 };
 use crate::{Call, CallError, CallResult, Event, Reply};
 use flotilla_cache::{Answer, Found, Operation, Query, RedisCommand, Refusal, Sequence, SessionId};
@@ -34,7 +34,7 @@ impl<W> Question<Operation, W> {
     }
 }
 
-impl<W> Calls<W> {
+impl<W> Batcher<W> {
     /// Queues a question's first writes, up to one that exceeds a limit of the cache. The cache
     /// checks its limits again, but only once the request is in the log of every server.
     pub(super) fn ask_writes(&mut self, mut question: Question<Operation, W>) {
@@ -414,8 +414,8 @@ impl<W> Calls<W> {
 
 #[cfg(test)]
 mod tests {
-    use crate::testing::calls;
-    use crate::{Asked, Calls};
+    use crate::testing::batcher;
+    use crate::{Asked, Batcher};
     use flotilla_cache::{Answer, Command, Operation, SessionId};
     use flotilla_replica::{Outcome, RequestBody, Response};
     use flotilla_types::{Index, Instant, NodeId};
@@ -428,14 +428,14 @@ mod tests {
         }
     }
 
-    fn ask(calls: &mut Calls<u32>, now: Instant, writes: Vec<Operation>) {
-        calls.ask(now, Asked::Write(writes), 0);
+    fn ask(batcher: &mut Batcher<u32>, now: Instant, writes: Vec<Operation>) {
+        batcher.ask(now, Asked::Write(writes), 0);
     }
 
     /// Sends what was asked at first, and answers the request for a session at `now`.
-    fn open_session(calls: &mut Calls<u32>, now: Instant) {
-        calls.send(Instant::ZERO);
-        let (to, opening) = calls.take_requests().remove(0);
+    fn open_session(batcher: &mut Batcher<u32>, now: Instant) {
+        batcher.send(Instant::ZERO);
+        let (to, opening) = batcher.take_requests().remove(0);
         let outcome = Outcome::Applied {
             index: Index(1),
             answer: Answer::SessionOpened(SessionId(1)),
@@ -445,12 +445,12 @@ mod tests {
             id: opening.id,
             outcome,
         };
-        calls.on_response(now, to, response);
+        batcher.on_response(now, to, response);
     }
 
     /// How many operations each request has.
-    fn take_counts(calls: &mut Calls<u32>) -> Vec<usize> {
-        let requests = calls.take_requests().into_iter();
+    fn take_counts(batcher: &mut Batcher<u32>) -> Vec<usize> {
+        let requests = batcher.take_requests().into_iter();
         let counts = requests.map(|(_, request)| match request.body {
             RequestBody::Command(Command::Apply(apply)) => apply.operation.count(),
             other => panic!("{other:?}"),
@@ -460,13 +460,13 @@ mod tests {
 
     /// How many operations each entry gets, if each of `waiters` asks for a batch.
     fn entries(waiters: u32, keys: usize, bytes: usize) -> Vec<usize> {
-        let mut calls = calls();
+        let mut batcher = batcher();
         for _ in 0..waiters {
             let batch = Operation::Batch(vec![put(bytes); keys]);
-            ask(&mut calls, Instant::ZERO, vec![batch]);
+            ask(&mut batcher, Instant::ZERO, vec![batch]);
         }
-        open_session(&mut calls, Instant::ZERO);
-        take_counts(&mut calls)
+        open_session(&mut batcher, Instant::ZERO);
+        take_counts(&mut batcher)
     }
 
     #[test]
@@ -478,34 +478,34 @@ mod tests {
     /// The window has 32,768 bytes, and a series ends at 4,096.
     #[test]
     fn pipelines_get_shares_until_the_rest_fits_into_the_window() {
-        let mut calls = calls().as_in_server(true);
+        let mut batcher = batcher().as_in_server(true);
         let hundred_bytes = put(100 - put(0).size() as usize);
         for length in [vec![10; 6], vec![1; 280]].concat() {
             ask(
-                &mut calls,
+                &mut batcher,
                 Instant::ZERO,
                 vec![hundred_bytes.clone(); length],
             );
         }
-        open_session(&mut calls, Instant::ZERO);
-        assert_eq!(take_counts(&mut calls), [1 + 1 + 4 * 10]);
+        open_session(&mut batcher, Instant::ZERO);
+        assert_eq!(take_counts(&mut batcher), [1 + 1 + 4 * 10]);
     }
 
     #[test]
     fn a_request_that_expired_before_it_left_frees_its_room() {
-        let mut calls = calls().as_in_server(true);
-        calls.client.set_leader(Some(NodeId(1)));
-        ask(&mut calls, Instant::ZERO, vec![put(100_000)]);
+        let mut batcher = batcher().as_in_server(true);
+        batcher.client.set_leader(Some(NodeId(1)));
+        ask(&mut batcher, Instant::ZERO, vec![put(100_000)]);
         let late = Instant(1_000_000);
-        open_session(&mut calls, Instant(late.0 - 1));
-        calls.on_deadline(late);
-        calls.drop_expired_requests();
+        open_session(&mut batcher, Instant(late.0 - 1));
+        batcher.on_deadline(late);
+        batcher.drop_expired_requests();
         // Only a keep-alive is left.
-        for (_, request) in calls.take_requests() {
-            assert!(calls.client().awaits(request.id), "{request:?}");
+        for (_, request) in batcher.take_requests() {
+            assert!(batcher.client().awaits(request.id), "{request:?}");
         }
-        ask(&mut calls, late, vec![put(100_000)]);
-        calls.send(late);
-        assert_eq!(take_counts(&mut calls), [1]);
+        ask(&mut batcher, late, vec![put(100_000)]);
+        batcher.send(late);
+        assert_eq!(take_counts(&mut batcher), [1]);
     }
 }

@@ -5,7 +5,7 @@ use super::messages::{Invalidation, Queue};
 use super::questions::{Own, Question};
 use super::readers::{Key, Readers};
 use super::unknown_reads::LateRead;
-use crate::connections::host::ConnectionId;
+use crate::front_end::connections::host::ConnectionId;
 use bytes::Bytes;
 use flotilla_types::Index;
 use std::collections::{BTreeMap, BTreeSet};
@@ -14,7 +14,7 @@ use std::ops::Bound;
 /// Invariant: [`Readers`] lists the connection for the keys of `cached` and `reading`, except for
 /// a key of `reading` that it has evicted.
 #[derive(Clone, Debug)]
-pub(in crate::connections) struct Tracker {
+pub(in crate::front_end::connections) struct Tracker {
     pub(super) id: ConnectionId,
     pub(super) mode: Mode,
     /// The prefixes for BCAST. None begins with another one, but the first may be empty.

@@ -1,6 +1,6 @@
 //! The connections that track each key, and the bound on their memory.
 
-use crate::connections::host::ConnectionId;
+use crate::front_end::connections::host::ConnectionId;
 use flotilla_types::SmallSet;
 use std::collections::BTreeMap;
 use std::ops::Bound;

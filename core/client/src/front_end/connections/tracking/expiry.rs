@@ -7,7 +7,7 @@
 //! that one, or its clients would hear of each expiry twice.
 
 use super::broadcast::Batch;
-use crate::connections::{ConnectionHost, Connections};
+use crate::front_end::connections::{ConnectionHost, Connections};
 use flotilla_cache::{Cache, Deadline, EntryId};
 use flotilla_replica::Replica;
 use flotilla_types::{Duration, Instant, LogTime};
@@ -73,7 +73,7 @@ impl Expiry {
 }
 
 impl<H: ConnectionHost> Connections<H> {
-    pub(in crate::connections) fn invalidate_expired(&mut self, replica: &Replica) {
+    pub(in crate::front_end::connections) fn invalidate_expired(&mut self, replica: &Replica) {
         let cache = replica.cache();
         let tracking = &mut self.shared.tracking;
         if tracking.clients.is_empty() || cache.next_expiry().is_none() {

@@ -2,7 +2,7 @@
 
 use super::messages::Invalidation;
 use super::questions::Own;
-use crate::connections::{ConnectionHost, ConnectionId, Connections};
+use crate::front_end::connections::{ConnectionHost, ConnectionId, Connections};
 use bytes::Bytes;
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Bound;

@@ -1,5 +1,5 @@
 //! The commands that wait: blocking ones and subscriptions. The rules are in
-//! [`Waits`](crate::blocking::Waits) and [`Subscribers`](crate::subscribers::Subscribers).
+//! [`Waits`](crate::front_end::blocking::Waits) and [`Subscribers`](crate::front_end::subscribers::Subscribers).
 
 use super::commands::Begun;
 use super::connection::{Connection, Pause};
@@ -8,7 +8,7 @@ use super::pause_recovery::Lateness;
 use super::pending_command::{awaits_raise, plain};
 use super::{Shared, Waiter};
 use crate::Answers;
-use crate::subscribers::{Delivery, Subscribed, Subscribing};
+use crate::front_end::subscribers::{Delivery, Subscribed, Subscribing};
 use bytes::Bytes;
 use flotilla_cache::{Answer, Found, RedisCommand, Refusal};
 use flotilla_redis::{
@@ -54,7 +54,7 @@ impl<H: ConnectionHost> Connection<H> {
         shared: &mut Shared,
     ) -> Result<Begun, Error> {
         // A wait watches this server's own data, which an old level's rules still govern.
-        if shared.calls.awaits_raise() {
+        if shared.batcher.awaits_raise() {
             return Err(awaits_raise());
         }
         check_count(blocking.keys.len(), shared)?;
@@ -111,7 +111,7 @@ impl<H: ConnectionHost> Connection<H> {
         if let Some(wait) = shared.waits.leave(self.id.0) {
             let is_attempt =
                 |waiter: &_| matches!(waiter, Waiter::Wait(ticket) if ticket.is_of(wait));
-            shared.calls.withdraw(is_attempt);
+            shared.batcher.withdraw(is_attempt);
         }
     }
 
@@ -149,7 +149,7 @@ impl<H: ConnectionHost> Connection<H> {
     ) -> Result<Begun, Error> {
         let only_sentinel = self.host.is_only_sentinel();
         let is_for_sentinel = only_sentinel || wanted.adds_only_sentinel();
-        if wanted.adds && !is_for_sentinel && shared.calls.awaits_raise() {
+        if wanted.adds && !is_for_sentinel && shared.batcher.awaits_raise() {
             return Err(awaits_raise());
         }
         check_count(wanted.names.len(), shared)?;

@@ -5,7 +5,7 @@ mod raise;
 mod tracking;
 
 use super::{Caller, ConnectionHost, ConnectionId, Connections, ConnectionsConfig, Handled};
-use crate::subscribers::Delivery;
+use crate::front_end::subscribers::Delivery;
 use crate::{Answers, CallError};
 use bytes::Bytes;
 use flotilla_cache::{Answer, Config, Found, NamedSettings, Refusal, Seen};

@@ -1,7 +1,7 @@
 //! The order of replies and invalidations, and the bounds on memory and work.
 
 use super::{Client, Host, ID, replies};
-use crate::connections::tracking::Arrived;
+use crate::front_end::connections::tracking::Arrived;
 use crate::testing::{Cluster, command};
 use crate::{Closing, ConnectionId, ConnectionsConfig, Sent};
 use bytes::Bytes;

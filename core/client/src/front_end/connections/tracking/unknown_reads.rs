@@ -9,10 +9,10 @@
 use super::messages::Invalidation;
 use super::questions::{Arrived, Own};
 use super::tracker::Tracker;
-use crate::connections::connection::Connection;
-use crate::connections::host::ConnectionHost;
-use crate::connections::read_attempts::is_error;
-use crate::connections::{Connections, Shared};
+use crate::front_end::connections::connection::Connection;
+use crate::front_end::connections::host::ConnectionHost;
+use crate::front_end::connections::read_attempts::is_error;
+use crate::front_end::connections::{Connections, Shared};
 use flotilla_cache::{Answer, ChangedKeys};
 use flotilla_types::Index;
 use std::collections::BTreeMap;
@@ -97,7 +97,7 @@ impl<H: ConnectionHost> Connections<H> {
 
     /// Gives up the late reads whose entries were applied without showing their keys, as the entry
     /// of a repeated request is.
-    pub(in crate::connections) fn give_up_late_reads(&mut self) {
+    pub(in crate::front_end::connections) fn give_up_late_reads(&mut self) {
         let applied = self.shared.applied;
         for id in std::mem::take(&mut self.shared.tracking.late_readers) {
             self.change(id, |connection, shared| {

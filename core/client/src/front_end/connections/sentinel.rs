@@ -415,7 +415,7 @@ impl<H: ConnectionHost> Connections<H> {
     pub(super) fn advance_sentinel(&mut self, replica: &Replica) {
         let shared = &mut self.shared;
         let closed_before = shared.sentinel.closes_connections();
-        let is_asking = !shared.calls.are_idle();
+        let is_asking = !shared.batcher.are_idle();
         shared.sentinel.follow(shared.now, replica, is_asking);
         for (channel, text) in shared.sentinel.take_messages() {
             shared.subscribers.publish_locally(channel, text);
@@ -447,7 +447,7 @@ impl<H: ConnectionHost> Connection<H> {
             // Its client may repeat a write elsewhere, so withdraw this connection's writes. They
             // must not be sent once this server reaches the cluster again.
             let is_own = |waiter: &_| matches!(waiter, Waiter::Connection(id) if *id == self.id);
-            shared.calls.withdraw(is_own);
+            shared.batcher.withdraw(is_own);
         }
     }
 }

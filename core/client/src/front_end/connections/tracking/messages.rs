@@ -1,8 +1,8 @@
 //! Encodes invalidations, and sends each at its place among the connection's replies.
 
 use super::Tracking;
-use crate::connections::connection::Connection;
-use crate::connections::host::{ConnectionHost, ConnectionId, Sent};
+use crate::front_end::connections::connection::Connection;
+use crate::front_end::connections::host::{ConnectionHost, ConnectionId, Sent};
 use bytes::Bytes;
 use flotilla_redis::{Value, Version};
 use std::collections::BTreeMap;
@@ -72,7 +72,7 @@ impl Queue {
 
 impl<H: ConnectionHost> Connection<H> {
     /// Moves the replies and invalidations that wait for no earlier reply into `sent`.
-    pub(in crate::connections) fn release_output(&mut self, tracking: &mut Tracking) {
+    pub(in crate::front_end::connections) fn release_output(&mut self, tracking: &mut Tracking) {
         while let Some(after) = (self.tracker.as_ref()).and_then(|own| own.queue.first_reply()) {
             self.release_replies_up_to(after);
             let is_due = after < self.first_open();

@@ -74,7 +74,7 @@ pub struct Answered<W> {
 /// The queued questions and the requests in flight. `W` identifies who waits for an answer.
 #[derive(Clone, Debug)]
 #[doc(alias = "request batcher")]
-pub struct Calls<W> {
+pub struct Batcher<W> {
     client: Client,
     consistency: Consistency,
     /// The cache's limits, as far as this server knows. They may be outdated, so a write that seems
@@ -84,7 +84,7 @@ pub struct Calls<W> {
     replica_limits: Config,
     /// The level that this server has reached, but at least [`Level::OLDEST`].
     level: Level,
-    /// See [`Calls::awaits_raise`].
+    /// See [`Batcher::awaits_raise`].
     awaits_raise: bool,
     leader: Option<NodeId>,
     /// This server, and the last entry that it has applied.
@@ -141,11 +141,11 @@ struct Writers<W> {
     is_series: bool,
 }
 
-impl<W> Calls<W> {
+impl<W> Batcher<W> {
     /// Wraps `client`, whose deadline also limits how long a question stays queued.
     #[must_use]
-    pub fn new(client: Client, limits: Config, consistency: Consistency) -> Calls<W> {
-        Calls {
+    pub fn new(client: Client, limits: Config, consistency: Consistency) -> Batcher<W> {
+        Batcher {
             client,
             consistency,
             replica_limits: limits.clone(),
@@ -174,7 +174,7 @@ impl<W> Calls<W> {
     /// Selects the behavior of a server. See
     /// [`ConnectionsConfig::has_reliable_links`](crate::ConnectionsConfig::has_reliable_links).
     #[must_use]
-    pub fn as_in_server(mut self, has_reliable_links: bool) -> Calls<W> {
+    pub fn as_in_server(mut self, has_reliable_links: bool) -> Batcher<W> {
         self.client.doubt_refusals();
         if has_reliable_links {
             self.client.trust_connections();
@@ -188,7 +188,7 @@ impl<W> Calls<W> {
         self.ask_for(None, Index::ZERO, now, asked, waiter);
     }
 
-    /// Like [`Calls::ask`]. Even a stale read sees the entry `after`. The write window tells the
+    /// Like [`Batcher::ask`]. Even a stale read sees the entry `after`. The write window tells the
     /// costs of `connection` from others'.
     pub(crate) fn ask_for(
         &mut self,
@@ -283,7 +283,7 @@ impl<W> Calls<W> {
         self.awaits_raise = level < Level::OLDEST && applied > Index::ZERO;
     }
 
-    /// Returns the answers that [`Calls::follow`] takes from this replica.
+    /// Returns the answers that [`Batcher::follow`] takes from this replica.
     pub(crate) fn local_answers(&self, replica: &Replica) -> Vec<Response> {
         if !may_answer_locally(replica) {
             return Vec::new();

@@ -63,7 +63,7 @@ impl<H: ConnectionHost> Connection<H> {
                     self.pause = Pause::Answer;
                 }
                 // A stale read promises no order, and must work without a leader.
-                if command.writes || !shared.calls.has_stale_reads() {
+                if command.writes || !shared.batcher.has_stale_reads() {
                     command.after_subscription = shared.subscribers.latest_change;
                 }
                 self.needs_cluster = true;
@@ -175,7 +175,7 @@ impl<H: ConnectionHost> Connection<H> {
                 return Ok(Begun::Reply(Value::status("RESET")));
             }
             ServerCommand::Subscribe(scope) | ServerCommand::Unsubscribe(scope) => {
-                let wanted = crate::subscribers::Subscribing {
+                let wanted = crate::front_end::subscribers::Subscribing {
                     adds: matches!(command, ServerCommand::Subscribe(_)),
                     scope,
                     names: args.into(),

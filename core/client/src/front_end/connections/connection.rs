@@ -10,7 +10,7 @@ use super::pause_recovery::{Lateness, too_late};
 use super::pending_command::{PendingCommand, Words};
 use super::tracking::{Tracker, waits_for_replies};
 use super::transaction::Transaction;
-use crate::subscribers::Subscribed;
+use crate::front_end::subscribers::Subscribed;
 use bytes::Bytes;
 use flotilla_redis::{Command, Error, Run, ServerCommand, Value, Version, find};
 use flotilla_types::{Duration, Index, Instant, NodeId};

@@ -10,11 +10,11 @@ use super::readers::Readers;
 use super::tracker::Tracker;
 use super::{EVERY_ENTRY, probe};
 use crate::Answers;
-use crate::blocking::WaitTicket;
-use crate::connections::connection::{Connection, Pause};
-use crate::connections::host::{ConnectionHost, ConnectionId};
-use crate::connections::pending_command::{PendingCommand, commands_in};
-use crate::connections::{Connections, Shared, Waiter};
+use crate::front_end::blocking::WaitTicket;
+use crate::front_end::connections::connection::{Connection, Pause};
+use crate::front_end::connections::host::{ConnectionHost, ConnectionId};
+use crate::front_end::connections::pending_command::{PendingCommand, commands_in};
+use crate::front_end::connections::{Connections, Shared, Waiter};
 use bytes::Bytes;
 use flotilla_cache::{Answer, ChangedKeys, Config, RedisCommand, ScriptReads};
 use flotilla_redis::{Blocking, Run, find, is_eval};
@@ -37,7 +37,7 @@ pub(super) struct Own {
 
 /// The answers to a connection's question, or to its blocking command.
 #[derive(Clone, Debug)]
-pub(in crate::connections) struct Arrived {
+pub(in crate::front_end::connections) struct Arrived {
     pub answers: Answers,
     /// The entry of the writes, or the last one that the reads saw.
     pub index: Index,
@@ -53,7 +53,7 @@ impl Arrived {
 
 /// The answers that wait until this server has applied their entries.
 #[derive(Clone, Debug, Default)]
-pub(in crate::connections) struct Held {
+pub(in crate::front_end::connections) struct Held {
     /// Each with the time at which it stops waiting.
     answers: BTreeMap<ConnectionId, (Arrived, Instant)>,
     /// Whether an answer was added since the latest probe.
@@ -213,14 +213,14 @@ impl Tracker {
 
 impl<H: ConnectionHost> Connection<H> {
     /// Ends the exception that CLIENT CACHING has made, unless a transaction is open.
-    pub(in crate::connections) fn end_caching_exception(&mut self) {
+    pub(in crate::front_end::connections) fn end_caching_exception(&mut self) {
         if let Some(tracker) = &mut self.tracker {
             tracker.has_exception &= self.transaction.queued().is_some();
         }
     }
 
     /// Returns how many of the next `max` commands may form a question, which is at least one.
-    pub(in crate::connections) fn trackable(&self, max: usize) -> usize {
+    pub(in crate::front_end::connections) fn trackable(&self, max: usize) -> usize {
         if self.tracker.is_none() {
             return max;
         }
@@ -234,7 +234,7 @@ impl<H: ConnectionHost> Connection<H> {
     }
 
     /// Notes the keys of the commands in flight, as they are asked.
-    pub(in crate::connections) fn track_question(&mut self, shared: &mut Shared) {
+    pub(in crate::front_end::connections) fn track_question(&mut self, shared: &mut Shared) {
         let Some(tracker) = &mut self.tracker else {
             return;
         };
@@ -262,7 +262,11 @@ impl<H: ConnectionHost> Connection<H> {
     }
 
     /// Turns answers into replies, or holds them.
-    pub(in crate::connections) fn on_arrived(&mut self, arrived: Arrived, shared: &mut Shared) {
+    pub(in crate::front_end::connections) fn on_arrived(
+        &mut self,
+        arrived: Arrived,
+        shared: &mut Shared,
+    ) {
         if arrived.index > shared.applied
             && self.tracker.as_deref().is_some_and(Tracker::needs_entry)
         {
@@ -275,7 +279,7 @@ impl<H: ConnectionHost> Connection<H> {
     }
 
     /// Like [`Connection::on_arrived`], for the end of a blocking command.
-    pub(in crate::connections) fn on_wait_ended(
+    pub(in crate::front_end::connections) fn on_wait_ended(
         &mut self,
         answers: Answers,
         index: Index,
@@ -323,7 +327,7 @@ impl<H: ConnectionHost> Connections<H> {
             return commands;
         };
 
-        let writers = self.shared.calls.writers_of(request);
+        let writers = self.shared.batcher.writers_of(request);
         let in_flight = writers.filter_map(|(positions, waiter)| match waiter {
             Waiter::Connection(id) => Some((*id, positions)),
             Waiter::Wait(ticket) => Some((*self.shared.waits.waiter_of(ticket)?, positions)),
@@ -355,12 +359,12 @@ impl<H: ConnectionHost> Connections<H> {
     /// Tracks the keys that read-only scripts have read, instead of their declared ones.
     pub(super) fn follow_scripts(&mut self, reads: &ScriptReads) {
         let Shared {
-            calls,
+            batcher,
             tracking,
             limits,
             ..
         } = &mut self.shared;
-        for (positions, waiter) in calls.readers_of(ClientId(reads.client), reads.request) {
+        for (positions, waiter) in batcher.readers_of(ClientId(reads.client), reads.request) {
             if let Waiter::Connection(id) = waiter
                 && let Some(connection) = self.by_id.get_mut(id)
                 && let Some(tracker) = &mut connection.tracker
@@ -391,7 +395,11 @@ impl<H: ConnectionHost> Connections<H> {
     }
 
     /// Notes where an answered attempt of a blocking command is in its entry.
-    pub(in crate::connections) fn track_attempt(&mut self, ticket: &WaitTicket, position: usize) {
+    pub(in crate::front_end::connections) fn track_attempt(
+        &mut self,
+        ticket: &WaitTicket,
+        position: usize,
+    ) {
         if let Some(id) = self.shared.waits.waiter_of(ticket)
             && let Some(tracker) = self.by_id.get_mut(id).and_then(|own| own.tracker.as_mut())
         {
@@ -400,7 +408,7 @@ impl<H: ConnectionHost> Connections<H> {
     }
 
     /// Hands out the held answers whose entries are applied, or whose time is over.
-    pub(in crate::connections) fn release_held(&mut self) {
+    pub(in crate::front_end::connections) fn release_held(&mut self) {
         let shared = &mut self.shared;
         let held = &mut shared.tracking.held;
         if held.answers.is_empty() {

@@ -1,7 +1,7 @@
 //! Combines the queued reads of a server's connections into one read of many keys, and divides its
 //! result among them. A *question* is what one connection, its *waiter*, asks for at once.
 
-use super::{Calls, InFlight, Question, answers};
+use super::{Batcher, InFlight, Question, answers};
 use crate::{Call, CallError, CallResult, Reply};
 use flotilla_cache::{Answer, Found, Query};
 use flotilla_replica::{ClientId, Consistency};
@@ -35,7 +35,7 @@ impl ReadKind {
     }
 }
 
-impl<W> Calls<W> {
+impl<W> Batcher<W> {
     /// Queues as many of a connection's reads as fit into one request.
     pub(super) fn ask_reads(&mut self, mut question: Question<Query, W>) {
         let parts = &mut question.parts;
@@ -236,18 +236,18 @@ fn joined<W>(questions: &[Question<Query, W>]) -> Query {
 #[cfg(test)]
 mod tests {
     use crate::Asked;
-    use crate::testing::calls;
+    use crate::testing::batcher;
     use flotilla_cache::{Query, RedisCommand};
     use flotilla_types::Instant;
 
     #[test]
     fn long_reads_do_not_share_one_request() {
         let now = Instant::ZERO;
-        let mut calls = calls();
+        let mut batcher = batcher();
         let words = vec!["SISMEMBER".into(), "k".into(), vec![0; 15 << 20].into()];
         let read = Asked::Read(vec![Query::Redis(vec![RedisCommand::new(words)])]);
-        (0..6).for_each(|waiter| calls.ask(now, read.clone(), waiter));
-        calls.send(now);
-        assert_eq!(calls.take_requests().len(), 3);
+        (0..6).for_each(|waiter| batcher.ask(now, read.clone(), waiter));
+        batcher.send(now);
+        assert_eq!(batcher.take_requests().len(), 3);
     }
 }

@@ -14,7 +14,7 @@ const INTERVAL: Duration = Duration::secs(1);
 const MAX_STALENESS: Duration = Duration::secs(5);
 
 #[derive(Clone, Debug, Default)]
-pub(in crate::connections) struct Freshness {
+pub(in crate::front_end::connections) struct Freshness {
     /// When the open probe began, and the entry that it has seen if it is answered.
     probe: Option<(Instant, Option<Index>)>,
     next_probe: Instant,
