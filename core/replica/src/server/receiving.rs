@@ -73,7 +73,7 @@ impl Shared {
             return true;
         }
 
-        self.note_founding();
+        self.update_log_founding();
         let message = &envelope.message;
         let first_foreign = self.first_foreign(name);
         let is_from_leader = matches!(

@@ -1,5 +1,6 @@
 //! The commands that wait: blocking ones and subscriptions. The rules are in
-//! [`Waits`](crate::front_end::blocking::Waits) and [`Subscribers`](crate::front_end::subscribers::Subscribers).
+//! [`Waits`](crate::front_end::blocking::Waits) and
+//! [`Subscribers`](crate::front_end::subscribers::Subscribers).
 
 use super::commands::Begun;
 use super::connection::{Connection, Pause};
