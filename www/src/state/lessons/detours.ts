@@ -10,7 +10,8 @@ import type { Goal, GoalContext, Lesson, RunAction } from './lesson';
 export function detourIn(lesson: Lesson, goal: Goal, context: GoalContext): string | undefined {
   const { allows = [] } = goal;
   const { added, before, since, setup } = context;
-  if (setup !== before.setup) return 'This lesson is written for its own seed and injected bugs.';
+  if (setup !== before.setup)
+    return 'This lesson is written for its own seed, settings and injected bugs.';
   if (!allows.includes('past') && added.some(({ time }) => time < before.time))
     return 'You have changed the run before this task began, so it no longer fits the lesson.';
 

@@ -53,7 +53,7 @@ export interface RunState {
   readonly past: readonly EventView[];
   /** All actions of the run, also those after the moment shown. */
   readonly actions: readonly RunAction[];
-  /** The seed and the injected bugs, as one text. */
+  /** The seed, the injected bugs and the settings, as one text. */
   readonly setup: string;
   readonly selected: Selected;
   readonly playing: boolean;

@@ -100,6 +100,7 @@ export class OffscreenRun {
       history: updateHistory(known?.history ?? EMPTY_HISTORY, frame),
       stage: JSON.parse(stage),
       scenario: scenarioFile?.scenario ?? known?.scenario,
+      settings: scenarioFile?.settings ?? known?.settings ?? [],
       actionFacts: new Map(facts ?? known?.actionFacts),
       selected: undefined,
     };

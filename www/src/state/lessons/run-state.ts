@@ -10,6 +10,7 @@ export type Shown = Pick<
   | 'history'
   | 'scenario'
   | 'actionFacts'
+  | 'settings'
 >;
 
 const MARKED_KINDS = ['crash', 'restart', 'network', 'disk'] as const;
@@ -29,6 +30,7 @@ export function runStateOf(shown: Shown, playing: boolean): RunState {
     const key = `${action.time} ${action.label}`;
     return { ...action, key, kind: kindOf(facts), place: facts.place };
   });
+  const values = shown.settings.flatMap(({ settings }) => settings.map(({ given }) => given));
 
   return {
     time,
@@ -43,7 +45,7 @@ export function runStateOf(shown: Shown, playing: boolean): RunState {
     past: history.past,
     stage,
     actions,
-    setup: `${scenario?.seed} ${scenario?.mutants}`,
+    setup: `${scenario?.seed} ${scenario?.mutants} ${values}`,
     selected,
     playing,
   };
