@@ -30,6 +30,7 @@ impl Playground {
     pub fn refusal(&self) -> Option<String> {
         self.0.refusal()
     }
+
     /// Like `runUntil`, but is also done as soon as the transcript of one of `clients` changes.
     #[wasm_bindgen(js_name = runUntilReply)]
     pub fn run_until_reply(&mut self, time: f64, clients: &[u32], max_steps: u32) -> bool {

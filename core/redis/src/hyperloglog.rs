@@ -240,6 +240,7 @@ mod tests {
             assert!(Sketch::dense_of(&registers).encode() == dense.encode());
         }
     }
+
     #[test]
     fn it_counts_different_elements_and_refuses_other_strings() {
         crate::testing::check(

@@ -185,6 +185,7 @@ impl Shared {
     fn reads_transactions(&self) -> bool {
         !self.batcher.has_stale_reads()
     }
+
     /// Returns the reply to a command for which the cluster gave no answer.
     fn failure(&self, error: CallError) -> Error {
         if self.batcher.awaits_raise() && !error.is_uncertain() {

@@ -148,6 +148,7 @@ impl Sketch {
         });
         sketch
     }
+
     pub(super) fn decode(value: &[u8]) -> Result<Sketch, Error> {
         if let Some(packed) = dense(value) {
             return Ok(Sketch::Dense(packed.to_vec()));

@@ -13,6 +13,7 @@ impl Session {
     pub fn summarize_while_running(&mut self) {
         self.log.summarizes = true;
     }
+
     /// Prepares [`Session::summary`] and [`Session::sent`] in parts. Returns whether it is done.
     pub fn summarize(&mut self, max_steps: u64) -> bool {
         let summary = &mut self.log.summary;

@@ -62,6 +62,7 @@ impl Session {
         })?;
         Some(refusal.view().caption)
     }
+
     /// Like [`Session::run_until`], but also stops, and returns true, once one of `clients` gets a
     /// reply or something else changes at its prompt.
     pub fn run_until_reply(&mut self, time: Instant, clients: &[u32], max_steps: u64) -> bool {

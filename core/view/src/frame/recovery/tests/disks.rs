@@ -161,21 +161,27 @@ impl Disk for Unreadable {
         let reason = "it does not answer".into();
         Err(DiskError::Failed { file, reason })
     }
+
     fn list(&self) -> Vec<FileInfo> {
         self.0.list()
     }
+
     fn append(&mut self, file: &str, bytes: &[u8]) -> Result<(), DiskError> {
         self.0.append(file, bytes)
     }
+
     fn sync(&mut self, file: &str) -> Result<(), DiskError> {
         self.0.sync(file)
     }
+
     fn sync_dir(&mut self) -> Result<(), DiskError> {
         self.0.sync_dir()
     }
+
     fn rename(&mut self, from: &str, to: &str) -> Result<(), DiskError> {
         self.0.rename(from, to)
     }
+
     fn remove(&mut self, file: &str) -> Result<(), DiskError> {
         self.0.remove(file)
     }
