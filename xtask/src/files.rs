@@ -21,9 +21,9 @@ pub(crate) fn below(root: &Path) -> io::Result<Vec<String>> {
 /// user's own rules don't count, because they may hide a file of the project.
 pub(crate) fn sources(root: &Path) -> io::Result<Vec<String>> {
     let mut walk = WalkBuilder::new(root);
-    // With `git_ignore`, the walk would also parse the files in the directories above the clone.
     walk.standard_filters(false)
-        .add_custom_ignore_filename(".gitignore")
+        .git_ignore(true)
+        .require_git(false)
         .filter_entry(|entry| entry.file_name() != ".git");
     list(root, &mut walk)
 }
@@ -34,7 +34,10 @@ fn list(root: &Path, walk: &mut WalkBuilder) -> io::Result<Vec<String>> {
         let path = match entry {
             Ok(entry) if entry.path().is_dir() => continue,
             Ok(entry) => entry.into_path(),
-            // A link that leads nowhere, such as an editor's lock, or back to a directory above it.
+            // A link back to a directory above it, or a bad pattern in a `.gitignore` above `root`,
+            // which the walk parses although it doesn't apply it.
+            Err(error) if !error.is_io() => continue,
+            // A link that leads nowhere, such as an editor's lock.
             Err(error) if is_broken_link(&error) => continue,
             Err(error) => return Err(io::Error::other(error)),
         };
@@ -47,7 +50,6 @@ fn list(root: &Path, walk: &mut WalkBuilder) -> io::Result<Vec<String>> {
 
 fn is_broken_link(error: &ignore::Error) -> bool {
     match error {
-        ignore::Error::Loop { .. } => true,
         ignore::Error::WithDepth { err, .. } => is_broken_link(err),
         ignore::Error::WithPath { path, err } => {
             (path.is_symlink() && !path.exists()) || is_broken_link(err)

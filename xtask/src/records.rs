@@ -202,7 +202,7 @@ mod tests {
     }
 
     #[test]
-    fn a_gitignore_above_the_clone_is_not_read() -> Result<()> {
+    fn a_gitignore_above_the_clone_does_not_matter() -> Result<()> {
         let sh = Shell::new()?;
         let home = sh.create_temp_dir()?;
         sh.change_dir(home.path());
