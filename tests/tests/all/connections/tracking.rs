@@ -164,7 +164,8 @@ fn a_rollback_invalidates_nothing() {
     assert!(matches!(times(&run, KEY)[..], [3_000..3_100]));
 }
 
-/// The leader answers at once, but the follower can't apply the script.
+/// The leader answers at once, but the follower can't apply the script. It never learns what else
+/// the script has read, so it invalidates everything in the end.
 #[test]
 fn a_follower_without_the_entry_names_the_declared_keys_after_an_election_timeout() {
     let later = [
@@ -172,7 +173,7 @@ fn a_follower_without_the_entry_names_the_declared_keys_after_an_election_timeou
         send(2_000, (2, 1), &["EVAL 'calls: GET k; SET k 2' 1 k", "PING"]),
     ];
     let run = run(&[&cached("")[..], &later].concat());
-    assert_eq!(run.replies(2)[2..], ["*2 $1 1 +OK", KEY, "+PONG"]);
+    assert_eq!(run.replies(2)[2..], ["*2 $1 1 +OK", KEY, "+PONG", ALL]);
     let due = 2_000 + Config::for_servers().raft.election_timeout_min.0 / 1_000;
     assert!((due..due + 50).contains(&times(&run, KEY)[0]));
 }
