@@ -45,6 +45,16 @@ test('a task stays open while a fault is chosen', async ({ page }) => {
   await expect(page.getByRole('region', { name: 'Your actions' })).toContainText('network cut');
 });
 
+test('every fault is within the width of its menu', async ({ page }) => {
+  await open(page, '?scenario=leader-crash');
+  await button(page, 'Break something').click();
+  await expect(page.getByRole('menuitem', { name: 'Heal network' })).toBeInViewport({ ratio: 1 });
+  const hidden = await page
+    .getByRole('menu')
+    .evaluate((menu) => menu.scrollWidth - menu.clientWidth);
+  expect(hidden).toBe(0);
+});
+
 test('a notice covers no server', async ({ page }) => {
   await open(page, '?scenario=story-write&step=99');
   await expect(notice(page)).toContainText('names no step');

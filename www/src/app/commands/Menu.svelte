@@ -125,7 +125,9 @@ function close(): void {
       {#snippet child({ props, wrapperProps })}
         <!-- The menu needs a landmark of its own, and a tab stop because a long one scrolls. -->
         <section {...wrapperProps} aria-label="Menu">
-          <div {...props} role="menu" tabindex="0" bind:this={list}>{@render entries()}</div>
+          <div {...props} role="menu" tabindex="0" bind:this={list}>
+            <div class="menu-entries">{@render entries()}</div>
+          </div>
         </section>
       {/snippet}
     </DropdownMenu.Content>
@@ -144,6 +146,9 @@ function close(): void {
 }
 :global(.menu.columns) {
   max-width: calc(100cqw - 24px);
+}
+/* Columns of limited height would overflow to the side, so the menu around them scrolls. */
+:global(.menu.columns) > .menu-entries {
   columns: 2;
   column-gap: 8px;
 }
@@ -240,7 +245,7 @@ function close(): void {
   }
 }
 @media (max-height: 499px) {
-  :global(.menu.columns) {
+  :global(.menu.columns) > .menu-entries {
     columns: auto;
   }
 }
