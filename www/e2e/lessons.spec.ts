@@ -209,6 +209,24 @@ test('a lesson returns to a goal if what met it is deleted, and back with the ol
   await expect(page.locator('[data-lesson][data-step="2"]')).toBeVisible();
 });
 
+test('Undo in a lesson returns to the moment of the action', async ({ page }) => {
+  await openLesson(page, 'commit');
+  await showUntil(page, 2);
+  await page.getByRole('button', { name: 'Show me' }).click();
+  await expect(page.locator('[data-goal="met"]')).toHaveCount(1);
+  const isolatedAt = await time(page);
+  await page.getByRole('button', { name: 'Show me' }).click();
+  await expect(page.locator('[data-goal="met"]')).toHaveCount(2);
+  await page.getByRole('button', { name: 'Play', exact: true }).click();
+  await expect(page.locator('[data-goal="met"]')).toHaveCount(3);
+
+  // The leader has stepped down by now, so it would be too late to send the write again.
+  await page.keyboard.press('Control+z');
+  await expect(page.locator('[data-goal="met"]')).toHaveCount(1);
+  await expect.poll(() => time(page)).toBeLessThan(isolatedAt + 1_000);
+  await expect(page.getByText('has stepped down before your write')).toHaveCount(0);
+});
+
 isolatedTest('after a reload, Undo reopens the goal that its action had met', async ({ page }) => {
   await openLesson(page, 'story-crash');
   await showUntil(page, 2);

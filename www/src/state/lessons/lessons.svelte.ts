@@ -293,6 +293,7 @@ export class Lessons implements StepList {
     this.#runs = runs;
     this.#guide = new Guide(state, pageControls(this.#session, state, runs));
     this.lesson = state.lesson;
+    this.#session.edits.returnsToActions = true;
     this.#untouched = undefined;
     this.isTouched = false;
     this.#enterStep();
@@ -307,6 +308,7 @@ export class Lessons implements StepList {
     this.#runs = undefined;
     this.#guide = undefined;
     this.lesson = undefined;
+    this.#session.edits.returnsToActions = false;
     this.#showGuide();
     this.isAtGoal = false;
     this.goalResult = undefined;

@@ -42,6 +42,11 @@ interface Gesture extends Omit<Edit, 'name'> {
 
 export class Edits {
   stepKeeper: StepKeeper | undefined;
+  /**
+   * Whether undoing an action also returns to its moment. A lesson needs that, because it may be
+   * too late for the action's goal by now.
+   */
+  returnsToActions = false;
 
   #history: EditHistory = $state.raw(NO_EDITS);
   #gesture: Gesture | undefined;
@@ -193,7 +198,8 @@ export class Edits {
 
     // Actions without steps come and go at the moment shown, so that their effect can be seen.
     const { name, added, version } = edit;
-    const moment = version.step?.time ?? (added > 0 ? playback.playsTo : version.time);
+    const staysAtMoment = added > 0 && !this.returnsToActions;
+    const moment = version.step?.time ?? (staysAtMoment ? playback.playsTo : version.time);
     const left = this.#keepVersion();
     if (moment !== undefined) playback.halt();
 
