@@ -227,6 +227,13 @@ test('Undo in a lesson returns to the moment of the action', async ({ page }) =>
   await expect(page.getByText('has stepped down before your write')).toHaveCount(0);
 });
 
+test('a jump past a goal plays up to the moment that its result describes', async ({ page }) => {
+  await openLesson(page, 'election');
+  await page.getByRole('slider', { name: 'Timeline' }).click();
+  await expect(page.getByText('and n1 is a pre-candidate')).toBeVisible();
+  await expect(server(page, 1)).toHaveAccessibleName(/pre-candidate/);
+});
+
 isolatedTest('after a reload, Undo reopens the goal that its action had met', async ({ page }) => {
   await openLesson(page, 'story-crash');
   await showUntil(page, 2);

@@ -16,6 +16,8 @@ import type { DoneGoal, LessonPlace, Moment } from './place';
 
 /** How long a goal may wait for time alone, in real microseconds at its step's speed. */
 const PATIENCE = 40_000_000;
+/** The longest jump in time that may meet a goal, in the same unit. */
+const MAX_JUMP = 500_000;
 const OVERDUE = 'That should have happened by now.';
 
 /** The run when a goal was set. */
@@ -73,6 +75,8 @@ export class Guide {
   #progressByActions = new Map<string, { progress: Progress; done: readonly DoneGoal[] }>();
   /** The keys of the run's actions at the last update. */
   #actions: readonly string[] = [];
+  /** The run at the last update, and the goal that was then current. */
+  #latest: { run: RunState; key: string } | undefined;
 
   constructor(
     readonly state: LessonState,
@@ -133,6 +137,24 @@ export class Guide {
     this.#actions = [];
   }
 
+  /**
+   * Returns the moment from which to play, if the learner has met the current goal by a long jump
+   * in time. The goal's result describes its own moment, and may be untrue of a later one. Call it
+   * before `update`.
+   */
+  skippedFrom(run: RunState): Moment | undefined {
+    const { state, start } = this;
+    const latest = this.#latest;
+    if (start === undefined || latest?.key !== state.goalKey) return undefined;
+    if (this.isShowing || this.isRebuilding || state.task?.allows?.includes('past'))
+      return undefined;
+    if (keysOf(run).join() !== keysOf(latest.run).join()) return undefined;
+
+    const from = latest.run.step > start.step ? latest.run : start;
+    const isFar = run.time - from.time > MAX_JUMP * speedOf(state.step);
+    return isFar && state.isMetBy(run) ? from : undefined;
+  }
+
   /** Checks the goals at the moment shown, and advances the demo. Returns whether one is met. */
   update(run: RunState): boolean {
     const { state } = this;
@@ -148,6 +170,7 @@ export class Guide {
       isMet = true;
     }
     if (isMet) this.#beginNextStep();
+    this.#latest = { run, key: state.goalKey };
 
     const context = state.contextOf(run);
     this.advice = this.#adviceAt(context);

@@ -151,12 +151,17 @@ export class LessonState {
    */
   update(run: RunState): boolean {
     const previous = this.#latest ?? run;
+    if (!this.isMetBy(run)) return false;
+    this.#completeGoal(previous);
+    return true;
+  }
+
+  /** Tells whether the run meets the current goal, without moving on. */
+  isMetBy(run: RunState): boolean {
     const context = this.contextOf(run);
     const { task } = this;
     if (task === undefined || !this.counts(context)) return false;
-    if (detourIn(this.lesson, task, context) !== undefined || !task.when(context)) return false;
-    this.#completeGoal(previous);
-    return true;
+    return detourIn(this.lesson, task, context) === undefined && task.when(context);
   }
 
   /** Tells whether the current goal can be met or missed at this moment. */

@@ -27,7 +27,7 @@ import { LessonRuns, scenarioText } from './lesson-runs';
 import { goalKey, LessonState, type Progress } from './lesson-state';
 import { pageControls, stopPlaying } from './page-controls';
 import { LessonPicture } from './picture.svelte';
-import { type KeptPlace, type LessonPlace, parseKeptPlace } from './place';
+import { type KeptPlace, type LessonPlace, type Moment, parseKeptPlace } from './place';
 import { runStateOf } from './run-state';
 import { loadProgress, mergeProgress, type SavedProgress, saveProgress } from './saved-progress';
 
@@ -37,6 +37,7 @@ const MIN_ANNOUNCED_JUMP = 5_000;
 const SLOW_SPEED = 1 / 250;
 const FIRST_KEY = 'color';
 const BEGINS_AT = 'This step begins at';
+const PLAYS_TO_GOAL = 'That jump would skip your goal, so the run plays up to it.';
 const TRY_AGAIN_BUTTON = '[data-try-again]';
 
 export class Lessons implements StepList {
@@ -469,6 +470,13 @@ export class Lessons implements StepList {
 
     if (guide.followActions(run, this.#switched)) this.#enterStep();
     this.#switched = false;
+    const isSeek = !run.playing && !this.#session.shown.atStep;
+    const skippedFrom = isSeek ? guide.skippedFrom(run) : undefined;
+    if (skippedFrom !== undefined) {
+      void runs.request(() => this.#playFrom(skippedFrom));
+      return;
+    }
+
     const isMet = guide.update(run);
     if (isMet) this.#onGoalMet();
 
@@ -482,6 +490,15 @@ export class Lessons implements StepList {
     this.#pace(guide, run);
     this.#showGuide();
     if (isMet || !run.playing) this.#keepPlace();
+  }
+
+  /** Plays the part of the run that a jump has skipped. The goal then pauses it. */
+  async #playFrom({ time, step }: Moment): Promise<boolean> {
+    const { playback, feedback } = this.#session;
+    await playback.seek(time, step);
+    if (!playback.playing) playback.togglePlay();
+    feedback.notice = PLAYS_TO_GOAL;
+    return true;
   }
 
   /** Copies the guide's state into the reactive fields. */
