@@ -29,14 +29,15 @@ const step = $derived(lessons.step);
 /** "Your turn" belongs to the story with its id. */
 const subject = $derived(findSubject('lesson', lesson?.id) ?? findSubject('scenario', lesson?.id));
 const at = $derived(lessons.at);
+const asSentence = (text: string): string => (/[.?]$/.test(text) ? text : `${text}.`);
 /** For screen readers: the current goal, or that the step is done. */
 const announcement = $derived.by(() => {
   if (step === undefined) return '';
-  if (lessons.stepDone) return lessons.isOver ? 'Well done.' : `Done: ${step.title}.`;
+  if (lessons.stepDone) return lessons.isOver ? 'Well done.' : `Done: ${asSentence(step.title)}`;
   if (lessons.missed) return `${lessons.missed} Choose Try again.`;
   const goal = lessons.goal;
   if (goal === undefined) return '';
-  return isQuestion(goal) ? goal.asks : `Next: ${goal.says.replace(/\.$/, '')}.`;
+  return isQuestion(goal) ? goal.asks : `Next: ${asSentence(goal.says)}`;
 });
 let tall = $state(false);
 let hintShown = $state(false);
@@ -159,7 +160,7 @@ const reveal = (element: HTMLElement): void => element.scrollIntoView({ block: '
         {/snippet}
       </Steps>
     {/if}
-    <p class="visually-hidden" role="status"><Words text={announcement} /></p>
+    <p class="visually-hidden" role="status"><Words text={announcement.replaceAll('`', '')} /></p>
   </section>
 {/if}
 

@@ -137,7 +137,10 @@ export const lesson: Lesson = {
           ),
           allows: ['other'],
           missed: [
-            { when: membersChanged, says: 'That is another change. Choose Make a voter, for n4.' },
+            {
+              when: membersChanged,
+              says: 'That is another change. The task is to make n4 a voter.',
+            },
           ],
           show: [changeVoters((now) => [...now, 4])],
           highlight: [changeElement(server(4), 'voter')],
@@ -206,7 +209,7 @@ export const lesson: Lesson = {
           missed: [
             {
               when: all(noChange, membersChanged),
-              says: 'That is another change. Choose Remove, for one follower.',
+              says: 'That is another change. The task is to remove one follower.',
             },
           ],
           show: [changeVoters((now, run) => now.filter((id) => id !== leaving(run)?.id))],
@@ -233,7 +236,7 @@ export const lesson: Lesson = {
           missed: [
             {
               when: all(noChange, membersChanged, not(leaderRemoved)),
-              says: 'That is another change. Choose Remove, for the leader.',
+              says: 'That is another change. The task is to remove the leader.',
             },
           ],
           show: [changeVoters((now, run) => now.filter((id) => id !== leader(run)?.id))],

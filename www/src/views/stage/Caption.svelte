@@ -255,6 +255,9 @@ const rest = $derived(withoutPadding(sentence.slice(actor.length)));
     </button>
   {/if}
   {@render notice()}
+{:else if lessons.missed !== undefined}
+  <!-- The lesson asks for Try again, and not for Play. -->
+  {@render notice()}
 {:else}
   <p data-present="none">
     {shown.stage?.areTimersHeld ? 'Timers are held. Choose who times out.' : 'Press Play to start.'}
