@@ -64,6 +64,8 @@ const offersCopy = $derived(
 const short = sizeQuery('max-height: 859px');
 /** A recovery from a snapshot can be shown with or without the bug of trusting it unchecked. */
 const offersSnapshotWhatIf = $derived(recovery.view?.trusted != null && !walkthroughs.isOnTour);
+/** A small screen's row of buttons has room for either such an offer or "Resume run". */
+const hasWideOffer = $derived(offersSnapshotWhatIf || story.written?.run === 'changed');
 
 $effect(() => {
   if (builtInId && isOriginalRunOver) untrack(() => lessons.complete(builtInId));
@@ -173,7 +175,7 @@ function done(): void {
   {/snippet}
   {#snippet forward()}
     {#if isActionWalkthrough}
-      {#if !walkthroughs.isOnTour && !story.isPreparing && !(isSmall && offersSnapshotWhatIf)}
+      {#if !walkthroughs.isOnTour && !story.isPreparing && !(isSmall && hasWideOffer)}
         <button class="quiet" onclick={() => walkthroughs.playOn()}>Resume run</button>
       {/if}
       <!-- Nothing takes the place of Next, so that one click too many changes nothing. -->

@@ -320,6 +320,10 @@ select {
     font-size: 16px;
     text-align: left;
   }
+  /* A long notice reaches into the drawing. */
+  .notice :global(p) {
+    background: var(--stage);
+  }
   button {
     height: 44px;
   }

@@ -12,13 +12,16 @@ import { getPage } from '../../state/context';
 
 let { clients, stage }: { clients: readonly StageClient[]; stage: StageLayout } = $props();
 const { subject } = getPage();
+
+/** The room below a line's baseline, in pixels. */
+const DESCENT = 5;
 </script>
 
-{#each clients.filter(({ command }) => command) as client (client.id)}
+{#each clients.filter(({ command }) => command) as client, line (client.id)}
   {const { id, command, told, waits } = $derived(client)}
   <text
     x={(stage.left + stage.right) / 2}
-    y={stage.bottom + id * CLIENT_LINE - 2}
+    y={stage.bottom + (line + 1) * CLIENT_LINE - DESCENT}
     class={{ muted: subject.mutesClient(id) }}
     data-client-line={id}
   >

@@ -56,8 +56,6 @@ button {
   p {
     font-size: 13px;
     text-align: left;
-    /* A long notice reaches into the drawing. */
-    background: var(--stage);
   }
 }
 </style>
