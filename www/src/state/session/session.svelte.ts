@@ -240,7 +240,6 @@ export class Session {
       provenance.reset({ ...at, origin: origin ?? toml }, toml, first.scenarioFile?.toml);
       this.recordingOrTrace = typeof content === 'string' ? undefined : content;
       this.actions.actOnCluster = undefined;
-      this.shown.opened += 1;
       this.shown.openedSettings = undefined;
       this.tour = at?.tour;
       this.#crashedToml = undefined;
@@ -249,6 +248,8 @@ export class Session {
       const opening = isUndoIntact ? at : { ...at, edits: undefined, groups: [] };
       this.edits.reset(opening?.edits ?? (await this.#editsOfGroups(first, opening)));
 
+      // This must rise together with `shown.run`, or effects would ask about a replaced run.
+      this.shown.opened += 1;
       await this.#showNewRun(first, selected, at?.isNear ? at.time : undefined);
       this.playback.playing = false;
       this.feedback.problem = undefined;
