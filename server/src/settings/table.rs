@@ -146,8 +146,8 @@ server_settings! {
     "sentinel.announce": "The host or host:port advertised for `sentinel.listen`. The default host is chosen as \
          for `announce`"
         => sentinel_announce: Option<(String, Option<u16>)> = None, |text| values::host_and_port(text).map(Some);
-    "model.url": "The URL of a service that scores keys for the `learned` policy. If unset, the leader \
-         tunes the parameters of S3-FIFO"
+    "model.url": "The URL of a service that scores keys for the `learned` policy. If unset, \
+         `cache.model_scores` decides how that policy learns"
         => model_url: Option<ModelUrl> = None, |text| text.parse().map(Some);
 }
 
