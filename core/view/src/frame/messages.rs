@@ -10,6 +10,7 @@ use crate::explain::{count, ends, entries, entry};
 use crate::model::{
     Field, ForwardedMessage, MessageDetail, MessageKind, MessageState, MessageView,
 };
+use flotilla_cache::Answer;
 use flotilla_raft::{AppendOutcome, Message, SnapshotOutcome};
 use flotilla_replica::{Consistency, Outcome, RequestBody, Scored};
 use flotilla_sim::{Address, InFlight, LossReason, MessageId, Payload, SimEventKind, Step, World};
@@ -165,6 +166,12 @@ pub(crate) fn message_detail(world: &World, sent: &InFlight, kind: MessageKind) 
 
 fn outcome(outcome: &Outcome) -> String {
     match outcome {
+        // These answers name their entry themselves.
+        Outcome::Applied {
+            answer:
+                answer @ (Answer::Written { .. } | Answer::Counted { .. } | Answer::Appended { .. }),
+            ..
+        } => answer_text(answer),
         Outcome::Applied { index, answer } => {
             format!("{} (entry {index})", answer_text(answer))
         }
