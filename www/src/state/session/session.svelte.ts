@@ -235,21 +235,24 @@ export class Session {
       // `servers: 0` leaves out the servers' details, which `#showNewRun` fetches once they have
       // started.
       const first = await this.queue.engine.open(content, { servers: 0 });
+      if (at?.byHand?.length)
+        await this.queue.engine.ask('restoreByHand', Uint32Array.from(at.byHand));
+      const opening = isUndoIntact ? at : { ...at, edits: undefined, groups: [] };
+      const edits = opening?.edits ?? (await this.#editsOfGroups(first, opening));
+
+      // Nothing is awaited until the run counts as new. Otherwise effects would save a mixture of
+      // both runs, or ask about the old one.
       this.feedback.originNotice = '';
       const toml = typeof content === 'string' ? content : undefined;
       provenance.reset({ ...at, origin: origin ?? toml }, toml, first.scenarioFile?.toml);
       this.recordingOrTrace = typeof content === 'string' ? undefined : content;
       this.actions.actOnCluster = undefined;
+      this.shown.opened += 1;
       this.shown.openedSettings = undefined;
       this.tour = at?.tour;
       this.#crashedToml = undefined;
-      if (at?.byHand?.length)
-        await this.queue.engine.ask('restoreByHand', Uint32Array.from(at.byHand));
-      const opening = isUndoIntact ? at : { ...at, edits: undefined, groups: [] };
-      this.edits.reset(opening?.edits ?? (await this.#editsOfGroups(first, opening)));
+      this.edits.reset(edits);
 
-      // This must rise together with `shown.run`, or effects would ask about a replaced run.
-      this.shown.opened += 1;
       await this.#showNewRun(first, selected, at?.isNear ? at.time : undefined);
       this.playback.playing = false;
       this.feedback.problem = undefined;
