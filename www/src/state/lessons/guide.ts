@@ -145,12 +145,14 @@ export class Guide {
   skippedFrom(run: RunState): Moment | undefined {
     const { state, start } = this;
     const latest = this.#latest;
-    if (start === undefined || latest?.key !== state.goalKey) return undefined;
+    // A run that has just played has stopped by itself, as at a failed check.
+    if (start === undefined || latest?.key !== state.goalKey || latest.run.playing)
+      return undefined;
     if (this.isShowing || this.isRebuilding || state.task?.allows?.includes('past'))
       return undefined;
     if (keysOf(run).join() !== keysOf(latest.run).join()) return undefined;
 
-    const from = latest.run.step > start.step ? latest.run : start;
+    const from = latest.run.time > start.time ? latest.run : start;
     const isFar = run.time - from.time > MAX_JUMP * speedOf(state.step);
     return isFar && state.isMetBy(run) ? from : undefined;
   }
