@@ -229,7 +229,7 @@ test('Undo in a lesson returns to the moment of the action', async ({ page }) =>
 
 test('a jump past a goal plays up to the moment that its result describes', async ({ page }) => {
   await openLesson(page, 'election');
-  await page.getByRole('slider', { name: 'Timeline' }).click();
+  await page.locator('[data-rail]').click();
   await expect(page.getByText('and n1 is a pre-candidate')).toBeVisible();
   await expect(server(page, 1)).toHaveAccessibleName(/pre-candidate/);
 });

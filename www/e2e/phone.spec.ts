@@ -48,7 +48,10 @@ test('a task stays open while a fault is chosen', async ({ page }) => {
 test('every fault is within the width of its menu', async ({ page }) => {
   await open(page, '?scenario=leader-crash');
   await button(page, 'Break something').click();
-  await expect(page.getByRole('menuitem', { name: 'Heal network' })).toBeInViewport({ ratio: 1 });
+  await page.getByRole('menuitem', { name: 'All faults' }).click();
+  const heal = page.getByRole('menuitem', { name: 'Heal network' });
+  await heal.scrollIntoViewIfNeeded();
+  await expect(heal).toBeInViewport({ ratio: 1 });
   const hidden = await page
     .getByRole('menu')
     .evaluate((menu) => menu.scrollWidth - menu.clientWidth);

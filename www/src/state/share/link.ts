@@ -39,7 +39,7 @@ const CORRUPT_LINK = 'The link is damaged. Copy it again, up to its end.';
 
 /** The punctuation that a chat may take for the end of a link, perhaps percent-encoded. */
 const TRAILING_PUNCTUATION =
-  /(?:[.,;:!?)\]}>'"”’»。]|%22|%27|%3E|%E2%80%9[9D]|%C2%BB|%E3%80%82){1,8}$/;
+  /(?:[.,;:!?)\]}>'"\u201d\u2019»。]|%22|%27|%3E|%E2%80%9[9D]|%C2%BB|%E3%80%82){1,8}$/;
 
 /** Removes the punctuation of a surrounding sentence from the end of the address. */
 export function trimAddress(): void {
