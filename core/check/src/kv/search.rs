@@ -164,7 +164,7 @@ impl<'a, 'v> Search<'a, 'v> {
         let words = self.open.len().div_ceil(PER_WORD);
         let begin = Order {
             state: ABSENT,
-            effects: Effects(smallvec::from_elem(0, words)),
+            effects: Effects(std::iter::repeat_n(0, words).collect()),
         };
         self.reach(0, begin)?;
 
