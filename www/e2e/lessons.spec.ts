@@ -10,6 +10,7 @@ import {
   goTo,
   home,
   isolatedTest,
+  notice,
   open,
   openHome,
   openLesson,
@@ -232,6 +233,17 @@ test('a jump past a goal plays up to the moment that its result describes', asyn
   await page.locator('[data-rail]').click();
   await expect(page.getByText('and n1 is a pre-candidate')).toBeVisible();
   await expect(server(page, 1)).toHaveAccessibleName(/pre-candidate/);
+  // This doesn't wait, because every notice disappears after a while.
+  expect(await notice(page).getByText('That jump').count()).toBe(0);
+});
+
+test("a jump far past a goal's short moment doesn't miss it", async ({ page }) => {
+  await openLesson(page, 'election');
+  await showUntil(page, 4);
+  await lesson(page).getByRole('button', { name: 'Show me' }).click();
+  await expect(page.getByText('their rings are full')).toBeVisible();
+  await page.keyboard.press('End');
+  await expect(page.getByText('the heartbeats are on their way')).toBeVisible();
 });
 
 isolatedTest('after a reload, Undo reopens the goal that its action had met', async ({ page }) => {

@@ -139,8 +139,8 @@ export class Guide {
 
   /**
    * Returns the moment from which to play, if the learner has met the current goal by a long jump
-   * in time. The goal's result describes its own moment, and may be untrue of a later one. Call it
-   * before `update`.
+   * in time, or has made it overdue. The goal's result describes its own moment, and may be untrue
+   * of a later one. Call it before `update`.
    */
   skippedFrom(run: RunState): Moment | undefined {
     const { state, start } = this;
@@ -154,7 +154,12 @@ export class Guide {
 
     const from = latest.run.time > start.time ? latest.run : start;
     const isFar = run.time - from.time > MAX_JUMP * speedOf(state.step);
-    return isFar && state.isMetBy(run) ? from : undefined;
+    if (!isFar) return undefined;
+    if (state.isMetBy(run)) return from;
+
+    // A goal that holds only briefly, such as a message on its way, is not met after the jump.
+    const wasOpen = this.advice.missed === undefined;
+    return wasOpen && this.#adviceAt(state.contextOf(run)).missed === OVERDUE ? from : undefined;
   }
 
   /** Checks the goals at the moment shown, and advances the demo. Returns whether one is met. */

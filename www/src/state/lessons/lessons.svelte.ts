@@ -536,7 +536,9 @@ export class Lessons implements StepList {
   #onGoalMet(): void {
     const guide = this.#guide;
     if (guide === undefined) return;
+    const { feedback } = this.#session;
     this.wrong = undefined;
+    if (feedback.notice === PLAYS_TO_GOAL) feedback.notice = '';
     // Each goal is a moment that the text is about, so the picture stays while the learner reads.
     if (this.#session.playback.playing) void this.#restAtGoal(guide);
     if (guide.state.progress.over) this.complete(guide.state.lesson.id);
