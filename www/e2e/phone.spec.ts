@@ -1,7 +1,7 @@
 /** On a phone, a step shows what its text is about, and its controls stay in reach. */
 import type { Page } from '@playwright/test';
 import { cutCommand } from '../src/drawing/fit-text';
-import { choose, expect, notice, open, openLesson, panel, server, test } from './cluster';
+import { choose, expect, goTo, notice, open, openLesson, panel, server, test } from './cluster';
 import { boxOf } from './position';
 
 test.use({ viewport: { width: 390, height: 844 } });
@@ -26,6 +26,18 @@ test("a card leaves a lesson its buttons, and makes way for the goal's result", 
 test('a lesson shows its figures', async ({ page }) => {
   await openLesson(page, 'advisor');
   await expect(page.locator('[data-facts]')).toBeInViewport({ ratio: 1 });
+});
+
+test("the model's state fits into its shape", async ({ page }) => {
+  await open(page, '?scenario=model-lies');
+  await goTo(page, 2_000_000);
+  await page.locator('[data-model]').click();
+  await button(page, 'not a number').click();
+  const model = page.locator('[data-model="not-a-number"]');
+  await expect(model).toBeVisible();
+  const shape = await boxOf(model.locator('.box'));
+  for (const line of await model.locator('text').all())
+    expect((await boxOf(line)).width).toBeLessThan(shape.width);
 });
 
 test('an exercise shows the logs, the replies and the time', async ({ page }) => {

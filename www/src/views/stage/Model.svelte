@@ -1,4 +1,5 @@
 <script lang="ts">
+import { wrapTo } from '../../drawing/fit-text';
 import type { Point } from '../../drawing/geometry';
 import { hitRateCurve } from '../../drawing/hit-rate';
 /**
@@ -21,6 +22,11 @@ let { service, found, narrow, at, selected, tabindex, onclick }: Props = $props(
 const works = $derived(service.mode === 'works');
 /** The length of the shape's upper edge. On phones, a wider model would touch the leader. */
 const edge = $derived(narrow ? 44 : 68);
+const LINE_HEIGHT = 13;
+const mode = $derived(service.mode.replaceAll('-', ' '));
+const lines = $derived(wrapTo(mode, edge + 14, 12));
+/** How far the texts move up, so that they stay in the middle of the shape. */
+const lift = $derived(((lines.length - 1) * LINE_HEIGHT) / 2);
 /**
  * The size of the hit rate's curve, which shows how good the advice is. Phones have room for the
  * number alone.
@@ -34,7 +40,7 @@ const hits = $derived(found && hitRateCurve(found, CURVE.width, CURVE.height));
   transform="translate({at.x} {at.y})"
   role="button"
   {tabindex}
-  aria-label="Model, {service.mode.replaceAll('-', ' ')}"
+  aria-label="Model, {mode}"
   aria-pressed={selected}
   data-model={service.mode}
   {onclick}
@@ -42,8 +48,10 @@ const hits = $derived(found && hitRateCurve(found, CURVE.width, CURVE.height));
 >
   <path class="focus" d="M{-edge / 2 - 4}-36h{edge + 8}l14 14v44l-14 14h{-edge - 8}l-14-14v-44z" />
   <path class="box" d="M{-edge / 2}-28h{edge}l10 10v36l-10 10h{-edge}l-10-10v-36z" />
-  <text class="name" y="-0.5">model</text>
-  <text class="mode" y="14.5">{service.mode.replaceAll('-', ' ')}</text>
+  <text class="name" y={-0.5 - lift}>model</text>
+  {#each lines as line, at (at)}
+    <text class="mode" y={14.5 - lift + at * LINE_HEIGHT}>{line}</text>
+  {/each}
 </g>
 {#if hits?.latest !== undefined}
   <g class="hits" transform="translate({at.x} {at.y + 55})">
