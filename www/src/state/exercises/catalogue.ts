@@ -40,7 +40,7 @@ export const EXERCISES: readonly ExerciseEntry[] = [
     title: 'Repair the vote rule',
     about: 'Write the rule that keeps committed entries.',
     hints: [
-      "n1's log has five entries, the last from term 1. n2's has three, the last from term 2. The leader of term 2 was elected without n1's last entries, so they were never committed. Which log is newer?",
+      "Suppose that one log has five entries, the last from term 1. Another has three, the last from term 2. The leader of term 2 was elected without the longer log's last entries, so they were never committed. Which log is newer?",
       'Compare `candidate_last_term` with `my_last_term` first. The last indexes decide only if those are equal. Join the two cases with `or`, in parentheses.',
     ],
   },
