@@ -405,7 +405,7 @@ async function outputOf(program: URL, imports: Record<string, string> = {}): Pro
 }
 
 const ofManual = (name: string): URL =>
-  new URL(`../../tests/released/0.10.0/programs/${name}`, import.meta.url);
+  new URL(`../../tests/released/0.11.0/programs/${name}`, import.meta.url);
 
 // A later release may change a run's timing, so either client may win the race.
 for (const [name, printed] of [
@@ -413,7 +413,7 @@ for (const [name, printed] of [
   ['race.mjs', /^\[ ('OK', null|null, 'OK') \]\n$/],
   ['recipes.mjs', /^\[ 1 \]\ntrue\n$/],
 ] as const) {
-  test(`${name} of 0.10.0 prints the same results`, async () => {
+  test(`${name} of 0.11.0 prints the same results`, async () => {
     // The package's build defines this name.
     await withGlobals({ HOMEPAGE: ADDRESS }, async () => {
       expect(await outputOf(ofManual(name))).toMatch(printed);
@@ -421,7 +421,7 @@ for (const [name, printed] of [
   });
 }
 
-test('lock.test.mjs of 0.10.0 passes', async () => {
+test('lock.test.mjs of 0.11.0 passes', async () => {
   // This replaces Node's runner. The seeds differ only in timing, so the first few are enough.
   const runner = `data:text/javascript,let count = 0; export const test = (name, run) => {
     if (count++ < 3) globalThis.lockTests.push(run); }`;
@@ -456,7 +456,7 @@ class DrawnElement {
   }
 }
 
-test('draw.mjs of 0.10.0 draws a write and a failover', async () => {
+test('draw.mjs of 0.11.0 draws a write and a failover', async () => {
   const body = new DrawnElement();
   const document = { body, createElement: () => new DrawnElement() };
   const timers: (() => void)[] = [];

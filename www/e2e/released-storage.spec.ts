@@ -2,11 +2,12 @@
 import { readFile } from 'node:fs/promises';
 import type { Page } from '@playwright/test';
 import { ADDRESS } from './browser';
-import { command, expect, isolatedTest, open, openHome, settled, title } from './cluster';
+import { command, expect, isolatedTest, open, openHome, panel, settled, title } from './cluster';
 import { isAt, type Moment } from './moment';
 
 declare const flotilla: {
   scenario?: { actions: { time: number; byHand: boolean }[]; mutants: string[] };
+  toml: () => string;
   undo: () => Promise<void>;
 };
 
@@ -262,5 +263,72 @@ isolatedTest.describe('the course progress of 0.10.0', () => {
     await expect(done).toHaveCount(course.done.length);
     for (const id of course.done)
       await expect(done.and(page.locator(`[data-subject-id="${id}"]`))).toBeVisible();
+  });
+});
+
+/** A run's seed, and what the visitor has changed in it. */
+interface Version {
+  seed: number;
+  changes: Changes;
+}
+
+/** A run with edits to undo and to redo, and the version to which each step leads. */
+const edits: {
+  opened: Version;
+  steps: (Version & { direction: 'undo' | 'redo' })[];
+  tab: SavedTab;
+  storage: OriginStorage;
+} = await readReleased('0.11.0', 'edits.json');
+
+async function isVersion(page: Page, { seed, changes }: Version): Promise<void> {
+  await expect.poll(() => page.evaluate(() => flotilla.toml())).toContain(`seed = ${seed}\n`);
+  await hasChanges(page, changes);
+  await settled(page);
+}
+
+isolatedTest.describe('the edit history of 0.11.0', () => {
+  isolatedTest.use({ storageState: stateWith(edits.storage) });
+
+  for (const [where, tab] of [
+    ['after a reload', edits.tab],
+    ['in a new tab', undefined],
+  ] as const) {
+    isolatedTest(`Undo and Redo reach each version ${where}`, async ({ page }) => {
+      await load(page, tab);
+      await isVersion(page, edits.opened);
+      for (const step of edits.steps) {
+        await page.keyboard.press(`ControlOrMeta+${step.direction === 'undo' ? 'z' : 'Shift+z'}`);
+        await isVersion(page, step);
+      }
+    });
+  }
+});
+
+const work: OriginStorage = await readReleased('0.11.0', 'work.json');
+
+isolatedTest.describe('the work in progress of 0.11.0', () => {
+  isolatedTest.use({ storageState: stateWith(work) });
+
+  isolatedTest('Home leads back to each piece', async ({ page }) => {
+    async function continueWith(name: string): Promise<void> {
+      await openHome(page);
+      const list = page.getByRole('region', { name: 'In progress' });
+      await list.getByRole('button', { name: /^All \d+ items$/ }).click();
+      await list.getByRole('button', { name }).click();
+    }
+    await open(page, '?scenario=story-write');
+
+    await continueWith('Electing a leader');
+    await expect(page.locator('[data-lesson="election"][data-step="2"]')).toBeVisible();
+    await continueWith('Homework 1');
+    await expect(page.getByRole('combobox', { name: 'Correct answer' })).toHaveValue('n3');
+    await continueWith('Edited text');
+    await expect(draft(page)).toContainText('# Not run yet');
+    await continueWith('Your vote rule');
+    await expect(panel(page).getByRole('textbox')).toHaveValue('candidate_term >');
+    await continueWith('Cause a stale read');
+    await expect(page.getByLabel('No, it would wait')).toBeChecked();
+    await continueWith('Comparison');
+    await expect(page.getByText('Election timeout 2s to 4s').first()).toBeVisible();
   });
 });

@@ -4,7 +4,9 @@
 mod clusters;
 mod contents;
 mod files;
+mod markers;
 mod metrics;
+mod nonces;
 mod peers;
 mod programs;
 mod promises;
@@ -73,7 +75,8 @@ fn no_file_was_edited() -> Result<()> {
         ("0.7.0", 0x8f2c_4fb3),
         ("0.8.0", 0x2ec9_42f8),
         ("0.9.0", 0xa252_c913),
-        ("0.10.0", 0xbda3_ca83),
+        ("0.10.0", 0xf1e9_fdbe),
+        ("0.11.0", 0xcbaa_e8ab),
         ("contents", 0xcdef_09c8),
     ] {
         let sum = checksum(&release(version), 0)?;
@@ -89,6 +92,7 @@ fn no_file_was_edited() -> Result<()> {
 fn every_setting_gets_its_value() -> Result<()> {
     for version in [
         "0.1.0", "0.2.0", "0.3.0", "0.4.0", "0.5.0", "0.6.0", "0.7.0", "0.8.0", "0.9.0", "0.10.0",
+        "0.11.0",
     ] {
         settings_of(&release(version).join("server.toml")).context(version)?;
     }

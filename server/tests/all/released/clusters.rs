@@ -20,7 +20,7 @@ const SNAPSHOT_ENTRIES: u32 = 10;
 
 #[test]
 fn a_killed_cluster_has_every_acknowledged_write() -> Result<()> {
-    for level in [1, 4, 9, 10] {
+    for level in [1, 4, 9, 10, 11] {
         check(level, None).with_context(|| format!("level {level}"))?;
     }
     Ok(())
@@ -35,7 +35,8 @@ fn a_majority_raises_its_cluster_and_the_third_server_follows_later() -> Result<
 }
 
 fn stored(level: u8) -> PathBuf {
-    release("0.10.0").join(format!("clusters/level-{level}"))
+    let version = if level <= 10 { "0.10.0" } else { "0.11.0" };
+    release(version).join(format!("clusters/level-{level}"))
 }
 
 /// Copies a stored cluster. Its servers find each other by their flags, so any ports will do.
@@ -57,7 +58,8 @@ fn check(level: u8, dead: Option<usize>) -> Result<()> {
     }
     let leader = cluster.wait_for_leader()?;
     ensure_acknowledged(&cluster, leader, level)?;
-    wait_for_status(&cluster, leader, "at feature level 10,")?;
+    let reached = level.max(Level::OLDEST.number());
+    wait_for_status(&cluster, leader, &format!("at feature level {reached},"))?;
 
     if let Some(dead) = dead {
         cluster.start(dead)?;
@@ -74,7 +76,7 @@ fn check(level: u8, dead: Option<usize>) -> Result<()> {
         let is_raised = level < Level::OLDEST.number();
         ensure!(log.contains("can't be undone") == is_raised, "{log}");
         ensure!(!log.contains("diverged"), "{log}");
-        assert_eq!(cluster.info(node, "raft_level").as_deref(), Some("10"));
+        assert_eq!(cluster.info(node, "raft_level"), Some(reached.to_string()));
     }
     Ok(())
 }

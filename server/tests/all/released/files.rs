@@ -14,8 +14,8 @@ use std::fs;
 use std::path::Path;
 use std::process::{Command, Stdio};
 
-const RELEASES: [&str; 9] = [
-    "0.2.0", "0.3.0", "0.4.0", "0.5.0", "0.6.0", "0.7.0", "0.8.0", "0.9.0", "0.10.0",
+const RELEASES: [&str; 10] = [
+    "0.2.0", "0.3.0", "0.4.0", "0.5.0", "0.6.0", "0.7.0", "0.8.0", "0.9.0", "0.10.0", "0.11.0",
 ];
 
 /// Compares `found` with a release's text file, and reports the first line that differs.
@@ -42,7 +42,7 @@ fn every_entry_has_the_same_answer_work_and_digests() -> Result<()> {
 
 #[test]
 fn every_entry_has_the_same_memory_notifications_and_snapshots() -> Result<()> {
-    for version in ["0.7.0", "0.8.0", "0.9.0", "0.10.0"] {
+    for version in ["0.7.0", "0.8.0", "0.9.0", "0.10.0", "0.11.0"] {
         let found = states(&release(version).join("log"))?;
         compare_lines(version, "log.states.txt", &found)?;
     }
@@ -80,7 +80,9 @@ fn while_it_runs(mut serve: Command, check: impl FnOnce() -> Result<()>) -> Resu
 /// Returns a stored reply as it is once the cluster has raised itself to the oldest level.
 fn after_raise(command: &str, stored: &str) -> String {
     if command == "CONFIG GET level" {
-        return format!(r#"["level" "{}"]"#, Level::OLDEST);
+        let level = stored.trim_matches(|letter: char| !letter.is_ascii_digit());
+        let level: u8 = level.parse().expect("the reply has one number");
+        return format!(r#"["level" "{}"]"#, level.max(Level::OLDEST.number()));
     }
     // Level 2 printed these scores with an exponent.
     stored
@@ -200,6 +202,9 @@ fn replay_reads_each_recording_to_its_end() -> Result<()> {
         ("0.10.0", "isolated-leader.flotilla", "475 steps"),
         ("0.10.0", "single.flotilla", "77 steps"),
         ("0.10.0", "n1.recording", "130 steps"),
+        ("0.11.0", "cluster.flotilla", "392 steps"),
+        ("0.11.0", "start-check.flotilla", "289 steps"),
+        ("0.11.0", "n1.recording", "69 steps"),
     ] {
         let said = output(program().arg("replay").arg(release(version).join(name)))?;
         ensure!(
@@ -266,7 +271,9 @@ fn every_settings_file_is_accepted() -> Result<()> {
         fs::write(file, format!("example-to-{name}"))?;
     }
     for version in RELEASES {
-        for name in ["server.toml", "secure.toml", "password-files.toml"] {
+        // The other two files of 0.11.0 would equal those of 0.10.0.
+        let count = if version == "0.11.0" { 1 } else { 3 };
+        for name in &["server.toml", "secure.toml", "password-files.toml"][..count] {
             fs::copy(release(version).join(name), place.path().join(name))?;
             run(program().args(["check", "--config", name])).context(version)?;
         }

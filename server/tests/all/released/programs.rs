@@ -21,8 +21,6 @@ macro_rules! program {
     ($version:literal $name:ident prints $expected:expr) => {
         #[allow(warnings, clippy::all, reason = "a released program is never edited")]
         mod $name {
-            use postcard_1 as postcard;
-
             include!(concat!(
                 env!("CARGO_MANIFEST_DIR"),
                 "/../tests/released/",
@@ -44,8 +42,8 @@ macro_rules! program {
     };
 }
 
-program!("0.10.0" simulated_cluster prints ["n1: Down", "Leader"]);
-program!("0.10.0" three_servers prints ["BecameLeader"]);
-program!("0.10.0" one_server prints ["answer: Written"]);
-program!("0.10.0" redis_commands prints ["EXPIRETIME scores => 1800000060"]);
-program!("0.10.0" replicated_sum prints ["The sums are [5050, 5050, 5050]"]);
+program!("0.11.0" simulated_cluster prints ["n1: Down", "Leader"]);
+program!("0.11.0" three_servers prints ["BecameLeader"]);
+program!("0.11.0" one_server prints ["answer: Written"]);
+program!("0.11.0" redis_commands prints ["EXPIRETIME scores => 1800000060"]);
+program!("0.11.0" replicated_sum prints ["The sums are [5050, 5050, 5050]"]);

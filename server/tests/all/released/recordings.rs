@@ -1,5 +1,5 @@
 //! Each released recording shows the leaders, commands, replies and final keys that
-//! `tests/released/contents` lists for it, as far as they follow from the file.
+//! `tests/released` lists for it, as far as they follow from the file.
 
 use super::contents::{NOT_RECORDED, of_cluster, of_server};
 use super::release;
@@ -61,6 +61,17 @@ fn every_recording_has_its_leaders_commands_replies_and_keys() -> Result<()> {
         }
     }
     assert_eq!(compared, RECORDINGS);
+    Ok(())
+}
+
+/// From 0.11.0 on, a recording has all that a replay would give, except for the replies in a file of
+/// `--record`. So its list holds whether it is repeated or observed.
+#[test]
+fn every_recording_with_a_start_check_has_its_contents() -> Result<()> {
+    for name in ["cluster.flotilla", "start-check.flotilla", "n1.recording"] {
+        let expected = fs::read_to_string(release("0.11.0").join(format!("{name}.txt")))?;
+        compare("0.11.0", name, &expected).context(name)?;
+    }
     Ok(())
 }
 

@@ -7,6 +7,7 @@ use flotilla_cache::{
     StampedCommand,
 };
 use flotilla_lua::Lua;
+use flotilla_raft::Nonce;
 use flotilla_replica::{Config, Effects, Founders, Input, Member, Replica, Setup};
 use flotilla_storage::{DirectoryReader, Recovered, recover};
 use flotilla_types::crc32c::crc32c_append;
@@ -72,6 +73,23 @@ pub fn digests(folder: &Path) -> Result<BTreeMap<Index, String>> {
         effects.clear();
         replica.step(Instant(0), Input::Deadline, &mut effects);
     }
+}
+
+/// Returns a line for each index at which the nonce changes, including those that a snapshot covers.
+pub fn nonces(folder: &Path) -> Result<String> {
+    let replica = start_replica(folder, Config::default())?;
+    let log = replica.raft().log();
+    let mut all = Vec::from_iter((1..=log.last().index.0).map(|index| {
+        let nonce = match log.nonce_at(Index(index)) {
+            Nonce::None => "none".into(),
+            Nonce::Drawn(bytes) => format!("{:016x}", u64::from_be_bytes(bytes)),
+            Nonce::Forgotten => "forgotten".into(),
+        };
+        (index, nonce)
+    }));
+    all.dedup_by(|(_, later), (_, earlier)| later == earlier);
+    let line = |(index, nonce): &(u64, String)| format!("{index} {nonce}\n");
+    Ok(all.iter().map(line).collect())
 }
 
 /// The committed commands of a directory without a snapshot.

@@ -4,8 +4,8 @@ use flotilla_core::types::{Duration, Instant};
 use flotilla_core::view::Session;
 
 const SCENARIO: &str = r#"
-    flotilla = 10
-    release = "0.10.0"
+    flotilla = 11
+    release = "0.11.0"
     name = "From Rust"
     seed = 11
     nodes = 3

@@ -8,7 +8,7 @@
 use bytes::Bytes;
 use flotilla_raft::{Config, Membership, Message, Output, Payload, Persist};
 use flotilla_raft::{Raft, Restored, Snapshot, Standing};
-use flotilla_types::{Address, Duration, Incarnation, Index, Instant, Level, NodeId};
+use flotilla_types::{Address, Duration, Incarnation, Index, Instant, NodeId};
 use std::collections::{BTreeMap, VecDeque};
 use std::{error::Error, sync::Arc};
 
@@ -86,8 +86,7 @@ impl Server {
         // The seed must differ for each server and each start. A real host takes a random one.
         let seed = now.0 + u64::from(id.0);
         let config = Arc::new(Config::default());
-        let mut raft = Raft::new(id, (config, seed), disk.state.clone(), now);
-        raft.set_level(Level::NEWEST);
+        let raft = Raft::new(id, (config, seed), disk.state.clone(), now);
 
         // The entries after the snapshot are applied again once they are known to be committed.
         let mut server = Server {
@@ -180,7 +179,7 @@ impl Server {
             // 7. Take a snapshot from time to time, so that Raft can drop old entries.
             if self.applied.0.is_multiple_of(30) {
                 let members = Arc::clone(self.raft.membership_at(self.applied));
-                let bytes = Bytes::from(postcard::to_stdvec(&(self.sum, &*members))?);
+                let bytes = Bytes::from(postcard::to_vec(&(self.sum, &*members))?);
                 let snapshot = Snapshot::new(entry.position, members, bytes);
                 self.disk.write_snapshot(&snapshot);
                 self.raft.on_snapshot_taken(snapshot, out);

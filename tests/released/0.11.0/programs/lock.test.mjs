@@ -6,7 +6,7 @@ const bugs = process.env.BUG ? [process.env.BUG] : [];
 
 for (let seed = 1; seed <= 40; seed++) {
   test(`only one worker holds the lock, with seed ${seed}`, async () => {
-    const cluster = await Cluster.create({ release: '0.10.0', clients: 3, seed, bugs });
+    const cluster = await Cluster.create({ clients: 3, seed, bugs });
     let holders = 0;
 
     async function work(client = cluster.client()) {
