@@ -31,6 +31,16 @@ impl Error {
         }
     }
 
+    /// Gives this error the code `OOM` if the error that has caused it has that code. Client
+    /// libraries recognize a full cache only by the first word.
+    #[must_use]
+    pub fn with_oom_of(self, cause: &str) -> Error {
+        match self.0.split_once(' ') {
+            Some((_, text)) if cause.starts_with("OOM ") => Error(format!("OOM {text}")),
+            _ => self,
+        }
+    }
+
     #[must_use]
     pub fn syntax() -> Error {
         Error::new("syntax error")

@@ -7,6 +7,7 @@ use super::Session;
 use crate::events::event_id;
 use crate::model::{ExchangeView, PromptView, RedisCommandInfo};
 use flotilla_cache::{Answer, Found, Seen};
+use flotilla_client::transaction_undone;
 use flotilla_redis::{COMMANDS, Error, Flag, Run, Value, Version, find, split_line};
 use flotilla_replica::ClientId;
 use flotilla_sim::{
@@ -309,12 +310,10 @@ fn write_answer(operation: &Operation, answer: &Answer, out: &mut Vec<u8>) {
             let mut why = Vec::new();
             write_answer(operation, answer, &mut why);
             let number = (*at as usize + 1).saturating_sub(watched);
-            let rolled_back = format!(
-                "-EXECABORT command {number} failed, so Flotilla has undone the whole transaction: "
-            );
-            out.extend_from_slice(rolled_back.as_bytes());
-            // Append the command's own error without its leading `-`.
-            out.extend_from_slice(why.get(1..).unwrap_or_default());
+            // Skip the `-` with which an encoded error begins.
+            let why = String::from_utf8_lossy(why.get(1..).unwrap_or_default());
+            let undone = transaction_undone(number, why.trim_end()).with_oom_of(&why);
+            write_error(undone, out);
         }
         Answer::AsExpected => {}
         // WATCH and raising the level reply OK.

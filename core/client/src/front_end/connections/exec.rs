@@ -53,7 +53,8 @@ impl<H: ConnectionHost> Connection<H> {
                 let why = plain(*answer, version, shared.level);
                 // Skip the `-` with which an encoded error begins.
                 let why = String::from_utf8_lossy(&why[1..]);
-                Value::from(transaction_undone(failed, why.trim_end())).encoded(version)
+                let undone = transaction_undone(failed, why.trim_end()).with_oom_of(&why);
+                Value::from(undone).encoded(version)
             }
             Answer::Batch(mut answers) => {
                 answers.retain(|answer| *answer != Answer::AsExpected);
