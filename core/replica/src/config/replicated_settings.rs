@@ -9,7 +9,8 @@
 //!
 //! Level 11 changes defaults in every cluster, so servers report other values once it is reached.
 //! That is no edit: such a value replaces only the one that the server reported before. What a
-//! client has set therefore stays.
+//! client has set therefore stays, unless it is that former value. Such a change waits until the
+//! new defaults are in force: see `status/level_upgrade.rs`.
 
 use super::cache_overrides::are_overridden;
 use crate::bootstrap::bootstrap_id::BootstrapState;
@@ -18,9 +19,10 @@ use crate::io::event::Event;
 use crate::legacy::{FOUNDED, UNFOUNDED};
 use crate::server::Replica;
 use flotilla_cache::{
-    AddedConfig, Command, EvictionPolicy, NamedSettings, Restarted, known_at, level_of_list,
-    level_of_table, with_policy_of,
+    AddedConfig, Command, EvictionPolicy, NamedSettings, Operation, Restarted, StampedCommand,
+    known_at, level_of_list, level_of_table, with_policy_of,
 };
+use flotilla_raft::Payload;
 use flotilla_types::{Instant, Level, NodeId};
 
 /// The name of the pair with which a server's list of settings begins from level 4 on. Its value is
@@ -55,6 +57,24 @@ fn mark_of(settings: &NamedSettings) -> Option<Level> {
 
 fn has_defaults_of_level_eleven(settings: &NamedSettings) -> bool {
     mark_of(settings) >= Some(Level::ELEVEN)
+}
+
+/// Completes a list of a lower level with the defaults of the settings that it lacks.
+fn with_added_defaults(mut settings: NamedSettings) -> NamedSettings {
+    let mut lacking = AddedConfig::default().named();
+    lacking.retain(|(name, _)| settings.iter().all(|(listed, _)| listed != name));
+    settings.extend(lacking);
+    settings
+}
+
+/// Returns the settings that a client's command changes. Such a change has an entry of its own.
+fn changed_settings(command: &Command) -> Option<&NamedSettings> {
+    if let Command::Apply(apply) = command
+        && let Operation::Configure(changes) = &apply.operation
+    {
+        return Some(changes);
+    }
+    None
 }
 
 impl BootstrapState {
@@ -117,10 +137,7 @@ impl BootstrapState {
         for (node, settings) in &servers {
             // The earlier list may be from a lower level, which must not count as an edit. So add
             // the defaults of the settings that it lacks, and spell the new policy as it would.
-            let mut before = self.settings_before(*node, settings);
-            let mut lacking = AddedConfig::default().named();
-            lacking.retain(|(name, _)| before.iter().all(|(listed, _)| listed != name));
-            before.extend(lacking);
+            let before = with_added_defaults(self.settings_before(*node, settings));
             let as_before = if mark_of(&before).is_some() {
                 settings.clone()
             } else {
@@ -172,9 +189,42 @@ impl Replica {
 
         let used = self.shared.cache.settings().named();
         let changes = bootstrap_state.and_then(|state| state.changes(reported, &voters, &used));
-        if let Some(restarted) = changes {
+        // `used` lacks a client's change that is still on its way, so wait for the next round.
+        if let Some(restarted) = changes
+            && (restarted.agreed.is_empty() || !self.has_unapplied_setting())
+        {
             self.propose_own(now, Command::Restarted(Box::new(restarted)));
         }
+    }
+
+    fn has_unapplied_setting(&self) -> bool {
+        let log = self.shared.raft.log();
+        let mut unapplied = log.range(self.shared.applied.index, log.last().index);
+        unapplied.any(|entry| match &entry.payload {
+            Payload::Command(bytes) => StampedCommand::decode(bytes)
+                .is_ok_and(|stamped| changed_settings(&stamped.command).is_some()),
+            Payload::Noop | Payload::Membership(_) => false,
+        })
+    }
+
+    /// Returns a voter whose outstanding report for level 11 would undo `command`, because that
+    /// sets a former default.
+    pub(crate) fn voter_that_would_undo(&self, command: &Command) -> Option<NodeId> {
+        let changes = changed_settings(command)?;
+        let state = self.shared.bootstrap_state.as_ref()?;
+        let after = self.shared.cache.settings().with(self.level(), changes);
+        let mut at_risk = after.ok()?.named();
+        at_risk.retain(|(name, _)| changes.iter().any(|(changed, _)| changed == name));
+
+        // A new default takes effect only if all voters have it, and so this one too.
+        let own = self.started_with();
+        at_risk.retain(|setting| !own.contains(setting));
+
+        let mut voters = self.voters_with_former_defaults().into_iter();
+        voters.find(|voter| {
+            let former = with_added_defaults(state.settings_of(*voter).clone());
+            at_risk.iter().any(|setting| former.contains(setting))
+        })
     }
 
     /// Returns the voters whose settings the log lacks for level 11, once the cluster has that

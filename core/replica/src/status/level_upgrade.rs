@@ -2,7 +2,8 @@
 //! that it can use the new one.
 //!
 //! A request for that waits here until the level is reached, and its defaults are in force. Then it
-//! goes through the log as a request for level 2, which changes nothing.
+//! goes through the log as a request for level 2, which changes nothing. A change of a setting that
+//! those defaults would undo waits for them too.
 
 use super::INTERVAL;
 use crate::io::{Effects, Outcome, Request, RequestBody};
@@ -31,6 +32,13 @@ fn make_harmless(request: &mut Request) {
     }
 }
 
+fn would_be_undone(voter: NodeId) -> Refusal {
+    Refusal::Setting(format!(
+        "the defaults of level 11 would undo this once {voter} responds: start or remove {voter} \
+         first"
+    ))
+}
+
 impl Replica {
     /// How long members have to answer.
     fn raise_timeout(&self) -> Duration {
@@ -43,13 +51,33 @@ impl Replica {
         waiting.iter().filter_map(wanted).max()
     }
 
-    /// Returns the request, unless this server leads and must raise the level for it first.
+    /// Returns a voter whose new defaults a request must wait for, because they would undo it.
+    fn awaited_voter(&self, request: &Request) -> Option<NodeId> {
+        match &request.body {
+            RequestBody::Command(command) => self.voter_that_would_undo(command),
+            RequestBody::Read { .. } => None,
+        }
+    }
+
+    /// Lets a request wait for the raise. Returns when it fails, if it is the first to wait.
+    fn await_raise(&mut self, now: Instant, request: Request) -> Instant {
+        let until = now + self.raise_timeout();
+        let (_, waiting) = self.status.raising.get_or_insert((until, Vec::new()));
+        waiting.push(request);
+        until
+    }
+
+    /// Returns the request, unless this server leads and must begin or finish a raise first.
     pub(crate) fn hold_raise(&mut self, now: Instant, mut request: Request) -> Option<Request> {
         if self.status.leads.is_none() {
             return Some(request);
         }
         let Some(level) = wanted(&request) else {
-            return Some(request);
+            if self.awaited_voter(&request).is_none() {
+                return Some(request);
+            }
+            self.await_raise(now, request);
+            return None;
         };
         let awaits_defaults =
             level >= Level::ELEVEN && !self.voters_with_former_defaults().is_empty();
@@ -58,9 +86,7 @@ impl Replica {
             return Some(request);
         }
 
-        let until = now + self.raise_timeout();
-        let (_, waiting) = self.status.raising.get_or_insert((until, Vec::new()));
-        waiting.push(request);
+        let until = self.await_raise(now, request);
         // Ask now, because the next round of statuses may be a second away.
         for member in self.members_below(level, until) {
             self.ask_status(now, member, None);
@@ -91,7 +117,7 @@ impl Replica {
         let until = *until;
         let lowest = waiting.iter().filter_map(wanted).min();
         let Some(level) = lowest.filter(|level| *level > self.level()) else {
-            return self.finish_raise(now, until);
+            return self.finish_raise(now, until, out);
         };
 
         // An entry that the leader has proposed, and not applied yet, may raise the level already.
@@ -107,19 +133,28 @@ impl Replica {
 
     /// Releases the waiting requests once the level's defaults are in force. Otherwise those could
     /// overwrite a setting that the client changes next. A silent voter delays them by a round of
-    /// statuses beyond `until`.
-    fn finish_raise(&mut self, now: Instant, until: Instant) {
-        if !self.voters_with_former_defaults().is_empty() {
-            if now < until + INTERVAL {
-                let soon = now + self.shared.config.raft.heartbeat_interval;
-                self.status.next_round = self.status.next_round.min(soon);
-                return;
-            }
-            // Otherwise they would begin to wait again.
-            let waiting = self.status.raising.iter_mut().flat_map(|(_, all)| all);
-            waiting.for_each(make_harmless);
+    /// statuses beyond `until`. Then the raise succeeds, and a change that it would undo fails.
+    fn finish_raise(&mut self, now: Instant, until: Instant, out: &mut Effects) {
+        if !self.voters_with_former_defaults().is_empty() && now < until + INTERVAL {
+            let soon = now + self.shared.config.raft.heartbeat_interval;
+            self.status.next_round = self.status.next_round.min(soon);
+            return;
         }
-        self.status.held = HeldRequests::of(self.status.take_waiting());
+
+        let mut released = Vec::new();
+        for mut request in self.status.take_waiting() {
+            if wanted(&request).is_some_and(|level| level <= self.level()) {
+                // Otherwise it could begin to wait again.
+                make_harmless(&mut request);
+            } else if let Some(voter) = self.awaited_voter(&request) {
+                let refused = Outcome::Refused(would_be_undone(voter));
+                out.answers
+                    .push(RequestOrigin::of(&request).response(refused));
+                continue;
+            }
+            released.push(request);
+        }
+        self.status.held = HeldRequests::of(released);
     }
 
     fn refuse_raise(&mut self, member: NodeId, out: &mut Effects) {

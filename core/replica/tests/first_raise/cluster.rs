@@ -17,6 +17,9 @@ use std::sync::Arc;
 
 pub(crate) const NODES: [NodeId; 3] = [NodeId(1), NodeId(2), NodeId(3)];
 
+/// The client whose answers [`Cluster::request`] returns.
+const READER: ClientId = ClientId(1);
+
 /// A day shortly after the stored clusters were killed.
 pub(crate) const TODAY: CalendarTime = CalendarTime(1_800_000_000_000_000);
 
@@ -208,6 +211,7 @@ impl Cluster {
                 _ => {}
             }
         }
+        out.answers.retain(|answer| answer.client == READER);
         (self.answers).extend(out.answers.into_iter().map(|answer| answer.outcome));
 
         for read in out.reads {
@@ -257,14 +261,23 @@ impl Cluster {
         }
     }
 
-    pub(crate) fn request(&mut self, node: NodeId, body: RequestBody) -> Outcome {
+    /// Sends a request of a client whose answers nobody reads.
+    pub(crate) fn send(&mut self, node: NodeId, body: RequestBody) {
+        self.send_as(ClientId(2), node, body);
+    }
+
+    fn send_as(&mut self, client: ClientId, node: NodeId, body: RequestBody) {
         let request = Request {
-            client: ClientId(1),
+            client,
             id: 1,
             body,
         };
         self.tasks
             .push_front((node, Task::Input(Input::Request(request))));
+    }
+
+    pub(crate) fn request(&mut self, node: NodeId, body: RequestBody) -> Outcome {
+        self.send_as(READER, node, body);
         self.run_until(|cluster| !cluster.answers.is_empty());
         self.answers.remove(0)
     }

@@ -7,6 +7,7 @@
 )]
 
 mod cluster;
+mod new_defaults;
 
 use cluster::{Cluster, MemoryDisk, NODES, TODAY, setup};
 use flotilla_cache::{

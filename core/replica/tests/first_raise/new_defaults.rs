@@ -1,0 +1,75 @@
+//! A setting that a client changes during the raise to level 11 outlasts that level's defaults.
+
+use crate::cluster::{Cluster, NODES};
+use crate::{in_session, open_session, stored};
+use flotilla_cache::{Answer, Operation, Raise, Refusal, SessionId};
+use flotilla_replica::{Outcome, RequestBody};
+use flotilla_types::{Duration, Level, NodeId};
+
+/// Returns a cluster whose leader has just applied the raise, that leader, and an unused session.
+fn just_raised() -> (Cluster, NodeId, SessionId) {
+    let mut cluster = stored(Level::TEN);
+    cluster.start_all();
+    cluster.run_until(|cluster| cluster.leader().is_some());
+    cluster.run_for(Duration::secs(2));
+    let leader = cluster.leader().unwrap();
+    let [operator, client] = [(); 2].map(|()| open_session(&mut cluster));
+
+    let raise = in_session(operator, 1, Raise(Level::ELEVEN).into());
+    cluster.send(leader, RequestBody::Command(raise));
+    cluster.run_until(|cluster| cluster.running[&leader].level() == Level::ELEVEN);
+    (cluster, leader, client)
+}
+
+fn set_policy(cluster: &mut Cluster, leader: NodeId, session: SessionId, policy: &str) -> Outcome {
+    let change = Operation::Configure(vec![("policy".into(), policy.into())]);
+    cluster.request(leader, RequestBody::Command(in_session(session, 1, change)))
+}
+
+fn is_configured(outcome: &Outcome) -> bool {
+    matches!(outcome, Outcome::Applied { answer, .. } if *answer == Answer::Configured)
+}
+
+/// Waits until the defaults of level 11 are in force, and returns the policy then.
+fn final_policy(cluster: &mut Cluster, leader: NodeId) -> String {
+    cluster.run_until(|cluster| has_new_defaults(cluster, leader));
+    cluster.running[&leader].cache().policy().to_string()
+}
+
+fn has_new_defaults(cluster: &Cluster, leader: NodeId) -> bool {
+    cluster.running[&leader].cache().config().batch_operations == 1_000_000
+}
+
+#[test]
+fn a_policy_stays_at_whichever_step_of_the_raise_it_is_set() {
+    let (mut cluster, leader, session) = just_raised();
+    assert!(!has_new_defaults(&cluster, leader));
+    while !has_new_defaults(&cluster, leader) {
+        for policy in ["s3-fifo", "lru"] {
+            let mut cluster = cluster.clone();
+            let outcome = set_policy(&mut cluster, leader, session, policy);
+            assert!(is_configured(&outcome), "{outcome:?}");
+            assert_eq!(final_policy(&mut cluster, leader), policy);
+        }
+        cluster.step();
+    }
+}
+
+#[test]
+fn while_a_voter_is_down_only_a_change_that_its_return_would_undo_is_refused() {
+    for (policy, expected) in [("s3-fifo", "noeviction"), ("lru", "lru")] {
+        let (mut cluster, leader, session) = just_raised();
+        let down = NODES.into_iter().find(|node| *node != leader).unwrap();
+        cluster.kill(down);
+
+        match set_policy(&mut cluster, leader, session, policy) {
+            Outcome::Refused(Refusal::Setting(why)) if policy != expected => {
+                assert!(why.contains(&format!("start or remove {down}")), "{why}");
+            }
+            outcome => assert!(is_configured(&outcome) && policy == expected, "{outcome:?}"),
+        }
+
+        cluster.start(down);
+        assert_eq!(final_policy(&mut cluster, leader), expected);
+    }
+}
