@@ -16,7 +16,9 @@ use flotilla_types::{ConfigError, Level};
 use std::sync::LazyLock;
 use tracing::{info, warn};
 
+const CAPACITY: &str = "capacity_bytes";
 const LEVEL: &str = "level";
+const MAXMEMORY: &str = "maxmemory";
 const POLICY: &str = "policy";
 const TABLE: &str = "cache.";
 
@@ -110,7 +112,7 @@ pub fn reply(
         from_redis(name, String::new()).0.strip_prefix(TABLE),
         found?,
     ) {
-        (Some(name), (_, all)) => Some(all.iter().find(|(known, _)| known == name)?.1.clone()),
+        (Some(name), (_, all)) => in_force(name, all),
         (None, (level, _)) => Some(level.to_string()),
     };
     let replicated = REPLICATED
@@ -120,6 +122,17 @@ pub fn reply(
         .chain(replicated)
         .filter(|(name, _)| is_asked(patterns, name));
     Value::fields(asked.map(|(name, value)| (name, Value::text(value))))
+}
+
+/// Returns the value of a cache setting as clients read it.
+fn in_force(name: &str, all: &NamedSettings) -> Option<String> {
+    let stored = |name: &str| Some(&all.iter().find(|(known, _)| known == name)?.1);
+    if name != MAXMEMORY {
+        return stored(name).cloned();
+    }
+    let bytes = |name| stored(name)?.parse().ok();
+    let maxmemory = no_limit::reported_maxmemory(bytes(MAXMEMORY)?, bytes(CAPACITY)?);
+    Some(maxmemory.to_string())
 }
 
 /// Turns CONFIG SET of replicated settings into an operation for the log.

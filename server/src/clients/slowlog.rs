@@ -109,10 +109,13 @@ impl Slowlog {
     }
 
     pub fn settings(&self) -> impl Iterator<Item = (&'static str, String)> {
-        SETTINGS
-            .iter()
-            .zip(&self.settings)
-            .map(|((name, _), value)| (*name, value.load(Relaxed).to_string()))
+        let in_force = [self.settings[THRESHOLD].load(Relaxed), self.max_len()];
+        let names = SETTINGS.iter().map(|(name, _)| *name);
+        names.zip(in_force.map(|value| value.to_string()))
+    }
+
+    fn max_len(&self) -> i64 {
+        self.settings[MAX_LEN].load(Relaxed).clamp(0, MAX_ENTRIES)
     }
 
     pub fn is_slow(&self, took: Duration) -> bool {
@@ -122,7 +125,7 @@ impl Slowlog {
     /// Logs a slow command. Under load every command is slow, so a full log reuses the buffers of
     /// its oldest entry to save allocations.
     pub fn add(&self, words: &[Bytes], took: Duration, address: SocketAddr, name: &str) {
-        let max_len = self.settings[MAX_LEN].load(Relaxed).clamp(0, MAX_ENTRIES) as usize;
+        let max_len = self.max_len() as usize;
         let mut entries = lock(&self.entries);
         let oldest = if entries.len() >= max_len {
             entries.pop_back()

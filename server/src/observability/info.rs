@@ -5,6 +5,7 @@ use super::stats::Stats;
 use crate::clients::REDIS_VERSION;
 use crate::clients::registry::{ClientPort, Registry};
 use crate::cluster::report::standing;
+use crate::settings::no_limit::reported_maxmemory;
 use crate::system::clock::calendar;
 use bytes::Bytes;
 use flotilla_raft::Role;
@@ -153,7 +154,8 @@ fn memory(info: &mut Info<'_>) {
     info.add("used_memory_dataset", cache.bytes());
     info.add("used_memory_scripts", cache.scripts().bytes());
     info.add("number_of_cached_scripts", cache.scripts().count());
-    info.add_bytes("maxmemory", cache.config().maxmemory);
+    let maxmemory = reported_maxmemory(cache.config().maxmemory, cache.capacity());
+    info.add_bytes("maxmemory", maxmemory);
     info.add("maxmemory_policy", cache.policy());
     let bound = CacheBound::of(cache);
     info.add_bytes("memory_bound", bound.bytes);

@@ -3,8 +3,10 @@
 use crate::common::{
     Connection, ask, level_one, operate, restart, servers, three, unstarted, wait_for_status,
 };
-use anyhow::{Result, ensure};
+use anyhow::{Result, bail, ensure};
+use flotilla_redis::Value;
 use flotilla_soak::cluster::{Cluster, wait_for};
+use std::collections::BTreeMap;
 
 const LARGEST: &str = "1099511627776";
 const GIB: &str = "1073741824";
@@ -35,6 +37,17 @@ fn a_full_cache_refuses_writes_keeps_its_keys_and_says_what_to_do() -> Result<()
     }
 
     ensure!(refusals > 50, "{refusals} refusals");
+
+    // The first transaction may still use the room that is left, and go beyond it.
+    let mut transaction = |key: &str| {
+        for line in ["MULTI", "GET lock", &format!("SETRANGE {key} 100000 x")] {
+            client.ask(line)?;
+        }
+        client.text("EXEC")
+    };
+    transaction("first")?;
+    let undone = transaction("second")?;
+    ensure!(undone.starts_with("OOM command 2 failed"), "{undone}");
     assert_eq!(client.text("EXISTS lock counter jobs filler0")?, "4");
     let advice = "run CONFIG SET maxmemory <size>. To evict keys instead, run CONFIG SET";
     wait_for_status(&cluster, 1, advice)?;
@@ -137,6 +150,54 @@ fn maxmemory_0_lifts_the_capacity_unless_one_was_chosen() -> Result<()> {
             "{set:?}"
         );
     }
+    Ok(())
+}
+
+/// Returns the values of all settings that CONFIG GET lists.
+fn all_settings(client: &mut Connection) -> Result<BTreeMap<String, String>> {
+    let Value::Array(all) = client.ask("CONFIG GET *")? else {
+        bail!("CONFIG GET returns an array");
+    };
+    let text = |word: &Value| word.to_string().trim_matches('"').to_owned();
+    let pairs = all.as_chunks().0.iter();
+    Ok(pairs
+        .map(|[name, value]| (text(name), text(value)))
+        .collect())
+}
+
+#[test]
+fn every_setting_reads_as_it_is_in_force_and_can_be_written_back() -> Result<()> {
+    let (cluster, _place) = servers(1, &[])?;
+    let mut client = Connection::to(cluster.port(1))?;
+    for (pairs, maxmemory) in [
+        ("timeout 0", GIB),
+        ("maxmemory 0 cache.capacity_bytes 1024gb", "0"),
+        ("maxmemory 4gb cache.capacity_bytes auto", "4294967296"),
+        ("cache.capacity_bytes 1gb", GIB),
+        ("maxmemory 1mb", "1048576"),
+        ("maxmemory 0", GIB),
+    ] {
+        configure(&cluster, pairs)?;
+        let before = all_settings(&mut client)?;
+        assert_eq!(before["maxmemory"], maxmemory, "{pairs}");
+        assert_eq!(cluster.info(1, "maxmemory").as_deref(), Some(maxmemory));
+
+        let mut fixed = Vec::new();
+        for (name, value) in &before {
+            let words = ["CONFIG", "SET", name, value].map(|word| word.to_owned().into());
+            if client.ask_words(&words)? != Value::OK {
+                fixed.push(name.as_str());
+            }
+            assert_eq!(all_settings(&mut client)?, before, "{pairs}, then {name}");
+        }
+        assert_eq!(
+            fixed.join(" "),
+            "appendfsync appendonly bind databases maxclients maxmemory-clients port reads save"
+        );
+    }
+
+    configure(&cluster, "slowlog-max-len 20000")?;
+    assert_eq!(setting(&cluster, "slowlog-max-len")?, "10000");
     Ok(())
 }
 
