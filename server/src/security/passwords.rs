@@ -101,9 +101,13 @@ pub(crate) struct Accepted {
 
 impl Accepted {
     /// Accepts a password with or without its line end. A variable that was filled from a file has
-    /// the file's line end, and clients may send it or not.
+    /// the file's line end, and clients may send it or not. It may also have the file's several
+    /// passwords.
     pub(crate) fn of_text(text: &str) -> Result<Accepted, String> {
-        Accepted::new(&[text.trim_end_matches(['\r', '\n'])], text)
+        if text.contains('\n') && text.lines().any(is_separator) {
+            return Accepted::of_lines(text);
+        }
+        Accepted::new(&[text.trim_end_matches(['\r', '\n'])], Some(text))
     }
 
     pub(crate) fn of_file(path: &Path) -> Result<Accepted, String> {
@@ -111,22 +115,22 @@ impl Accepted {
     }
 
     /// Parses a password file. A line `or` stands between two passwords. A line end alone can't:
-    /// programs wrap long passwords, and the last line of one may be easy to guess. The whole text
-    /// stays valid, as in release 0.2.0.
+    /// programs wrap long passwords, and the last line of one may be easy to guess. A single password
+    /// is also valid with the white space around it.
     pub(crate) fn of_lines(text: &str) -> Result<Accepted, String> {
         let lines = Vec::from_iter(text.split_inclusive('\n'));
-        let parts = Vec::from_iter(lines.split(|line| line.trim() == "or").map(<[_]>::concat));
+        let parts = Vec::from_iter(lines.split(|line| is_separator(line)).map(<[_]>::concat));
         let passwords = parts
             .iter()
             .map(|part| part.trim())
             .filter(|part| !part.is_empty());
-        Accepted::new(
-            &Vec::from_iter(passwords),
-            text.trim_end_matches(['\r', '\n']),
-        )
+
+        // A client that sends a whole list must fail at once, and not when the rotation has ended.
+        let whole = (parts.len() == 1).then(|| text.trim_end_matches(['\r', '\n']));
+        Accepted::new(&Vec::from_iter(passwords), whole)
     }
 
-    fn new(passwords: &[&str], whole: &str) -> Result<Accepted, String> {
+    fn new(passwords: &[&str], whole: Option<&str>) -> Result<Accepted, String> {
         if passwords.is_empty()
             || passwords
                 .iter()
@@ -137,7 +141,7 @@ impl Accepted {
         let mut texts = Vec::from_iter(
             passwords
                 .iter()
-                .chain([&whole])
+                .chain(&whole)
                 .map(|password| password.to_string()),
         );
         texts.dedup();
@@ -153,6 +157,10 @@ impl Accepted {
             .map(|text| digest_of(text.as_bytes()))
             .collect()
     }
+}
+
+fn is_separator(line: &str) -> bool {
+    line.trim() == "or"
 }
 
 fn digest_of(password: &[u8]) -> Vec<u8> {

@@ -210,6 +210,7 @@ fn an_old_and_a_new_password_are_valid_together_as_people_save_them() -> Result<
     cluster.wait_for_log(1, "count=3")?;
     ensure!(accepts("old") && accepts("new") && accepts("wrapped\\nQ=="));
     ensure!(!accepts("or") && !accepts("Q=="));
+    ensure!(!accepts(r"old\r\nor\r\nnew\nor\nwrapped\nQ=="));
     fs::rename(&file, &of_tool)?;
     cluster.wait_for_log(1, "No such file")?;
     fs::write(&file, " \n")?;
