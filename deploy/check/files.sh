@@ -48,7 +48,7 @@ identity() {
   kubectl get secret flotilla-passwords flotilla-tls -o jsonpath='{.items[*].data}'
   kubectl get statefulset flotilla -o jsonpath='{..env[?(@.name=="FLOTILLA_CLUSTER")].value}'
 }
-upgrade() { helm upgrade flotilla "${chart[@]}" --reuse-values --set "$1" >/dev/null; }
+upgrade() { helm upgrade flotilla "${chart[@]}" --reset-then-reuse-values --set "$1" >/dev/null; }
 set_ready() {
   kubectl patch pod "${@:2}" --subresource status --patch "status: { conditions: [{ type: Ready, status: '$1' }] }" >/dev/null
 }
@@ -70,6 +70,16 @@ upgrade replicas=5,maxmemory=512mb
 await kubectl get pod/flotilla-4
 upgrade replicas=3
 [[ $(identity) == "$before" ]] || fail "an upgrade changed a secret or the cluster's id"
+
+# The upgrade that README.md shows drops a former chart's default, and keeps what the operator has set.
+cp -R helm/flotilla "$work/former"
+sed -i 's/^maxmemoryPolicy: .*/maxmemoryPolicy: s3-fifo/' "$work/former/values.yaml"
+helm install former "$work/former" --set image.repository=flotilla,maxmemory=512mb,forceRevision=2 >/dev/null
+says s3-fifo helm get manifest former
+documented=$(grep -om1 -- '--[a-z-]*reuse-values' README.md)
+helm upgrade former helm/flotilla "$documented" --set image.tag=new >/dev/null
+says 512mb helm get manifest former
+[[ $(helm get manifest former) != *s3-fifo* ]] || fail "$documented keeps the former default policy"
 
 helm install other "${chart[@]}" --set replicas=1,clusterId=385ca06da54b0fbe,storage.className=fast \
   --set passwords.existingSecret=flotilla-passwords,tls.existingSecret=flotilla-tls,tls.clients=false \

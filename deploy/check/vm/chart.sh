@@ -45,7 +45,7 @@ install_release() {
 }
 
 client() { REDISCLI_AUTH=$password timeout 120 redis-cli -h "$service" --tls --cacert "$work/ca.crt"; }
-upgrade() { helm upgrade "$1" "$chart" --reuse-values --set "$2" >/dev/null; }
+upgrade() { helm upgrade "$1" "$chart" --reset-then-reuse-values --set "$2" >/dev/null; }
 
 await_pods() {
   kubectl rollout status "statefulset/$1" --timeout "${wait_seconds}s" >/dev/null
