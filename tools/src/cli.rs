@@ -165,6 +165,9 @@ pub struct GradeArgs {
     /// Also write the grades to this CSV file
     #[arg(long, value_name = "FILE")]
     pub csv: Option<PathBuf>,
+    /// Overwrite the CSV file even if it has other grades
+    #[arg(long, requires = "csv")]
+    pub replace: bool,
     /// The step limit per run. A submission that exceeds it fails the goals
     #[arg(long, value_name = "N", default_value_t = 200_000)]
     pub max_steps: u64,

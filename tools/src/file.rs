@@ -6,10 +6,10 @@ use flotilla_core::replica::recording::MAX_PAGE_BYTES;
 use flotilla_core::sim::bounds;
 use flotilla_core::sim::log_table::LogTable;
 use flotilla_core::trace::MAX_BYTES as MAX_TRACE_BYTES;
-use flotilla_core::types::file_kinds::{self, FileKind};
+use flotilla_core::types::file_kinds::{self, Existing, FileKind};
 use std::fs::{self, File};
 use std::io::{self, Read};
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 /// What a command expects to read.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -109,15 +109,46 @@ pub fn read(path: &Path, input: Input) -> Result<String> {
     read().with_context(|| format!("can't read {}", path.display()))
 }
 
-/// Writes a file of `kind`, unless that would replace one of another kind. `path` may be a pipe.
-pub fn write(path: &Path, kind: FileKind, content: impl AsRef<[u8]>) -> io::Result<()> {
+/// Writes a file of `kind`, unless [`file_kinds::check_output`] refuses. `path` may be a pipe.
+pub fn write(
+    path: &Path,
+    kind: FileKind,
+    existing: Existing,
+    content: impl AsRef<[u8]>,
+) -> io::Result<()> {
+    if has_content(path, content.as_ref()) {
+        return Ok(());
+    }
     let head = if path.is_file() {
         file_kinds::head(File::open(path)?)?
     } else {
         Vec::new()
     };
-    file_kinds::check_output(path, &head, kind)?;
+    file_kinds::check_output(path, &head, kind, existing)?;
     fs::write(path, content)
+}
+
+/// Chooses the path of a file that a command names itself: `dir/stem.extension`, or if that has
+/// other content, `dir/stem_2.extension` and so on. A refusal would lose the result of a long
+/// search. `content_at` returns what the command would write to a path.
+pub fn free_path(
+    dir: &Path,
+    stem: &str,
+    extension: &str,
+    content_at: impl Fn(&Path) -> Result<String>,
+) -> Result<PathBuf> {
+    let mut path = dir.join(format!("{stem}.{extension}"));
+    let mut number = 1;
+    while path.exists() && !has_content(&path, content_at(&path)?.as_bytes()) {
+        number += 1;
+        path = dir.join(format!("{stem}_{number}.{extension}"));
+    }
+    Ok(path)
+}
+
+fn has_content(path: &Path, content: &[u8]) -> bool {
+    let has_size = |found: fs::Metadata| found.is_file() && found.len() == content.len() as u64;
+    path.metadata().is_ok_and(has_size) && fs::read(path).is_ok_and(|found| found == content)
 }
 
 fn decode(bytes: Vec<u8>) -> Result<String> {
@@ -146,5 +177,23 @@ fn utf16(bytes: &[u8], unit: fn([u8; 2]) -> u16) -> Result<String> {
     match String::from_utf16(&units) {
         Ok(text) if odd.is_empty() => Ok(text),
         _ => bail!("it begins like UTF-16, but is corrupt or truncated"),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{Existing, FileKind, free_path, write};
+    use flotilla_core::types::HEADER;
+
+    #[test]
+    fn a_file_that_a_command_names_itself_replaces_no_other() -> anyhow::Result<()> {
+        let dir = tempfile::tempdir()?;
+        for (seed, name) in [(1, "a"), (2, "a_2"), (1, "a"), (3, "a_3"), (2, "a_2")] {
+            let text = format!("{HEADER}\nseed = {seed}");
+            let path = free_path(dir.path(), "a", "toml", |_| Ok(text.clone()))?;
+            assert_eq!(path, dir.path().join(format!("{name}.toml")));
+            write(&path, FileKind::Scenario, Existing::Keep, text)?;
+        }
+        Ok(())
     }
 }

@@ -10,7 +10,7 @@ use crate::cli::{Flags, GradeArgs};
 use crate::file;
 use crate::pool;
 use anyhow::{Context, Result, ensure};
-use flotilla_core::types::file_kinds::FileKind;
+use flotilla_core::types::file_kinds::{Existing, FileKind};
 use marks::Teacher;
 use std::io::{self, Write};
 
@@ -37,7 +37,13 @@ pub fn run(args: &GradeArgs, flags: &Flags) -> Result<bool> {
     let text = table::text(&teacher, &rows, &found.others);
     io::stdout().write_all(text.as_bytes()).ok();
     if let Some(path) = &args.csv {
-        let written = file::write(path, FileKind::Grades, table::csv(&teacher, &rows));
+        let existing = Existing::of_flag(args.replace);
+        let written = file::write(
+            path,
+            FileKind::Grades,
+            existing,
+            table::csv(&teacher, &rows),
+        );
         written.with_context(|| format!("can't write {}", path.display()))?;
     }
     Ok(rows.iter().all(|row| row.marks.is_some()))

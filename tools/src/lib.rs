@@ -37,7 +37,7 @@ mod verdict_counts;
 use anyhow::Context as _;
 use clap::{CommandFactory as _, FromArgMatches as _};
 use cli::{Cli, Command, Flags};
-use flotilla_core::types::file_kinds::FileKind;
+use flotilla_core::types::file_kinds::{Existing, FileKind};
 use std::path::Path;
 use std::process::ExitCode;
 
@@ -98,7 +98,7 @@ fn write_man_pages(command: &clap::Command, dir: &Path) -> anyhow::Result<()> {
     let mut text = Vec::new();
     page.render(&mut text)?;
     std::fs::create_dir_all(dir)
-        .and_then(|()| file::write(&path, FileKind::ManPage, text))
+        .and_then(|()| file::write(&path, FileKind::ManPage, Existing::Replace, text))
         .with_context(|| format!("can't write {}", path.display()))?;
     let mut subcommands = command
         .get_subcommands()

@@ -9,7 +9,7 @@ use anstream::eprintln;
 use anyhow::{Context, Result};
 use flotilla_core::check::failure_search::{CheckedRun, Counts, Shrinking};
 use flotilla_core::sim::{RunMode, Scenario};
-use flotilla_core::types::file_kinds::FileKind;
+use flotilla_core::types::file_kinds::{Existing, FileKind};
 use flotilla_core::types::{Instant, Mutants};
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -172,8 +172,9 @@ fn failure_moment(outcome: &pool::Outcome) -> Option<(Instant, u64)> {
 
 fn write(dir: &Path, job: &Job, suffix: &str, toml: &str) -> Result<PathBuf> {
     fs::create_dir_all(dir).with_context(|| format!("can't create {}", dir.display()))?;
-    let file = dir.join(format!("{}-{}{suffix}.toml", job.mode.name(), job.seed));
-    file::write(&file, FileKind::Scenario, toml)
+    let stem = format!("{}-{}{suffix}", job.mode.name(), job.seed);
+    let file = file::free_path(dir, &stem, "toml", |_| Ok(toml.into()))?;
+    file::write(&file, FileKind::Scenario, Existing::Keep, toml)
         .with_context(|| format!("can't write {}", file.display()))?;
     Ok(file)
 }

@@ -1,8 +1,9 @@
 //! Recognizes the kinds of files that the programs read and write, by their first bytes.
 //!
-//! All commands follow two rules. A command replaces only an empty file or one of the kind that it
-//! writes. And if it is given another kind to read, it names the right command. The programs open
-//! the files themselves, because the core does no I/O.
+//! All commands follow three rules. A command never replaces a file of another kind than it writes.
+//! It replaces one of that kind only with `--replace`, unless it can make that file again. And if
+//! it is given another kind to read, it names the right command. The programs open the files
+//! themselves, because the core does no I/O.
 
 use std::io::{self, Read};
 use std::path::Path;
@@ -29,6 +30,26 @@ pub enum FileKind {
     ManPage,
 }
 
+/// What a command does with an existing file of the kind that it writes.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Existing {
+    Keep,
+    /// The user has passed `--replace`, or the command knows that the file can be made again.
+    Replace,
+}
+
+impl Existing {
+    /// Converts the value of the flag `--replace`.
+    #[must_use]
+    pub fn of_flag(replace: bool) -> Existing {
+        if replace {
+            Existing::Replace
+        } else {
+            Existing::Keep
+        }
+    }
+}
+
 /// Reads as many bytes as [`FileKind::of`] needs.
 pub fn head(file: impl Read) -> io::Result<Vec<u8>> {
     let mut head = Vec::new();
@@ -47,13 +68,26 @@ pub fn check_input(head: &[u8], wanted: &[FileKind]) -> io::Result<()> {
     }
 }
 
-/// Refuses to write a file of `kind` to `path`, if that would destroy something else. `head` is the
+/// Refuses to write a file of `kind` to `path`, if that would destroy something. `head` is the
 /// beginning of the present file, and is empty if there is none.
-pub fn check_output(path: &Path, head: &[u8], kind: FileKind) -> io::Result<()> {
+pub fn check_output(
+    path: &Path,
+    head: &[u8],
+    kind: FileKind,
+    existing: Existing,
+) -> io::Result<()> {
     let name = |kind: FileKind| kind.name_and_advice().0;
     let why = match FileKind::of(head) {
         _ if path.as_os_str() == "-" => "this command doesn't write to the standard output".into(),
-        found if head.is_empty() || found == Some(kind) => return Ok(()),
+        _ if head.is_empty() => return Ok(()),
+        Some(found) if found == kind => {
+            return match existing {
+                Existing::Replace => Ok(()),
+                Existing::Keep => Err(io::Error::other(
+                    "it already exists. Choose another path, or pass --replace to overwrite it",
+                )),
+            };
+        }
         Some(found) => format!("it is {}, and not {}", name(found), name(kind)),
         None => format!("it exists, and is not {}", name(kind)),
     };
@@ -143,11 +177,11 @@ impl FileKind {
 
 #[cfg(test)]
 mod tests {
-    use super::{FileKind, check_output};
+    use super::{Existing, FileKind, check_output};
     use std::path::Path;
 
     #[test]
-    fn only_an_empty_file_or_one_of_the_same_kind_is_replaced() {
+    fn only_a_file_of_the_same_kind_is_replaced_and_only_on_request() {
         let samples = [
             ("FLOTBAK\0\x01", Some(FileKind::Backup)),
             ("FLOTCLU\0\x01", Some(FileKind::Recording)),
@@ -162,12 +196,14 @@ mod tests {
             ("REDIS notes\nflotilla = 6", None),
         ];
         for kind in samples.iter().filter_map(|(_, kind)| *kind) {
-            let may_write = |name: &str, text: &str| {
-                check_output(Path::new(name), text.as_bytes(), kind).is_ok()
+            let may_write = |name: &str, text: &str, existing| {
+                check_output(Path::new(name), text.as_bytes(), kind, existing).is_ok()
             };
-            assert!(may_write("a", "") && !may_write("-", ""));
+            assert!(may_write("a", "", Existing::Keep) && !may_write("-", "", Existing::Replace));
             for (text, found) in samples {
-                assert_eq!(may_write("a", text), found == Some(kind), "{kind:?} {text}");
+                let is_replaced = may_write("a", text, Existing::Replace);
+                assert_eq!(is_replaced, found == Some(kind), "{kind:?} {text}");
+                assert!(!may_write("a", text, Existing::Keep), "{kind:?} {text}");
             }
         }
     }

@@ -13,7 +13,7 @@ use anyhow::{Context, Result, anyhow, bail, ensure};
 use flotilla_cache::Config;
 use flotilla_redis::Value;
 use flotilla_replica::Bootstrap;
-use flotilla_types::file_kinds::FileKind;
+use flotilla_types::file_kinds::{Existing, FileKind};
 use flotilla_types::{CalendarTime, ClusterId, Index, NodeId};
 use std::collections::BTreeSet;
 use std::io::Write as _;
@@ -275,7 +275,8 @@ impl Origin {
 /// history.
 pub fn backup(target: &Target, path: &Path, replace: bool) -> Result<()> {
     const ADVICE: &str = "Choose another file, or pass --replace to overwrite it";
-    check_output(path, FileKind::Backup)?;
+    // Whether a backup may be replaced depends on its history, which is compared below.
+    check_output(path, FileKind::Backup, Existing::Replace)?;
 
     // Read the existing backup first, so that only one dataset is in memory at a time.
     let existing = if !replace && kind_of(path) == Some(FileKind::Backup) {

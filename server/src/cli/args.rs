@@ -17,7 +17,7 @@ use anyhow::{Context as _, Result, anyhow};
 use clap::{Args, CommandFactory as _, FromArgMatches as _, Parser, Subcommand};
 use clap_complete::Shell;
 use flotilla_storage::inspection::InspectError;
-use flotilla_types::file_kinds::FileKind;
+use flotilla_types::file_kinds::{Existing, FileKind};
 use flotilla_types::{Duration, terminal};
 use std::error::Error;
 use std::fs;
@@ -63,6 +63,9 @@ enum Command {
         /// embedded build.
         #[arg(long, value_name = "DIR")]
         page: Option<PathBuf>,
+        /// Overwrite the directory's settings files, such as n1.toml, even if they were edited.
+        #[arg(long)]
+        replace: bool,
     },
     /// Run one server.
     #[command(after_help = example("serve --config cluster.toml --node 1 --dir n1 --bootstrap"))]
@@ -272,6 +275,9 @@ enum Recorded {
         /// repeated.
         #[arg(long, value_name = "DIR")]
         folder: Vec<PathBuf>,
+        /// Overwrite an existing recording.
+        #[arg(long)]
+        replace: bool,
     },
 }
 
@@ -427,6 +433,7 @@ fn run(command: Command, verbose: u8) -> Result<()> {
             port,
             set,
             page,
+            replace,
         } => {
             let page = Page::chosen(page.as_deref())?;
             let options = Options {
@@ -434,6 +441,7 @@ fn run(command: Command, verbose: u8) -> Result<()> {
                 servers,
                 port,
                 set,
+                edited_settings: Existing::of_flag(replace),
             };
             let stop = stop_on_signal(false)?;
             let runtime = crate::runtime()?;
@@ -446,7 +454,8 @@ fn run(command: Command, verbose: u8) -> Result<()> {
         } => {
             let settings = from.settings()?;
             if let Some(file) = &record {
-                check_output(file, FileKind::ServerRecording)?;
+                // The recorder itself refuses any existing file, so this only names other kinds.
+                check_output(file, FileKind::ServerRecording, Existing::Replace)?;
             }
             stderr::start_queue()?;
             start_log(verbose, settings.logs_json, Some(settings.node));
@@ -506,9 +515,15 @@ fn run(command: Command, verbose: u8) -> Result<()> {
         Command::Export(export) => export.run()?,
         Command::Inspect(args) => inspect::inspect(&args)?,
         Command::Record {
-            what: Recorded::Save { file, last, folder },
+            what:
+                Recorded::Save {
+                    file,
+                    last,
+                    folder,
+                    replace,
+                },
             target,
-        } => record::save(&target, &folder, last, &file)?,
+        } => record::save(&target, &folder, last, &file, Existing::of_flag(replace))?,
         Command::Replay { file } => replay(&file)?,
         Command::Model { listen } => model(listen)?,
         Command::Settings => print(&described_defaults()),
@@ -536,7 +551,11 @@ pub(super) fn print(text: &str) {
 /// Writes the man pages of `command` and of its inner commands.
 fn man(command: &clap::Command, dir: &Path) -> Result<()> {
     let page = clap_mangen::Man::new(command.clone());
-    check_output(&dir.join(page.get_filename()), FileKind::ManPage)?;
+    check_output(
+        &dir.join(page.get_filename()),
+        FileKind::ManPage,
+        Existing::Replace,
+    )?;
     fs::create_dir_all(dir)
         .and_then(|()| page.generate_to(dir))
         .with_context(|| format!("can't write to {}", dir.display()))?;

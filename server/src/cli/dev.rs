@@ -16,9 +16,9 @@ use super::web_server::Page;
 use crate::host::serve::{self, ServeError};
 use crate::random;
 use crate::settings::{Given, ServerSettings, SettingsError, variables};
-use crate::system::files::{has_data as is_used, replace};
+use crate::system::files::{Unfinished, check_output, has_data as is_used, read_text};
 use flotilla_storage::{Directory, DirectoryError, DirectoryReader};
-use flotilla_types::file_kinds::FileKind;
+use flotilla_types::file_kinds::{Existing, FileKind};
 use flotilla_types::{ClusterId, Level};
 use std::io;
 use std::net::{Ipv4Addr, SocketAddr};
@@ -51,6 +51,8 @@ pub struct Options {
     pub port: u16,
     /// Settings for all servers.
     pub set: Vec<(String, String)>,
+    /// What becomes of a settings file that has more than `dev` writes.
+    pub edited_settings: Existing,
 }
 
 #[derive(Debug, thiserror::Error)]
@@ -134,17 +136,41 @@ pub fn prepare(options: &Options) -> Result<Vec<PathBuf>, DevError> {
         all.push(settings);
     }
 
+    for node in 1..=servers {
+        check_settings_file(&file_of(dir, node), options.edited_settings)?;
+    }
     if existing.is_none() {
         all.iter().try_for_each(serve::init)?;
     }
     let write = |settings: &ServerSettings| {
         let path = file_of(dir, settings.node.0 as u16);
         // Replace the file atomically: without the cluster's id, the data would be lost.
-        let written = replace(&path, FileKind::Settings, settings.to_toml().as_bytes())
-            .map_err(|error| io::Error::other(error.root_cause().to_string()));
-        written.map_err(in_file(&path)).map(|()| path)
+        let written = Unfinished::with(&path, settings.to_toml().as_bytes());
+        let written = written.and_then(Unfinished::finish);
+        written.map_err(unwritable(&path)).map(|()| path)
     };
     all.iter().map(write).collect()
+}
+
+/// Refuses to overwrite settings that `dev` can't write again. Its own are those of
+/// [`ServerSettings::to_toml`], for a cluster on this machine.
+fn check_settings_file(path: &Path, edited: Existing) -> Result<(), DevError> {
+    const OWN_LINES: [&str; 5] = [
+        "cluster = ",
+        "node = ",
+        "dir = ",
+        "listen = \"127.0.0.1:",
+        "servers = [\"127.0.0.1:",
+    ];
+    let is_own_line = |line: &str| OWN_LINES.iter().any(|start| line.starts_with(start));
+    let is_own = read_text(path).is_ok_and(|text| text.lines().all(is_own_line));
+    let existing = if is_own { Existing::Replace } else { edited };
+    check_output(path, FileKind::Settings, existing).map_err(unwritable(path))
+}
+
+fn unwritable(path: &Path) -> impl FnOnce(anyhow::Error) -> DevError + use<> {
+    let path = path.to_owned();
+    move |error| in_file(&path)(io::Error::other(error.root_cause().to_string()))
 }
 
 /// Fails if a server runs in `dir`, because it would read the rewritten settings when it restarts.
@@ -344,7 +370,7 @@ async fn succeeds(port: u16, command: &str) -> io::Result<bool> {
 
 #[cfg(test)]
 mod tests {
-    use super::{DevError, Options, is_used, prepare};
+    use super::{DevError, Existing, Options, is_used, prepare};
     use std::fs;
 
     /// Returns what the settings of n1 say.
@@ -361,6 +387,7 @@ mod tests {
             servers: Some(3),
             port: 7001,
             set: Vec::new(),
+            edited_settings: Existing::Keep,
         };
         let folders = [1, 2, 3].map(|node| options.dir.join(format!("n{node}")));
         let first = prepared(&options).expect("it is new");
@@ -380,5 +407,28 @@ mod tests {
         fs::remove_file(options.dir.join("n1.toml")).expect("it was written");
         let error = prepared(&options).expect_err("the cluster's id is lost");
         assert!(error.to_string().contains("n1.toml does not exist"));
+    }
+
+    #[test]
+    fn edited_settings_are_replaced_only_with_a_flag() {
+        let place = tempfile::tempdir().expect("there is room for a folder");
+        let mut options = Options {
+            dir: place.path().into(),
+            servers: Some(1),
+            port: 7001,
+            set: Vec::new(),
+            edited_settings: Existing::Keep,
+        };
+        let own = prepared(&options).expect("it is new");
+        let file = options.dir.join("n1.toml");
+        let edited = format!("{own}maxmemory = '1mb'\n");
+        fs::write(&file, &edited).expect("it is writable");
+
+        let error = prepared(&options).expect_err("the edit would be lost");
+        assert!(error.to_string().contains("pass --replace"), "{error}");
+        assert_eq!(fs::read_to_string(&file).expect("it exists"), edited);
+
+        options.edited_settings = Existing::Replace;
+        assert_eq!(prepared(&options).expect("it is allowed"), own);
     }
 }

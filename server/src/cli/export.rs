@@ -18,7 +18,7 @@ use anyhow::{Context, Result, anyhow};
 use bytes::Bytes;
 use clap::Args;
 use flotilla_cache::Config;
-use flotilla_types::file_kinds::FileKind;
+use flotilla_types::file_kinds::{Existing, FileKind};
 use flotilla_types::{Duration, LogTime};
 use std::io::Write;
 use std::path::PathBuf;
@@ -30,6 +30,9 @@ pub struct Export {
     /// Export this backup file instead of a running cluster.
     #[arg(long, value_name = "FILE")]
     backup: Option<PathBuf>,
+    /// Overwrite an existing RDB file.
+    #[arg(long)]
+    replace: bool,
     /// The listpack encoding, which depends on the Redis release that will load the file. Needed
     /// only if the export asks for it.
     #[arg(long)]
@@ -44,7 +47,8 @@ pub struct Export {
 impl Export {
     pub fn run(&self) -> Result<()> {
         let name = self.file.display();
-        check_output(&self.file, FileKind::Rdb).map_err(|error| match kind_of(&self.file) {
+        let checked = check_output(&self.file, FileKind::Rdb, Existing::of_flag(self.replace));
+        checked.map_err(|error| match kind_of(&self.file) {
             Some(FileKind::Backup) => {
                 anyhow!("{error:#}. To export a backup, pass it with --backup")
             }

@@ -16,7 +16,7 @@ use bytes::Bytes;
 use flotilla_redis::Value;
 use flotilla_replica::recording::{self, Header, Record};
 use flotilla_storage::DirectoryReader;
-use flotilla_types::file_kinds::FileKind;
+use flotilla_types::file_kinds::{Existing, FileKind};
 use flotilla_types::terminal::one_line;
 use flotilla_types::{CalendarTime, Duration, NodeId};
 use std::collections::BTreeMap;
@@ -149,8 +149,14 @@ fn find_servers(target: &Target, folders: &[PathBuf]) -> Result<Servers> {
     Ok(servers)
 }
 
-pub fn save(target: &Target, folders: &[PathBuf], last: Duration, path: &Path) -> Result<()> {
-    check_output(path, FileKind::Recording)?;
+pub fn save(
+    target: &Target,
+    folders: &[PathBuf],
+    last: Duration,
+    path: &Path,
+    existing: Existing,
+) -> Result<()> {
+    check_output(path, FileKind::Recording, existing)?;
     let mut servers = find_servers(target, folders)?;
     let mut new = Unfinished::create(path)?;
     let found = || servers.values().flatten();

@@ -8,17 +8,20 @@ use crate::backup::{self, Backup};
 use crate::host::{data_dir, serve};
 use crate::settings::limits::Limits;
 use crate::settings::{ServerSettings, no_limit};
-use crate::system::clock::Clock;
+use crate::system::clock::{Clock, calendar};
 use crate::system::files::{Unfinished, check_output, has_data};
 use anyhow::{Context, Result, bail, ensure};
 use clap::Args;
-use flotilla_cache::{Cache, Command, RemovalReason, Restarted, StampedCommand, known_at};
+use flotilla_cache::{
+    Cache, Command, EvictionPolicy, Founding, NamedSettings, PolicyKind, RemovalReason, Restarted,
+    StampedCommand, known_at,
+};
 use flotilla_replica::{Effects, Event, restore_disk};
 use flotilla_storage::DirectoryReader;
-use flotilla_types::file_kinds::FileKind;
+use flotilla_types::file_kinds::{Existing, FileKind};
 use flotilla_types::terminal::one_line;
 use flotilla_types::words::sentence;
-use flotilla_types::{ClusterId, Index, Level};
+use flotilla_types::{CalendarTime, ClusterId, Index, Level};
 use std::io::Write as _;
 use std::path::{Path, PathBuf};
 
@@ -33,7 +36,8 @@ pub struct Consent {
     /// overwrite an existing backup file.
     #[arg(long)]
     replace: bool,
-    /// Continue even if the configured memory limit evicts restored keys.
+    /// Continue even if the configured memory limit evicts restored keys. Also keep the policy
+    /// s3-fifo of a backup below feature level 11, where it was the default.
     #[arg(long)]
     allow_eviction: bool,
 }
@@ -62,7 +66,7 @@ pub fn restore(file: &Path, settings: &ServerSettings, consent: Consent) -> Resu
     })?;
     drop(progress);
     check_new(saved.cluster, settings, consent)?;
-    apply_chosen_settings(&mut saved.cache, saved.entry, settings, consent)?;
+    apply_chosen_settings(&mut saved.cache, saved.entry, saved.time, settings, consent)?;
 
     if has_data(&settings.dir) {
         let kept = data_dir::move_data_aside(&settings.dir)?;
@@ -74,21 +78,34 @@ pub fn restore(file: &Path, settings: &ServerSettings, consent: Consent) -> Resu
     bootstrap(&saved.cache, saved.entry, settings)
 }
 
-/// Gives `cache` the settings that the operator has chosen. It keeps all others.
+/// Gives `cache` the settings that the operator has chosen. It keeps all others, except a policy
+/// that evicts only because that was the default. The state is that after `entry`, at `time`.
 fn apply_chosen_settings(
     cache: &mut Cache,
     entry: Index,
+    time: CalendarTime,
     settings: &ServerSettings,
     consent: Consent,
 ) -> Result<()> {
+    let evicts_by_default = Limits::of(cache, settings.policy_name.as_deref()).evicts_by_default;
+    let policy = if evicts_by_default && !consent.allow_eviction {
+        EvictionPolicy::NoEviction
+    } else {
+        cache.policy()
+    };
+    if cache.level() == Level::ONE {
+        leave_level_one(cache, entry, time);
+    }
+
+    // A policy that the configuration names comes later in the list, and so replaces this one.
     let before = cache.settings();
-    let mut changes = known_at(cache.level(), settings.chosen_cache_settings());
+    let mut changes = NamedSettings::new();
+    if policy != before.policy() {
+        changes.push(("policy".into(), policy.to_string()));
+    }
+    changes.extend(known_at(cache.level(), settings.chosen_cache_settings()));
     if !no_limit::has_chosen_capacity(&before) {
         changes.extend(no_limit::capacity_for(&changes));
-    }
-    // A backup of level 1 has no settings of its own.
-    if cache.level() == Level::ONE {
-        return Ok(());
     }
     let after = before.with(cache.level(), &changes).with_context(|| {
         format!(
@@ -112,6 +129,16 @@ fn apply_chosen_settings(
          `maxmemory` or `cache.capacity_bytes`, or pass --allow-eviction"
     );
     Ok(())
+}
+
+/// Raises a cache to level 2, the first that stores settings and can refuse writes. It gets the
+/// policy `noeviction`, so that no limit evicts a key on the way.
+fn leave_level_one(cache: &mut Cache, entry: Index, time: CalendarTime) {
+    let mut config = cache.config().clone();
+    config.policy = PolicyKind::NoEviction;
+    let epoch = CalendarTime(time.0.saturating_sub(cache.time().0));
+    // The new cluster's bootstrap ID is not part of the cache.
+    cache.apply(entry, &Founding::new(0, epoch, &config).into());
 }
 
 /// Writes the directory of a founding server of the new cluster, with `cache` as its state.
@@ -157,16 +184,10 @@ fn bootstrap(cache: &Cache, entry: Index, settings: &ServerSettings) -> Result<(
 
 /// Describes the restored cluster's limits, or the raise that comes first and may change them.
 fn outlook(cache: &Cache, settings: &ServerSettings) -> String {
-    let level = cache.level();
-    if level < Level::OLDEST {
-        let maxmemory = if level == Level::ONE {
-            " `maxmemory` takes effect then, unless the data exceeds it."
-        } else {
-            ""
-        };
+    if cache.level() < Level::OLDEST {
         return format!(
-            "The data is at feature level {level}. At its first start, the cluster raises itself \
-             to level {}, and logs its limits.{maxmemory}\n",
+            "The data is from an older release. At its first start, the cluster raises itself to \
+             level {}, and logs its limits.\n",
             Level::OLDEST
         );
     }
@@ -243,15 +264,10 @@ pub fn rescue(
              which directory is the most complete. To rescue this one, run this again with --yes"
         );
     };
-    check_output(file, FileKind::Backup)?;
     // Don't even replace a backup, because it may have writes that this directory lacks.
-    ensure!(
-        consent.replace || !file.exists(),
-        "{} already exists: choose another --backup, or pass --replace to overwrite it",
-        file.display()
-    );
+    check_output(file, FileKind::Backup, Existing::of_flag(consent.replace))?;
     // Find out now whether the restore would be refused, before anything is written.
-    apply_chosen_settings(&mut cache.clone(), last, settings, consent)?;
+    apply_chosen_settings(&mut cache.clone(), last, calendar(), settings, consent)?;
 
     let mut new = Unfinished::create(file)?;
     Backup::new(former.cluster, founding, last, &cache)

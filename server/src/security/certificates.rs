@@ -6,7 +6,7 @@ use crate::format::date;
 use crate::system::clock::calendar;
 use crate::system::files::{Unfinished, check_output};
 use anyhow::{Context, Error, Result, anyhow, ensure};
-use flotilla_types::file_kinds::FileKind;
+use flotilla_types::file_kinds::{Existing, FileKind};
 use rcgen::{
     BasicConstraints, CertificateParams, DnType, ExtendedKeyUsagePurpose, IsCa, Issuer, KeyPair,
     KeyUsagePurpose, date_time_ymd,
@@ -137,8 +137,9 @@ pub fn write(dir: &Path, hosts: &[String], days: u32) -> Result<String> {
             (AUTHORITY, &authority.certificate),
         ]);
     }
+    // Only a certificate and its key can exist, and the directory's CA can issue those again.
     for (name, _) in &files {
-        check_output(&dir.join(name), FileKind::Pem)?;
+        check_output(&dir.join(name), FileKind::Pem, Existing::Replace)?;
     }
     fs::create_dir_all(dir).with_context(|| dir.display().to_string())?;
     // All are on the disk before the first replaces a file.

@@ -2,7 +2,7 @@
 
 use anyhow::{Context, Result, ensure};
 use flotilla_replica::Bootstrap;
-use flotilla_types::file_kinds::{self, FileKind};
+use flotilla_types::file_kinds::{self, Existing, FileKind};
 use std::fs::{self, File, OpenOptions};
 use std::io::{self, Read as _, Write as _};
 use std::path::{Path, PathBuf};
@@ -76,7 +76,7 @@ pub fn check_input(path: &Path, wanted: &[FileKind]) -> io::Result<()> {
 }
 
 /// Refuses a path to which a command must not write a file of `kind`.
-pub fn check_output(path: &Path, kind: FileKind) -> Result<()> {
+pub fn check_output(path: &Path, kind: FileKind, existing: Existing) -> Result<()> {
     let context = || format!("can't write {}", path.display());
     let head = head(path).with_context(context)?;
     // The final rename would replace a pipe or a device, or a link such as `/dev/stdout`.
@@ -89,7 +89,7 @@ pub fn check_output(path: &Path, kind: FileKind) -> Result<()> {
         "{}: it is not a regular file. Choose another path",
         context()
     );
-    file_kinds::check_output(path, &head, kind).with_context(context)
+    file_kinds::check_output(path, &head, kind, existing).with_context(context)
 }
 
 /// Creates a new file that only its owner can read.
@@ -146,9 +146,4 @@ impl Drop for Unfinished {
     fn drop(&mut self) {
         let _ = fs::remove_file(&self.path);
     }
-}
-
-pub fn replace(path: &Path, kind: FileKind, bytes: &[u8]) -> Result<()> {
-    check_output(path, kind)?;
-    Unfinished::with(path, bytes)?.finish()
 }

@@ -127,6 +127,8 @@ fn rescue_saves_the_one_folder_that_is_left() -> Result<()> {
         cluster.wait_until_whole()?;
         let reached = level.max(Level::OLDEST);
         wait_for_status(&cluster, 2, &format!("at feature level {reached},"))?;
+        let policy = ask(&cluster, 2, "CONFIG GET maxmemory-policy")?;
+        assert_eq!(policy, "maxmemory-policy noeviction", "level {level}");
         write(&cluster, 2, "new", 20)?;
         wait_for_keys(&cluster, 40)?;
 

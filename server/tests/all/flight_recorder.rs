@@ -214,8 +214,9 @@ fn a_server_that_does_not_answer_is_read_from_its_folder_or_shown_as_missing() -
     write(&cluster, 1, "later", 2)?;
     let file = place.path().join("incident.flotilla");
     let folder = cluster.folder(3);
+    let save = format!("record save {} --replace", file.display());
     let third = |cluster: &Cluster, more: &str| {
-        let said = operate(cluster, 1, &format!("record save {}{more}", file.display()))?;
+        let said = operate(cluster, 1, &format!("{save}{more}"))?;
         anyhow::Ok((
             replayed(&mut open(&file)?)
                 .nodes
@@ -236,10 +237,7 @@ fn a_server_that_does_not_answer_is_read_from_its_folder_or_shown_as_missing() -
     cluster.kill(2)?;
     let steps = folder.join("recording/00000001.steps");
     fs::write(&steps, [fs::read(&steps)?, vec![0; 4096]].concat())?;
-    refused(
-        operate(&cluster, 1, &format!("record save {}", file.display())),
-        "--folder",
-    );
+    refused(operate(&cluster, 1, &save), "--folder");
     let all = String::from_iter(
         cluster
             .nodes()

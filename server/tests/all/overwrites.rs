@@ -169,6 +169,64 @@ fn restore_keeps_the_backups_settings_except_those_that_the_operator_names() -> 
 }
 
 #[test]
+fn a_cluster_restored_from_level_10_evicts_only_if_that_was_chosen() -> Result<()> {
+    let (mut cluster, place) = servers(1, &["level=10", "maxmemory=2mb"])?;
+    let [default, chosen] = ["default", "chosen"].map(|name| place.path().join(name));
+    back_up(&cluster, &default, "")?;
+    ask(&cluster, 1, "CONFIG SET maxmemory-policy lru")?;
+    back_up(&cluster, &chosen, "")?;
+    cluster.stop(1)?;
+    cluster.rename("00000000000000d0", &place.path().join("new"))?;
+    let restore = |file: &Path, flags: &[&str]| {
+        let mut command = cluster.command("restore", 1);
+        output(command.arg(file).arg("--replace").args(flags))
+    };
+
+    for (file, flags, policy) in [
+        (&chosen, &[][..], "lru"),
+        (&default, &["--set", "maxmemory-policy=s3-fifo"], "s3-fifo"),
+        (&default, &["--allow-eviction"], "s3-fifo"),
+        (&default, &[], "noeviction"),
+    ] {
+        let said = restore(file, flags)?;
+        ensure!(said.contains(&format!("the policy {policy} ")), "{said}");
+    }
+
+    // The servers' own default at level 10 is s3-fifo, and must not count as an edit.
+    start(&mut cluster, &["--set", "cache.key_bytes=99"])?;
+    wait_for("the edit", || {
+        let reply = ask(&cluster, 1, "CONFIG GET cache.key_bytes").ok()?;
+        reply.ends_with(" 99").then_some(())
+    })?;
+    let replies = (0..30).map(|key| ask(&cluster, 1, &format!("SETRANGE key{key} 100000 x")));
+    let replies = replies.collect::<Result<Vec<_>>>()?;
+    let written = replies.iter().filter(|reply| !reply.starts_with("OOM"));
+    assert_eq!(ask(&cluster, 1, "DBSIZE")?, written.count().to_string());
+    ensure!(replies[29].starts_with("OOM"));
+    Ok(())
+}
+
+#[test]
+fn export_and_record_save_replace_a_file_only_with_a_flag() -> Result<()> {
+    let (cluster, place) = servers(1, &["record_size=16mb"])?;
+    for (verb, earlier) in [
+        ("export", "REDIS0011 kept"),
+        ("record save", "FLOTCLU kept"),
+    ] {
+        let file = place.path().join(verb.replace(' ', "-"));
+        fs::write(&file, earlier)?;
+        let line = format!("{verb} {}", file.display());
+
+        refused(operate(&cluster, 1, &line), "or pass --replace");
+        assert_eq!(fs::read(&file)?, earlier.as_bytes());
+
+        operate(&cluster, 1, &format!("{line} --replace"))?;
+        ensure!(fs::read(&file)? != earlier.as_bytes());
+    }
+    Ok(())
+}
+
+#[test]
 fn restore_and_rescue_replace_data_only_with_a_flag_and_keep_it() -> Result<()> {
     let (mut cluster, place) = servers(1, &[])?;
     let file = place.path().join("earlier.backup");

@@ -65,7 +65,7 @@ fn every_type_goes_to_redis_and_back() -> Result<()> {
     let expected = contents(port)?;
     let counts = stream_counts(port)?;
 
-    let export = format!("export {}", file.display());
+    let export = format!("export {} --replace", file.display());
     refused(
         operate(&cluster, 1, &export),
         "\"stream:long\" of database 0: it is a stream with a string of exactly 16378 bytes",
@@ -124,7 +124,7 @@ fn small_collections_keep_their_order_on_the_way_to_redis_and_back() -> Result<(
     let list = r#"EVAL "return {redis.call('hkeys', 'h'), redis.call('smembers', 's')}" 0"#;
     let expected = r#"[["last" "tokens" "burst"] ["300" "-1" "y" "2"]]"#;
     let file = place.path().join("dump.rdb");
-    let export = format!("export {}", file.display());
+    let export = format!("export {} --replace", file.display());
 
     operate(&cluster, 1, &format!("{export} --rdb-version 10"))?;
     assert!(fs::read(&file)?.starts_with(b"REDIS0010"));
@@ -166,7 +166,7 @@ fn a_backup_of_each_level_is_exported_without_a_server() -> Result<()> {
         let export = || {
             output(
                 program()
-                    .arg("export")
+                    .args(["export", "--replace"])
                     .arg(&file)
                     .arg("--backup")
                     .arg(&backup),

@@ -149,8 +149,9 @@ impl Teacher {
         row.student = answer.student.trim().into();
         ensure!(
             submitted.name == self.scenario.name,
-            "it answers another exercise, \"{}\"",
-            submitted.name
+            "it answers another exercise, \"{}\"{}",
+            submitted.name,
+            hidden_difference(&submitted.name, &self.scenario.name).unwrap_or_default()
         );
 
         row.predictions = answer.predictions;
@@ -336,6 +337,26 @@ fn parse(text: &str) -> Result<(ScenarioFile, Exercise)> {
     let exercise = Exercise::parse(text, &file.scenario).map_err(plain)?;
     let exercise = exercise.context("it is a scenario without `[exercise]`")?;
     Ok((file, exercise))
+}
+
+/// Describes where two names first differ, unless both have a visible ASCII character there. Other
+/// characters can look alike, as a space and a no-break space do.
+fn hidden_difference(submitted: &str, original: &str) -> Option<String> {
+    let pairs = submitted.chars().zip(original.chars());
+    let shared = pairs.take_while(|(found, wanted)| found == wanted).count();
+    let letters = [submitted, original].map(|name| name.chars().nth(shared));
+    if letters.iter().flatten().all(char::is_ascii_graphic) {
+        return None;
+    }
+
+    let [found, wanted] = letters.map(|letter| match letter {
+        Some(letter) => format!("U+{:04X}", u32::from(letter)),
+        None => "nothing".into(),
+    });
+    let position = shared + 1;
+    Some(format!(
+        ", which has {found} as character {position}, where your copy has {wanted}"
+    ))
 }
 
 /// Returns the scenario's rule of this kind, or an empty string if it uses Raft's own.

@@ -13,7 +13,7 @@ use crate::output::{self, println};
 use anyhow::{Context, Result, bail, ensure};
 use coverage::{checks, summary};
 use flotilla_core::trace::{Check, Event, Failure, Header, MAX_BYTES, Trace, shorten};
-use flotilla_core::types::file_kinds::FileKind;
+use flotilla_core::types::file_kinds::{Existing, FileKind};
 use flotilla_core::types::terminal;
 use flotilla_core::types::words::count_in_digits;
 use indicatif::{ProgressBar, ProgressFinish, ProgressStyle};
@@ -181,24 +181,31 @@ impl<'a> Report<'a> {
         let args = self.args;
         let plan = &shrunk.run.plan;
         // Only the plan of a run with faults has a unit of time.
-        let (run, file) = match plan.unit {
-            Some(_) => (
-                format!("run {}", plan.run),
-                format!("raft-{}.jsonl", plan.run),
-            ),
-            None => ("without faults".into(), "raft-calm.jsonl".into()),
+        let (run, stem) = match plan.unit {
+            Some(_) => (format!("run {}", plan.run), format!("raft-{}", plan.run)),
+            None => ("without faults".into(), "raft-calm".into()),
         };
-        let path = args.out.join(file);
         let program = args.program_text();
         let without = String::from_iter(
             args.without
                 .iter()
                 .map(|omitted| format!(" --without {}", omitted.name())),
         );
-        let again = quoted(&path.to_string_lossy());
-        let repeat = format!("{} --again {again}{without} -- {program}", own_name());
-        let name = format!("{program}, {run}");
-        let trace = trace_of(&shrunk.run, baseline.checks(), name, repeat.clone())?;
+
+        // The trace has the command that repeats it, and so its own path.
+        let repeat_at = |path: &Path| {
+            let again = quoted(&path.to_string_lossy());
+            format!("{} --again {again}{without} -- {program}", own_name())
+        };
+        let trace_at = |path: &Path| {
+            let name = format!("{program}, {run}");
+            trace_of(&shrunk.run, baseline.checks(), name, repeat_at(path))
+        };
+        let text_at = |path: &Path| Ok(trace_at(path)?.to_string());
+        let path = file::free_path(&args.out, &stem, "jsonl", text_at)?;
+        let repeat = repeat_at(&path);
+        let trace = trace_at(&path)?;
+
         let failure = trace
             .failure()
             .context("the run fails, but its trace does not")?;
@@ -212,8 +219,8 @@ impl<'a> Report<'a> {
         ));
 
         let text = trace.to_string();
-        let written =
-            fs::create_dir_all(&args.out).and_then(|()| file::write(&path, FileKind::Trace, &text));
+        let written = fs::create_dir_all(&args.out)
+            .and_then(|()| file::write(&path, FileKind::Trace, Existing::Keep, &text));
         written.with_context(|| {
             format!(
                 "can't write {}. Choose another directory with --out",

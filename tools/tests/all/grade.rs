@@ -272,6 +272,39 @@ fn a_students_text_stays_text() {
 }
 
 #[test]
+fn corrected_grades_are_replaced_only_with_a_flag() {
+    let folder = folder_of(&[("a.toml", answer("predict-a-partition", "right.toml"))]);
+    let csv = folder.path().join("grades.csv");
+    let option = format!("--csv={}", csv.display());
+    let grade = |options: &[&str]| grade(&exercise("predict-a-partition"), folder.path(), options);
+    let corrected = "file,student,points\na.toml,Ada,2\n";
+    fs::write(&csv, corrected).expect("it is writable");
+
+    let (code, text) = grade(&[&option]);
+    assert!(code == Some(2) && text.contains("pass --replace"), "{text}");
+    assert_eq!(fs::read_to_string(&csv).expect("it exists"), corrected);
+
+    assert_eq!(grade(&[&option, "--replace"]).0, Some(0));
+    assert_ne!(fs::read_to_string(&csv).expect("it exists"), corrected);
+    // The same grades destroy nothing.
+    assert_eq!(grade(&[&option]).0, Some(0));
+}
+
+#[test]
+fn a_name_that_only_looks_like_the_exercises_is_told_apart() {
+    let right = answer("predict-a-partition", "right.toml");
+    let folder = folder_of(&[(
+        "a.toml",
+        right.replacen("name = \"Predict ", "name = \"Predict\u{a0}", 1),
+    )]);
+
+    let (_, text) = grade(&exercise("predict-a-partition"), folder.path(), &[]);
+
+    let difference = "which has U+00A0 as character 8, where your copy has U+0020";
+    assert!(text.contains(difference), "{text}");
+}
+
+#[test]
 fn an_answer_of_another_release_that_fails_now_is_to_be_checked_by_hand() {
     let without_verdict = |name| {
         let text = answer("stale-read", name);
@@ -377,7 +410,12 @@ fn each_released_submission_keeps_its_mark() {
 
     let place = tempfile::tempdir().expect("a temporary folder");
     let csv = place.path().join("marks.csv");
-    let options = ["--rule-runs=40", "--csv", csv.to_str().expect("UTF-8")];
+    let options = [
+        "--rule-runs=40",
+        "--replace",
+        "--csv",
+        csv.to_str().expect("UTF-8"),
+    ];
     let mut found = String::new();
     for (name, _) in folders {
         let folder = released.join(name);

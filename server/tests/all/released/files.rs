@@ -84,6 +84,10 @@ fn after_raise(command: &str, stored: &str) -> String {
         let level: u8 = level.parse().expect("the reply has one number");
         return format!(r#"["level" "{}"]"#, level.max(Level::OLDEST.number()));
     }
+    // The one cache without `maxmemory` has this capacity, which is now reported in its place.
+    if command == "CONFIG GET maxmemory" {
+        return stored.replace(r#""0""#, r#""68633""#);
+    }
     // Level 2 printed these scores with an exponent.
     stored
         .replace(r#""1e-05""#, r#""0.00001""#)
@@ -99,6 +103,8 @@ fn compare_data(verb: &str, from: &Path, flags: &[&str], data: &Path) -> Result<
         server(verb, place.path(), cluster, 1)
             .0
             .arg(from)
+            // This keeps the stored policy.
+            .arg("--allow-eviction")
             .args(flags),
     )?;
     let (serve, port) = server("serve", place.path(), cluster, 1);

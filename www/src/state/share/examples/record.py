@@ -91,7 +91,8 @@ def record(processes: dict[int, int]) -> None:
 
     time.sleep(2.2)
     last = f"{(time.time() - began) * 1000 + 100:.0f}ms"
-    print(operate("record", "save", str(Path(__file__).with_name("leader-killed.flotilla")), "--last", last))
+    file = Path(__file__).with_name("leader-killed.flotilla")
+    print(operate("record", "save", str(file), "--last", last, "--replace"))
     is_over.set()
     for thread in threads:
         thread.join()
