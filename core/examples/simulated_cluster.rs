@@ -5,7 +5,7 @@ use flotilla_core::view::Session;
 
 const SCENARIO: &str = r#"
     flotilla = 11
-    release = "0.11.0"
+    release = "0.12.0"
     name = "From Rust"
     seed = 11
     nodes = 3

@@ -11,7 +11,7 @@ pub(crate) struct Release {
 }
 
 /// All releases, oldest first.
-pub(crate) const RELEASES: [Release; 10] = [
+pub(crate) const RELEASES: [Release; 11] = [
     Release {
         name: "0.1.0",
         commit: "ef3943701106cf6f17bba79b3d8a5855ace9a0e2",
@@ -61,6 +61,11 @@ pub(crate) const RELEASES: [Release; 10] = [
         name: "0.10.0",
         commit: "30e4b95c9ac8bc7dd0fa5841f949788d1543f161",
         level: 10,
+    },
+    Release {
+        name: "0.11.0",
+        commit: "2dd2faf87300111bc4b872fa073ca29de61095a7",
+        level: 11,
     },
 ];
 

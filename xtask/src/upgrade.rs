@@ -5,8 +5,9 @@ use xshell::{Shell, cmd};
 
 use crate::release::RELEASES;
 
-/// Tests an upgrade from each release: a rolling one from the latest, and from all one in which the
-/// servers stop first. All servers are built with their debug assertions.
+/// Tests an upgrade from each release: a rolling one from those whose level can still run, and
+/// one in which the servers stop first from those that run a lower level. All servers are built
+/// with their debug assertions.
 pub(crate) fn run(sh: &Shell) -> Result<()> {
     // Each release has a target directory of its own, or cargo would take its crates for those of
     // another.

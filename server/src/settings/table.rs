@@ -121,7 +121,7 @@ server_settings! {
          default"
         => request_timeout: Duration = ConnectionsConfig::REQUEST_TIMEOUT, values::request_timeout;
     "level": "The feature level of a new cluster. Defaults to the newest level, 11. To include servers \
-         of the previous release, use the previous level, which is also the minimum";
+         of release 0.10.0, use level 10, which is also the minimum";
     "maxmemory": "An alias for cache.maxmemory. Accepts units, such as 100mb. 0 means no limit. If it is \
          not set, the cache holds 1 GiB of keys and values";
     "maxmemory-policy": "An alias for cache.policy. Also accepts Redis's policy names";

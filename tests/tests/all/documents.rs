@@ -319,7 +319,6 @@ fn the_manual_and_the_help_name_the_newest_level() {
     for (text, before, expected) in [
         (upgrade, "config set level ", format!("{level}\n")),
         (levels, "the newest level, ", format!("{level},")),
-        (levels, "came with release ", release.to_string()),
         (scenarios, "flotilla = ", level.to_string()),
         (scenarios, "release = ", format!("\"{release}\"")),
         (help, "the newest level, ", format!("{level}.")),

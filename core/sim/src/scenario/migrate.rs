@@ -16,8 +16,8 @@ use flotilla_redis::split_line;
 use flotilla_types::{Level, SmallSet, words};
 
 /// The releases that a file can name, oldest first. Those before 0.3.0 named none.
-const RELEASES: [&str; 9] = [
-    "0.3.0", "0.4.0", "0.5.0", "0.6.0", "0.7.0", "0.8.0", "0.9.0", "0.10.0", "0.11.0",
+const RELEASES: [&str; 10] = [
+    "0.3.0", "0.4.0", "0.5.0", "0.6.0", "0.7.0", "0.8.0", "0.9.0", "0.10.0", "0.11.0", "0.12.0",
 ];
 
 /// The most actions or expectations that one sentence of a notice lists.

@@ -118,7 +118,7 @@ fn a_scenario_is_written_in_a_readable_form() {
     scenario.server.raft.append_entries = 8;
     expect![[r#"
         flotilla = 11
-        release = "0.11.0"
+        release = "0.12.0"
         name = 'Follower "recovery"'
         about = """
         A follower crashes.

@@ -185,7 +185,7 @@ fn comments_stay_with_what_they_are_about() {
     expect![[r##"
         # For the review
         flotilla = 11
-        release = "0.11.0"
+        release = "0.12.0"
         name = "Not a # comment"
         about = """
         two

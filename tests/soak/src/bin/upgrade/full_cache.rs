@@ -34,12 +34,11 @@ pub fn upgrade(old: &Path, new: &Path, old_level: u8) -> Result<()> {
     let mut cluster = Cluster::new(old, dir.path(), SERVERS, &SETTINGS)?;
     cluster.start_all()?;
     cluster.wait_until_whole()?;
-    ensure!(
-        cluster
-            .client(1)?
-            .ask(&["CONFIG", "SET", "maxmemory", MAXMEMORY])?
-            == ok()
-    );
+    let limit = ["CONFIG", "SET", "maxmemory", MAXMEMORY];
+    let evict = ["CONFIG", "SET", "maxmemory-policy", "s3-fifo"];
+    for change in [limit, evict] {
+        ensure!(cluster.client(1)?.ask(&change)? == ok());
+    }
     let rng = &mut Rng::new(1);
     write(&cluster, rng)?;
 
@@ -60,8 +59,7 @@ pub fn upgrade(old: &Path, new: &Path, old_level: u8) -> Result<()> {
         "raising the level changed the keys or their size"
     );
 
-    // The raise has turned eviction off.
-    let evict = ["CONFIG", "SET", "maxmemory-policy", "s3-fifo"];
+    // A raise to level 11 has turned eviction off.
     ensure!(cluster.client(1)?.ask(&evict)? == ok());
 
     // The cache now gets collections of both levels, and then only those of the newest.

@@ -1,4 +1,4 @@
-//! For `cargo xtask upgrade`: replaces the servers of the latest release one at a time, under load,
+//! For `cargo xtask upgrade`: replaces the servers of a recent release one at a time, under load,
 //! goes back to the release, replaces them again and raises the level. `full_stop.rs` upgrades
 //! clusters at lower levels.
 //!
@@ -58,9 +58,12 @@ fn main() -> Result<()> {
     let oldest = Level::OLDEST.number();
     if level >= oldest {
         rolling_upgrade(&old, &new, level)?;
+    }
+    // Later releases can't start a cluster below the oldest level.
+    if level == oldest {
         let below = oldest - 1;
         full_stop::upgrade(&old, &new, below, &[&format!("level={below}")])?;
-    } else {
+    } else if level < oldest {
         full_stop::upgrade(&old, &new, level, &[])?;
     }
     // Below level 4, sessions count towards `maxmemory`, so even raising the level may evict keys.
