@@ -6,6 +6,7 @@ pub(crate) mod announce;
 pub(crate) mod catch_up;
 pub(crate) mod control_message;
 pub(crate) mod heartbeat_relay;
+pub(crate) mod links;
 pub(crate) mod network;
 pub(crate) mod older_releases;
 pub mod peer;

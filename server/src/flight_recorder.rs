@@ -156,7 +156,7 @@ impl FlightRecorder {
         let number = folder.create()? + 1;
         let begin = Begin {
             release: env!("CARGO_PKG_VERSION").into(),
-            settings: [start.config.named(), overrides.named()].concat(),
+            settings: start.named(overrides),
             level: start.config.level,
             cluster: start.cluster,
             node: start.node,

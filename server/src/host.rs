@@ -19,7 +19,8 @@ use crate::clients::registry::Registry;
 use crate::clients::session::Session;
 use crate::cluster::announce::SentinelReport;
 use crate::cluster::heartbeat_relay::HeartbeatRelay;
-use crate::cluster::peer::{ConnectionSerial, Frame, Link, MAX_FRAME, Traffic};
+use crate::cluster::links::Links;
+use crate::cluster::peer::{Frame, MAX_FRAME, Traffic};
 use crate::disk::DiskThreads;
 use crate::inbox::{Event, Events};
 use crate::observability::http::Probes;
@@ -35,7 +36,6 @@ use flotilla_replica::{
 };
 use flotilla_types::{ClusterId, Duration, Incarnation, Instant, NodeId};
 use instrumented_replica::InstrumentedReplica;
-use std::collections::BTreeMap;
 use std::pin::pin;
 use std::sync::Arc;
 use std::time;
@@ -99,11 +99,7 @@ pub struct Host {
     connections: Connections<Session>,
     /// This server's address for Sentinel clients, as the other servers were last told.
     sentinel: SentinelReport,
-    /// The connections to other servers.
-    peers: BTreeMap<(NodeId, Traffic), Link>,
-    /// The newest connection over which another server forwards requests. Their answers go back
-    /// there. A server that restarts numbers its requests anew, and ignores answers to others.
-    forwarders: BTreeMap<NodeId, (ConnectionSerial, Link)>,
+    links: Links,
     /// When the loop last checked whether the process had stood still.
     ran_at: Instant,
     /// Once the replica has shut down: when this server ends at the latest.
@@ -138,8 +134,7 @@ impl Host {
             inputs: Inputs::default(),
             connections,
             sentinel,
-            peers: BTreeMap::new(),
-            forwarders: BTreeMap::new(),
+            links: Links::default(),
             ran_at: clock.now(),
             ends_by: None,
         }
@@ -259,6 +254,7 @@ impl Host {
             Event::Metrics(answer) => drop(answer.send(self.metrics())),
             Event::Status(answer) => drop(answer.send(self.status_reply())),
             Event::Control(from, message) => self.on_control_message(from, message),
+            Event::ReportEnded(from) => self.admin.forget_report(from),
             Event::Written {
                 write,
                 result,
@@ -273,7 +269,7 @@ impl Host {
                 });
             }
             Event::Connected { to, traffic, link } => {
-                self.peers.insert((to, traffic), link);
+                self.links.on_connected(to, traffic, link);
                 if traffic == Traffic::Messages {
                     self.on_connected(to);
                 }
@@ -283,7 +279,7 @@ impl Host {
                     .on_response(self.core.now(), from, response);
             }
             Event::Disconnected { to, traffic } => {
-                self.peers.remove(&(to, traffic));
+                self.links.on_disconnected(to, traffic);
                 match traffic {
                     Traffic::Requests => self.connections.on_disconnected(self.core.now(), to),
                     Traffic::Messages => tracing::info!(
@@ -294,10 +290,14 @@ impl Host {
             }
             Event::Accepted {
                 from,
+                traffic,
                 connection,
                 link,
             } => {
-                self.forwarders.insert(from, (connection, link));
+                self.links.on_accepted(from, traffic, connection, link);
+                if traffic == Traffic::Messages {
+                    self.greet(from);
+                }
             }
             Event::Message(_) if self.admin.holds_messages() => {}
             Event::Message(envelope) => self.inputs.push(Input::Message(envelope)),
@@ -308,9 +308,7 @@ impl Host {
                 .push(Input::SnapshotUnreadable { covers, error }),
             Event::ReadFailed(failed) => self.inputs.push(Input::ReadFailed(failed)),
             Event::Request(request) => self.inputs.push(Input::Request(request)),
-            Event::Closed { connection } => {
-                self.forwarders.retain(|_, (known, _)| *known != connection);
-            }
+            Event::Closed { connection } => self.links.on_closed(connection),
             Event::ChecksumMismatch => self.core.stats.checksum_mismatches += 1,
             Event::ShutDown => {
                 self.connections.shut_down();
@@ -423,11 +421,7 @@ impl Host {
             .iter()
             .for_each(log::client_event);
 
-        let forwarders = self.forwarders.values_mut().map(|(_, link)| link);
-        self.peers
-            .values_mut()
-            .chain(forwarders)
-            .for_each(Link::flush);
+        self.links.flush();
         self.core.flush_recording();
         self.core.continue_recording(&self.disk);
     }
@@ -442,7 +436,7 @@ impl Host {
 
     /// Sends a message to another server, and gives heartbeats and their responses to the relay.
     fn send(&mut self, envelope: Envelope) {
-        let Some(link) = self.peers.get_mut(&(envelope.to, Traffic::Messages)) else {
+        let Some(link) = self.links.for_messages(envelope.to) else {
             return;
         };
         if !self.admin.network.older_releases.admits(envelope.to) {
@@ -477,7 +471,7 @@ impl Host {
             return self.inputs.push(Input::Request(request));
         }
         let now = self.core.now();
-        match self.peers.get_mut(&(to, Traffic::Requests)) {
+        match self.links.for_requests(to) {
             Some(link) if link.has_room() => {
                 link.send(&Frame::Request(request));
             }
@@ -493,7 +487,7 @@ impl Host {
         let asker = NodeId(response.client.0);
         if asker == self.node {
             self.connections.on_response(now, self.node, response);
-        } else if let Some((_, link)) = self.forwarders.get_mut(&asker) {
+        } else if let Some(link) = self.links.for_answers(asker) {
             fit_response(&mut response, MAX_FRAME as u64);
             link.answer(response);
         }

@@ -112,6 +112,8 @@ pub enum Event {
     /// A connection beyond `maxclients` asks for the status.
     Status(oneshot::Sender<Value>),
     Control(NodeId, ControlMessage),
+    /// The connection over which this server has sent its reports has ended.
+    ReportEnded(NodeId),
     Written {
         write: WriteId,
         result: Result<(), DiskError>,
@@ -132,9 +134,10 @@ pub enum Event {
         to: NodeId,
         traffic: Traffic,
     },
-    /// Another server has connected to this one, to forward requests.
+    /// Another server has connected to this one, and reads what is sent back.
     Accepted {
         from: NodeId,
+        traffic: Traffic,
         connection: ConnectionSerial,
         link: Link,
     },

@@ -13,11 +13,10 @@
 //! [`Step`], and from format 6 on its [`Changes`]. A server that was killed leaves the last one
 //! unfinished.
 
-use crate::settings::set_core;
 use crate::system::background_writer::BackgroundWriter;
 use flotilla_raft::EventLevel;
 use flotilla_replica::recording::{
-    ChangeTracker, Changes, Evidence, Files, ObservedServer, digest,
+    ChangeTracker, Changes, Evidence, Files, NamedSetup, ObservedServer, digest,
 };
 use flotilla_replica::{
     CacheOverrides, Config, Effects, Input, Member, Replica, Setup, StartError,
@@ -55,6 +54,9 @@ pub struct Start {
     pub events: EventLevel,
     /// The files in the data directory. Empty unless this is a recording.
     pub files: Files,
+    /// See [`Setup::listed`]. It is stored by name.
+    #[serde(skip)]
+    pub listed: Vec<NodeId>,
 }
 
 #[derive(Debug, Serialize, Deserialize)]
@@ -83,8 +85,19 @@ impl Start {
         Setup {
             scripts: Some(Arc::new(flotilla_lua::Lua)),
             overrides: overrides.clone(),
+            listed: self.listed.clone(),
             ..Setup::new(Arc::new(self.config.clone()), self.member(), self.seed)
         }
+    }
+
+    /// Returns the settings that a recording stores by name.
+    pub(crate) fn named(&self, overrides: &CacheOverrides) -> Vec<(String, String)> {
+        let setup = NamedSetup {
+            config: self.config.clone(),
+            overrides: overrides.clone(),
+            listed: self.listed.clone(),
+        };
+        setup.named()
     }
 
     pub(crate) fn replica_with(
@@ -116,7 +129,7 @@ impl Recorder {
         let mut file =
             BufWriter::with_capacity(1 << 20, crate::system::files::create_private(path)?);
         file.write_all(MAGIC)?;
-        let named = [start.config.named(), overrides.named()].concat();
+        let named = start.named(overrides);
         write(
             &mut file,
             &(start, env!("CARGO_PKG_VERSION"), start.config.level, named),
@@ -362,11 +375,10 @@ fn decode_start(frame: &[u8]) -> Option<(Start, CacheOverrides, &str)> {
     if !rest.is_empty() {
         let (level, named): (_, Vec<(&str, &str)>) = decode_all(rest)?;
         start.config.level = level;
-        for (name, text) in named {
-            if !overrides.add(name, text) {
-                set_core(&mut start.config, name, text).ok()?;
-            }
-        }
+        let recorded = NamedSetup::read(start.config, named)?;
+        start.config = recorded.config;
+        start.listed = recorded.listed;
+        overrides = recorded.overrides;
     }
     Some((start, overrides, release))
 }

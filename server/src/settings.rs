@@ -32,7 +32,6 @@ pub use table::OWN;
 pub use table::ServerSettings;
 pub(crate) use to_toml::described_defaults;
 pub(crate) use units::from_redis;
-pub(crate) use validation::set_core;
 
 /// An error that says where the wrong setting is.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]

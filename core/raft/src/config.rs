@@ -77,7 +77,7 @@ settings! {
         /// other at the same time, only the server with the lower id is granted a pre-vote.
         break_ties: bool = false => skip;
         /// Whether a server distrusts its disk after each start, because that may be an old copy.
-        /// It first asks the other voters what they have, for up to 2 s or five times
+        /// It first asks the other servers what they have, for up to 2 s or five times
         /// `election_timeout_max`, and supports no candidate that lacks it.
         start_check: bool = false => skip;
     }

@@ -173,7 +173,9 @@ impl Raft {
             leads: matches!(self.role, Role::Leader(_)),
             stickiness: self.stickiness(),
             now,
-            lost_data: self.is_vote_on_hold().then_some(self.incarnation),
+            lost_data: self
+                .withholds_vote_from(ask.last)
+                .then_some(self.incarnation),
             may_have_voted_in: self.may_have_voted_in,
             reported: self.binding_reports().collect(),
             asks_too: ask.is_pre_vote && self.breaks_tie_with(ask.candidate),

@@ -2,11 +2,14 @@
 //!
 //! Those without a nonce have the bytes of release 0.10.0, which shares clusters at level 10 with
 //! this one. Those with a nonce are one further case of the enum that they are encoded by.
+//! `log_reports.rs` has the two messages that have no case of their own there.
+
+mod log_reports;
 
 use crate::{
     AppendRequest, AppendResponse, Entry, Membership, Message, Nonce, Payload, PreVoteRequest,
-    PreVoteResponse, ReadIndexRequest, ReadIndexResponse, SnapshotRequest, SnapshotResponse,
-    Status, TimeoutNow, VoteRequest, VoteResponse,
+    PreVoteResponse, ReadIndexRequest, ReadIndexResponse, ReportRequest, ReportResponse,
+    SnapshotRequest, SnapshotResponse, Status, TimeoutNow, VoteRequest, VoteResponse,
 };
 use bytes::Bytes;
 use flotilla_types::Position;
@@ -65,6 +68,10 @@ macro_rules! stored_messages {
         #[serde(remote = "Message")]
         enum Plain {
             $($case($content),)+
+            #[serde(skip)]
+            ReportRequest(ReportRequest),
+            #[serde(skip)]
+            ReportResponse(ReportResponse),
         }
 
         #[derive(Deserialize)]
@@ -75,10 +82,15 @@ macro_rules! stored_messages {
 
         impl<'de> Deserialize<'de> for Message {
             fn deserialize<D: Deserializer<'de>>(from: D) -> Result<Message, D::Error> {
-                Ok(match StoredMessage::deserialize(from)? {
+                let message = match StoredMessage::deserialize(from)? {
                     $(StoredMessage::$case(content) => Message::$case(content),)+
                     StoredMessage::WithNonce(Received(nonce, plain)) => plain.with_nonce(nonce),
-                })
+                };
+                let report = match &message {
+                    Message::StatusResponse(status) => log_reports::from_status(status),
+                    _ => None,
+                };
+                Ok(report.unwrap_or(message))
             }
         }
     };
@@ -112,6 +124,9 @@ struct Sent<'a>(Nonce, #[serde(with = "Plain")] &'a Message);
 
 impl Serialize for Message {
     fn serialize<S: Serializer>(&self, to: S) -> Result<S::Ok, S::Error> {
+        if let Some(status) = log_reports::to_status(self) {
+            return Plain::serialize(&Message::StatusResponse(status), to);
+        }
         match self.nonce() {
             Nonce::None => Plain::serialize(self, to),
             nonce => {

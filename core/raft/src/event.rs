@@ -303,12 +303,12 @@ pub enum Event {
         rival: NodeId,
         term: Term,
     },
-    /// The server has started, and asks these voters what they have, for at most `wait`.
+    /// The server has started, and asks these servers what they have, for at most `wait`.
     StartCheckBegan {
-        voters: Vec<NodeId>,
+        asked: Vec<NodeId>,
         wait: Duration,
     },
-    /// A voter's first answer to that question.
+    /// A server's first answer to that question.
     LogReported {
         from: NodeId,
         report: LogReport,
@@ -317,9 +317,9 @@ pub enum Event {
     IgnoredAtStart {
         from: NodeId,
     },
-    /// All voters have answered, or the wait is over. The server casts no new vote in `term`.
+    /// All servers have answered, or the wait is over. The server casts no new vote in `term`.
     ReportsCollected {
-        /// The voters that have not answered.
+        /// The servers that have not answered.
         silent: Vec<NodeId>,
         term: Term,
         /// What its log lacks. `None` ends the check.
@@ -333,6 +333,18 @@ pub enum Event {
     /// The server's log, which ends with `last`, is no longer behind any report that binds it.
     StartCheckEnded {
         last: Position,
+    },
+    /// The server gives up on a reported entry that is ahead of its `last` one, because no server
+    /// with that entry was elected in time. If the entry was committed, it may now be lost.
+    ReportExpired {
+        reported: ReportedEntry,
+        last: Position,
+    },
+    /// Another server reports a committed entry that contradicts this server's committed entries.
+    /// Its report binds nothing.
+    ReportContradicts {
+        by: NodeId,
+        entry: Position,
     },
 }
 

@@ -43,8 +43,13 @@ impl Raft {
             return;
         }
 
-        // Not in the paper: a server that has just started first hears what the other voters have.
+        // Not in the paper: a server that has just started first hears what the others have. Their
+        // reports are valid in any term, and change none after that.
         self.observe_clock(now, out);
+        if message.is_report() {
+            self.dispatch(now, from, message, out);
+            return self.end_start_check_if_caught_up(out);
+        }
         if self.awaits_reports() {
             return out.report(|| Event::IgnoredAtStart { from });
         }
@@ -110,6 +115,8 @@ impl Raft {
             Message::ReadIndexResponse(response) => {
                 self.on_read_index_response(from, &response, out)
             }
+            Message::ReportRequest(request) => self.on_report_request(now, from, &request, out),
+            Message::ReportResponse(response) => self.on_report_response(now, from, &response, out),
             Message::StatusRequest(_) | Message::StatusResponse(_) => {}
         }
     }
@@ -123,8 +130,10 @@ impl Raft {
             Message::VoteRequest(_) | Message::PreVoteRequest(_) => return false,
             // A voter may be in an older term than the server that asks for its pre-vote.
             Message::PreVoteResponse(_) => return false,
-            // A read is valid in any term.
-            Message::ReadIndexRequest(_) => return false,
+            // Reads and reports are valid in any term.
+            Message::ReadIndexRequest(_)
+            | Message::ReportRequest(_)
+            | Message::ReportResponse(_) => return false,
             Message::AppendRequest(request) => {
                 let conflict = Conflict {
                     previous: request.previous,
@@ -170,14 +179,14 @@ impl Raft {
     /// Returns when the host must call [`Raft::on_deadline`]. Each input may change that time.
     #[must_use]
     pub fn deadline(&self) -> Option<Instant> {
-        let of_extensions = earlier(self.short_timer(), self.next_question_at());
+        let of_extensions = earlier(self.short_timer(), self.start_check_deadline());
         earlier(self.deadline_of_role(), of_extensions)
     }
 
     /// Returns the deadline from which a late input counts as a jump of the clock. A question after
     /// the start gets an election timeout more, because the host's recovery delays the first one.
     pub(crate) fn deadline_for_lateness(&self) -> Option<Instant> {
-        let question = self.next_question_at();
+        let question = self.start_check_deadline();
         let question = question.map(|at| at + self.config.election_timeout_max);
         earlier(
             self.deadline_of_role(),

@@ -177,13 +177,14 @@ pub use extensions::lineage::{EntryId, Lineage, Nonce, nonce_of};
 pub use extensions::lost_commits::HostCheck;
 pub use extensions::read_ahead::StoredEntries;
 pub use extensions::rejoin::MemberIncarnation;
-pub use extensions::start_check::{LogReport, ReportedEntry};
+pub use extensions::start_check::ReportedEntry;
 pub use fault_injection::bug_effect::BugEffect;
 pub use fault_injection::custom_rules::{RuleAnswer, RuleDecision, RuleQuestion};
 pub use message::{
-    AppendOutcome, AppendRequest, AppendResponse, CampaignType, Conflict, Message, PreVoteRequest,
-    PreVoteResponse, ReadIndexRequest, ReadIndexResponse, ReadTag, ReadVia, SnapshotOutcome,
-    SnapshotRequest, SnapshotResponse, Status, TimeoutNow, VoteRequest, VoteResponse,
+    AppendOutcome, AppendRequest, AppendResponse, CampaignType, Conflict, LogReport, Message,
+    PreVoteRequest, PreVoteResponse, ReadIndexRequest, ReadIndexResponse, ReadTag, ReadVia,
+    ReportRequest, ReportResponse, SnapshotOutcome, SnapshotRequest, SnapshotResponse, Status,
+    TimeoutNow, VoteRequest, VoteResponse,
 };
 pub use output::{
     CommittedConflict, EventLevel, Output, Persist, ReadId, ReadOutcome, ReceivedSnapshot,

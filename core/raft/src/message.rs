@@ -7,6 +7,7 @@
 //! | [`AppendRequest`] | leader | Raft paper, figure 2, AppendEntries |
 //! | [`SnapshotRequest`] | leader | Raft paper, figure 13, InstallSnapshot |
 //! | [`ReadIndexRequest`] | follower | dissertation, section 6.4 |
+//! | [`ReportRequest`] | a server that starts | `extensions/start_check.rs` |
 //! | [`TimeoutNow`] | leader | dissertation, section 3.10 |
 //!
 //! Each request but the last has a response. Any message may be lost, delayed or repeated.
@@ -16,7 +17,7 @@
 
 use crate::{Entry, EntryId, Nonce};
 use bytes::Bytes;
-use flotilla_types::{Index, Instant, Position, Term};
+use flotilla_types::{Duration, Index, Instant, Position, Term};
 use serde::{Deserialize, Serialize};
 
 /// What one server sends to another. A host may lose, delay, duplicate or reorder messages.
@@ -36,6 +37,8 @@ pub enum Message {
     /// A leader's question for the layer above Raft. Raft ignores it.
     StatusRequest(Status),
     StatusResponse(Status),
+    ReportRequest(ReportRequest),
+    ReportResponse(ReportResponse),
 }
 
 /// What the layer above consensus asks or says about a server. Raft does not look inside.
@@ -70,6 +73,8 @@ impl Message {
             Message::ReadIndexRequest(message) => message.term,
             Message::ReadIndexResponse(message) => message.term,
             Message::StatusRequest(message) | Message::StatusResponse(message) => message.term,
+            Message::ReportRequest(message) => message.report.term,
+            Message::ReportResponse(message) => message.report.term,
         }
     }
 
@@ -88,6 +93,12 @@ impl Message {
     #[must_use]
     pub fn is_status(&self) -> bool {
         matches!(self, Message::StatusRequest(_) | Message::StatusResponse(_))
+    }
+
+    /// Whether it carries a [`LogReport`].
+    #[must_use]
+    pub fn is_report(&self) -> bool {
+        matches!(self, Message::ReportRequest(_) | Message::ReportResponse(_))
     }
 
     /// Tells whether this message acknowledges all that `earlier` does, which then need not be
@@ -334,4 +345,36 @@ impl ReadIndexResponse {
             nonce: self.nonce,
         })
     }
+}
+
+/// A server that has just started asks what another one has.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub struct ReportRequest {
+    /// A number that differs for each start of the sender. The answer repeats it.
+    pub run: u64,
+    /// Whether the sender ignores all other messages until its wait is over.
+    pub is_waiting: bool,
+    /// What the sender has, for a receiver that has just started too.
+    pub report: LogReport,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub struct ReportResponse {
+    /// See [`ReportRequest::run`].
+    pub run: u64,
+    pub report: LogReport,
+}
+
+/// What a server has, and whether it can be elected with that.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize)]
+pub struct LogReport {
+    pub term: Term,
+    pub last: Position,
+    /// The last entry that it knows to be committed.
+    pub committed: Position,
+    /// False if it starts no election, as while its vote is on hold.
+    pub may_lead: bool,
+    /// How long it may need to be elected. Zero from release 0.11.0, which doesn't say.
+    pub wait: Duration,
+    pub is_disk_stalled: bool,
 }

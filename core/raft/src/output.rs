@@ -42,9 +42,6 @@ pub struct Output {
     pub level: EventLevel,
     /// Set if a majority has lost data. Stop the server, and don't change its disk.
     pub conflict: Option<CommittedConflict>,
-    /// The servers that the host must ask for their [`LogReport`](crate::LogReport). It passes the
-    /// answers to [`Raft::on_log_report`](super::Raft::on_log_report).
-    pub asks_for_reports: Vec<NodeId>,
     /// Set by a host that has more inputs for the same moment: the leader sends nothing to its
     /// followers until [`Raft::complete`](super::Raft::complete).
     pub more_inputs: bool,

@@ -55,6 +55,9 @@ pub struct Raft {
     pub(crate) incarnation: Incarnation,
     /// The newest incarnation of each server that this run has heard from, if it is not the first.
     pub(crate) heard_incarnations: Vec<Address>,
+    /// See [`Raft::set_addressed_as`].
+    #[serde(skip)]
+    pub(crate) addressed_as: Option<Incarnation>,
     pub(crate) memberships: Memberships,
     /// The settings. Like `mutants`, they are not encoded: see [`Raft::configure`].
     #[serde(skip)]
@@ -95,6 +98,8 @@ pub struct Raft {
     pub(crate) start_check: Option<StartCheck>,
     /// The term in which that check has found the cluster. The disk may lack a vote of that term.
     pub(crate) may_have_voted_in: Term,
+    /// See [`Raft::set_disk_stalled`].
+    pub(crate) is_disk_stalled: bool,
     pub(crate) vote_times: VoteTimes,
     pub(crate) flow: FlowControl,
     /// Until when the server wakes up often after a late timer: see `pause_aware_timers.rs`.
@@ -148,6 +153,7 @@ impl Raft {
             id,
             incarnation: restored.incarnation,
             heard_incarnations: Vec::new(),
+            addressed_as: None,
             memberships: Memberships::from_log(membership, &log),
             rng: Rng::new(seed),
             run: StableHash::default().text("run").number(seed).finish(),
@@ -175,6 +181,7 @@ impl Raft {
             level: Level::NEWEST,
             start_check: None,
             may_have_voted_in: Term::ZERO,
+            is_disk_stalled: false,
             vote_times: VoteTimes::default(),
             flow: FlowControl::default(),
             short_timers_until: None,

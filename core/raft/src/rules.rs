@@ -67,7 +67,8 @@ pub struct Voter {
     pub leads: bool,
     pub stickiness: LeaderStickiness,
     pub now: Instant,
-    /// Its incarnation, if it has lost data and has not caught up yet.
+    /// Its incarnation, if it has lost data, and neither its own log nor
+    /// the candidate's can say that it has caught up.
     pub lost_data: Option<Incarnation>,
     /// The highest term that it has heard of at its start.
     pub may_have_voted_in: Term,
@@ -128,7 +129,7 @@ pub fn hold_vote(me: &Voter) -> Result<(), VoteRefusal> {
 }
 
 /// Beyond the paper: my disk may be an old copy, which looks complete.
-/// So at my start, I have asked the other voters what they have.
+/// So at my start, I have asked the other servers what they have.
 pub fn heed_reports(me: &Voter, ask: &Ask) -> Result<(), VoteRefusal> {
     // That term had begun before my start, so I may have voted in it.
     let is_new_vote = !ask.is_pre_vote && me.voted_for.is_none();

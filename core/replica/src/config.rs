@@ -196,6 +196,9 @@ pub struct Setup {
     /// The cache's settings that depend on the level. Either all servers of a cluster have some, or
     /// none.
     pub overrides: CacheOverrides,
+    /// The servers that the host's settings list. A server that starts asks them too what they
+    /// have, because its disk may be older than their membership.
+    pub listed: Vec<NodeId>,
 }
 
 impl Setup {
@@ -207,6 +210,7 @@ impl Setup {
             seed,
             scripts: None,
             overrides: CacheOverrides::default(),
+            listed: Vec::new(),
         }
     }
 }

@@ -12,6 +12,7 @@ mod disk_history;
 
 pub use disk_history::DiskHistory;
 
+use flotilla_raft::ReportedEntry;
 use flotilla_types::{Index, NodeId};
 use serde::Serialize;
 use std::cmp::Reverse;
@@ -34,6 +35,8 @@ pub enum Verdict {
     OneHistory,
     Conflict,
     CannotTell,
+    /// They share one history, but lack an entry that is known to be committed.
+    EntryMissing,
 }
 
 /// One history.
@@ -45,6 +48,8 @@ pub struct Side {
     pub most_complete: usize,
     /// The last entry that some disk records as committed.
     pub commit: Index,
+    /// An entry that was reported to one of these disks as committed, and that none of them has.
+    pub missing: Option<ReportedEntry>,
     /// Whether the servers with these disks would elect a leader that has all committed entries,
     /// once the servers of other sides have empty disks. Otherwise only a rescue keeps this side.
     pub can_restart: bool,
@@ -105,6 +110,7 @@ impl Comparison {
         match self.fork {
             Some(_) => Verdict::Conflict,
             None if self.sides.len() > 1 => Verdict::CannotTell,
+            None if self.sides.iter().any(|side| side.missing.is_some()) => Verdict::EntryMissing,
             None => Verdict::OneHistory,
         }
     }
@@ -136,8 +142,16 @@ impl Side {
         let lags = |voter| disk_of(voter).is_some_and(|disk| !is_complete(disk));
         let quorum = membership.quorum();
 
+        let is_missing = |reported: &ReportedEntry| {
+            let mut disks = members.iter().map(|disk| &disks[*disk]);
+            !disks.any(|disk| disk.has(reported.entry))
+        };
+        let lacked = members.iter().filter_map(|disk| disks[*disk].lacked);
+        let missing = (lacked.filter(is_missing)).max_by_key(|reported| reported.entry);
+
         Side {
-            can_restart: quorum.is_quorum(votes) && !quorum.is_quorum(lags),
+            missing,
+            can_restart: missing.is_none() && quorum.is_quorum(votes) && !quorum.is_quorum(lags),
             disks: members,
             most_complete,
             commit,

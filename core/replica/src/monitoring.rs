@@ -17,6 +17,7 @@ pub mod metric;
 mod metrics;
 mod monitor;
 mod observations;
+mod planned_waits;
 pub(crate) mod readiness;
 mod round_trips;
 mod stalled_writes;
@@ -37,7 +38,7 @@ pub use round_trips::{RoundTrips, Times};
 use crate::io::Consistency;
 use crate::shared::Shared;
 use flotilla_cache::{RemovalReason, Removed};
-use flotilla_raft::{ClockJump, Event, LeaseRefusal, Raft};
+use flotilla_raft::{ClockJump, Event, LeaseRefusal, Message, Raft};
 use flotilla_types::{Index, Instant, NodeId, SmallMap};
 use serde::{Deserialize, Serialize};
 
@@ -52,9 +53,9 @@ pub(crate) struct Monitoring {
     lease_refusal: Option<LeaseRefusal>,
     /// The servers that a conflict of histories has stopped: when, and at which entry.
     conflicts: SmallMap<NodeId, (Instant, Index)>,
-    /// The alert about the latest two leaders of one term that this server has met, and when.
+    /// The alerts about signs of a second history, each with the time when it was last seen.
     #[serde(skip)]
-    two_leaders: Option<(Instant, Alert)>,
+    second_histories: SmallMap<AlertKey, (Instant, Alert)>,
 }
 
 /// What has happened to keys since this server started. It never changes what the server does.
@@ -83,9 +84,25 @@ impl Monitoring {
                 term,
             } => {
                 let leaders = [leader.min(rival), leader.max(rival)];
-                self.two_leaders = Some((now, Alert::TwoLeaders { leaders, term }));
+                self.note_second_history(now, Alert::TwoLeaders { leaders, term });
+            }
+            &Event::ReportContradicts { by: server, entry } => {
+                self.note_second_history(now, Alert::ContradictingReport { server, entry });
             }
             _ => {}
+        }
+    }
+
+    fn note_second_history(&mut self, now: Instant, alert: Alert) {
+        self.second_histories.insert(alert.key(), (now, alert));
+    }
+
+    /// Notes whether the sender of a message is in its wait after a start.
+    pub(crate) fn on_message(&mut self, now: Instant, from: NodeId, message: &Message) {
+        if let Message::ReportRequest(request) = message
+            && request.is_waiting
+        {
+            self.observations.planned.note(now, from, request.run);
         }
     }
 

@@ -3,4 +3,5 @@
 pub(crate) mod codec;
 pub(crate) mod log_queue;
 pub(crate) mod replay_from_disk;
+pub(crate) mod reported_entry;
 pub(crate) mod snapshots;

@@ -16,6 +16,7 @@ mod checkpoint;
 mod codec;
 mod files;
 pub mod legacy;
+mod named_setup;
 mod notes;
 mod observed;
 mod records;
@@ -24,6 +25,7 @@ mod scripts;
 mod state;
 
 pub use files::Files;
+pub use named_setup::NamedSetup;
 pub use notes::{NOT_RECORDED, Note, words_digest};
 pub use observed::{Evidence, Missing, Observation, ObservedServer, Unknown};
 pub use records::{Begin, Record, Step, Timed, digest, sent};

@@ -54,7 +54,7 @@ use crate::time::Time;
 use flotilla_cache::Command;
 use flotilla_raft::{Output, ReadOutcome};
 use flotilla_redis::ScriptEngine;
-use flotilla_storage::{DiskError, Quarantine, Record};
+use flotilla_storage::{DiskError, Quarantine, Record, ReportedMarker};
 use flotilla_types::{CalendarTime, Instant, KnownBug, earlier};
 use std::iter::Peekable;
 use std::sync::Arc;
@@ -81,6 +81,8 @@ pub struct Replica {
     pub(super) disk_stall: DiskStall,
     pub(super) stalls: StallDetector,
     pub(super) promise: StoredPromise,
+    /// The marker on the disk, or on its way there: see `persistence/reported_entry.rs`.
+    pub(super) reported: Option<ReportedMarker>,
     pub(super) consistency: ConsistencyCheck,
     pub(super) confirmation: Confirmation,
     pub(super) eviction: Eviction,

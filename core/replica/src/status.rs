@@ -4,15 +4,13 @@
 //!
 //! Statuses connect the parts of different servers, so these files implement [`Replica`]. Start
 //! with [`Replica::advance_status`]. `encoding.rs` has the messages, `rounds.rs` the leader's side
-//! and `answering.rs` a member's. In `conflicts.rs`, a server tells the others why it stops, and in
-//! `log_reports.rs`, it asks them what they have when it starts.
+//! and `answering.rs` a member's. In `conflicts.rs`, a server tells the others why it stops.
 
 mod answering;
 mod conflicts;
 mod encoding;
 mod first_raise;
 mod level_upgrade;
-mod log_reports;
 mod rounds;
 
 use crate::config::replicated_settings::marked;
@@ -58,8 +56,6 @@ pub(crate) struct Statuses {
     pub(crate) own_settings: Option<Arc<NamedSettings>>,
     /// When this is applied, the server compares its settings with the cluster's.
     pub(crate) report_settings_at: Option<Index>,
-    /// The marker on the disk, or on its way there: see `log_reports.rs`.
-    pub(crate) reported: Option<flotilla_storage::ReportedMarker>,
     /// The term that this server leads. The rest is only for a leader.
     pub(crate) leads: Option<Term>,
     /// Counts the times that earlier answers became void.
@@ -161,7 +157,6 @@ impl Replica {
                     }
                 }
                 Some(Statement::Conflict(index)) => self.on_conflict(now, from.node, index, out),
-                Some(Statement::Log(exchange)) => self.on_log_exchange(now, from.node, exchange),
                 Some(Statement::Report(..)) | None => {}
             },
             _ => {}

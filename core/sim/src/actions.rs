@@ -113,6 +113,8 @@ pub(super) fn act(world: &mut World, action: &Action) {
             back,
         } => world.jump_clock(*node, *forward, *back),
         Action::Duplicate { message } => world.with_message(*message, World::duplicate_by_hand),
+        Action::BlockDialing { node } => world.block_dialing(*node),
+        Action::AllowDialing { node } => world.allow_dialing(*node),
         Action::Mend { from, to } => world.mend(*from, *to),
         Action::SetLink { .. } | Action::SetConnection { .. } => {
             if let Some(change) = action.link_change() {

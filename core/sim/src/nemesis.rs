@@ -486,7 +486,13 @@ impl Nemesis {
             return Vec::new();
         }
 
-        let begun = BadDisks::begin(self.disk_limits, damage, world, &mut self.rng);
+        let begun = BadDisks::begin(
+            self.disk_limits,
+            damage,
+            &self.victims,
+            world,
+            &mut self.rng,
+        );
         let (disks, actions) = begun.unzip();
         if disks.as_ref().is_some_and(BadDisks::excludes_other_faults) {
             self.waiting = SmallSet::new();

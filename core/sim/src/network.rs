@@ -7,6 +7,7 @@
 
 mod bandwidth;
 mod delivery;
+mod dialing;
 pub(crate) mod latency;
 mod limits;
 pub(crate) mod message_kind;
@@ -188,6 +189,8 @@ pub struct Network {
     in_flight: NumberMap<Box<InFlight>>,
     sent: u64,
     cuts: SmallSet<(NodeId, NodeId)>,
+    /// See `dialing.rs`.
+    undialable: SmallSet<NodeId>,
     limits: Arc<Limits>,
     queues: Queues,
     stalls: Stalls,
@@ -244,6 +247,7 @@ impl Network {
             in_flight,
             sent: 0,
             cuts: SmallSet::new(),
+            undialable: SmallSet::new(),
             limits: Arc::default(),
             queues: Queues::default(),
             stalls: Stalls::default(),
@@ -538,13 +542,17 @@ impl Network {
     #[must_use]
     pub fn is_cut(&self, from: Address, to: Address) -> bool {
         match (from, to) {
-            (Address::Node(from), Address::Node(to)) => self.cuts.contains(&(from, to)),
+            (Address::Node(from), Address::Node(to)) => {
+                self.cuts.contains(&(from, to))
+                    || (from != to && self.is_undialable(from) && self.is_undialable(to))
+            }
             _ => false,
         }
     }
 
     pub fn cuts(&self) -> impl Iterator<Item = (NodeId, NodeId)> + '_ {
-        self.cuts.iter().copied()
+        let unconnected = self.unconnected().filter(|cut| !self.cuts.contains(cut));
+        self.cuts.iter().copied().chain(unconnected)
     }
 
     /// Undoes one cut. Returns false if there was none.
@@ -552,9 +560,12 @@ impl Network {
         self.cuts.remove(&(from, to))
     }
 
-    /// Undoes all cuts and returns their number.
+    /// Undoes all cuts and returns their number. All servers can be dialed again.
     pub fn heal(&mut self) -> usize {
-        std::mem::take(&mut self.cuts).len()
+        let cuts = self.cuts().count();
+        self.cuts = SmallSet::new();
+        self.undialable = SmallSet::new();
+        cuts
     }
 }
 

@@ -1,13 +1,14 @@
 //! A simulated machine: its disk and clock last for the whole run, its replica only while it runs.
 //!
-//! `start.rs` boots the replica, and `host.rs` drives it. `input_queue.rs` and `throttle.rs` make
-//! its process pause or slow down.
+//! `start.rs` and `roll_call.rs` boot the replica, and `host.rs` drives it. `input_queue.rs` and
+//! `throttle.rs` make its process pause or slow down.
 
 pub(crate) mod alerts;
 pub(crate) mod clock;
 mod host;
 pub(crate) mod input_queue;
 pub(crate) mod persisted_state;
+mod roll_call;
 pub(crate) mod start;
 pub(crate) mod throttle;
 
@@ -19,7 +20,7 @@ use alerts::{Alerts, RaisedAlert};
 use clock::Clock;
 use flotilla_raft::CommittedConflict;
 use flotilla_replica::recording::{ObservedServer, ServerState};
-use flotilla_replica::{Inputs, Replica, StartError, StopError};
+use flotilla_replica::{Inputs, Replica, RollCall, StartError, StopError};
 use flotilla_storage::{DiskError, Finding};
 use flotilla_types::{Incarnation, Index, Instant, NodeId, Rng, StableHash};
 use input_queue::InputQueue;
@@ -44,6 +45,7 @@ pub struct Node {
     pub(super) is_timeout_ordered: bool,
     /// What it has received for its next step.
     pub(super) inputs: Inputs,
+    roll_call: Option<RollCall>,
     pub(super) setup: Setup,
     pub(super) runs: u64,
     pub(super) recovery: Vec<Finding>,
@@ -131,6 +133,7 @@ impl Node {
             throttle: None,
             is_timeout_ordered: false,
             inputs: Inputs::default(),
+            roll_call: None,
             setup: Setup::default(),
             runs: 0,
             recovery: Vec::new(),
@@ -189,6 +192,13 @@ impl Node {
         let replica = self.replica()?;
         debug_assert_eq!(self.deadline, replica.deadline());
         self.deadline
+    }
+
+    /// Tells whether its host keeps other servers' messages from the replica: see
+    /// [`RollCall::holds_messages`].
+    #[must_use]
+    pub fn holds_messages(&self) -> bool {
+        (self.roll_call.as_ref()).is_some_and(RollCall::holds_messages)
     }
 
     /// Returns a counter that grows whenever the running replica may have changed.

@@ -181,6 +181,7 @@ impl World {
         let cause = self.handle(next)?;
 
         // These parts react to whatever the step has changed.
+        self.advance_roll_calls();
         self.replace_stalled_connections();
         self.follow_servers();
         self.serve_connections();

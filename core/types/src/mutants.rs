@@ -222,13 +222,13 @@ known_bugs! {
         "A follower lets a leader replace committed entries, instead of stopping with what may be their only copy.",
         "Raft paper, section 5.4: a committed entry is never replaced";
     TrustsOwnDisk: OldDisks, "trusts-own-disk",
-        "A server votes and acknowledges right after its start, without asking the other voters what its disk may have forgotten.",
+        "A server votes and acknowledges right after its start, without asking the other servers what its disk may have forgotten.",
         "Flotilla 0.10.0; Viewstamped Replication Revisited, section 4.3: a server that restarts first asks the others";
     IgnoresReportedEntries: OldDisks, "ignores-reported-entries",
-        "A server that has just started supports a candidate that lacks the entries which other voters have reported.",
+        "A server that has just started supports a candidate that lacks the entries which other servers have reported.",
         "Viewstamped Replication Revisited, section 4.3: a server takes part again only when it has recovered";
     IgnoresReportedTerm: OldDisks, "ignores-reported-term",
-        "A server that has just started stays in the term on its disk, and may vote in it, although other voters have reported a later one.",
+        "A server that has just started stays in the term on its disk, and may vote in it, although other servers have reported a later one.",
         "Raft paper, figure 2: currentTerm and votedFor are persistent state";
     StopRecordIgnored: OldDisks, "stop-record-ignored",
         "A server ignores how long its log was at its graceful shutdown, so it takes a damaged end of the log for an interrupted write, and votes.",

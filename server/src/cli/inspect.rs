@@ -8,15 +8,20 @@ pub use comparison::CannotTell;
 
 use super::args::print;
 use super::progress::Progress;
+use super::stopped_server::StoppedServer;
 use crate::backup;
 use crate::system::clock::calendar;
 use anyhow::{Result, ensure};
 use clap::Args;
-use flotilla_storage::Finding;
+use flotilla_replica::NotReady;
 use flotilla_storage::inspection::{DirectoryInspection, is_damage};
+use flotilla_storage::{DirectoryReader, Finding};
 use flotilla_types::words::count_in_digits;
 use serde_json::json;
 use std::path::{Path, PathBuf};
+
+/// Precedes the reason for which a directory's server would withhold its vote.
+const NOT_READY_AT_START: &str = "After a start, not ready";
 
 #[derive(Debug, Args)]
 pub struct Inspect {
@@ -44,13 +49,26 @@ pub fn inspect(args: &Inspect) -> Result<()> {
     }
 
     let found = DirectoryInspection::of(path, args.verify)?;
+    let withheld = withheld_vote(path);
     print(&if args.json {
-        format!("{:#}\n", serde_json::to_value(&found)?)
+        let mut json = serde_json::to_value(&found)?;
+        if let Some(why) = withheld {
+            json["notReady"] = why.to_string().into();
+        }
+        format!("{json:#}\n")
     } else {
-        found.text()
+        let line = withheld.map(|why| format!("{NOT_READY_AT_START}: {why}\n"));
+        found.text() + &line.unwrap_or_default()
     });
     ensure!(found.sound, "the data directory failed verification");
     Ok(())
+}
+
+/// Returns why the directory's server would withhold its vote. There is no such reason if the
+/// directory is in use, or no server starts from it, both of which the inspection itself reports.
+fn withheld_vote(path: &Path) -> Option<NotReady> {
+    let server = StoppedServer::of(path, DirectoryReader::open(path).ok()?).ok()??;
+    server.history(&[]).ok()?.withheld_vote()
 }
 
 fn file(path: &Path, args: &Inspect) -> Result<()> {

@@ -8,8 +8,8 @@ use serde::{Deserialize, Serialize};
 #[derive(Clone, Debug, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum ControlMessage {
-    /// The sender's state. It is the first frame of a connection for messages, and is then sent
-    /// twice a second.
+    /// The sender's state. It precedes Raft's messages on each connection, and is then sent twice a
+    /// second.
     Report(Box<Report>),
     /// An operator's command for the leader, with a number that `Done` repeats.
     #[serde(rename = "order")]
@@ -21,6 +21,8 @@ pub enum ControlMessage {
     Busy,
     /// Keeps the connection of the heartbeat relay open, and says nothing about the server's loop.
     KeepAlive,
+    /// The dialer of this connection also reads messages from it. It comes before the first report.
+    ReadsMessages,
 }
 
 /// What an operator asks of the leader.

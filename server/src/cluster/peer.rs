@@ -5,6 +5,10 @@
 //! its clients, and their answers come back the same way. So when the second connection ends, the
 //! server knows that the outstanding answers will not come.
 //!
+//! While a server can't dial another one, it sends its messages over the connection that the other
+//! one has opened (`links.rs`). Release 0.11.0 would close that, so a dialer first announces that
+//! it reads them.
+//!
 //! A connection begins with a version and a [`Frame::Hello`]. `framing.rs` has the bytes. A
 //! checksum that does not match closes the connection, and the core expects that messages get lost.
 //! A server with a password offers version 5, in which both ends then prove that they know it
@@ -18,12 +22,12 @@
 
 mod framing;
 mod greeting;
+mod incoming;
 mod outgoing;
 mod proof;
 
 use super::control_message::ControlMessage;
 use super::network::Network;
-use super::older_releases::Verdict;
 use crate::inbox::{Event, Inbox};
 use crate::security::tls::{self, Caller};
 use crate::system::{accept, lock};
@@ -35,6 +39,7 @@ use flotilla_types::{ClusterId, NodeId};
 use framing::{Damaged, UNAGREED};
 pub use framing::{decode, decode_in, encode, encode_in, greeting};
 pub(crate) use greeting::introduce;
+use incoming::Incoming;
 pub(crate) use outgoing::{compare_passwords, connect};
 pub(crate) use proof::PROVEN;
 use serde::{Deserialize, Serialize};
@@ -156,6 +161,16 @@ impl Link {
             response.outcome = Outcome::Unknown;
         }
         encode_in(self.version, &Frame::Response(response), &mut self.buffer);
+    }
+
+    /// Returns another link to the same connection.
+    fn share(&self) -> Link {
+        Link {
+            buffer: Vec::new(),
+            to_writer: self.to_writer.clone(),
+            unsent: Arc::clone(&self.unsent),
+            version: self.version,
+        }
     }
 
     fn waiting_bytes(&self) -> usize {
@@ -418,57 +433,40 @@ async fn receive(
         link.send(&Frame::Echo);
         link.flush();
     }
-    // Keep the link, because dropping it closes the connection.
-    let link = match traffic {
-        Traffic::Messages => Some(link),
-        Traffic::Requests => {
-            inbox.send(Event::Accepted {
-                from,
-                connection,
-                link,
-            });
-            None
-        }
-    };
 
+    // The main loop may send on this connection if the dialer reads from it.
+    let offer_link = |link: &Link| {
+        inbox.send(Event::Accepted {
+            from,
+            traffic,
+            connection,
+            link: link.share(),
+        })
+    };
+    if traffic == Traffic::Requests {
+        offer_link(&link);
+    }
+
+    let mut incoming = Incoming::new(from, traffic, network, inbox);
     while let Some(frame) = next {
-        if let Some(event) = event_of(traffic, from, frame)? {
-            if let Event::Control(_, ControlMessage::Report(report)) = &event {
-                network.older_releases.on_report(from, report);
-            }
-            match network.older_releases.verdict(from) {
-                Verdict::Refused(why) => return Err(refuse(link, &mut reader, why).await),
-                // Only the relay sends messages before a report, and those are copies.
-                Verdict::Unknown if traffic == Traffic::Messages => {}
-                Verdict::Admitted | Verdict::Unknown => {
-                    if !inbox.send(event) {
-                        break;
-                    }
+        match incoming.event_of(frame)? {
+            Some(Event::Control(_, ControlMessage::ReadsMessages)) => drop(offer_link(&link)),
+            Some(event) => {
+                if let Err(why) = incoming.pass_on(event) {
+                    return Err(refuse(link, traffic, &mut reader, why).await);
                 }
             }
+            None => {}
         }
         next = reader.next().await?;
     }
     Ok(())
 }
 
-/// Returns what the main loop must hear of a frame on an accepted connection, if anything.
-fn event_of(traffic: Traffic, from: NodeId, frame: Frame) -> io::Result<Option<Event>> {
-    Ok(match (traffic, frame) {
-        (_, Frame::Echo) => None,
-        (Traffic::Messages, Frame::Message(envelope)) => Some(Event::Message(envelope)),
-        (Traffic::Messages, Frame::Note(json)) => serde_json::from_str(&json)
-            .ok()
-            .map(|message| Event::Control(from, message)),
-        (Traffic::Requests, Frame::Request(request)) => Some(Event::Request(request)),
-        _ => return Err(io::Error::other("it sent a frame of the wrong kind")),
-    })
-}
-
 /// Tells the dialer why its connection ends, and returns that as an error. It waits for the dialer
 /// to close first, because closing a socket with unread input can discard what was sent.
-async fn refuse(link: Option<Link>, reader: &mut Reader, why: String) -> io::Error {
-    if let Some(mut link) = link {
+async fn refuse(mut link: Link, traffic: Traffic, reader: &mut Reader, why: String) -> io::Error {
+    if traffic == Traffic::Messages {
         link.send(&Frame::Refused(why.clone()));
         link.flush();
         let until_closed = async { while let Ok(Some(_)) = reader.next().await {} };

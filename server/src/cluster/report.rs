@@ -3,7 +3,7 @@
 use super::announce::SentinelReport;
 use super::catch_up::CatchUp;
 use crate::settings::limits::Limits;
-use flotilla_raft::Standing;
+use flotilla_raft::{ReportedEntry, Standing};
 use flotilla_replica::PeerReport;
 use flotilla_replica::monitoring::{HealthReport, Times};
 use flotilla_types::{ClusterId, Index, Level};
@@ -38,6 +38,9 @@ pub struct Report {
     pub keys: u64,
     /// Why it is not ready.
     pub not_ready: Option<String>,
+    /// A committed entry that it lacks, and without which no candidate gets its vote.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub lacked_commit: Option<ReportedEntry>,
     pub disk_used_bytes: u64,
     pub disk_capacity_bytes: u64,
     pub alerts: Vec<AlertReport>,
@@ -98,6 +101,7 @@ impl From<&Report> for PeerReport {
         peer.leads = report.leader == Some(report.node);
         peer.has_vote = report.member_as == standing(Standing::Voter);
         peer.is_vote_on_hold = report.member_as == standing(Standing::VoteOnHold);
+        peer.lacked_commit = report.lacked_commit;
         peer.founders = report.founders;
         peer.bootstraps_with = report.bootstraps_with;
         let founding = report.founding.as_deref();

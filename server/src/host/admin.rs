@@ -8,7 +8,6 @@ use crate::backup::Backup;
 use crate::cluster::catch_up::CatchUps;
 use crate::cluster::control_message::ControlMessage;
 use crate::cluster::network::Network;
-use crate::cluster::peer::Traffic;
 use crate::cluster::report::{self, Report};
 use crate::flight_recorder::directory::Folder;
 use crate::inbox::{Inbox, Inquiry, LONGEST_STEP, ReplyHandle};
@@ -46,6 +45,8 @@ pub struct Admin {
     admits_clients: Option<oneshot::Sender<()>>,
     reports: BTreeMap<NodeId, (Instant, Report)>,
     readiness: Readiness,
+    /// The reason of the latest line about readiness in the log.
+    logged_not_ready: Option<NotReady>,
     next_report: Instant,
     facts: HostFacts,
     pub(super) monitor: Monitor,
@@ -96,6 +97,7 @@ impl Admin {
             admits_clients: None,
             reports: BTreeMap::new(),
             readiness: Readiness::default(),
+            logged_not_ready: None,
             next_report: Instant::ZERO,
             limits: LimitsLog::new(settings),
             catch_ups: CatchUps::default(),
@@ -199,6 +201,11 @@ impl Admin {
         }
     }
 
+    /// Drops a server's report, whose process may have ended.
+    pub(super) fn forget_report(&mut self, node: NodeId) {
+        self.reports.remove(&node);
+    }
+
     /// Returns a server's latest report, unless it is outdated.
     pub(super) fn report_of(&self, node: NodeId, now: Instant) -> Option<&Report> {
         self.reports
@@ -279,13 +286,18 @@ impl Host {
             peer = %to, address = %self.admin.network.address(to), event = "peer-connected",
             "peer connected"
         );
+        self.greet(to);
+    }
+
+    /// Sends the first report over a new connection, whose other end may have restarted.
+    pub(super) fn greet(&mut self, to: NodeId) {
         self.admin.monitor.on_connected(to, self.core.now());
         self.tell(to, &ControlMessage::Report(self.report().into()));
     }
 
     /// Sends a control message to another server. Returns false if there is no connection.
     pub(super) fn tell(&mut self, to: NodeId, message: &ControlMessage) -> bool {
-        let link = self.peers.get_mut(&(to, Traffic::Messages));
+        let link = self.links.for_messages(to);
         link.map(|link| message.send(link)).is_some()
     }
 
@@ -297,7 +309,7 @@ impl Host {
             }
             ControlMessage::Done(id, result) => self.admin.commands.done(id, result),
             ControlMessage::Busy => self.inputs.push(Input::PeerBusy { from }),
-            ControlMessage::KeepAlive => {}
+            ControlMessage::KeepAlive | ControlMessage::ReadsMessages => {}
             ControlMessage::LongStep => {
                 self.admin.network.note_long_step(from);
                 // Its latest report holds until the step ends.
@@ -387,6 +399,20 @@ impl Host {
         self.connections.follow_health(health);
         admin.commands.give_up(now);
         self.send_reports();
+        self.log_readiness();
+    }
+
+    /// Logs why the server is not ready, if that has changed.
+    fn log_readiness(&mut self) {
+        let why = self.not_ready();
+        if why == self.admin.logged_not_ready {
+            return;
+        }
+        match &why {
+            Some(why) => info!(node = %self.node, event = "not-ready", "not ready: {why}"),
+            None => info!(node = %self.node, event = "ready", "ready"),
+        }
+        self.admin.logged_not_ready = why;
     }
 
     pub(super) fn send_reports(&mut self) {
@@ -395,17 +421,15 @@ impl Host {
             times,
             ..self.report()
         }));
-        let links = self
-            .peers
-            .iter_mut()
-            .filter(|((_, traffic), _)| *traffic == Traffic::Messages);
-        links.for_each(|(_, link)| message.send(link));
+        for peer in self.links.peers() {
+            self.tell(peer, &message);
+        }
     }
 
-    pub(super) fn not_ready(&self) -> Option<&'static str> {
+    pub(super) fn not_ready(&self) -> Option<NotReady> {
         let replica = self.core.replica();
         let now = self.core.now();
-        let why = self.admin.holds_clients().then_some(NotReady::Bootstraps);
+        let why = self.admin.roll_call.as_ref().and_then(RollCall::not_ready);
         let why = why.or_else(|| self.admin.readiness.not_ready(replica, now));
         let why = why.or_else(|| self.admin.monitor.health.not_ready(replica));
         let facts = &self.admin.facts;
@@ -414,7 +438,6 @@ impl Host {
             .is_some_and(|end| end < facts.calendar);
         let refuses_clients = has_ended && self.admin.clients_use_tls;
         why.or(refuses_clients.then_some(NotReady::CertificateEnded))
-            .map(NotReady::reason)
     }
 
     pub(super) fn explain_stop(&self, error: &StopError) -> String {
@@ -452,7 +475,8 @@ impl Host {
             committed: metrics.commit.0,
             applied: metrics.applied.0,
             keys: metrics.cache_keys,
-            not_ready: self.not_ready().map(String::from),
+            not_ready: self.not_ready().map(|why| why.to_string()),
+            lacked_commit: raft.lacked_commit(),
             disk_used_bytes: facts.disk.map_or(0, |disk| disk.used),
             disk_capacity_bytes: facts.disk.map_or(0, |disk| disk.capacity),
             alerts: admin.monitor.alerts().iter().map(alerts::report).collect(),

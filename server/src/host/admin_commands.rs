@@ -60,10 +60,8 @@ impl Host {
         let now = self.core.now();
         let id = crate::random();
         // A server that is no member hears of the leader only in reports.
-        let reported = self
-            .peers
-            .keys()
-            .filter_map(|(node, _)| self.admin.report_of(*node, now))
+        let reported = (self.links.peers().into_iter())
+            .filter_map(|node| self.admin.report_of(node, now))
             .filter(|report| report.leader == Some(report.node));
         let reported = reported
             .max_by_key(|report| report.term)

@@ -1,15 +1,15 @@
 //! Exchanges reports with the other servers until [`Bootstrap`] knows whether the cluster is new.
 
 use crate::cluster::control_message::ControlMessage;
+use crate::cluster::links::Links;
 use crate::cluster::network::Network;
-use crate::cluster::peer::Traffic;
 use crate::cluster::report::Report;
 use crate::inbox::{Event, Events};
 use crate::observability::http::Probes;
 use crate::observability::metrics;
 use crate::settings::ServerSettings;
 use flotilla_replica::{Bootstrap, NotReady, PeerReport};
-use std::collections::BTreeMap;
+use flotilla_types::NodeId;
 use std::time::Duration;
 use tokio::time::{Instant, interval_at};
 use tracing::info;
@@ -24,15 +24,7 @@ pub async fn is_new_cluster(
     events: &mut Events,
 ) -> bool {
     let mut bootstrap = Bootstrap::new(settings.node, settings.nodes());
-    let not_ready = NotReady::Bootstraps.reason();
-    let own = Report {
-        node: settings.node.0,
-        address: network.address(settings.node),
-        role: "bootstrapping".into(),
-        not_ready: Some(not_ready.into()),
-        ..Report::of_this_release()
-    };
-    let mut links = BTreeMap::new();
+    let mut links = Links::default();
     let mut log = interval_at(Instant::now() + LOG_PAUSE / 5, LOG_PAUSE);
 
     loop {
@@ -40,8 +32,9 @@ pub async fn is_new_cluster(
             return is_new;
         }
         // The log's timer wakes this loop often enough that the liveness probe keeps passing.
+        let not_ready = NotReady::AwaitsReports(bootstrap.missing().collect());
         if let Some(probes) = &probes {
-            probes.publish(|| Some(not_ready));
+            probes.publish(|| Some(not_ready.clone()));
         }
         let arrived = tokio::select! {
             arrived = events.next() => arrived,
@@ -54,21 +47,35 @@ pub async fn is_new_cluster(
                 continue;
             }
         };
+        let greet = |links: &mut Links, to: NodeId| {
+            let own = Report {
+                node: settings.node.0,
+                address: network.address(settings.node),
+                role: "bootstrapping".into(),
+                not_ready: Some(not_ready.to_string()),
+                ..Report::of_this_release()
+            };
+            if let Some(link) = links.for_messages(to) {
+                ControlMessage::Report(own.into()).send(link);
+                link.flush();
+            }
+        };
         for event in arrived {
             match event {
-                Event::Connected {
-                    to,
-                    traffic,
-                    mut link,
-                } => {
-                    if traffic == Traffic::Messages {
-                        ControlMessage::Report(own.clone().into()).send(&mut link);
-                        link.flush();
-                    }
-                    // Keep the link, because dropping it closes the connection.
-                    links.insert((to, Some(traffic)), link);
+                Event::Connected { to, traffic, link } => {
+                    links.on_connected(to, traffic, link);
+                    greet(&mut links, to);
                 }
-                Event::Accepted { from, link, .. } => drop(links.insert((from, None), link)),
+                Event::Disconnected { to, traffic } => links.on_disconnected(to, traffic),
+                Event::Accepted {
+                    from,
+                    traffic,
+                    connection,
+                    link,
+                } => {
+                    links.on_accepted(from, traffic, connection, link);
+                    greet(&mut links, from);
+                }
                 Event::Control(from, ControlMessage::Report(report)) => {
                     bootstrap.on_report(from, &PeerReport::from(&*report))
                 }

@@ -417,13 +417,11 @@ fn announce_raise(replica: &Replica) {
 
 /// Collects the parameters with which the replica starts.
 pub(crate) fn start(settings: &ServerSettings, founders: u32, clock: Clock) -> Start {
-    start_as(
-        settings.cluster,
-        settings.node,
-        &settings.core,
-        founders,
-        clock,
-    )
+    let ServerSettings { cluster, node, .. } = *settings;
+    Start {
+        listed: settings.nodes().collect(),
+        ..start_as(cluster, node, &settings.core, founders, clock)
+    }
 }
 
 /// Like [`start`], for a server whose configuration file is not at hand.
@@ -456,6 +454,7 @@ pub(crate) fn start_as(
             EventLevel::Rare
         },
         files: Default::default(),
+        listed: Vec::new(),
     }
 }
 

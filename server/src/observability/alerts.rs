@@ -2,6 +2,8 @@
 
 use crate::cluster::report::AlertReport;
 use crate::format::{date, size, span};
+use crate::settings::warnings::needed_request_timeout;
+use flotilla_client::ConnectionsConfig;
 use flotilla_replica::Replica;
 use flotilla_replica::monitoring::{Alert, AlertKind, LeaseObstacle, Severity};
 use flotilla_types::Duration;
@@ -94,6 +96,22 @@ pub fn text(alert: &Alert) -> String {
              lacks. Stop all servers, copy their data directories, and pass the copies to \
              `flotilla inspect`",
             list(leaders)
+        ),
+        Alert::ContradictingReport { server, entry } => format!(
+            "{server} has committed entry {} of term {}, which contradicts this server's committed \
+             entries, so there are two histories. Stop all servers, copy their data directories, \
+             and pass the copies to `flotilla inspect`",
+            entry.index, entry.term
+        ),
+        Alert::EntryMissing { missing, lacking } => format!(
+            "no running voter has entry {} of term {}, which {} has reported as committed, so no \
+             candidate gets the vote of {}, and no quorum is left. Start a server that has the \
+             entry. If its disk is lost, stop all servers, and pass their data directories to \
+             `flotilla inspect`, which says how to go on without it",
+            missing.entry.index,
+            missing.entry.term,
+            missing.by,
+            list(lacking)
         ),
         Alert::BootstrapUnsafe { server, unlisted } => format!(
             "{server} has --bootstrap, and its `servers` lacks {}. If it loses its disk, it \
@@ -197,10 +215,21 @@ pub fn text(alert: &Alert) -> String {
 /// Lists the settings that go with a minimum election timeout.
 fn timeouts(shortest: Duration) -> String {
     let longest = shortest.times(2);
-    format!(
-        "raft.election_timeout_min={shortest}, raft.election_timeout_max={longest} and \
-         raft.transfer_timeout={longest}"
-    )
+    let raft = flotilla_raft::Config {
+        election_timeout_max: longest,
+        ..Default::default()
+    };
+
+    let mut settings = vec![
+        format!("raft.election_timeout_min={shortest}"),
+        format!("raft.election_timeout_max={longest}"),
+        format!("raft.transfer_timeout={longest}"),
+    ];
+    let needed = needed_request_timeout(&raft);
+    if needed > ConnectionsConfig::REQUEST_TIMEOUT {
+        settings.push(format!("request_timeout={needed}"));
+    }
+    list(&settings)
 }
 
 fn lease_advice(cause: LeaseObstacle) -> String {

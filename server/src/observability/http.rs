@@ -7,6 +7,7 @@
 use crate::inbox::{Event, Inbox, LONGEST_STEP};
 use crate::system::accept;
 use bytes::Bytes;
+use flotilla_replica::NotReady;
 use http_body_util::Full;
 use hyper::header::CONTENT_TYPE;
 use hyper::server::conn::http1;
@@ -38,10 +39,10 @@ pub struct Probes {
     thread: Option<(thread::JoinHandle<()>, oneshot::Sender<()>)>,
 }
 
-#[derive(Clone, Copy)]
+#[derive(Clone)]
 struct Published {
     at: Instant,
-    not_ready: Option<&'static str>,
+    not_ready: Option<NotReady>,
 }
 
 /// What the main loop has last published. It is `None` while a starting server reads its data.
@@ -69,10 +70,10 @@ impl Probes {
     }
 
     /// Shows that the loop runs, and says why the server is not ready.
-    pub fn publish(&self, not_ready: impl FnOnce() -> Option<&'static str>) {
+    pub fn publish(&self, not_ready: impl FnOnce() -> Option<NotReady>) {
         let at = Instant::now();
-        let latest = *self.latest.borrow();
-        if latest.is_none_or(|published| at - published.at >= PUBLISH_PAUSE) {
+        let published_at = self.latest.borrow().as_ref().map(|published| published.at);
+        if published_at.is_none_or(|published_at| at - published_at >= PUBLISH_PAUSE) {
             let not_ready = not_ready();
             self.latest.send_replace(Some(Published { at, not_ready }));
         }
@@ -155,7 +156,7 @@ async fn respond(
 /// Returns what the loop has last published, or why it does not count as alive.
 async fn recent(mut latest: Latest) -> Result<Published, String> {
     let published = latest.wait_for(Option::is_some).await.ok();
-    let published = published.and_then(|guard| *guard).ok_or(STOPS)?;
+    let published = published.and_then(|guard| guard.clone()).ok_or(STOPS)?;
     match published.at.elapsed() {
         age if age < LONGEST_STEP => Ok(published),
         age => Err(format!("the server has been stuck for {} s", age.as_secs())),
@@ -179,7 +180,7 @@ mod tests {
         };
         assert_eq!(statuses(LONGEST_STEP / 2, None), [200, 200]);
         assert_eq!(
-            statuses(LONGEST_STEP / 2, Some("it has no leader")),
+            statuses(LONGEST_STEP / 2, Some(NotReady::NoLeader)),
             [200, 503]
         );
         assert_eq!(statuses(LONGEST_STEP, None), [503, 503]);

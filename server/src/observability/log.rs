@@ -247,9 +247,9 @@ fn raft_event(event: &RaftEvent, replica: &Replica) {
             event = "membership-committed",
             "membership committed"
         ),
-        RaftEvent::StartCheckBegan { voters, wait } => info!(
-            %node, peers = %joined(voters), wait_ms = millis(*wait), event = "start-check-started",
-            "asking the other voters for their logs before voting"
+        RaftEvent::StartCheckBegan { asked, wait } => info!(
+            %node, peers = %joined(asked), wait_ms = millis(*wait), event = "start-check-started",
+            "asking the other servers for their logs before voting"
         ),
         RaftEvent::LogReported { from, report } => {
             debug!(%node, peer = %from, ?report, "peer reported its log");
@@ -262,7 +262,7 @@ fn raft_event(event: &RaftEvent, replica: &Replica) {
             if !silent.is_empty() {
                 warn!(
                     %node, peers = %joined(silent), event = "start-check-incomplete",
-                    "voters did not report their logs in time; continuing without them"
+                    "servers did not report their logs in time; continuing without them"
                 );
             }
             match behind {
@@ -280,6 +280,17 @@ fn raft_event(event: &RaftEvent, replica: &Replica) {
         RaftEvent::StartCheckEnded { last } => info!(
             %node, index = last.index.0, event = "start-check-finished",
             "start check finished: no reported entry binds this server any longer"
+        ),
+        RaftEvent::ReportExpired { reported, last } => warn!(
+            %node, peer = %reported.by, index = reported.entry.index.0,
+            term = reported.entry.term.0, last_index = last.index.0, event = "start-check-gave-up",
+            "giving up on an entry that a peer has reported: no server that has it was elected in \
+             time. If it was acknowledged, it may be lost"
+        ),
+        // This repeats with each report, so the alert `contradicting-report` has the line for
+        // operators.
+        RaftEvent::ReportContradicts { by, entry } => debug!(
+            %node, peer = %by, index = entry.index.0, "report contradicts the committed log"
         ),
         RaftEvent::CampaignWithheld { reported, .. } => debug!(
             %node, peer = %reported.by, index = reported.entry.index.0,

@@ -12,7 +12,8 @@ use std::net::SocketAddr;
 #[derive(Debug, Serialize, Deserialize)]
 pub struct Status {
     pub cluster: String,
-    /// The server that was asked. The others' reports are up to two seconds old.
+    /// The server that was asked. Another one's report lasts for two seconds, or until its
+    /// connection ends.
     pub asked: u32,
     pub servers: Vec<Report>,
 }
@@ -113,6 +114,11 @@ impl Status {
             ));
         }
         lines
+    }
+
+    fn reasons_not_ready(&self) -> Vec<String> {
+        let reasons = self.grouped(|server| Vec::from_iter(server.not_ready.clone()));
+        Vec::from_iter(reasons.map(|(why, nodes)| format!("{nodes}, not ready: {why}")))
     }
 
     fn catch_ups(&self) -> Vec<String> {
@@ -233,7 +239,12 @@ impl fmt::Display for Status {
             writeln!(f, "{}", cells.collect::<String>().trim_end())?;
         }
 
-        for lines in [self.catch_ups(), self.facts(), self.problems()] {
+        for lines in [
+            self.reasons_not_ready(),
+            self.catch_ups(),
+            self.facts(),
+            self.problems(),
+        ] {
             if !lines.is_empty() {
                 writeln!(f, "\n{}", lines.join("\n"))?;
             }

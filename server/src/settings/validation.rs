@@ -237,7 +237,7 @@ impl Given {
     }
 }
 
-pub(crate) fn set_core(config: &mut Config, name: &str, text: &str) -> Result<(), ConfigError> {
+fn set_core(config: &mut Config, name: &str, text: &str) -> Result<(), ConfigError> {
     let tables = config.tables();
     let (table, field) = name.split_once('.').unwrap_or((name, ""));
     let names: Vec<&str> = tables.iter().map(|(name, _)| *name).collect();

@@ -2,6 +2,7 @@
 
 use super::{ServerSettings, limits};
 use crate::format::size;
+use flotilla_types::Duration;
 
 /// A cache limit below this many bytes gets a warning, because it probably lacks its unit.
 const SMALL_CACHE: u64 = 1 << 20;
@@ -23,6 +24,23 @@ pub fn warnings(settings: &ServerSettings) -> Vec<String> {
             ));
         }
     }
+
+    let raft = &settings.core.raft;
+    let needed = needed_request_timeout(raft);
+    if raft.start_check && settings.request_timeout < needed {
+        all.push(format!(
+            "`request_timeout` is {}, but a server that restarts while another one is down waits \
+             {} before it votes, so clients would get errors. Set it to at least {needed}",
+            settings.request_timeout,
+            raft.start_wait()
+        ));
+    }
     all.extend(limits::of_process());
     all
+}
+
+/// Returns the shortest `request_timeout` that outlasts a server's wait after its start, and the
+/// election after that.
+pub fn needed_request_timeout(raft: &flotilla_raft::Config) -> Duration {
+    raft.start_wait() + raft.election_timeout_max.times(2)
 }

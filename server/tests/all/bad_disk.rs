@@ -1,10 +1,13 @@
 //! One bad disk loses nothing. n3 is down while n1 and n2 acknowledge writes, and then something
 //! happens to the disk of n2.
 
-use crate::common::{ask, three, wait_for_keys, write};
+use crate::common::{
+    ask, operate, output, program, refused, three, wait_for_keys, wait_for_status, write,
+};
 use crate::mistakes::copy;
+use crate::monitoring::get;
 use anyhow::{Context, Result, ensure};
-use flotilla_soak::cluster::Cluster;
+use flotilla_soak::cluster::{Cluster, free_ports, wait_for};
 use std::fs;
 use std::path::PathBuf;
 use tempfile::TempDir;
@@ -55,16 +58,77 @@ fn check_nothing_is_lost(cluster: &Cluster) -> Result<()> {
     wait_for_keys(cluster, WRITES)
 }
 
-#[test]
-fn an_old_copy_loses_nothing() -> Result<()> {
-    let (mut cluster, place) = with_outdated_n3()?;
+/// Stops n2, and replaces its directory by the old copy.
+fn roll_back_n2(cluster: &mut Cluster, place: &TempDir) -> Result<()> {
     cluster.stop(2)?;
     fs::remove_dir_all(cluster.folder(2))?;
-    copy(&place.path().join("old"), &cluster.folder(2))?;
+    copy(&place.path().join("old"), &cluster.folder(2))
+}
 
-    cluster.start(2)?;
-    cluster.start(3)?;
+#[test]
+fn an_old_copy_loses_nothing_although_no_server_can_dial_it_or_the_other_one() -> Result<()> {
+    let (mut cluster, place) = with_outdated_n3()?;
+    roll_back_n2(&mut cluster, &place)?;
+
+    // Their listed addresses lead nowhere, so n1 must be elected over their connections.
+    for (node, port) in [2, 3].into_iter().zip(free_ports(2)) {
+        cluster.start_with(node, &["--set", &format!("peer_listen=127.0.0.1:{port}")])?;
+    }
     check_nothing_is_lost(&cluster)
+}
+
+#[test]
+fn a_missing_committed_entry_is_named_wherever_an_operator_looks() -> Result<()> {
+    let (mut cluster, place) = with_outdated_n3()?;
+    roll_back_n2(&mut cluster, &place)?;
+
+    // With these timeouts, n1 reports its entries, but isn't elected before it loses its disk.
+    let committed = cluster.info(1, "raft_applied").context("n1 runs")?;
+    cluster.stop(1)?;
+    let slow = [
+        "--set=raft.election_timeout_min=30s",
+        "--set=raft.election_timeout_max=60s",
+    ];
+    cluster.start_with(1, &slow)?;
+    cluster.wait_for_log(1, "`request_timeout` is 4s")?;
+    let http = free_ports(1)[0];
+    cluster.start_with(2, &["--set", &format!("http=:{http}")])?;
+    cluster.start(3)?;
+    let lacks = format!("it lacks entry {committed} of term ");
+    cluster.wait_for_log(2, &lacks)?;
+    cluster.wait_for_log(3, &lacks)?;
+    cluster.wipe(1)?;
+    cluster.start(1)?;
+
+    let answer = wait_for("a reason", || get(http, "/readyz").ok())?;
+    let (_, reason) = answer.split_once("not ready: ").context("it is ready")?;
+    let reason = reason.trim_end();
+    ensure!(reason.starts_with(&lacks), "{reason}");
+    ensure!(cluster.log(2)?.contains(reason));
+    let alert = format!("critical: no running voter has entry {committed} ");
+    let status = wait_for_status(&cluster, 2, &alert)?;
+    ensure!(status.contains(reason), "{status}");
+
+    // A report ends with its process.
+    cluster.stop(3)?;
+    let status = operate(&cluster, 2, "status")?;
+    ensure!(status.contains("unreachable"), "{status}");
+
+    cluster.stop(1)?;
+    cluster.stop(2)?;
+    let inspect = |nodes: &[usize]| {
+        let directories = nodes.iter().map(|node| cluster.folder(*node));
+        output(program().arg("inspect").args(directories))
+    };
+    ensure!(inspect(&[2])?.contains(reason));
+    for words in [
+        reason,
+        "None of these directories has entry",
+        "flotilla rescue",
+    ] {
+        refused(inspect(&[1, 2, 3]), words);
+    }
+    Ok(())
 }
 
 #[test]

@@ -137,6 +137,8 @@ export const KIND_NAMES: Record<MessageKind, string> = {
   advice: 'Model answer',
   status: 'Status request',
   statusResponse: 'Status response',
+  report: 'Report request',
+  reportResponse: 'Report',
   other: 'Message',
 };
 
@@ -160,7 +162,9 @@ export const KIND_MEANINGS: Record<MessageKind, string> = {
   question: 'Which of these keys are worth least?',
   advice: 'A score for each key',
   status: 'What time is it, and is your data the same as mine?',
-  statusResponse: 'My clock, my settings, a digest of my data, or where my log ends',
+  statusResponse: 'My clock, my settings, or a digest of my data',
+  report: 'I have just started. Where does your log end?',
+  reportResponse: 'My term, my last entry, and my last committed one',
   other: 'In a trace, a message without a kind',
 };
 

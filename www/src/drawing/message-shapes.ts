@@ -38,6 +38,8 @@ export const MESSAGE_SHAPES: Record<MessageKind, { path: string; answer: boolean
   advice: { path: OCTAGON, answer: true },
   status: { path: SMALL_TRIANGLE, answer: false },
   statusResponse: { path: SMALL_TRIANGLE, answer: true },
+  report: { path: SMALL_TRIANGLE, answer: false },
+  reportResponse: { path: SMALL_TRIANGLE, answer: true },
   other: { path: HEXAGON, answer: false },
 };
 
@@ -47,6 +49,8 @@ const REGULAR: [MessageKind, ...MessageKind[]] = [
   'heartbeatResponse',
   'status',
   'statusResponse',
+  'report',
+  'reportResponse',
 ];
 export const isHeartbeat = (kind: MessageKind): boolean => REGULAR.includes(kind);
 

@@ -346,6 +346,7 @@ impl CheckedRun {
         let is_survivable = self.mode.is_none_or(RunMode::is_survivable);
         let clocks_keep_bound = self.mode != Some(RunMode::ClocksBeyond);
         let is_calm = self.mode == Some(RunMode::Calm);
+        let second_history = is_survivable.then(|| verdict::second_history(step));
         let mut calm = None;
         let mut directory = None;
         if is_calm {
@@ -369,6 +370,7 @@ impl CheckedRun {
             ("Late", self.deadlines.observe(world, step, clocks)),
             ("Reads", if is_survivable { reads } else { None }),
             ("Calm", calm),
+            ("True alerts", second_history.flatten()),
             ("Folder", directory),
             ("Expiry", self.expiry.observe(world, step)),
             ("Returns", self.rejoin.observe(world, step)),

@@ -119,6 +119,19 @@ pub(super) fn disturbance(world: &World, step: &Step) -> Option<String> {
     Some(format!("{seen}, and nothing has failed"))
 }
 
+/// Reports an alert about a contradicting report, for a run that has only one history.
+pub(super) fn second_history(step: &Step) -> Option<String> {
+    step.events.iter().find_map(|event| match &event.kind {
+        SimEventKind::AlertRaised {
+            alert: Alert::ContradictingReport { server, .. },
+        } => Some(format!(
+            "{} says that {server} has another history, but there is only one",
+            event.place
+        )),
+        _ => None,
+    })
+}
+
 /// The reasons why a cluster is not idle: unmet expectations, clients that wait, and work that a
 /// server has not finished. Empty if it is idle.
 #[must_use]

@@ -40,6 +40,8 @@ pub(super) struct Alerts {
     /// When each server last got any message from each other one.
     heard: SmallMap<(NodeId, NodeId), Instant>,
     roles: SmallMap<NodeId, Tenure>,
+    /// When each server was last seen waiting for reports after a start.
+    waited_at: SmallMap<NodeId, Instant>,
     /// Since when a write has been stuck on each server's hanging disk.
     stuck: SmallMap<NodeId, Instant>,
     /// Since when a follower that answers has lacked too many of the leader's entries.
@@ -220,6 +222,9 @@ impl Alerts {
 
     fn follow_roles(&mut self, world: &World) {
         for node in world.nodes() {
+            if awaits_reports(node) {
+                self.waited_at.insert(node.id(), world.now());
+            }
             let raft = match node.replica() {
                 Some(replica) if runs_freely(node) => replica.raft(),
                 _ => {
@@ -332,6 +337,7 @@ impl Alerts {
             .is_some_and(|(_, since)| has_recovered(*since));
 
         let (is_false, truth) = match alert {
+            Alert::NoLeader { .. } if raft.awaits_reports() => (true, "its wait is planned"),
             Alert::NoLeader { .. } => {
                 let had_leader = world
                     .nodes()
@@ -385,6 +391,10 @@ impl Alerts {
                 has_leader && are_majority(world, |_| true),
                 "a majority has its votes, and a leader",
             ),
+            Alert::EntryMissing { .. } => (
+                has_leader && are_majority(world, |_| true) && is_unhindered,
+                "it has a leader",
+            ),
             Alert::Removed => (committed.members().contains(&id), "it is a member"),
             Alert::DiskStalled { .. } => {
                 let is_fast = health.longest_sync(id) < Duration(DISK_STALLS.0 / 50);
@@ -422,6 +432,7 @@ impl Alerts {
             | Alert::OtherFounding { .. }
             | Alert::HistoryConflict { .. }
             | Alert::TwoLeaders { .. }
+            | Alert::ContradictingReport { .. }
             | Alert::BootstrapUnsafe { .. }
             | Alert::CertificateEndsSoon { .. }
             | Alert::CertificateEnded { .. }
@@ -548,7 +559,10 @@ impl Alerts {
         }
         let heard = |other| self.heard.get(&(id, other)).copied().unwrap_or_default();
         if leads.is_none() {
-            let last = others.map(heard).max()?;
+            let last = others
+                .map(heard)
+                .chain(self.waited_at.get(&id).copied())
+                .max()?;
             let is_due = has_lasted(
                 last,
                 config.raft.election_timeout_max + config.alerts.leaderless,

@@ -175,6 +175,8 @@ impl Promise {
             | Message::ReadIndexRequest(_)
             | Message::StatusRequest(_)
             | Message::StatusResponse(_)
+            | Message::ReportRequest(_)
+            | Message::ReportResponse(_)
             | Message::ReadIndexResponse(_) => return None,
         };
 

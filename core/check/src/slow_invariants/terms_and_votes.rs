@@ -47,12 +47,12 @@ impl Purpose {
     }
 }
 
-/// Tells whether Raft handles the message in the step in which it arrives. Consensus never sees a
-/// status, and pieces of a snapshot may wait for the disk.
+/// Tells whether Raft settles the message's term in the step in which it arrives. Consensus never
+/// sees a status, a report is valid in any term, and pieces of a snapshot may wait for the disk.
 fn is_handled_at_once(world: &World, message: &Message) -> bool {
     let may_wait =
         world.scenario().disk.snapshots_in_files && matches!(message, Message::SnapshotRequest(_));
-    !message.is_status() && !may_wait
+    !message.is_status() && !message.is_report() && !may_wait
 }
 
 impl TermsAndVotes {

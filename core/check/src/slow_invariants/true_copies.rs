@@ -16,7 +16,7 @@ mod history;
 use flotilla_raft::{CommitReason, Event as RaftEvent, Membership, Message};
 use flotilla_replica::{DiskQueue, Event, Outcome, Replica};
 use flotilla_sim::{MessageId, Payload, Place, SimEventKind, Step, World};
-use flotilla_types::{Index, List, NodeId, SmallMap};
+use flotilla_types::{Index, List, NodeId, Position, SmallMap};
 use history::{Histories, History, HistoryEntry};
 
 /// The name of the invariant that has failed, and what it saw.
@@ -52,6 +52,8 @@ struct Change {
     has_stopped_itself: bool,
     has_installed: bool,
     truncated_from: Option<Index>,
+    /// The last entry of a snapshot that it has begun to write.
+    snapshot: Option<Position>,
 }
 
 impl TrueCopies {
@@ -89,6 +91,9 @@ impl TrueCopies {
                 SimEventKind::Replica(Event::Raft(RaftEvent::LogTruncated { first, .. })) => {
                     let earlier = change.truncated_from.unwrap_or(first.index);
                     change.truncated_from = Some(first.index.min(earlier));
+                }
+                SimEventKind::Replica(Event::SnapshotTaken { covers, .. }) => {
+                    change.snapshot = Some(*covers);
                 }
                 // The log has one write at a time.
                 SimEventKind::WriteDurable { write } if write.queue == DiskQueue::Log => {
@@ -134,6 +139,9 @@ impl TrueCopies {
             return Some(("Known entries", format!("{node} {why}")));
         }
         server.stored = replica.raft().durable_last();
+        if let Some(covers) = change.snapshot {
+            self.histories.begin(node, covers, &server.log);
+        }
 
         // A crash may rightly lose a write that was not durable.
         let defended = match change.has_started {

@@ -15,7 +15,7 @@
 //! `tests/tests/all/explore` finds two leaders of one term, or one that lacks a committed entry.
 
 use crate::{Conflict, Event, Membership, Message, Output, Progress, Raft, Role};
-use flotilla_types::{Address, Incarnation, Instant, KnownBug, NodeId};
+use flotilla_types::{Address, Incarnation, Instant, KnownBug, NodeId, Position};
 use serde::{Deserialize, Serialize};
 
 /// A member whose incarnation is not its first.
@@ -108,13 +108,28 @@ impl Raft {
         heard.map_or(named, |address| address.incarnation.max(named))
     }
 
-    /// Whether this server is a voter that may have lost data and has not caught up yet. It then
-    /// refuses its vote. Safety doesn't need that, because a candidate counts the vote only if its
-    /// own log has restored it.
+    /// Whether this server is a voter that may have lost data, and has not caught up yet according
+    /// to its own log.
     #[must_use]
     pub fn is_vote_on_hold(&self) -> bool {
         let membership = self.membership();
         membership.is_voter(self.id) && !membership.counts(self.address())
+    }
+
+    /// Sets the [`Raft::min_incarnation_of`] this server that came with the next message. The host
+    /// resets it afterwards.
+    pub fn set_addressed_as(&mut self, incarnation: Option<Incarnation>) {
+        self.addressed_as = incarnation;
+    }
+
+    /// Tells whether this server refuses a candidate whose log ends with `last`, because its vote is
+    /// on hold. Safety doesn't need that, because a candidate counts the vote only if its own log has
+    /// restored it. But an election may need a vote whose restoration has not reached this server.
+    /// That entry can only be in a later log, which then names this incarnation.
+    pub(crate) fn withholds_vote_from(&self, last: Position) -> bool {
+        let is_named = self.addressed_as == Some(self.incarnation);
+        let may_be_restored = is_named && last > self.log.last();
+        self.is_vote_on_hold() && !may_be_restored
     }
 
     /// Tells whether no member is known to have lost data. Safety doesn't need this shortcut: it
@@ -305,7 +320,9 @@ fn needs_own_vote(message: &Message) -> bool {
         | Message::ReadIndexRequest(_)
         | Message::ReadIndexResponse(_)
         | Message::StatusRequest(_)
-        | Message::StatusResponse(_) => false,
+        | Message::StatusResponse(_)
+        | Message::ReportRequest(_)
+        | Message::ReportResponse(_) => false,
     }
 }
 

@@ -1,28 +1,29 @@
 //! A server that starts doesn't trust its own disk.
 //!
 //! An old copy of a disk looks complete, and so does a log whose damaged end was cut off. Such a
-//! server has forgotten terms, votes and acknowledged entries. Together with one that merely lags,
-//! it could elect a leader that lacks a committed entry, or help a deposed leader to commit. So
-//! with the setting `start_check`, each start has two phases:
+//! server has forgotten terms, votes, acknowledged entries and changes of members. Together with
+//! one that merely lags, it could elect a leader that lacks a committed entry, or help a deposed
+//! leader to commit. So with the setting `start_check`, each start has two phases:
 //!
-//! 1. The server **asks** the other voters for a [`LogReport`], until all have answered or the wait
-//!    is over. Meanwhile it ignores Raft's messages, as if it were still down. It adopts the
-//!    highest reported term, and casts no new vote in that term.
+//! 1. The server **asks** every server that it knows of for a [`LogReport`], until all have
+//!    answered or its wait is over. Meanwhile it ignores all other messages, as if it were still
+//!    down. It adopts the highest reported term, and casts no new vote in that term.
 //! 2. While its log is **behind** a reported entry, it supports only candidates that are not: see
-//!    [`rules::heed_reports`](crate::rules::heed_reports). Once it has caught up, the paper's rule
-//!    for votes does the same.
+//!    [`rules::heed_reports`]. Once it has caught up, the paper's rule for votes does the same.
 //!
-//! A reporter's last entry may be committed without its knowledge. But it may also be lost with the
-//! reporter, so it binds only for the length of the wait, in which the reporter can be elected. The
-//! server goes on asking for up to two waits, so the entry of a reporter that has died stops
-//! binding before those of the living. A committed entry binds for good: the host stores it for the
-//! next start.
-//!
-//! The host carries the reports. A question brings its sender's report too, so that a server which
-//! is still asking renews its own.
+//! A committed entry binds for good: the host stores it for the next start. A reporter's last entry
+//! may be committed without its knowledge. But it may also be lost with the reporter, so it binds
+//! only for one wait, in which the reporter can be elected. That wait is the longest of all that
+//! were reported, because an election takes as long as its slowest participant needs. The server
+//! goes on asking for two such waits, so the entry of a reporter that has died, or whose disk is
+//! stalled, stops binding before those of the others.
 
-use crate::{Config, Event, Fit, FollowReason, Output, Raft};
-use flotilla_types::{Duration, Instant, NodeId, Position, Term};
+use crate::rules::{self, Committed};
+use crate::{
+    Config, Event, Fit, FollowReason, LogReport, Message, Output, Raft, ReportRequest,
+    ReportResponse,
+};
+use flotilla_types::{Duration, Instant, NodeId, Position, earlier};
 use serde::{Deserialize, Serialize};
 
 /// A server waits for reports for this many of the longest election timeouts, but at least for
@@ -30,18 +31,7 @@ use serde::{Deserialize, Serialize};
 const WAIT_TIMEOUTS: u64 = 5;
 const SHORTEST_WAIT: Duration = Duration::secs(2);
 
-/// What a server has, for one that has just started. It is a stored format.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
-pub struct LogReport {
-    pub term: Term,
-    pub last: Position,
-    /// The last entry that it knows to be committed.
-    pub committed: Position,
-    /// False if it starts no election, as while its vote is on hold.
-    pub may_lead: bool,
-}
-
-/// An entry that another voter has reported, and that a candidate must not be behind.
+/// An entry that another server has reported, and that a candidate must not be behind.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct ReportedEntry {
     pub by: NodeId,
@@ -61,14 +51,25 @@ impl ReportedEntry {
 /// The state of a server from its start until it is no longer behind the reports.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub(crate) struct StartCheck {
-    /// The voters whose answers it waits for. Empty in the second phase.
+    /// The servers that it asks.
+    asked: Vec<NodeId>,
+    /// Those whose answers it waits for. Empty in the second phase.
     awaited: Vec<NodeId>,
     started_at: Instant,
     asked_at: Instant,
+    /// The longest wait of this server and of all reporters.
+    longest_wait: Duration,
     /// The latest committed entry of all reports.
     committed: Option<ReportedEntry>,
-    /// Each reporter's last entry, with the time of its report.
-    last_entries: Vec<(ReportedEntry, Instant)>,
+    last_entries: Vec<LastEntry>,
+}
+
+/// The end of one reporter's log.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+struct LastEntry {
+    reported: ReportedEntry,
+    /// When it was last renewed. `None` once it has expired.
+    renewed_at: Option<Instant>,
 }
 
 impl StartCheck {
@@ -76,125 +77,244 @@ impl StartCheck {
     pub(crate) fn move_waits(&mut self, moved: impl Fn(Instant) -> Instant) {
         self.started_at = moved(self.started_at);
         self.asked_at = moved(self.asked_at);
-        for (_, reported_at) in &mut self.last_entries {
-            *reported_at = moved(*reported_at);
+        for last in &mut self.last_entries {
+            last.renewed_at = last.renewed_at.map(&moved);
         }
+    }
+
+    /// Returns when reports stop renewing last entries. Without that limit, a reporter that can't
+    /// be elected would bind this server for ever.
+    fn renewals_end(&self) -> Instant {
+        self.started_at + self.longest_wait.times(2)
+    }
+
+    /// Remembers the entries of a report that a candidate must have.
+    fn remember(&mut self, now: Instant, by: NodeId, report: &LogReport) {
+        let reported = |entry, is_committed| ReportedEntry {
+            by,
+            entry,
+            is_committed,
+        };
+        self.longest_wait = self.longest_wait.max(report.wait);
+        if (self.committed).is_none_or(|known| known.entry < report.committed) {
+            self.committed = Some(reported(report.committed, true));
+        }
+        if !report.may_lead || now >= self.renewals_end() {
+            return;
+        }
+
+        let mut last_entries = self.last_entries.iter_mut();
+        match last_entries.find(|last| last.reported.by == by) {
+            None => self.last_entries.push(LastEntry {
+                reported: reported(report.last, false),
+                renewed_at: Some(now),
+            }),
+            // A candidate must store its own vote, so this reporter can't be elected for now.
+            Some(_) if report.is_disk_stalled => {}
+            Some(last) => {
+                // A late report must not take back what a newer one has said.
+                last.reported.entry = report.last.max(last.reported.entry);
+                last.renewed_at = Some(now);
+            }
+        }
+    }
+
+    /// Returns the last entries that have not been given up, each with the time when it expires.
+    fn expiries(&self) -> impl Iterator<Item = (ReportedEntry, Instant)> {
+        let last_entries = self.last_entries.iter();
+        last_entries.filter_map(|last| Some((last.reported, last.renewed_at? + self.longest_wait)))
     }
 }
 
 impl Config {
-    /// Returns how long a server waits for reports, and how long a reported last entry binds it.
+    /// Returns how long a server that starts waits for reports.
     #[must_use]
     pub fn start_wait(&self) -> Duration {
         SHORTEST_WAIT.max(self.election_timeout_max.times(WAIT_TIMEOUTS))
     }
 }
 
+/// Every server answers questions.
 impl Raft {
-    /// Begins the check, if the settings ask for it. Call it before the first input. The host must
-    /// then follow [`Output::asks_for_reports`], and answer the questions of other servers.
-    /// `stored` is the [`Raft::lacked_commit`] of the run before.
-    pub fn begin_start_check(
-        &mut self,
-        now: Instant,
-        stored: Option<ReportedEntry>,
-        out: &mut Output,
-    ) {
-        let voters = self.other_voters();
-        if !self.config.start_check || voters.is_empty() || self.bug_trusting_disk(out) {
-            return;
-        }
-
-        self.start_check = Some(StartCheck {
-            awaited: voters.clone(),
-            started_at: now,
-            asked_at: now,
-            committed: stored,
-            last_entries: Vec::new(),
-        });
-        out.asks_for_reports.clone_from(&voters);
-        let wait = self.config.start_wait();
-        out.events.push(Event::StartCheckBegan { voters, wait });
-    }
-
     /// Returns what this server tells one that has just started.
     #[must_use]
     pub fn log_report(&self) -> LogReport {
-        let committed = self.log.id_at(self.commit).unwrap_or_default();
         LogReport {
             term: self.term,
             last: self.log.last(),
-            committed: committed.position,
+            committed: self.last_committed(),
             may_lead: self.may_campaign(),
+            // The promise of an earlier run delays this server's election.
+            wait: self.config.start_wait() + self.earlier_promise().unwrap_or_default(),
+            is_disk_stalled: self.is_disk_stalled,
         }
     }
 
-    /// Returns a number that differs for each start of this server. An answer repeats it, because
-    /// one to an earlier run says nothing about the time since.
+    /// Sets whether a write to the log has taken too long, which only the host can measure.
+    pub fn set_disk_stalled(&mut self, is_stalled: bool) {
+        self.is_disk_stalled = is_stalled;
+    }
+
+    /// Answers a question, and heeds the report that comes with it.
+    pub(crate) fn on_report_request(
+        &mut self,
+        now: Instant,
+        from: NodeId,
+        request: &ReportRequest,
+        out: &mut Output,
+    ) {
+        self.answer_question(from, request, out);
+        self.heed(now, from, &request.report, out);
+    }
+
+    /// Handles a question or an answer from a server that the host knows to be of another cluster.
+    /// That server's log says nothing about this one's, so neither waits for the other.
+    pub fn on_foreign_report(&mut self, from: NodeId, message: &Message, out: &mut Output) {
+        if let Message::ReportRequest(request) = message {
+            self.answer_question(from, request, out);
+        }
+        self.stop_awaiting(from, out);
+    }
+
+    fn answer_question(&self, from: NodeId, request: &ReportRequest, out: &mut Output) {
+        let response = ReportResponse {
+            run: request.run,
+            report: self.log_report(),
+        };
+        out.messages.push((from, Message::ReportResponse(response)));
+    }
+
+    fn last_committed(&self) -> Position {
+        self.log.id_at(self.commit).unwrap_or_default().position
+    }
+
+    /// Tells whether a committed entry of another server can't be of the history that this one has
+    /// committed, and reports that.
+    fn detect_contradiction(&self, by: NodeId, entry: Position, out: &mut Output) -> bool {
+        // `Log::fit` would add what the host has found out about the sender of the present message.
+        let me = Committed {
+            commit: self.commit,
+            fit: self.log.lineage().fit(entry.into()),
+            snapshot: self.log.base(),
+        };
+        // Terms never fall along a log.
+        let own = self.last_committed();
+        let has_older_term = entry.index > own.index && entry.term < own.term;
+
+        let contradicts = has_older_term || rules::keep_committed(&me, entry).is_err();
+        if contradicts {
+            out.events.push(Event::ReportContradicts { by, entry });
+        }
+        contradicts
+    }
+}
+
+/// The server that has started.
+impl Raft {
+    /// Begins the check, if the settings ask for it. Call it before the first input.
+    ///
+    /// `listed` are the servers that the host's settings name, because an old disk may lack
+    /// members. `stored` is the [`Raft::lacked_commit`] of the run before.
+    pub fn begin_start_check(
+        &mut self,
+        now: Instant,
+        listed: &[NodeId],
+        stored: Option<ReportedEntry>,
+        out: &mut Output,
+    ) {
+        let membership = self.membership();
+        let mut asked = [&membership.members(), listed].concat();
+        asked.retain(|node| *node != self.id && !membership.retired.contains(node));
+        asked.sort();
+        asked.dedup();
+        if !self.config.start_check || asked.is_empty() || self.bug_trusting_disk(out) {
+            return;
+        }
+
+        let wait = self.config.start_wait();
+        self.start_check = Some(StartCheck {
+            asked: asked.clone(),
+            awaited: asked.clone(),
+            started_at: now,
+            asked_at: now,
+            longest_wait: wait,
+            committed: stored,
+            last_entries: Vec::new(),
+        });
+        self.send_questions(out);
+        out.events.push(Event::StartCheckBegan { asked, wait });
+    }
+
+    fn send_questions(&self, out: &mut Output) {
+        let request = ReportRequest {
+            run: self.run,
+            is_waiting: self.awaits_reports(),
+            report: self.log_report(),
+        };
+        for &node in self.start_check.iter().flat_map(|check| &check.asked) {
+            let request = Message::ReportRequest(request.clone());
+            out.messages.push((node, request));
+        }
+    }
+
+    /// Heeds an answer. One to an earlier run ends no wait, because it says nothing about the time
+    /// since.
+    pub(crate) fn on_report_response(
+        &mut self,
+        now: Instant,
+        from: NodeId,
+        response: &ReportResponse,
+        out: &mut Output,
+    ) {
+        let report = response.report;
+        let is_awaited = response.run == self.run && self.awaited_reporters().contains(&from);
+        if is_awaited {
+            out.events.push(Event::LogReported { from, report });
+        }
+
+        self.heed(now, from, &report, out);
+        if is_awaited {
+            self.stop_awaiting(from, out);
+        }
+    }
+
+    /// Learns what another server has, unless that one is retired or has another history.
+    fn heed(&mut self, now: Instant, from: NodeId, report: &LogReport, out: &mut Output) {
+        let is_retired = self.membership().retired.contains(&from);
+        if is_retired || self.detect_contradiction(from, report.committed, out) {
+            return;
+        }
+        let Some(check) = &mut self.start_check else {
+            return;
+        };
+        check.remember(now, from, report);
+
+        // Only the first phase learns the term, so a report never deposes a leader.
+        let learns_term = self.awaits_reports() && report.term > self.term;
+        if learns_term && !self.bug_keeping_term(report.term, out) {
+            let previous = self.term;
+            let why = FollowReason::HigherTerm { from, previous };
+            self.become_follower(now, report.term, why, out);
+        }
+    }
+
+    /// Returns a number that differs for each start of this server.
     #[must_use]
     pub fn run(&self) -> u64 {
         self.run
     }
 
-    /// Takes another server's report. `is_answer` says whether it answers a question of this run.
-    pub fn on_log_report(
-        &mut self,
-        now: Instant,
-        from: NodeId,
-        (report, is_answer): (LogReport, bool),
-        out: &mut Output,
-    ) {
-        self.observe_clock(now, out);
-        let is_voter = self.membership().is_voter(from);
-        let wait = self.config.start_wait();
-        let Some(check) = self.start_check.as_mut().filter(|_| is_voter) else {
-            return;
-        };
-        // Without a limit, a reporter that keeps restarting could bind this server for ever.
-        if now.since(check.started_at) >= wait.times(2) {
-            return;
-        }
-
-        // Remember the entries that a candidate must have.
-        let reported = |entry, is_committed| ReportedEntry {
-            by: from,
-            entry,
-            is_committed,
-        };
-        if (check.committed).is_none_or(|known| known.entry < report.committed) {
-            check.committed = Some(reported(report.committed, true));
-        }
-        if report.may_lead {
-            // A late report must not take back what a newer one has said.
-            let earlier = check
-                .last_entries
-                .extract_if(.., |(last, _)| last.by == from);
-            let last = earlier.fold(report.last, |last, (other, _)| last.max(other.entry));
-            check.last_entries.push((reported(last, false), now));
-        }
-        if check.awaited.is_empty() {
-            return;
-        }
-
-        // The first phase also learns the term.
-        if is_answer && check.awaited.contains(&from) {
-            check.awaited.retain(|voter| *voter != from);
-            out.events.push(Event::LogReported { from, report });
-        }
-        if report.term > self.term && !self.bug_keeping_term(report.term, out) {
-            let previous = self.term;
-            let why = FollowReason::HigherTerm { from, previous };
-            self.become_follower(now, report.term, why, out);
-        }
-        if !self.awaits_reports() {
-            self.stop_asking(out);
-        }
+    /// Returns the servers whose answers this one waits for. There are some only in the first
+    /// phase.
+    #[must_use]
+    pub fn awaited_reporters(&self) -> &[NodeId] {
+        (self.start_check.as_ref()).map_or(&[], |check| &check.awaited)
     }
 
     /// Tells whether the server is in the first phase of its check.
     #[must_use]
     pub fn awaits_reports(&self) -> bool {
-        (self.start_check.as_ref()).is_some_and(|check| !check.awaited.is_empty())
+        !self.awaited_reporters().is_empty()
     }
 
     /// Tells whether the server is in either phase of its check.
@@ -203,15 +323,19 @@ impl Raft {
         self.start_check.is_some()
     }
 
-    /// Returns when the server repeats its question, or stops waiting.
-    pub(crate) fn next_question_at(&self) -> Option<Instant> {
+    /// Returns when the server repeats its question, stops waiting, or gives up on an entry.
+    pub(crate) fn start_check_deadline(&self) -> Option<Instant> {
+        let expiries = self.start_check.as_ref()?.expiries();
+        earlier(self.next_question_at(), expiries.map(|(_, at)| at).min())
+    }
+
+    fn next_question_at(&self) -> Option<Instant> {
         let check = self.start_check.as_ref()?;
         let repeats_at = check.asked_at + self.config.heartbeat_interval;
-        let wait = self.config.start_wait();
         if self.awaits_reports() {
-            return Some(repeats_at.min(check.started_at + wait));
+            return Some(repeats_at.min(check.started_at + self.config.start_wait()));
         }
-        (repeats_at < check.started_at + wait.times(2)).then_some(repeats_at)
+        (repeats_at < check.renewals_end()).then_some(repeats_at)
     }
 
     /// Repeats the question or ends the wait, if that is due.
@@ -223,18 +347,30 @@ impl Raft {
         check.asked_at = now;
         let is_wait_over = now.since(check.started_at) >= self.config.start_wait();
         if is_wait_over && self.awaits_reports() {
-            return self.stop_asking(out);
+            return self.end_first_phase(out);
         }
 
-        // Voters that have answered are asked too, which renews their reports. That serves only an
+        // Servers that have answered are asked too, which renews their reports. That serves only an
         // election, so a server that has a leader doesn't ask.
         if self.recent_leader().is_none() {
-            out.asks_for_reports = self.other_voters();
+            self.send_questions(out);
+        }
+    }
+
+    /// Stops waiting for one server, and ends the first phase if that was the last one.
+    fn stop_awaiting(&mut self, node: NodeId, out: &mut Output) {
+        let was_waiting = self.awaits_reports();
+        if let Some(check) = &mut self.start_check {
+            check.awaited.retain(|awaited| *awaited != node);
+        }
+        if was_waiting && !self.awaits_reports() {
+            self.end_first_phase(out);
         }
     }
 
     /// Ends the first phase, and the whole check if this log is behind no report.
-    fn stop_asking(&mut self, out: &mut Output) {
+    fn end_first_phase(&mut self, out: &mut Output) {
+        self.review_reports(out);
         let check = self.start_check.as_mut();
         let silent = check.map_or_default(|check| std::mem::take(&mut check.awaited));
         self.may_have_voted_in = self.term;
@@ -252,6 +388,7 @@ impl Raft {
 
     /// Ends the second phase once this log is behind no report that still binds it.
     pub(crate) fn end_start_check_if_caught_up(&mut self, out: &mut Output) {
+        self.review_reports(out);
         if self.is_checking_start() && !self.awaits_reports() && self.report_ahead().is_none() {
             self.start_check = None;
             let last = self.log.last();
@@ -259,13 +396,39 @@ impl Raft {
         }
     }
 
+    /// Gives up the entries that have expired, and a committed one that this server's own commits
+    /// have come to contradict.
+    fn review_reports(&mut self, out: &mut Output) {
+        let Some(mut check) = self.start_check.take() else {
+            return;
+        };
+        (check.committed).take_if(|known| self.detect_contradiction(known.by, known.entry, out));
+
+        let now = self.latest;
+        let last = self.log.last();
+        let has_leader = self.recent_leader().is_some();
+        for known in &mut check.last_entries {
+            let reported = known.reported;
+            match known.renewed_at {
+                // No reporter can be elected while there is a leader, so that time doesn't count.
+                Some(_) if has_leader => known.renewed_at = Some(now),
+                Some(at) if now >= at + check.longest_wait => {
+                    known.renewed_at = None;
+                    if reported.is_ahead_of(last) {
+                        out.events.push(Event::ReportExpired { reported, last });
+                    }
+                }
+                Some(_) | None => {}
+            }
+        }
+        self.start_check = Some(check);
+    }
+
     /// Returns the reported entries that a candidate must not be behind, the committed one first.
     pub(crate) fn binding_reports(&self) -> impl Iterator<Item = ReportedEntry> {
-        let wait = self.config.start_wait();
-        self.start_check.iter().flat_map(move |check| {
-            let last_entries = check.last_entries.iter();
-            let recent = last_entries.filter(move |(_, at)| self.latest.since(*at) < wait);
-            let last = recent.map(|(last, _)| *last).max_by_key(|last| last.entry);
+        self.start_check.iter().flat_map(|check| {
+            let recent = check.expiries().filter(|(_, at)| self.latest < *at);
+            let last = recent.map(|(last, _)| last).max_by_key(|last| last.entry);
             check.committed.into_iter().chain(last)
         })
     }
@@ -275,9 +438,9 @@ impl Raft {
     #[must_use]
     pub fn lacked_commit(&self) -> Option<ReportedEntry> {
         let reported = self.start_check.as_ref()?.committed?;
-        // A log that has committed a later entry has this one too, or else another history.
-        let has_it = self.log_report().committed >= reported.entry
-            || self.log.fit(reported.entry) == Fit::Matches;
+        // A log that has committed a later entry has this one too.
+        let has_it =
+            self.last_committed() >= reported.entry || self.log.fit(reported.entry) == Fit::Matches;
         (!has_it).then_some(reported)
     }
 

@@ -2,7 +2,7 @@
 //! disk is an old copy.
 
 use super::{Cluster, N1, N2, N3, N4, N5, at, paper_config};
-use crate::{Config, Fit, Membership, Raft, Restored, Role};
+use crate::{Config, Fit, Membership, Message, Raft, ReportResponse, Restored, Role};
 use flotilla_types::{Duration, Index, Instant, NodeId, Position, Term};
 use std::sync::Arc;
 
@@ -32,15 +32,24 @@ fn disk(cluster: &mut Cluster, id: NodeId) -> Restored {
 fn start(cluster: &mut Cluster, id: NodeId, disk: Restored) {
     let now = cluster.now;
     *cluster.server(id) = Raft::new(id, (Arc::new(config()), 100 + now.0), disk, now);
+    begin_check(cluster, id);
+}
+
+/// Begins a server's check, and drops its first questions.
+fn begin_check(cluster: &mut Cluster, id: NodeId) {
     cluster.with(id, |server, now, out| {
-        server.begin_start_check(now, None, out)
+        server.begin_start_check(now, &[], None, out)
     });
+    (cluster.messages).retain(|(.., message)| !message.is_report());
 }
 
 fn answer(cluster: &mut Cluster, from: NodeId, to: NodeId) {
-    let report = cluster.server(from).log_report();
+    let response = Message::ReportResponse(ReportResponse {
+        run: cluster.server(to).run(),
+        report: cluster.server(from).log_report(),
+    });
     cluster.with(to, |server, now, out| {
-        server.on_log_report(now, from, (report, true), out)
+        server.on_message(now, from, response, out)
     });
 }
 
@@ -53,16 +62,7 @@ fn run(cluster: &mut Cluster, ids: &[NodeId], span: Duration) {
             break;
         };
         cluster.now = cluster.now.max(due);
-        let mut asked = Vec::new();
-        cluster.with(id, |server, now, out| {
-            server.on_deadline(now, out);
-            asked.clone_from(&out.asks_for_reports);
-        });
-        for voter in asked {
-            if !cluster.isolated.contains(&voter) {
-                answer(cluster, voter, id);
-            }
-        }
+        cluster.with(id, |server, now, out| server.on_deadline(now, out));
         cluster.deliver();
     }
     cluster.now = end;
@@ -98,9 +98,7 @@ fn a_dead_reporter_does_not_use_up_the_wait_of_a_living_one() {
     let mut cluster = Cluster::configured(&logs, config());
     let all = [N1, N2, N3, N4, N5];
     for id in all {
-        cluster.with(id, |server, now, out| {
-            server.begin_start_check(now, None, out)
-        });
+        begin_check(&mut cluster, id);
     }
     for (from, to) in all.iter().flat_map(|from| all.map(|to| (*from, to))) {
         if from != to {

@@ -170,6 +170,21 @@ fn a_vote_is_on_hold_until_the_new_incarnation_has_caught_up() {
 }
 
 #[test]
+fn a_vote_on_hold_goes_only_to_a_later_log_that_may_have_restored_it() {
+    let mut cluster = leading();
+    start_empty(&mut cluster, N3, SECOND);
+    let server = cluster.server(N3);
+    let mut withholds = |named, last| {
+        server.set_addressed_as(Some(named));
+        server.withholds_vote_from(last)
+    };
+
+    assert!(withholds(Incarnation::FIRST, at(1, 9)));
+    assert!(withholds(SECOND, at(0, 0)));
+    assert!(!withholds(SECOND, at(1, 9)));
+}
+
+#[test]
 fn a_vote_stays_on_hold_when_another_server_has_caught_up() {
     let mut cluster = leading();
     start_empty(&mut cluster, N3, SECOND);

@@ -74,6 +74,7 @@ pub fn message(message: &Message) -> String {
     let term = message.term();
     let body = match message {
         Message::StatusRequest(_) | Message::StatusResponse(_) => "status".into(),
+        Message::ReportRequest(_) | Message::ReportResponse(_) => "report".into(),
         Message::PreVoteRequest(request) => format!("pre-vote? last {}", request.last),
         Message::PreVoteResponse(response) => format!("pre-vote {}", yes(response.granted)),
         Message::VoteRequest(request) => {

@@ -10,6 +10,7 @@
 
 use super::Founders;
 use crate::io::peer_report::PeerReport;
+use crate::monitoring::readiness::NotReady;
 use crate::server::Replica;
 use flotilla_types::{Duration, Incarnation, Index, Instant, NodeId, Term};
 use std::collections::BTreeSet;
@@ -114,6 +115,16 @@ impl RollCall {
     #[must_use]
     pub fn holds_clients(&self) -> bool {
         self.claim == Claim::NoOtherVoters
+    }
+
+    /// Returns why the server is not ready, while reports are missing.
+    #[must_use]
+    pub fn not_ready(&self) -> Option<NotReady> {
+        let mut awaited = Vec::from_iter(self.missing.iter().copied());
+        if let Some(RollCallResult::MoreFounders { server, .. }) = self.objection {
+            awaited = vec![server];
+        }
+        (!awaited.is_empty()).then_some(NotReady::AwaitsReports(awaited))
     }
 
     /// Returns `None` while the server must wait.

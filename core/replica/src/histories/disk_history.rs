@@ -5,11 +5,13 @@ use crate::consistency_check::applied_digest::AppliedDigest;
 use crate::consistency_check::history_proof::term_history::TermHistory;
 use crate::io::error::StartError;
 use crate::legacy::{FOUNDED, UNFOUNDED};
+use crate::monitoring::readiness::NotReady;
 use crate::persistence::codec;
+use crate::persistence::reported_entry::marked_entry;
 use crate::persistence::snapshots::read_head;
 use flotilla_cache::{Command, StampedCommand};
-use flotilla_raft::{Entry, EntryId, Lineage, Membership, Nonce, Payload};
-use flotilla_storage::{Config, Disk, Identity, recover};
+use flotilla_raft::{Entry, EntryId, Lineage, Membership, Nonce, Payload, ReportedEntry};
+use flotilla_storage::{Config, Disk, Identity, ReportedMarker, recover};
 use flotilla_types::{Address, Incarnation, Index, LogTime, NodeId, Position, Term};
 
 /// The entries on a disk, reduced to what a comparison needs.
@@ -22,6 +24,8 @@ pub struct DiskHistory {
     pub last: Position,
     /// The log time of the last write of a client. `None` if the log has none after the snapshot.
     pub last_write: Option<LogTime>,
+    /// A committed entry that another server has reported, and that this disk lacks.
+    pub(super) lacked: Option<ReportedEntry>,
     pub(super) term: Term,
     /// The members after the last entry.
     pub(super) membership: Membership,
@@ -62,6 +66,7 @@ impl DiskHistory {
             commit: recovered.commit,
             last: Position::ZERO,
             last_write: None,
+            lacked: None,
             term: recovered.hard_state.term,
             membership: Membership::of_voters(voters),
             base: Index::ZERO,
@@ -94,7 +99,25 @@ impl DiskHistory {
             let entry = codec::entry(stored).ok_or(StartError::UnknownEntry { position })?;
             history.add(&entry, &mut digest);
         }
+
+        let founding = history.founding.map(|entry| entry.id);
+        let marked = marked_entry(ReportedMarker::find(disk), founding);
+        history.lacked = marked.filter(|reported| !history.has(reported.entry));
         Ok(history)
+    }
+
+    /// Returns why this disk's server would withhold its vote after a start.
+    #[must_use]
+    pub fn withheld_vote(&self) -> Option<NotReady> {
+        let node = self.identity.node;
+        let is_on_hold = self.membership.is_voter(node) && !self.has_vote(node, &self.membership);
+        (self.lacked.map(NotReady::LacksEntry)).or(is_on_hold.then_some(NotReady::VoteOnHold))
+    }
+
+    /// Tells whether the disk has this entry, or a snapshot that is too new to tell.
+    pub(super) fn has(&self, entry: Position) -> bool {
+        let own = self.id_at(entry.index);
+        entry.index <= self.last.index && own.is_none_or(|own| own.position == entry)
     }
 
     /// Extends the history by an entry, with the digest and the marks that applying it would give.

@@ -1,6 +1,7 @@
 //! What a server tells the others beside the messages of Raft. Its host chooses the encoding.
 
 use crate::server::Replica;
+use flotilla_raft::{ReportedEntry, Standing};
 use flotilla_types::{ClusterId, Duration, Index};
 
 /// The part of another server's report on which [`Bootstrap`](crate::Bootstrap),
@@ -26,6 +27,8 @@ pub struct PeerReport {
     /// Whether it is a voter that may have lost data. A learner, or a server that is still
     /// bootstrapping, has neither this nor `has_vote`.
     pub is_vote_on_hold: bool,
+    /// See [`Raft::lacked_commit`](flotilla_raft::Raft::lacked_commit).
+    pub lacked_commit: Option<ReportedEntry>,
 }
 
 impl PeerReport {
@@ -33,6 +36,22 @@ impl PeerReport {
     pub const PAUSE: Duration = Duration::millis(500);
     /// How long a report is valid. A server whose latest report is older counts as unreachable.
     pub const LIFE: Duration = Duration::secs(2);
+
+    /// Returns what a replica reports to all servers, without the facts that only its host has.
+    #[must_use]
+    pub fn of(replica: &Replica) -> PeerReport {
+        let raft = replica.raft();
+        PeerReport {
+            last: raft.log().last().index,
+            commit: raft.commit(),
+            leads: raft.leader() == Some(replica.id()),
+            founding: replica.founding(),
+            has_vote: raft.standing() == Standing::Voter,
+            is_vote_on_hold: raft.is_vote_on_hold(),
+            lacked_commit: raft.lacked_commit(),
+            ..PeerReport::default()
+        }
+    }
 
     /// Tells whether the sender's cluster was founded apart from that of `own`. If so, its entries
     /// and members say nothing about those of `own`.

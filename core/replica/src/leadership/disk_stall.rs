@@ -62,6 +62,9 @@ impl Replica {
             .snapshot
             .advance(span, self.snapshots.write_in_progress());
         stall.log.advance(span, shared.log_queue.in_progress());
+
+        let is_stalled = stall.log.in_progress() >= Some(STALL);
+        self.shared.raft.set_disk_stalled(is_stalled);
     }
 
     /// Returns how long the oldest write in progress has taken. A server without a timer takes no

@@ -6,14 +6,14 @@ use super::health::{NO_PROGRESS_SECONDS, StallCause};
 use super::stalled_writes::STALLED_WRITES_SECONDS;
 use crate::leadership::disk_stall::STALL;
 use crate::leadership::stall_detector::Work;
-use flotilla_raft::{ClockJump, ClockRate};
-use flotilla_types::{CalendarTime, Duration, Incarnation, Index, NodeId, Term};
+use flotilla_raft::{ClockJump, ClockRate, ReportedEntry};
+use flotilla_types::{CalendarTime, Duration, Incarnation, Index, NodeId, Position, Term};
 use serde::Serialize;
 
 pub(super) const CERTIFICATE_DAYS: u64 = 30;
 pub(super) const EVICTION_MINUTES: u64 = 60;
 pub(super) const NEARLY_FULL_PERCENT: u64 = 90;
-pub(super) const TWO_LEADERS_MINUTES: u64 = 60;
+pub(super) const SECOND_HISTORY_MINUTES: u64 = 60;
 const STALL_SECONDS: u64 = STALL.0 / 1_000_000;
 
 /// Declares the alerts. For each alert: its numbers, its name, its severity, its title in the page,
@@ -76,7 +76,8 @@ macro_rules! alerts {
 alerts! {
     NoLeader { lasting: Duration, limit: Duration }:
         "no-leader", Critical, "no leader",
-        "This server has had no leader for `alerts.leaderless`.",
+        "This server has had no leader for `alerts.leaderless`. A voter's [wait after its \
+         start](../design/README.md#one-bad-disk) doesn't count.",
         "If all servers report it, start the missing ones or repair the network. Only if their disks are lost for \
             good, [rescue](../operate/backup.md#rescue) the cluster. If only this server reports it, check its network and its \
             certificate.";
@@ -270,11 +271,29 @@ alerts! {
          or raise the feature level.";
     TwoLeaders { leaders: [NodeId; 2], term: Term }:
         "two-leaders", Critical, "two leaders in one term",
-        "Within the last {TWO_LEADERS_MINUTES} minutes, this server has met two leaders of one \
+        "Within the last {SECOND_HISTORY_MINUTES} minutes, this server has met two leaders of one \
          term. Disks have forgotten votes, or servers were restored with different lists of \
          voters. Each leader may have acknowledged writes that the other lacks.",
         "Stop all servers, copy their data directories, and [compare their \
          histories](../operate/troubleshooting.md#conflicting-histories).";
+    ContradictingReport { server: NodeId, entry: Position }:
+        "contradicting-report", Critical, "another committed history",
+        "Within the last {SECOND_HISTORY_MINUTES} minutes, another server has reported a committed \
+         entry that contradicts this server's committed entries. Servers were probably started \
+         from old copies of their disks. Either side may be the right one.",
+        "Stop all servers, copy their data directories, and [compare their \
+         histories](../operate/troubleshooting.md#conflicting-histories).";
+    EntryMissing {
+        missing: ReportedEntry,
+        /// The servers that lack a committed entry, and vote only for one that has it.
+        lacking: Vec<NodeId>,
+    }:
+        "entry-missing", Critical, "a committed entry is missing",
+        "Servers lack an entry that another one has reported as committed, and vote only for a \
+         server that has it. No running voter has it, and the remaining voters are no quorum.",
+        "Start a server that has the entry. If its disk is lost, stop all servers, and pass their \
+         data directories to `flotilla inspect`, which says [how to go on without the \
+         entry](../operate/troubleshooting.md#one-bad-disk).";
 }
 
 /// Two alerts of a server with the same key are the same alert, whatever their numbers.
@@ -300,6 +319,7 @@ impl Alert {
             }
             | Alert::OtherFounding { server }
             | Alert::HistoryConflict { server, .. }
+            | Alert::ContradictingReport { server, .. }
             | Alert::NoCommonPassword { server }
             | Alert::TooFar { server, .. }
             | Alert::DuplicateServer { server, .. }

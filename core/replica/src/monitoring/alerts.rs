@@ -23,16 +23,12 @@ impl Monitoring {
         }
 
         let config = &shared.config.alerts;
-        if let Some(since) = self.leaderless_since(shared, now) {
-            let lasting = now.since(since);
-            let limit = config.leaderless;
-            if lasting >= limit {
-                alerts.push(Alert::NoLeader { lasting, limit });
-            }
-        }
-
+        alerts.extend(self.no_leader_alert(shared, now));
         if let Role::Leader(leader) = shared.raft.role() {
-            let silence = |progress: &Progress| now.since(answered(progress));
+            let silence = |progress: &Progress| {
+                let limit = config.follower_silence;
+                now.since(self.unless_waiting(progress.node, answered(progress), limit))
+            };
             self.quorum_alerts(shared, leader, &silence, impaired, &mut alerts);
             for progress in &leader.progress {
                 self.follower_alerts(shared, now, progress, silence(progress), &mut alerts);
@@ -79,7 +75,7 @@ impl Monitoring {
 
         let mut best = None;
         if let Some(gone) = self.leader_gone_at(shared) {
-            best = soonest(best, gone + config.leaderless);
+            best = soonest(best, self.no_leader_alert_at(shared, gone));
         }
         if let Role::Leader(leader) = shared.raft.role() {
             for progress in &leader.progress {
@@ -96,6 +92,34 @@ impl Monitoring {
             best = soonest(best, at + config.clock_jump);
         }
         best
+    }
+
+    pub(super) fn no_leader_alert(&self, shared: &Shared, now: Instant) -> Option<Alert> {
+        let since = self.leaderless_since(shared, now)?;
+        (now >= self.no_leader_alert_at(shared, since)).then(|| Alert::NoLeader {
+            lasting: now.since(since),
+            limit: shared.config.alerts.leaderless,
+        })
+    }
+
+    /// Returns when a member that has had no leader `since` then raises its alert.
+    fn no_leader_alert_at(&self, shared: &Shared, since: Instant) -> Instant {
+        let limit = shared.config.alerts.leaderless;
+        let planned = &self.observations.planned;
+        planned.counts_from(since, limit, |node| may_delay_leader(shared, node)) + limit
+    }
+
+    /// Returns from when a follower's silence or lag counts, which began at `since`.
+    fn unless_waiting(&self, follower: NodeId, since: Instant, limit: Duration) -> Instant {
+        (self.observations.planned).counts_from(since, limit, |node| node == follower)
+    }
+
+    /// See [`Replica::is_in_planned_wait`](crate::Replica::is_in_planned_wait).
+    pub(crate) fn is_in_planned_wait(&self, shared: &Shared, now: Instant) -> bool {
+        let planned = &self.observations.planned;
+        let seen = planned.last_seen(|node| may_delay_leader(shared, node));
+        let timeout = shared.config.raft.election_timeout_max;
+        seen.is_some_and(|at| now < at + timeout) && self.leaderless_since(shared, now).is_some()
     }
 
     /// Since when this member has had no leader.
@@ -194,7 +218,8 @@ impl Monitoring {
             .find(|(id, _)| *id == follower);
         if let Some((_, since)) = behind {
             let lasting = now.since(*since);
-            if lasting >= config.follower_lag_for {
+            let limit = config.follower_lag_for;
+            if now >= self.unless_waiting(follower, *since, limit) + limit {
                 alerts.push(Alert::FollowerBehind {
                     follower,
                     entries: shared.raft.log().last().index.since(progress.matched),
@@ -217,6 +242,11 @@ impl Monitoring {
             });
         }
     }
+}
+
+/// Tells whether the wait of `node` after its start may keep this server from having a leader.
+fn may_delay_leader(shared: &Shared, node: NodeId) -> bool {
+    node == shared.member.node || shared.raft.membership().is_voter(node)
 }
 
 fn count_voters(membership: &Membership, is_reachable: impl Fn(NodeId) -> bool) -> QuorumCount {

@@ -215,9 +215,14 @@ impl Health {
         seen: &Connectivity,
         disk: Option<DiskUsage>,
     ) {
-        // Cap the span, so that a pause or a long command does not count as a stall.
+        // Cap the span, so that a pause or a long command does not count as a stall. Neither does
+        // the wait after a start.
         let span = now.since(std::mem::replace(&mut self.updated_at, now));
-        let span = span.min(RECENT);
+        let span = if replica.is_in_planned_wait(now) {
+            Duration::ZERO
+        } else {
+            span.min(RECENT)
+        };
 
         let id = replica.id();
         let raft = replica.raft();

@@ -4,7 +4,7 @@
 
 use super::alert_table::{
     Alert, AlertKind, CERTIFICATE_DAYS, DiskUsage, EVICTION_MINUTES, NEARLY_FULL_PERCENT,
-    TWO_LEADERS_MINUTES,
+    SECOND_HISTORY_MINUTES,
 };
 use super::cache_bound::CacheBound;
 use super::fallbacks::Fallbacks;
@@ -82,9 +82,9 @@ impl Monitor {
     /// How long the alert lasts after the last eviction of a queue.
     pub(crate) const EVICTION_NOTICE: Duration = Duration::secs(EVICTION_MINUTES * 60);
 
-    /// How long the alert lasts after a second leader was last heard. One of them soon steps down,
-    /// but the writes that it has acknowledged may be lost for good.
-    pub(crate) const TWO_LEADERS_NOTICE: Duration = Duration::secs(TWO_LEADERS_MINUTES * 60);
+    /// How long an alert lasts after the last sign of a second history. Such a sign soon ends, as
+    /// when one of two leaders steps down, but acknowledged writes may be lost for good.
+    pub(crate) const SECOND_HISTORY_NOTICE: Duration = Duration::secs(SECOND_HISTORY_MINUTES * 60);
 
     /// Begins to watch a replica. `now` is after [`Replica::start`], which can take minutes.
     #[must_use]
@@ -161,11 +161,12 @@ impl Monitor {
         );
         self.founding_alerts(replica, now, host, &mut alerts);
         self.conflict_alerts(replica, &mut alerts);
-        if let Some((at, alert)) = &replica.monitoring.two_leaders
-            && now.since(*at) < Monitor::TWO_LEADERS_NOTICE
-        {
-            alerts.push(alert.clone());
+        for (at, alert) in replica.monitoring.second_histories.values() {
+            if now.since(*at) < Monitor::SECOND_HISTORY_NOTICE {
+                alerts.push(alert.clone());
+            }
         }
+        alerts.extend(self.missing_entry(replica, now));
 
         let alert = |(server, by, is_ahead)| Alert::WallClockDiffers {
             server,
@@ -263,10 +264,7 @@ impl Monitor {
 
         let membership = replica.raft().membership();
         let mut on_hold = vec![replica.id()];
-        for (&peer, (at, report)) in &self.reports {
-            if now.since(*at) >= PeerReport::LIFE || report.has_other_founding(replica) {
-                continue;
-            }
+        for (peer, report) in self.valid_reports(replica, now) {
             // A server that still has its log knows the membership better. It starts elections,
             // and raises the alert itself if they can't succeed.
             if report.has_vote || report.leads {
@@ -284,6 +282,41 @@ impl Monitor {
         }
         let needed = quorum.min_size() as u64;
         Some(Alert::TooManyVotesOnHold { on_hold, needed })
+    }
+
+    /// Returns an alert if voters lack a committed entry that no electable server has, and the
+    /// willing voters are no quorum without them.
+    fn missing_entry(&self, replica: &Replica, now: Instant) -> Option<Alert> {
+        (replica.monitoring).no_leader_alert(&replica.shared, now)?;
+        let mut running = BTreeMap::from_iter(self.valid_reports(replica, now));
+        running.insert(replica.id(), PeerReport::of(replica));
+
+        let lacked = running.values().filter_map(|report| report.lacked_commit);
+        let missing = lacked.max_by_key(|reported| reported.entry)?;
+        let is_willing = |report: &PeerReport| report.has_vote && report.lacked_commit.is_none();
+        let has_holder = (running.values())
+            .any(|report| is_willing(report) && report.last >= missing.entry.index);
+        let quorum = replica.raft().membership().quorum();
+        if has_holder || quorum.is_quorum(|node| running.get(&node).is_some_and(is_willing)) {
+            return None;
+        }
+
+        running.retain(|_, report| report.lacked_commit.is_some());
+        let lacking = running.into_keys().collect();
+        Some(Alert::EntryMissing { missing, lacking })
+    }
+
+    /// Returns the recent reports of the servers that have this one's founding.
+    fn valid_reports(
+        &self,
+        replica: &Replica,
+        now: Instant,
+    ) -> impl Iterator<Item = (NodeId, PeerReport)> {
+        let reports = self.reports.iter();
+        reports.filter_map(move |(&peer, &(at, report))| {
+            let is_valid = now.since(at) < PeerReport::LIFE && !report.has_other_founding(replica);
+            is_valid.then_some((peer, report))
+        })
     }
 
     fn of_kind(&self, kind: AlertKind) -> impl Iterator<Item = &Alert> {

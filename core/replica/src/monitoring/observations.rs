@@ -1,6 +1,7 @@
 //! Counts and start times that a server keeps for metrics and alerts.
 
 use super::config::AlertsConfig;
+use super::planned_waits::PlannedWaits;
 use flotilla_raft::{ClockJump, Event, Progress, Raft, Role};
 use flotilla_types::{Index, Instant, NodeId, Term};
 use serde::{Deserialize, Serialize};
@@ -16,6 +17,7 @@ pub(crate) struct Observations {
     last_leader: Option<(Term, NodeId)>,
     /// Since when the server has known no leader.
     pub(super) leaderless_since: Option<Instant>,
+    pub(super) planned: PlannedWaits,
     pub(super) stall: Stall,
     /// Followers that are far behind, and since when. Empty unless this server leads.
     pub(super) behind: Vec<(NodeId, Instant)>,
@@ -45,6 +47,7 @@ impl Observations {
     /// alerts count only the time for which the server has certainly run.
     fn move_beginnings(&mut self, moved: impl Fn(Instant) -> Instant) {
         self.leaderless_since = self.leaderless_since.map(&moved);
+        self.planned.move_times(&moved);
         self.stall.since = self.stall.since.map(&moved);
         for (_, since) in &mut self.behind {
             *since = moved(*since);
@@ -69,6 +72,9 @@ impl Observations {
             Some(_) => None,
             None => self.leaderless_since.or(Some(now)),
         };
+        if raft.awaits_reports() {
+            self.planned.note(now, raft.id(), raft.run());
+        }
         self.stall.observe(now, applied, raft.commit());
 
         match raft.role() {

@@ -4,9 +4,11 @@
 use crate::io::peer_report::PeerReport;
 use crate::leadership::disk_stall::STALL;
 use crate::server::Replica;
-use flotilla_raft::{Role, Standing};
-use flotilla_types::{Duration, Index, Instant};
+use flotilla_raft::{ReportedEntry, Role, Standing};
+use flotilla_types::words::list;
+use flotilla_types::{Duration, Index, Instant, NodeId, Position};
 use std::collections::VecDeque;
+use std::fmt;
 
 /// A server has caught up if it has applied what the leader had committed this many reports ago, or
 /// in its first one.
@@ -18,12 +20,16 @@ const SLACK_FACTOR: usize = 8;
 /// The most extra lag that a follower is allowed, in reports: two minutes.
 const MAX_SLACK: usize = 240;
 
-/// Why a server is not ready.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+/// Why a server is not ready. Its text is the reason that operators see, wherever they look.
+#[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum NotReady {
-    /// It waits for reports: see [`Bootstrap`](crate::Bootstrap) and [`RollCall`](crate::RollCall).
-    Bootstraps,
+    /// It has started, and waits for the reports of these servers: in Raft's start check, in
+    /// [`Bootstrap`](crate::Bootstrap), or in a [`RollCall`](crate::RollCall).
+    AwaitsReports(Vec<NodeId>),
+    /// Its log is behind a report, so it supports only candidates that are not.
+    LacksEntry(ReportedEntry),
+    VoteOnHold,
     ShutsDown,
     NoMember,
     NoLeader,
@@ -39,16 +45,32 @@ pub enum NotReady {
     Unconfirmed,
     /// It has not applied the entry that raises an old cluster's level.
     LevelTooOld,
-    /// It has started, and waits for the other voters' reports.
-    ChecksDisk,
 }
 
-impl NotReady {
-    /// Returns the reason in words, for operators.
-    #[must_use]
-    pub fn reason(self) -> &'static str {
-        match self {
-            NotReady::Bootstraps => "it waits for the other servers",
+impl fmt::Display for NotReady {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(match self {
+            NotReady::AwaitsReports(servers) => {
+                let servers = list(servers);
+                return write!(f, "it has started, and waits to hear from {servers}");
+            }
+            NotReady::LacksEntry(reported) => {
+                let Position { term, index } = reported.entry;
+                let by = reported.by;
+                let (what, how_long) = if reported.is_committed {
+                    ("committed", "")
+                } else {
+                    ("its last", "for now ")
+                };
+                return write!(
+                    f,
+                    "it lacks entry {index} of term {term}, which {by} has reported as {what}, \
+                     and {how_long}votes only for a server that has it"
+                );
+            }
+            NotReady::VoteOnHold => {
+                "it is new or may have lost data, so its vote is on hold until it has caught up"
+            }
             NotReady::ShutsDown => "it shuts down",
             NotReady::NoMember => "it is not a member",
             NotReady::NoLeader => "it has no leader",
@@ -59,8 +81,7 @@ impl NotReady {
             NotReady::NoProgress => "its work makes no progress",
             NotReady::Unconfirmed => "the leader has not confirmed its data yet",
             NotReady::LevelTooOld => "it waits for the cluster to raise its feature level",
-            NotReady::ChecksDisk => "it compares its log with those of the other voters",
-        }
+        })
     }
 }
 
@@ -177,15 +198,17 @@ impl Readiness {
         } else if self.has_slowest_disk(replica, now) {
             Some(NotReady::DiskStalled)
         } else if replica.raft().awaits_reports() {
-            Some(NotReady::ChecksDisk)
+            let awaited = replica.raft().awaited_reporters();
+            Some(NotReady::AwaitsReports(awaited.into()))
+        } else if let Some(reported) = replica.raft().report_ahead() {
+            Some(NotReady::LacksEntry(reported))
+        } else if metrics.standing == Standing::VoteOnHold {
+            Some(NotReady::VoteOnHold)
         } else if lacks_leader {
             Some(NotReady::NoLeader)
         } else if replica.shared.awaits_first_raise() {
             Some(NotReady::LevelTooOld)
-        } else if metrics.standing != Standing::Voter
-            || !has_caught_up
-            || replica.raft().is_checking_start()
-        {
+        } else if metrics.standing != Standing::Voter || !has_caught_up {
             Some(NotReady::CatchesUp)
         } else {
             let busy_until = self.long_step.map_or(Instant::ZERO, |step| step.ended);

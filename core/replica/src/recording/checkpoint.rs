@@ -28,7 +28,7 @@ use crate::{AppliedDigest, Config, DiskQueue, Member, Replica, WriteId};
 use bytes::Bytes;
 use flotilla_cache::{Cache, SnapshotWriter};
 use flotilla_raft::{Entry, EntryId, Log, Membership, Output, Raft};
-use flotilla_storage::Quarantine;
+use flotilla_storage::{Quarantine, ReportedMarker};
 use flotilla_types::{Index, Instant, Mutants, NodeId, Position, Term};
 use serde::{Deserialize, Serialize};
 use std::iter;
@@ -74,6 +74,7 @@ struct Internals {
     disk_stall: DiskStall,
     stalls: StallDetector,
     promise: StoredPromise,
+    reported: Option<ReportedMarker>,
     consistency: ConsistencyCheck,
     confirmation: Confirmation,
     eviction: Eviction,
@@ -213,6 +214,7 @@ impl Replica {
             disk_stall: replica.disk_stall,
             stalls: replica.stalls,
             promise: replica.promise,
+            reported: replica.reported,
             consistency: replica.consistency,
             confirmation: replica.confirmation,
             eviction: replica.eviction,
@@ -262,6 +264,7 @@ impl Replica {
             disk_stall: stored.disk_stall,
             stalls: stored.stalls,
             promise: stored.promise,
+            reported: stored.reported,
             confirmation: stored.confirmation,
             consistency: stored.consistency,
             eviction: stored.eviction,

@@ -1,7 +1,9 @@
 //! The records of a recording, and how a replica repeats them.
 
-use super::{BeginError, Changes, File, RecordedScripts, ScriptRun, encode, message_key};
-use crate::{CacheOverrides, Config, Effects, Input, Member, Replica, Setup};
+use super::{
+    BeginError, Changes, File, NamedSetup, RecordedScripts, ScriptRun, encode, message_key,
+};
+use crate::{Config, Effects, Input, Member, Replica, Setup};
 use bytes::Bytes;
 use flotilla_storage::Disk;
 use flotilla_types::{ClusterId, Fingerprint, Incarnation, Instant, Level, Mutants, NodeId};
@@ -62,7 +64,7 @@ pub struct Step {
 pub struct Begin {
     /// The release that the server runs.
     pub release: String,
-    /// See [`Config::named`] and [`CacheOverrides::named`].
+    /// See [`NamedSetup::named`].
     pub settings: Vec<(String, String)>,
     pub level: Level,
     pub cluster: ClusterId,
@@ -145,28 +147,16 @@ impl Begin {
     /// setting, or refuses its value.
     #[must_use]
     pub fn config(&self) -> Option<Config> {
-        self.all_settings().map(|(config, _)| config)
+        self.all_settings().map(|recorded| recorded.config)
     }
 
-    fn all_settings(&self) -> Option<(Config, CacheOverrides)> {
-        let mut overrides = CacheOverrides::default();
-        let mut config = Config {
+    fn all_settings(&self) -> Option<NamedSetup> {
+        let config = Config {
             level: Level::new(self.level.number())?,
             ..Config::default()
         };
-
-        for (path, value) in &self.settings {
-            if overrides.add(path, value) {
-                continue;
-            }
-            let (table, name) = path.split_once('.')?;
-            let (_, settings) = config
-                .tables()
-                .into_iter()
-                .find(|(table_name, _)| *table_name == table)?;
-            settings.set(name, value).ok()?;
-        }
-        config.validate().ok().map(|()| (config, overrides))
+        let named = self.settings.iter();
+        NamedSetup::read(config, named.map(|(path, value)| (&**path, &**value)))
     }
 
     pub(super) fn member(&self) -> Member {
@@ -191,7 +181,11 @@ impl Begin {
         scripts: &RecordedScripts,
         out: &mut Effects,
     ) -> Result<Replica, BeginError> {
-        let (config, overrides) = self.all_settings().ok_or(BeginError::Unreadable)?;
+        let NamedSetup {
+            config,
+            overrides,
+            listed,
+        } = self.all_settings().ok_or(BeginError::Unreadable)?;
         let config = Arc::new(config);
         let member = self.member();
 
@@ -209,6 +203,7 @@ impl Begin {
                 let setup = Setup {
                     scripts: scripts.engine(),
                     overrides,
+                    listed,
                     ..Setup::new(config, member, self.seed)
                 };
                 Replica::start_from(setup, disk, self.step.at, out).map_err(BeginError::Start)?

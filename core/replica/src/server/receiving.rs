@@ -24,7 +24,12 @@ impl Replica {
             }
         };
         self.shared.last_sender = Some(envelope.from);
-        if !self.shared.check_founding(name, &envelope, out) {
+        let shared = &mut self.shared;
+        if envelope.message.is_report() && shared.is_bound_apart_from(name) {
+            let Envelope { from, message, .. } = envelope;
+            return (shared.raft).on_foreign_report(from, &message, &mut shared.output);
+        }
+        if !shared.check_founding(name, &envelope, out) {
             return;
         }
 
@@ -51,16 +56,27 @@ impl Replica {
         }
 
         self.stalls.on_message(node, &message);
+        self.monitoring.on_message(now, node, &message);
         let from = Address { node, incarnation };
         if message.is_status() {
             self.on_status(now, from, message, out);
         } else {
+            self.shared.raft.set_addressed_as(Some(to_incarnation));
             self.compare_then_pass(now, from, name, message, out);
+            self.shared.raft.set_addressed_as(None);
         }
     }
 }
 
 impl Shared {
+    /// Tells whether one founding binds this server, and another one the sender of a message.
+    fn is_bound_apart_from(&self, name: HistoryName) -> bool {
+        match (self.founding(), name) {
+            (Some(own), HistoryName::Founding { id, binds }) => binds && id != own.0,
+            _ => false,
+        }
+    }
+
     /// Compares the sender's founding with this server's, and returns whether Raft may see the
     /// message. Stops the server if a majority has another founding.
     fn check_founding(

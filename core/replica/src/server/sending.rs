@@ -50,7 +50,6 @@ impl Replica {
     /// Hands the messages of consensus to the host. One whose entries are only on the disk becomes
     /// a read.
     pub(crate) fn send(&mut self, out: &mut Effects) {
-        self.ask_for_log_reports();
         let shared = &mut self.shared;
         shared.extend_history();
         let mut messages = std::mem::take(&mut shared.output.messages);

@@ -68,13 +68,14 @@ impl Replica {
             last: raft.log().last(),
             commit: raft.commit(),
         });
+        let listed = setup.listed.clone();
         let mut replica = Replica::assemble(setup, raft, recovered, base, disk, now);
         replica.prepare_founding();
 
         // Apply the committed entries, and begin to write the repairs.
         replica.apply_from_disk(disk, unloaded, now, out)?;
         replica.restore_promise(disk);
-        replica.begin_start_check(disk, now);
+        replica.begin_start_check(disk, &listed, now);
         replica.process_output(now, out);
         replica.measure_writes(now);
         Ok(replica)
@@ -123,6 +124,7 @@ impl Replica {
             disk_stall: DiskStall::default(),
             stalls: StallDetector::default(),
             promise: StoredPromise::default(),
+            reported: None,
             consistency: base.consistency,
             confirmation: Confirmation::at_start(&shared),
             eviction: Eviction::new(setup.seed),

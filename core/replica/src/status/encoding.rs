@@ -5,7 +5,7 @@ use crate::consistency_check::history_proof::claims::{Claim, Ruling};
 use crate::consistency_check::{ContentReport, Judgement};
 use crate::recording::take;
 use flotilla_cache::{NamedSettings, ReadCount};
-use flotilla_raft::{LogReport, Status};
+use flotilla_raft::Status;
 use flotilla_types::{CalendarTime, Duration, Index, Instant, Level, LogTime, Term};
 use serde::{Deserialize, Serialize};
 
@@ -57,24 +57,11 @@ pub(super) enum Statement {
     Report(Report, Option<(Addition, Assurances)>),
     /// The member stops, because its leader lacks this committed entry.
     Conflict(Index),
-    Log(LogExchange),
-}
-
-/// The question of a server that has just started, or an answer to it.
-#[derive(Clone, Copy, Serialize, Deserialize)]
-pub(super) struct LogExchange {
-    /// The run of the server that asks.
-    pub(super) run: u64,
-    pub(super) is_answer: bool,
-    /// What the sender has.
-    pub(super) report: LogReport,
 }
 
 impl Statement {
-    /// The first byte of a conflict. A report begins with 0 or 1.
+    /// The first byte of a conflict. A report begins with 0 or 1, and Raft's codec uses 3.
     const CONFLICT: u8 = 2;
-    /// The first byte of a [`LogExchange`].
-    const LOG: u8 = 3;
 
     pub(super) fn encode(&self, term: Term) -> Status {
         match self {
@@ -87,16 +74,12 @@ impl Statement {
                 }
             }
             Statement::Conflict(index) => encode(term, &(Statement::CONFLICT, index)),
-            Statement::Log(exchange) => encode(term, &(Statement::LOG, exchange)),
         }
     }
 
     pub(super) fn decode(mut content: &[u8]) -> Option<Statement> {
         if let Some(mut index) = content.strip_prefix(&[Statement::CONFLICT]) {
             return take(&mut index).map(Statement::Conflict);
-        }
-        if let Some(mut exchange) = content.strip_prefix(&[Statement::LOG]) {
-            return take(&mut exchange).map(Statement::Log);
         }
 
         let report = take(&mut content)?;

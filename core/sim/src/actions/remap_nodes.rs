@@ -40,6 +40,8 @@ impl Action {
             | Action::LimitDisk { node, .. }
             | Action::ResumeDisk { node }
             | Action::TimeOut { node }
+            | Action::BlockDialing { node }
+            | Action::AllowDialing { node }
             | Action::Throttle { node, .. }
             | Action::StopThrottling { node } => vec![node],
             Action::Cut { from, to }

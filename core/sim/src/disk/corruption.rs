@@ -99,6 +99,12 @@ impl SimDisk {
         self.log_was_durable = false;
     }
 
+    /// Lets the disk count as one that has had a log, so that its server starts as one that may have
+    /// lost data.
+    pub(crate) fn mark_as_used(&mut self) {
+        self.log_was_durable = true;
+    }
+
     #[must_use]
     pub fn image(&self) -> DiskImage {
         let files = self.names.iter();

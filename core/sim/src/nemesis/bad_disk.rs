@@ -8,9 +8,10 @@
 
 use super::{faults, pick, requests};
 use crate::network::Payload;
+use crate::node::Node;
 use crate::scenario::{Action, Operation, ReadPath};
 use crate::world::World;
-use flotilla_raft::{Message, Raft};
+use flotilla_raft::{Message, Raft, Standing};
 use flotilla_storage::{is_stop_record, segment_sequence};
 use flotilla_types::{Duration, Index, Instant, NodeId, Rng, Term};
 
@@ -38,6 +39,10 @@ pub(super) enum Damage {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Stage {
+    /// A spare server is to replace a witness, and the bad disks may not know it yet.
+    Joining,
+    /// The disks are copied, and the change of members goes on.
+    Replacing,
     /// The disks are copied, and the laggers are gone. A witness may be taking over.
     Electing,
     /// Clients write what the bad disks will forget.
@@ -73,8 +78,12 @@ pub(super) struct BadDisks {
     bad: Vec<NodeId>,
     laggers: Vec<NodeId>,
     witnesses: Vec<NodeId>,
+    /// Whether the others can't dial the first bad server after its start.
+    is_undialable: bool,
     excludes_other_faults: bool,
     stops_gracefully: bool,
+    /// Whether an operator takes the bad disk for a new one, and runs `init` on it instead.
+    is_initialized: bool,
     returns: Return,
     stage: Stage,
     /// When the stage's time is up.
@@ -90,20 +99,18 @@ pub(super) struct BadDisks {
 
 impl BadDisks {
     /// Draws the roles, and returns the first actions. `None` if the cluster is not ready for them.
+    /// None of the `victims` of other faults becomes a voter.
     pub(super) fn begin(
         limits: Limits,
         damage: Damage,
+        victims: &[NodeId],
         world: &World,
         rng: &mut Rng,
     ) -> Option<(BadDisks, Vec<Action>)> {
         // A copy from before the founding would begin another cluster.
         let leader = world.leader()?;
-        let mut voters = raft(world, leader)?.membership().voters.clone();
-        let is_founded = |node: &NodeId| {
-            world
-                .member(*node)
-                .is_some_and(|server| server.founding().is_some())
-        };
+        let members = raft(world, leader)?.membership();
+        let mut voters = members.voters.clone();
         if voters.len() < 3 {
             return None;
         }
@@ -123,7 +130,7 @@ impl BadDisks {
         let has_two = limits == Limits::Any && rng.chance(700_000);
         let laggers = voters.split_off(if has_two { 2 } else { 1 });
         let bad = voters;
-        if !bad.iter().all(is_founded) {
+        if !are_founded(world, &bad) {
             return None;
         }
 
@@ -138,35 +145,21 @@ impl BadDisks {
                 _ => true,
             });
         }
-        if damage == Damage::OldCopy {
-            actions.extend(bad.iter().map(|&node| Action::KeepImage {
-                node,
-                image: image(node),
-            }));
-        }
 
-        // A leader that is paused believes that it still leads when it resumes.
-        for &node in &laggers {
-            actions.extend(leave(world, node, node == leader));
-        }
-        let transfers = match returns {
-            Return::ToNewLeader => true,
-            Return::AsOnlyFollowers => false,
-            Return::Late => bad.contains(&leader) && rng.chance(600_000),
-        };
-        let to = witnesses.first().copied();
-        actions.extend(transfers.then_some(Action::TransferLeadership { to }));
-        let is_election_due = transfers || laggers.contains(&leader);
-
-        let disks = BadDisks {
+        let mut disks = BadDisks {
             limits,
             damage,
+            is_undialable: rng.chance(300_000),
             excludes_other_faults,
             stops_gracefully: rng.chance(500_000),
+            // With an empty lagger, a majority would have lost its votes.
+            is_initialized: limits == Limits::OneDisk
+                && are_founded(world, &members.voters)
+                && rng.chance(100_000),
             returns,
-            stage: Stage::Electing,
-            until: world.now() + PATIENCE.times(is_election_due.into()),
-            copied_term: raft(world, leader)?.term(),
+            stage: Stage::Joining,
+            until: world.now(),
+            copied_term: Term::ZERO,
             last: Index::ZERO,
             compacted: Index::ZERO,
             next_read: Instant::ZERO,
@@ -174,7 +167,74 @@ impl BadDisks {
             laggers,
             witnesses,
         };
+
+        let mut spares = world.nodes().iter().map(Node::id).filter(|node| {
+            !members.is_voter(*node) && !members.retired.contains(node) && !victims.contains(node)
+        });
+        let may_replace = returns == Return::Late && excludes_other_faults;
+        match spares.next().filter(|_| may_replace && rng.chance(700_000)) {
+            Some(spare) => actions.push(disks.replace_witness(spare, world, rng)),
+            None => {
+                actions.extend(disks.copy());
+                actions.extend(disks.lose_laggers(world, rng));
+            }
+        }
         Some((disks, actions))
+    }
+
+    /// Orders a spare server to replace a witness. The disks are copied before the bad servers know
+    /// of that, or when they list the new server as a learner.
+    fn replace_witness(&mut self, spare: NodeId, world: &World, rng: &mut Rng) -> Action {
+        self.witnesses[0] = spare;
+        let patience = PATIENCE.times(rng.below(2));
+        self.enter(Stage::Joining, world, patience);
+        Action::ChangeMembership {
+            voters: self.voters(),
+            learners: Vec::new(),
+        }
+    }
+
+    fn voters(&self) -> Vec<NodeId> {
+        let mut voters = [&self.bad[..], &self.laggers, &self.witnesses].concat();
+        voters.sort();
+        voters
+    }
+
+    fn copy(&self) -> Vec<Action> {
+        let copied = self.bad.iter().filter(|_| self.damage == Damage::OldCopy);
+        Vec::from_iter(copied.map(|&node| Action::KeepImage {
+            node,
+            image: image(node),
+        }))
+    }
+
+    /// Takes the laggers away, and may let a witness take over.
+    fn lose_laggers(&mut self, world: &World, rng: &mut Rng) -> Vec<Action> {
+        let leader = world.leader();
+        let has_leader = |nodes: &[NodeId]| leader.is_some_and(|leader| nodes.contains(&leader));
+
+        // A leader that is paused believes that it still leads when it resumes.
+        let mut actions = Vec::new();
+        for &node in &self.laggers {
+            actions.extend(leave(world, node, Some(node) == leader));
+        }
+        let transfers = match self.returns {
+            Return::ToNewLeader => true,
+            Return::AsOnlyFollowers => false,
+            Return::Late => has_leader(&self.bad) && rng.chance(600_000),
+        };
+        let to = self.witnesses.first().copied();
+        actions.extend(transfers.then_some(Action::TransferLeadership { to }));
+
+        let is_election_due = transfers || has_leader(&self.laggers);
+        self.copied_term =
+            (leader.and_then(|leader| raft(world, leader))).map_or_default(Raft::term);
+        self.enter(
+            Stage::Electing,
+            world,
+            PATIENCE.times(is_election_due.into()),
+        );
+        actions
     }
 
     pub(super) fn is_over(&self) -> bool {
@@ -192,6 +252,20 @@ impl BadDisks {
         let is_due = world.now() >= self.until;
         let leader = world.leader().and_then(|leader| raft(world, leader));
         match self.stage {
+            Stage::Joining => {
+                let standing = |raft: &Raft| raft.membership().standing(self.witnesses[0]);
+                let is_known = raft(world, self.bad[0])
+                    .is_some_and(|raft| standing(raft) != Standing::NonMember);
+                if is_known || is_due {
+                    self.enter(Stage::Replacing, world, PATIENCE);
+                    return self.copy();
+                }
+            }
+            Stage::Replacing if leader.is_some_and(|leader| self.has_replaced(leader)) => {
+                return self.lose_laggers(world, rng);
+            }
+            // The roles depend on the voters.
+            Stage::Replacing if is_due => self.stage = Stage::Over,
             Stage::Electing => {
                 let is_elected = leader.is_some_and(|raft| raft.term() > self.copied_term);
                 if is_elected || is_due {
@@ -219,7 +293,7 @@ impl BadDisks {
             }
             Stage::Meeting if is_due => {
                 self.enter(Stage::Recovering, world, Duration::ZERO);
-                return heal(world);
+                return self.heal(world);
             }
             Stage::Meeting if self.returns == Return::ToNewLeader => {
                 return self.read_before_repair(world, rng);
@@ -228,6 +302,8 @@ impl BadDisks {
                 if self.limits == Limits::Any || self.has_recovered(world, leader) =>
             {
                 self.stage = Stage::Over;
+                let node = self.bad[0];
+                return Vec::from_iter(self.is_undialable.then_some(Action::AllowDialing { node }));
             }
             Stage::Recovering if is_due => {
                 self.enter(Stage::Recovering, world, Duration::millis(500));
@@ -241,6 +317,27 @@ impl BadDisks {
     fn enter(&mut self, stage: Stage, world: &World, lasts: Duration) {
         self.stage = stage;
         self.until = world.now() + lasts;
+    }
+
+    /// Tells whether the leader has committed the change of members, and is one of the new voters.
+    fn has_replaced(&self, leader: &Raft) -> bool {
+        let members = leader.membership();
+        members.all_voters() == self.voters()
+            && members.is_voter(leader.id())
+            && leader.membership_index() <= leader.commit()
+    }
+
+    /// Undoes all cuts. A server that can't be dialed stays so.
+    fn heal(&self, world: &World) -> Vec<Action> {
+        let has_cuts = world.network().cuts().next().is_some();
+        let node = self.bad[0];
+        let blocked = self.is_undialable.then_some(Action::BlockDialing { node });
+        Vec::from_iter(
+            has_cuts
+                .then_some(Action::Heal {})
+                .into_iter()
+                .chain(blocked),
+        )
     }
 
     /// Lets clients write, or cuts off the witness that has just been elected, so that it commits
@@ -304,7 +401,8 @@ impl BadDisks {
     /// Damages the disks, and starts their servers and the laggers.
     fn forget(&mut self, world: &World, rng: &mut Rng) -> Vec<Action> {
         let mut actions = Vec::new();
-        let mut is_noticed = self.damage == Damage::Tail && self.stops_gracefully;
+        let mut is_noticed =
+            self.damage == Damage::Tail && self.stops_gracefully && !self.is_initialized;
         for &node in &self.bad {
             if is_running(world, node) {
                 actions.push(Action::crash(node));
@@ -313,6 +411,7 @@ impl BadDisks {
             let disk = world.node(node).device().disk();
             is_noticed &= disk.files().any(|file| is_stop_record(&file.info.name));
             actions.extend(match self.damage {
+                _ if self.is_initialized => Some(Action::Init { node }),
                 Damage::OldCopy => Some(Action::RestoreImage {
                     node,
                     image: image(node),
@@ -321,7 +420,10 @@ impl BadDisks {
             });
         }
 
-        actions.extend(heal(world));
+        if self.limits == Limits::OneDisk && rng.chance(150_000) {
+            actions.extend(longer_timeouts(world, &self.witnesses, rng));
+        }
+        actions.extend(self.heal(world));
         let majority = [&self.bad[..], &self.laggers].concat();
         let groups = vec![majority, self.witnesses.clone()];
         actions.push(Action::Partition { groups });
@@ -367,7 +469,7 @@ impl BadDisks {
         let lasts = Duration::millis(rng.between(200, 900));
         self.enter(Stage::Meeting, world, lasts);
 
-        let mut actions = heal(world);
+        let mut actions = self.heal(world);
         match (self.limits, leader.map(Raft::id)) {
             // The laggers don't learn the witnesses' term.
             (Limits::OneDisk, _) if rng.chance(500_000) => {
@@ -416,7 +518,8 @@ impl BadDisks {
         actions
     }
 
-    /// Tells whether the bad servers have their votes, and all that they may have lost.
+    /// Tells whether the bad servers have all that they may have lost, and their votes are restored
+    /// for good.
     fn has_recovered(&self, world: &World, leader: Option<&Raft>) -> bool {
         self.bad.iter().all(|&node| {
             let (Some(leader), Some(raft)) = (leader, raft(world, node)) else {
@@ -426,6 +529,7 @@ impl BadDisks {
             let address = flotilla_types::Address { node, incarnation };
             raft.commit().min(raft.durable_last()) > self.last
                 && leader.membership().counts(address)
+                && leader.membership_index() <= leader.commit()
         })
     }
 }
@@ -446,9 +550,21 @@ fn image(node: NodeId) -> String {
     format!("old-{node}")
 }
 
-fn heal(world: &World) -> Vec<Action> {
-    let has_cuts = world.network().cuts().next().is_some();
-    Vec::from_iter(has_cuts.then_some(Action::Heal {}))
+fn are_founded(world: &World, nodes: &[NodeId]) -> bool {
+    let founding = |node: &NodeId| world.member(*node)?.founding();
+    nodes.iter().all(|node| founding(node).is_some())
+}
+
+/// Gives these servers longer election timeouts for their next start. The longest outlast several
+/// waits of the other servers.
+fn longer_timeouts(world: &World, nodes: &[NodeId], rng: &mut Rng) -> Vec<Action> {
+    let usual = world.scenario().server.raft.election_timeout_min;
+    let timeout = usual.times(pick(rng, &[4, 12, 40]).unwrap_or(1));
+    Vec::from_iter(nodes.iter().map(|&node| Action::EditSetting {
+        node,
+        name: "raft.election_timeout".into(),
+        value: timeout.to_string(),
+    }))
 }
 
 /// Crashes a server, or `pauses` it and keeps all messages from it.

@@ -20,8 +20,14 @@ pub(super) struct Drawn {
 
 pub(super) fn draw(mode: RunMode, seed: u64, level: Level, rng: &mut Rng) -> Drawn {
     let mut kinds = kinds(mode, rng);
-    let changes_members = kinds.iter().any(|kind| kind.changes_members());
     let mut scenario = servers(mode, seed, &kinds, rng);
+    // The staging of a bad disk replaces a voter if it finds a spare server.
+    let has_spares = mode == RunMode::OneBadDisk && rng.chance(300_000);
+    if has_spares {
+        scenario.voters = Some(scenario.nodes);
+        scenario.nodes += rng.between(1, 2) as u32;
+    }
+    let changes_members = has_spares || kinds.iter().any(|kind| kind.changes_members());
     let nodes = scenario.nodes;
     let voters = scenario.voters.unwrap_or(nodes);
 
@@ -82,6 +88,7 @@ pub(super) fn draw(mode: RunMode, seed: u64, level: Level, rng: &mut Rng) -> Dra
     }
     if mode == RunMode::OneBadDisk {
         scenario.server.raft.start_check = true;
+        scenario.server.raft.pre_vote |= has_spares;
         let damages = [FaultKind::ForgetfulDisks, FaultKind::DamageTail];
         kinds.extend(damages.repeat(1 + kinds.len() / 3));
     }

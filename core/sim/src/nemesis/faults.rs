@@ -298,6 +298,10 @@ pub(super) fn draw(
                 undo: vec![Action::Mend { from, to: node }],
             })
         }
+        FaultKind::BlockDialing => {
+            let node = pick(rng, &servers)?;
+            with_undo(Action::BlockDialing { node }, Action::AllowDialing { node })
+        }
         FaultKind::SlowServer => {
             let node = pick(rng, &servers)?;
             let factor = rng.between(2, 12) as u32;
@@ -570,6 +574,7 @@ fn is_needed(undo: &Action, world: &World) -> bool {
     match undo {
         Action::Restart { node } | Action::WipeDisk { node } => is_down(node),
         Action::Resume { node } => world.node(*node).input_queue().is_paused(),
+        Action::AllowDialing { node } => world.network().is_undialable(*node),
         Action::Heal {} => cuts.next().is_some(),
         Action::Mend { from, to } => cuts.any(|cut| cut == (*from, *to)),
         _ => true,
@@ -604,6 +609,9 @@ pub(super) fn undo_everything(world: &World) -> Vec<Action> {
                 to: None,
                 bytes: None,
             });
+        }
+        if world.network().is_undialable(id) {
+            actions.push(Action::AllowDialing { node: id });
         }
         if node.device().hangs_anywhere() {
             actions.push(Action::ResumeDisk { node: id });

@@ -12,6 +12,8 @@ pub enum FaultKind {
     ShutDown,
     Partition,
     OneWay,
+    /// A server can't be dialed, as while its name doesn't resolve.
+    BlockDialing,
     IsolateLeader,
     Drop,
     DropSnapshotResponse,

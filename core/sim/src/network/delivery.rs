@@ -66,7 +66,8 @@ impl World {
         let unsent = self
             .network
             .unsent(Some((from, to)), Traffic::Messages, now);
-        if unsent == 0 && !self.network.is_stalled(from, to, now) {
+        let is_held_up = unsent > 0 || self.network.is_stalled(from, to, now);
+        if !is_held_up || self.network.is_undialable(to) {
             return;
         }
 
@@ -199,17 +200,21 @@ impl World {
             Address::Client(_) | Address::Model => None,
         };
         let machine = |address| self.machine(address, &message.payload);
-        if self
-            .network
-            .is_cut(machine(message.from), machine(message.to))
-        {
+        let from = machine(message.from);
+        let to = machine(message.to);
+        let is_from_peer = matches!(message.payload, Payload::Peer(_));
+        if self.network.is_cut(from, to) {
             Some(LossReason::Cut)
+        } else if self.network.lacks_connection(from, to, &message.payload) {
+            Some(LossReason::Undialable)
         } else if message.will_be_lost {
             Some(LossReason::Network)
         } else if receiver.is_some_and(|node| node.replica().is_none()) {
             Some(LossReason::ReceiverDown)
         } else if receiver.is_some_and(|node| node.input_queue.is_full()) {
             Some(LossReason::ReceiverFull)
+        } else if is_from_peer && receiver.is_some_and(|node| node.holds_messages()) {
+            Some(LossReason::RollCall)
         } else {
             None
         }

@@ -34,11 +34,14 @@ pub enum MessageKind {
     /// The leader asks for a server's clock, settings and digest.
     Status,
     StatusResponse,
+    /// A server that has started asks what another one has.
+    Report,
+    ReportResponse,
 }
 
 impl MessageKind {
     /// All kinds, in the order of their declaration.
-    pub const ALL: [MessageKind; 19] = [
+    pub const ALL: [MessageKind; 21] = [
         MessageKind::PreVoteRequest,
         MessageKind::PreVoteResponse,
         MessageKind::TimeoutNow,
@@ -58,6 +61,8 @@ impl MessageKind {
         MessageKind::Advice,
         MessageKind::Status,
         MessageKind::StatusResponse,
+        MessageKind::Report,
+        MessageKind::ReportResponse,
     ];
 
     /// Returns the name that scenario files use.
@@ -98,5 +103,7 @@ fn peer_kind(message: &Message) -> MessageKind {
         Message::ReadIndexResponse(_) => MessageKind::ReadIndexResponse,
         Message::StatusRequest(_) => MessageKind::Status,
         Message::StatusResponse(_) => MessageKind::StatusResponse,
+        Message::ReportRequest(_) => MessageKind::Report,
+        Message::ReportResponse(_) => MessageKind::ReportResponse,
     }
 }

@@ -10,11 +10,10 @@ use crate::disk::SimDisk;
 use crate::network::Address;
 use crate::world::World;
 use crate::world::step::{Place, SimEventKind};
-use flotilla_raft::Standing;
 use flotilla_replica::monitoring::{
     Alert, AlertKind, DiskUsage, Health, HealthReport, HostFacts, Monitor,
 };
-use flotilla_replica::{NotReady, PeerReport, Readiness, Replica};
+use flotilla_replica::{NotReady, PeerReport, Readiness, Replica, RollCall};
 use flotilla_types::{Instant, NodeId};
 
 /// Returns how full a disk is, unless it has no limit.
@@ -53,7 +52,7 @@ pub struct RaisedAlert {
 
 pub(crate) struct Report {
     pub(crate) from: NodeId,
-    peer: PeerReport,
+    pub(super) peer: PeerReport,
     health: HealthReport,
 }
 
@@ -213,9 +212,8 @@ impl World {
         let now = node.clock.at(self.now());
         let alerts = &node.alerts;
         let replica = node.replica()?;
-        alerts
-            .readiness
-            .not_ready(replica, now)
+        (node.roll_call.as_ref().and_then(RollCall::not_ready))
+            .or_else(|| alerts.readiness.not_ready(replica, now))
             .or_else(|| alerts.health().not_ready(replica))
     }
 
@@ -262,9 +260,8 @@ impl World {
     /// Returns the number of founding servers, if this is one and the cluster bootstraps. See
     /// [`PeerReport::bootstraps_with`].
     fn bootstraps_with(&self, id: NodeId) -> Option<u32> {
-        let scenario = self.scenario();
-        let initial_voters = scenario.voters.unwrap_or(scenario.nodes);
-        (scenario.bootstrap && id.0 <= initial_voters).then_some(initial_voters)
+        let founders = self.founders();
+        (self.scenario().bootstrap && id.0 <= founders).then_some(founders)
     }
 
     /// Collects the reports of the servers that can reach `to`. They bypass the simulated network.
@@ -290,13 +287,8 @@ impl World {
     /// Returns what `from` reports to `to`, or `None` if it is down.
     fn report_of(&self, from: &Node, to: NodeId) -> Option<Report> {
         let replica = from.replica()?;
-        let mut report = PeerReport::default();
-        report.last = replica.raft().log().last().index;
-        report.commit = replica.raft().commit();
-        report.leads = replica.raft().leader() == Some(from.id);
-        report.has_vote = replica.raft().standing() == Standing::Voter;
-        report.is_vote_on_hold = replica.raft().is_vote_on_hold();
-        report.founding = replica.founding();
+        let mut report = PeerReport::of(replica);
+        report.founders = self.founders();
         report.bootstraps_with = self.bootstraps_with(from.id);
         report.has_removed_receiver = replica.removed_members().contains(&to);
         Some(Report {

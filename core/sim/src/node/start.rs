@@ -70,10 +70,20 @@ impl World {
         self.scenario().logs.as_deref()
     }
 
+    /// Returns how many servers have founded the cluster.
+    pub(super) fn founders(&self) -> u32 {
+        self.scenario().voters.unwrap_or(self.scenario().nodes)
+    }
+
+    /// Returns the servers that each server's settings list, which are all that exist.
+    pub(super) fn listed(&self) -> Vec<NodeId> {
+        self.nodes.iter().map(Node::id).collect()
+    }
+
     /// Returns what a server is told at its next start.
     fn next_setup(&self, id: NodeId) -> Setup {
         let cluster = self.node(id).setup.cluster(self.cluster());
-        let initial_voters = self.scenario().voters.unwrap_or(self.scenario().nodes);
+        let initial_voters = self.founders();
         // Servers that are not among the first voters learn the members from the leader.
         let known_voters = if id.0 <= initial_voters {
             initial_voters
@@ -102,6 +112,7 @@ impl World {
         Setup {
             scripts: self.scripts(),
             overrides: edited.unwrap_or(&scenario.overrides).clone(),
+            listed: self.listed(),
             ..Setup::new(config, member, seed)
         }
     }
@@ -126,6 +137,7 @@ impl World {
         let disk = node.device.disk();
         let started = Replica::start_from(setup, disk, now, &mut effects);
         let is_running = self.finish_start(identity, started, &effects);
+        self.begin_roll_call(id);
         if is_running {
             self.carry_out_effects(id, effects);
         }

@@ -361,6 +361,12 @@ described! {
         HoldTimers {},
         /// Resumes the election timers after `hold_timers`.
         ReleaseTimers {},
+        /// The other servers can't connect to this one, as while its name doesn't resolve, until
+        /// `allow_dialing` or `heal`. Raft's messages use the connections that it opens itself, but
+        /// no server can forward a request to it.
+        BlockDialing { node: NodeId },
+        /// Ends `block_dialing`.
+        AllowDialing { node: NodeId },
     }
 }
 

@@ -709,6 +709,8 @@ fn fault() -> impl Strategy<Value = Action> {
             Action::Throttle { node, runs: Duration::millis(runs), stands: Duration::millis(stands) }
         }),
         node().prop_map(|node| Action::StopThrottling { node }),
+        node().prop_map(|node| Action::BlockDialing { node }),
+        node().prop_map(|node| Action::AllowDialing { node }),
         (proptest::option::of(names()), proptest::option::of(node()))
             .prop_map(|(site, replaces)| Action::AddServer { site, replaces }),
         (names(), proptest::collection::vec(node(), 0..5)).prop_map(|(name, nodes)| Action::SetSite { name, nodes }),

@@ -50,6 +50,8 @@ impl Action {
             | Action::ResumeDisk { node }
             | Action::TimeOut { node }
             | Action::StopThrottling { node }
+            | Action::BlockDialing { node }
+            | Action::AllowDialing { node }
             | Action::Pause { node }
             | Action::Resume { node } => server("node", *node),
             Action::Throttle { node, runs, stands } => {

@@ -469,6 +469,13 @@ pub enum SimEventKind {
     },
     /// A server of a recording that is not replayed has changed.
     Observed(flotilla_replica::recording::Observation),
+    /// The server was prepared for a new cluster, but `peer` has entries. So it discards its unused
+    /// log, and starts again as one that has lost its data.
+    ClusterFound {
+        peer: NodeId,
+    },
+    DialingBlocked,
+    DialingAllowed,
 }
 
 impl SimEventKind {
@@ -504,6 +511,7 @@ impl SimEventKind {
                     | SimEventKind::ClusterRecreated { .. }
                     | SimEventKind::ModelServiceChanged { .. }
                     | SimEventKind::Paused
+                    | SimEventKind::DialingBlocked
                     | SimEventKind::DiskHangs
                     | SimEventKind::DiskPartHangs { .. }
                     | SimEventKind::DiskLimited { .. }
@@ -532,6 +540,10 @@ pub enum LossReason {
     ReceiverFull,
     /// The recording lacks its receiver, which may have got it.
     NotRecorded,
+    /// It needs a connection to a server that can't be dialed.
+    Undialable,
+    /// Its receiver doesn't know yet whether the cluster is new.
+    RollCall,
 }
 
 /// Why an action was not carried out. Each text also says what to do instead.

@@ -21,6 +21,8 @@ pub(crate) fn label(action: &Action) -> String {
         Action::Pause { node } => format!("{node} paused"),
         Action::Resume { node } => format!("{node} resumed"),
         Action::SlowServer { node, .. } => format!("{node}'s speed changed"),
+        Action::BlockDialing { node } => format!("{node} can't be dialed"),
+        Action::AllowDialing { node } => format!("{node} can be dialed again"),
         Action::Throttle { node, .. } => format!("{node} throttled"),
         Action::StopThrottling { node } => format!("{node} no longer throttled"),
         Action::LimitDisk { node, bandwidth } => match bandwidth {
@@ -145,6 +147,8 @@ pub(crate) fn sentence(action: &Action) -> String {
         &Action::LimitDisk { node, bandwidth } => {
             caption(node, &SimEventKind::DiskLimited { bandwidth })
         }
+        Action::BlockDialing { node } => caption(*node, &SimEventKind::DialingBlocked),
+        Action::AllowDialing { node } => caption(*node, &SimEventKind::DialingAllowed),
         Action::HangDisk { node } => caption(*node, &SimEventKind::DiskHangs),
         &Action::HangDiskPart { node, part } => {
             caption(node, &SimEventKind::DiskPartHangs { part })
@@ -370,6 +374,8 @@ pub(crate) fn place_and_marker(action: &Action) -> (Place, Option<MarkerKind>) {
         | Action::SlowServer { node, .. }
         | Action::Throttle { node, .. }
         | Action::StopThrottling { node }
+        | Action::BlockDialing { node }
+        | Action::AllowDialing { node }
         | Action::TimeOut { node }
         | Action::TakeSnapshot { node, .. }
         | Action::DriftClock { node, .. }

@@ -188,6 +188,21 @@ pub(crate) fn explain(node: NodeId, alert: &Alert) -> (String, String) {
             format!("{node} warns that {} have both led term {term}.", list(leaders)),
             "A term has one leader unless disks forget votes. Each of the two may have confirmed writes that the other lacks.".into(),
         ),
+        Alert::ContradictingReport { server, entry } => (
+            format!("{node} warns that {server} has another history."),
+            format!(
+                "{server} has committed entry {} of term {}, which can't be in one log with what {node} has committed.",
+                entry.index, entry.term
+            ),
+        ),
+        Alert::EntryMissing { missing, lacking } => (
+            format!("{node} finds no running server with entry {}.", missing.entry.index),
+            format!(
+                "{} has reported it as committed. So a candidate without it gets no vote from {}, and the others are no majority.",
+                missing.by,
+                list(lacking)
+            ),
+        ),
         Alert::BootstrapUnsafe { server, unlisted } => (
             format!("{node} warns that {server} could found a second cluster."),
             format!(

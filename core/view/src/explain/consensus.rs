@@ -468,7 +468,9 @@ pub(super) fn explain(node: NodeId, event: &Event) -> Explanation {
             matched,
             last,
         } => rejoin::restored(*address, *matched, *last),
-        Event::StartCheckBegan { voters, wait } => start_check::began(node, voters, *wait),
+        Event::StartCheckBegan { asked, wait } => start_check::began(node, asked, *wait),
+        Event::ReportExpired { reported, last } => start_check::expired(node, *last, *reported),
+        Event::ReportContradicts { by, entry } => start_check::contradicted(node, *by, *entry),
         Event::LogReported { from, report } => start_check::report(node, *from, report),
         Event::IgnoredAtStart { from } => start_check::ignored(node, *from),
         Event::ReportsCollected {

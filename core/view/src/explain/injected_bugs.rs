@@ -141,7 +141,7 @@ pub(super) fn consensus(node: NodeId, mutant: KnownBug, effect: &BugEffect) -> E
             format!("{node} picks the nonce that any other leader of term {term} would pick.")
         }
         BugEffect::DiskTrusted => {
-            format!("{node} trusts its disk, without asking the other voters what they have.")
+            format!("{node} trusts its disk, without asking the other servers what they have.")
         }
         BugEffect::ReportedTermIgnored { reported } => {
             format!("{node} stays in its term, although a voter has reported term {reported}.")

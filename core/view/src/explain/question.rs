@@ -65,7 +65,9 @@ fn of_raft(event: &Raft) -> Option<String> {
         }
         Raft::FollowerProbed { next, .. } => format!("go back to entry {next}"),
         Raft::RivalLeader { rival, .. } => format!("ignore {rival}"),
-        Raft::StartCheckBegan { .. } => "ask the other voters".into(),
+        Raft::StartCheckBegan { .. } => "ask the other servers".into(),
+        Raft::ReportExpired { reported, .. } => format!("give up on {}'s entry", reported.by),
+        Raft::ReportContradicts { by, .. } => format!("ignore {by}'s report"),
         Raft::LogReported { from, .. } => format!("get a report from {from}"),
         Raft::IgnoredAtStart { from } => format!("ignore a message from {from}"),
         Raft::ReportsCollected { .. } => "stop waiting for reports".into(),

@@ -1,5 +1,5 @@
 //! Captions for the check after a start. A server's disk may be an old copy, so the server first
-//! asks the other voters what they have.
+//! asks the other servers what they have.
 
 use super::{Explanation, detail, ends, entry, list, span, story, trace};
 use flotilla_raft::{LogReport, Raft, ReportedEntry};
@@ -8,7 +8,7 @@ use flotilla_types::{Duration, NodeId, Position, Term};
 pub(super) const RULE: &str = "A server that starts doubts its disk";
 pub(super) const SOURCE: &str = "docs/design/README.md";
 
-/// Says what a voter has reported, without a period: `n1 has reported that its log ends at …`.
+/// Says what a server has reported, without a period: `n1 has reported that its log ends at …`.
 pub(super) fn reported(reported: ReportedEntry) -> String {
     let by = reported.by;
     if reported.is_committed {
@@ -23,7 +23,7 @@ pub(crate) fn state(node: NodeId, raft: &Raft) -> Option<String> {
     if raft.awaits_reports() {
         return Some(format!(
             "{node} has started, and its disk may be an old copy. It neither votes nor accepts \
-             entries until the other voters have reported what they have, or its wait is over."
+             entries until the other servers have reported what they have, or its wait is over."
         ));
     }
     let ahead = reported(raft.report_ahead()?);
@@ -32,15 +32,15 @@ pub(crate) fn state(node: NodeId, raft: &Raft) -> Option<String> {
     ))
 }
 
-pub(super) fn began(node: NodeId, voters: &[NodeId], wait: Duration) -> Explanation {
+pub(super) fn began(node: NodeId, asked: &[NodeId], wait: Duration) -> Explanation {
     story(
         "start-check",
-        format!("{node} asks the other voters what they have: its disk may be old."),
+        format!("{node} asks the other servers what they have: its disk may be old."),
         Some(format!(
             "An old copy of a disk looks complete. So {node} waits up to {} for {}. Until then, it \
              neither votes nor accepts entries.",
             span(wait),
-            list(voters)
+            list(asked)
         )),
     )
     .by(RULE, SOURCE)
@@ -64,7 +64,7 @@ pub(super) fn ignored(node: NodeId, from: NodeId) -> Explanation {
         "ignored-at-start",
         format!("{node} ignores a message from {from}: it still waits for reports."),
         Some(format!(
-            "{node} has just started, and not all voters have told it what they have."
+            "{node} has just started, and not all servers have told it what they have."
         )),
     )
     .by(RULE, SOURCE)
@@ -113,6 +113,35 @@ pub(super) fn withheld(node: NodeId, last: Position, ahead: ReportedEntry) -> Ex
             "{}, and {node}'s log {}. As leader, it could lack a committed write.",
             reported(ahead),
             ends(last)
+        )),
+    )
+    .by(RULE, SOURCE)
+}
+
+pub(super) fn expired(node: NodeId, last: Position, ahead: ReportedEntry) -> Explanation {
+    story(
+        "report-expired",
+        format!(
+            "{node} gives up on {}'s entry {}.",
+            ahead.by, ahead.entry.index
+        ),
+        Some(format!(
+            "{}, and {node}'s log {}. No server with that entry was elected in time. If it was \
+             committed, it may now be lost.",
+            reported(ahead),
+            ends(last)
+        )),
+    )
+    .by(RULE, SOURCE)
+}
+
+pub(super) fn contradicted(node: NodeId, by: NodeId, committed: Position) -> Explanation {
+    detail(
+        "report-contradicts",
+        format!("{node} ignores {by}'s report: they have different histories."),
+        Some(format!(
+            "{by} has committed {}, which can't be in one log with what {node} has committed.",
+            entry(committed)
         )),
     )
     .by(RULE, SOURCE)

@@ -336,6 +336,27 @@ pub(super) fn explain(place: Place, what: &SimEventKind) -> Explanation {
             format!("{place} runs without pauses again."),
             None,
         ),
+        SimEventKind::DialingBlocked => story(
+            "dialing-blocked",
+            format!("No server can open a connection to {place}."),
+            Some(format!(
+                "That happens while a new name doesn't resolve. Raft's messages use the \
+                 connections that {place} opens itself, but no request can be forwarded to it."
+            )),
+        ),
+        SimEventKind::DialingAllowed => story(
+            "dialing-allowed",
+            format!("The other servers can connect to {place} again."),
+            None,
+        ),
+        SimEventKind::ClusterFound { peer } => story(
+            "cluster-found",
+            format!("{place} learns from {peer} that the cluster is not new."),
+            Some(format!(
+                "{place} was prepared for a new cluster, but {peer} has entries. So {place} may be \
+                 replacing a disk that had votes. It starts again as a server that has lost its data."
+            )),
+        ),
         SimEventKind::LateByThrottle => trace(
             "server-slowed",
             format!("{place} is late because it is throttled. Its clock is right."),
@@ -443,6 +464,8 @@ fn lost(
         LossReason::ReceiverDown => format!("{to} is down"),
         LossReason::ClusterGone => "its cluster is gone".into(),
         LossReason::ReceiverFull => format!("{to} has no room for it"),
+        LossReason::Undialable => format!("no connection to {to} can be opened"),
+        LossReason::RollCall => format!("{to} doesn't know yet whether the cluster is new"),
         LossReason::ByHand => {
             let caption = format!("Message {message} is dropped.");
             let reason = format!("{from} had sent {} to {to}", a_message(kind));
@@ -480,6 +503,8 @@ pub(crate) fn a_message(kind: MessageKind) -> &'static str {
         MessageKind::Advice => "an answer",
         MessageKind::Status => "a status request",
         MessageKind::StatusResponse => "a status response",
+        MessageKind::Report => "a report request",
+        MessageKind::ReportResponse => "a report",
     }
 }
 

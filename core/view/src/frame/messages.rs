@@ -240,11 +240,18 @@ fn peer_detail(sent: &InFlight, message: &Message) -> (String, Vec<Field>) {
         Message::StatusRequest(_) => format!(
             "{from}, the leader, asks {to} for its clock, its settings and a digest of its data."
         ),
-        Message::StatusResponse(_) => {
-            format!(
-                "{from} tells {to} its clock, its settings, a digest of its data, its recent reads \
-                 or where its log ends."
-            )
+        Message::StatusResponse(_) => format!(
+            "{from} tells {to} its clock, its settings, a digest of its data or its recent reads."
+        ),
+        Message::ReportRequest(request) => {
+            fields.push(field("last entry", request.report.last));
+            format!("{from} has started, and asks {to} where its log ends.")
+        }
+        Message::ReportResponse(response) => {
+            let report = &response.report;
+            fields.push(field("last entry", report.last));
+            fields.push(field("last committed entry", report.committed));
+            format!("{from} tells {to} that its log {}.", ends(report.last))
         }
         Message::TimeoutNow(_) => {
             format!("{from}, the leader, tells {to} to start an election now.")

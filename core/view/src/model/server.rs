@@ -132,7 +132,7 @@ border! {
     }
 
     pub struct StartCheckView {
-        /// Whether it still waits for the other voters' reports. If not, its log is behind one.
+        /// Whether it still waits for the other servers' reports. If not, its log is behind one.
         pub awaits_reports: bool,
         /// What it waits for, and what it doesn't do until then.
         pub sentence: String,

@@ -38,6 +38,8 @@ pub(super) fn reasons(world: &World) -> Vec<Busy> {
             MessageKind::AppendResponse,
             MessageKind::Status,
             MessageKind::StatusResponse,
+            MessageKind::Report,
+            MessageKind::ReportResponse,
         ];
         !routine_kinds.contains(&message.payload.kind())
     });

@@ -112,7 +112,7 @@ pub(super) fn draft(moment: &Moment, action: &Action) -> StepDraft {
 }
 
 const REAL_SERVERS_CHECK: &str = "Here a server trusts its disk when it starts. A real one first \
-    asks the other voters what they have. To see that, turn on \"As on a real server\" in Settings";
+    asks the other servers what they have. To see that, turn on \"As on a real server\" in Settings";
 
 /// Tells whether this step restores the run's first disk copy, and servers don't check their disks.
 fn is_first_unchecked_old_disk(moment: &Moment, action: &Action) -> bool {

@@ -68,6 +68,7 @@ fn name(fault: Fault) -> Option<String> {
             LinkFault::Cut => "Heal the network",
             LinkFault::TotalLoss | LinkFault::PartialLoss => "Stop the message loss",
             LinkFault::Stalled | LinkFault::SizeLimit => "Remove the message size limit",
+            LinkFault::Undialable => "Allow connections again",
             LinkFault::Slow => "Speed up the slow links",
         },
         Fault::HeldTimers => "Release the timers",

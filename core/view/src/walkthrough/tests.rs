@@ -246,7 +246,7 @@ fn a_recording_has_the_same_kinds_of_steps() {
         n3 wins, and leads term 2 [card]
         n3 commits its first entry [card]
         n2 restarts, and reads its disk
-        n2 asks the other voters what they have
+        n2 asks the other servers what they have
         n2 knows that it is behind
         n3 sends n2 entries 79 to 130
     "#]]

@@ -1,11 +1,13 @@
 //! `inspect` with several directories: says whether they share one history, conflict, or are too
 //! far apart to tell, and how to keep each history.
 
+use super::NOT_READY_AT_START;
 use super::differences::{Contents, Differences};
 use crate::cli::args::print;
 use crate::cli::stopped_server::StoppedServer;
 use crate::format::{exact_date, shell_word};
 use anyhow::{Context, Result, bail, ensure};
+use flotilla_raft::ReportedEntry;
 use flotilla_replica::{Comparison, DiskHistory, Doubt, Side, Verdict};
 use flotilla_storage::DirectoryReader;
 use flotilla_storage::inspection::InspectError;
@@ -45,6 +47,9 @@ struct Directory {
     commit: u64,
     last: u64,
     last_term: u64,
+    /// Why its server would withhold its vote.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    not_ready: Option<String>,
 }
 
 #[derive(Serialize)]
@@ -59,6 +64,8 @@ struct SideReport {
     last_entry: Option<String>,
     #[serde(flatten)]
     differences: Differences,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    missing: Option<ReportedEntry>,
     steps: Vec<String>,
 }
 
@@ -120,6 +127,7 @@ pub(super) fn compare(paths: &[PathBuf], json: bool) -> Result<()> {
         Verdict::OneHistory => Ok(()),
         Verdict::Conflict => bail!("the histories conflict"),
         Verdict::CannotTell => bail!(CannotTell),
+        Verdict::EntryMissing => bail!("a committed entry is missing"),
     }
 }
 
@@ -132,6 +140,7 @@ impl Directory {
             commit: history.map_or(0, |history| history.commit.0),
             last: last.index.0,
             last_term: last.term.0,
+            not_ready: (history.and_then(DiskHistory::withheld_vote)).map(|why| why.to_string()),
         }
     }
 }
@@ -153,6 +162,7 @@ impl Compared {
                     .map(exact_date),
                 last_entry: own.calendar_time(own.time).map(exact_date),
                 differences: own.differences(&contents),
+                missing: side.missing,
                 steps: self.steps(side, sides.len() > 1),
             }
         };
@@ -235,7 +245,7 @@ impl fmt::Display for Report {
 
         let count = self.sides.len();
         match self.fork {
-            None if self.verdict == Verdict::OneHistory => {
+            None if self.verdict != Verdict::CannotTell => {
                 writeln!(f, "\nThese directories share one history.")?;
             }
             None => writeln!(
@@ -301,6 +311,10 @@ impl fmt::Display for Directory {
                 "{path}: n{node} ends at entry {last} of term {last_term}, and has committed up to {commit}"
             ),
             None => write!(f, "{path}: no entries"),
+        }?;
+        match &self.not_ready {
+            Some(why) => write!(f, "\n  {NOT_READY_AT_START}: {why}"),
+            None => Ok(()),
         }
     }
 }
@@ -318,6 +332,17 @@ impl fmt::Display for SideReport {
             "  The most complete directory is {}, with {}.",
             one_line(&self.most_complete),
             count_in_digits(self.differences.keys, "key")
+        )?;
+
+        let Some(ReportedEntry { by, entry, .. }) = self.missing else {
+            return Ok(());
+        };
+        write!(
+            f,
+            "\n  None of these directories has entry {} of term {}, which {by} has reported as \
+             committed. If another one has it, compare that too. Otherwise the steps below give up \
+             the missing writes.",
+            entry.index, entry.term
         )
     }
 }

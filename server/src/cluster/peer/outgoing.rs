@@ -1,11 +1,13 @@
 //! Keeps a connection to another server, and says why there is none.
 
 use super::greeting::{self, UNPROVEN, too_old_for};
+use super::incoming::{Incoming, WRONG_KIND};
 use super::proof::{self, PROVEN};
 use super::{
     DIAL_TIMEOUT, Damaged, ECHO_INTERVAL, Frame, Hello, Link, Reader, SILENCE_CONNECTED, Traffic,
     WITHOUT_PROOF, is_refusal, report_corruption, start_writer,
 };
+use crate::cluster::control_message::ControlMessage;
 use crate::cluster::network::{Network, NoConnection};
 use crate::cluster::older_releases::UPGRADE_STEP;
 use crate::inbox::{Event, Inbox};
@@ -79,16 +81,17 @@ pub(crate) async fn connect(hello: Hello, network: Arc<Network>, inbox: Inbox) {
         let opened = open_newest(hello, &network).await;
         failures += 1;
         let failure = match opened {
-            Ok((link, mut reader)) => {
+            Ok((mut link, mut reader)) => {
                 reader.watcher = Some((Arc::clone(&network), to));
                 if reports {
                     network.set_failure(to, None);
                     network.set_version(to, link.version);
+                    ControlMessage::ReadsMessages.send(&mut link);
                 }
                 if !inbox.send(Event::Connected { to, traffic, link }) {
                     return;
                 }
-                let failure = take_responses(to, reader, &inbox).await;
+                let failure = receive(hello, reader, &network, &inbox).await;
                 if !inbox.send(Event::Disconnected { to, traffic }) {
                     return;
                 }
@@ -237,13 +240,15 @@ async fn greet(
     match reader.first_answer().await? {
         Some(Frame::Echo) => Ok((link, reader)),
         Some(Frame::Refused(why)) => Err(Failure::Refused(why)),
-        Some(_) => Err(Failure::Refused("it sent a frame of the wrong kind".into())),
+        Some(_) => Err(Failure::Refused(WRONG_KIND.into())),
         None => Err(Failure::Unreachable("it closed the connection".into())),
     }
 }
 
-/// Forwards responses until the connection ends, and returns why it did.
-async fn take_responses(to: NodeId, mut reader: Reader, inbox: &Inbox) -> Failure {
+/// Passes on what the other server sends until the connection ends, and returns why it did.
+async fn receive(hello: Hello, mut reader: Reader, network: &Network, inbox: &Inbox) -> Failure {
+    let Hello { to, traffic, .. } = hello;
+    let mut incoming = Incoming::new(to, traffic, network, inbox);
     loop {
         match reader.next().await {
             Ok(Some(Frame::Response(response))) => {
@@ -251,16 +256,18 @@ async fn take_responses(to: NodeId, mut reader: Reader, inbox: &Inbox) -> Failur
             }
             Ok(Some(Frame::Echo)) => {}
             Ok(Some(Frame::Refused(why))) => return Failure::Refused(why),
-            Ok(Some(
-                Frame::Hello(_)
-                | Frame::Message(_)
-                | Frame::Request(_)
-                | Frame::Note(_)
-                | Frame::Challenge(_)
-                | Frame::Proof(_),
-            )) => {
-                return Failure::Refused("it sent a frame of the wrong kind".into());
+            Ok(Some(frame @ (Frame::Message(_) | Frame::Note(_)))) => {
+                let passed = match incoming.event_of(frame) {
+                    Ok(event) => event.map_or(Ok(()), |event| incoming.pass_on(event)),
+                    Err(error) => Err(error.to_string()),
+                };
+                if let Err(why) = passed {
+                    return Failure::Refused(why);
+                }
             }
+            Ok(Some(
+                Frame::Hello(_) | Frame::Request(_) | Frame::Challenge(_) | Frame::Proof(_),
+            )) => return Failure::Refused(WRONG_KIND.into()),
             Err(error) if Damaged::is_cause_of(&error) => return Failure::Damaged,
             Err(error) if is_refusal(&error) => return Failure::Refused(error.to_string()),
             Ok(None) | Err(_) => return Failure::Interrupted,

@@ -269,6 +269,8 @@ impl Server {
             | Message::ReadIndexResponse(_)
             | Message::StatusRequest(_)
             | Message::StatusResponse(_)
+            | Message::ReportRequest(_)
+            | Message::ReportResponse(_)
             | Message::TimeoutNow(_) => true,
         }
     }

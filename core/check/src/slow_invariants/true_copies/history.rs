@@ -4,7 +4,7 @@ use flotilla_raft::{Entry, Nonce};
 use flotilla_replica::{Replica, decode_entry};
 use flotilla_sim::World;
 use flotilla_storage::recover;
-use flotilla_types::{Fingerprint, Index, List, Position, SmallMap};
+use flotilla_types::{Fingerprint, Index, List, NodeId, Position, SmallMap};
 
 /// Stands for an entry and all before it.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -36,6 +36,12 @@ impl History {
         self.0.truncate(first.0.saturating_sub(1) as usize);
     }
 
+    fn up_to(&self, last: Index) -> History {
+        let mut prefix = self.clone();
+        prefix.truncate_from(last.next());
+        prefix
+    }
+
     /// Adds the entry, if it is the next one.
     fn push(&mut self, entry: &Entry) {
         if entry.position.index != self.last().next() {
@@ -50,11 +56,23 @@ impl History {
     }
 }
 
-/// The history behind each snapshot, by its last entry and the checksum of its bytes.
+/// The history behind each snapshot.
 #[derive(Clone, Debug, Default)]
-pub(super) struct Histories(SmallMap<(Position, u32), History>);
+pub(super) struct Histories {
+    /// By a snapshot's last entry and the checksum of its bytes.
+    complete: SmallMap<(Position, u32), History>,
+    /// By the server that has begun to write a snapshot. It may start from that file without ever
+    /// having seen its write complete.
+    begun: SmallMap<(NodeId, Position), History>,
+}
 
 impl Histories {
+    /// Notes that a server whose log is `history` has begun a snapshot.
+    pub(super) fn begin(&mut self, node: NodeId, covers: Position, history: &History) {
+        self.begun
+            .insert((node, covers), history.up_to(covers.index));
+    }
+
     /// Extends `history` to the end of the server's log.
     ///
     /// # Errors
@@ -73,13 +91,11 @@ impl Histories {
             let name = (covers, snapshot.data.checksum());
             if history.last() < covers.index {
                 let unknown = || format!("has a snapshot of {covers} that no server has taken");
-                *history = self.0.get(&name).ok_or_else(unknown)?.clone();
+                let own = || self.begun.get(&(replica.id(), covers));
+                let taken = self.complete.get(&name).or_else(own);
+                *history = taken.ok_or_else(unknown)?.clone();
             }
-            self.0.get_or_insert_with(name, || {
-                let mut covered = history.clone();
-                covered.truncate_from(covers.index.next());
-                covered
-            });
+            (self.complete).get_or_insert_with(name, || history.up_to(covers.index));
         }
 
         // After a start, older entries may be on the disk only.

@@ -169,7 +169,10 @@ impl Sentinel {
             || raft.standing() == Standing::NonMember
             || self.is_leader_unreachable && is_asking
             || replica.metrics(now).leaderless_for.is_some();
-        self.without_leader = if lacks_leader {
+        self.without_leader = if replica.is_in_planned_wait(now) {
+            // This server is not cut off, so it begins to count again before it closes connections.
+            self.without_leader.min(GIVES_UP_LEADER_AFTER)
+        } else if lacks_leader {
             self.without_leader.saturating_add(is_due.into())
         } else {
             0

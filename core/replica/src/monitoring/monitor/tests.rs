@@ -59,7 +59,7 @@ fn a_second_leader_of_one_term_raises_an_alert_that_outlasts_it() {
         message: Message::AppendRequest(heartbeat),
     }));
 
-    let ends_at = bench.now + Monitor::TWO_LEADERS_NOTICE;
+    let ends_at = bench.now + Monitor::SECOND_HISTORY_NOTICE;
     bench.wait(MS(5_000));
     assert_eq!(names(&mut monitor, &bench), ["two-leaders"]);
     let later = monitor.cluster_alerts(&bench.replica, ends_at, &HostFacts::default());

@@ -1,6 +1,7 @@
 //! Alerts begin and end with the trouble that they report, and change nothing else.
 
 mod fallbacks;
+mod starts;
 
 use crate::{Action, Cause, Node, Place, Scenario, SimEventKind, Step, TimedAction, World};
 use flotilla_replica::monitoring::{AlertKey, AlertKind};

@@ -21,6 +21,8 @@ pub enum LinkFault {
     /// repeats on its second connection pass.
     Stalled,
     SizeLimit,
+    /// The receiver can't be dialed, so only Raft's messages reach it.
+    Undialable,
     /// It loses more messages than the scenario's network does in general, but not all.
     PartialLoss,
     /// A round trip, or sending one packet, takes as long as the shortest election timeout. A lower
@@ -33,7 +35,9 @@ impl LinkFault {
     pub fn prevents(self) -> Prevents {
         match self {
             Self::Cut | Self::TotalLoss | Self::Stalled => Prevents::Delivery,
-            Self::SizeLimit | Self::PartialLoss | Self::Slow => Prevents::TimelyProgress,
+            Self::SizeLimit | Self::Undialable | Self::PartialLoss | Self::Slow => {
+                Prevents::TimelyProgress
+            }
         }
     }
 
@@ -42,6 +46,7 @@ impl LinkFault {
         let network = world.network();
         match self {
             Self::Cut => vec![Action::Heal {}],
+            Self::Undialable => vec![Action::AllowDialing { node: to }],
             Self::TotalLoss if world.scenario().network.loss_ppm == TOTAL_LOSS => {
                 let route = Route::Link(from, to);
                 let own_limits = network.limited_routes().get(&route);
@@ -79,6 +84,7 @@ impl LinkFault {
             Self::TotalLoss => loss() == TOTAL_LOSS,
             Self::Stalled => network.is_stalled(from, to, world.now()),
             Self::SizeLimit => network.message_limit(from, to).is_some(),
+            Self::Undialable => network.is_undialable(to),
             Self::PartialLoss => (usual_loss + 1..TOTAL_LOSS).contains(&loss()),
             Self::Slow => limits().is_some_and(|limits| without_slowness(world, &limits) != limits),
         }

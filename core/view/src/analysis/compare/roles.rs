@@ -17,6 +17,7 @@ enum Kind {
     /// Any change of a link's delay, bandwidth or loss.
     Link,
     SmallMessages,
+    Dialing,
 }
 
 #[derive(Debug)]
@@ -69,6 +70,8 @@ fn lasting_fault(action: &Action) -> Option<(Kind, bool)> {
             (Kind::Cut, false)
         }
         Action::Mend { .. } => (Kind::Cut, true),
+        Action::BlockDialing { .. } => (Kind::Dialing, false),
+        Action::AllowDialing { .. } => (Kind::Dialing, true),
         Action::SetLink { .. } => {
             let limits = action.link_change()?.limits;
             (Kind::Link, limits == LinkLimits::default())

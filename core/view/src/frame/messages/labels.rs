@@ -89,6 +89,8 @@ fn peer_label(world: &World, to: Address, message: &Message) -> String {
         Message::ReadIndexRequest(_) => "read?".into(),
         Message::StatusRequest(_) => "status?".into(),
         Message::StatusResponse(_) => "status".into(),
+        Message::ReportRequest(_) => "your log?".into(),
+        Message::ReportResponse(response) => format!("log to {}", response.report.last.index),
         Message::ReadIndexResponse(response) => response
             .index
             .map_or("not leader".into(), |index| format!("read at {index}")),

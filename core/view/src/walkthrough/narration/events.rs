@@ -150,7 +150,7 @@ pub(super) fn plural(event: &SimEvent) -> Option<Plural> {
         ),
         SimEventKind::Replica(Event::Raft(RaftEvent::StartCheckBegan { .. })) => Plural::new(
             event.place,
-            "ask the other voters what they have",
+            "ask the other servers what they have",
             "An old copy of a disk looks complete. So each waits for these reports, before it \
              votes or accepts entries.",
         ),

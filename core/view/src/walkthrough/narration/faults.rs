@@ -74,6 +74,7 @@ pub(super) fn of_links(servers: &[NodeId], leader: NodeId, fault: LinkFault) -> 
         LinkFault::TotalLoss => format!("{names} {is} cut off from {leader} by 100% message loss"),
         LinkFault::Stalled => format!("{links} {is} stalled by a message that is too large"),
         LinkFault::SizeLimit => format!("{links} can carry only small messages"),
+        LinkFault::Undialable => format!("{links} can't carry forwarded requests"),
         LinkFault::PartialLoss => format!("{links} still {loses} some messages"),
         LinkFault::Slow => format!("{links} {is} still slow"),
     })

@@ -178,6 +178,8 @@ impl StepSubject {
         // Routine traffic is left out, and so are acknowledgements, unless the event sent them.
         let has_news = match &envelope.message {
             Message::StatusRequest(_) | Message::StatusResponse(_) => false,
+            // A server that starts repeats its question until its wait is over.
+            Message::ReportRequest(_) | Message::ReportResponse(_) => false,
             Message::AppendResponse(response) => {
                 matches!(response.outcome, AppendOutcome::Rejected(_)) || scene.has_caused(sent)
             }

@@ -50,6 +50,7 @@ pub(super) fn is_on_link(world: &World, from: NodeId, to: NodeId, fault: LinkFau
         LinkFault::TotalLoss => loss_ppm == 1_000_000,
         LinkFault::Stalled => network.is_stalled(from, to, world.now()),
         LinkFault::SizeLimit => network.message_limit(from, to).is_some(),
+        LinkFault::Undialable => network.is_undialable(to),
         LinkFault::PartialLoss => (1..1_000_000).contains(&loss_ppm),
         LinkFault::Slow => limits.latency.is_some() || limits.bandwidth.is_some(),
     }

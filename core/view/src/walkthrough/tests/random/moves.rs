@@ -58,6 +58,8 @@ rows! {
     SlowServer => Weighted(1, &["'slow_server', $node, factor = $factor"]),
     Throttle => Weighted(1, &["'throttle', $node, runs = '75ms', stands = '250ms'"]),
     StopThrottling => Weighted(1, &["'stop_throttling', $node"]),
+    BlockDialing => Weighted(1, &["'block_dialing', $node"]),
+    AllowDialing => Weighted(1, &["'allow_dialing', $node"]),
     DriftClock => Weighted(1, &[
         "'drift_clock', $node, ppm = 50000",
         "'drift_clock', $node, ppm = -50000",
