@@ -28,10 +28,11 @@ use crate::system::clock::Clock;
 use admin::Admin;
 use eviction_model::ModelThread;
 use flotilla_client::{Connections, fit_response};
-use flotilla_raft::{AppendOutcome, Message};
+use flotilla_raft::Message;
 use flotilla_replica::monitoring::Alert;
 use flotilla_replica::{
-    DiskQueue, Effects, Envelope, Input, Inputs, OperatorCommand, Outcome, Request, Response,
+    DiskQueue, Effects, Envelope, Input, Inputs, OperatorCommand, Outcome, Repeatable, Request,
+    Response,
 };
 use flotilla_types::{ClusterId, Duration, Incarnation, Instant, NodeId};
 use instrumented_replica::InstrumentedReplica;
@@ -187,7 +188,7 @@ impl Host {
             if !was_idle || count != 1 || is_due {
                 yield_now().await;
             }
-            self.threads.relay.turn();
+            self.threads.relay.lock().on_turn(self.core.now());
             if is_due {
                 // A heartbeat that came during the last step must count before the election timer
                 // does.
@@ -356,11 +357,12 @@ impl Host {
             }
 
             if busy_for < TURN_TIME && !self.inputs.is_empty(self.core.replica()) {
-                self.threads.relay.begin_step();
+                self.threads.relay.lock().begin_step(now);
                 let began = now;
                 now = self.core.step(&mut self.inputs);
                 busy_for = busy_for + now.since(began);
                 self.admin.note_step(began, now);
+                self.connections.on_step(began, now);
                 self.follow_replica(now);
             } else if self.core.effects == Effects::default() {
                 if had_requests {
@@ -436,8 +438,7 @@ impl Host {
         let notices = self.core.take_notices();
         self.connections.follow(now, self.core.replica(), &notices);
         self.admin.network.follow_level(self.core.replica());
-        let raft = self.core.replica().raft();
-        self.threads.relay.follow((raft.term(), raft.leader()));
+        self.threads.relay.lock().end_step(now, self.core.replica());
     }
 
     /// Sends a message to another server, and gives heartbeats and their responses to the relay.
@@ -449,23 +450,8 @@ impl Host {
             return;
         }
 
-        let replica = self.core.replica();
-        match &envelope.message {
-            Message::AppendRequest(request) if request.entries.is_empty() => {
-                let is_delayed =
-                    link.is_congested() || replica.raft().is_heartbeat_delayed(envelope.to);
-                if let Some(heartbeat) = replica.repeatable_heartbeat(envelope.to) {
-                    self.threads.relay.note(heartbeat, is_delayed);
-                }
-            }
-            Message::AppendResponse(response)
-                if !matches!(response.outcome, AppendOutcome::Rejected(_)) =>
-            {
-                self.threads
-                    .relay
-                    .note(envelope.clone(), link.is_congested());
-            }
-            _ => {}
+        if let Some(copy) = Repeatable::of(self.core.replica(), &envelope, link.is_congested()) {
+            self.threads.relay.lock().keep(copy);
         }
         // If it gets lost, the core sends it again.
         let _ = link.send(&Frame::Message(envelope));

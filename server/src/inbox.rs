@@ -17,8 +17,8 @@ const MAX_REQUESTS: usize = 1_024;
 /// How many commands to take into one step. One more event may exceed it.
 const MAX_COMMANDS: usize = 4_096;
 
-/// A loop that is busy for longer may never continue. Its probes fail, and the other servers elect
-/// a leader. The step itself goes on, because only counted work may stop a command.
+/// A loop that is busy for longer may never continue. Its probes fail. The step itself goes
+/// on, because only counted work may stop a command.
 pub const LONGEST_STEP: std::time::Duration = std::time::Duration::from_secs(10);
 
 /// Where the tasks of this server send their events. Messages between servers and reports of the

@@ -209,11 +209,16 @@ impl Subscriptions {
         let fits = self.servers.len() as u64 <= all
             && self.patterns <= MAX_PATTERNS
             && self.name_bytes <= MAX_NAME_BYTES;
-        fits.then_some(()).ok_or(Refusal::TooManySubscriptions {
+        fits.then_some(()).ok_or(Subscriptions::too_many(all))
+    }
+
+    /// Returns the refusal of a change that exceeds a limit, if `all` subscriptions are allowed.
+    pub(crate) fn too_many(all: u64) -> Refusal {
+        Refusal::TooManySubscriptions {
             all,
             patterns: MAX_PATTERNS as u64,
             bytes: MAX_NAME_BYTES as u64,
-        })
+        }
     }
 
     /// Adds a subscription. Returns whether it is new.

@@ -6,6 +6,7 @@ mod reliable_transport;
 mod timeouts;
 
 use super::call::{Call, CallError, CallId, CallResult, Config, Event, Output, Reply, RetryReason};
+use super::deadlines::Deadlines;
 use super::in_flight::{InFlight, Purpose};
 use flotilla_cache::{Answer, Operation, Refusal, Sequence, SessionId};
 use flotilla_replica::{Busy, ClientId, Outcome, Request, Response};
@@ -27,6 +28,7 @@ use reliable_transport::Connected;
 pub struct Client {
     id: ClientId,
     config: Config,
+    pub(crate) deadlines: Deadlines,
     servers: u32,
     rng: Rng,
     session: Option<Session>,
@@ -79,6 +81,7 @@ impl Client {
         Client {
             id,
             config,
+            deadlines: Deadlines::new(config.deadline),
             servers,
             rng,
             session: None,
@@ -115,9 +118,21 @@ impl Client {
             return id;
         }
 
-        self.waiting.push_back(Waiting { id, call, since });
+        self.queue(Waiting { id, call, since });
         self.send_waiting(now, out);
         id
+    }
+
+    /// Adds a call to those that wait, in the order of their deadlines.
+    fn queue(&mut self, call: Waiting) {
+        let mut younger = Vec::new();
+        while (self.waiting.back()).is_some_and(|last| last.since > call.since) {
+            younger.extend(self.waiting.pop_back());
+        }
+        self.waiting.push_back(call);
+        while let Some(next) = younger.pop() {
+            self.waiting.push_back(next);
+        }
     }
 
     /// Numbers the requests from here on instead of from 1. A program that restarts begins with a
@@ -215,11 +230,11 @@ impl Client {
     pub fn deadline(&self) -> Option<Instant> {
         let requests = self.requests.values();
         let woken = requests.map(|sent| {
-            let gives_up = sent.deadline(&self.config);
+            let gives_up = sent.deadline(&self.deadlines);
             gives_up.map_or(sent.wake_at, |at| at.min(sent.wake_at))
         });
         let oldest = self.waiting.front();
-        let oldest = oldest.map(|waiting| waiting.since + self.config.deadline);
+        let oldest = oldest.map(|waiting| self.deadlines.reply_by(waiting.since));
         woken.chain(oldest).chain(self.keep_alive_at()).min()
     }
 
@@ -564,6 +579,10 @@ impl Client {
     }
 
     fn send(&mut self, now: Instant, request: u64, out: &mut Output) {
+        if self.is_too_late_to_send(now, &self.requests[&request]) {
+            return self.withhold(request);
+        }
+
         let purpose = &self.requests[&request].purpose;
         let acknowledged = purpose.session().map(|session| self.acknowledged(session));
         let body = purpose.body(acknowledged.unwrap_or(Sequence(0)));

@@ -1,6 +1,7 @@
 //! A request in flight, from its first attempt until it is answered or given up.
 
 use super::call::{CallId, Config};
+use super::deadlines::Deadlines;
 use flotilla_cache::{Apply, Command, Operation, Query, Sequence, SessionId};
 use flotilla_replica::{Consistency, RequestBody};
 use flotilla_types::{Duration, Instant, NodeId, Rng};
@@ -172,8 +173,8 @@ impl InFlight {
 
     /// Returns when the client gives up. `None` for a request to open a session: it ends when no
     /// write waits for the session.
-    pub(super) fn deadline(&self, config: &Config) -> Option<Instant> {
+    pub(super) fn deadline(&self, deadlines: &Deadlines) -> Option<Instant> {
         let opens_session = matches!(self.purpose, Purpose::OpenSession);
-        (!opens_session).then(|| self.since + config.deadline)
+        (!opens_session).then(|| deadlines.reply_by(self.since))
     }
 }

@@ -19,7 +19,8 @@
 //! - It *keeps its session alive* while it has nothing to write, and opens another one if the
 //!   cluster has closed it. It repeats a write in another session only if no copy can have been
 //!   applied.
-//! - It *gives up* at a deadline, and then says whether the write may have been applied.
+//! - It *gives up* at a deadline (`deadlines.rs`), and then says whether the write may have been
+//!   applied.
 //!
 //! Several requests may be in flight at once, up to the window. The cluster may apply them in any
 //! order, so a program that needs an order must wait for each answer.
@@ -29,6 +30,7 @@
 
 mod call;
 mod client;
+mod deadlines;
 mod front_end;
 mod in_flight;
 #[cfg(test)]

@@ -76,6 +76,7 @@ pub use io::{
     ModelError, ModelRequest, ModelResponse, OperatorCommand, Outcome, ReadError, Request,
     RequestBody, Response, Score, Scored, Staleness, Write, WriteId,
 };
+pub use leadership::relay::{LONG_STEP, MAX_BUSY, Relay, Relayed, Repeatable};
 pub use leadership::stall_detector::{PATIENCE, PeerProgress, Work};
 pub use monitoring::AlertsConfig;
 pub use monitoring::readiness::{NotReady, Readiness};

@@ -1,33 +1,21 @@
-//! Repeats a server's latest heartbeats, or its answers to them, while its loop is busy or its
-//! connection carries a large entry.
-//!
-//! Some steps take longer than an election timeout: a new policy for millions of keys, or a lower
-//! capacity. The other servers would take that for a failure. A network may duplicate any message,
-//! so the copies break no rule. They have old rounds, and extend no lease. A step can't block,
-//! because the core does no I/O. A loop that stands outside its steps may be blocked, so it gets
-//! only the patience that any leader without progress gets.
-//!
-//! A term may begin with a long step, before there is anything to repeat. So the relay also says
-//! that the server is busy, which `core/raft/src/extensions/busy_peers.rs` handles.
+//! The thread that speaks for a server while its loop is busy or its connection carries a large
+//! entry. The core's [`Relay`] decides what it sends, and when.
 
 use super::control_message::ControlMessage;
 use super::network::Network;
 use super::peer::{self, Frame, PROVEN};
-use crate::inbox::LONGEST_STEP;
 use crate::security::tls::Writer;
-use flotilla_replica::{Envelope, PATIENCE};
-use flotilla_types::{NodeId, Term};
+use crate::system::clock::Clock;
+use flotilla_replica::{Relay, Relayed};
+use flotilla_types::NodeId;
 use std::collections::BTreeMap;
 use std::io;
-use std::sync::{Arc, Mutex, MutexGuard, Weak};
+use std::sync::{Arc, Mutex, MutexGuard};
 use std::thread;
 use std::time::{Duration, Instant};
 use tokio::io::AsyncWriteExt as _;
 use tokio::sync::mpsc;
 use tokio::time::{sleep, timeout};
-
-/// Once a step has run this long, the other servers are told why they get no report and no echo.
-const LONG_STEP: Duration = Duration::from_millis(250);
 
 /// How long an unused connection stays open. The other server would close a silent connection soon
 /// after.
@@ -38,21 +26,7 @@ const KEEP_CONNECTION: Duration = Duration::from_secs(5);
 const KEEP_ALIVE: Duration = Duration::from_secs(2);
 
 /// The main loop's handle to the relay thread, which ends when this is dropped.
-pub struct HeartbeatRelay(Arc<Mutex<Latest>>);
-
-struct Latest {
-    /// When the main loop last let the sockets run. It does so at least once per heartbeat
-    /// interval.
-    turn: Instant,
-    /// When its latest step began or ended.
-    moved_at: Instant,
-    is_in_step: bool,
-    /// When the connections were last kept open.
-    kept_alive: Instant,
-    leader: (Term, Option<NodeId>),
-    /// The message to repeat for each server, and whether it is due even if the loop is not busy.
-    messages: BTreeMap<NodeId, (Envelope, bool)>,
-}
+pub struct HeartbeatRelay(Arc<Mutex<Relay>>);
 
 struct Repeated {
     to: NodeId,
@@ -61,125 +35,79 @@ struct Repeated {
     frames: Vec<Frame>,
 }
 
-fn lock(latest: &Mutex<Latest>) -> MutexGuard<'_, Latest> {
-    latest
+fn lock(relay: &Mutex<Relay>) -> MutexGuard<'_, Relay> {
+    relay
         .lock()
         .expect("nothing panics while it holds the lock")
 }
 
 impl HeartbeatRelay {
-    pub fn start(network: Arc<Network>, interval: Duration) -> io::Result<HeartbeatRelay> {
-        let latest = Arc::new(Mutex::new(Latest {
-            turn: Instant::now(),
-            moved_at: Instant::now(),
-            is_in_step: false,
-            kept_alive: Instant::now(),
-            leader: Default::default(),
-            messages: BTreeMap::new(),
-        }));
-        let shared = Arc::downgrade(&latest);
+    /// Starts the thread for a server with this heartbeat `interval`.
+    pub fn start(
+        network: Arc<Network>,
+        clock: Clock,
+        interval: flotilla_types::Duration,
+    ) -> io::Result<HeartbeatRelay> {
+        let mut relay = Relay::default();
+        relay.on_turn(clock.now());
+        let relay = Arc::new(Mutex::new(relay));
+
+        let shared = Arc::downgrade(&relay);
+        let take_due = move || Some(lock(&*shared.upgrade()?).take_due(clock.now(), interval));
         let runtime = crate::runtime()?;
         thread::Builder::new()
             .name("repeater".into())
-            .spawn(move || runtime.block_on(run(network, interval, shared)))?;
-        Ok(HeartbeatRelay(latest))
+            .spawn(move || runtime.block_on(run(network, take_due)))?;
+        Ok(HeartbeatRelay(relay))
     }
 
-    /// Notes that the main loop has let the sockets send, which it does only once per turn.
-    pub fn turn(&self) {
-        lock(&self.0).turn = Instant::now();
-    }
-
-    pub fn begin_step(&self) {
-        let mut latest = lock(&self.0);
-        latest.moved_at = Instant::now();
-        latest.is_in_step = true;
-    }
-
-    /// Notes the end of a step. A new term or leader discards the stored messages.
-    pub fn follow(&self, leader: (Term, Option<NodeId>)) {
-        let mut latest = lock(&self.0);
-        latest.moved_at = Instant::now();
-        latest.is_in_step = false;
-        if latest.leader != leader {
-            latest.leader = leader;
-            latest.messages.clear();
-        }
-    }
-
-    /// Stores a message to repeat. It must be one that may overtake others. `is_due` sends it even
-    /// if the loop is not busy.
-    pub fn note(&self, envelope: Envelope, is_due: bool) {
-        let messages = &mut lock(&self.0).messages;
-        let was_due = messages
-            .get(&envelope.to)
-            .is_some_and(|(_, is_due)| *is_due);
-        messages.insert(envelope.to, (envelope, is_due || was_due));
+    pub fn lock(&self) -> MutexGuard<'_, Relay> {
+        lock(&self.0)
     }
 }
 
-impl Latest {
-    /// Returns what to send now to the servers in `versions`, and when to look again.
-    fn take_due(
-        &mut self,
-        versions: BTreeMap<NodeId, u8>,
-        interval: Duration,
-    ) -> (Vec<Repeated>, Duration) {
-        // `busy` is how long the sockets have not run, and `standing` how long no step has begun or
-        // ended either. Heartbeats are repeated once they are half an interval overdue.
-        let busy = self.turn.elapsed();
-        let late = interval * 3 / 2;
-        let standing = busy.min(self.moved_at.elapsed());
-        let may_run = self.is_in_step || standing < Duration::from_micros(PATIENCE.0);
-        let is_late = (late..LONGEST_STEP).contains(&busy) && may_run;
-        let is_in_long_step = self.is_in_step && standing > LONG_STEP && busy < LONGEST_STEP;
-        let keeps_alive = self.kept_alive.elapsed() >= KEEP_ALIVE;
+/// Returns the frames for the server `to`.
+fn frames(due: &Relayed, to: NodeId) -> Vec<Frame> {
+    let copies = due.copies.iter().filter(|copy| copy.to == to);
+    let mut frames = Vec::from_iter(copies.cloned().map(Frame::Message));
+    frames.extend(due.is_busy.then(|| ControlMessage::Busy.frame()));
+    frames.extend((due.is_in_long_step).then(|| ControlMessage::LongStep.frame()));
+    frames
+}
+
+/// Sends what is due, until `take_due` returns `None`.
+async fn run(network: Arc<Network>, take_due: impl Fn() -> Option<Relayed>) {
+    let mut senders = BTreeMap::new();
+    let mut kept_alive = Instant::now();
+    while let Some(due) = take_due() {
+        let keeps_alive = kept_alive.elapsed() >= KEEP_ALIVE;
         if keeps_alive {
-            self.kept_alive = Instant::now();
+            kept_alive = Instant::now();
         }
 
-        let due = versions.into_iter().filter_map(|(to, version)| {
-            let mut frames = Vec::new();
-            if let Some((envelope, is_due)) = self.messages.get_mut(&to) {
-                let was_due = std::mem::take(is_due);
-                if was_due || is_late {
-                    frames.push(Frame::Message(envelope.clone()));
-                }
-            }
-            frames.extend(is_late.then(|| ControlMessage::Busy.frame()));
-            frames.extend(is_in_long_step.then(|| ControlMessage::LongStep.frame()));
+        for (to, version) in network.versions() {
+            let mut frames = frames(&due, to);
             if keeps_alive && version >= PROVEN {
                 frames.push(ControlMessage::KeepAlive.frame());
             }
-            (!frames.is_empty()).then_some(Repeated {
-                to,
-                version,
-                frames,
-            })
-        });
+            if frames.is_empty() {
+                continue;
+            }
 
-        let until_late = late.checked_sub(busy).unwrap_or(interval);
-        (due.collect(), until_late.min(interval).min(LONG_STEP))
-    }
-}
-
-async fn run(network: Arc<Network>, interval: Duration, latest: Weak<Mutex<Latest>>) {
-    let mut senders = BTreeMap::new();
-    while let Some((due, pause)) = latest
-        .upgrade()
-        .map(|latest| lock(&latest).take_due(network.versions(), interval))
-    {
-        for repeated in due {
             // Each server has a task, so that a slow one delays no other.
-            let sender = senders.entry(repeated.to).or_insert_with(|| {
+            let sender = senders.entry(to).or_insert_with(|| {
                 let (sender, messages) = mpsc::channel(1);
                 tokio::spawn(send_all(Arc::clone(&network), messages));
                 sender
             });
             // Drop this copy if an earlier one is still queued.
-            let _ = sender.try_send(repeated);
+            let _ = sender.try_send(Repeated {
+                to,
+                version,
+                frames,
+            });
         }
-        sleep(pause).await;
+        sleep(Duration::from_micros(due.pause.0)).await;
     }
 }
 
@@ -232,7 +160,8 @@ mod tests {
     use super::*;
     use crate::cluster::peer::{Traffic, WITHOUT_PROOF};
     use flotilla_raft::{AppendOutcome, AppendResponse, Message};
-    use flotilla_types::{ClusterId, Incarnation, Index};
+    use flotilla_replica::{Envelope, Repeatable};
+    use flotilla_types::{ClusterId, Incarnation, Index, Term};
     use std::io::Read as _;
     use std::net::TcpListener;
 
@@ -263,10 +192,17 @@ mod tests {
         network.set_address(NodeId(1), &other.local_addr()?.to_string());
         network.set_version(NodeId(1), WITHOUT_PROOF);
         let hello = network.hello(NodeId(1), Traffic::Messages);
-        let relay = HeartbeatRelay::start(network, Duration::from_millis(20))?;
+        let relay = HeartbeatRelay::start(
+            network,
+            Clock::start(),
+            flotilla_types::Duration::millis(20),
+        )?;
 
         let answer = answer();
-        relay.note(answer.clone(), false);
+        relay.lock().keep(Repeatable {
+            envelope: answer.clone(),
+            is_due: false,
+        });
         let mut expected = peer::greeting(hello, WITHOUT_PROOF);
         let frames = [Frame::Message(answer), ControlMessage::Busy.frame()];
         for frame in frames.iter().chain(&frames) {
@@ -275,34 +211,6 @@ mod tests {
         let mut bytes = vec![0; expected.len()];
         other.accept()?.0.read_exact(&mut bytes)?;
         assert_eq!(bytes, expected);
-
-        relay.follow((Term(2), None));
-        assert!(lock(&relay.0).messages.is_empty());
         Ok(())
-    }
-
-    #[test]
-    fn only_a_loop_in_a_step_is_vouched_for_beyond_the_patience() {
-        let repeats = |seconds, is_in_step| {
-            let then = Instant::now() - Duration::from_secs(seconds);
-            let mut latest = Latest {
-                turn: then,
-                moved_at: then,
-                is_in_step,
-                kept_alive: then,
-                leader: Default::default(),
-                messages: [(NodeId(1), (answer(), false))].into(),
-            };
-            let (due, _) = latest.take_due([(NodeId(1), 4)].into(), Duration::from_millis(20));
-            due.first()
-                .map(|repeat| repeat.frames.contains(&ControlMessage::LongStep.frame()))
-        };
-        let all = [
-            repeats(1, false),
-            repeats(4, false),
-            repeats(4, true),
-            repeats(11, true),
-        ];
-        assert_eq!(all, [Some(false), None, Some(true), None]);
     }
 }

@@ -300,6 +300,7 @@ impl Host {
             ControlMessage::KeepAlive => {}
             ControlMessage::LongStep => {
                 self.admin.network.note_long_step(from);
+                self.connections.on_long_step_of_peer(self.core.now());
                 // Its latest report holds until the step ends.
                 if let Some((at, _)) = self.admin.reports.get_mut(&from) {
                     *at = self.core.now();

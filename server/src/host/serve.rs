@@ -336,11 +336,10 @@ async fn run(
             accept.await;
         }
     });
-    let interval =
-        std::time::Duration::from_micros(settings.core.raft.heartbeat_interval.as_micros());
+    let interval = settings.core.raft.heartbeat_interval;
     let threads = Threads {
         model: ModelThread::start(settings.model_url.clone(), inbox.clone())?,
-        relay: HeartbeatRelay::start(Arc::clone(&network), interval)?,
+        relay: HeartbeatRelay::start(Arc::clone(&network), clock, interval)?,
         probes,
     };
     let monitor = Monitor::new(replica.replica(), clock.now());

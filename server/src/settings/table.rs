@@ -117,8 +117,8 @@ server_settings! {
          drift. stale: each server replies from its local data, even without a leader"
         => reads: Consistency = Consistency::Quorum, values::consistency;
     // The default is below the 5 s after which redis-py gives up, and may send the command again.
-    "request_timeout": "How long a request may wait before the client gets CLUSTERDOWN or UNCERTAIN, 4s by \
-         default"
+    "request_timeout": "How long a command may wait before the client gets CLUSTERDOWN or UNCERTAIN, 4s by \
+         default. Long commands extend it by up to 30s"
         => request_timeout: Duration = ConnectionsConfig::REQUEST_TIMEOUT, values::request_timeout;
     "level": "The feature level of a new cluster. Defaults to the newest level, 11. To include servers \
          of the previous release, use the previous level, which is also the minimum";

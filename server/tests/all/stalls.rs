@@ -8,7 +8,7 @@ use rustix::process::{Pid, Signal, kill_process};
 use std::io::{Read, Write};
 use std::net::{Shutdown, TcpStream};
 use std::thread::{self, JoinHandle};
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 fn connect(port: u16) -> Result<TcpStream> {
     let socket = TcpStream::connect(("127.0.0.1", port))?;
@@ -156,5 +156,27 @@ fn a_slow_script_at_the_start_of_a_term_deposes_no_leader() -> Result<()> {
     assert_eq!(client.ask(&["INCR", "runs"])?, Reply::Integer(2));
     let logs = cluster.log(survivors[0])? + &cluster.log(survivors[1])?;
     assert_eq!(logs.matches("event=became-leader").count(), 1, "{logs}");
+    Ok(())
+}
+
+#[test]
+fn writes_wait_for_a_script_that_outlasts_their_timeout() -> Result<()> {
+    let (cluster, _place) = three(&["request_timeout=1s", "cache.work_units=1000000000"])?;
+    let leader = cluster.wait_for_leader()?;
+    let mut at_follower = cluster.client(leader % 3 + 1)?;
+
+    // The script grows until it is long enough on this machine.
+    let mut turns = 500_000;
+    let mut took = Duration::ZERO;
+    while took < Duration::from_millis(1_200) {
+        let script = format!("local x for i = 1, {turns} do x = i ^ 0.37 % 1.3 end return 1");
+        turns *= 2;
+
+        // A follower waits for its leader's step, and the leader for those of its followers.
+        let began = Instant::now();
+        assert_eq!(at_follower.ask(&["EVAL", &script, "0"])?, Reply::Integer(1));
+        took = began.elapsed();
+        assert_eq!(ask(&cluster, leader, "SET after 1")?, "OK");
+    }
     Ok(())
 }

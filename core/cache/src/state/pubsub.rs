@@ -2,7 +2,7 @@
 
 use super::operations::{Applying, Executed};
 use super::{Cache, Output, State};
-use crate::{Answer, Notice, SessionId, SubscriptionChange, Subscriptions};
+use crate::{Answer, Notice, Operation, Refusal, SessionId, SubscriptionChange, Subscriptions};
 
 /// The [work](super::MAX_WORK) to add or remove one subscription.
 const SUBSCRIPTION_WORK: u64 = 100;
@@ -35,5 +35,15 @@ impl Cache {
     #[must_use]
     pub fn subscriptions(&self) -> &Subscriptions {
         &self.state.subscriptions
+    }
+
+    /// Returns why the cache has refused a change, for a caller who knows only that it has.
+    #[must_use]
+    pub fn why_refused(&self, change: SubscriptionChange) -> Refusal {
+        let operation = Operation::Subscriptions(change.into());
+        match self.config().rejection(&operation) {
+            Some(Answer::Refused(refusal)) => refusal,
+            _ => Subscriptions::too_many(self.state.limits.added.subscriptions),
+        }
     }
 }

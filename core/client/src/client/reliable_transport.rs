@@ -66,10 +66,25 @@ impl Client {
     /// and if its answer came after the deadline, a popped element would be lost.
     pub(super) fn is_too_late_to_retry(&self, now: Instant, sent: &InFlight) -> bool {
         let round_trip = Duration(now.since(sent.first_sent).0 / sent.attempts);
-        let answered_by = now + self.config.backoff_max + round_trip.times(2);
-        self.connected.is_some()
-            && !sent.may_be_applied()
-            && answered_by > sent.since + self.config.deadline
+        let reserve = self.config.backoff_max + round_trip.times(2);
+        self.has_no_copy(sent) && now > self.deadlines.send_by(sent.since, reserve)
+    }
+
+    /// Tells whether a write that has certainly had no effect so far lacks the time for an attempt.
+    pub(super) fn is_too_late_to_send(&self, now: Instant, sent: &InFlight) -> bool {
+        self.has_no_copy(sent) && now >= self.deadlines.send_by(sent.since, Duration::ZERO)
+    }
+
+    fn has_no_copy(&self, sent: &InFlight) -> bool {
+        matches!(sent.purpose, Purpose::Write { .. }) && !self.may_be_applied(sent)
+    }
+
+    /// Lets a write pause until its deadline.
+    pub(super) fn withhold(&mut self, request: u64) {
+        if let Some(sent) = self.requests.get_mut(&request) {
+            sent.pausing = true;
+            sent.wake_at = self.deadlines.reply_by(sent.since);
+        }
     }
 
     pub(super) fn note_given_up(&mut self, request: u64, sent: &InFlight) {
@@ -135,17 +150,11 @@ impl Client {
             return false;
         }
 
-        let mut waiting = Vec::from_iter(std::iter::from_fn(|| self.waiting.pop_front()));
-        waiting.push(Waiting {
+        self.queue(Waiting {
             id: *call,
             call: Call::Write(operation.clone()),
             since: sent.since,
         });
-        waiting.sort_by_key(|call| call.since);
-        for call in waiting {
-            self.waiting.push_back(call);
-        }
-
         self.remove(now, request, out);
         true
     }

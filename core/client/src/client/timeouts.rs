@@ -8,9 +8,8 @@ use flotilla_types::Instant;
 impl Client {
     /// Ends all calls that have passed their deadline, sent or not.
     pub(super) fn give_up(&mut self, now: Instant, out: &mut Output) {
-        let config = self.config;
         while let Some(first) = self.waiting.front() {
-            if first.since + config.deadline > now {
+            if self.deadlines.reply_by(first.since) > now {
                 break;
             }
             out.events.push(Event::Answered {
@@ -22,7 +21,7 @@ impl Client {
             self.waiting.pop_front();
         }
 
-        let is_late = |sent: &InFlight| sent.deadline(&config).is_some_and(|at| at <= now);
+        let is_late = |sent: &InFlight| sent.deadline(&self.deadlines).is_some_and(|at| at <= now);
         for request in self.requests_where(is_late) {
             if let Some(sent) = self.abandon(request) {
                 self.note_given_up(request, &sent);

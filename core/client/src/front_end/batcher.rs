@@ -8,6 +8,7 @@
 
 mod admission;
 mod cost;
+mod held;
 mod lane;
 mod reads;
 mod reply_budget;
@@ -17,12 +18,14 @@ mod writes;
 
 pub use reads::ReadKind;
 
+use crate::deadlines::Deadlines;
 use crate::{CallError, CallId, CallResult, Client, ConnectionId, Event, Output, Reply};
 use admission::{Load, WriteWindow};
 use flotilla_cache::{Answer, Config, Operation, Query};
 use flotilla_replica::monitoring::ClientWrites;
 use flotilla_replica::{Consistency, Outcome, Replica, Request, Response};
 use flotilla_types::{Duration, Index, Instant, Level, NodeId, SmallMap, earlier};
+use held::Held;
 use lane::Lane;
 use reply_budget::ReplyBudget;
 use std::collections::VecDeque;
@@ -89,7 +92,10 @@ pub struct Batcher<W> {
     leader: Option<NodeId>,
     /// This server, and the last entry that it has applied.
     local_replica: Option<(NodeId, Index)>,
-    /// The queued writes, by their [`Lane`]. Without a window, all count as small.
+    /// The questions that wait for subscriptions, in the order in which they were asked.
+    held: VecDeque<Held<W>>,
+    /// The queued writes, by their [`Lane`]. Without a window, all count as small. Like the other
+    /// queues below, each is in the order of its questions' deadlines.
     writes: [VecDeque<Question<Operation, W>>; Lane::ALL.len()],
     /// The limit on writes in flight. It exists only over reliable links, where latency tells the
     /// load.
@@ -115,14 +121,47 @@ pub struct Batcher<W> {
     answers: Vec<Answered<W>>,
 }
 
+/// Who asks a question.
+#[derive(Clone, Debug)]
+pub(crate) struct Origin<W> {
+    pub(crate) waiter: W,
+    /// The write window tells the costs of this connection from others'.
+    pub(crate) connection: Option<ConnectionId>,
+    /// The entry of the connection's latest write. Even a stale read sees it.
+    pub(crate) after: Index,
+    /// The moment from which its [deadline](Deadlines) counts.
+    pub(crate) since: Instant,
+}
+
+/// A queued question. Its other fields are those of [`Origin`].
 #[derive(Clone, Debug)]
 struct Question<T, W> {
     parts: Vec<T>,
     since: Instant,
-    /// The entry of the connection's latest write.
     after: Index,
     connection: Option<ConnectionId>,
     waiter: W,
+}
+
+impl<T, W> Question<T, W> {
+    fn new(origin: Origin<W>, parts: Vec<T>) -> Question<T, W> {
+        Question {
+            parts,
+            since: origin.since,
+            after: origin.after,
+            connection: origin.connection,
+            waiter: origin.waiter,
+        }
+    }
+
+    /// Adds the question to a queue. One that has waited elsewhere goes before younger ones.
+    fn join(self, queue: &mut VecDeque<Question<T, W>>) {
+        if queue.back().is_none_or(|last| last.since <= self.since) {
+            return queue.push_back(self);
+        }
+        let position = queue.partition_point(|other| other.since <= self.since);
+        queue.insert(position, self);
+    }
 }
 
 #[derive(Clone, Debug)]
@@ -154,6 +193,7 @@ impl<W> Batcher<W> {
             awaits_raise: false,
             leader: None,
             local_replica: None,
+            held: VecDeque::new(),
             writes: Default::default(),
             window: None,
             too_large: VecDeque::new(),
@@ -185,38 +225,20 @@ impl<W> Batcher<W> {
 
     /// Queues a question.
     pub fn ask(&mut self, now: Instant, asked: Asked, waiter: W) {
-        self.ask_for(None, Index::ZERO, now, asked, waiter);
+        let origin = Origin {
+            waiter,
+            connection: None,
+            after: Index::ZERO,
+            since: now,
+        };
+        self.ask_for(origin, asked);
     }
 
-    /// Like [`Batcher::ask`]. Even a stale read sees the entry `after`. The write window tells the
-    /// costs of `connection` from others'.
-    pub(crate) fn ask_for(
-        &mut self,
-        connection: Option<ConnectionId>,
-        after: Index,
-        since: Instant,
-        asked: Asked,
-        waiter: W,
-    ) {
+    /// Like [`Batcher::ask`], for a question that may have waited already.
+    pub(crate) fn ask_for(&mut self, origin: Origin<W>, asked: Asked) {
         match asked {
-            Asked::Write(parts) => {
-                self.ask_writes(Question {
-                    parts,
-                    since,
-                    after,
-                    connection,
-                    waiter,
-                });
-            }
-            Asked::Read(parts) => {
-                self.ask_reads(Question {
-                    parts,
-                    since,
-                    after,
-                    connection,
-                    waiter,
-                });
-            }
+            Asked::Write(parts) => self.ask_writes(Question::new(origin, parts)),
+            Asked::Read(parts) => self.ask_reads(Question::new(origin, parts)),
         }
     }
 
@@ -312,6 +334,11 @@ impl<W> Batcher<W> {
             window.advance(now);
         }
         self.change_lanes();
+        // A question may have used up its time before it was queued.
+        if self.gives_up_at().is_some_and(|at| at <= now) {
+            self.refuse_late_questions(now);
+        }
+
         while self.client.has_room() && !self.awaits_raise {
             let has_sent = self.send_limits(now) || self.send_oldest(now);
             if !has_sent {
@@ -403,12 +430,13 @@ impl<W> Batcher<W> {
             .values()
             .filter_map(|waiting| Some(waiting.front()?.since));
         let others = reads.chain(self.too_large.front().map(|question| question.since));
-        let others = others.map(|since| since + self.client.config().deadline);
+        let oldest = others.chain(self.oldest_held()).min();
+        let others = oldest.map(|since| self.client.deadlines.reply_by(since));
         let writes = Lane::ALL.into_iter().filter_map(|lane| {
             let first = self.writes[lane as usize].front()?;
-            Some(first.since + self.longest_wait(lane))
+            Some(self.send_by(lane, first.since))
         });
-        others.chain(writes).min()
+        writes.chain(others).min()
     }
 
     #[must_use]
@@ -424,11 +452,15 @@ impl<W> Batcher<W> {
             self.send_acknowledgment(now);
         }
         self.take_client_events(now);
+        self.refuse_late_questions(now);
+    }
 
-        let deadline = self.client.config().deadline;
-        let is_late = |since: Instant| since + deadline <= now;
-        let mut late = Vec::new();
+    fn refuse_late_questions(&mut self, now: Instant) {
         self.refuse_late_writes(now);
+        self.refuse_late_held(now);
+
+        let is_late = |since| self.client.deadlines.reply_by(since) <= now;
+        let mut late = Vec::new();
         take_late(&mut self.too_large, is_late, &mut late);
         self.reads.retain(|_, waiting| {
             take_late(waiting, is_late, &mut late);
@@ -460,6 +492,10 @@ impl<W> Batcher<W> {
     #[must_use]
     pub fn client(&self) -> &Client {
         &self.client
+    }
+
+    pub(crate) fn deadlines_mut(&mut self) -> &mut Deadlines {
+        &mut self.client.deadlines
     }
 
     fn answer(&mut self, waiter: W, answers: Answers, index: Index) {

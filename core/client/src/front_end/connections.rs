@@ -34,6 +34,7 @@ pub use pipeline::OVERLOADED;
 pub use sentinel::Announcement;
 pub use tracking::TrackingStats;
 
+use crate::front_end::batcher::Origin;
 use crate::front_end::blocking::{WaitTicket, Waits};
 use crate::front_end::subscribers::{SubscriberTicket, Subscribers};
 use crate::{Answered, Asked, Batcher, CallError, Client, Config, Event};
@@ -43,7 +44,7 @@ use flotilla_cache::{ClusterSettings, Notice, Scripts};
 use flotilla_raft::Standing;
 use flotilla_redis::{Error, Value};
 use flotilla_replica::monitoring::{ClientWrites, Health};
-use flotilla_replica::{ClientId, Consistency, Outcome, Replica, Request, Response};
+use flotilla_replica::{ClientId, Consistency, LONG_STEP, Outcome, Replica, Request, Response};
 use flotilla_types::{Duration, Index, Instant, Level, NodeId, Rng};
 use pause_recovery::Unread;
 use pending_command::awaits_raise;
@@ -70,7 +71,7 @@ pub struct ConnectionsConfig {
     /// The cache's limits, until the replica reports others.
     pub limits: flotilla_cache::Config,
     pub reads: Consistency,
-    /// After this time, a command gets CLUSTERDOWN or UNCERTAIN.
+    /// After this time, a command gets CLUSTERDOWN or UNCERTAIN. Long steps extend it.
     pub request_timeout: Duration,
     /// The master's name, which clients of Sentinel ask for.
     pub master_name: String,
@@ -138,8 +139,6 @@ struct Shared {
     batcher: Batcher<Waiter>,
     waits: Waits<ConnectionId>,
     subscribers: Subscribers<ConnectionId>,
-    /// The connections whose next command waits for the subscriptions up to a number.
-    behind_subscriptions: BTreeSet<(u64, ConnectionId)>,
     sentinel: Sentinel,
     tracking: Tracking,
     /// When WAIT asks again.
@@ -194,14 +193,28 @@ impl Shared {
         error.into()
     }
 
-    /// Queues a question. Even a stale read sees the entry `after`.
-    fn ask(&mut self, after: Index, asked: Asked, waiter: Waiter) {
-        let connection = match waiter {
-            Waiter::Connection(id) => Some(id),
-            Waiter::Wait(_) | Waiter::Subscriber(_) | Waiter::Freshness | Waiter::CatchUp => None,
+    /// Queues a question whose deadline counts from `since`. Even a stale read sees the entry
+    /// `after`.
+    fn ask(&mut self, since: Instant, after: Index, asked: Asked, waiter: Waiter) {
+        let (connection, is_for_command) = match waiter {
+            Waiter::Connection(id) => (Some(id), true),
+            Waiter::Wait(_) => (None, true),
+            Waiter::Subscriber(_) | Waiter::Freshness | Waiter::CatchUp => (None, false),
         };
-        self.batcher
-            .ask_for(connection, after, self.now, asked, waiter);
+        let origin = Origin {
+            waiter,
+            connection,
+            after,
+            since,
+        };
+
+        // Every command waits for this server's earlier subscriptions, except a stale read, which
+        // promises no order and must work without a leader.
+        let is_stale = matches!(asked, Asked::Read(_)) && self.batcher.has_stale_reads();
+        match self.subscribers.last_uncommitted() {
+            Some(change) if is_for_command && !is_stale => self.batcher.hold(change, origin, asked),
+            _ => self.batcher.ask_for(origin, asked),
+        }
     }
 }
 
@@ -230,7 +243,6 @@ impl<H: ConnectionHost> Connections<H> {
                 batcher,
                 waits: Waits::default(),
                 subscribers: Subscribers::new(config.server),
-                behind_subscriptions: BTreeSet::new(),
                 sentinel: Sentinel::new(config),
                 tracking: Tracking::new(config),
                 timers: BTreeSet::new(),
@@ -358,9 +370,7 @@ impl<H: ConnectionHost> Connections<H> {
         let session = shared.batcher.client().session();
         for notice in notices {
             shared.waits.on_notice(notice, cache);
-            shared
-                .subscribers
-                .on_notice(notice, session, cache.subscriptions());
+            shared.subscribers.on_notice(notice, session, cache);
         }
 
         shared.batcher.follow(now, replica);
@@ -414,6 +424,18 @@ impl<H: ConnectionHost> Connections<H> {
     /// See [`Client::on_disconnected`].
     pub fn on_disconnected(&mut self, now: Instant, server: NodeId) {
         self.shared.batcher.on_disconnected(now, server);
+    }
+
+    /// Reports a step of this server's replica, before the next [`Connections::advance`]. A long
+    /// one extends the deadlines of the commands that have waited for it.
+    pub fn on_step(&mut self, began: Instant, ended: Instant) {
+        self.shared.batcher.deadlines_mut().on_step(began, ended);
+    }
+
+    /// Reports that another server has said that it is [in a long
+    /// step](flotilla_replica::Relayed::is_in_long_step).
+    pub fn on_long_step_of_peer(&mut self, now: Instant) {
+        self.on_step(now - LONG_STEP, now);
     }
 
     /// Begins the shutdown: subscribers are closed, and blocking commands take nothing more.
@@ -637,17 +659,6 @@ impl<H: ConnectionHost> Connections<H> {
         }
     }
 
-    /// Lets the connections go on whose commands no longer wait for a subscription.
-    fn wake_behind_subscriptions(&mut self) {
-        let uncommitted = self.shared.subscribers.first_uncommitted();
-        while let Some(&(after, id)) = self.shared.behind_subscriptions.first()
-            && after < uncommitted
-        {
-            self.shared.behind_subscriptions.pop_first();
-            self.change(id, |_, _| {});
-        }
-    }
-
     /// Advances blocking commands and subscriptions, and forwards their results and questions.
     fn advance_waiting(&mut self, replica: &Replica) {
         let shared = &mut self.shared;
@@ -666,18 +677,20 @@ impl<H: ConnectionHost> Connections<H> {
                 connection.on_delivery(delivery, shared)
             });
         }
-        self.wake_behind_subscriptions();
 
         let shared = &mut self.shared;
+        let first_uncommitted = shared.subscribers.first_uncommitted();
+        shared.batcher.release(first_uncommitted);
         for question in shared.waits.take_questions() {
             if !self.is_shutting_down {
                 let waiter = Waiter::Wait(question.ticket.into());
-                shared.ask(question.after, question.asked, waiter);
+                shared.ask(shared.now, question.after, question.asked, waiter);
             }
         }
-        for ticket in shared.subscribers.take_questions() {
+        for mut ticket in shared.subscribers.take_questions() {
+            let since = *ticket.since.get_or_insert(shared.now);
             let asked = ticket.asked();
-            shared.ask(Index::ZERO, asked, Waiter::Subscriber(ticket.into()));
+            shared.ask(since, Index::ZERO, asked, Waiter::Subscriber(ticket.into()));
         }
     }
 }

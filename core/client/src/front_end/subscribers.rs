@@ -8,7 +8,8 @@
 //! A client need not wait for the reply to SUBSCRIBE. Celery reads a result on a second connection
 //! right away, and relies on a message if that is absent. So the server's later commands wait until
 //! the subscription is [committed](Subscribers::first_uncommitted), though not until it is applied
-//! here.
+//! here. A connection's queued changes share one entry, in which each succeeds or fails by itself,
+//! so that wait is as short for refused changes as for accepted ones.
 
 mod cleanup;
 mod local;
@@ -19,10 +20,10 @@ mod tests;
 use crate::{Answers, Asked};
 use bytes::Bytes;
 use cleanup::Cleanups;
-use flotilla_cache::{Answer, Notice, Operation, Scope, SessionId};
-use flotilla_cache::{SubscriptionChange as Change, Subscriptions};
+use flotilla_cache::SubscriptionChange as Change;
+use flotilla_cache::{Answer, Cache, Notice, Operation, Scope, SessionId};
 use flotilla_redis::{Error, Value, Version};
-use flotilla_types::{Level, NodeId};
+use flotilla_types::{Instant, Level, NodeId};
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 /// What a connection keeps for a subscription besides its name, roughly.
@@ -39,7 +40,7 @@ pub struct Subscribers<W> {
     /// The subscribers' ids, by scope and name.
     by_name: [BTreeMap<Bytes, BTreeSet<u64>>; 3],
     /// The number of the latest change that a connection has asked for.
-    pub(crate) latest_change: u64,
+    latest_change: u64,
     /// The numbers of the changes that subscribe, and are neither committed nor given up.
     uncommitted: BTreeSet<u64>,
     cleanups: Cleanups,
@@ -66,8 +67,6 @@ struct Subscriber<W> {
     answered: usize,
     /// The question about the changes after those.
     pending: Option<Pending>,
-    /// After a batch was refused, so many changes are asked for one by one.
-    unbatched: usize,
 }
 
 /// A change that has no delivery yet.
@@ -123,16 +122,15 @@ pub struct SubscriberTicket {
     changes: Vec<Change>,
     /// The number of the last change, or `None` if no connection waits for it.
     number: Option<u64>,
+    /// When it was first asked. Its deadline counts from then.
+    pub(crate) since: Option<Instant>,
 }
 
 impl SubscriberTicket {
     #[must_use]
     pub fn asked(&self) -> Asked {
         let operation = |change: &Change| Operation::Subscriptions(change.clone().into());
-        Asked::Write(vec![match &self.changes[..] {
-            [only] => operation(only),
-            all => Operation::Batch(all.iter().map(operation).collect()),
-        }])
+        Asked::Write(self.changes.iter().map(operation).collect())
     }
 }
 
@@ -176,15 +174,17 @@ impl<W> Subscriber<W> {
         if self.pending.is_some() {
             return None;
         }
-        let most = if self.unbatched > 0 { 1 } else { usize::MAX };
-        let batch = self.wanted.range(self.answered..).take(most);
+        let batch = self.wanted.range(self.answered..);
         let number = batch.clone().next_back()?.number;
         let changes = Vec::from_iter(batch.map(|wanted| wanted.change.change(server, subscriber)));
 
         let left = changes.len();
         self.pending = Some(Pending { number, left });
-        let number = Some(number);
-        Some(SubscriberTicket { changes, number })
+        Some(SubscriberTicket {
+            changes,
+            number: Some(number),
+            since: None,
+        })
     }
 
     /// Notes that the outcome of the next `count` changes is known.
@@ -193,7 +193,6 @@ impl<W> Subscriber<W> {
             uncommitted.remove(&wanted.number);
         }
         self.answered += count;
-        self.unbatched = self.unbatched.saturating_sub(count);
         self.pending.take_if(|pending| {
             pending.left -= count;
             pending.left == 0
@@ -263,7 +262,6 @@ impl<W: Clone> Subscribers<W> {
             wanted: VecDeque::new(),
             answered: 0,
             pending: None,
-            unbatched: 0,
         });
 
         self.latest_change += 1;
@@ -282,6 +280,11 @@ impl<W: Clone> Subscribers<W> {
     /// `u64::MAX` if there is none.
     pub(crate) fn first_uncommitted(&self) -> u64 {
         self.uncommitted.first().copied().unwrap_or(u64::MAX)
+    }
+
+    /// Returns the number of the newest such subscription.
+    pub(crate) fn last_uncommitted(&self) -> Option<u64> {
+        self.uncommitted.last().copied()
     }
 
     /// Ends all subscriptions of a subscriber. The number is not used again.
@@ -309,13 +312,8 @@ impl<W: Clone> Subscribers<W> {
     }
 
     /// Handles what an applied entry has published or changed. `session` is that of this server's
-    /// client, and `subscriptions` are those of its cache.
-    pub(crate) fn on_notice(
-        &mut self,
-        notice: &Notice,
-        session: Option<SessionId>,
-        subscriptions: &Subscriptions,
-    ) {
+    /// client.
+    pub(crate) fn on_notice(&mut self, notice: &Notice, session: Option<SessionId>, cache: &Cache) {
         match notice {
             Notice::Published {
                 scope,
@@ -339,7 +337,10 @@ impl<W: Clone> Subscribers<W> {
                     );
                 }
             }
-            Notice::Subscriptions(owner, change) => self.on_change(*owner, change, session),
+            Notice::Subscriptions(owner, change) => {
+                self.refuse_changes_before(change, cache);
+                self.on_change(*owner, change, session);
+            }
             Notice::Keyspace(notification) => self.notify(notification),
             Notice::NotificationsDropped => {
                 self.close_notified("one log entry had too many keyspace notifications");
@@ -350,7 +351,7 @@ impl<W: Clone> Subscribers<W> {
                 self.close_where(&|_| true, why);
                 // The snapshot may also hold subscriptions of connections that left earlier. Remove
                 // those too.
-                self.remove_all_but(&connected, session, subscriptions);
+                self.remove_all_but(&connected, session, cache.subscriptions());
             }
             _ => {}
         }
@@ -376,16 +377,18 @@ impl<W: Clone> Subscribers<W> {
         match answers.as_deref() {
             // No answers mean that the cluster has not executed the change, so ask again.
             Ok([]) => self.questions.push(ticket),
-            Ok([Answer::Refused(_) | Answer::BatchNotDone { .. }]) if left > 1 => {
+            Ok(answers) => {
+                // This server may have applied the first changes already.
+                for answer in answers.iter().skip(ticket.changes.len() - left) {
+                    if let Answer::Refused(refusal) = answer {
+                        let error = Error::refused(refusal.clone(), self.level);
+                        state.wanted[state.answered].refusal = Some(error);
+                    }
+                    state.settle(1, &mut self.uncommitted);
+                }
+                // The changes without an answer join the next question.
                 state.pending = None;
-                state.unbatched = left;
             }
-            Ok([Answer::Refused(refusal)]) => {
-                let error = Error::refused(refusal.clone(), self.level);
-                state.wanted[state.answered].refusal = Some(error);
-                state.settle(left, &mut self.uncommitted);
-            }
-            Ok(_) => state.settle(left, &mut self.uncommitted),
             Err(_) => self.close(
                 id,
                 "the cluster has not confirmed a change of its subscriptions",
@@ -442,6 +445,28 @@ impl<W: Clone> Subscribers<W> {
         {
             self.deliveries
                 .push((state.waiter.clone(), Delivery::Message(message.clone())));
+        }
+    }
+
+    /// Delivers the refusals of the changes that an entry has passed over to get to `applied`. They
+    /// can't wait for the cluster's answer, because messages may follow at once.
+    fn refuse_changes_before(&mut self, applied: &Change, cache: &Cache) {
+        let Some(id) = applied.subscriber() else {
+            return;
+        };
+        let Some(state) = self.all.get_mut(&id) else {
+            return;
+        };
+
+        let asked = state.answered + state.pending.map_or(0, |pending| pending.left);
+        let change_of = |wanted: &Wanted| wanted.change.change(self.server, id);
+        let mut changes = state.wanted.iter().take(asked).map(change_of);
+        let refused = changes.position(|change| change == *applied).unwrap_or(0);
+        for _ in 0..refused {
+            let refusal = cache.why_refused(change_of(&state.wanted[0]));
+            let delivery = Delivery::Refused(Error::refused(refusal, self.level));
+            self.deliveries.push((state.waiter.clone(), delivery));
+            state.end_first(&mut self.uncommitted);
         }
     }
 

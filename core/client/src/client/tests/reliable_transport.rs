@@ -53,6 +53,7 @@ fn a_write_has_failed_for_certain_only_if_each_copy_was_turned_away() {
             bench.answer(&copy, Outcome::NotLeader { leader: None });
             sent = bench.wait();
         }
+        bench.wait_for(Duration::secs(1));
         let error = CallError::DeadlineExceeded {
             may_have_been_applied,
         };
@@ -115,4 +116,20 @@ fn the_next_write_acknowledges_past_one_that_was_given_up() {
     assert_eq!(bench.put("next"), []);
     let next = bench.written(&earlier[0]);
     assert_eq!(write_of(&next).acknowledged, Sequence(4));
+}
+
+#[test]
+fn a_write_with_too_little_time_left_is_not_sent() {
+    let mut bench = connected();
+    bench.now = Instant(3_900_000);
+    let sent = bench.advance(|client, now, out| {
+        client.call_since((now, Instant::ZERO), Call::Write(put("late")), out);
+    });
+    assert_eq!(sent, []);
+
+    bench.wait_for(Duration::millis(100));
+    let not_applied = CallError::DeadlineExceeded {
+        may_have_been_applied: false,
+    };
+    assert_eq!(bench.results(), [(2, Err(not_applied))]);
 }

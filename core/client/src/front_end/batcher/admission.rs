@@ -186,10 +186,10 @@ impl WriteWindow {
         self.estimators[lane as usize].standing_delay()
     }
 
-    /// How long a write may wait for room. If it were sent later, it would hardly get its answer in
-    /// time.
-    pub(super) fn longest_wait(&self, lane: Lane) -> Duration {
-        self.estimators[lane as usize].longest_wait()
+    /// How much time a write must have left to be sent. With less, it would hardly get its answer
+    /// in time.
+    pub(super) fn reserve(&self, lane: Lane) -> Duration {
+        self.estimators[lane as usize].reserve()
     }
 
     /// Whether writes get their answers, but take about as long as the window allows.
@@ -367,11 +367,11 @@ impl WriteWindow {
         self.in_flight.retain(|_, write| write.abandoned.is_none());
     }
 
-    /// Frees the room of very old writes, whose answers may never come.
+    /// Frees the room of very old abandoned writes, whose answers may never come.
     pub(super) fn forget_unanswered(&mut self, now: Instant) {
         let longest = self.request_timeout.0.saturating_mul(4);
         self.in_flight
-            .retain(|_, write| now.since(write.sent_at).0 < longest);
+            .retain(|_, write| write.abandoned.is_none() || now.since(write.sent_at).0 < longest);
     }
 }
 
@@ -553,12 +553,9 @@ mod tests {
             (&[900, 900, 1], 997),
         ] {
             let window = after(delays);
-            assert_eq!(
-                window.longest_wait(Lane::Large).0 / 1_000,
-                wait,
-                "{delays:?}"
-            );
-            assert_eq!(window.longest_wait(Lane::Cheap), Duration::secs(1));
+            let left = 1_000_000 - window.reserve(Lane::Large).0;
+            assert_eq!(left / 1_000, wait, "{delays:?}");
+            assert_eq!(window.reserve(Lane::Cheap), Duration::ZERO);
         }
     }
 

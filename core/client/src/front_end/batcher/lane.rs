@@ -95,15 +95,9 @@ impl LaneEstimator {
         self.standing_delay.times(3) > self.request_timeout
     }
 
-    /// How long a write may wait for room: a third of its timeout, or more if replies are fast.
-    pub(super) fn longest_wait(&self) -> Duration {
-        let timeout = self.request_timeout.0;
-        Duration(timeout.saturating_sub(self.reserve().0).max(timeout / 3))
-    }
-
     /// How much of its timeout a write must have left when it is sent. Replies may become this slow
-    /// before one is uncertain.
-    fn reserve(&self) -> Duration {
+    /// before one is uncertain. However slow they are, it may wait for a third of its timeout.
+    pub(super) fn reserve(&self) -> Duration {
         // Scripts and pops don't show their cost in advance, so they need a wider margin.
         let factor = if Lane::BY_COST.contains(&self.lane) {
             3
@@ -117,7 +111,9 @@ impl LaneEstimator {
             .latest_delay()
             .times(3)
             .min(Duration(self.request_timeout.0 / 2));
-        self.standing_delay.times(factor).max(after_latest)
+        let most = Duration(self.request_timeout.0 - self.request_timeout.0 / 3);
+        let after_standing = self.standing_delay.times(factor);
+        after_standing.max(after_latest).min(most)
     }
 
     /// The most operations in flight, not counting plain writes.

@@ -52,7 +52,7 @@ impl<W> Batcher<W> {
         });
         let fitting = fitting.count().max(1);
         parts.truncate(fitting);
-        self.reads.get_or_default(kind).push_back(question);
+        question.join(self.reads.get_or_default(kind));
     }
 
     /// Returns a read's consistency, and its server if it needs a certain one. This server answers

@@ -1,7 +1,7 @@
 //! Combines the queued writes of a lane into one request, as far as the write window allows.
 
 use super::cost::Flow;
-use super::writes::{bytes_of, ping};
+use super::writes::{are_subscriptions, bytes_of, ping};
 use super::{Batcher, InFlight, Lane, Load, MAX_SERIES_BYTES, Writers};
 use crate::Call;
 use flotilla_cache::Operation;
@@ -190,7 +190,12 @@ impl<W> Batcher<W> {
         mut count: usize,
         mut bytes: u64,
     ) -> usize {
-        let max_count = self.max_combined();
+        // The cache itself ends a series of subscriptions before its step gets long.
+        let max_count = if count == 0 && are_subscriptions(operations) {
+            self.limits.batch_operations as usize
+        } else {
+            self.max_combined()
+        };
         let fits = operations.iter().take_while(|operation| {
             count += operation.count();
             bytes += operation.size();

@@ -10,7 +10,7 @@ use super::{
     ACKNOWLEDGE_AFTER, Answered, Batcher, InFlight, LARGE_ANSWER_BYTES, Lane, MAX_COMBINED,
     NOT_SENT, Question, Writers, answers,
 };
-use crate::{Call, CallError, CallResult, Event, Reply};
+use crate::{Answers, Asked, Call, CallError, CallResult, Event, Reply};
 use flotilla_cache::{Answer, Found, Operation, Query, RedisCommand, Refusal, Sequence, SessionId};
 use flotilla_replica::Consistency;
 use flotilla_types::{Duration, Index, Instant};
@@ -23,6 +23,11 @@ pub(super) fn ping() -> Operation {
 
 pub(super) fn bytes_of(operations: &[Operation]) -> u64 {
     operations.iter().map(Operation::size).sum()
+}
+
+/// Tells whether these are the operations of a subscriber's question.
+pub(super) fn are_subscriptions(operations: &[Operation]) -> bool {
+    matches!(operations, [Operation::Subscriptions(_), ..])
 }
 
 impl<W> Question<Operation, W> {
@@ -39,13 +44,22 @@ impl<W> Batcher<W> {
     /// checks its limits again, but only once the request is in the log of every server.
     pub(super) fn ask_writes(&mut self, mut question: Question<Operation, W>) {
         let parts = &mut question.parts;
+        // Changes of subscriptions stay together, and the cluster judges each. Other commands wait
+        // for them, so a refused one must not cost a round trip of its own.
+        if are_subscriptions(parts)
+            && let fitting @ 1.. = self.fitting(parts, 0, 0)
+        {
+            parts.truncate(fitting);
+            return self.queue_write(question);
+        }
+
         // The cluster may have higher limits than this server knows. So a write that seems to
         // exceed them waits in `too_large` until they were read anew.
         let is_rejected = |operation| self.limits.rejection(operation).is_some();
         let first_rejected = parts.iter().position(is_rejected);
         if first_rejected == Some(0) {
             parts.truncate(1);
-            return self.too_large.push_back(question);
+            return question.join(&mut self.too_large);
         }
 
         parts.truncate(first_rejected.unwrap_or(parts.len()));
@@ -54,7 +68,7 @@ impl<W> Batcher<W> {
             let length = self.series_length_in(self.lane_of(&question));
             question.parts.truncate(length);
         }
-        self.queue_for(&question).push_back(question);
+        self.queue_write(question);
     }
 
     /// The most operations in a series. Costly operations don't shorten the series of cheap ones.
@@ -88,11 +102,9 @@ impl<W> Batcher<W> {
         lanes.max().unwrap_or(Lane::Small)
     }
 
-    fn queue_for(
-        &mut self,
-        question: &Question<Operation, W>,
-    ) -> &mut VecDeque<Question<Operation, W>> {
-        &mut self.writes[self.lane_of(question) as usize]
+    fn queue_write(&mut self, question: Question<Operation, W>) {
+        let lane = self.lane_of(&question);
+        question.join(&mut self.writes[lane as usize]);
     }
 
     /// Moves the queued questions to their lanes, if a reply has changed an expected cost.
@@ -109,7 +121,7 @@ impl<W> Batcher<W> {
         }
         queued.sort_by_key(|question| question.since);
         for question in queued {
-            self.queue_for(&question).push_back(question);
+            self.queue_write(question);
         }
     }
 
@@ -148,12 +160,11 @@ impl<W> Batcher<W> {
         sent.chain(self.writes.iter().map(VecDeque::len)).sum()
     }
 
-    /// How long a write may stay in its queue before it is refused.
-    pub(super) fn longest_wait(&self, lane: Lane) -> Duration {
+    /// Returns when a write in this lane's queue is refused.
+    pub(super) fn send_by(&self, lane: Lane, since: Instant) -> Instant {
         let window = self.window.as_ref();
-        window.map_or(self.client.config().deadline, |window| {
-            window.longest_wait(lane)
-        })
+        let reserve = window.map_or(Duration::ZERO, |window| window.reserve(lane));
+        self.client.deadlines.send_by(since, reserve)
     }
 
     /// Fails `count` writes that have run out of time without being applied. They count as shed if
@@ -176,11 +187,9 @@ impl<W> Batcher<W> {
     pub(super) fn refuse_late_writes(&mut self, now: Instant) {
         self.change_lanes();
         for lane in Lane::ALL {
-            let longest = self.longest_wait(lane);
-            let queue = &mut self.writes[lane as usize];
-            let is_late = |question: &&Question<Operation, W>| question.since + longest <= now;
-            let late = queue.iter().take_while(is_late).count();
-            for question in Vec::from_iter(queue.drain(..late)) {
+            let late = self.writes[lane as usize]
+                .partition_point(|question| self.send_by(lane, question.since) <= now);
+            for question in Vec::from_iter(self.writes[lane as usize].drain(..late)) {
                 self.refuse(now, question.waiter, question.parts.len());
             }
         }
@@ -190,15 +199,28 @@ impl<W> Batcher<W> {
         }
     }
 
-    /// Tells these waiters to ask again for the writes that wait for the window.
+    /// Tells these waiters to ask again for their writes that are not sent yet.
     pub(crate) fn hand_back_writes(&mut self, is_selected: impl Fn(&W) -> bool) {
-        if self.window.is_none() {
-            return;
+        self.end_unsent_writes(&Ok(Vec::new()), is_selected);
+    }
+
+    /// Fails these waiters' writes that are not sent yet.
+    pub(crate) fn refuse_unsent_writes(&mut self, is_selected: impl Fn(&W) -> bool) {
+        self.end_unsent_writes(&Err(NOT_SENT), is_selected);
+    }
+
+    fn end_unsent_writes(&mut self, answers: &Answers, is_selected: impl Fn(&W) -> bool) {
+        for held in std::mem::take(&mut self.held) {
+            if matches!(held.asked, Asked::Write(_)) && is_selected(&held.origin.waiter) {
+                self.answer(held.origin.waiter, answers.clone(), Index::ZERO)
+            } else {
+                self.held.push_back(held)
+            }
         }
         for queue in Lane::ALL.map(|lane| lane as usize) {
-            for question in core::mem::take(&mut self.writes[queue]) {
+            for question in std::mem::take(&mut self.writes[queue]) {
                 if is_selected(&question.waiter) {
-                    self.answer(question.waiter, Ok(Vec::new()), Index::ZERO)
+                    self.answer(question.waiter, answers.clone(), Index::ZERO)
                 } else {
                     self.writes[queue].push_back(question)
                 }
@@ -238,11 +260,11 @@ impl<W> Batcher<W> {
         }
     }
 
-    /// Refuses a question's only write if it exceeds the limits, and otherwise queues it first.
+    /// Refuses a question's only write if it exceeds the limits, and otherwise queues it.
     fn refuse_or_write(&mut self, question: Question<Operation, W>) {
         match self.limits.rejection(&question.parts[0]) {
             Some(answer) => self.answer(question.waiter, Ok(vec![answer]), Index::ZERO),
-            None => self.queue_for(&question).push_front(question),
+            None => self.queue_write(question),
         }
     }
 
@@ -335,6 +357,13 @@ impl<W> Batcher<W> {
     /// was sent before may still be applied instead, and then they get its answers.
     pub(crate) fn withdraw(&mut self, is_withdrawn: impl Fn(&W) -> bool) {
         let ping = ping();
+        for held in &mut self.held {
+            if let Asked::Write(parts) = &mut held.asked
+                && is_withdrawn(&held.origin.waiter)
+            {
+                parts.fill(ping.clone());
+            }
+        }
         for question in self.writes.iter_mut().flatten().chain(&mut self.too_large) {
             if is_withdrawn(&question.waiter) {
                 question.parts.fill(ping.clone());
@@ -497,7 +526,7 @@ mod tests {
         batcher.client.set_leader(Some(NodeId(1)));
         ask(&mut batcher, Instant::ZERO, vec![put(100_000)]);
         let late = Instant(1_000_000);
-        open_session(&mut batcher, Instant(late.0 - 1));
+        open_session(&mut batcher, Instant(late.0 / 2));
         batcher.on_deadline(late);
         batcher.drop_expired_requests();
         // Only a keep-alive is left.

@@ -58,13 +58,12 @@ impl<H: ConnectionHost> Connection<H> {
             Ok(Begun::Ask(command)) if command.is_empty_batch() => {
                 self.answered(command, Answer::Batch(Vec::new()), shared);
             }
-            Ok(Begun::Ask(mut command)) => {
+            Ok(Begun::Ask(command)) => {
                 if command.pauses() {
                     self.pause = Pause::Answer;
                 }
-                // A stale read promises no order, and must work without a leader.
-                if command.writes || !shared.batcher.has_stale_reads() {
-                    command.after_subscription = shared.subscribers.latest_change;
+                if self.pending.is_empty() {
+                    self.waits_since = shared.now;
                 }
                 self.needs_cluster = true;
                 self.pending.push_back(command);

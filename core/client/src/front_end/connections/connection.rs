@@ -50,6 +50,9 @@ pub(super) struct Connection<H> {
 
     /// The commands that need the cluster's answer, oldest first.
     pub pending: VecDeque<PendingCommand>,
+    /// When the first of `pending` arrived, or the command before it got its reply. Its deadline
+    /// counts from then.
+    pub waits_since: Instant,
     /// How many of `pending`, from the front, are in flight.
     pub in_flight: usize,
     /// Whether a WAIT is pausing before it asks again.
@@ -131,6 +134,7 @@ impl<H: ConnectionHost> Connection<H> {
             reply_bytes: 0,
             sent: Vec::new(),
             pending: VecDeque::new(),
+            waits_since: Instant::ZERO,
             in_flight: 0,
             awaits_poll_timer: false,
             needs_cluster: false,

@@ -164,6 +164,16 @@ impl<H: ConnectionHost> Connection<H> {
         }
     }
 
+    /// Refuses the unsent writes of a client that has hung up, if only long steps have kept them
+    /// from timing out. That client may have repeated them elsewhere, too.
+    pub(super) fn refuse_overdue_writes(&self, shared: &mut Shared) {
+        let deadlines = &shared.batcher.client().deadlines;
+        if self.in_flight > 0 && deadlines.is_extended(self.waits_since, shared.now) {
+            let is_own = |waiter: &_| matches!(waiter, Waiter::Connection(id) if *id == self.id);
+            shared.batcher.refuse_unsent_writes(is_own);
+        }
+    }
+
     /// Refuses the commands that the cluster has not got, from the first write on.
     pub(super) fn refuse_late_commands(&mut self, shared: &mut Shared) {
         if !matches!(self.lateness, Lateness::Ended | Lateness::Refusing) {

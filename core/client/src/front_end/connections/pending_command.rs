@@ -23,8 +23,6 @@ pub(super) struct PendingCommand {
     pub is_tracked: bool,
     /// Whether its answer as a read is of no use, because the keys that it has read are unknown.
     pub has_unknown_reads: bool,
-    /// It waits until the server's subscriptions up to this number are committed.
-    pub after_subscription: u64,
 }
 
 /// What becomes of the answer.
@@ -71,7 +69,6 @@ impl PendingCommand {
             purpose,
             is_tracked: false,
             has_unknown_reads: false,
-            after_subscription: 0,
         }
     }
 

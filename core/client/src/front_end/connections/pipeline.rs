@@ -30,19 +30,11 @@ impl<H: ConnectionHost> Connection<H> {
         let Some(first) = self.pending.front_mut() else {
             return;
         };
-        let uncommitted = shared.subscribers.first_uncommitted();
-        let is_ready = |command: &PendingCommand| command.after_subscription < uncommitted;
-        if !is_ready(first) {
-            let waiting = (first.after_subscription, self.id);
-            shared.behind_subscriptions.insert(waiting);
-            return;
-        }
         if let Operation::Read(Query::Copies(entry)) = &mut first.operation {
             *entry = self.last_write;
         }
 
-        let next = self.pending.iter().take(MAX_BATCH_COMMANDS);
-        let max_commands = self.trackable(next.take_while(|command| is_ready(command)).count());
+        let max_commands = self.trackable(self.pending.len().min(MAX_BATCH_COMMANDS));
         let upcoming = self.pending.iter().take(max_commands);
         let mut queries = upcoming.clone().map_while(PendingCommand::query).peekable();
         let asked = match queries.peek().map(ReadKind::of) {
@@ -76,7 +68,8 @@ impl<H: ConnectionHost> Connection<H> {
         };
 
         self.track_question(shared);
-        shared.ask(self.last_write, asked, Waiter::Connection(self.id));
+        let waiter = Waiter::Connection(self.id);
+        shared.ask(self.waits_since, self.last_write, asked, waiter);
     }
 
     /// Turns the cluster's answers into replies. The cluster may answer only the first commands,
@@ -135,9 +128,9 @@ impl<H: ConnectionHost> Connection<H> {
                 let has_time_left = wanted.until.is_none_or(|until| shared.now < until);
                 self.awaits_poll_timer = lacks_copies && has_time_left && !self.has_input_ended;
                 if self.awaits_poll_timer {
-                    shared
-                        .timers
-                        .insert((shared.now + WAIT_POLL_INTERVAL, self.id));
+                    // The client has asked to block, so each attempt has a deadline of its own.
+                    self.waits_since = shared.now + WAIT_POLL_INTERVAL;
+                    shared.timers.insert((self.waits_since, self.id));
                 }
                 self.awaits_poll_timer
             }
@@ -152,6 +145,7 @@ impl<H: ConnectionHost> Connection<H> {
         answer: Answer,
         shared: &mut Shared,
     ) {
+        self.waits_since = shared.now;
         if command.pauses() {
             self.pause = Pause::None;
         }

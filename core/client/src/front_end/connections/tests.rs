@@ -11,7 +11,7 @@ use bytes::Bytes;
 use flotilla_cache::{Answer, Config, Found, NamedSettings, Refusal, Seen};
 use flotilla_redis::{Error, ServerCommand, Value, Version, split_line};
 use flotilla_replica::Consistency;
-use flotilla_types::{Duration, Index, Level, NodeId, Rng};
+use flotilla_types::{Duration, Index, Instant, Level, NodeId, Rng};
 
 const ID: ConnectionId = ConnectionId(1);
 
@@ -143,10 +143,7 @@ fn messages_keep_their_order_behind_the_reply_to_a_write() {
 
 #[test]
 fn a_command_waits_for_the_subscriptions_that_came_before_it_unless_it_is_a_stale_read() {
-    for (reads, asked) in [
-        (Consistency::Quorum, "nothing"),
-        (Consistency::Stale, "read GET a"),
-    ] {
+    for (reads, waits) in [(Consistency::Quorum, true), (Consistency::Stale, false)] {
         let mut config = ConnectionsConfig::new(NodeId(1), 1, Config::default());
         config.reads = reads;
         let mut client = Client::with(&config);
@@ -155,12 +152,26 @@ fn a_command_waits_for_the_subscriptions_that_came_before_it_unless_it_is_a_stal
         connections.open(subscriber, Host);
         connections.change(ID, |_, _| {});
         connections.receive(subscriber, vec![vec!["subscribe".into(), "news".into()]]);
-        assert_eq!(client.send("GET a\n").asks(), asked);
+        client.send("GET a\n");
 
-        client.connections.remove(subscriber);
-        client.connections.wake_behind_subscriptions();
-        client.connections.advance_touched();
-        assert_eq!(client.connections.by_id[&ID].in_flight, 1);
+        client.connections.shared.batcher.send(Instant::ZERO);
+        assert_eq!(client.connections.take_requests().is_empty(), waits);
+    }
+}
+
+#[test]
+fn long_steps_keep_no_unsent_write_of_a_client_that_may_have_timed_out() {
+    for (hangs_up_at, is_refused) in [(3, false), (5, true)] {
+        let mut client = Client::new();
+        client.send("SET a 1\n");
+        let now = Instant::ZERO + Duration::secs(hangs_up_at);
+        client.connections.on_step(Instant::ZERO, now);
+        client.connections.shared.now = now;
+        client.connections.end_input(ID);
+        client.connections.dispatch_answers();
+
+        let replies = client.send("").replies();
+        assert_eq!(replies.starts_with("-CLUSTERDOWN"), is_refused, "{replies}");
     }
 }
 

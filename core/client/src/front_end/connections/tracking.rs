@@ -237,7 +237,7 @@ impl<H: ConnectionHost> Connections<H> {
         let freshness = &mut shared.tracking.freshness;
         let is_overdue = freshness.is_overdue(shared.now, applied);
         if freshness.begins_probe(shared.now) && !self.is_shutting_down && !shared.has_stopped {
-            shared.ask(EVERY_ENTRY, probe(), Waiter::Freshness);
+            shared.ask(shared.now, EVERY_ENTRY, probe(), Waiter::Freshness);
         }
         if is_overdue {
             shared.tracking.lag_resets += 1;

@@ -82,6 +82,7 @@ impl<H: ConnectionHost> Connection<H> {
     /// Handles the end of the client's input. The client may be gone, so it must not go on waiting.
     pub(super) fn end_input(&mut self, shared: &mut Shared) {
         self.has_input_ended = true;
+        self.refuse_overdue_writes(shared);
         let ended_during_pause = self.is_unread();
         if ended_during_pause {
             // The client may have repeated its command at another server (see `pause_recovery.rs`).
@@ -101,6 +102,7 @@ impl<H: ConnectionHost> Connection<H> {
 
     /// Ends the connection's blocking command, its subscriptions and its tracking.
     pub(super) fn leave(&mut self, shared: &mut Shared) {
+        self.refuse_overdue_writes(shared);
         self.stop_tracking(shared);
         self.end_wait(shared);
         self.unsubscribe_all(shared);

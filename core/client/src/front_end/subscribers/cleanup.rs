@@ -67,12 +67,16 @@ impl<W: Clone> Subscribers<W> {
     }
 
     pub(super) fn queue_cleanup(&mut self, change: Change) {
-        let changes = vec![change];
-        let number = None;
-        self.send_cleanup(SubscriberTicket { changes, number });
+        self.send_cleanup(SubscriberTicket {
+            changes: vec![change],
+            number: None,
+            since: None,
+        });
     }
 
-    fn send_cleanup(&mut self, ticket: SubscriberTicket) {
+    fn send_cleanup(&mut self, mut ticket: SubscriberTicket) {
+        // Each attempt has a deadline of its own.
+        ticket.since = None;
         self.cleanups.in_flight += 1;
         self.questions.push(ticket);
     }

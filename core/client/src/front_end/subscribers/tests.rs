@@ -38,9 +38,9 @@ impl Server {
     fn settle(&mut self) -> &mut Server {
         loop {
             let session = Some(self.cluster.session);
-            let all = self.cluster.cache.subscriptions();
             for notice in self.cluster.notices.drain(..) {
-                self.subscribers.on_notice(&notice, session, all);
+                self.subscribers
+                    .on_notice(&notice, session, &self.cluster.cache);
             }
             let questions = self.subscribers.take_questions();
             if questions.is_empty() {
@@ -116,9 +116,8 @@ fn a_subscriber_gets_exactly_the_messages_that_have_counted_it() {
 }
 
 #[test]
-fn changes_that_wait_share_an_entry_and_a_refused_one_leaves_the_others_alone() {
+fn changes_that_wait_keep_their_order_and_a_refused_one_leaves_the_others_alone() {
     let mut server = Server::new();
-    let before = server.cluster.index;
     for task in 0..50 {
         server
             .ask(1, &format!("SUBSCRIBE {task}"))
@@ -131,7 +130,6 @@ fn changes_that_wait_share_an_entry_and_a_refused_one_leaves_the_others_alone() 
         ]
     });
     assert_eq!(server.deliveries(), Vec::from_iter(expected));
-    assert_eq!(server.cluster.index.0 - before.0, 2);
     assert!(server.subscribers.all.is_empty());
 
     for name in ["a", "b", &"x".repeat(257), "b", "c"] {

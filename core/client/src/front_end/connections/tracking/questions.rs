@@ -424,7 +424,7 @@ impl<H: ConnectionHost> Connections<H> {
 
         // Otherwise this server might learn of the commit only with the next heartbeat.
         if std::mem::take(&mut held.needs_probe) && !held.answers.is_empty() {
-            shared.ask(EVERY_ENTRY, probe(), Waiter::CatchUp);
+            shared.ask(shared.now, EVERY_ENTRY, probe(), Waiter::CatchUp);
         }
         for (id, (arrived, _)) in due {
             self.change(id, |connection, shared| {
