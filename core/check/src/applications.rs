@@ -5,7 +5,7 @@
 //! `history.rs` turns the traffic into operations. `any_scenario.rs` says what holds outside random
 //! runs. Each other file is one check, which knows its keys by their names. A check's `judge`
 //! handles an operation, and its `look` runs periodically to find what is overdue. A calm run is
-//! one without faults.
+//! one without faults or long steps.
 
 mod any_scenario;
 mod consumer_groups;
@@ -22,6 +22,7 @@ mod scans;
 mod scripted_replies;
 #[cfg(test)]
 mod tests;
+mod timeouts;
 mod transfers;
 mod wakeups;
 
@@ -46,6 +47,8 @@ const RECOVERY_DEADLINE: Duration = Duration::secs(8);
 /// The least number of election timeouts that a recovery may take, however long they are.
 const RECOVERY_TIMEOUTS: u64 = 5;
 
+const LOOK_AT_TIMEOUTS_EVERY: Duration = Duration::millis(50);
+
 /// A clock that is faster than this ends the timeout of a blocking command noticeably early.
 const MAX_DRIFT_PPM: u64 = 20_000;
 
@@ -55,6 +58,8 @@ type CheckResult = Result<(), String>;
 #[derive(Clone, Debug, Default)]
 pub(super) struct Applications {
     /// Whether the run has no faults.
+    is_faultless: bool,
+    /// Whether it has had no long step either, so that all replies are quick.
     is_calm: bool,
     pub discovery: Discovery,
     history: History,
@@ -66,7 +71,9 @@ pub(super) struct Applications {
     notifications: notifications::Notifications,
     scans: scans::Scans,
     local_caches: local_caches::LocalCaches,
+    timeouts: timeouts::Timeouts,
     next_look: Instant,
+    next_look_at_timeouts: Instant,
     /// The longest election timeout that a server has had.
     longest_timeout: Duration,
     /// The latest look at which a client was not [served](is_served).
@@ -91,8 +98,8 @@ fn timers_wrong_until(world: &World, step: &Step, server: NodeId, ppm: u64) -> O
     Some(step.time + lasts)
 }
 
-/// Whether all faults are undone, and the client's server is a member. The leader's membership
-/// decides, because a removed server may not know of its removal.
+/// Whether all faults are undone, no server is in a long step, and the client's server is a member.
+/// The leader's membership decides, because a removed server may not know of its removal.
 pub(super) fn is_served(world: &World, client: ClientId) -> bool {
     let leader = world
         .leader()
@@ -101,6 +108,7 @@ pub(super) fn is_served(world: &World, client: ClientId) -> bool {
     leader_and_server
         .is_some_and(|(leader, server)| leader.raft().membership().members().contains(&server))
         && all_faults_undone(world)
+        && !(world.nodes().iter()).any(|node| node.input_queue().is_in_long_step())
 }
 
 impl Applications {
@@ -108,6 +116,7 @@ impl Applications {
     pub(super) fn of(mode: Option<RunMode>) -> Option<Applications> {
         let mode = mode.filter(|mode| mode.runs_applications())?;
         Some(Applications {
+            is_faultless: mode == RunMode::ShippedCalm,
             is_calm: mode == RunMode::ShippedCalm,
             ..Applications::default()
         })
@@ -118,6 +127,8 @@ impl Applications {
     pub(super) fn observe_servers(&mut self, world: &World, step: &Step) {
         self.longest_timeout = self.longest_timeout.max(world.longest_election_timeout());
         self.local_caches.observe_servers(world, step);
+        self.timeouts.observe_servers(world, step);
+        self.is_calm &= !self.timeouts.has_seen_long_step();
 
         for server in world.nodes().iter().map(Node::id) {
             if timers_wrong_until(world, step, server, MAX_DRIFT_PPM).is_none() {
@@ -128,6 +139,19 @@ impl Applications {
                 self.history.clock_wrong_at.insert(client, step.time);
             }
         }
+    }
+
+    /// Looks for overdue replies now and then. Call it after [`Applications::observe`].
+    pub(super) fn check_timeouts(&mut self, world: &World) -> Result<(), (&'static str, String)> {
+        if world.now() < self.next_look_at_timeouts {
+            return Ok(());
+        }
+        self.next_look_at_timeouts = world.now() + LOOK_AT_TIMEOUTS_EVERY;
+
+        if self.is_faultless {
+            named("Timeouts", self.timeouts.judge_elections(world))?;
+        }
+        named("Timeouts", self.timeouts.look(&self.history, world))
     }
 
     fn recovery_deadline(&self) -> Duration {
@@ -194,6 +218,11 @@ impl Applications {
         }
 
         let history = &self.history;
+        if !history.open.is_empty() {
+            let is_judging = self.timeouts.waiting(history, world).next().is_some();
+            time.count(span, "Timeouts", is_judging);
+        }
+
         let pending = history.open.values().filter_map(|connection| {
             let oldest = connection.pending.iter().flatten().next()?;
             Some(&history[*oldest])
@@ -246,6 +275,9 @@ impl Applications {
         )?;
         named("Replies", progress::judge(history, history_event, is_calm))?;
         if let HistoryEvent::Ended(op) = *history_event {
+            if self.is_faultless {
+                named("Timeouts", self.timeouts.judge_reply(&history[op]))?;
+            }
             match history[op].topic {
                 Topic::Locks => named("Locks", locks::judge(history, &history[op], is_calm))?,
                 Topic::Shares if is_calm => named("Shares", progress::judge_shares(history))?,

@@ -118,6 +118,12 @@ impl World {
             || proxied.is_some_and(|client| client.is_snapshot_reply_index(index))
     }
 
+    /// Returns the `request_timeout` of the client's server, if it has ever had a connection.
+    #[must_use]
+    pub fn request_timeout_of(&self, client: ClientId) -> Option<Duration> {
+        Some(self.connections.get(&client)?.request_timeout)
+    }
+
     /// Tells whether the client has ever had a connection.
     #[must_use]
     pub fn has_connected(&self, client: ClientId) -> bool {
@@ -252,6 +258,19 @@ impl World {
         None
     }
 
+    /// Calls `tell` for each client whose connections end at this server.
+    pub(crate) fn for_connections_at(
+        &mut self,
+        server: NodeId,
+        tell: impl Fn(&mut ClientConnections),
+    ) {
+        for connections in self.connections.values_mut() {
+            if connections.server() == Some(server) {
+                tell(Arc::make_mut(connections));
+            }
+        }
+    }
+
     pub(crate) fn connection_deadlines(&self) -> impl Iterator<Item = (ClientId, Option<Instant>)> {
         self.connections
             .iter()
@@ -319,6 +338,7 @@ impl World {
 
 fn take_notices(node: &mut crate::Node) -> Vec<Notice> {
     match &mut node.status {
+        Status::Up(_) if node.input_queue.is_in_long_step() => Vec::new(),
         Status::Up(replica) => Arc::make_mut(replica).take_notices(),
         Status::Down | Status::Failed(_) | Status::Observed => Vec::new(),
     }

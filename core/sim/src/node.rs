@@ -1,12 +1,13 @@
 //! A simulated machine: its disk and clock last for the whole run, its replica only while it runs.
 //!
 //! `start.rs` boots the replica, and `host.rs` drives it. `input_queue.rs` and `throttle.rs` make
-//! its process pause or slow down.
+//! its process pause or slow down, and `long_step.rs` lets a command keep it busy.
 
 pub(crate) mod alerts;
 pub(crate) mod clock;
 mod host;
 pub(crate) mod input_queue;
+mod long_step;
 pub(crate) mod persisted_state;
 pub(crate) mod start;
 pub(crate) mod throttle;
@@ -19,10 +20,11 @@ use alerts::{Alerts, RaisedAlert};
 use clock::Clock;
 use flotilla_raft::CommittedConflict;
 use flotilla_replica::recording::{ObservedServer, ServerState};
-use flotilla_replica::{Inputs, Replica, StartError, StopError};
+use flotilla_replica::{Inputs, Relay, Replica, StartError, StopError};
 use flotilla_storage::{DiskError, Finding};
 use flotilla_types::{Incarnation, Index, Instant, NodeId, Rng, StableHash};
 use input_queue::InputQueue;
+use long_step::LongStep;
 use start::LastStart;
 use std::sync::Arc;
 use throttle::Throttle;
@@ -40,6 +42,8 @@ pub struct Node {
     pub(super) clock: Clock,
     pub(super) input_queue: InputQueue,
     pub(super) throttle: Option<Throttle>,
+    long_step: Option<LongStep>,
+    relay: Relay,
     /// Whether the action `time_out` waits for the first moment at which the server may do that.
     pub(super) is_timeout_ordered: bool,
     /// What it has received for its next step.
@@ -129,6 +133,8 @@ impl Node {
             clock: Clock::default(),
             input_queue: InputQueue::gathering(scenario.network.gather),
             throttle: None,
+            long_step: None,
+            relay: Relay::default(),
             is_timeout_ordered: false,
             inputs: Inputs::default(),
             setup: Setup::default(),
@@ -160,7 +166,7 @@ impl Node {
 
     /// Returns when its server handles a queued input or a timer, in simulated time.
     pub(super) fn wakes_at(&self) -> Option<Instant> {
-        if self.input_queue.is_paused() {
+        if self.input_queue.stands_still() {
             return None;
         }
         let busy_until = self.input_queue.busy_until();

@@ -91,6 +91,7 @@ pub(super) enum Due {
         number: u64,
     },
     Throttle(NodeId),
+    LongStep(NodeId),
 }
 
 /// The capacity to reserve for a step's events. Few steps have more.
@@ -302,6 +303,10 @@ impl World {
                 Due::Throttle(node) => {
                     self.turn_throttle(node);
                     Cause::Throttle(node)
+                }
+                Due::LongStep(node) => {
+                    self.continue_long_step(node);
+                    Cause::LongStep(node)
                 }
             }),
             Next::Node(node) => Some(self.wake(node)),

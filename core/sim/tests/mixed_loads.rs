@@ -63,7 +63,7 @@ impl Load {
         let mut scenario = Scenario::parse(&text).expect("well-formed");
         scenario.server = Config::for_servers();
 
-        // A simulated command takes at most one heartbeat interval, and half of the bound on jumps.
+        // With these timeouts, no script of a load delays a heartbeat.
         let raft = &mut scenario.server.raft;
         raft.heartbeat_interval = Duration::millis(600);
         raft.clock_jump_bound = Duration::millis(1_200);

@@ -3,12 +3,14 @@
 
 mod clocks;
 mod cuts;
+mod deadlines;
 mod overload;
 mod pause_recovery;
 mod pipelines;
 mod reading_transactions;
 mod reply_sources;
 mod sentinel;
+mod subscriptions;
 mod tracking;
 
 use flotilla_core::cache::PolicyKind;
@@ -334,5 +336,6 @@ fn a_kept_script_that_only_reads_needs_no_entry() {
 #[test]
 fn costly_commands_cause_snapshots() {
     let actions = [send(1_000, (1, 1), &["EVAL 'calls: LOOP 90000000' 0"; 10])];
-    assert_eq!(run(&actions).snapshots, 2);
+    let run = run_changed(&actions, |scenario| scenario.end = Instant(21_000_000));
+    assert_eq!(run.snapshots, 2);
 }

@@ -374,6 +374,10 @@ fn rare() -> Vec<SimEvent> {
         },
         SimEventKind::ClientWakes,
         SimEventKind::LateByThrottle,
+        SimEventKind::LongStepBegan {
+            lasts: Duration::secs(2),
+        },
+        SimEventKind::LongStepEnded,
         SimEventKind::ServerAdded {
             site: Some("East".into()),
             replaces: Some(second),

@@ -110,7 +110,7 @@ impl Discovery {
             }
             let raft = node.replica().map(|replica| replica.raft());
             let raft = raft.filter(|raft| {
-                raft.standing() == Standing::Voter && !node.input_queue().is_paused()
+                raft.standing() == Standing::Voter && !node.input_queue().stands_still()
             });
             let has_others = raft.is_some_and(|raft| raft.membership().all_voters().len() > 1);
             server.substitutes_for = has_others.then_some(node.id());

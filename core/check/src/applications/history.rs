@@ -257,6 +257,20 @@ impl Call {
         ["BL", "BR", "BZ"].iter().any(begins) || self.option("BLOCK").is_some()
     }
 
+    /// Returns the timeout of a call that blocks. 0 means none.
+    pub fn seconds_to_block(&self) -> f64 {
+        // BLMPOP has its timeout first, where other commands have their key.
+        let timeout = if self.name() == "BLMPOP" {
+            self.key()
+        } else {
+            self.last_word()
+        };
+        match self.option("BLOCK") {
+            Some(milliseconds) => milliseconds.parse().unwrap_or(0.0) / 1_000.0,
+            None => timeout.parse().unwrap_or(0.0),
+        }
+    }
+
     /// Returns the word after the option `name`.
     pub fn option(&self, name: &str) -> Option<&str> {
         Some(self.word(1 + self.words.iter().position(|word| word == name)?))

@@ -53,16 +53,7 @@ fn judge_reply(history: &History, op: &Op, is_calm: bool) -> CheckResult {
     }
 
     if op.is_done() && call.blocks() && call.reply == Reply::Nil && !op.is_random() {
-        // BLMPOP has its timeout first, where other commands have their key.
-        let timeout = if call.name() == "BLMPOP" {
-            call.key()
-        } else {
-            call.last_word()
-        };
-        let seconds: f64 = match call.option("BLOCK") {
-            Some(milliseconds) => milliseconds.parse().unwrap_or(0.0) / 1_000.0,
-            None => timeout.parse().unwrap_or(0.0),
-        };
+        let seconds = call.seconds_to_block();
 
         // A server's clock may be fast, so demand only 98% of the timeout, in microseconds. A
         // timeout of 0 never ends.

@@ -134,7 +134,8 @@ impl PubSub {
                 .iter()
                 .filter_map(|call| self.feed.message_of(call))
         };
-        let is_current_read = !op.may_be_stale && op.calls_of("GET").next().is_some();
+        let reads = |call: &Call| call.name() == "GET" || call.blocks() && call.key() == "news";
+        let is_current_read = !op.may_be_stale && op.calls.iter().any(reads);
         if !op.is_done() || !(is_current_read || texts().next().is_some()) {
             return;
         }

@@ -156,6 +156,29 @@ fn random_runs_complete_operations_for_every_check() {
     assert_eq!(missing, []);
 }
 
+/// The script takes the leader a second, and then its followers another.
+#[test]
+fn a_reply_is_overdue_after_the_timeout_and_the_long_steps() {
+    let text = format!(
+        "{HEADER}\nname = 'overdue'\nnodes = 3\nend = '9s'\n\
+         actions = [{{ at = '1s', do = 'send', client = 1, lines = [\"EVAL 'calls: LOOP 99000000' 0\"] }}]"
+    );
+    let mut world = World::new(Scenario::parse(&text).expect("well-formed").into());
+    let mut checks = Applications::of(Some(RunMode::ShippedCalm)).expect("it has applications");
+
+    let is_no_reply = |event: &&ConnectionEvent| !matches!(event.traffic, Traffic::Reply(_));
+    while let Some(step) = world.step().filter(|step| step.time.0 < 9_000_000) {
+        checks.observe_servers(&world, &step);
+        let traffic = step.traffic().filter(is_no_reply);
+        assert_eq!(checks.observe(step.time, traffic, |_| true), Ok(()));
+        if checks.check_timeouts(&world).is_err() {
+            break;
+        }
+    }
+    let failed_at = world.now().0 / 1_000;
+    assert!((6_900..7_500).contains(&failed_at), "{failed_at} ms");
+}
+
 #[test]
 fn an_invariant_without_its_subject_judges_no_time() {
     let judged = |application: &str| {
@@ -174,7 +197,10 @@ fn an_invariant_without_its_subject_judges_no_time() {
         Vec::from_iter(time.percentages().map(|(name, _)| name))
     };
 
-    assert_eq!(judged("lists"), ["Overtaken"]);
-    assert_eq!(judged("jobs"), ["Overtaken", "Sleeping"]);
-    assert_eq!(judged("notifications"), ["Notifications", "Overtaken"]);
+    assert_eq!(judged("lists"), ["Overtaken", "Timeouts"]);
+    assert_eq!(judged("jobs"), ["Overtaken", "Sleeping", "Timeouts"]);
+    assert_eq!(
+        judged("notifications"),
+        ["Notifications", "Overtaken", "Timeouts"]
+    );
 }

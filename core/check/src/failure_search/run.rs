@@ -338,6 +338,9 @@ impl CheckedRun {
             if let Err(wrong) = applications.observe(step.time, step.traffic(), is_served) {
                 return Some(wrong);
             }
+            if let Err(wrong) = applications.check_timeouts(world) {
+                return Some(wrong);
+            }
             if let Some(wrong) = applications.discovery.observe(world, step) {
                 return Some(("Discovery", wrong));
             }

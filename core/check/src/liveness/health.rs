@@ -134,7 +134,7 @@ pub(super) fn awaits_reports(node: &Node) -> bool {
 pub(super) fn runs_freely(node: &Node) -> bool {
     let queue = node.input_queue();
     node.replica().is_some()
-        && !queue.is_paused()
+        && !queue.stands_still()
         && queue.slowness() == 1
         && node.throttle().is_none()
         && !awaits_reports(node)

@@ -136,6 +136,7 @@ impl DeadlineChecker {
             (
                 Place::Node(node),
                 SimEventKind::Resumed { .. }
+                | SimEventKind::LongStepEnded
                 | SimEventKind::ServerSlowed { .. }
                 | SimEventKind::Replica(Event::Raft(
                     RaftEvent::ClockJumped { .. } | RaftEvent::BecameLeader { .. },
@@ -422,7 +423,7 @@ fn responsive_servers<'a>(
 ) -> impl Iterator<Item = &'a Replica> {
     let is_responsive = |node: &&Node| {
         let queue = node.input_queue();
-        let is_delayed = queue.is_paused() || queue.slowness() > 1 || queue.waiting() > 0;
+        let is_delayed = queue.stands_still() || queue.slowness() > 1 || queue.waiting() > 0;
         !is_delayed && clocks.is_trusted(node.id())
     };
     world

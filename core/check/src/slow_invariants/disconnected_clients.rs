@@ -85,9 +85,9 @@ impl DisconnectedClients {
                     .extend(own_key(words).map(|key| (connection, key.clone()))),
                 Traffic::Closed(ClosedBy::Client) => {
                     let server = world.server_of(event.client).map(|id| world.node(id));
-                    // A paused server doesn't notice the disconnect yet, and so may still send the
-                    // pop.
-                    let is_seen = server.is_some_and(|node| !node.input_queue().is_paused());
+                    // A server that stands still doesn't notice the disconnect yet, and so may
+                    // still send the pop.
+                    let is_seen = server.is_some_and(|node| !node.input_queue().stands_still());
                     if let Some(key) = self.popped.remove(&connection)
                         && is_seen
                     {

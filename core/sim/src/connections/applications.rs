@@ -14,6 +14,7 @@ mod lists;
 mod load;
 mod local_cache;
 mod locks;
+mod long_scripts;
 mod long_strings;
 mod notifications;
 mod pubsub;
@@ -354,6 +355,7 @@ impl Program {
             Application::Bulk => bulk::turn(draw, bulk::large_request),
             Application::LargeReplies => bulk::take_job(draw, &memory, replies),
             Application::CostlyScripts => bulk::turn(draw, bulk::costly_script),
+            Application::LongScripts => long_scripts::turn(draw),
             Application::Wakeups => wakeups::turn(draw, replies)?,
             Application::Dialogues if self.has_long_strings => {
                 scripted_replies::turn(draw, memory, scripted_replies::fixed_or_long)

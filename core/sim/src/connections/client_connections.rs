@@ -39,7 +39,7 @@ pub(crate) struct ClientConnections {
     /// The server that the client connected to last.
     last_server: Option<NodeId>,
     reads: Consistency,
-    request_timeout: Duration,
+    pub(super) request_timeout: Duration,
     serving: Option<Serving>,
     /// Each server's count of starts, or `None` while it is down.
     runs: Vec<Option<u64>>,
@@ -78,7 +78,7 @@ impl Serving {
     /// Returns how long the server was paused, if `connections` has not been told yet.
     fn unreported_pause(&self, node: &Node) -> Option<Duration> {
         let queue = node.input_queue();
-        let is_unreported = queue.past_pause() != self.past_pause && !queue.is_paused();
+        let is_unreported = queue.past_pause() != self.past_pause && !queue.stands_still();
         if !is_unreported {
             return None;
         }
@@ -104,6 +104,9 @@ enum Input {
     Closed(ConnectionId),
     Response(NodeId, Response),
     Disconnected(NodeId),
+    /// The start and the end of a long step of this server, on its clock.
+    LongStep(Instant, Instant),
+    LongStepOfPeer,
 }
 
 fn run_of(node: &Node) -> Option<u64> {
@@ -281,6 +284,18 @@ impl ClientConnections {
         }
     }
 
+    pub(crate) fn on_long_step(&mut self, began: Instant, ended: Instant) {
+        if let Some(serving) = &mut self.serving {
+            serving.inputs.push(Input::LongStep(began, ended));
+        }
+    }
+
+    pub(crate) fn on_long_step_of_peer(&mut self) {
+        if let Some(serving) = &mut self.serving {
+            serving.inputs.push(Input::LongStepOfPeer);
+        }
+    }
+
     /// Notes that a request to this server was lost, or its answer.
     pub(super) fn on_loss(&mut self, now: Instant, server: NodeId) {
         if let Some(serving) = &mut self.serving {
@@ -292,7 +307,7 @@ impl ClientConnections {
     pub(super) fn deadline(&self, nodes: &[Node]) -> Option<Instant> {
         let of_server = self.serving.as_ref().and_then(|serving| {
             let node = node_of(nodes, serving.server);
-            if node.input_queue().is_paused() {
+            if node.input_queue().stands_still() {
                 return None;
             }
             Some(node.clock().when(serving.deadline?))
@@ -308,6 +323,9 @@ impl ClientConnections {
     pub(super) fn is_due(&self, now: Instant, nodes: &[Node]) -> bool {
         let has_work = |serving: &Serving| {
             let node = node_of(nodes, serving.server);
+            if node.input_queue().is_in_long_step() {
+                return false;
+            }
             serving.seen_changes != Some(node.changes())
                 || (!serving.inputs.is_empty() && !node.input_queue().is_paused())
                 || serving.unreported_pause(node).is_some()
@@ -573,6 +591,9 @@ impl ClientConnections {
         let Some(replica) = node.replica() else {
             return;
         };
+        if node.input_queue().is_in_long_step() {
+            return;
+        }
 
         let server_time = node.clock().at(now);
         if serving.seen_changes != Some(node.changes()) {
@@ -597,6 +618,8 @@ impl ClientConnections {
                 Input::Ended(id) => connections.end_input(id),
                 Input::Closed(id) => connections.remove(id),
                 Input::Disconnected(server) => connections.on_disconnected(server_time, server),
+                Input::LongStep(began, ended) => connections.on_step(began, ended),
+                Input::LongStepOfPeer => connections.on_long_step_of_peer(server_time),
                 Input::Response(from, response) => {
                     self.answered_locally.remove(&response.id);
                     self.responses.push(response.clone());

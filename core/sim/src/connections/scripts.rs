@@ -4,7 +4,8 @@ use bytes::Bytes;
 use flotilla_redis::{Script, ScriptContext, ScriptEngine, ScriptError, Stopped, Value, Version};
 
 /// An engine that runs scripts like `calls: RPUSH a 1; LOOP 5000; LLEN a`, and returns the replies.
-/// `LOOP n` only uses up `n` units of the script's work limit.
+/// `LOOP n` only uses up `n` units of the script's work limit, which takes time. `ABORT` stops
+/// and undoes the script as that limit does, but at once.
 #[derive(Clone, Copy, Debug)]
 pub struct CallList;
 
@@ -45,6 +46,7 @@ impl ScriptEngine for CallList {
                     let turns = flotilla_redis::number(turns).unwrap_or(0);
                     context.charge(turns.unsigned_abs()).map(|()| Value::OK)
                 }
+                [name] if name == "ABORT" => Err(Stopped),
                 _ => context.call(&words, Version::Resp2),
             };
             match reply.map_err(|Stopped| ScriptError::TooMuchWork)? {

@@ -138,12 +138,14 @@ pub(super) fn applications(
     let learns = scenario.server.cache.policy == PolicyKind::Learned;
     let notifies = scenario.seed % 4 >= 2;
     let tracks = scenario.seed % 4 == 1;
+    let has_long_steps = scenario.seed % 5 == 3;
     let drawn = suitable
         .into_iter()
         .filter(|application| drawn.contains(application))
         .chain(learns.then_some(Application::CacheAside))
         .chain(notifies.then_some(Application::Notifications))
-        .chain(tracks.then_some(Application::LocalCache));
+        .chain(tracks.then_some(Application::LocalCache))
+        .chain(has_long_steps.then_some(Application::LongScripts));
 
     let usage = Usage {
         path,
@@ -200,7 +202,7 @@ pub(super) fn start(
                 actions.push(TimedAction { at, action });
             };
             match application {
-                Application::Load if node != loaded => {}
+                Application::Load | Application::LongScripts if node != loaded => {}
                 Application::Load => {
                     run(1, at, duration);
                     // A burst that overfills a small window, for longer than any request should
@@ -208,6 +210,10 @@ pub(super) fn start(
                     at = Instant(rng.between(1, 8) * 1_000_000);
                     duration = Duration::millis(1_200);
                     run(6, at, duration);
+                }
+                Application::LongScripts => {
+                    let delay = Duration(rng.below(usage.faults_last.0 / 2));
+                    run(1, at + delay, Duration(usage.faults_last.0 / 2))
                 }
                 Application::CacheAside => run(1, at, duration),
                 Application::Workers => run(1 + u32::from(node == loaded), at, duration),
@@ -237,7 +243,7 @@ fn suits_run(
         // This one is not drawn, but added below to each run with the learned policy.
         Application::CacheAside => false,
         // These are added below too, because they suit every policy and fault.
-        Application::Notifications | Application::LocalCache => false,
+        Application::Notifications | Application::LocalCache | Application::LongScripts => false,
         // These run in the mode `overload`.
         Application::Bulk | Application::LargeReplies | Application::CostlyScripts => false,
         // Only a run without faults promises each worker its share.

@@ -178,10 +178,12 @@ fn changes_limits(kind: FaultKind) -> bool {
 
 fn falsifies_time(kind: FaultKind) -> bool {
     use FaultKind as F;
-    matches!(
-        kind,
-        F::WrongCalendar | F::AllCalendarsAhead | F::Jump | F::JumpDuringRead | F::SmallJump
-    )
+    matches!(kind, F::WrongCalendar | F::AllCalendarsAhead) || is_jump(kind)
+}
+
+fn is_jump(kind: FaultKind) -> bool {
+    use FaultKind as F;
+    matches!(kind, F::Jump | F::JumpDuringRead | F::SmallJump)
 }
 
 /// Removes faults until servers notice every jump of their clocks, as leases require.
@@ -258,6 +260,8 @@ fn suits(
         A::Bulk | A::LargeReplies | A::CostlyScripts => false,
         // Wrong calendars, and a clock that jumps forward, may end a lock early.
         A::Locks if kinds.iter().any(|kind| falsifies_time(*kind)) => false,
+        // During a long step, a server may miss any jump of its clock, as during a pause.
+        A::LongScripts => !kinds.iter().any(|kind| is_jump(*kind)),
         // Under WATCH, a stale read may be older than what WATCH has seen.
         A::Transfers | A::Locks if path == ReadPath::Stale => false,
         A::Messages | A::Notifications | A::LocalCache | A::Load | A::CacheAside => true,

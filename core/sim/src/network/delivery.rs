@@ -6,7 +6,7 @@ use crate::node::input_queue::WaitingInput;
 use crate::scenario::LinkChange;
 use crate::world::step::{ActionRefusal, DuplicationReason, LossReason, Place, SimEventKind};
 use crate::world::{Due, World};
-use flotilla_replica::Input;
+use flotilla_replica::{Envelope, Input};
 use flotilla_types::{Duration, Instant, NodeId};
 use std::hash::Hash;
 use std::sync::Arc;
@@ -60,9 +60,9 @@ impl World {
 
     /// Sends an extra heartbeat if the regular one is queued behind entries. It overtakes them, as
     /// on a real server's second connection.
-    pub(crate) fn repeat_heartbeat(&mut self, from: NodeId, to: NodeId) {
+    pub(crate) fn repeat_heartbeat(&mut self, heartbeat: &Envelope) {
         let now = self.now();
-        let step = self.steps();
+        let Envelope { from, to, .. } = *heartbeat;
         let unsent = self
             .network
             .unsent(Some((from, to)), Traffic::Messages, now);
@@ -70,28 +70,31 @@ impl World {
             return;
         }
 
-        let replica = self.node(from).replica();
-        let replica = replica.filter(|replica| replica.raft().is_heartbeat_delayed(to));
-        let Some(heartbeat) = replica.and_then(|replica| replica.repeatable_heartbeat(to)) else {
-            return;
-        };
-
-        let payload = Payload::Peer(heartbeat);
-        let to = Address::Node(to);
-        let kind = payload.kind();
-        if let Some(sent) =
-            self.network
-                .send_out_of_band(Address::Node(from), to, payload, now, step)
-        {
-            let message = sent.id;
-            let at = sent.arrives_at;
-            self.schedule(at, Due::Arrival(message));
-            self.record(Place::Node(from), SimEventKind::Sent { message, kind, to });
+        if let Some(message) = self.send_by_relay(heartbeat.clone()) {
             self.record(
                 Place::Node(from),
                 SimEventKind::HeartbeatOvertakes { message },
             );
         }
+    }
+
+    /// Sends a copy of a message over the relay's own connection, where it waits for no other.
+    pub(crate) fn send_by_relay(&mut self, copy: Envelope) -> Option<MessageId> {
+        let now = self.now();
+        let step = self.steps();
+        let from = Address::Node(copy.from);
+        let to = Address::Node(copy.to);
+        let payload = Payload::Peer(copy);
+        let kind = payload.kind();
+
+        let sent = self
+            .network
+            .send_out_of_band(from, to, payload, now, step)?;
+        let message = sent.id;
+        let at = sent.arrives_at;
+        self.schedule(at, Due::Arrival(message));
+        self.record(from.into(), SimEventKind::Sent { message, kind, to });
+        Some(message)
     }
 
     pub(crate) fn change_limits(&mut self, change: impl FnOnce(&mut Limits)) {

@@ -63,6 +63,11 @@ impl Alerts {
         self.stale = true;
     }
 
+    pub(super) fn on_long_step(&mut self, began: Instant, ended: Instant) {
+        self.readiness.on_long_step(began, ended);
+        self.mark_stale();
+    }
+
     pub(crate) fn raised(&self) -> &[RaisedAlert] {
         &self.raised
     }
@@ -145,7 +150,7 @@ impl World {
             let hears_reports = node.alerts.next_reports <= now;
             // A paused server raises no alerts. One that resumes handles its queued inputs first.
             if !(is_due || hears_reports)
-                || node.input_queue.is_paused()
+                || node.input_queue.stands_still()
                 || node.input_queue.is_due(now)
             {
                 continue;
@@ -252,7 +257,9 @@ impl World {
             connectivity
                 .round_trips
                 .push((other, delay(id, other) + delay(other, id)));
-            if self.network.carries_large(other, id, self.now()) {
+            if self.network.carries_large(other, id, self.now())
+                || self.node(other).announces_long_step()
+            {
                 connectivity.working.push(other);
             }
         }
@@ -277,6 +284,11 @@ impl World {
     }
 
     fn report_reaches(&self, from: &Node, to: NodeId) -> bool {
+        self.is_heard(from, to) && !self.network.is_stalled(from.id, to, self.now())
+    }
+
+    /// Tells whether a running server can say anything to another one.
+    pub(super) fn is_heard(&self, from: &Node, to: NodeId) -> bool {
         let cluster_of = |node: &Node| node.last_start().map(|start| start.identity.cluster);
         from.id != to
             && !from.input_queue.is_paused()
@@ -284,7 +296,6 @@ impl World {
             && !self
                 .network
                 .is_cut(Address::Node(from.id), Address::Node(to))
-            && !self.network.is_stalled(from.id, to, self.now())
     }
 
     /// Returns what `from` reports to `to`, or `None` if it is down.

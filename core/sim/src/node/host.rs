@@ -2,13 +2,14 @@
 
 use super::Status;
 use super::input_queue::{QueuedInput, WaitingInput};
+use super::long_step::{is_noticeable, time_for_work};
 use crate::network::{Address, Payload};
 use crate::scenario::Keep;
 use crate::world::step::{Cause, LossReason, Place, SimEventKind};
 use crate::world::{Due, World};
 use bytes::Bytes;
 use flotilla_raft::{Message, SnapshotRequest};
-use flotilla_replica::{Effects, Envelope, Input, Replica};
+use flotilla_replica::{Effects, Envelope, Event, Input, Repeatable};
 use flotilla_storage::{Disk, read_snapshot_piece};
 use flotilla_types::{Duration, Incarnation, NodeId};
 use std::sync::Arc;
@@ -80,6 +81,7 @@ impl World {
     pub(crate) fn handle_inputs(&mut self, id: NodeId) {
         while let Some(replica) = self.node(id).replica()
             && !self.node(id).inputs.is_empty(replica)
+            && !self.node(id).input_queue.is_in_long_step()
         {
             self.step_once(id);
         }
@@ -104,8 +106,13 @@ impl World {
         let replica = Arc::make_mut(replica);
         let inputs = node.inputs.take(replica, now, calendar);
         replica.step_all(now, inputs, &mut effects);
-        if let Some(span) = time_for_work(replica) {
-            node.input_queue.keep_busy(time, span);
+        let span = time_for_work(replica);
+        let is_long = is_noticeable(span, replica);
+        if !is_long {
+            node.relay.end_step(now, replica);
+            if span > Duration::ZERO {
+                node.input_queue.keep_busy(time, span);
+            }
         }
         if node.input_queue.gathers() {
             effects.merge_acknowledgements();
@@ -116,6 +123,10 @@ impl World {
         let superseded = replica.superseded();
         node.note_change();
         node.follow_ordered_timeout(now, &effects.events);
+        if is_long && !ended && superseded.is_none() && failure.is_none() {
+            self.record_events(id, std::mem::take(&mut effects.events));
+            return self.begin_long_step(id, span, effects);
+        }
         self.carry_out_effects(id, effects);
 
         if ended {
@@ -152,6 +163,7 @@ impl World {
 
     /// Drops the queued inputs of a server that no longer runs.
     pub(crate) fn drop_queued_inputs(&mut self, id: NodeId) {
+        self.drop_long_step(id);
         for waiting in self.node_mut(id).input_queue.stop() {
             if let WaitingInput::Message(message) = waiting.input {
                 self.record_loss(&message, LossReason::ReceiverDown);
@@ -170,8 +182,8 @@ impl World {
         Some(envelope)
     }
 
-    pub(super) fn carry_out_effects(&mut self, id: NodeId, effects: Effects) {
-        for event in effects.events {
+    fn record_events(&mut self, id: NodeId, events: Vec<Event>) {
+        for event in events {
             self.count_event(id, &event);
             let is_throttled = self.is_late_by_throttle(id, &event);
             self.record(Place::Node(id), SimEventKind::Replica(event));
@@ -179,6 +191,23 @@ impl World {
                 self.record(Place::Node(id), SimEventKind::LateByThrottle);
             }
         }
+    }
+
+    /// Gives the relay what it may repeat of a message. A copy that is due leaves at once.
+    fn pass_to_relay(&mut self, id: NodeId, sent: &Envelope) {
+        let replica = self.node(id).replica();
+        let Some(mut copy) = replica.and_then(|replica| Repeatable::of(replica, sent, false))
+        else {
+            return;
+        };
+        if std::mem::take(&mut copy.is_due) {
+            self.repeat_heartbeat(&copy.envelope);
+        }
+        self.node_mut(id).relay.keep(copy);
+    }
+
+    pub(super) fn carry_out_effects(&mut self, id: NodeId, effects: Effects) {
+        self.record_events(id, effects.events);
         self.resume_clients();
 
         for write in effects.writes {
@@ -196,13 +225,7 @@ impl World {
             let Some(envelope) = self.with_piece(id, envelope) else {
                 continue;
             };
-            let is_heartbeat = matches!(
-                &envelope.message,
-                Message::AppendRequest(request) if request.entries.is_empty()
-            );
-            if is_heartbeat {
-                self.repeat_heartbeat(id, envelope.to);
-            }
+            self.pass_to_relay(id, &envelope);
             let to = Address::Node(envelope.to);
             self.send(Address::Node(id), to, Payload::Peer(envelope));
         }
@@ -230,22 +253,6 @@ impl World {
             );
         }
     }
-}
-
-/// Returns how long the commands of the latest step keep a server busy. Less than a millisecond is
-/// ignored.
-///
-/// A real server sends heartbeats meanwhile, but a simulated one can't. So the time is capped, or
-/// the work would look like a pause.
-fn time_for_work(replica: &Replica) -> Option<Duration> {
-    const UNITS_PER_MILLISECOND: u64 = 100_000;
-
-    let raft = &replica.config().raft;
-    let longest = raft
-        .heartbeat_interval
-        .min(Duration(raft.clock_jump_bound.0 / 2));
-    let span = Duration::millis(replica.step_work() / UNITS_PER_MILLISECOND).min(longest);
-    (span > Duration::ZERO).then_some(span)
 }
 
 /// Reads a piece of a snapshot. Returns `None` if the file is gone or corrupt, which acts like a

@@ -27,7 +27,7 @@ const MAX_WAITING: usize = 4_096;
 pub struct InputQueue {
     pause: Option<Pause>,
     paused_at: Instant,
-    /// The latest pause that has ended.
+    /// The latest pause or long step that has ended.
     past_pause: Option<PastPause>,
     slowness: u32,
     gather: Duration,
@@ -36,6 +36,7 @@ pub struct InputQueue {
     ready_at: Instant,
     /// When the server has finished its costly commands.
     busy_until: Instant,
+    is_in_long_step: bool,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -76,6 +77,7 @@ impl Default for InputQueue {
             waiting: List::new(),
             ready_at: Instant::ZERO,
             busy_until: Instant::ZERO,
+            is_in_long_step: false,
         }
     }
 }
@@ -98,6 +100,18 @@ impl InputQueue {
         self.pause.is_some()
     }
 
+    /// Tells whether the server is in a step that holds up its heartbeats.
+    #[must_use]
+    pub fn is_in_long_step(&self) -> bool {
+        self.is_in_long_step
+    }
+
+    /// Tells whether the server's loop handles nothing, because it is paused or in a long step.
+    #[must_use]
+    pub fn stands_still(&self) -> bool {
+        self.is_paused() || self.is_in_long_step
+    }
+
     /// Tells whether CPU throttling has paused the server, which then resumes by itself.
     #[must_use]
     pub fn is_paused_by_throttle(&self) -> bool {
@@ -117,7 +131,7 @@ impl InputQueue {
 
     /// Tells whether a new input is handled at once.
     pub(crate) fn is_idle(&self, now: Instant) -> bool {
-        !self.is_paused()
+        !self.stands_still()
             && self.slowness == 1
             && self.waiting.is_empty()
             && !self.gathers()
@@ -128,10 +142,10 @@ impl InputQueue {
         self.waiting.len() >= MAX_WAITING
     }
 
-    /// Returns when the server has handled the first waiting input. `None` if it is paused or none
-    /// waits.
+    /// Returns when the server has handled the first waiting input. `None` if it stands still or
+    /// none waits.
     pub(super) fn ready_at(&self) -> Option<Instant> {
-        if self.is_paused() || self.waiting.is_empty() {
+        if self.stands_still() || self.waiting.is_empty() {
             return None;
         }
         Some(self.ready_at)
@@ -182,6 +196,19 @@ impl InputQueue {
         self.start_work(now);
     }
 
+    pub(super) fn begin_long_step(&mut self) {
+        self.is_in_long_step = true;
+    }
+
+    pub(super) fn end_long_step(&mut self, began: Instant, now: Instant) {
+        self.is_in_long_step = false;
+        self.past_pause = Some(PastPause {
+            ended_at: now,
+            lasted: now.since(began),
+        });
+        self.start_work(now);
+    }
+
     pub(crate) fn push(&mut self, now: Instant, input: QueuedInput) {
         if self.waiting.is_empty() {
             self.start_work(now);
@@ -199,6 +226,7 @@ impl InputQueue {
     /// Ends any pause and returns the queued inputs, when the server stops. The machine stays slow.
     pub(crate) fn stop(&mut self) -> List<QueuedInput> {
         self.pause = None;
+        self.is_in_long_step = false;
         std::mem::take(&mut self.waiting)
     }
 

@@ -55,6 +55,8 @@ pub enum Application {
     Notifications,
     /// Keeps the values that it has read until its server invalidates them, and writes some.
     LocalCache,
+    /// Now and then runs scripts that take each server up to 2 s.
+    LongScripts,
 }
 
 impl Application {

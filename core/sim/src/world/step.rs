@@ -50,6 +50,8 @@ pub enum Cause {
     Recorded(Place),
     /// It is time for a throttled server to pause or to resume.
     Throttle(NodeId),
+    /// A server is in a long step, and its relay acts, or that step ends.
+    LongStep(NodeId),
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
@@ -469,6 +471,11 @@ pub enum SimEventKind {
     },
     /// A server of a recording that is not replayed has changed.
     Observed(flotilla_replica::recording::Observation),
+    /// The commands of this step keep the server busy. Its effects leave when it ends.
+    LongStepBegan {
+        lasts: Duration,
+    },
+    LongStepEnded,
 }
 
 impl SimEventKind {

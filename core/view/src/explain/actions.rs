@@ -439,6 +439,7 @@ fn work(application: Application) -> &'static str {
         Application::Bulk => "writes large values, and a few small ones",
         Application::LargeReplies => "takes large jobs, and writes a few small values",
         Application::CostlyScripts => "runs costly scripts, and writes a few small values",
+        Application::LongScripts => "runs long scripts now and then",
         Application::CacheAside => "reads keys, and writes those that are absent",
         Application::Wakeups => "wakes connections that wait",
         Application::Dialogues => "sends commands with known answers",

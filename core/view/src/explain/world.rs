@@ -322,6 +322,20 @@ pub(super) fn explain(place: Place, what: &SimEventKind) -> Explanation {
             ),
             Some("Only then does it look at its timers.".into()),
         ),
+        SimEventKind::LongStepBegan { lasts } => story(
+            "server-slowed",
+            format!("{place} runs a command that takes {}.", span(*lasts)),
+            Some(
+                "It handles nothing else meanwhile. A second thread tells the others that it is \
+                 busy, so that they wait."
+                    .into(),
+            ),
+        ),
+        SimEventKind::LongStepEnded => story(
+            "resumed",
+            format!("{place} has finished its long command."),
+            Some("Only now do its messages and replies leave.".into()),
+        ),
         SimEventKind::Throttled { runs, stands } => story(
             "server-slowed",
             format!(

@@ -199,7 +199,7 @@ impl OpenCauses {
     /// Links the step to its trigger, using the state from before the step.
     fn link_trigger(&mut self, world: &World, step: &Step) {
         match &step.cause {
-            Cause::Action(_) | Cause::Recorded(_) | Cause::Throttle(_) => {}
+            Cause::Action(_) | Cause::Recorded(_) | Cause::Throttle(_) | Cause::LongStep(_) => {}
             Cause::Boot(node) => {
                 if let Some(step) = self.server(*node).superseded.take() {
                     self.link(step, None, Reason::Superseded { node: *node });

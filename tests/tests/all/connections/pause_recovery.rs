@@ -108,6 +108,6 @@ fn a_write_in_flight_is_not_repeated_after_its_deadline() {
         send(8_000, (3, 1), &["GET order"]),
     ];
     let run = run(&actions);
-    assert_eq!(replies(&run, 2), "+OK, -UNCERTAIN");
+    assert_eq!(replies(&run, 2), "+OK, -CLUSTERDOWN");
     assert_eq!(replies(&run, 3), "+OK, $7 shipped");
 }

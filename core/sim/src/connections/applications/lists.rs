@@ -2,7 +2,6 @@
 //! and in scripts, and reads the lists.
 
 use super::{Draw, Turn, script, transaction};
-use flotilla_cache::MAX_WORK;
 use flotilla_types::{Duration, Instant};
 
 /// After this time, two new lists are used, so that none gets long.
@@ -64,8 +63,8 @@ fn step(draw: &mut Draw) -> Vec<String> {
         15 => vec![script(&[one, other])],
         // This loop costs enough to end a series, the writes that share a log entry.
         16 => vec![script(&[one, "LOOP 400000".into(), read(list)])],
-        // This loop exceeds the work limit, so the script is rolled back.
-        17 => vec![script(&[one, other, format!("LOOP {MAX_WORK}")])],
+        // The script is stopped, and rolled back.
+        17 => vec![script(&[one, other, "ABORT".into()])],
         18 => transaction([script(&[one]), other]),
         _ => vec![
             "SELECT 3".into(),

@@ -2,7 +2,6 @@
 //! replies come from a copy that the program keeps.
 
 use super::{Draw, script};
-use flotilla_cache::MAX_WORK;
 
 /// Some strings begin just below the length from which the cache changes them in place.
 const FIRST_BYTES: [usize; 2] = [4_090, 4_200];
@@ -41,10 +40,7 @@ pub(super) fn dialogue(draw: &mut Draw) -> String {
                 true,
             ),
             _ => (
-                format!(
-                    "{} > ERR",
-                    script(&[one, other, format!("LOOP {MAX_WORK}")])
-                ),
+                format!("{} > ERR", script(&[one, other, "ABORT".into()])),
                 true,
             ),
         };

@@ -8,12 +8,13 @@ pub(super) fn turn(draw: &mut Draw, memory: &Memory) -> Turn {
     if draw.index.is_multiple_of(2) {
         let mut publish = || format!("PUBLISH news {}", draw.value());
         let [one, other] = [publish(), publish()];
-        return Turn::of(match draw.rng.below(6) {
+        return Turn::of(match draw.rng.below(7) {
             0 => transaction([one, other]),
             1 => vec![script(&[one]), other],
             // The transaction is rolled back, so no subscriber may get its message.
             2 => [transaction([one, "LSET absent 0 x".into()]), vec![other]].concat(),
             3 => vec!["GET news".into()],
+            4 => vec!["BLPOP news 0.001".into()],
             _ => vec![one, other],
         });
     }

@@ -248,6 +248,9 @@ pub(crate) fn origin(cause: &Cause, by_hand: bool) -> String {
         Cause::Throttle(node) => {
             format!("{node} is throttled, so it pauses and resumes regularly.")
         }
+        Cause::LongStep(node) => {
+            format!("{node} has been running a long command, while a second thread speaks for it.")
+        }
         Cause::Model => "The model has its answer ready.".into(),
         Cause::Recorded(flotilla_sim::Place::Client(client)) => {
             format!("A program sends this to n{}.", client.0)
