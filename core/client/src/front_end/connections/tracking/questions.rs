@@ -2,8 +2,8 @@
 //!
 //! What commands in the log have read and changed is known only once this server has applied their
 //! entry. If the leader's answer comes first, it is *held* until then. If the entry takes an
-//! election timeout, or never shows its keys, the declared keys stand in for the real ones, and
-//! `unknown_reads.rs` takes care of the others.
+//! election timeout, outlasts the command's deadline, or never shows its keys, the declared keys
+//! stand in for the real ones, and `unknown_reads.rs` takes care of the others.
 
 use super::messages::Invalidation;
 use super::readers::Readers;
@@ -270,8 +270,18 @@ impl<H: ConnectionHost> Connection<H> {
         if arrived.index > shared.applied
             && self.tracker.as_deref().is_some_and(Tracker::needs_entry)
         {
+            // The time for which a command has blocked doesn't count toward its deadline.
+            let is_blocked = matches!(self.pause, Pause::Blocked(_));
+            let since = if is_blocked {
+                shared.now
+            } else {
+                self.waits_since
+            };
+            let deadline = shared.batcher.client().deadlines.reply_by(since);
+
             let held = &mut shared.tracking.held;
-            (held.answers).insert(self.id, (arrived, shared.now + held.timeout));
+            let until = deadline.min(shared.now + held.timeout);
+            held.answers.insert(self.id, (arrived, until));
             held.needs_probe = true;
             return;
         }
