@@ -1,12 +1,14 @@
 //! A simulated machine: its disk and clock last for the whole run, its replica only while it runs.
 //!
 //! `start.rs` and `roll_call.rs` boot the replica, and `host.rs` drives it. `input_queue.rs` and
-//! `throttle.rs` make its process pause or slow down.
+//! `throttle.rs` make its process pause or slow down, and `long_step.rs` lets a command keep it
+//! busy.
 
 pub(crate) mod alerts;
 pub(crate) mod clock;
 mod host;
 pub(crate) mod input_queue;
+mod long_step;
 pub(crate) mod persisted_state;
 mod roll_call;
 pub(crate) mod start;
@@ -20,10 +22,11 @@ use alerts::{Alerts, RaisedAlert};
 use clock::Clock;
 use flotilla_raft::CommittedConflict;
 use flotilla_replica::recording::{ObservedServer, ServerState};
-use flotilla_replica::{Inputs, Replica, RollCall, StartError, StopError};
+use flotilla_replica::{Inputs, Relay, Replica, RollCall, StartError, StopError};
 use flotilla_storage::{DiskError, Finding};
 use flotilla_types::{Incarnation, Index, Instant, NodeId, Rng, StableHash};
 use input_queue::InputQueue;
+use long_step::LongStep;
 use start::LastStart;
 use std::sync::Arc;
 use throttle::Throttle;
@@ -41,6 +44,8 @@ pub struct Node {
     pub(super) clock: Clock,
     pub(super) input_queue: InputQueue,
     pub(super) throttle: Option<Throttle>,
+    long_step: Option<LongStep>,
+    relay: Relay,
     /// Whether the action `time_out` waits for the first moment at which the server may do that.
     pub(super) is_timeout_ordered: bool,
     /// What it has received for its next step.
@@ -131,6 +136,8 @@ impl Node {
             clock: Clock::default(),
             input_queue: InputQueue::gathering(scenario.network.gather),
             throttle: None,
+            long_step: None,
+            relay: Relay::default(),
             is_timeout_ordered: false,
             inputs: Inputs::default(),
             roll_call: None,
@@ -163,7 +170,7 @@ impl Node {
 
     /// Returns when its server handles a queued input or a timer, in simulated time.
     pub(super) fn wakes_at(&self) -> Option<Instant> {
-        if self.input_queue.is_paused() {
+        if self.input_queue.stands_still() {
             return None;
         }
         let busy_until = self.input_queue.busy_until();
