@@ -98,6 +98,8 @@ pub struct Raft {
     pub(crate) start_check: Option<StartCheck>,
     /// The term in which that check has found the cluster. The disk may lack a vote of that term.
     pub(crate) may_have_voted_in: Term,
+    /// The latest term whose leader is known to have restarted: see `extensions/busy_peers.rs`.
+    pub(crate) lost_leader_of: Term,
     /// See [`Raft::set_disk_stalled`].
     pub(crate) is_disk_stalled: bool,
     pub(crate) vote_times: VoteTimes,
@@ -181,6 +183,7 @@ impl Raft {
             level: Level::NEWEST,
             start_check: None,
             may_have_voted_in: Term::ZERO,
+            lost_leader_of: Term::ZERO,
             is_disk_stalled: false,
             vote_times: VoteTimes::default(),
             flow: FlowControl::default(),

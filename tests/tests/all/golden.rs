@@ -267,6 +267,21 @@ fn rare() -> Vec<SimEvent> {
         SimEventKind::Replica(Replica::Diverged { index: Index(13) }),
         SimEventKind::CalendarSet { offset: 5_000_000 },
         SimEventKind::Initialized,
+        SimEventKind::ClusterFound { peer: second },
+        SimEventKind::DialingBlocked,
+        SimEventKind::DialingAllowed,
+        SimEventKind::Replica(Replica::Raft(raft::Event::ReportExpired {
+            reported: raft::ReportedEntry {
+                by: second,
+                entry: covers,
+                is_committed: false,
+            },
+            last: Default::default(),
+        })),
+        SimEventKind::Replica(Replica::Raft(raft::Event::ReportContradicts {
+            by: second,
+            entry: covers,
+        })),
         SimEventKind::StateAltered {
             key: "color".into(),
         },

@@ -12,6 +12,14 @@ use crate::{Output, Raft, Role};
 use flotilla_types::{Instant, NodeId};
 
 impl Raft {
+    /// Notes that `peer` has restarted. If it was this term's leader, it no longer is. Waiting for it
+    /// while it is busy could then keep this server from ever being elected.
+    pub(crate) fn note_restarted_peer(&mut self, peer: NodeId) {
+        if self.leader().or(self.vote) == Some(peer) {
+            self.lost_leader_of = self.term;
+        }
+    }
+
     /// Restarts the timeout, if any, with which this server waits for `peer`.
     pub fn on_busy_peer(&mut self, now: Instant, peer: NodeId, out: &mut Output) {
         self.observe_clock(now, out);
@@ -19,7 +27,9 @@ impl Raft {
         let is_voter = self.membership().is_voter(peer);
         let awaits_peer = match &mut self.role {
             // The candidate that has got this server's vote may have won, and not said so yet.
-            Role::Follower(follower) => follower.leader.or(self.vote) == Some(peer),
+            Role::Follower(follower) => {
+                follower.leader.or(self.vote) == Some(peer) && self.lost_leader_of != self.term
+            }
             Role::Candidate(candidate) => {
                 is_voter && candidate.votes.iter().all(|(voter, _)| *voter != peer)
             }

@@ -165,6 +165,7 @@ impl Raft {
     ) {
         self.answer_question(from, request, out);
         self.heed(now, from, &request.report, out);
+        self.note_restarted_peer(from);
     }
 
     /// Handles a question or an answer from a server that the host knows to be of another cluster.

@@ -291,3 +291,21 @@ fn a_report_begins_with_the_bytes_of_release_0_11_0() {
     assert_eq!(content(&without_additions), released[..]);
     assert!(content(&question(report(7, 4, 2))).starts_with(&released));
 }
+
+#[test]
+fn a_former_leader_that_asks_for_reports_postpones_no_election_while_it_is_busy() {
+    let mut cluster = after(report(1, 2, 2));
+    cluster.elect(N1);
+    let timer_after_notice = |cluster: &mut Cluster| {
+        cluster.now = cluster.now + Duration::millis(1);
+        cluster.with(N2, |server, now, out| server.on_busy_peer(now, N1, out));
+        cluster.server(N2).election_timer()
+    };
+    let postponed = timer_after_notice(&mut cluster);
+    assert_eq!(postponed.map(|timer| timer.set_at), Some(cluster.now));
+
+    cluster.with(N2, |server, now, out| {
+        server.on_message(now, N1, question(report(1, 2, 2)), out)
+    });
+    assert_eq!(timer_after_notice(&mut cluster), postponed);
+}

@@ -66,8 +66,7 @@ impl World {
         let unsent = self
             .network
             .unsent(Some((from, to)), Traffic::Messages, now);
-        let is_held_up = unsent > 0 || self.network.is_stalled(from, to, now);
-        if !is_held_up || self.network.is_undialable(to) {
+        if unsent == 0 && !self.network.is_stalled(from, to, now) {
             return;
         }
 
@@ -81,6 +80,10 @@ impl World {
 
     /// Sends a copy of a message over the relay's own connection, where it waits for no other.
     pub(crate) fn send_by_relay(&mut self, copy: Envelope) -> Option<MessageId> {
+        if self.network.is_undialable(copy.to) {
+            return None;
+        }
+
         let now = self.now();
         let step = self.steps();
         let from = Address::Node(copy.from);

@@ -103,6 +103,7 @@ impl World {
         let listens = |node: &&Node| {
             node.replica().is_some()
                 && !node.input_queue.stands_still()
+                && !self.network.is_undialable(node.id)
                 && self.is_heard(self.node(from), node.id)
         };
         for to in Vec::from_iter(self.nodes.iter().filter(listens).map(Node::id)) {
