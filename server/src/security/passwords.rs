@@ -115,8 +115,8 @@ impl Accepted {
     }
 
     /// Parses a password file. A line `or` stands between two passwords. A line end alone can't:
-    /// programs wrap long passwords, and the last line of one may be easy to guess. A single password
-    /// is also valid with the white space around it.
+    /// programs wrap long passwords, and the last line of one may be easy to guess. A single
+    /// password is also valid with the white space around it.
     pub(crate) fn of_lines(text: &str) -> Result<Accepted, String> {
         let lines = Vec::from_iter(text.split_inclusive('\n'));
         let parts = Vec::from_iter(lines.split(|line| is_separator(line)).map(<[_]>::concat));

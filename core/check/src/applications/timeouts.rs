@@ -1,6 +1,6 @@
-//! Checks that each command has one deadline, whatever fails and whatever it waits behind. It counts
-//! from when the command was sent, or from the reply before it, and long steps extend it. Without
-//! faults, long steps make no command fail, and cause no election.
+//! Checks that each command has one deadline, whatever fails and whatever it waits behind. It
+//! counts from when the command was sent, or from the reply before it, and long steps extend it.
+//! Without faults, long steps make no command fail, and cause no election.
 
 use super::history::{Call, History, Op};
 use super::{CheckResult, MAX_DRIFT_PPM, timers_wrong_until};

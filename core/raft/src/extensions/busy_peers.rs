@@ -12,8 +12,8 @@ use crate::{Output, Raft, Role};
 use flotilla_types::{Instant, NodeId};
 
 impl Raft {
-    /// Notes that `peer` has restarted. If it was this term's leader, it no longer is. Waiting for it
-    /// while it is busy could then keep this server from ever being elected.
+    /// Notes that `peer` has restarted. If it was this term's leader, it no longer is. Waiting for
+    /// it while it is busy could then keep this server from ever being elected.
     pub(crate) fn note_restarted_peer(&mut self, peer: NodeId) {
         if self.leader().or(self.vote) == Some(peer) {
             self.lost_leader_of = self.term;

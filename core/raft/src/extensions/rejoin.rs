@@ -122,10 +122,10 @@ impl Raft {
         self.addressed_as = incarnation;
     }
 
-    /// Tells whether this server refuses a candidate whose log ends with `last`, because its vote is
-    /// on hold. Safety doesn't need that, because a candidate counts the vote only if its own log has
-    /// restored it. But an election may need a vote whose restoration has not reached this server.
-    /// That entry can only be in a later log, which then names this incarnation.
+    /// Tells whether this server refuses a candidate whose log ends with `last`, because its vote
+    /// is on hold. Safety doesn't need that, because a candidate counts the vote only if its own
+    /// log has restored it. But an election may need a vote whose restoration has not reached this
+    /// server. That entry can only be in a later log, which then names this incarnation.
     pub(crate) fn withholds_vote_from(&self, last: Position) -> bool {
         let is_named = self.addressed_as == Some(self.incarnation);
         let may_be_restored = is_named && last > self.log.last();

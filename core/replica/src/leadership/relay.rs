@@ -23,8 +23,8 @@ use flotilla_types::{Duration, Instant, NodeId, SmallMap, Term};
 pub const LONG_STEP: Duration = Duration::millis(250);
 
 /// The longest time for which others wait for long steps. An election would not shorten them,
-/// because the next leader must apply the same entries. But a loop that is busy for longer may never
-/// continue.
+/// because the next leader must apply the same entries. But a loop that is busy for longer may
+/// never continue.
 pub const MAX_BUSY: Duration = Duration::secs(30);
 
 /// What a server's loop has last told its relay.

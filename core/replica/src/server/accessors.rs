@@ -203,8 +203,8 @@ impl Replica {
         alerts
     }
 
-    /// Tells whether this server has no leader while it, or a voter, waits for reports after a start.
-    /// That wait ends by itself, so clients should wait too.
+    /// Tells whether this server has no leader while it, or a voter, waits for reports after a
+    /// start. That wait ends by itself, so clients should wait too.
     #[must_use]
     pub fn is_in_planned_wait(&self, now: Instant) -> bool {
         self.monitoring.is_in_planned_wait(&self.shared, now)

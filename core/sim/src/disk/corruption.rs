@@ -99,8 +99,8 @@ impl SimDisk {
         self.log_was_durable = false;
     }
 
-    /// Lets the disk count as one that has had a log, so that its server starts as one that may have
-    /// lost data.
+    /// Lets the disk count as one that has had a log, so that its server starts as one that may
+    /// have lost data.
     pub(crate) fn mark_as_used(&mut self) {
         self.log_was_durable = true;
     }

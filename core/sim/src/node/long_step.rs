@@ -1,9 +1,10 @@
 //! A step whose commands take so long that the server can't send its heartbeats in time.
 //!
 //! The replica computes the whole step at once, so its state and its events show from the start.
-//! But as on a real server, its messages, writes and replies leave only at the end, and its clients'
-//! connections wait until then. Meanwhile its [`Relay`](flotilla_replica::Relay) speaks for it. The
-//! relay's copies of messages cross the simulated network. Its notices bypass that, like reports.
+//! But as on a real server, its messages, writes and replies leave only at the end, and its
+//! clients' connections wait until then. Meanwhile its [`Relay`](flotilla_replica::Relay) speaks
+//! for it. The relay's copies of messages cross the simulated network. Its notices bypass that,
+//! like reports.
 
 use super::{Node, Status};
 use crate::world::step::{Place, SimEventKind};

@@ -1,7 +1,7 @@
 //! Runs a server's [`RollCall`], as the real host does.
 //!
-//! A scenario without `raft.start_check` trusts its disks, and so also one that `init` has prepared.
-//! No server keeps its clients waiting here, because its start check awaits the same servers.
+//! A scenario without `raft.start_check` trusts its disks, even one that `init` has prepared. No
+//! server keeps its clients waiting here, because its start check awaits the same servers.
 
 use super::Status;
 use crate::world::step::{Place, SimEventKind};

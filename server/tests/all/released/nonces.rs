@@ -1,5 +1,5 @@
-//! A server reads the nonces in a released log and snapshot as their release did. Otherwise it would
-//! take its peers' entries for those of another history.
+//! A server reads the nonces in a released log and snapshot as their release did. Otherwise it
+//! would take its peers' entries for those of another history.
 
 use super::release;
 use super::transcript::nonces;

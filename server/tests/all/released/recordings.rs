@@ -64,8 +64,8 @@ fn every_recording_has_its_leaders_commands_replies_and_keys() -> Result<()> {
     Ok(())
 }
 
-/// From 0.11.0 on, a recording has all that a replay would give, except for the replies in a file of
-/// `--record`. So its list holds whether it is repeated or observed.
+/// From 0.11.0 on, a recording has all that a replay would give, except for the replies in a file
+/// of `--record`. So its list holds whether it is repeated or observed.
 #[test]
 fn every_recording_with_a_start_check_has_its_contents() -> Result<()> {
     for name in ["cluster.flotilla", "start-check.flotilla", "n1.recording"] {

@@ -75,7 +75,7 @@ pub fn digests(folder: &Path) -> Result<BTreeMap<Index, String>> {
     }
 }
 
-/// Returns a line for each index at which the nonce changes, including those that a snapshot covers.
+/// Returns a line for each index at which the nonce changes, also within a snapshot.
 pub fn nonces(folder: &Path) -> Result<String> {
     let replica = start_replica(folder, Config::default())?;
     let log = replica.raft().log();
