@@ -24,6 +24,8 @@ const WAIT: Duration = Duration::secs(2);
 pub struct RollCall {
     claim: Claim,
     founders: Founders,
+    /// Whether the server may have helped to elect the cluster's first leader.
+    may_have_voted: bool,
     missing: BTreeSet<NodeId>,
     /// When it stops waiting for the reports that it can do without.
     until: Instant,
@@ -84,6 +86,7 @@ impl RollCall {
         Some(RollCall {
             claim,
             founders,
+            may_have_voted: claim == Claim::NewCluster && raft.term() > Term::ZERO,
             missing,
             until: now + WAIT,
             objection: None,
@@ -92,7 +95,11 @@ impl RollCall {
 
     pub fn on_report(&mut self, server: NodeId, report: &PeerReport) {
         self.missing.remove(&server);
-        if !report.has_entries() {
+
+        // Until the first entry is committed, most servers may have voted and still have empty
+        // logs. If they all gave up their votes, nobody could be elected again.
+        let is_being_founded = self.may_have_voted && report.commit == Index::ZERO;
+        if !report.has_entries() || is_being_founded {
             return;
         }
 
@@ -173,6 +180,7 @@ mod tests {
         let mut call = RollCall {
             claim,
             founders: Founders::new(founders),
+            may_have_voted: false,
             missing,
             until,
             objection: None,

@@ -115,6 +115,13 @@ impl BadDisks {
             return None;
         }
 
+        // A server that has lost its data, or has never had any, would be a second bad disk.
+        let are_whole =
+            are_founded(world, &voters) && raft(world, leader)?.votes_on_hold().is_empty();
+        if limits == Limits::OneDisk && !are_whole {
+            return None;
+        }
+
         let compacts_soon = world.scenario().server.raft.trailing_entries < COMPACTED_WRITES;
         let returns = match limits {
             Limits::OneDisk => Return::Late,
@@ -152,10 +159,7 @@ impl BadDisks {
             is_undialable: rng.chance(300_000),
             excludes_other_faults,
             stops_gracefully: rng.chance(500_000),
-            // With an empty lagger, a majority would have lost its votes.
-            is_initialized: limits == Limits::OneDisk
-                && are_founded(world, &members.voters)
-                && rng.chance(100_000),
+            is_initialized: limits == Limits::OneDisk && rng.chance(100_000),
             returns,
             stage: Stage::Joining,
             until: world.now(),
