@@ -200,10 +200,10 @@ impl Readiness {
         } else if replica.raft().awaits_reports() {
             let awaited = replica.raft().awaited_reporters();
             Some(NotReady::AwaitsReports(awaited.into()))
-        } else if let Some(reported) = replica.raft().report_ahead() {
-            Some(NotReady::LacksEntry(reported))
         } else if metrics.standing == Standing::VoteOnHold {
             Some(NotReady::VoteOnHold)
+        } else if let Some(reported) = replica.raft().report_ahead() {
+            Some(NotReady::LacksEntry(reported))
         } else if lacks_leader {
             Some(NotReady::NoLeader)
         } else if replica.shared.awaits_first_raise() {
