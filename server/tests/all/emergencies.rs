@@ -131,7 +131,8 @@ fn grown() -> Result<(Cluster, tempfile::TempDir, String)> {
 fn an_alert_stands_while_a_member_could_found_a_second_cluster() -> Result<()> {
     let (mut cluster, _place, list_of_one) = grown()?;
     cluster.stop(1)?;
-    ensure!(wait_for_status(&cluster, 2, "unreachable")?.contains("bootstrap-unsafe"));
+    wait_for_status(&cluster, 2, "unreachable")?;
+    wait_for_status(&cluster, 2, "bootstrap-unsafe")?;
 
     for (flags, is_unsafe) in [
         (

@@ -151,6 +151,14 @@ impl Cluster {
         self.spawn(node, command)
     }
 
+    /// Starts a server whose `servers` has these ports instead of the real ones.
+    pub fn start_listing(&mut self, node: usize, ports: Vec<u16>, flags: &[&str]) -> Result<()> {
+        let real_ports = std::mem::replace(&mut self.peer_ports, ports);
+        let started = self.start_with(node, flags);
+        self.peer_ports = real_ports;
+        started
+    }
+
     /// Starts a server in a shell that has run these commands.
     pub fn start_after(&mut self, node: usize, commands: &str) -> Result<()> {
         let mut shell = Command::new("sh");

@@ -1,7 +1,7 @@
 //! Links with a bandwidth, a delay and faults, in front of one server.
 //!
-//! The other servers connect to the relay, and it connects to the server. That server's own
-//! connections go past the relay. To reach these too, put every server behind one.
+//! The other servers connect to the relay, and it connects to the server. With [`Relay::listen`],
+//! that server's own connections go past the relay, unless every server is behind one.
 
 use crate::cluster::{Cluster, free_ports};
 use anyhow::Result;
@@ -143,32 +143,55 @@ pub struct Relay {
     /// The routes from n1, n2 and so on. The first also serves all callers that have none.
     routes: Arc<[Route]>,
     is_dropped: Arc<AtomicBool>,
+    /// The relays for the connections that the server opens itself.
+    outgoing: Vec<Relay>,
 }
 
 impl Relay {
-    /// Starts a server that is down, behind a new relay with one link for all callers. The whole
-    /// round trip is spent on the way to that server, which the others can't tell from two halves.
+    /// Starts a server that is down, behind a new relay with one link for all that the others send
+    /// to it. The whole round trip is spent on the way to that server, which the others can't tell
+    /// from two halves.
     pub fn start(cluster: &mut Cluster, node: usize, link: Link) -> Result<Relay> {
-        let relay = Relay::listen(cluster.peer_port(node), 1)?;
-        relay.routes[0]
-            .to_server
-            .set(link.bits_per_second, link.round_trip);
-        cluster.start_with(node, &["--set", &relay.setting()])?;
+        let mut relay = Relay::listen(cluster.peer_port(node), 1)?;
+        let inward = Arc::clone(&relay.routes[0].to_server);
+        inward.set(link.bits_per_second, link.round_trip);
+
+        // Until the others have dialed the server, they send over its own connections.
+        let mut ports = Vec::new();
+        for other in cluster.nodes() {
+            let mut port = cluster.peer_port(other);
+            if other != node {
+                let route = Route {
+                    to_server: Arc::default(),
+                    to_caller: Arc::clone(&inward),
+                };
+                let outgoing = Relay::between(free_ports(1)[0], port, Arc::new([route]))?;
+                port = outgoing.port;
+                relay.outgoing.push(outgoing);
+            }
+            ports.push(port);
+        }
+
+        cluster.start_listing(node, ports, &["--set", &relay.setting()])?;
         Ok(relay)
     }
 
     /// Takes the port at which the others look for a server. Each of `callers` servers gets a route
     /// without limits.
     pub fn listen(port: u16, callers: usize) -> Result<Relay> {
+        let routes = (0..callers).map(|_| Route::default()).collect();
+        Relay::between(port, free_ports(1)[0], routes)
+    }
+
+    fn between(port: u16, server_port: u16, routes: Arc<[Route]>) -> Result<Relay> {
         let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, port))?;
-        let server_port = free_ports(1)[0];
-        let routes: Arc<[Route]> = (0..callers).map(|_| Route::default()).collect();
         let is_dropped = Arc::new(AtomicBool::new(false));
         let relay = Relay {
             port,
             server_port,
             routes: Arc::clone(&routes),
             is_dropped: Arc::clone(&is_dropped),
+            outgoing: Vec::new(),
         };
         thread::spawn(move || {
             let sockets = listener.incoming().flatten();
