@@ -39,7 +39,7 @@ struct Server {
     /// Its own id, if it must name another member while it has no leader.
     substitutes_for: Option<NodeId>,
     leader: Option<NodeId>,
-    /// Since when it has run as a voter, without a pause and with this `leader`.
+    /// Since when it has run as a voter, without a pause or a planned wait, and with this `leader`.
     since: Instant,
     had_leader_at: Instant,
     /// Its longest election timeout.
@@ -116,7 +116,9 @@ impl Discovery {
             server.substitutes_for = has_others.then_some(node.id());
 
             let leader = raft.and_then(|raft| raft.recent_leader());
-            if server.leader != leader || raft.is_none() {
+            let local_time = node.clock().at(now);
+            let waits = (node.replica()).is_some_and(|own| own.is_in_planned_wait(local_time));
+            if server.leader != leader || raft.is_none() || waits {
                 server.since = now;
             }
             let wrong_until = timers_wrong_until(world, step, node.id(), USUAL_DRIFT_PPM);

@@ -171,10 +171,11 @@ impl Coverage {
 
     /// Returns how often each alert was raised. Leaves out those that a correct simulated server
     /// can't have: it has no addresses, certificates or passwords, and applies entries in no time.
+    /// And no mode has both a start check and a second history, whose reports would contradict.
     pub fn alerts(&self) -> impl Iterator<Item = (AlertKind, u64)> + '_ {
         use AlertKind::{
-            ApplyStalled, CertificateEnded, CertificateEndsSoon, DuplicateServer, NoCommonPassword,
-            RenewalFailed,
+            ApplyStalled, CertificateEnded, CertificateEndsSoon, ContradictingReport,
+            DuplicateServer, NoCommonPassword, RenewalFailed,
         };
         let counts = self.0[CoverageMark::ALL.len()..].iter().copied();
         AlertKind::ALL
@@ -190,6 +191,7 @@ impl Coverage {
                         | CertificateEnded
                         | RenewalFailed
                         | NoCommonPassword
+                        | ContradictingReport
                 )
             })
     }

@@ -1,6 +1,7 @@
 //! Old disks under a majority, and servers whose settings differ.
 
 use super::run::{CheckedRun, Verdict};
+use flotilla_replica::monitoring::Alert;
 use flotilla_replica::{Event, StopError};
 use flotilla_sim::{Place, RunMode, Scenario, SimEventKind, World};
 use flotilla_storage::Disk;
@@ -80,6 +81,27 @@ fn a_snapshot_beyond_the_leaders_log_stops_its_server_at_every_level() {
         assert!(matches!(stop, Some(StopError::Conflict(_))), "{stop:?}");
         assert_eq!(failure(scenario, RunMode::DisksBeyond), "");
     }
+}
+
+#[test]
+fn both_sides_of_a_start_check_name_a_server_with_another_history() {
+    let returns_late = "{ at = '4s', do = 'isolate', node = 3 },
+        { at = '7s', do = 'crash', node = 3 },
+        { at = '7s', do = 'heal' },
+        { at = '7100ms', do = 'restart', node = 3 }";
+    let scenario = old_volumes("raft.start_check = true", returns_late);
+    let (_, events) = run(scenario, Duration::secs(8));
+
+    let mut named = Vec::new();
+    for (_, place, kind) in events {
+        if let (Place::Node(node), SimEventKind::AlertRaised { alert }) = (place, kind)
+            && let Alert::ContradictingReport { server, .. } = alert
+        {
+            named.push((node.0, server.0));
+        }
+    }
+    named.sort();
+    assert_eq!(named, [(1, 3), (2, 3), (3, 1), (3, 2)]);
 }
 
 /// All restart once before the forgotten writes, so those have the term of the later leader.
