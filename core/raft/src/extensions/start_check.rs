@@ -408,6 +408,7 @@ impl Raft {
         let now = self.latest;
         let last = self.log.last();
         let has_leader = self.recent_leader().is_some();
+        let committed = check.committed.map(|committed| committed.entry);
         for known in &mut check.last_entries {
             let reported = known.reported;
             match known.renewed_at {
@@ -415,7 +416,8 @@ impl Raft {
                 Some(_) if has_leader => known.renewed_at = Some(now),
                 Some(at) if now >= at + check.longest_wait => {
                     known.renewed_at = None;
-                    if reported.is_ahead_of(last) {
+                    let binds_as_committed = committed >= Some(reported.entry);
+                    if reported.is_ahead_of(last) && !binds_as_committed {
                         out.events.push(Event::ReportExpired { reported, last });
                     }
                 }

@@ -213,6 +213,15 @@ fn a_running_server_answers_a_question_of_any_term_and_keeps_its_own() {
 }
 
 #[test]
+fn a_last_entry_that_is_committed_is_never_given_up() {
+    let mut cluster = after(report(1, 4, 4));
+    wait_until(&mut cluster, Instant::ZERO + WAIT.times(2));
+
+    assert_eq!(votes(&mut cluster, 2, at(1, 3)), Some(false));
+    assert_eq!(expired(&cluster), []);
+}
+
+#[test]
 fn a_last_entry_binds_for_the_longer_wait_and_its_expiry_is_reported() {
     let wait = WAIT.times(25);
     let mut cluster = after(LogReport {
