@@ -155,7 +155,7 @@ fn a_recorded_step_that_raft_rules_out_is_a_difference() {
     let report = report(&changed);
     let text = report.text;
     assert!(
-        report.has_failed && text.contains("The replay stops: n3 differs at"),
+        report.has_failed && text.contains("The replay stops: n2 differs at"),
         "{text}"
     );
 }

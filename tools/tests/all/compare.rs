@@ -74,16 +74,16 @@ fn a_scenario_has_the_same_result_with_any_number_of_threads_and_a_link() {
 fn an_incident_stands_beside_its_simulation() {
     let options = ["--set", "raft.election_timeout=2s"];
     expect![[r#"
-        With election timeout 2s to 4s, the longest wait is 2.6 s instead of 118 ms
-        The leader n2 was killed. Its commands and faults are simulated with 20 seeds each, so this is an estimate.
+        With election timeout 2s to 4s, the longest wait is 2.6 s instead of 116 ms
+        The leader n1 was killed. Its commands and faults are simulated with 20 seeds each, so this is an estimate.
 
         A  As it is: election timeout 100ms to 200ms
         B  Election timeout 2s to 4s
 
         Longest wait of a client. B is longer for 20 of 20 seeds
-           Real   127 ms
-           A      118 ms  from 87 ms (seed 7) to 176 ms (seed 10)
-           B       2.6 s  from 2 s (seed 7) to 3.8 s (seed 10)
+           Real   106 ms
+           A      116 ms  from 86 ms (seed 2) to 173 ms (seed 10)
+           B       2.6 s  from 2 s (seed 2) to 3.8 s (seed 10)
 
         Commands that failed. The same. Runs with any: 20 of A, 20 of B
            Real        1
@@ -91,38 +91,38 @@ fn an_incident_stands_beside_its_simulation() {
            B           1
 
         Time to catch up. B is shorter for 20 of 20 seeds
-           A       12 ms  from 8.3 ms (seed 5) to 26 ms (seed 1)
+           A       13 ms  from 7.5 ms (seed 3) to 26 ms (seed 6)
            B           0
 
         Usual time of a write. B is longer for 20 of 20 seeds
-           Real   2.8 ms
-           A        2 ms  from 1.9 ms (seed 11) to 2.1 ms (seed 20)
-           B      2.5 ms  from 2.3 ms (seed 6) to 2.7 ms (seed 16)
+           Real   2.7 ms
+           A      1.9 ms  from 1.8 ms (seed 4) to 1.9 ms (seed 20)
+           B      2.3 ms  from 2.2 ms (seed 1) to 2.5 ms (seed 9)
 
         Answers per second. B has fewer for 20 of 20 seeds
            Real       42
-           A          42  from 42 (seed 5) to 42 (seed 20)
-           B          26  from 19 (seed 10) to 32 (seed 7)
+           A          42  from 42 (seed 8) to 42 (seed 4)
+           B          27  from 19 (seed 10) to 32 (seed 2)
 
         Messages per second. B has fewer for 20 of 20 seeds
-           A         368  from 365 (seed 15) to 370 (seed 7)
-           B         191  from 162 (seed 15) to 223 (seed 7)
+           A         380  from 378 (seed 18) to 384 (seed 11)
+           B         199  from 168 (seed 10) to 226 (seed 2)
 
         Time without a leader. B is longer for 20 of 20 seeds
-           A      135 ms  from 105 ms (seed 7) to 193 ms (seed 10)
-           B       2.6 s  from 2 s (seed 7) to 3.8 s (seed 10)
+           A      134 ms  from 106 ms (seed 2) to 192 ms (seed 10)
+           B       2.6 s  from 2.1 s (seed 2) to 3.8 s (seed 10)
 
-        Usual time to answer: Real 2.5 ms, A 2 ms, B 2.3 ms. B is longer for 20 of 20 seeds
+        Usual time to answer: Real 2.6 ms, A 1.8 ms, B 2.1 ms. B is longer for 20 of 20 seeds
         Elections: Real 1, A 1, B 1. The same
         Usual time of a read: Real 2.1 ms, A 1.5 ms, B 1.5 ms. No clear difference
         Hit rate: A 92%, B 92%. The same
-        Data in the cache: A 104 bytes, B 118 bytes. B has more for 19 of 20 seeds
-        99th percentile: Real 127 ms, A 118 ms, B 2.6 s. B is longer for 20 of 20 seeds
+        Data in the cache: A 104 bytes, B 132 bytes. B has more for 20 of 20 seeds
+        99th percentile: Real 106 ms, A 116 ms, B 2.6 s. B is longer for 20 of 20 seeds
 
-        All rows count the 108 commands of 2 s around the incident.
-        Election timers are random: the real n3 timed out after 126 ms, and each run draws its own time. So a run's longest wait can be shorter or longer than the real one.
-        The simulation begins with an empty cache, and has syncs of about 1 ms and the network of a quiet data center.
-        The real syncs took from 374 µs to 7 ms, and the real network may differ too, so the usual times are rough.
+        All rows count the 110 commands of 2 s around the incident.
+        Election timers are random: the real n2 timed out after 107 ms, and each run draws its own time. So a run's longest wait can be shorter or longer than the real one.
+        The simulation begins with an empty cache, and has syncs of about 955 µs and the network of a quiet data center.
+        The real syncs took from 343 µs to 10 ms, and the real network may differ too, so the usual times are rough.
         Commands take no time, but a long one delays all servers as it did.
         Scripts don't run: the recorded calls of each are sent as one transaction.
     "#]].assert_eq(&compare("../www/src/state/share/examples/leader-killed.flotilla", &options).0);

@@ -84,7 +84,7 @@ fn a_snapshot_beyond_the_leaders_log_stops_its_server_at_every_level() {
 }
 
 #[test]
-fn both_sides_of_a_start_check_name_a_server_with_another_history() {
+fn a_starting_server_whose_report_contradicts_the_others_is_named() {
     let returns_late = "{ at = '4s', do = 'isolate', node = 3 },
         { at = '7s', do = 'crash', node = 3 },
         { at = '7s', do = 'heal' },
@@ -101,7 +101,7 @@ fn both_sides_of_a_start_check_name_a_server_with_another_history() {
         }
     }
     named.sort();
-    assert_eq!(named, [(1, 3), (2, 3), (3, 1), (3, 2)]);
+    assert_eq!(named, [(1, 3), (2, 3)]);
 }
 
 /// All restart once before the forgotten writes, so those have the term of the later leader.

@@ -188,7 +188,7 @@ mod tests {
             `message.from` of `drop` is 4, but must be between 1 and 3
             `message.to` of `drop` is 2, but must be between 1 and 1
             a message's sender or receiver is "x", but must be a server such as "n1", a client such as "c1", or "model"
-            a message's `kind` is "heartbeat_response", but must be one of pre_vote_request, pre_vote_response, timeout_now, vote_request, vote_response, append, heartbeat, append_response, snapshot, snapshot_response, read_index, read_index_response, request, response, question, advice, status, status_response
+            a message's `kind` is "heartbeat_response", but must be one of pre_vote_request, pre_vote_response, timeout_now, vote_request, vote_response, append, heartbeat, append_response, snapshot, snapshot_response, read_index, read_index_response, request, response, question, advice, status, status_response, report, report_response
             `message.number` of `drop` is 0, but must be between 1 and 4294967295
             `number` is missing: a whole number from 0"#]].assert_eq(&errors.join("\n"));
     }

@@ -228,27 +228,27 @@ fn a_recording_has_the_same_kinds_of_steps() {
 
     expect![[r#"
         n1's recording begins
-        c1 sends RPUSH mail job:1
-        n2 adds RPUSH mail job:1 as entry 5
-        n1 and n3 accept entry 5 [card]
-        n2 commits entry 5 [card]
-        c1 gets the answer: 1
-        All three caches have applied entry 5
+        c2 sends RPUSH mail job:1
+        n1 adds RPUSH mail job:1 as entry 6
+        n2 and n3 accept entry 6 [card]
+        n1 commits entry 6 [card]
+        c2 gets the answer: 1
+        All three caches have applied entry 6
         c3 sends RPUSH mail job:2
-        n2 adds RPUSH mail job:2 as entry 7
-        n1 and n3 accept entry 7 [card]
-        n2 commits entry 7 [card]
+        n1 adds RPUSH mail job:2 as entry 8
+        n2 and n3 accept entry 8 [card]
+        n1 commits entry 8 [card]
         c3 gets the answer: 2
-        n2's process is killed
-        n3 times out
-        n3 starts an election
-        n1 votes for n3 [card]
-        n3 wins, and leads term 2 [card]
-        n3 commits its first entry [card]
-        n2 restarts, and reads its disk
-        n2 asks the other servers what they have
-        n2 knows that it is behind
-        n3 sends n2 entries 79 to 130
+        n1's process is killed
+        n2 times out
+        n2 starts an election
+        n3 votes for n2 [card]
+        n2 wins, and leads term 2 [card]
+        n2 commits its first entry [card]
+        n1 restarts, and reads its disk
+        n1 asks the other servers what they have
+        n1 knows that it is behind
+        n2 sends n1 entries 78 to 133
     "#]]
     .assert_eq(&(titles(&writes) + &titles(&others)));
 }
