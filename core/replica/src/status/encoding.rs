@@ -52,6 +52,10 @@ impl Question {
 }
 
 /// What a member says in a status.
+#[allow(
+    clippy::large_enum_variant,
+    reason = "nearly all are reports, and none is stored"
+)]
 pub(super) enum Statement {
     /// A report for the leader, with the parts that may follow it.
     Report(Report, Option<(Addition, Assurances)>),
