@@ -5,7 +5,7 @@
 use super::history::{Call, History, Op};
 use super::{CheckResult, MAX_DRIFT_PPM, timers_wrong_until};
 use flotilla_sim::{Node, Step, World};
-use flotilla_types::{Duration, Index, Instant, NodeId};
+use flotilla_types::{Duration, Instant, NodeId};
 use std::collections::BTreeMap;
 
 /// The most by which long steps extend a deadline, and the wait of a write that is not sent yet.
@@ -28,8 +28,6 @@ pub(super) struct Timeouts {
     excused_until: BTreeMap<NodeId, Instant>,
     /// How many terms had a leader when the first long step began.
     elections_before: Option<u64>,
-    /// The highest commit index so far, even if its server has stopped since.
-    committed: Index,
 }
 
 impl Timeouts {
@@ -46,10 +44,6 @@ impl Timeouts {
         }
 
         for node in world.nodes() {
-            if let Some(replica) = node.replica() {
-                self.committed = self.committed.max(replica.raft().commit());
-            }
-
             let paused = node.input_queue().is_paused().then_some(step.time);
             let wrong = timers_wrong_until(world, step, node.id(), MAX_DRIFT_PPM);
             if let Some(until) = paused.max(wrong) {
@@ -81,8 +75,7 @@ impl Timeouts {
             let has_no_deadline = op.is_random()
                 || op.calls.iter().any(blocks_for_ever)
                 || op.calls_of("WAIT").next().is_some();
-            if has_no_deadline || node.input_queue().stands_still() || self.awaits_entry(op, world)
-            {
+            if has_no_deadline || node.input_queue().stands_still() {
                 return None;
             }
 
@@ -134,15 +127,5 @@ impl Timeouts {
             return Err(format!("{op} gets {}, and nothing has failed", op.error));
         }
         Ok(())
-    }
-
-    /// Tells whether a change of subscriptions may be committed, and waits only until its lagging
-    /// server applies it.
-    fn awaits_entry(&self, op: &Op, world: &World) -> bool {
-        let server = world.server_of(op.client);
-        let replica = server.and_then(|id| world.node(id).replica());
-        let lags = replica.is_none_or(|replica| replica.applied().index < self.committed);
-        let subscribes = |call: &Call| call.name().ends_with("SUBSCRIBE");
-        lags && op.calls.iter().any(subscribes)
     }
 }

@@ -498,6 +498,10 @@ impl<W> Batcher<W> {
         &mut self.client.deadlines
     }
 
+    pub(crate) fn deadlines(&self) -> &Deadlines {
+        &self.client.deadlines
+    }
+
     fn answer(&mut self, waiter: W, answers: Answers, index: Index) {
         self.answer_at(0, waiter, answers, index);
     }

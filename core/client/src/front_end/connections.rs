@@ -506,6 +506,7 @@ impl<H: ConnectionHost> Connections<H> {
 
         let deadlines = [
             shared.batcher.deadline(),
+            shared.subscribers.deadline(shared.batcher.deadlines()),
             wait_deadline,
             shared.sentinel.deadline(),
             shared.tracking.deadline(),
@@ -666,6 +667,9 @@ impl<H: ConnectionHost> Connections<H> {
             let applied = replica.applied().index;
             shared.waits.advance(shared.now, replica.cache(), applied);
         }
+
+        let deadlines = shared.batcher.deadlines();
+        shared.subscribers.close_late(shared.now, deadlines);
 
         for (id, answers, index) in self.shared.waits.take_ended() {
             self.change(id, |connection, shared| {

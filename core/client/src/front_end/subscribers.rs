@@ -16,6 +16,7 @@ mod local;
 mod notifications;
 #[cfg(test)]
 mod tests;
+mod unapplied;
 
 use crate::{Answers, Asked};
 use bytes::Bytes;
@@ -25,6 +26,7 @@ use flotilla_cache::{Answer, Cache, Notice, Operation, Scope, SessionId};
 use flotilla_redis::{Error, Value, Version};
 use flotilla_types::{Instant, Level, NodeId};
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use unapplied::Unapplied;
 
 /// What a connection keeps for a subscription besides its name, roughly.
 const SUBSCRIPTION_BYTES: usize = 128;
@@ -43,6 +45,7 @@ pub struct Subscribers<W> {
     latest_change: u64,
     /// The numbers of the changes that subscribe, and are neither committed nor given up.
     uncommitted: BTreeSet<u64>,
+    unapplied: BTreeSet<Unapplied>,
     cleanups: Cleanups,
     questions: Vec<SubscriberTicket>,
     deliveries: Vec<(W, Delivery)>,
@@ -237,6 +240,7 @@ impl<W: Clone> Subscribers<W> {
             by_name: Default::default(),
             latest_change: 0,
             uncommitted: BTreeSet::new(),
+            unapplied: BTreeSet::new(),
             cleanups: Cleanups::default(),
             questions: Vec::new(),
             deliveries: Vec::new(),
@@ -388,6 +392,7 @@ impl<W: Clone> Subscribers<W> {
                 }
                 // The changes without an answer join the next question.
                 state.pending = None;
+                self.note_unapplied(id, ticket.since);
             }
             Err(_) => self.close(
                 id,

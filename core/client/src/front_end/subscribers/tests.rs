@@ -1,9 +1,10 @@
 use super::{Delivery, Subscribers, Subscribing};
 use crate::CallError;
+use crate::deadlines::Deadlines;
 use crate::testing::{Cluster, command};
 use flotilla_cache::{Answer, Cache, Command, Config, Notice, Operation, Scope};
 use flotilla_redis::Value;
-use flotilla_types::{Duration, NodeId};
+use flotilla_types::{Duration, Instant, NodeId};
 
 struct Server {
     subscribers: Subscribers<u64>,
@@ -113,6 +114,30 @@ fn a_subscriber_gets_exactly_the_messages_that_have_counted_it() {
     );
     assert!(server.subscribers.all.is_empty());
     assert!(server.subscribers.by_name.iter().all(|all| all.is_empty()));
+}
+
+#[test]
+fn a_committed_change_must_be_applied_here_by_its_deadline() {
+    let timeout = Duration::secs(4);
+    let deadlines = Deadlines::new(timeout);
+    let deadline = Instant::ZERO + timeout;
+    for (is_applied, expected) in [(true, "1: [[subscribe a 1]]"), (false, "1: closed")] {
+        let mut server = Server::new();
+        for mut ticket in server.ask(1, "SUBSCRIBE a").subscribers.take_questions() {
+            ticket.since = Some(Instant::ZERO);
+            let answers = server.cluster.answer(ticket.asked());
+            server.subscribers.on_answer(ticket, &answers);
+        }
+        assert_eq!(server.subscribers.deadline(&deadlines), Some(deadline));
+
+        if is_applied {
+            server.settle();
+        }
+        server.subscribers.close_late(deadline, &deadlines);
+        assert_eq!(server.deliveries(), [expected]);
+        assert_eq!(server.subscribers.deadline(&deadlines), None);
+        assert_eq!(server.count("a"), u64::from(is_applied));
+    }
 }
 
 #[test]
