@@ -97,7 +97,7 @@ impl RollCall {
         self.missing.remove(&server);
 
         // Until the first entry is committed, most servers may have voted and still have empty
-        // logs. If they all gave up their votes, nobody could be elected again.
+        // logs. If they all gave up their votes, no leader could be elected again.
         let is_being_founded = self.may_have_voted && report.commit == Index::ZERO;
         if !report.has_entries() || is_being_founded {
             return;

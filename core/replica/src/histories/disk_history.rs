@@ -111,7 +111,7 @@ impl DiskHistory {
     pub fn withheld_vote(&self) -> Option<NotReady> {
         let node = self.identity.node;
         let is_on_hold = self.membership.is_voter(node) && !self.has_vote(node, &self.membership);
-        (self.lacked.map(NotReady::LacksEntry)).or(is_on_hold.then_some(NotReady::VoteOnHold))
+        (is_on_hold.then_some(NotReady::VoteOnHold)).or(self.lacked.map(NotReady::LacksEntry))
     }
 
     /// Tells whether the disk has this entry, or a snapshot that is too new to tell.

@@ -104,9 +104,14 @@ impl Monitoring {
 
     /// Returns when a member that has had no leader `since` then raises its alert.
     fn no_leader_alert_at(&self, shared: &Shared, since: Instant) -> Instant {
+        self.unplanned_since(shared, since) + shared.config.alerts.leaderless
+    }
+
+    /// Returns from when no planned wait explains the lack of a leader, which began at `since`.
+    fn unplanned_since(&self, shared: &Shared, since: Instant) -> Instant {
         let limit = shared.config.alerts.leaderless;
         let planned = &self.observations.planned;
-        planned.counts_from(since, limit, |node| may_delay_leader(shared, node)) + limit
+        planned.counts_from(since, limit, |node| may_delay_leader(shared, node))
     }
 
     /// Returns from when a follower's silence or lag counts, which began at `since`.
@@ -116,10 +121,10 @@ impl Monitoring {
 
     /// See [`Replica::is_in_planned_wait`](crate::Replica::is_in_planned_wait).
     pub(crate) fn is_in_planned_wait(&self, shared: &Shared, now: Instant) -> bool {
-        let planned = &self.observations.planned;
-        let seen = planned.last_seen(|node| may_delay_leader(shared, node));
-        let timeout = shared.config.raft.election_timeout_max;
-        seen.is_some_and(|at| now < at + timeout) && self.leaderless_since(shared, now).is_some()
+        self.leaderless_since(shared, now).is_some_and(|since| {
+            let waited_until = self.unplanned_since(shared, since);
+            since < waited_until && now < waited_until + shared.config.raft.election_timeout_max
+        })
     }
 
     /// Since when this member has had no leader.

@@ -43,12 +43,6 @@ impl PlannedWaits {
         (excusing.map(|(_, wait)| wait.seen_at)).fold(since, Instant::max)
     }
 
-    /// Returns when one of the servers that `is_needed` selects was last waiting.
-    pub(super) fn last_seen(&self, is_needed: impl Fn(NodeId) -> bool) -> Option<Instant> {
-        let needed = self.0.iter().filter(|(node, _)| is_needed(**node));
-        needed.map(|(_, wait)| wait.seen_at).max()
-    }
-
     /// Moves all times, after a jump of the clock.
     pub(super) fn move_times(&mut self, moved: impl Fn(Instant) -> Instant) {
         let move_wait = |(node, wait): (&NodeId, &Wait)| {

@@ -261,7 +261,7 @@ impl Cluster {
         }
     }
 
-    /// Sends a request of a client whose answers nobody reads.
+    /// Sends a request of a client whose answers are never read.
     pub(crate) fn send(&mut self, node: NodeId, body: RequestBody) {
         self.send_as(ClientId(2), node, body);
     }

@@ -71,6 +71,27 @@ fn clients_of_sentinel_wait_through_a_planned_wait_that_costs_the_quorum() {
 }
 
 #[test]
+fn a_voter_that_keeps_restarting_is_in_no_planned_wait() {
+    let restarts = (4..14).map(|second| {
+        format!(
+            "{{ at = '{second}s', do = 'kill', node = 2 }},
+            {{ at = '{second}050ms', do = 'restart', node = 2 }},"
+        )
+    });
+    let actions = RESTART_N2_WITHOUT_N3.to_owned() + &String::from_iter(restarts);
+    let mut world = real("nodes = 3", &actions);
+    let mut is_planned_at = |ms| {
+        run(&mut world, ms);
+        let n1 = world.node(N1);
+        let now = n1.clock().at(world.now());
+        n1.replica().expect("n1 runs").is_in_planned_wait(now)
+    };
+
+    assert!(is_planned_at(3_900));
+    assert!(!is_planned_at(13_500));
+}
+
+#[test]
 fn voters_that_lack_a_committed_entry_name_it_once_its_holder_is_lost() {
     let mut world = real(
         "nodes = 3",
