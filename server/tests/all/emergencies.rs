@@ -142,13 +142,17 @@ fn an_alert_stands_while_a_member_could_found_a_second_cluster() -> Result<()> {
         (&["--set", &list_of_one], true),
         (&[], false),
     ] {
+        let wait_for_alert = |cluster: &Cluster| {
+            wait_for("the alert to change", || {
+                let text = operate(cluster, 2, "status").ok()?;
+                (text.contains("bootstrap-unsafe") == is_unsafe).then_some(())
+            })
+        };
         cluster.start_with(1, flags)?;
-        wait_for("the alert to change", || {
-            operate(&cluster, 2, "status")
-                .ok()
-                .filter(|text| text.contains("bootstrap-unsafe") == is_unsafe)
-        })?;
+        wait_for_alert(&cluster)?;
+        // n1's own alert ends with its process, which can be before the others raise theirs.
         cluster.stop(1)?;
+        wait_for_alert(&cluster)?;
     }
 
     cluster.stop(2)?;
