@@ -194,6 +194,14 @@ test.describe('the axis of the view Logs', () => {
       expect(placeCells(row, axis).map(({ folded }) => folded)).toEqual(Array(12).fill(false));
     });
 
+    test(`no fold looks like a term, in ${width} px`, () => {
+      const rows = [1034, 1076, 1120, 1200].map((length) => rowOf(repeat(length, 1)));
+      const axis = largeAxis(0, width, rows, { ...wishes, subject: [1035, 1077] });
+      const folds = rows.flatMap((row) => placeCells(row, axis)).filter(({ folded }) => folded);
+      expect(folds.length).toBeGreaterThan(4);
+      for (const { text } of folds) expect(text).not.toMatch(/^\d+$/);
+    });
+
     test(`a long log keeps its subject and its first difference, in ${width} px`, () => {
       const long = rowOf([...repeat(20, 1), ...repeat(60, 3)]);
       const other = rowOf([...repeat(20, 1), ...repeat(60, 2)]);

@@ -4,6 +4,7 @@ import {
   accessibleInBothThemes,
   atStep,
   choose,
+  command,
   expect,
   open,
   panel,
@@ -38,10 +39,14 @@ test('figure 7 fills the stage, and each step draws its subject', async ({ page 
   expect(cell.y + cell.height - stage.y).toBeGreaterThan(0.85 * stage.height);
   expect(await values(page, 'data-compared')).toEqual(['1 10', '5 12']);
   await expect(page.locator('[data-tag="5"]')).toContainText('term 7 is later than term 6');
+  const card = panel(page).locator('[data-evidence]');
+  await expect(card.locator('.compared')).toHaveText(['6', '7']);
 
   await next(page);
   await expect(page.locator('[data-chip][data-kind="append"]')).toHaveCount(6);
   expect(await values(page, 'data-next')).toEqual(Array(6).fill('11'));
+  // Only n2, n3 and n6 have room for entry 11.
+  await expect(page.locator('.carried')).toHaveCount(3);
 
   await next(page);
   await expect(page.locator('[data-log="5"] [data-row="removed"] [data-entry]')).toHaveCount(2);
@@ -49,6 +54,13 @@ test('figure 7 fills the stage, and each step draws its subject', async ({ page 
   await next(page);
   expect(await values(page, 'data-next')).toEqual(['10', '5', '12', '12', '8', '4']);
   expect(await values(page, 'data-match')).toEqual(['11', '11']);
+  await expect(page.locator('[data-log] .marked')).toHaveCount(0);
+  const outline = (index: number) =>
+    page
+      .locator(`[data-log="7"] [data-entry="${index}"] .shape`)
+      .evaluate((shape) => getComputedStyle(shape).stroke);
+  // Both entries conflict with the leader's, and have different terms.
+  expect(await outline(6)).not.toBe(await outline(7));
   await accessibleInBothThemes(page, 'the view Logs');
 
   await server(page, 1).click();
@@ -107,6 +119,18 @@ test('a snapshot travels to the follower that needs it', async ({ page }) => {
   await expect(page.locator('[data-log="3"] [data-needed="6"]')).toBeVisible();
   await expect(page.locator('[data-tag="3"]')).toHaveText('from n1: snapshot to 9');
   await expect(page.locator('[data-cache="3"]')).toHaveText('applied 5 · visits = 1');
+});
+
+test("another cluster's data is one bar, with the key that Why? explains", async ({ page }) => {
+  await open(page, '?scenario=another-life-believed');
+  await page.keyboard.press('End');
+  await command(page, 'Show Summary');
+  await page.getByRole('button', { name: 'Why?' }).first().click();
+  await command(page, 'Show Logs');
+
+  const key = /reads (\S+) from its own cache/.exec(await panel(page).innerText())?.[1];
+  await expect(page.locator('[data-row="cache"] .bar')).toContainText(`${key}: no key`);
+  await expect(view(page).locator('text:is(.bad, .wrong), .bad .applied')).toHaveCount(0);
 });
 
 test('nine servers are legible on a laptop, on a phone and in an article', async ({ page }) => {

@@ -57,7 +57,7 @@ test('a recovery has three stages, and each changes the picture', async ({ page 
   expect(await time(page)).toBe(12_500_000);
 
   await button(page, 'What if it trusted the snapshot?').click();
-  await expect(row(page, 'cache').locator('[data-applied="1119"]')).toBeVisible();
+  await expect(row(page, 'cache').locator('[data-snapshot="1119"]')).toBeVisible();
   expect(await time(page)).toBe(12_500_000);
   await settled(page);
   await page.locator('[data-phase] h3 button').last().click();

@@ -61,18 +61,22 @@ const SERVER_CLEARANCE = 20;
 /** The box around a server's crown and badge. */
 const CROWN_BOX = { side: 28, radiiAbove: 1.4, belowCircle: 12 };
 /** The sizes of an evidence card. `frame` is its height without rows. */
-const EVIDENCE = { minWidth: 236, fontSize: 13, padding: 26, frame: 60, row: 23 };
+const EVIDENCE = { minWidth: 236, fontSize: 13, padding: 26, frame: 60, row: 23, ruler: 16 };
 const STRIP_HEIGHT = { normal: 66, high: 88 };
 
-export const evidenceSize = ({ server, rows, verdict }: Evidence): FigureSize => ({
-  server,
-  width: Math.max(
-    EVIDENCE.minWidth,
-    Math.ceil(widthOf(verdict, EVIDENCE.fontSize)) + EVIDENCE.padding,
-  ),
-  height: EVIDENCE.frame + EVIDENCE.row * rows.length,
-  strip: rows.length > STRIP_ROWS ? STRIP_HEIGHT.high : STRIP_HEIGHT.normal,
-});
+/** With `showsTerms`, the card has a ruler for the indexes. */
+export function evidenceSize({ server, rows, verdict }: Evidence, showsTerms = false): FigureSize {
+  const ruler = showsTerms ? EVIDENCE.ruler : 0;
+  return {
+    server,
+    width: Math.max(
+      EVIDENCE.minWidth,
+      Math.ceil(widthOf(verdict, EVIDENCE.fontSize)) + EVIDENCE.padding,
+    ),
+    height: EVIDENCE.frame + ruler + EVIDENCE.row * rows.length,
+    strip: rows.length > STRIP_ROWS ? STRIP_HEIGHT.high : STRIP_HEIGHT.normal + ruler,
+  };
+}
 export const chartSize = ({ server }: LagView): FigureSize => ({
   server,
   width: 280,

@@ -55,6 +55,8 @@ const fractionOfFold = ({ start, length }: Spread, nth: number, count: number): 
 export interface LogAxis {
   left: number;
   hasCommands: boolean;
+  /** Whether a number alone means a term, so that no fold or bar may show an index that way. */
+  showsTerms?: boolean;
   /** The size of the labels in cells and bars, if it isn't the strip's. */
   fontSize?: number;
   /** The entries after `lastFolded`, up to `lastCell`, have cells. */
@@ -344,6 +346,9 @@ function placeEntries(row: Content, axis: LogAxis, from: number, to: number): Ce
   });
 }
 
+/** Returns the shortest label for a fold or a bar that ends at `last`. */
+const hintAt = (last: number, { showsTerms }: LogAxis): string => (showsTerms ? '…' : `${last}`);
+
 /** Returns one cell for all of the row's entries in a range, or no cell if it has none there. */
 function placeFold(row: Content, axis: LogAxis, from: number, to: number): Cell[] {
   const groups = row.entries.filter(({ first, last }) => last >= from && first <= to);
@@ -367,9 +372,10 @@ function placeFold(row: Content, axis: LogAxis, from: number, to: number): Cell[
     cell.x = end - cell.width;
   }
 
-  const range = first === last ? `${last}` : `${first} to ${last}`;
+  const single = axis.showsTerms ? `entry ${last}` : `${last}`;
+  const range = first === last ? single : `${first} to ${last}`;
   const fullText = look === 'skipped' ? `${range} skipped` : range;
-  const texts = [fullText, range, `to ${last}`, range.replace(' to ', '–'), `${last}`];
+  const texts = [fullText, range, `to ${last}`, range.replace(' to ', '–'), hintAt(last, axis)];
   return [{ ...cell, text: fitting(cell.width / textScale(axis), ...texts), folded: true }];
 }
 
@@ -406,7 +412,7 @@ export function placeBars(
     const text =
       look === 'foreign'
         ? fitting(width / scale - INDEX_WIDTH - LABEL_PADDING.normal, ...texts)
-        : fitting((free - x) / scale, ...texts, `to ${last}`, `${last}`);
+        : fitting((free - x) / scale, ...texts, `to ${last}`, hintAt(last, axis));
     return { ...bar, x, width, text, free };
   });
 }

@@ -140,6 +140,7 @@ export function largeAxis(
   return {
     left,
     hasCommands,
+    showsTerms: true,
     fontSize,
     lastFolded: 0,
     lastCell: head,

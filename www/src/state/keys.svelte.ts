@@ -18,6 +18,14 @@ const MAX_VALUE_LETTERS = 8;
 /** A line names a value only once if more servers than this all have it. */
 const MAX_EQUAL_VALUES = 3;
 
+/** The most important key in one cache. `at` is its place among the keys shown. */
+interface FirstKey {
+  at: number;
+  key: KeyName;
+  text: string;
+  isWrong: boolean;
+}
+
 export class Keys {
   #chosen: KeyName | undefined = $state.raw();
   /** Whether the core may still have a walkthrough's keys. It starts without any. */
@@ -43,6 +51,8 @@ export class Keys {
     private readonly panel: Panel,
     lessons: Lessons,
     private readonly story: Story,
+    /** Returns the key that Why? explains. */
+    explained: () => KeyName | undefined,
   ) {
     const ofLesson = $derived(lessons.key ?? '');
     $effect(() => {
@@ -60,7 +70,9 @@ export class Keys {
     const rows = $derived(JSON.stringify(story.generated?.rows ?? []));
     const named = $derived.by(() => {
       const steps = [story.isOpen ? story.current : story.present, ...story.openSteps];
-      const keys = steps.flatMap((step) => step?.subject?.keys ?? []).concat(kept);
+      const ofWhy = panel.shown === 'why' ? explained() : undefined;
+      const ofSteps = steps.flatMap((step) => step?.subject?.keys ?? []);
+      const keys = [ofWhy ?? [], ofSteps, kept].flat();
       return JSON.stringify([...new Map(keys.map((key) => [keyText(key), key])).values()]);
     });
     $effect(() => {
@@ -78,6 +90,18 @@ export class Keys {
     const { queue, shown } = this.session;
     const stage = await queue.whileBusy(() => queue.ask('showStepKeys', rows, named));
     if (stage !== REPLACED) shown.showStage(stage);
+  }
+
+  /** Returns what a running server's cache has for the first key: `pet = cat`, or `pet: no key`. */
+  firstIn(server: number): FirstKey | undefined {
+    const at = this.shown.findIndex(({ rank }) => rank === 0);
+    const key = this.shown[at]?.key;
+    const cache = this.session.shown.stage?.caches.find((cache) => cache.server === server);
+    const value = cache?.values[at];
+    if (key === undefined || value === undefined) return undefined;
+
+    const text = `${keyText(key)}${value.exists ? ' =' : ':'} ${withoutPadding(value.text)}`;
+    return { at, key, text, isWrong: value.state === 'wrong' };
   }
 
   /**

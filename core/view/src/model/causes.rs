@@ -1,7 +1,7 @@
 //! The playground's data about why an event happened: earlier steps of the simulation, and the
 //! links between them.
 
-use super::{ComparedEntry, EventView, border};
+use super::{ComparedEntry, EventView, KeyName, border};
 use serde::Serialize;
 
 border! {
@@ -34,6 +34,8 @@ border! {
         pub symptom: String,
         /// The events that the cause consists of, newest first.
         pub links: Vec<DataLink>,
+        /// The key that it is about: the first one, if a command names several.
+        pub key: Option<KeyName>,
         /// The entry that wrote the key or should have, in the log of the server in question.
         pub entry: Option<ComparedEntry>,
     }

@@ -37,6 +37,8 @@ export class Figure {
   readonly lag: LagView | undefined = $derived.by(() =>
     this.story.isShown && !this.evidence ? this.story.view?.lag : undefined,
   );
+  /** Whether the strip's cells show terms. A card's cells always mean what those of the logs do. */
+  readonly stripShowsTerms: boolean = $derived.by(() => this.session.shown.stage?.table != null);
   /** The cards that take turns in one place on the stage, where no panel can show them. */
   readonly #reserved: readonly Evidence[] = $derived.by(() => {
     if (this.hasPanel) return [];
@@ -58,7 +60,8 @@ export class Figure {
   );
   readonly additions: Additions = $derived.by(() => {
     const { isShown, isTold, view, generated } = this.story;
-    const sizes = this.#reserved.concat(this.#unplanned ?? []).map(evidenceSize);
+    const cards = this.#reserved.concat(this.#unplanned ?? []);
+    const sizes = cards.map((card) => evidenceSize(card, this.stripShowsTerms));
     if (isShown && view?.lag) sizes.unshift(chartSize(view.lag));
     // Generated steps show each request and reply as a chip.
     const hasClientLines = isTold ? generated === undefined : this.#teachesReplies;

@@ -22,7 +22,7 @@ const hasConflict = $derived(
 </script>
 
 {#snippet item(look: string, path: string, text: string)}
-  {const width = $derived(look === 'next' || look === 'applied' ? 12 : 22)}
+  {const width = $derived(['next', 'applied', 'differs'].includes(look) ? 12 : 22)}
   <li>
     <svg {width} height="16" viewBox="0 0 {width} 16" preserveAspectRatio="none" aria-hidden="true">
       <path class={look} d={path} />
@@ -43,7 +43,7 @@ const hasConflict = $derived(
   {@render item('stored', 'M2 2h18v12H2z', 'stored')}
   {@render item('committed', 'M2 2h18v12H2z', 'committed')}
   {#if hasConflict}
-    {@render item('differs', 'M2 2h18v12H2z', 'conflict')}
+    {@render item('differs', 'M2 8a4 4 0 1 0 8 0a4 4 0 1 0-8 0', 'conflict')}
   {/if}
   {@render item('applied', 'M6 4l5 9H1z', 'applied')}
   {#if leader}
@@ -101,8 +101,8 @@ path {
   stroke: var(--term);
 }
 .differs {
-  stroke: var(--bad);
-  stroke-width: 2;
+  fill: var(--bad);
+  stroke: none;
 }
 .applied {
   fill: var(--ink);

@@ -3,11 +3,9 @@
  * The marks under a row in the view Logs: what its server has applied, and what the leader knows of
  * it. The leader's marks are its beliefs, so they may lie beyond the end of the row.
  */
-import { cutTo } from '../../drawing/fit-text';
-import { withoutPadding } from '../../drawing/format';
+import { cutTo, widthOf } from '../../drawing/fit-text';
 import { GAP } from '../../drawing/log-axis';
 import { getPage } from '../../state/context';
-import { keyText } from '../../state/keys.svelte';
 import type { DrawnLogs } from '../time/LogStrip.svelte';
 
 let { server, drawn }: { server: DrawnLogs['servers'][number]; drawn: DrawnLogs } = $props();
@@ -36,20 +34,18 @@ const next = $derived.by(() => {
   const x = start + 6;
   const isFolded = axis.gaps?.some(([first, last]) => first <= index && index <= last);
   const text = isFolded ? `next: ${index}` : 'next';
-  return { index, x, text, isFolded, isAtEdge: x + (isFolded ? LABEL_WIDTH : 38) > drawn.width };
+  const isAtEdge = x + (isFolded ? LABEL_WIDTH : 38) > drawn.width;
+  const hasText = !isAtEdge && (isFolded || (log?.height ?? 0) >= MIN_LABELED_HEIGHT);
+  return { index, x, text: hasText ? text : '' };
 });
-/** The applied index, unless a row already marks it as unusual. */
-const applied = $derived(isUp && rows.every(({ row }) => row.applied == null) ? node.applied : 0);
 
-/** The value of the first key in the server's cache. */
-const cached = $derived.by(() => {
-  const at = keys.shown.findIndex(({ rank }) => rank === 0);
-  const key = keys.shown[at]?.key;
-  const value = shown.stage?.caches.find((cache) => cache.server === node.id)?.values[at];
-  if (!isUp || !drawn.hasLine || key === undefined || value === undefined) return undefined;
-  const text = `${keyText(key)}${value.exists ? ' =' : ':'} ${withoutPadding(value.text)}`;
-  return { at, key, text, isWrong: value.state === 'wrong' };
-});
+/** Whether its cache is made from its log. Another cluster's data has a row of its own. */
+const showsCache = $derived(isUp && rows.every(({ row }) => row.kind !== 'cache'));
+/** The applied index, unless a row already marks it as unusual. */
+const applied = $derived(
+  showsCache && rows.every(({ row }) => row.applied == null) ? node.applied : 0,
+);
+const cached = $derived(showsCache && drawn.hasLine ? keys.firstIn(node.id) : undefined);
 </script>
 
 {#if log && progress && progress.matched > 0}
@@ -79,8 +75,12 @@ const cached = $derived.by(() => {
       data-of={node.id}
       data-tip="n{leader?.id} sends entry {next.index} to n{node.id} next"
     >
+      {#if next.text}
+        <!-- The line between two compared entries passes behind the word. -->
+        <rect x="6" y="3" width={widthOf(next.text, 12) + 5} height="12" />
+      {/if}
       <path d="M0 14V4m-4 4l4-4l4 4" />
-      {#if !next.isAtEdge && (next.isFolded || log.height >= MIN_LABELED_HEIGHT)}
+      {#if next.text}
         <text x="8" y="14">{next.text}</text>
       {/if}
     </g>
@@ -115,6 +115,9 @@ const cached = $derived.by(() => {
 .applied {
   fill: var(--ink);
   stroke: var(--stage);
+}
+.next rect {
+  fill: var(--stage);
 }
 .next text {
   fill: var(--ink);

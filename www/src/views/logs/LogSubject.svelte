@@ -43,7 +43,7 @@ const MAX_MESSAGES = 48;
 const CARRIED_HEIGHT = 18;
 const TAG = { height: 26, lowHeight: 16, padding: 18 };
 /** The width of the mark for the next index. */
-const NEXT_WIDTH = 56;
+const NEXT_WIDTH = 60;
 const TONES = { plain: 'good', warn: 'warn', bad: 'bad' } as const;
 
 const { axis, servers } = $derived(drawn);
@@ -76,7 +76,10 @@ const link = $derived.by(() => {
   return `M${edgeOf(first)} ${first.y + first.height - GAP}${steps.join('')}`;
 });
 
-/** The messages that carry entries or a snapshot, with the shapes of their content. */
+/**
+ * The messages that carry entries or a snapshot. A dot takes each along the margin, and its entries
+ * appear in the receiver's row, if their place there is empty.
+ */
 const carriers = $derived(
   subject.chips.flatMap((chip) => {
     const from = serverOf(chip.view.from);
@@ -84,43 +87,28 @@ const carriers = $derived(
     if (!from || !to || (chip.entries.length === 0 && !chip.snapshot)) return [];
     // It reaches its receiver's row at the moment of its step, and waits there until it arrives.
     const way = Math.min(1, chip.progress / chip.restsAt);
-    // It lies on the upper edge of entries that are in its place.
-    const isFree = to.rows.every(({ row }) => lastOf(row) < (chip.entries[0]?.first ?? 1));
-    const end = isFree ? middleOf(to) - CARRIED_HEIGHT / 2 : to.top - 3;
-    const y = from.top + (end - from.top) * way;
-    return { chip, from, to, y, shapes: shapesOf(chip) };
+    const cells = fitsInto(to, chip)
+      ? placeCells({ bars: [], entries: chip.entries, commit: undefined }, axis)
+      : [];
+    return { chip, from, to, way, cells };
   }),
 );
 
-function shapesOf({ entries, snapshot }: Chip) {
-  if (!snapshot) {
-    return placeCells({ bars: [], entries, commit: undefined }, axis).map(
-      ({ x, width, term, folded, text }) => ({
-        x,
-        width,
-        look: termClass(term),
-        texts: folded ? [text] : [`term ${term}`, `${term}`],
-      }),
-    );
-  }
-  const { last, bytes, chunk } = snapshot;
-  const whole = axis.end(last) - GAP - axis.left;
-  const [start, end] = chunk ? [chunk.offset / bytes, chunk.end / bytes] : [0, 1];
-  const width = Math.max(GAP, whole * (end - start));
-  const texts = [chunk ? 'chunk' : 'snapshot'];
-  return [{ x: axis.left + whole * start, width, look: 'snapshot', texts }];
-}
+/** Tells whether a message's entries can be drawn in a server's row, and cover nothing there. */
+const fitsInto = ({ rows }: Server, { entries: [carried] }: Chip): boolean =>
+  carried !== undefined && rows.every(({ row }) => lastOf(row) < carried.first);
 
 /** Puts a message's words on the row of the server that it concerns: not on the one in charge. */
 function tagOf(chip: Chip): Tag | [] {
   const { from, to, kind } = chip.view;
   const [sender, receiver] = [serverOf(from), serverOf(to)];
   const server = kind.endsWith('Response') ? (sender ?? receiver) : (receiver ?? sender);
-  const isDrawn = sender && receiver && chip.entries.length > 0;
+  const isDrawn = sender && receiver && fitsInto(receiver, chip);
   if (server === undefined || (isDrawn && !isFailing(chip))) return [];
 
   const end = server === sender ? `to ${shown.nameOf(to)}` : `from ${shown.nameOf(from)}`;
-  const forms = chipForms(chip, shown.stage).map((lines) =>
+  // The sender's row shows the commands, so a tag only names the entries.
+  const forms = chipForms(chip, chip.snapshot && shown.stage).map((lines) =>
     lines
       .slice(0, chip.snapshot?.chunk ? 2 : 1)
       .map(({ lead, text }) => [lead, text].filter(Boolean).join(' '))
@@ -161,9 +149,7 @@ function endOfRow({ node, rows, top }: Server): number {
     ...(subject.reached?.needed ?? []).flatMap((entry) =>
       entry.server === node.id ? entry.index : [],
     ),
-    ...carriers.flatMap(({ to, chip }) =>
-      to.node === node ? (chip.entries.at(-1)?.last ?? []) : [],
-    ),
+    ...carriers.flatMap(({ to, cells }) => (to.node === node ? (cells.at(-1)?.last ?? []) : [])),
   );
   return axis.end(last);
 }
@@ -190,7 +176,7 @@ function placeTag({ server, texts }: Tag) {
   if (removed && removedAt - width >= axis.left) return inRow(removedAt - width, removed);
 
   const next = shown.leader?.progress.find(({ node }) => node === server.node.id)?.next;
-  const before = next === undefined ? drawn.width : axis.end(next - 1);
+  const before = next === undefined ? drawn.width : axis.end(next - 1) - GAP;
   const after = before + NEXT_WIDTH;
   const isBefore = before - axis.left >= drawn.width - after;
   const room = isBefore ? before - axis.left : drawn.width - after;
@@ -254,27 +240,33 @@ const buttonOf = (view: MessageView, state?: Chip['state']) => ({
     data-compared="{server} {index}"
   />
 {/each}
-{#each carriers as { chip, from, to, y, shapes } (chip.view.id)}
-  {const end = $derived(middleOf(to))}
-  <path
-    class={['way', termClass(chip.view.term ?? 0), { failing: isFailing(chip) }]}
-    d="M{axis.left - 3} {middleOf(from)}H{margin}V{end}H{axis.left - 3}m-4-4l4 4l-4 4"
-  />
-  <g
-    class={['carried', { failing: isFailing(chip) }]}
-    transform="translate(0 {y})"
-    {...buttonOf(chip.view, chip.state)}
-  >
-    {#each shapes as { x, width, look, texts } (x)}
-      {const arrow = $derived(from.top < to.top ? '↓' : '↑')}
-      {const forms = $derived([...texts.map((text) => `${arrow} ${text}`), ...texts])}
-      <g class={look}>
-        <rect {x} {width} height={CARRIED_HEIGHT} rx="5" />
-        <text x={x + width / 2} y="13.3">
-          {forms.find((form) => widthOf(form, 12) + 4 <= width)}
-        </text>
+{#each carriers as { chip, from, to, way, cells } (chip.view.id)}
+  {const [start, end] = $derived([middleOf(from), middleOf(to)])}
+  <g class={[termClass(chip.view.term ?? 0), { failing: isFailing(chip) }]}>
+    <path class="way" d="M{axis.left - 3} {start}H{margin}V{end}H{axis.left - 3}m-4-4l4 4l-4 4" />
+    {#if way < 1}
+      <circle class="dot" cx={margin} cy={start + (end - start) * way} r="5" />
+    {/if}
+    {#if cells.length > 0}
+      <g
+        class="carried"
+        transform="translate(0 {end - CARRIED_HEIGHT / 2})"
+        opacity={0.3 + 0.7 * way}
+        {...buttonOf(chip.view, chip.state)}
+      >
+        {#each cells as { x, width, term, folded, text } (x)}
+          {const texts = $derived(folded ? [text] : [`term ${term}`, `${term}`])}
+          {const arrow = $derived(start < end ? '↓' : '↑')}
+          {const forms = $derived([...texts.map((words) => `${arrow} ${words}`), ...texts])}
+          <g class={termClass(term)}>
+            <rect {x} {width} height={CARRIED_HEIGHT} rx="5" />
+            <text x={x + width / 2} y="13.3">
+              {forms.find((form) => widthOf(form, 12) + 4 <= width)}
+            </text>
+          </g>
+        {/each}
       </g>
-    {/each}
+    {/if}
   </g>
 {/each}
 {#each tags as { server, chip, tone, text, size, x, y, width, height } (server.node.id)}
@@ -320,7 +312,7 @@ const buttonOf = (view: MessageView, state?: Chip['state']) => ({
 .way {
   stroke: var(--edge);
 }
-.way.failing {
+.failing .way {
   stroke: var(--bad);
   stroke-dasharray: 1 5;
 }
@@ -341,10 +333,6 @@ text {
 }
 .carried text {
   fill: var(--on-term);
-}
-.snapshot {
-  --term: var(--snapshot);
-  --on-term: var(--on-snapshot);
 }
 .failing rect {
   stroke: var(--bad);

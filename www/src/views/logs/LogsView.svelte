@@ -83,21 +83,20 @@ function oncontextmenu(event: MouseEvent): void {
           left: room.left,
           right: hasTimeoutButtons ? room.button : room.right,
           subject: unfolded,
-          hasComparison: Boolean(evidence?.compared?.entries.length),
         }}
       >
         {#snippet children(drawn)}
           <svg width={drawn.width} height={drawn.height} role="group" aria-label="The servers">
-            {#each drawn.servers as server (server.node.id)}
-              <LogHead {server} {narrow} note={lessons.picture.notes[server.node.id - 1]?.text} />
-              <LogMarks {server} {drawn} />
-            {/each}
             <LogSubject
               {drawn}
               {evidence}
               {outlined}
               right={drawn.width - (hasTimeoutButtons ? room.button : 0)}
             />
+            {#each drawn.servers as server (server.node.id)}
+              <LogHead {server} {narrow} note={lessons.picture.notes[server.node.id - 1]?.text} />
+              <LogMarks {server} {drawn} />
+            {/each}
           </svg>
           {#each hasTimeoutButtons ? drawn.servers : [] as { node, top, rows } (node.id)}
             {#if offersTimeout(session, node)}

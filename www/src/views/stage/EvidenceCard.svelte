@@ -17,12 +17,32 @@ interface Props {
   /** When the server decided, unless that is the moment shown. */
   time: number | undefined;
   isStrip: boolean;
+  /** Whether a cell shows its term, below a ruler of indexes. Otherwise it shows its index. */
+  showsTerms: boolean;
 }
-let { evidence, time, isStrip }: Props = $props();
+let { evidence, time, isStrip, showsTerms }: Props = $props();
+
+type Cells = Evidence['rows'][number]['cells'];
+
 const isCrowded = $derived(isStrip && evidence.rows.length > STRIP_ROWS);
+/** The cells of the longest row, with which those of the others line up. */
+const columns = $derived(
+  evidence.rows.map(({ cells }) => cells).toSorted((a, b) => b.length - a.length)[0] ?? [],
+);
+const followsGap = (cells: Cells, at: number): boolean =>
+  at > 0 && cells[at - 1]?.index !== (cells[at]?.index ?? 0) - 1;
+
+function textOf({ index, term, look }: Cells[number]): string {
+  if (look === 'awaited') return '?';
+  return showsTerms ? `${term || '…'}` : `${index}`;
+}
 </script>
 
-<figure class={{ strip: isStrip, crowded: isCrowded }} data-evidence={evidence.server}>
+<figure
+  class={{ strip: isStrip, crowded: isCrowded }}
+  style:--digits={`${columns.at(-1)?.index ?? 0}`.length}
+  data-evidence={evidence.server}
+>
   <figcaption>
     <b>n{evidence.server}:</b>
     {evidence.question}
@@ -31,14 +51,26 @@ const isCrowded = $derived(isStrip && evidence.rows.length > STRIP_ROWS);
     {/if}
   </figcaption>
   <ul>
+    {#if showsTerms && !isCrowded && columns.length > 0}
+      <li class="ruler" aria-hidden="true">
+        <b>index</b>
+        {#each columns as { index }, at (index)}
+          {#if followsGap(columns, at)}
+            <span class="absent">…</span>
+          {/if}
+          <span class="index">{index}</span>
+        {/each}
+      </li>
+    {/if}
     {#each evidence.rows as { name, cells, note } (name)}
       <li>
         <b>{name}</b>
-        {#each cells as { index, term, look }, at (index)}
-          {#if at > 0 && cells[at - 1]?.index !== index - 1}
+        {#each cells as cell, at (cell.index)}
+          {const { term, look } = $derived(cell)}
+          {#if followsGap(cells, at)}
             <span class={look === 'absent' ? look : ''}>…</span>
           {/if}
-          <span class="cell {look} {termClass(term)}">{look === 'awaited' ? '?' : index}</span>
+          <span class="cell {look} {termClass(term)}">{textOf(cell)}</span>
         {/each}
         {#if cells.length === 0}
           <span>{note}</span>
@@ -101,8 +133,19 @@ li b {
   margin-left: auto;
   padding-left: 4px;
 }
+li.ruler,
+.ruler b {
+  color: var(--soft);
+  font-size: 12px;
+  font-weight: 400;
+  line-height: 12px;
+}
+.index,
 .cell {
-  min-width: 24px;
+  min-width: max(var(--least, 24px), var(--digits) * 8px + 8px);
+  text-align: center;
+}
+.cell {
   padding: 0 4px;
   border-radius: 5px;
   outline-offset: -1.5px;
@@ -111,7 +154,6 @@ li b {
   font-size: 12px;
   font-weight: 600;
   font-variant-numeric: tabular-nums;
-  text-align: center;
 }
 .compared {
   outline: 1.5px solid var(--ink);
@@ -138,6 +180,7 @@ li b {
   visibility: hidden;
 }
 .strip {
+  --least: 19px;
   grid-template-columns: minmax(0, 1fr) auto;
   align-content: center;
   align-items: center;
@@ -149,10 +192,7 @@ li b {
   grid-area: 1 / 2 / 3;
   row-gap: 2px;
 }
-.strip .cell {
-  min-width: 19px;
-}
-.strip li {
+.strip li:not(.ruler) {
   line-height: 17px;
 }
 .crowded {

@@ -9,13 +9,13 @@ import LagChart from './LagChart.svelte';
 let { place, stage }: { place: FigurePlace; stage: StageLayout } = $props();
 const { figure, session } = getPage();
 
-const { evidence, lag } = $derived(figure);
+const { evidence, lag, stripShowsTerms } = $derived(figure);
 const tone = $derived(evidence ? toneOf(evidence) : 'var(--wire)');
 const { isStrip } = $derived(place);
 /** A card takes only as much of the reserved height as it needs. */
 const box = $derived(
   evidence && !isStrip
-    ? { ...place.box, bottom: place.box.top + evidenceSize(evidence).height }
+    ? { ...place.box, bottom: place.box.top + evidenceSize(evidence, stripShowsTerms).height }
     : place.box,
 );
 const pointer = $derived(
@@ -39,7 +39,7 @@ const height = $derived(box.bottom - box.top);
   data-figure
 >
   {#if evidence}
-    <EvidenceCard {evidence} time={undefined} {isStrip} />
+    <EvidenceCard {evidence} time={undefined} {isStrip} showsTerms={stripShowsTerms} />
   {:else if lag}
     <LagChart {lag} now={session.shown.time} {width} {height} />
   {/if}

@@ -217,6 +217,9 @@ function fitCommand(command: string, width: number): { lines: string[]; size: nu
         (table.safe[last - 1] === cell.term || last <= (row.commit ?? 0))}
         <path class="safe" d="M{x + 3} {height - (large ? 4.5 : 0.5)}h{width - 6}" />
       {/if}
+      {#if large && cell.differs && cell.look === 'stored' && !removed}
+        <circle class="conflict" cx={x + width - 3} cy="3" r="4" />
+      {/if}
       {#if removed || (cell.look === 'skipped' && !folded)}
         <path class="struck" d="M{x + 4} {height / 2 + (hasCommand ? lift : 0)}h{width - 8}" />
       {/if}
@@ -228,7 +231,7 @@ function fitCommand(command: string, width: number): { lines: string[]; size: nu
     <g class="entry needed" data-needed={needed}>
       <rect class="shape" {x} {width} {height} rx={radius} />
       <text x={x + width / 2} y={baseline}>
-        {fitting(width / scale, `${needed} needed`, `${needed}`)}
+        {fitting(width / scale, `${needed} needed`, ...(large ? ['needed', '?'] : [`${needed}`]))}
       </text>
     </g>
   {/if}
@@ -363,6 +366,9 @@ text {
   --fill: color-mix(in srgb, var(--term) 22%, var(--ground));
   --outline: var(--bad);
 }
+.skipped:where(.large *) {
+  --outline: var(--edge);
+}
 /* A large fold looks like its entries. */
 .folded:where(:not(.large *)) {
   --fill: var(--ground);
@@ -419,12 +425,15 @@ text {
   --outline: var(--ink);
   --thick: 3;
 }
-.differs {
+/* A large cell keeps its term's color, and has a dot instead. */
+.differs:where(:not(.large .stored)) {
   --outline: var(--bad);
   --thick: 1.8;
 }
-.differs:where(.large .marked) {
-  --thick: 3.5;
+.conflict {
+  fill: var(--bad);
+  stroke: var(--stage);
+  stroke-width: 1.5;
 }
 .differs:where(.warn *) {
   --outline: var(--warn);

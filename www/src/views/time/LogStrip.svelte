@@ -59,8 +59,6 @@ interface Props {
     right: number;
     /** The indexes that need a cell, besides those that a step names. */
     subject: readonly number[];
-    /** Whether compared entries are outlined, so that no others are. */
-    hasComparison: boolean;
   };
   /** Draws on top of the rows. */
   children?: Snippet<[DrawnLogs]>;
@@ -142,11 +140,14 @@ function withoutConflicts(row: Row): Row {
   return { ...row, entries: row.entries.map((entry) => ({ ...entry, differs: false })) };
 }
 
+/** Tells whether an entry is outlined. In the view Logs, a step shades its entries' columns. */
 function isMarked(server: number, index: number, term: number): boolean {
-  if (large?.hasComparison) return false;
   const loss = customLogs.atRest?.loss;
-  return subject.marksEntry(server, index) || (loss?.index === index && loss.term === term);
+  const isLost = loss?.index === index && loss.term === term;
+  return isLost || (!large && subject.marksEntry(server, index));
 }
+
+const isCache = ({ kind }: Row): boolean => kind === 'cache';
 
 /** Tells whether a row's note stands below it, because the drawing doesn't say the same. */
 function showsNote(row: Row, node: NodeView, isOneOfSeveral: boolean): boolean {
@@ -173,7 +174,10 @@ function rowsOf(node: NodeView): LabeledRow[] {
     if (table) row = ofTable(given, node);
     else if (namesTerm) row = withTerm(given);
     const name = row.kind === 'own' ? state.text : ROW_NAMES[row.kind];
-    const hasNote = showsNote(row, node, sourceRows.length > 1);
+    // In the view Logs, the bar of a foreign cache says all that its notes and its mark would.
+    const hasCacheBar = large !== undefined && sourceRows.some(isCache);
+    if (hasCacheBar) row = { ...row, applied: undefined };
+    const hasNote = !hasCacheBar && showsNote(row, node, sourceRows.length > 1);
     const below = hasNote ? [narrow && !large ? name : '', row.note] : [];
     const hasMarks =
       row.applied != null ||
@@ -356,6 +360,9 @@ function heldIn(server: number, { isSnapshot, last, look }: BarView): string[] {
   return [snapshot.keys > 1 ? `${keyCount}, among them ${mainKey.text}` : mainKey.text, keyCount];
 }
 
+/** Describes the first key in a server's cache: `pet = cat`. */
+const cachedIn = (server: number): string[] => [keys.firstIn(server)?.text ?? []].flat();
+
 /** The known leaders, by term. */
 const leaders = $derived(
   new Map(
@@ -474,6 +481,10 @@ const slide = (isTakenOut: boolean): { y: number; opacity: number; duration: num
     <defs>
       <Hatch id={hatch} />
     </defs>
+    {#each large ? subject.entries.filter((index) => index <= axis.lastCell) : [] as index}
+      {const x = $derived(axis.end(index - 1))}
+      <rect class="column" x={x - GAP / 2} width={axis.end(index) - x} {height} rx="8" />
+    {/each}
     {#if table || large}
       <IndexRuler {axis} {hasSafe} marked={large ? [...subject.entries, ...large.subject] : []} />
     {/if}
@@ -543,7 +554,7 @@ const slide = (isTakenOut: boolean): { y: number; opacity: number; duration: num
                 {table}
                 {hatch}
                 carried={isInUse(row) ? carried : undefined}
-                holds={(bar) => heldIn(node.id, bar)}
+                holds={(bar) => (large && isCache(row) ? cachedIn(node.id) : heldIn(node.id, bar))}
                 isMarked={(index, term) => !isRemoved && isMarked(node.id, index, term)}
                 aside={!large && subject.mutesServer(node.id)}
                 height={placed.height}
@@ -647,6 +658,9 @@ text:is(.warn, .bad) {
 }
 .row {
   fill: transparent;
+}
+.column {
+  fill: color-mix(in srgb, var(--ink) 10%, transparent);
 }
 [data-log]:hover .row {
   fill: color-mix(in srgb, var(--ink) 3%, transparent);

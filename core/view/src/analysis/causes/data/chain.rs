@@ -5,7 +5,7 @@ use crate::cluster::short_name;
 use crate::command_log::milestones::{Commit, Milestone};
 use crate::events::{Recorded, RecordedKind, event_step, split_event_id};
 use crate::explain::explain;
-use crate::model::{ComparedEntry, DataLink, Diagnosis, Judgment};
+use crate::model::{ComparedEntry, DataLink, Diagnosis, Judgment, KeyName};
 use flotilla_raft::Event as RaftEvent;
 use flotilla_replica::Event as ReplicaEvent;
 use flotilla_sim::{Place, SimEventKind};
@@ -24,6 +24,8 @@ pub(super) struct Chain<'a> {
     /// Whether the symptom describes what went wrong. Otherwise it only names the last write, which
     /// no bug has caused.
     pub is_symptom_abnormal: bool,
+    /// See [`Diagnosis::key`].
+    pub key: Option<KeyName>,
     /// See [`Diagnosis::entry`].
     pub entry: Option<ComparedEntry>,
     links: Vec<DataLink>,
@@ -62,6 +64,7 @@ impl<'a> Chain<'a> {
             cluster_began: run.log.cluster_began(time),
             is_harm: false,
             is_symptom_abnormal: false,
+            key: None,
             entry: None,
             links: Vec::new(),
             suspects: Vec::new(),
@@ -197,6 +200,7 @@ impl<'a> Chain<'a> {
             cause,
             symptom: plain,
             links: self.links,
+            key: self.key,
             entry: self.entry,
         }
     }
