@@ -127,6 +127,21 @@ test('an address that fails stays, and a reload tries it again', async ({ page }
   await isAt(page, '?scenario=story-crash', 'The leader crashes');
 });
 
+test('an address that is pasted into Share opens', async ({ page }) => {
+  async function paste(text: string): Promise<void> {
+    await page.getByRole('textbox', { name: 'A link or a scenario' }).fill(text);
+    await panel(page).getByRole('button', { name: 'Open', exact: true }).click();
+  }
+  await open(page);
+  await page.getByRole('button', { name: 'Share' }).click();
+  await paste('https://example.org/flotilla/');
+  await expect(alertOf(page)).toContainText('This address names no run.');
+
+  await paste('https://example.org/flotilla/?scenario=story-crash&step=3\n');
+  await isAt(page, '?scenario=story-crash', 'The leader crashes');
+  await atStep(page, 3);
+});
+
 test('Back returns to the moment at which a playing run was left', async ({ page }) => {
   await open(page);
   await drop(page, 'small.toml', SMALL);

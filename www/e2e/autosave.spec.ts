@@ -13,6 +13,7 @@ import {
   panel,
   pauseClock,
   picture,
+  reload,
   SMALL,
   STEPS_OFF,
   seed,
@@ -227,6 +228,30 @@ isolatedTest(
     await expect(ownActions(other).nth(1)).toHaveAccessibleName(/cut/);
   },
 );
+
+isolatedTest('a run that a second tab continues differently stays', async ({ page, context }) => {
+  await open(page, '?scenario=leader-crash');
+  await command(page, 'Crash n2');
+  await reload(page);
+  await command(page, 'Crash n3');
+  await expect(server(page, 3)).toHaveAttribute('data-state', 'down');
+  await page.keyboard.press('ArrowRight');
+  await isKept(page);
+  await page.close();
+
+  const other = await context.newPage();
+  await open(other);
+  await expect(server(other, 3)).toHaveAttribute('data-state', 'down');
+  await other.keyboard.press('ControlOrMeta+z');
+  await command(other, 'Isolate n1');
+  await expect(server(other, 3)).not.toHaveAttribute('data-state', 'down');
+
+  // Each tab has replaced its own earlier forms, the first one also after its reload.
+  await reload(other);
+  await openHome(other);
+  await other.getByRole('region', { name: 'Your recent runs' }).getByRole('button').click();
+  await expect(server(other, 3)).toHaveAttribute('data-state', 'down');
+});
 
 test("a teacher's link continues the exercise", async ({ page }) => {
   const toml = await readFile('src/state/exercises/files/stale-read.toml', 'utf8');

@@ -10,6 +10,7 @@ import {
   open,
   panel,
   present,
+  reload,
   SMALL,
   STEPS_OFF,
   server,
@@ -62,6 +63,22 @@ test('a button adds the server that two logs need, and a doubtful line gets a wa
   await panel(page).getByRole('textbox').fill('S1: 1 2\nS2: 1 2\ncommitIndex: 2');
   await expect(panel(page)).toContainText('Line 3 was read as a server');
   await accessibleInBothThemes(page, 'a warning about custom logs');
+});
+
+test("another table keeps the visitor's rule, and an impossible one a reload", async ({ page }) => {
+  await open(page, '?logs=1+2/1+2/1');
+  await command(page, 'Write a rule');
+  await panel(page).getByRole('textbox').fill('candidate_term > 0');
+  await press(page, 'Use in this run');
+  await command(page, 'Start from custom logs');
+
+  const field = panel(page).getByRole('textbox', { name: 'A line for each server' });
+  await field.fill('1 2\n1 2\n1 2');
+  await expect(cells(page, 3)).toHaveCount(2);
+  await field.fill('1 2 3\n1 1 3\n1 2');
+  await reload(page);
+  await expect(field).toHaveValue('1 2 3\n1 1 3\n1 2');
+  await expect(page.locator('[data-status]')).toHaveText('Your rule is on');
 });
 
 test('an address brings its logs, also impossible ones', async ({ page }) => {

@@ -176,8 +176,15 @@ test('a student tests the given rule, sees it fail, and hands in another', async
   await settled(page);
   await expect(task(page)).toContainText('candidate_term > 0');
 
+  // A reload during a failure returns to the exercise, with the rule as it is typed.
   await button(page, 'Write the rule').click();
+  await button(page, 'Test my rule').click();
+  await expect(title(page)).toHaveText('Your rule fails', { timeout: 60_000 });
   await panel(page).getByRole('textbox').fill('candidate_term > 1');
+  await page.reload();
+  await expect(title(page)).toHaveText('Repair the vote rule');
+  await button(page, 'Write the rule').click();
+  await expect(panel(page).getByRole('textbox')).toHaveValue('candidate_term > 1');
   await button(page, 'Task').click();
   await button(page, 'Hand in to a teacher').click();
   await page.getByLabel('Your name').fill('Ben');

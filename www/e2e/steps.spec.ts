@@ -77,13 +77,14 @@ test.describe('a first visit', () => {
     await toLastStep(page);
     await expect(current(page)).toContainText('The caches agree.');
     await expect(cached(page, 2, 'pet')).toHaveText('cat');
-    await expect(panel(page).getByRole('button', { name: 'Send a write' })).toBeVisible();
+    await expect(page.locator('[data-experiment]'), 'outside the tour').toHaveCount(0);
 
-    await press(page, 'Write, then crash the leader');
-    await expect(heading(page)).toHaveText('Will your write survive a crash?');
+    await command(page, 'Crash the leader');
+    await expect(heading(page)).toHaveText('You crashed n1');
     await toLastStep(page);
-    await expect(server(page, 2)).toHaveAttribute('data-state', 'leader');
-    await expect(cached(page, 2, 'pet')).toHaveText('dog');
+    await expect(cached(page, 2, 'pet')).toHaveText('cat');
+    await expect(page.locator('[data-experiment]').first()).toHaveText('Restart n1');
+    await expect(page.getByRole('list', { name: 'Tour' })).toBeHidden();
 
     await clickMark(page, 'n1 crashed');
     await choose(page, 'Undo');

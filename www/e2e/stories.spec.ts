@@ -2,6 +2,7 @@
  * Stories, the caches on the stage, and following a key. What is true at each step is tested in
  * `core/view`.
  */
+import { readdirSync, readFileSync } from 'node:fs';
 import type { Locator, Page } from '@playwright/test';
 import { arrangeStage } from '../src/drawing/arrangement';
 import { HEADER } from '../src/state/share/newest-level';
@@ -13,7 +14,6 @@ import {
   command,
   drop,
   expect,
-  FIRST_STORIES,
   goTo,
   home,
   isolatedTest,
@@ -28,6 +28,10 @@ import {
 } from './cluster';
 import { boxOf } from './position';
 
+declare const scheduler: {
+  postTask: (task: () => void, options: { delay: number }) => Promise<void>;
+};
+
 test.use(MOTION);
 test.use(STEPS_OFF);
 
@@ -41,21 +45,73 @@ async function openStory(page: Page, id: string, step?: number): Promise<void> {
   await atStep(page, step ?? 1);
 }
 
-for (const { id, name } of FIRST_STORIES) {
-  test(`the story "${name}" plays to its end @main`, async ({ page }) => {
-    await openStory(page, id);
-    const nextStory = panel(page).locator('[data-next-subject]');
-    for (let step = 2; !(await nextStory.isVisible()); step += 1) {
-      await button(page, 'Next').click();
-      await atStep(page, step);
-      if (await button(page, 'Skip').isVisible()) await button(page, 'Skip').click();
-      await settled(page);
-      await expect(current(page)).not.toContainText('never comes');
+/** The titles of each built-in story's steps and of its "What if", by the story's id. */
+const STORIES = new Map(
+  readdirSync('../tests/scenarios')
+    .filter((file) => file.endsWith('.toml'))
+    .map((file) => {
+      const text = readFileSync(`../tests/scenarios/${file}`, 'utf8');
+      const lines = [...text.matchAll(/^title = (".*")$/gm)];
+      const titles = lines.map(([, title = '']): string => JSON.parse(title));
+      return [file.replace('.toml', ''), titles] as const;
+    })
+    .filter(([, titles]) => titles.length > 0),
+);
+
+/**
+ * Opens a story, presses Next until there is none, and returns the title of each step that was
+ * told. It runs in the page, which is many times quicker.
+ */
+async function readStory(id: string): Promise<string[]> {
+  async function settle(): Promise<void> {
+    do await scheduler.postTask(() => undefined, { delay: 5 });
+    while (document.querySelector('main[aria-busy="true"]'));
+  }
+  history.pushState(null, '', `?scenario=${id}`);
+  dispatchEvent(new PopStateEvent('popstate'));
+  await settle();
+
+  const titles: string[] = [];
+  for (;;) {
+    const step = document.querySelector('[data-panel] [aria-current="step"]');
+    const next = document.querySelector<HTMLElement>('[data-panel] .forward:enabled');
+    // At a question, the button is called Skip, and the step is told after it.
+    const isTold =
+      next?.textContent.trim() !== 'Skip' && !step?.textContent.includes('never comes');
+    if (isTold) titles.push(step?.querySelector('h3')?.textContent.trim() ?? '');
+    if (next === null) return titles;
+    next.click();
+    await settle();
+  }
+}
+
+test('Next alone leads through every story, title by title', async ({ page }) => {
+  await page.emulateMedia({ reducedMotion: 'reduce' });
+  await open(page);
+  expect(STORIES.size).toBeGreaterThan(30);
+  for (const [id, titles] of STORIES)
+    expect.soft(await page.evaluate(readStory, id), id).toEqual(titles);
+});
+
+for (const id of ['another-life', 'another-life-believed']) {
+  test(`Page Down presents ${id} to its verdict @main`, async ({ page }) => {
+    await open(page, `?scenario=${id}`);
+    await atStep(page, 1);
+    await page.keyboard.press('Shift+P');
+    for (const title of STORIES.get(id)?.slice(1) ?? []) {
+      await page.keyboard.press('PageDown');
+      await expect(current(page).getByRole('heading')).toHaveText(title);
     }
-    await expect(panel(page).locator('[data-phase]').last()).toHaveAttribute(
-      'aria-current',
-      'step',
-    );
+    await expect(current(page)).toContainText('Verdict');
+    await expect(page.locator('[data-learned]')).toBeInViewport({ ratio: 0.99 });
+
+    await page.keyboard.press('Shift+P');
+    await settled(page);
+    await openHome(page);
+    const chapter = page.getByRole('region', { name: 'Snapshots and recovery' });
+    await chapter.getByRole('button', { name: 'More' }).click();
+    const done = chapter.locator('[data-subject-id]').filter({ has: page.getByLabel('done') });
+    await expect(done).toHaveAttribute('data-subject-id', id);
   });
 }
 
@@ -114,13 +170,20 @@ test('what a server compared is in the panel, for a step and for Why?', async ({
   await expect(evidence).toContainText('n3 gets no vote');
 });
 
-test('the "What if" is the last step', async ({ page }) => {
+test('the "What if" is the last step, and completes its story', async ({ page }) => {
   await open(page, '?scenario=story-reconcile&step=what-if');
   await atStep(page, 7);
   await expect(page.locator('[data-log="3"] .skipped').first()).toBeVisible();
   await button(page, 'Back').click();
   await atStep(page, 6);
   await expect(cached(page, 3, 'color')).toHaveText('blue');
+
+  await openStory(page, 'story-crash');
+  await page.locator('[data-phase] h3 button').last().click();
+  await expect(current(page)).toContainText('What if');
+  await settled(page);
+  await openHome(page);
+  await expect(page.locator('[data-subject-id="story-crash"]').getByLabel('done')).toBeVisible();
 });
 
 isolatedTest('an address with a step shows no other step first', async ({ page }) => {
@@ -292,13 +355,24 @@ test('a lesson has its steps where a story has them', async ({ page }) => {
   await expect.poll(() => lesson.boundingBox()).toMatchObject({ x, y, width });
 });
 
-test('a recovery shows no idle client and no alert, and Enter goes on', async ({ page }) => {
-  await open(page, '?scenario=another-life&view=cluster');
+test("a story's recovery shows no idle client and no alert, and leads back", async ({ page }) => {
+  await open(page, '?scenario=another-life&view=cluster&step=2');
+  await atStep(page, 2);
+  await button(page, 'Go to the recovery').click();
+  await expect(current(page)).toContainText('reads its disk');
+  await button(page, 'Back').click();
+  await expect(current(page)).toContainText('A new cluster reaches entry 287');
+
   await button(page, 'Go to the recovery').click();
   await expect(current(page)).toContainText('reads its disk');
   await expect(page.locator('[data-client], [data-status="warn"]')).toHaveCount(0);
   await page.keyboard.press('Enter');
   await expect(current(page)).toContainText('another cluster');
+  await page.locator('[data-phase] h3 button').last().click();
+  await expect(page.locator('[data-next-step]')).toBeDisabled();
+  await expect(page.locator('[data-experiment]')).toHaveCount(0);
+  await button(page, 'Back to the story').click();
+  await expect(current(page)).toContainText('A new cluster reaches entry 287');
   await page.keyboard.press('Escape');
   await expect(page.locator('[data-client]')).toHaveCount(5);
 });

@@ -95,7 +95,7 @@ test('the highlighted experiments lead from a write to a skipped write @main', a
   await expect.poll(() => page.evaluate(() => flotilla.toml())).toContain('wake_client');
   await expect(page.getByRole('button', { name: 'Pause', exact: true })).toBeVisible();
 
-  // A finished tour counts for its four stories, and free play doesn't offer it again.
+  // A finished tour counts for its four stories, and free play doesn't offer it.
   await openHome(page);
   await expect(page.locator('[data-course-progress]')).toHaveText('4 of 20 done');
   await press(page, 'A new cluster');

@@ -129,8 +129,10 @@ const TABLE: Record<string, [Partial<WalkthroughState>, Input, Partial<Outcome>]
 
   'playing past the last step closes them': [open(own([9], STORY)), { is: 'playedPast' }, {}],
   'but no incident': [open(INCIDENT), { is: 'playedPast' }, open(INCIDENT)],
-  'a recovery pauses the run': [LESSON, AT_RECOVERY, { ...LESSON, ...pausesFor(RECOVERY) }],
+  'a recovery pauses the run': [{}, AT_RECOVERY, pausesFor(RECOVERY)],
   'but not within steps, which have it already': [open(own([9])), AT_RECOVERY, open(own([9]))],
+  'nor in a story': [open(STORY), AT_RECOVERY, open(STORY)],
+  'nor in a lesson': [LESSON, AT_RECOVERY, LESSON],
   'nor in an exercise': [EXERCISE, AT_RECOVERY, EXERCISE],
   'asking for offered steps opens them over the story': [
     { ...open(STORY), ...OFFERED },

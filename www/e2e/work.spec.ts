@@ -6,6 +6,7 @@ import { fromFragment, toFragment } from '../src/state/share/link';
 import {
   accessible,
   alertOf,
+  atStep,
   command,
   expect,
   isolatedTest,
@@ -14,6 +15,7 @@ import {
   panel,
   reload,
   SMALL,
+  settled,
   title,
 } from './cluster';
 import { testWithConsoleErrors as withoutPage } from './fixtures';
@@ -99,6 +101,58 @@ isolatedTest(
     await expect(next.locator(secondStep)).toBeVisible();
   },
 );
+
+isolatedTest('a story goes on at its step after a closed tab, and from Home', async ({ page }) => {
+  await open(page, '?exercise=stale-read');
+  await page.getByLabel('No, it would wait').check();
+  await button(page, 'Confirm answers').click();
+  await command(page, 'A write is replicated');
+  await atStep(page, 1);
+  for (const name of ['Next', 'Skip', 'Next']) await button(page, name).click();
+  await atStep(page, 3);
+  await reload(page);
+
+  const next = await returnLater(page);
+  await expect(title(next)).toHaveText('A write is replicated');
+  await atStep(next, 3);
+
+  // A question stays open.
+  await command(next, 'The leader crashes');
+  await expect(title(next)).toHaveText('The leader crashes');
+  await settled(next);
+  while (await button(next, 'Skip').isHidden()) {
+    await button(next, 'Next').click();
+    await settled(next);
+  }
+  await continueFromHome(next, 'A write is replicated Step 3');
+  await expect(title(next)).toHaveText('A write is replicated');
+  await atStep(next, 3);
+  await continueFromHome(next, 'The leader crashes');
+  await expect(button(next, 'Skip')).toBeVisible();
+});
+
+isolatedTest('the texts of three tabs outlast them, each with its scenario', async ({ page }) => {
+  const editor = (tab: Page) => tab.getByRole('textbox', { name: 'Scenario' });
+  const drafts = [
+    { id: 'leader-crash', text: '# first', tab: page },
+    { id: 'leader-crash', text: '# second', tab: await page.context().newPage() },
+    { id: 'wiped-disk', text: '# third', tab: await page.context().newPage() },
+  ];
+  for (const { id, tab } of drafts) await open(tab, `?scenario=${id}`);
+  for (const { text, tab } of drafts) {
+    await command(tab, 'Edit as text');
+    await editor(tab).fill(text);
+  }
+  for (const { tab } of drafts.slice(1)) await tab.close();
+
+  const next = await returnLater(page);
+  for (const [place, { id, text }] of drafts.toReversed().entries()) {
+    await openHome(next);
+    await inProgress(next).getByRole('button').nth(place).click();
+    await expect(editor(next)).toHaveText(text);
+    await expect(next).toHaveURL(new RegExp(`scenario=${id}`));
+  }
+});
 
 isolatedTest('two tabs keep their own drafts, and neither deletes the other', async ({ page }) => {
   const other = await page.context().newPage();

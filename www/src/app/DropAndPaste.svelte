@@ -2,6 +2,7 @@
 import { getPage } from '../state/context';
 /** Opens files, texts and links that are dropped or pasted anywhere on the page. */
 import { hasTrace } from '../state/share/open-trace';
+import { queryOfAddress } from '../state/url-parameters';
 
 const { scenarios } = getPage();
 let dragging = $state(false);
@@ -18,8 +19,8 @@ function drop(event: DragEvent): void {
 }
 
 /**
- * Opens a pasted file, link (`#s1=…`, `#r1=…`), scenario (`flotilla = …`) or trace, unless it goes
- * into a field.
+ * Opens a pasted file, link (`#s1=…`, `#r1=…`), address (`?scenario=…`), scenario (`flotilla = …`)
+ * or trace, unless it goes into a field.
  */
 function paste(event: ClipboardEvent): void {
   const target = event.target instanceof Element ? event.target : null;
@@ -27,7 +28,7 @@ function paste(event: ClipboardEvent): void {
   const file = event.clipboardData?.files[0];
   const text = event.clipboardData?.getData('text/plain') ?? '';
   if (file) void scenarios.openFile(file);
-  else if (/#[sr]\d+=|^[ \t]*flotilla\s*=/m.test(text) || hasTrace(text))
+  else if (/#[sr]\d+=|^[ \t]*flotilla\s*=/m.test(text) || hasTrace(text) || queryOfAddress(text))
     void scenarios.openText(text);
   else return;
   event.preventDefault();

@@ -34,6 +34,7 @@ import { Scenarios } from '../state/share/scenarios.svelte';
 import { RuleSource } from '../state/source/source.svelte';
 import { readSetting, writeSetting } from '../state/stored-setting';
 import { Figure } from '../state/stories/figure.svelte';
+import { StoryProgress } from '../state/stories/progress.svelte';
 import { Story } from '../state/stories/story.svelte';
 import { Subject } from '../state/stories/subject.svelte';
 import { Plans } from '../state/tour/plans';
@@ -94,6 +95,13 @@ export class Page {
   );
   readonly locator = new Locator(this.session, this.lessons, this.#walkthrough, this.views);
   readonly scenarios = new Scenarios(this.session, this.locator);
+  readonly storyProgress = new StoryProgress(
+    this.session,
+    this.scenarios,
+    this.story,
+    this.lessons,
+    this.work,
+  );
   readonly ownWrites = new OwnWrites(this.session, this.scenarios, this.story, this.walkthroughs);
   readonly #plans = new Plans(
     this.session,
@@ -119,7 +127,14 @@ export class Page {
    * The failure search. There is one search at a time, and it goes on while its panel is closed.
    */
   readonly search = new Search();
-  readonly customLogs = new CustomLogs(this.session, this.panel, this.views, this.scenarios);
+  readonly customLogs = new CustomLogs(
+    this.session,
+    this.panel,
+    this.views,
+    this.scenarios,
+    this.rules,
+    this.work,
+  );
   readonly keys = new Keys(this.session, this.panel, this.lessons, this.story);
   readonly incidents = new Incidents(this.session, this.views, this.story, this.walkthroughs);
   readonly compare = new Compare(
@@ -208,6 +223,7 @@ export class Page {
   constructor() {
     const { session, panel, focus, diagram, zoom, views, lessons } = this;
     keepInputInOrder(this);
+    this.scenarios.autosave.isStandIn = () => this.rules.showsTestRun;
 
     $effect(() => {
       const { selected } = session.shown;

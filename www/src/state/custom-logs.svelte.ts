@@ -3,10 +3,13 @@ import { untrack } from 'svelte';
 import type { Action, LogAnswers } from '../engine/core';
 import { EXAMPLES } from './example-logs';
 import type { Panel } from './panel-state.svelte';
+import { parseString } from './parse';
+import type { OwnRules } from './rules.svelte';
 import type { Session } from './session/session.svelte';
 import { HEADER } from './share/newest-level';
 import type { Scenarios } from './share/scenarios.svelte';
 import type { Views } from './views.svelte';
+import type { WorkKey, WorkStore } from './work-store.svelte';
 
 /** Makes a scenario for a table. With fixed delays, servers that do the same share a step. */
 const scenarioOf = (table: string): string => `${HEADER}
@@ -21,6 +24,14 @@ latency = "10ms"
 [disk]
 sync_latency = "2ms"
 `;
+
+/** Writes the visitor's rules as a scenario's table. An empty text stands for Raft's own rule. */
+function rulesTable(rules: Readonly<Record<string, string>>): string {
+  const lines = Object.entries(rules)
+    .filter(([, text]) => text !== '')
+    .map(([name, text]) => `${name} = ${JSON.stringify(text)}\n`);
+  return lines.length > 0 ? `\n[rules]\n${lines.join('')}` : '';
+}
 
 export class CustomLogs {
   text: string = $state(EXAMPLES[0].text);
@@ -54,6 +65,8 @@ export class CustomLogs {
     private readonly panel: Panel,
     private readonly views: Views,
     private readonly scenarios: Scenarios,
+    private readonly rules: OwnRules,
+    private readonly work: WorkStore,
   ) {
     // A link, a file or a story can bring a table too.
     $effect(() => {
@@ -70,11 +83,17 @@ export class CustomLogs {
     return this.alteredElections?.[id - 1] ?? this.answers?.rows[id - 1]?.election ?? '';
   }
 
+  /** Names the draft of the open run: a typed table from which no run can start. */
+  get #key(): WorkKey {
+    return { kind: 'logs', origin: this.session.provenance.origin };
+  }
+
   async #adopt(table: string): Promise<void> {
     const { panel } = this;
-    this.text = table.trim();
+    const draft = this.session.shown.hasStory ? undefined : this.work.read(this.#key, parseString);
+    this.text = draft ?? table.trim();
     await this.#answer();
-    if (this.atRest && !panel.shown) panel.open('table');
+    if ((this.atRest || draft !== undefined) && !panel.shown) panel.open('table');
   }
 
   async #answer(): Promise<LogAnswers> {
@@ -86,7 +105,8 @@ export class CustomLogs {
   async open({ keepsView = false } = {}): Promise<void> {
     const { session, panel, views } = this;
     const isPlayable = this.answers?.possible === true;
-    await this.type(isPlayable ? this.text : (this.#runTable ?? EXAMPLES[0].text));
+    const playable = isPlayable ? this.text : (this.#runTable ?? EXAMPLES[0].text);
+    await this.type(this.work.read(this.#key, parseString) ?? playable);
     if (session.shown.hasStory) await this.startOver();
     panel.close();
     panel.open('table');
@@ -105,6 +125,9 @@ export class CustomLogs {
     const update = async (): Promise<void> => {
       if (text !== this.text) return;
       const { possible } = await this.#answer();
+      const words = { title: 'Your custom logs', detail: "A table that can't run yet" };
+      if (possible || text.trim() === '') this.work.forget(this.#key);
+      else this.work.keep({ ...this.#key, ...words, value: text });
       if (possible && !this.isOfRun) await this.startOver();
     };
     const earlier = this.#editQueue;
@@ -112,9 +135,11 @@ export class CustomLogs {
     return this.#editQueue;
   }
 
-  /** Opens a new run from the table. */
-  async startOver(): Promise<void> {
-    if (this.answers?.possible) await this.scenarios.openText(scenarioOf(this.answers.text));
+  /** Opens a new run from the table. It takes over the rules of a run from an earlier table. */
+  async startOver({ keepsRules = true } = {}): Promise<void> {
+    if (!this.answers?.possible) return;
+    const rules = keepsRules && this.#runTable !== undefined ? rulesTable(this.rules.inRun) : '';
+    await this.scenarios.openText(scenarioOf(this.answers.text) + rules);
   }
 
   /** Elects a server that lacks an entry. All servers run for that, so that every copy is lost. */
@@ -123,8 +148,8 @@ export class CustomLogs {
     const { loss, rows = [] } = this.answers ?? {};
     if (!loss) return;
 
-    // The open run may have actions, settings or bugs with which it would end differently.
-    await this.startOver();
+    // The open run may have actions, settings, rules or bugs with which it would end differently.
+    await this.startOver({ keepsRules: false });
     const down = rows.filter(({ isDown }) => isDown);
     const restarts = down.map(({ id }): Action => ({ do: 'restart', node: id }));
     await this.session.actions.actAndExplain(...restarts, { do: 'time_out', node: loss.winner });

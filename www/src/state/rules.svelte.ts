@@ -32,6 +32,9 @@ function parseDraft(value: unknown): StoredDraft {
   return { text: parseString(text), replaces: parseString(replaces) };
 }
 
+/** A run that has given way to one that a test has found, with its name and its rules. */
+type ReplacedRun = KeptRun & { name: string; rules: Texts };
+
 interface Test {
   name: RuleName;
   text: string;
@@ -64,7 +67,8 @@ export class OwnRules {
     this.test !== undefined && this.test.report === undefined && this.test.error === undefined,
   );
   /** The run that was open before a failure, and the number under which the failure was opened. */
-  #runBeforeFailure: { run: KeptRun & { name: string }; opened: number } | undefined = $state.raw();
+  #runBeforeFailure: { run: ReplacedRun; opened: number } | undefined = $state.raw();
+  #isOpeningTestRun = false;
 
   /** The number of calls of `use` that are under way. */
   #usesUnderWay = 0;
@@ -111,7 +115,7 @@ export class OwnRules {
     const name = this.shown;
     this.drafts[name] = text;
     const key = { kind: 'rule', id: name } as const;
-    const replaces = this.inRun[name];
+    const replaces = (this.replaced?.rules ?? this.inRun)[name];
     if (text.trim() === '' || isSameRule(text, replaces)) {
       this.#work.forget(key);
       return;
@@ -122,10 +126,15 @@ export class OwnRules {
   }
 
   /** The run that an opened failure has replaced. */
-  get replaced(): (KeptRun & { name: string }) | undefined {
+  get replaced(): ReplacedRun | undefined {
     return this.#runBeforeFailure?.opened === this.#session.shown.opened
       ? this.#runBeforeFailure.run
       : undefined;
+  }
+
+  /** Whether a run that the test has found is shown in place of the reader's own. */
+  get showsTestRun(): boolean {
+    return this.#isOpeningTestRun || this.replaced !== undefined;
   }
 
   /** Takes over the rules of the open run, and may fill the fields with those that are new. */
@@ -140,7 +149,9 @@ export class OwnRules {
       // edited it since.
       if (this.test?.name === name && isSameRule(text, this.test.text)) return;
       const stored = this.#stored(name);
-      this.drafts[name] = stored && isSameRule(stored.replaces, text) ? stored.text : text;
+      const draft = stored && isSameRule(stored.replaces, text) ? stored.text : undefined;
+      if (draft === undefined) this.#work.setAside({ kind: 'rule', id: name });
+      this.drafts[name] = draft ?? text;
       this.shown = name;
     });
     this.inRun = inRun;
@@ -191,9 +202,13 @@ export class OwnRules {
     const session = this.#session;
     const name = session.shown.scenario?.name ?? '';
     // It opens at its start again, because it then runs with another rule.
-    const run = this.replaced ?? { ...session.kept, name, time: undefined, step: undefined };
+    const moment = { time: undefined, step: undefined };
+    const run = this.replaced ?? { ...session.kept, ...moment, name, rules: this.inRun };
     const opened = session.shown.opened + 1;
+
+    this.#isOpeningTestRun = true;
     const done = await session.open(toml, { time: at.time, step: at.step });
+    this.#isOpeningTestRun = false;
     if (done) this.#runBeforeFailure = { run, opened };
   }
 
@@ -208,8 +223,7 @@ export class OwnRules {
       await this.#session.setRule(name, text);
       // The rule is now saved with the run, unless the core has refused it.
       const isSaved = this.#session.feedback.problem === undefined;
-      if (isSaved && this.#stored(name)?.text === text)
-        this.#work.forget({ kind: 'rule', id: name });
+      if (isSaved && this.drafts[name] === text) this.#work.forget({ kind: 'rule', id: name });
       // Let the constructor's effect see the new run.
       await tick();
     } finally {

@@ -1,16 +1,16 @@
 /**
  * The text in the editor. It outlasts the panel, and follows the run until the reader changes it.
+ * Each scenario has its own draft.
  */
+import { untrack } from 'svelte';
 import { errorText } from '../engine/error-text';
 import { moveOldDraft } from './legacy';
 import { parseString } from './parse';
 import { STARTED_AT } from './session/playback.svelte';
 import { REPLACED } from './session/replaced';
 import type { Session } from './session/session.svelte';
-
+import { readRunOfTab } from './share/saved-run';
 import type { WorkKey, WorkStore } from './work-store.svelte';
-
-const KEY: WorkKey = { kind: 'scenario' };
 
 export class ScenarioText {
   /** What was typed and not run yet. */
@@ -35,25 +35,30 @@ export class ScenarioText {
     private readonly session: Session,
     private readonly work: WorkStore,
   ) {
-    const hasOwn = work.isOfThisTab(KEY);
+    const hasOwn = work.isOfThisTab({ kind: 'scenario', origin: readRunOfTab()?.origin });
     const hadOld = moveOldDraft((text) => {
       this.#keep(text);
       return !work.isRefused;
     });
     this.wasEditing = hasOwn || hadOld;
-    this.load();
+    $effect(() => {
+      void session.provenance.origin;
+      untrack(() => this.load());
+    });
   }
 
-  /** Takes the draft from the store. */
+  get #key(): WorkKey {
+    return { kind: 'scenario', origin: this.session.provenance.origin };
+  }
+
+  /** Takes the open scenario's draft from the store. */
   load(): void {
-    this.#draft = this.work.read(KEY, parseString);
+    this.#draft = this.work.read(this.#key, parseString);
   }
 
   #keep(text: string): void {
-    const { shown, provenance } = this.session;
-    const title = shown.scenario?.name ?? 'A scenario';
-    const { origin } = provenance;
-    this.work.keep({ ...KEY, title, detail: 'Edited text, not run yet', origin, value: text });
+    const title = this.session.shown.scenario?.name ?? 'A scenario';
+    this.work.keep({ ...this.#key, title, detail: 'Edited text, not run yet', value: text });
   }
 
   /** Reads the run's text from the core. `typed` is the text that has just been run. */
@@ -77,7 +82,7 @@ export class ScenarioText {
   }
 
   discard(): void {
-    this.work.forget(KEY);
+    this.work.forget(this.#key);
     this.#draft = undefined;
   }
 

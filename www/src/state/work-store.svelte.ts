@@ -1,23 +1,35 @@
 /**
- * Stores the visitor's work in progress: the place in each lesson, drafts, unconfirmed answers and
- * a changed comparison. It is apart from the saved runs (`share/saved-run.ts`), and displaces none.
+ * Stores the visitor's work in progress: the place in each lesson and story, drafts, unconfirmed
+ * answers and a changed comparison. It is apart from the saved runs (`share/saved-run.ts`), and
+ * displaces none.
  *
- * Each piece of work is one item of the local storage, so tabs that work on different things never
- * overwrite each other. Of two tabs that type the same draft, the later one sets what the next
- * visit finds, and each keeps its own text in its session storage. An embedded frame neither reads
- * nor writes the browser's storage.
+ * Each piece of work is one item of the local storage. A tab replaces or deletes only the version
+ * that it has read, so two tabs that type the same draft leave two items. The session storage has a
+ * copy of this tab's own, for a reload. An embedded frame neither reads nor writes the browser's
+ * storage.
  */
 import { untrack } from 'svelte';
 import { on } from 'svelte/events';
 import { isEmbedded } from './url-parameters';
 
-const KINDS = ['lesson', 'scenario', 'exercise', 'answers', 'rule', 'comparison'] as const;
+const KINDS = [
+  'lesson',
+  'story',
+  'scenario',
+  'exercise',
+  'answers',
+  'rule',
+  'comparison',
+  'logs',
+] as const;
 export type WorkKind = (typeof KINDS)[number];
 
-/** Names a piece of work. `id` tells apart those of one kind, such as lessons. */
+/** Says what a piece of work belongs to: its `id`, such as a lesson's, or else its `origin`. */
 export interface WorkKey {
   readonly kind: WorkKind;
   readonly id?: string | undefined;
+  /** The origin of the run that the work belongs to, as `Provenance` has it. */
+  readonly origin?: string | undefined;
 }
 
 /** A piece of work, with the words that Home shows for it. */
@@ -25,20 +37,26 @@ export interface Work extends WorkKey {
   readonly title: string;
   /** A few words below the title, such as "Step 2 of 5". */
   readonly detail: string;
-  /** The origin of the run that the work belongs to, as `Provenance` has it. */
-  readonly origin?: string | undefined;
   /** The work itself, in a form that JSON can hold. */
   readonly value: unknown;
 }
 
-/** A piece of work, and when it was changed last. */
-export type StoredWork = Work & { readonly at: number };
+/** A piece of work, when it was changed last, and the name of its item in the storage. */
+export type StoredWork = Work & { readonly at: number; readonly item: string };
 
 type Area = 'sessionStorage' | 'localStorage';
 
-/** Lists where a kind is stored, in the order of reading. All tabs share a lesson's place. */
-const areasOf = (kind: WorkKind): readonly Area[] =>
-  kind === 'lesson' ? ['localStorage'] : ['sessionStorage', 'localStorage'];
+/** Tells whether a kind is a place in a lesson or a story. All tabs share that. */
+const isPlace = (kind: WorkKind): boolean => kind === 'lesson' || kind === 'story';
+
+const nameOf = ({ kind, id, origin }: WorkKey): string => `${kind} ${id ?? origin ?? ''}`;
+
+/** A draft of a release up to 0.10.0 has no origin, so it belongs to any run. */
+const belongsTo = (work: Work, key: WorkKey): boolean =>
+  nameOf(work) === nameOf(key) || nameOf(work) === nameOf({ kind: key.kind });
+
+const isSame = (one: Work | undefined, other: Work | undefined): boolean =>
+  JSON.stringify(one?.value) === JSON.stringify(other?.value);
 
 export class WorkStore {
   /** Pages under other paths of the same origin have their own work. */
@@ -46,8 +64,8 @@ export class WorkStore {
   readonly #isEmbedded = isEmbedded();
   /** The work that the browser has not stored, by its item's name. It lasts as long as the page. */
   readonly #unstored = new Map<string, StoredWork>();
-  /** The values that this page has read or written last, as JSON, by their items' names. */
-  readonly #known = new Map<string, string>();
+  /** The version of each piece of work that this page has read or written last, by its key. */
+  readonly #known = new Map<string, StoredWork>();
   /** Counts the changes in all tabs, so that `list` and `isRefused` are reactive. */
   #changes = $state(0);
 
@@ -56,14 +74,15 @@ export class WorkStore {
   }
 
   /**
-   * Returns the value of a piece of work. It is undefined if there is none, or if `parse` throws
-   * because it is damaged. Reading is not reactive.
+   * Returns the value of a piece of work: this tab's version, or else the newest. It is undefined
+   * if there is none, or if `parse` throws because it is damaged. Reading is not reactive.
    */
   read<T>(key: WorkKey, parse: (value: unknown) => T): T | undefined {
-    const name = this.#nameOf(key);
-    const work = this.#find(name);
+    const work = this.#own(key) ?? this.#all('localStorage').find((found) => belongsTo(found, key));
+    this.#known.delete(nameOf(key));
     if (work === undefined) return undefined;
-    this.#known.set(name, JSON.stringify(work.value));
+
+    this.#known.set(nameOf(key), work);
     try {
       return parse(work.value);
     } catch {
@@ -73,43 +92,54 @@ export class WorkStore {
 
   /** Tells whether this tab has changed a piece of work, perhaps before a reload. */
   isOfThisTab(key: WorkKey): boolean {
-    return this.#load('sessionStorage', this.#nameOf(key)) !== undefined;
+    return this.#own(key) !== undefined;
   }
 
   /** Stores a piece of work at once, unless its value is unchanged. It never throws. */
   keep(work: Work): void {
-    const name = this.#nameOf(work);
-    const value = JSON.stringify(work.value);
-    if (value === this.#known.get(name)) return;
-    this.#known.set(name, value);
+    const known = this.#known.get(nameOf(work));
+    if (known && isSame(known, work)) return;
 
-    const text = JSON.stringify({ ...work, at: Date.now() });
-    const results = areasOf(work.kind).map((area) => this.#write(area, name, text));
-    if (results.includes(false)) this.#unstored.set(name, JSON.parse(text));
-    else this.#unstored.delete(name);
+    let item = known && this.#mayReplace(known) ? known.item : this.#newItem(work);
+    if (isPlace(work.kind)) item = this.#prefix + nameOf(work);
+    this.#store({ ...work, at: Date.now(), item });
+  }
+
+  /** Deletes a piece of work that is finished or discarded. Another tab's version of it stays. */
+  forget(key: WorkKey): void {
+    const known = this.#known.get(nameOf(key));
+    if (isPlace(key.kind)) this.#remove('localStorage', this.#prefix + nameOf(key));
+    else if (known && this.#mayReplace(known)) this.#remove('localStorage', known.item);
+    this.setAside(key);
+  }
+
+  /** Stops working on this tab's version. It stays stored, and the next `keep` begins another. */
+  setAside(key: WorkKey): void {
+    const known = this.#known.get(nameOf(key));
+    if (known) {
+      this.#remove('sessionStorage', known.item);
+      this.#unstored.delete(known.item);
+    }
+    this.#known.delete(nameOf(key));
     this.#onChanged();
   }
 
-  /** Deletes a piece of work that is finished or discarded. Another tab's draft of it stays. */
-  forget(key: WorkKey): void {
-    const name = this.#nameOf(key);
-    for (const area of areasOf(key.kind)) {
-      const work = this.#load(area, name);
-      const isOwn = key.kind === 'lesson' || JSON.stringify(work?.value) === this.#known.get(name);
-      if (work && isOwn) window[area].removeItem(name);
-    }
-    this.#known.delete(name);
-    this.#unstored.delete(name);
-    this.#onChanged();
+  /** Makes this version of a piece of work the one that `read` returns. */
+  choose(work: StoredWork): void {
+    const own = this.#own(work);
+    if (isPlace(work.kind) || own?.item === work.item) return;
+    if (own) this.#remove('sessionStorage', own.item);
+    this.#write('sessionStorage', work);
   }
 
   /** Lists all work in progress, the newest first. */
   get list(): StoredWork[] {
     void this.#changes;
-    const names = new Set([...this.#unstored.keys(), ...this.#storedNames()]);
-    return [...names]
-      .flatMap((name) => this.#find(name) ?? [])
-      .sort((one, other) => other.at - one.at);
+    const stored = [...this.#all('localStorage'), ...this.#all('sessionStorage')];
+    const byItem = new Map(
+      [...stored, ...this.#unstored.values()].map((work) => [work.item, work]),
+    );
+    return [...byItem.values()].sort((one, other) => other.at - one.at);
   }
 
   /** Whether the browser has refused some work, because its storage is full or turned off. */
@@ -118,59 +148,81 @@ export class WorkStore {
     return !this.#isEmbedded && this.#unstored.size > 0;
   }
 
-  #nameOf({ kind, id = '' }: WorkKey): string {
-    return `${this.#prefix}${kind} ${id}`;
+  #own(key: WorkKey): StoredWork | undefined {
+    const own = [...this.#unstored.values(), ...this.#all('sessionStorage')];
+    return own.find((work) => belongsTo(work, key));
   }
 
-  #find(name: string): StoredWork | undefined {
-    return (
-      this.#unstored.get(name) ??
-      this.#load('sessionStorage', name) ??
-      this.#load('localStorage', name)
-    );
+  /** Tells whether no other tab has changed the item of this version since it was read. */
+  #mayReplace(known: StoredWork): boolean {
+    const stored = this.#load('localStorage', known.item);
+    return stored === undefined || isSame(stored, known) || this.#unstored.has(known.item);
   }
 
-  #storedNames(): string[] {
+  #newItem({ kind }: WorkKey): string {
+    return `${this.#prefix}${kind} ${Math.random().toString(36).slice(2)}`;
+  }
+
+  /** Stores a version in its item, and makes it this tab's own. */
+  #store(work: StoredWork): void {
+    const former = this.#own(work);
+    if (former && former.item !== work.item) this.#remove('sessionStorage', former.item);
+
+    // The caller may go on changing the value.
+    const copy: StoredWork = JSON.parse(JSON.stringify(work));
+    this.#known.set(nameOf(work), copy);
+    const isInTab = isPlace(work.kind) || this.#write('sessionStorage', work);
+    if (this.#write('localStorage', work) && isInTab) this.#unstored.delete(work.item);
+    else this.#unstored.set(work.item, copy);
+    this.#onChanged();
+  }
+
+  /** Reads all work in an area, the newest first. There is none if the storage is turned off. */
+  #all(area: Area): StoredWork[] {
     try {
-      const names = [...Object.keys(sessionStorage), ...Object.keys(localStorage)];
-      return names.filter((name) => name.startsWith(this.#prefix));
+      return Object.keys(window[area])
+        .filter((item) => item.startsWith(this.#prefix))
+        .flatMap((item) => this.#load(area, item) ?? [])
+        .sort((one, other) => other.at - one.at);
     } catch {
       return [];
     }
   }
 
   /** Reads an item. It is undefined if it is missing or damaged, or the storage is turned off. */
-  #load(area: Area, name: string): StoredWork | undefined {
+  #load(area: Area, item: string): StoredWork | undefined {
     if (this.#isEmbedded) return undefined;
     try {
-      const work: StoredWork = JSON.parse(window[area].getItem(name) ?? '{}');
+      const work: StoredWork = JSON.parse(window[area].getItem(item) ?? '{}');
       const { id = '', origin = '', title, detail } = work;
       const hasTexts = [id, origin, title, detail].every((text) => typeof text === 'string');
-      const hasKey = KINDS.includes(work.kind) && this.#nameOf(work) === name;
-      return hasTexts && hasKey && Number.isFinite(work.at) ? work : undefined;
+      const isWork = hasTexts && KINDS.includes(work.kind) && Number.isFinite(work.at);
+      return isWork ? { ...work, item } : undefined;
     } catch {
       return undefined;
     }
   }
 
   /** Writes an item. Returns false if the browser refuses, and then the earlier item stays. */
-  #write(area: Area, name: string, text: string): boolean {
+  #write(area: Area, { item, ...work }: StoredWork): boolean {
     if (this.#isEmbedded) return false;
     try {
-      window[area].setItem(name, text);
+      window[area].setItem(item, JSON.stringify(work));
       return true;
     } catch {
       return false;
     }
   }
 
-  /** Shares this tab's draft again once another tab has deleted the one that had replaced it. */
-  #onOtherTab({ key: name, oldValue, newValue }: StorageEvent): void {
-    if (name !== null && newValue === null) {
-      const own = this.#load('sessionStorage', name);
-      const text = JSON.stringify(own);
-      if (own && text !== oldValue) this.#write('localStorage', name, text);
-    }
+  #remove(area: Area, item: string): void {
+    if (this.#load(area, item)) window[area].removeItem(item);
+  }
+
+  /** Stores this tab's version anew if another tab has continued or discarded it. */
+  #onOtherTab({ key: item }: StorageEvent): void {
+    const own = item === null ? undefined : this.#load('sessionStorage', item);
+    if (own && !isSame(own, this.#load('localStorage', own.item)))
+      this.#store({ ...own, item: this.#newItem(own) });
     this.#onChanged();
   }
 

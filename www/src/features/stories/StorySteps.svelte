@@ -3,7 +3,6 @@
  * The panel with the steps of a story, of an incident or of what follows an action, and the buttons
  * that lead on.
  */
-import { untrack } from 'svelte';
 import { getPage } from '../../state/context';
 import { findSubject } from '../../state/course/course';
 import { LEARNED } from '../../state/course/words';
@@ -29,8 +28,7 @@ const { story, walkthroughs, recovery, session, scenarios, lessons, panel, views
  * `changed`.
  */
 const run = $derived(story.view?.run);
-const isOriginalRunOver = $derived(story.isOver && run === 'told');
-const whatIf = $derived(isOriginalRunOver ? story.view?.whatIf : undefined);
+const whatIf = $derived(story.isOver && run === 'told' ? story.view?.whatIf : undefined);
 /** Whether the visitor's change has prevented the current step. The way back then stands out. */
 const isPrevented = $derived(story.neverComes && run === 'changed');
 
@@ -41,6 +39,8 @@ const subject = $derived(
 const builtInId = $derived(subject?.id);
 const isActionWalkthrough = $derived(story.generated?.of === 'actions');
 const isWalkthroughOver = $derived(isActionWalkthrough && story.isOver && !story.isPreparing);
+/** The way back, if these steps are a recovery to which a story or a lesson has linked. */
+const returnToGuide = $derived(story.generated?.returnToGuide);
 const isStoryOver = $derived(subject !== undefined && run !== undefined && story.isOver && !whatIf);
 /** What the story has shown. Beside a "What if" with a bug, it describes the other run. */
 const learned = $derived.by(() => {
@@ -65,11 +65,9 @@ const short = sizeQuery('max-height: 859px');
 /** A recovery from a snapshot can be shown with or without the bug of trusting it unchecked. */
 const offersSnapshotWhatIf = $derived(recovery.view?.trusted != null && !walkthroughs.isOnTour);
 /** A small screen's row of buttons has room for either such an offer or "Resume run". */
-const hasWideOffer = $derived(offersSnapshotWhatIf || story.written?.run === 'changed');
-
-$effect(() => {
-  if (builtInId && isOriginalRunOver) untrack(() => lessons.complete(builtInId));
-});
+const hasWideOffer = $derived(
+  offersSnapshotWhatIf || (story.written?.run === 'changed' && !returnToGuide),
+);
 
 const repeatCommand = $derived(session.shown.trace?.failure?.repeat);
 
@@ -150,7 +148,7 @@ function done(): void {
     {/if}
   {/snippet}
   {#snippet below()}
-    {#if isWalkthroughOver && walkthroughs.experiments.length > 0}
+    {#if isWalkthroughOver && !returnToGuide && page.tour.hasButtons}
       <Experiments />
     {:else if isStoryOver}
       <Ending {subject} {learned} onexplore={done} />
@@ -161,6 +159,8 @@ function done(): void {
       <button class="link wide" onclick={() => recovery.switchTrust()}>
         What if it {recovery.view?.trusted ? 'checked' : 'trusted'} the snapshot?
       </button>
+    {:else if returnToGuide}
+      <!-- The way back is beside Next. -->
     {:else if story.written?.run === 'changed'}
       <button class="wide {isPrevented ? 'solid' : 'link'}" onclick={returnToStory}>
         Back to the story
@@ -175,7 +175,13 @@ function done(): void {
   {/snippet}
   {#snippet forward()}
     {#if isActionWalkthrough}
-      {#if !walkthroughs.isOnTour && !story.isPreparing && !(isSmall && hasWideOffer)}
+      {#if isSmall && hasWideOffer}
+        <!-- The offer takes this place. -->
+      {:else if returnToGuide}
+        <button class={isWalkthroughOver ? 'solid' : 'quiet'} onclick={returnToGuide}>
+          Back to the {lessons.lesson ? 'lesson' : 'story'}
+        </button>
+      {:else if !walkthroughs.isOnTour && !story.isPreparing}
         <button class="quiet" onclick={() => walkthroughs.playOn()}>Resume run</button>
       {/if}
       <!-- Nothing takes the place of Next, so that one click too many changes nothing. -->

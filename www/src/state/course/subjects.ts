@@ -33,10 +33,10 @@ export function nextNamedSubject(page: Page, from?: Subject): NamedSubject | und
   return next && withNames(page, [next])[0];
 }
 
-/** Opens a subject. A lesson that is already open goes on where it was. */
+/** Opens a subject. A story or a lesson goes on where it was left. */
 export async function openSubject(page: Page, { kind, id }: Subject): Promise<void> {
   const { lessons, panel } = page;
-  if (kind === 'scenario') await page.openScenario(id);
+  if (kind === 'scenario') await page.storyProgress.resume(id, page.openScenario(id));
   else if (kind === 'exercise') await page.scenarios.openExercise(id);
   else if (lessons.lesson?.id === id && !lessons.progress?.over) panel.close();
   else await lessons.begin(id);

@@ -130,13 +130,13 @@ export const TOPICS: readonly Topic[] = [
       scenario('old-volumes', 'stale snapshot, snapshot ahead of the leader, backup, restore'),
     ],
     more: [
+      scenario('another-life', 'recovery, snapshot of another cluster, stale snapshot, 1119'),
+      scenario('another-life-believed', 'stale snapshot, 1119'),
       scenario('hanging-disk', 'disk, disk failure, sync, fsync, gray failure'),
       scenario('one-old-disk', 'old disk, one bad disk, rolled back disk, start check'),
       scenario('majority-forgot', 'data loss'),
     ],
     unlisted: [
-      scenario('another-life', 'recovery, snapshot of another cluster, stale snapshot, 1119'),
-      scenario('another-life-believed', 'stale snapshot, 1119'),
       scenario('both-followers-stale', 'stale snapshot, two stale followers'),
       scenario('snapshot-in-pieces'),
       scenario('wiped-disk', 'incarnation, disk failure, replace a disk'),

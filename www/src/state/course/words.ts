@@ -53,6 +53,10 @@ export const LEARNED: Readonly<Record<string, string>> = {
   'longest-log-wins':
     "A log's length doesn't show that it is new. The term of its last entry does.",
   'rolling-restart': 'A leader that hands over before it stops spares the others a timeout.',
+  'another-life':
+    "A higher index doesn't make a snapshot newer. A server first checks which cluster it is from.",
+  'another-life-believed':
+    "A server that trusts another cluster's snapshot looks healthy, but skips every new write.",
   'hanging-disk': "A leader whose disk hangs makes way, if the others' disks work.",
   'one-old-disk':
     'An old copy of a disk looks complete. So a server that starts first asks what the others have.',

@@ -1,6 +1,6 @@
 /**
  * The exercise that a teacher is writing. It outlasts its panel, so that the run can change
- * meanwhile, and it is stored until the teacher discards it.
+ * meanwhile, and it is stored until the teacher discards it. Each scenario has its own draft.
  */
 import { untrack } from 'svelte';
 import { parseList, parseObject, parseRecord, parseString } from '../parse';
@@ -28,7 +28,6 @@ interface Form {
   showsAnswers: boolean;
 }
 
-const KEY: WorkKey = { kind: 'exercise' };
 const emptyForm = (): Form => parseForm({});
 
 export class Draft {
@@ -36,24 +35,29 @@ export class Draft {
   readonly isEmpty: boolean = $derived(JSON.stringify(this.form) === JSON.stringify(emptyForm()));
   /** The form that was discarded last, so that a careless click can be taken back. */
   discarded: Form | undefined = $state.raw();
+  /** What the form belongs to. */
+  #key: WorkKey = { kind: 'exercise' };
 
   constructor(
-    session: Session,
+    private readonly session: Session,
     private readonly work: WorkStore,
   ) {
-    this.load();
+    $effect(() => {
+      void session.provenance.origin;
+      untrack(() => this.load());
+    });
     $effect(() => {
       const value = $state.snapshot(this.form);
       const title = value.name.trim() || 'An exercise';
-      const origin = untrack(() => session.provenance.origin);
-      if (this.isEmpty) work.forget(KEY);
-      else work.keep({ ...KEY, title, detail: 'Draft of an exercise', origin, value });
+      if (this.isEmpty) work.forget(this.#key);
+      else work.keep({ ...this.#key, title, detail: 'Draft of an exercise', value });
     });
   }
 
-  /** Takes the form from the store. */
+  /** Takes the open scenario's form from the store. */
   load(): void {
-    this.form = this.work.read(KEY, parseForm) ?? emptyForm();
+    this.#key = { kind: 'exercise', origin: this.session.provenance.origin };
+    this.form = this.work.read(this.#key, parseForm) ?? emptyForm();
   }
 
   discard(): void {

@@ -14,7 +14,16 @@ const REPLACED_LESSONS: ReadonlyMap<string, { story: string; step?: number }> = 
   ['figure-8', { story: 'story-figure-8' }],
 ]);
 
-export const storyOfLesson = (id: string): string | undefined => REPLACED_LESSONS.get(id)?.story;
+/** Marks a story in the stored progress if a replaced lesson had its id, as `another-life` did. */
+const STORY_MARK = 'story:';
+
+/** Returns the name under which the visitor's progress has a story. */
+export const nameInProgress = (story: string): string =>
+  REPLACED_LESSONS.has(story) ? STORY_MARK + story : story;
+
+/** Returns the story that has replaced a lesson, or that a marked name in the progress means. */
+export const storyOfLesson = (id: string): string | undefined =>
+  id.startsWith(STORY_MARK) ? id.slice(STORY_MARK.length) : REPLACED_LESSONS.get(id)?.story;
 
 /** Changes the address of such a lesson into that of its story. A link keeps its own run. */
 export function redirectReplacedLesson(): void {

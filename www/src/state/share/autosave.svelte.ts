@@ -24,6 +24,12 @@ export class Autosave {
   /** The fragment of the link that was tried last, if it didn't open. */
   refusedLink: string | undefined;
 
+  /**
+   * Tells whether the open run only stands in for the visitor's own, as a rule's failure does for
+   * an exercise. Until it is changed, it isn't saved, so that a reload returns to the own run.
+   */
+  isStandIn: () => boolean = () => false;
+
   readonly #database = new RunDatabase();
   /** The time of the last change of each run that can be opened again, by its file. */
   readonly #changedAt = new Map<string, number>();
@@ -73,6 +79,7 @@ export class Autosave {
    */
   async begin(): Promise<SavedRun | undefined> {
     this.#isEnabled = true;
+    this.#database.keepAuthor();
     window.setInterval(() => this.#save(), SAVE_EVERY);
     document.addEventListener('visibilitychange', () => this.#saveBeforeClosing());
     addEventListener('pagehide', () => this.#saveBeforeClosing());
@@ -106,6 +113,7 @@ export class Autosave {
       history.replaceState(history.state, '', `?${query}`);
       return undefined;
     }
+    if (runs[0]?.storyStep !== undefined) return runs[0];
 
     // Prefer this tab's run if it is changed, then the newest changed run, then this tab's, then
     // the newest.
@@ -118,6 +126,8 @@ export class Autosave {
     const { scenario, toml, time, isReplay } = session.shown;
     if (scenario === undefined || session.queue.isOpening) return undefined;
     if (session.panic || tooLargeToSave(toml)) return undefined;
+    const { isEdited } = session.provenance;
+    if (this.isStandIn() && !isEdited) return undefined;
 
     const { file, ...location } = locator.here;
     if (locator.isBetweenRuns(location)) return undefined;
@@ -128,12 +138,13 @@ export class Autosave {
       name: scenario.name,
       time,
       // Each try of a lesson's goal would count as a run, and push the visitor's own out.
-      changed: session.provenance.isEdited && !location.lesson && !file,
+      changed: isEdited && !location.lesson && !file,
       replay: file === undefined ? undefined : kind,
       pending: [],
       fragment: window.location.hash,
       isLinkRefused: window.location.hash === this.refusedLink,
       lessonId: locator.unfinishedLesson,
+      storyStep: isEdited ? undefined : locator.storyStep,
     };
   }
 
@@ -143,9 +154,11 @@ export class Autosave {
     const { opened } = this.session.shown;
     const before = this.#last?.opened === opened ? this.#last.run : undefined;
     const isEdit = before !== undefined && before.toml !== current.toml;
-    // A lesson counts as new whenever it is opened, so that the next visit returns to it.
+    // A lesson counts as new whenever it is opened, and a story at each step, so that the next
+    // visit returns to it.
+    const isNextStep = current.storyStep !== undefined && current.storyStep !== before?.storyStep;
     const storedAt = current.lesson ? undefined : this.#changedAt.get(current.toml);
-    const changedAt = isEdit ? undefined : (before?.at ?? storedAt);
+    const changedAt = isEdit || isNextStep ? undefined : (before?.at ?? storedAt);
     const run: SavedRun = { ...current, at: changedAt ?? Date.now() };
     this.#last = { run, opened };
     if (run.changed) this.#changedAt.set(run.toml, run.at);
@@ -159,14 +172,17 @@ export class Autosave {
     writeRunOfTab(run);
     // The next visit need not continue a run that was only opened.
     const isOnlyOpened = !run.changed && run.time <= STARTED_AT;
-    if (run.replay || (isOnlyOpened && !run.lessonId && !before?.lessonId)) return;
+    const isGuided = [run, before].some((saved) => saved?.lessonId ?? saved?.storyStep);
+    if (run.replay || (isOnlyOpened && !isGuided)) return;
 
     // Another name means that the editor has put another scenario in its place.
     const earlier = run.changed && before?.changed && before.name === run.name ? before : undefined;
     if (earlier && isEdit) this.#changedAt.delete(earlier.toml);
-    void this.#database.write({ ...run, lesson: undefined }, earlier).then((isStored) => {
-      this.refused = run.changed && !isStored ? opened : undefined;
-    });
+    void this.#database
+      .write({ ...run, lesson: undefined }, { earlier, isEdit })
+      .then((isStored) => {
+        this.refused = run.changed && !isStored ? opened : undefined;
+      });
   }
 
   /** Also saves the actions that the core has not answered yet. */

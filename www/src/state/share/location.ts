@@ -39,6 +39,11 @@ export class Locator {
     return this.lessons.isOver ? undefined : this.lessons.lesson?.id;
   }
 
+  /** The index of the open story's step, if the reader is in the middle of it. */
+  get storyStep(): number | undefined {
+    return this.walkthrough.storyStep;
+  }
+
   get here(): Location {
     return { ...this.withoutMoment, ...this.moment };
   }

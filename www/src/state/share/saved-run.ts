@@ -3,7 +3,8 @@
  * database, which all tabs share, has the changed runs and the last untouched one.
  *
  * The key of a changed run is its content. So no run can overwrite another, and two tabs that
- * change the same run leave two runs.
+ * change the same run leave two runs. A change deletes the run's earlier form only in the tab that
+ * has made that form.
  */
 import { createStore, delMany, entries, promisifyRequest, type UseStore } from 'idb-keyval';
 import type { Action } from '../../engine/core';
@@ -27,6 +28,10 @@ export interface SavedRun extends Omit<Location, 'file'> {
   isLinkRefused?: boolean | undefined;
   /** The unfinished lesson that the run is part of. `WorkStore` has the place in it. */
   lessonId?: string | undefined;
+  /** The index of the step, if the reader is in the middle of an untouched run's story. */
+  storyStep?: number | undefined;
+  /** The tab that alone has made this form of the run, if one has. */
+  author?: string | undefined;
   /** When it was changed last, or else opened. Watching a run doesn't make it newer. */
   at: number;
 }
@@ -40,6 +45,7 @@ type StoredRun = Omit<SavedRun, 'name'> & { name?: string };
 /** The number of runs that are kept. The newest one of each exercise stays beyond that. */
 const MAX_RUNS = 30;
 const TAB_KEY = 'flotilla.left';
+const AUTHOR_KEY = 'flotilla.author';
 
 const hasTable = (toml: string, name: string): boolean => toml.includes(`\n[${name}]`);
 export const isUnansweredExercise = (toml: string): boolean =>
@@ -69,6 +75,22 @@ export class RunDatabase {
     `flotilla ${location.pathname.replace(/[^/]*$/, '')}`,
     'sessions',
   );
+  /** The name of this tab, as the author of runs. */
+  #author = Math.random().toString(36).slice(2);
+
+  /**
+   * Makes the tab keep its name over a reload. The name is stored only while no page is shown, or a
+   * duplicated tab would have it too.
+   */
+  keepAuthor(): void {
+    try {
+      this.#author = sessionStorage.getItem(AUTHOR_KEY) ?? this.#author;
+      sessionStorage.removeItem(AUTHOR_KEY);
+    } catch {
+      // Without the storage, a reloaded tab counts as another one.
+    }
+    addEventListener('pagehide', () => writeToTab(AUTHOR_KEY, this.#author));
+  }
 
   /**
    * Reads all runs, the newest first. There are none if the storage is forbidden. It also deletes
@@ -87,7 +109,7 @@ export class RunDatabase {
           kept.size < MAX_RUNS || workOn(run.origin, [...kept.values(), run]) === run;
         if (isWanted && !kept.has(keyOf(run))) {
           kept.set(keyOf(run), run);
-          if (key !== keyOf(run)) void this.#put(run, key);
+          if (key !== keyOf(run)) void this.#move(run, key);
         } else if (!isWanted || key !== keyOf(run)) dropped.push(key);
       }
       delMany(dropped, this.#store).catch(() => undefined);
@@ -97,17 +119,42 @@ export class RunDatabase {
     }
   }
 
-  /** Stores a run in the place of its `earlier` form. Returns false if the browser refuses. */
-  write(run: SavedRun, earlier: SavedRun | undefined): Promise<boolean> {
-    return this.#put(run, keyOf(earlier ?? run));
+  /**
+   * Stores a run, in the place of its `earlier` form if this tab alone has made that. `isEdit` says
+   * that the run was changed, and not only watched. Returns false if the browser refuses.
+   */
+  write(
+    run: SavedRun,
+    { earlier, isEdit }: { earlier: SavedRun | undefined; isEdit: boolean },
+  ): Promise<boolean> {
+    const key = keyOf(run);
+    const formerKey = keyOf(earlier ?? run);
+    return this.#change((store) => {
+      const existing: IDBRequest<StoredRun | undefined> = store.get(key);
+      const former: IDBRequest<StoredRun | undefined> = store.get(formerKey);
+      former.onsuccess = () => {
+        // Watching a run changes no author. A form that two tabs have come to belongs to neither.
+        let author = existing.result ? existing.result.author : this.#author;
+        if (isEdit && author !== this.#author) author = undefined;
+
+        store.put({ ...run, author }, key);
+        if (formerKey !== key && former.result?.author === this.#author) store.delete(formerKey);
+      };
+    });
   }
 
-  async #put(run: SavedRun, formerKey: string): Promise<boolean> {
+  #move(run: SavedRun, formerKey: string): Promise<boolean> {
+    return this.#change((store) => {
+      store.put(run, keyOf(run));
+      store.delete(formerKey);
+    });
+  }
+
+  /** Makes changes in one transaction, so that a full storage keeps the earlier form of a run. */
+  async #change(change: (store: IDBObjectStore) => void): Promise<boolean> {
     try {
-      // It is one transaction, so a full storage keeps the earlier form.
       await this.#store('readwrite', (store) => {
-        store.put(run, keyOf(run));
-        if (formerKey !== keyOf(run)) store.delete(formerKey);
+        change(store);
         return promisifyRequest(store.transaction);
       });
       return true;
@@ -126,11 +173,13 @@ export function readRunOfTab(): SavedRun | undefined {
   }
 }
 
-export function writeRunOfTab(run: SavedRun): void {
+export const writeRunOfTab = (run: SavedRun): void => writeToTab(TAB_KEY, JSON.stringify(run));
+
+function writeToTab(key: string, text: string): void {
   try {
-    // Remove the old run first, so that a reload doesn't open it if the new one doesn't fit.
-    sessionStorage.removeItem(TAB_KEY);
-    sessionStorage.setItem(TAB_KEY, JSON.stringify(run));
+    // Remove the old text first, so that a reload doesn't find it if the new one doesn't fit.
+    sessionStorage.removeItem(key);
+    sessionStorage.setItem(key, text);
   } catch {
     // A reload then finds the run in the database.
   }

@@ -9,6 +9,7 @@ import { isExercise } from '../exercises/catalogue';
 import { exerciseText } from '../exercises/exercise-text';
 import { storyOfLesson } from '../lessons/legacy';
 import type { Session } from '../session/session.svelte';
+import { queryOfAddress } from '../url-parameters';
 import { Autosave } from './autosave.svelte';
 import example from './examples/example.jsonl?raw';
 import { copy, saveToml, stem } from './files';
@@ -292,7 +293,7 @@ count = 2
     if (await this.#session.open(exerciseText(id), undefined, id, title)) this.#clearAddress();
   }
 
-  /** Opens a link, or the text of a scenario or a trace. */
+  /** Opens a link, an address of the playground, or the text of a scenario or a trace. */
   async openText(text: string): Promise<boolean> {
     const link = /#[sr]\d+=\S*/.exec(text)?.[0];
     if (link !== undefined || hasTrace(text)) {
@@ -300,8 +301,19 @@ count = 2
       if (opened) await this.#renewAddress();
       return opened;
     }
+
+    const query = queryOfAddress(text);
+    if (query) {
+      // The page loads that address, so that it means the same as in the address bar.
+      query.delete('embed');
+      location.assign(`${location.pathname}?${query}`);
+      return true;
+    }
+
     let opened = false;
     await this.#showErrors("Can't open this text", async () => {
+      if (/^https?:\S+$/.test(text.trim()))
+        throw new Error('This address names no run. Get a link with Share, then Copy link.');
       checkFileSize('The text', new Blob([text]).size);
       opened = await this.#session.open(text);
     });

@@ -27,6 +27,8 @@ interface Generated {
   steps: StoryStepView[];
   /** The keys that the caches show throughout. */
   rows?: KeyName[];
+  /** Goes back to the story or the lesson that has linked to these steps, if one has. */
+  returnToGuide?: (() => Promise<void>) | undefined;
 }
 
 export class Story implements StepList {
@@ -138,8 +140,22 @@ export class Story implements StepList {
     const next = this.generated && this.showsText ? this.steps[this.#stepIndex + 1] : undefined;
     return next?.step.ask ? next : undefined;
   });
-  readonly canGoBack: boolean = $derived(this.at > 0);
+  readonly canGoBack: boolean = $derived(this.at > 0 || Boolean(this.generated?.returnToGuide));
   readonly isOver: boolean = $derived(this.#passed === this.steps.length - 1);
+  /** Whether the written story is open, in a run that the reader has not changed. */
+  readonly #isAsWritten: boolean = $derived(
+    this.isOpen && !this.generated && this.titles.length > 0 && this.view?.run !== 'changed',
+  );
+  /** Whether the written story is read to its last step, which may be its "What if". */
+  readonly isFinished: boolean = $derived(
+    this.#isAsWritten && this.isOver && this.at === this.titles.length - 1,
+  );
+  /** The index of the written story's current step, if the reader is in the middle of it. */
+  readonly unfinishedAt: number | undefined = $derived(
+    this.#isAsWritten && this.view?.run === 'told' && this.at > 0 && !this.isFinished
+      ? this.at
+      : undefined,
+  );
   /** The step whose very moment is shown. */
   readonly present: StoryStepView | undefined = $derived.by(() => {
     if (this.isPreparing) return undefined;
@@ -338,6 +354,7 @@ export class Story implements StepList {
   }
 
   back(): Promise<void> {
+    if (this.at === 0 && this.generated?.returnToGuide) return this.generated.returnToGuide();
     return this.view?.run === 'whatIf' ? this.returnToStory() : this.show(Math.max(0, this.at - 1));
   }
 

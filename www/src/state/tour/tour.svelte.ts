@@ -30,7 +30,8 @@ const MAX_BUTTONS = 3;
 const TOUR = 'tour';
 
 /**
- * Tells whether a run is one of the tour. In other runs, subjects also get completed in passing.
+ * Tells whether a run is one of the tour. Releases up to 0.11.0 also completed subjects in passing,
+ * in any run.
  */
 const isOfTour = (progress: readonly TourProgress[] = [], source?: string): boolean =>
   progress.some(({ since }) => since !== undefined || source === FIRST_SCREEN);
@@ -38,15 +39,14 @@ const isOfTour = (progress: readonly TourProgress[] = [], source?: string): bool
 export class Tour {
   /** Whether the visitor has ever finished the tour, in whichever run. */
   readonly wasFinished: boolean = $derived.by(() => this.lessons.isDone(TOUR));
-  readonly #isTourRun: boolean = $derived.by(() =>
-    isOfTour(this.session.tour, this.scenarios.sourceScenario),
+  /** Whether the visitor has started the tour in the open run, or followed a link into it. */
+  readonly #isTourRun: boolean = $derived.by(
+    () => this.walkthroughs.isOnTour || isOfTour(this.session.tour, this.scenarios.sourceScenario),
   );
-  /** Whether the open run leads through the tour. Free play does so only until that is finished. */
-  readonly #isOffered: boolean = $derived(this.#isTourRun || !this.wasFinished);
   /** The experiment for the first incomplete subject that the cluster's state allows. */
   readonly offer: TourOffer | undefined = $derived.by(() =>
     this.walkthroughs.view?.tour.offers.find(
-      ({ subject }) => this.#isOffered && !this.has(subject),
+      ({ subject }) => this.#isTourRun && !this.has(subject),
     ),
   );
   readonly isComplete: boolean = $derived(SUBJECTS.every((subject) => this.has(subject)));
@@ -60,25 +60,38 @@ export class Tour {
     () => this.isComplete && this.#actionTimes.includes(this.session.tour?.at(-1)?.time ?? -1),
   );
 
+  readonly #repair: NextExperiment | undefined = $derived.by(() =>
+    this.walkthroughs.experiments.find(({ is }) => REPAIRS.includes(is)),
+  );
   /** The tour's next experiment, or else whatever makes the cluster healthy again. */
   readonly highlighted: Plan | undefined = $derived.by(() => {
     if (this.offer) return this.#planOf(this.offer);
-    const repair = this.walkthroughs.experiments.find(({ is }) => REPAIRS.includes(is));
-    if (repair) return this.plans.of(repair);
+    if (this.#repair) return this.plans.of(this.#repair);
     return this.#hasBug ? this.plans.turnBugOff : undefined;
   });
-  /** The further experiments. The tour has one path, so its steps offer none. */
+  /**
+   * Whether further experiments are offered. The tour has one path, so its own steps offer none.
+   * Outside the tour, they only follow up a fault.
+   */
+  readonly #offersOthers: boolean = $derived.by(() => {
+    if (!this.#isTourRun) return this.#repair !== undefined;
+    return !(this.walkthroughs.isOnTour && this.highlighted);
+  });
   readonly others: readonly Plan[] = $derived.by(() =>
-    (this.walkthroughs.isOnTour && this.highlighted ? [] : this.walkthroughs.experiments)
+    (this.#offersOthers ? this.walkthroughs.experiments : [])
       .filter(({ is }) => is !== 'crashLeader' || this.offer?.subject !== 'leaderCrash')
       .map((experiment) => this.plans.of(experiment))
       .filter(({ name }) => name !== this.highlighted?.name)
       .slice(0, this.highlighted ? MAX_BUTTONS - 1 : MAX_BUTTONS),
   );
+  /** Whether the last of the open steps has any experiment to offer, or the tour's ending. */
+  readonly hasButtons: boolean = $derived.by(
+    () => this.walkthroughs.experiments.length > 0 && (this.#isTourRun || !!this.highlighted),
+  );
   /** The line that introduces the buttons. It is undefined where the tour has nothing to offer. */
   readonly introduction: string | undefined = $derived.by(() => {
     if (this.offer) return questionBefore(this.offer);
-    if (!this.#isOffered) return undefined;
+    if (!this.#isTourRun) return undefined;
     if (this.isComplete || !this.highlighted || !this.session.tour?.length) return undefined;
     return 'Repair the cluster to continue the tour.';
   });
@@ -114,10 +127,10 @@ export class Tour {
       session.tour = session.tour?.filter(({ time }) => time !== removed.time);
     };
 
-    // A subject also counts if the visitor has brought it about by hand, and read its steps.
+    // On the tour, a subject also counts if the visitor has brought it about by hand.
     $effect(() => {
       const { view, task } = walkthroughs;
-      if (story.isOver && task === 'free' && session.queue.busy === 0)
+      if (this.#isTourRun && story.isOver && task === 'free' && session.queue.busy === 0)
         untrack(() => this.#complete(view?.tour.shown ?? []));
     });
 
@@ -205,12 +218,11 @@ export class Tour {
     await session.queue.whileBusy(() => story.whilePreparing(open));
   }
 
-  /** Finds the newest unfinished tour among the saved runs, other than the open one. */
+  /** Finds the newest saved tour other than the open run, unless a tour was finished since. */
   async findSaved(): Promise<SavedRun | undefined> {
     const runs = await this.scenarios.autosave.recent();
-    return runs.find(
-      ({ tour = [], basis }) => isOfTour(tour, basis) && tour.length < SUBJECTS.length,
-    );
+    const newest = runs.find(({ tour, basis }) => isOfTour(tour, basis));
+    return this.isComplete || newest?.tour?.length === SUBJECTS.length ? undefined : newest;
   }
 
   /** Makes a plan that completes its subject whatever comes of it, so that the tour can't loop. */

@@ -28,6 +28,7 @@ import {
   type Acted,
   type ActionWalkthrough,
   type Input,
+  isGuided,
   STORY,
   type Task,
   transition,
@@ -60,6 +61,7 @@ export class WalkthroughController implements ActionListener, StepKeeper {
   readonly actionWalkthrough: ActionWalkthrough | undefined = $derived(
     this.current?.of === 'actions' ? this.current : undefined,
   );
+  readonly isGuided: boolean = $derived(isGuided(this.#state));
   /** Whether the open steps are those of the tour, which lead to the answer to its question. */
   readonly isOnTour: boolean = $derived(
     this.actionWalkthrough?.question !== undefined && this.view?.tour.answeredFor != null,
@@ -173,8 +175,23 @@ export class WalkthroughController implements ActionListener, StepKeeper {
     this.view = view;
     const server = view.tour.answeredFor;
     const title = question && server != null ? questionOf(question, server) : view.title;
-    this.story.tell({ of: 'actions', ...view, title });
+    this.story.tell({ of: 'actions', ...view, title, returnToGuide: this.#wayBack() });
     return true;
+  }
+
+  /** Returns the way back from a recovery to the story or the lesson that has linked to it. */
+  #wayBack(): (() => Promise<void>) | undefined {
+    const { ids, before, storyStep } = this.actionWalkthrough ?? {};
+    if (ids?.length !== 0) return undefined;
+    if (this.task === 'lesson') return async () => this.close();
+    if (before?.of !== 'story') return undefined;
+
+    return async () => {
+      const { story } = this;
+      await this.open(STORY);
+      if (story.view?.run === 'changed') await story.returnToStory();
+      await story.goTo(storyStep ?? story.at);
+    };
   }
 
   /** Tells the open steps as the answer to a question of the tour, if they are one. */

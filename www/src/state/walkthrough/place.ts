@@ -48,6 +48,11 @@ export class WalkthroughPlace {
     return position ? `${name}_${position}` : name;
   }
 
+  /** The index of the current step, if the reader is in the middle of the scenario's story. */
+  get storyStep(): number | undefined {
+    return this.story.unfinishedAt;
+  }
+
   /** The time of the step that is shown or approached, if any. */
   get time(): number | undefined {
     return this.story.drawn?.time ?? undefined;

@@ -9,7 +9,7 @@ import { SWITCHING_BUG } from '../session/edit-history';
 import type { Session } from '../session/session.svelte';
 import type { Story } from '../stories/story.svelte';
 import type { WalkthroughController } from './controller.svelte';
-import type { ActionWalkthrough } from './transition';
+import { type ActionWalkthrough, stepsFrom } from './transition';
 
 const READ = 0;
 const COMPARE = 1;
@@ -59,12 +59,13 @@ export class Recovery {
   }
 
   /**
-   * Starts to watch the run. While `stops` returns true, the run stops at each notable recovery.
+   * Starts to watch the run. While `stops` returns true, the run stops at each notable recovery,
+   * unless another guide leads.
    */
   follow(stops: () => boolean): void {
     const { shown, playback } = this.session;
     $effect(() => {
-      playback.stops = { recovery: stops() && this.walkthroughs.actionWalkthrough === undefined };
+      playback.stops = { recovery: stops() && !this.walkthroughs.isGuided };
     });
 
     let before = shown.step;
@@ -91,11 +92,17 @@ export class Recovery {
     this.session.feedback.notice = '';
   }
 
+  /** The step of the story from which a link leads to a recovery now. */
+  get #storyStep(): number | undefined {
+    const { current, actionWalkthrough } = this.walkthroughs;
+    return current?.of === 'story' ? this.story.at : actionWalkthrough?.storyStep;
+  }
+
   /** Goes to a server's start and opens its steps. */
-  async show(server: number, time: number): Promise<void> {
+  async show(server: number, time: number, storyStep = this.#storyStep): Promise<void> {
     await this.session.playback.seek(time);
     this.#hideOutcome();
-    await this.openAt(server, READ);
+    await this.openAt(server, READ, { ...stepsFrom(time), storyStep });
   }
 
   /**
@@ -106,9 +113,7 @@ export class Recovery {
   async openAt(server: number, stage: number, within?: ActionWalkthrough): Promise<boolean> {
     const found = this.of(server);
     if (found?.phases[stage] === undefined) return false;
-    const from = found.time;
-    if (!(await this.walkthroughs.open(within ?? { of: 'actions', ids: [], areOwn: false, from })))
-      return false;
+    if (!(await this.walkthroughs.open(within ?? stepsFrom(found.time)))) return false;
     this.#choose(server, Math.min(stage, DECIDE));
     return true;
   }
@@ -128,9 +133,10 @@ export class Recovery {
     const { shown, playback } = this.session;
     const first = (): KeyRecovery | undefined => shown.logs?.keyRecoveries[0];
     const stops = { message: false, recovery: true };
+    const storyStep = this.#storyStep;
     if (!first()) await playback.search('runUntilStop', shown.endTime, stops);
     const found = first();
-    if (found) await this.show(found.server, found.time);
+    if (found) await this.show(found.server, found.time, storyStep);
   }
 
   /**

@@ -117,6 +117,8 @@ export class Steps {
 
     if (walkthroughs.current && forward && !story.isOver) return story.forward();
     if (walkthroughs.current && !forward && story.canGoBack) return story.back();
+    if (story.generated?.returnToGuide && walkthroughs.task === 'free')
+      return story.generated.returnToGuide();
     const position = story.present?.position;
     if (walkthroughs.actionWalkthrough) walkthroughs.close();
     await this.#seek(forward, withWrites, position);

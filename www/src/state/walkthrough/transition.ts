@@ -18,6 +18,8 @@ export interface ActionWalkthrough {
   question?: TourSubject | undefined;
   /** What was open before. Taking back all these actions returns to it. */
   before?: Walkthrough | undefined;
+  /** The index of the story's step from which a link has led to this recovery. */
+  storyStep?: number | undefined;
 }
 
 export type Walkthrough =
@@ -68,6 +70,15 @@ export interface Outcome extends WalkthroughState {
 
 export const STORY: Walkthrough = { of: 'story' };
 
+/** Returns the steps that begin with the recovery at this time. */
+export function stepsFrom(time: number): ActionWalkthrough {
+  return { of: 'actions', ids: [], areOwn: false, from: time };
+}
+
+/** Tells whether steps, a lesson or an exercise lead. No other guide then opens by itself. */
+export const isGuided = ({ task, walkthrough }: WalkthroughState): boolean =>
+  task !== 'free' || walkthrough !== undefined;
+
 export function transition(state: WalkthroughState, input: Input): Outcome {
   const { task, walkthrough } = state;
   const unchanged: Outcome = { ...state, pauses: false };
@@ -94,11 +105,9 @@ export function transition(state: WalkthroughState, input: Input): Outcome {
       return showing(storyBelow(walkthrough));
     case 'playedPast':
       return walkthrough?.of === 'actions' ? showing(undefined) : unchanged;
-    case 'reachedRecovery': {
-      if (task === 'exercise' || walkthrough?.of === 'actions') return unchanged;
-      const before = storyBelow(walkthrough);
-      return showing({ of: 'actions', ids: [], areOwn: false, from: input.time, before }, true);
-    }
+    case 'reachedRecovery':
+      if (isGuided(state)) return unchanged;
+      return showing(stepsFrom(input.time), true);
     case 'requested': {
       const wanted = input.walkthrough;
       if (wanted.of !== 'actions') return showing(wanted);
