@@ -217,6 +217,30 @@ test('the run pauses at the answer to drop, and both entries get the same number
   await expect(writes).toHaveText([/#1 INCR/, /#2 INCR/, /#2 INCR/]);
 });
 
+test('the highlights lead to the writes that leave a crashed follower behind', async ({ page }) => {
+  await beginAt(page, catchUp, 1, 0);
+  await command(page, 'Crash n3');
+  await page.locator('[data-client="2"]').click();
+  const writes = page.locator('[data-send].solid');
+  await expect(writes).toBeInViewport({ ratio: 1 });
+  await writes.click();
+  await expect(writes).toHaveCount(0);
+  await play(page, 'Play').click();
+  await expect(metGoals(page)).toHaveCount(1);
+});
+
+isolatedTest('the way back to the last run ends with the first goal', async ({ page }) => {
+  await open(page);
+  await command(page, 'Crash n2');
+  await command(page, 'Electing a leader');
+  const wayBack = page.getByRole('button', { name: 'Go back', exact: true });
+  await expect(wayBack).toBeVisible();
+  await play(page, 'Play').click();
+  await expect(metGoals(page)).toHaveCount(1);
+  // This doesn't wait, because every notice disappears after a while.
+  expect(await wayBack.count()).toBe(0);
+});
+
 test('with three servers out, the learner sees an election fail', async ({ page }) => {
   await openLesson(page, 'commit');
   await showSteps(page, 2);

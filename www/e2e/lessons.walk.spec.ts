@@ -4,10 +4,11 @@
  */
 
 import { expect, test } from '@playwright/test';
-import type { Action } from '../src/engine/core';
+import type { Action, ServiceMode } from '../src/engine/core';
 import { LESSONS, lessonEntry, TURNS } from '../src/state/lessons/catalogue';
-import { playUntil } from '../src/state/lessons/conditions';
+import { leader, playUntil } from '../src/state/lessons/conditions';
 import { isQuestion, type Lesson, type RunState } from '../src/state/lessons/lesson';
+import { writtenAction } from '../src/state/lessons/written-actions';
 import { Learner } from './learner';
 
 /** A learner who does nothing is given this long, in microseconds of simulated time. */
@@ -103,17 +104,57 @@ function strayActions(run: RunState, pick: ReturnType<typeof picker>): Action[] 
   ];
 }
 
+/** Returns an action like this one, with another value or target. */
+function varied(action: Action, run: RunState): Action {
+  if (action.do === 'model_service') return { ...action, mode: 'slow' };
+  if (action.do === 'change_membership') return { ...action, voters: action.voters.slice(1) };
+  if ('key' in action) return { ...action, key: 'other' };
+  if ('node' in action && action.node)
+    return { ...action, node: (action.node % run.nodes.length) + 1 };
+  return action;
+}
+
+/** Returns the action that takes this one back, as far as there is one. */
+function reverted(action: Action, run: RunState): Action {
+  if (action.do === 'crash') return { do: 'restart', node: action.node };
+  if (action.do === 'restart') return { do: 'crash', node: action.node };
+  if (action.do === 'heal') return { do: 'isolate', node: 1 };
+  if (action.do === 'model_service') return { ...action, mode: run.service?.mode ?? 'works' };
+  if (action.do === 'change_membership')
+    return { ...action, voters: leader(run)?.membership.voters ?? [] };
+  if ('key' in action && 'client' in action)
+    return { do: 'delete', client: action.client, key: action.key };
+  return { do: 'heal' };
+}
+
+/** Returns the actions of "Show me" for the lesson's open goals, as they would be now. */
+function comingMoves({ state, now }: Learner): Action[] {
+  const { at, met } = state.progress;
+  const goals = state.lesson.steps.slice(at).flatMap(({ goals }) => goals);
+  const steps = goals.slice(met[at]).flatMap((goal) => (isQuestion(goal) ? [] : (goal.show ?? [])));
+  return steps.flatMap(({ act }) => act?.(now) ?? []);
+}
+
 /** Takes detours of up to four moves each. Some of them meet the goal, in a way of their own. */
 function detours(seed: number): Habit {
   const pick = picker(seed * 7_919);
   return async (learner) => {
     const { goalKey } = learner.state;
+    /** Does what `choose` makes of the next move and the one after it. */
+    const misstep = (choose: (move: Action, next: Action) => Action[]) => async () => {
+      const [move = { do: 'heal' }, next = move]: (Action | undefined)[] = comingMoves(learner);
+      for (const action of choose(move, next)) await learner.tryToAct(action);
+    };
     const moves = [
       () => learner.tryToAct(pick(strayActions(learner.now, pick))),
       () => learner.tryToAct(pick(strayActions(learner.now, pick))),
-      () => learner.tryToAct(learner.guide.advice.moves?.[0] ?? { do: 'heal' }),
       () => learner.play(pick([5_000, 50_000, 400_000])),
       () => learner.seek(Math.max(0, learner.now.time + pick([-300_000, -20_000, 700_000]))),
+      misstep((move) => [move]),
+      misstep((move) => [move, move]),
+      misstep((move) => [varied(move, learner.now)]),
+      misstep((move) => [move, reverted(move, learner.now)]),
+      misstep((_, next) => [next]),
     ];
     for (let detour = 0; detour < DETOURS_PER_GOAL; detour += 1) {
       if (detour > 0 && learner.state.goalKey === goalKey) await learner.tryAgain();
@@ -198,20 +239,86 @@ async function learnerAt(id: string, goalKey: string): Promise<Learner> {
   return learner;
 }
 
-/** A goal, what the learner does before playing for a second, and what the lesson then says. */
-const MISSES: readonly [id: string, goalKey: string, actions: Action[], says: RegExp][] = [
-  ['commit', '1.1', [], /stepped down before your write/],
+const set = (client: number, key: string, value: string): Action => ({
+  do: 'put',
+  client,
+  key,
+  value,
+});
+const typed = (client: number, line: string): Action => ({ do: 'send', client, lines: [line] });
+const model = (mode: ServiceMode): Action => ({ do: 'model_service', mode });
+const visit: Action = { do: 'increment', client: 1, key: 'visits' };
+
+/** A goal, what the learner does in one pause, and what the lesson says after the last action. */
+const DETOURS: readonly [id: string, goalKey: string, actions: Action[], says: RegExp][] = [
+  ['advisor', '2.0', [model('lies'), model('works')], /doesn't ask for that/],
+  ['commit', '0.0', [{ do: 'crash', node: 1 }], /not a connected follower: n1 crashes/],
+  [
+    'commit',
+    '0.0',
+    [
+      { do: 'isolate', node: 2 },
+      { do: 'crash', node: 2 },
+    ],
+    /once too often/,
+  ],
+  ['commit', '0.1', [set(1, 'lamp', 'lit'), set(1, 'lamp', 'lit')], /once too often/],
   ['commit', '1.0', [{ do: 'crash', node: 2 }], /doesn't ask for that: n2 crashes/],
+  ['commit', '1.1', [typed(1, 'SET lamp out')], /tab Request/],
   ['election', '0.0', [{ do: 'crash', node: 1 }], /doesn't ask for that: n1 crashes/],
-  ['exactly-once', '1.1', [], /has reached c1/],
-  ['leases', '2.1', [], /lease has run out/],
+  ['exactly-once', '4.0', [visit, { do: 'crash', node: 1 }], /too early: n1 crashes/],
   [
     'membership',
     '0.1',
     [{ do: 'change_membership', voters: [1, 2, 3], learners: [4] }],
-    /another change/,
+    /doesn't ask for that/,
   ],
-  ['partitions', '1.0', [{ do: 'put', client: 1, key: 'color', value: 'x' }], /SET color x/],
+  ['partitions', '0.0', [set(1, 'color', 'red'), set(1, 'color', 'green')], /SET color green/],
+  ['partitions', '0.0', [set(2, 'color', 'red')], /not c1/],
+  ['partitions', '1.0', [typed(1, 'GET color'), typed(1, 'DEL color')], /DEL color/],
+  ['story-crash', '1.0', [{ do: 'isolate', node: 2 }], /doesn't ask for that: n2 is isolated/],
+  ['story-write', '0.1', [typed(1, 'set fruit "pear"'), { do: 'heal' }], /network is healed/],
+];
+for (const [id, goalKey, actions, says] of DETOURS) {
+  test(`goal ${goalKey} of ${id} says ${says} at once, until Try again`, async () => {
+    const learner = await learnerAt(id, goalKey);
+    for (const action of actions) {
+      expect(learner.guide.advice.missed).toBeUndefined();
+      await learner.command('act', action);
+    }
+    expect(learner.guide.advice).toEqual({ missed: expect.stringMatching(says), isDetour: true });
+
+    const { met } = learner.state.progress;
+    await learner.play(50_000);
+    await learner.tryAgain();
+    expect(learner.state.progress.met).toEqual(met);
+    expect(learner.guide.advice.missed).toBeUndefined();
+  });
+}
+
+test('an action is read back from the scenario file, whatever its texts contain', async () => {
+  const learner = await learnerAt('election', '0.0');
+  const values = ['', 'a = 1, b }, {', '"', "'", `"it's"`, `'"`, '\\n', '\t\\\'"', 'é ☃'];
+  for (const value of values) await learner.command('act', set(1, 'key', value));
+  expect(values.map((_, at) => writtenAction(learner.now.toml, at))).toEqual(
+    values.map((value) => set(1, 'key', value)),
+  );
+});
+
+/** A goal, what the learner does before playing for a second, and what the lesson then says. */
+const MISSES: readonly [id: string, goalKey: string, actions: Action[], says: RegExp][] = [
+  ['commit', '1.1', [], /stepped down before your write/],
+  ['exactly-once', '1.1', [], /has reached c1/],
+  ['leases', '2.1', [], /lease has run out/],
+  [
+    'story-catch-up',
+    '1.1',
+    [
+      { do: 'restart', node: 3 },
+      { do: 'crash', node: 3 },
+    ],
+    /no part of the snapshot/,
+  ],
   ['story-conflict', '0.0', [{ do: 'put', client: 1, key: 'k', value: 'v' }], /none of its/],
 ];
 for (const [id, goalKey, actions, says] of MISSES) {
@@ -230,7 +337,12 @@ for (const [id, goalKey, actions, says] of MISSES) {
 test('Show me and Try again rebuild a run in which the goal was lost when it was set', async () => {
   for (const way of ['showMe', 'tryAgain'] as const) {
     // With a follower isolated too, the other two can't elect the leader that the next goal needs.
-    const learner = await learnerAt('story-crash', '0.0');
+    const lesson = await load('story-crash');
+    const steps = lesson.steps.map((step) => ({
+      ...step,
+      goals: step.goals.map((goal) => ({ ...goal, allows: 'anything' as const })),
+    }));
+    const learner = await Learner.begin({ ...lesson, steps });
     await learner.command('act', { do: 'isolate', node: 2 });
     await learner.command('act', { do: 'crash', node: 1 });
     if (way === 'tryAgain') await learner.play(1_000_000);
@@ -240,11 +352,13 @@ test('Show me and Try again rebuild a run in which the goal was lost when it was
   }
 });
 
-test('a goal is not met by another value, nor by seeing an earlier one again', async () => {
-  const partitions = await learnerAt('partitions', '0.0');
-  await partitions.command('act', { do: 'put', client: 1, key: 'color', value: 'green' });
-  await partitions.play(200_000);
-  expect(partitions.state.goalKey).toBe('0.0');
+test("a goal is not met by another client's read, nor by seeing an earlier one again", async () => {
+  const partitions = await learnerAt('partitions', '4.1');
+  const { id: node } = leader(partitions.now) ?? { id: 0 };
+  await partitions.command('act', { do: 'get', client: 2, key: 'color', node });
+  await partitions.play(1_000_000);
+  expect(partitions.state.goalKey).not.toBe('4.1');
+  expect(partitions.now.clients.map(({ hits }) => hits)).toEqual([1, 1, 0]);
 
   const commit = await learnerAt('commit', '2.1');
   await commit.seek(600_000);

@@ -32,7 +32,7 @@ const wanted = $derived(lessons.requestTo(client.id));
  * allows.
  */
 const firstTab = untrack((): (typeof TABS)[number][0] => {
-  if (wanted?.do === 'workload') return 'workload';
+  if (wanted?.do === 'write') return 'workload';
   const allowed = session.shown.exercise?.file.exercise.allow ?? [];
   const allows = (...verbs: string[]): boolean => verbs.some((verb) => allowed.includes(verb));
   const needsRequest =
@@ -105,7 +105,18 @@ $effect(() => {
   <Prompt {client} wanted={commandLine(wanted)} />
 {:else}
   <PanelBody label="c{client.id}">
-    {#if shown === 'workload'}
+    {#if shown === 'workload' && wanted?.do === 'write'}
+      <p class="soft">c{client.id} writes one key after the other. Each write adds an entry.</p>
+      <p>
+        <button
+          class={lessons.leadsTo(SEND_BUTTON, true) ? 'solid' : 'quiet'}
+          data-send
+          onclick={() => session.actions.act(wanted)}
+        >
+          Write {wanted.keys} keys
+        </button>
+      </p>
+    {:else if shown === 'workload'}
       <Workload />
     {:else}
       {#await session.queue.library('requests') then verbs}

@@ -30,6 +30,7 @@ import {
   writeAcknowledged,
 } from './conditions';
 import type { Condition, Lesson, RunState } from './lesson';
+import { A_FOLLOWER, HEALING, ONE_WRITE } from './moves';
 
 /** Holds if a server has all pre-votes that the remaining servers can give, which is too few. */
 const tooFewVotes: Condition = (run) => {
@@ -67,9 +68,8 @@ export const lesson: Lesson = {
         {
           says: 'Crash or isolate two followers',
           result: 'Two servers are out. The other three still reach each other.',
-          when: all(downOrIsolated(2), leaderConnected, not(leaderDownOrIsolated)),
-          allows: ['crash', 'network', 'restart'],
-          missed: [{ when: leaderDownOrIsolated, says: 'That was the leader, not a follower.' }],
+          when: all(downOrIsolated(2), leaderConnected),
+          allows: [{ verbs: ['crash', 'isolate'], target: A_FOLLOWER, count: 2 }],
           show: [onServer(follower, 'crash'), onServer(follower, 'crash')],
           highlight: [serverElement(follower)],
         },
@@ -78,6 +78,7 @@ export const lesson: Lesson = {
           result:
             'Three of five servers have stored the write, so the leader has committed it and said OK. The followers apply it a moment later.',
           when: writeAcknowledged,
+          allows: [ONE_WRITE],
           show: [put(1, 'lamp', 'lit')],
           highlight: [CLIENT],
         },
@@ -96,7 +97,7 @@ export const lesson: Lesson = {
           says: 'Isolate a third server, but not the leader',
           result: 'The leader reaches only one follower now. Two of five servers are no majority.',
           when: all(downOrIsolated(3), leaderConnected),
-          allows: ['network'],
+          allows: [{ verbs: ['isolate'], target: A_FOLLOWER }],
           missed: [LEADER_OUT],
           show: [onServer(follower, 'isolate')],
           highlight: [serverElement(follower)],
@@ -105,6 +106,7 @@ export const lesson: Lesson = {
           says: 'Send a write',
           result: 'The write is on its way to the leader.',
           when: all(({ since }) => since.some(isWriteRequest), leaderConnected),
+          allows: [{ ...ONE_WRITE, needsForm: true }],
           missed: [
             {
               when: not(leaderConnected),
@@ -118,7 +120,7 @@ export const lesson: Lesson = {
           says: 'Play, and watch the leader',
           result:
             'Two copies of five commit nothing, so the client has no answer. After 300 ms without a majority, the leader **steps down**: it becomes a follower. An isolated server hears no leader, and asks who would vote for it: it is a **pre-candidate**.',
-          when: happened('quorum-lost'),
+          when: all(happened('quorum-lost'), clientWaits),
           highlight: [PLAY],
         },
       ],
@@ -137,14 +139,14 @@ export const lesson: Lesson = {
           says: 'Play until a connected server has asked for votes',
           result: (run) =>
             `No server finds more than two votes, so no election begins, and the client keeps trying. ${howToRepair(run)}`,
-          when: tooFewVotes,
+          when: all(tooFewVotes, clientWaits),
           highlight: [PLAY],
         },
         {
           says: 'Get all five servers running and connected',
           result: 'All five servers are back, and each has kept its log.',
           when: all(allConnected, clientWaits),
-          allows: ['network', 'restart'],
+          allows: [HEALING, { verbs: ['restart'], count: 'any' }],
           missed: [ANSWERED_EARLY],
           show: [heal, restart, restart, restart],
           highlight: [(run) => (run.cuts.length > 0 ? BREAK(run) : serverElement(downServer)(run))],
@@ -191,7 +193,7 @@ export const lesson: Lesson = {
           says: 'Crash or isolate two servers, the leader among them',
           result: 'The leader is out, and one follower too. Three servers remain.',
           when: all(downOrIsolated(2), leaderDownOrIsolated),
-          allows: ['crash', 'network', 'restart'],
+          allows: 'anything',
           missed: [{ when: downOrIsolated(2), says: 'Two servers are out, but not the leader.' }],
           show: [onServer(leader, 'crash'), onServer(follower, 'crash')],
           highlight: [
@@ -200,8 +202,9 @@ export const lesson: Lesson = {
         },
         {
           says: 'Send a write, and play until the client gets its OK',
-          result: 'The other three have elected a leader, and have committed the write.',
-          when: all(downOrIsolated(2), writeAcknowledged),
+          result: 'The other three have a new leader, and the write is committed.',
+          when: all(downOrIsolated(2), leaderConnected, writeAcknowledged),
+          allows: [ONE_WRITE],
           show: [put(1, 'lamp', 'lit again')],
           highlight: [CLIENT],
         },

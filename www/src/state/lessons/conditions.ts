@@ -50,15 +50,12 @@ export const oldLeader: FindServer = (run) => {
 const selectedAmong = ({ selected }: RunState, nodes: readonly NodeView[]): NodeView | undefined =>
   nodes.find(({ id }) => selected !== undefined && 'node' in selected && selected.node === id);
 
-/** A voter that follows and is not isolated. */
+/** Tells whether a server is a voter that follows and is not isolated. */
+export const isFollower = (node: NodeView, run: RunState): boolean =>
+  isUp(node) && node.role === 'follower' && node.standing === 'voter' && !isIsolated(run, node.id);
+
 export const follower: FindServer = (run) => {
-  const followers = run.nodes.filter(
-    (node) =>
-      isUp(node) &&
-      node.role === 'follower' &&
-      node.standing === 'voter' &&
-      !isIsolated(run, node.id),
-  );
+  const followers = run.nodes.filter((node) => isFollower(node, run));
   return selectedAmong(run, followers) ?? followers.at(-1);
 };
 
@@ -120,6 +117,12 @@ export const happenedWhere =
   (context) =>
     context.since.filter((event) => event.facts !== undefined && matches(event.facts)).length >=
     times;
+
+/** Holds if the learner has done an action with this verb. */
+export const did =
+  (verb: Action['do']): Condition =>
+  ({ added }) =>
+    added.some(({ action }) => action?.do === verb);
 
 /** Holds if there is such a server, and it matches. */
 export const exists =
@@ -223,10 +226,17 @@ export const sent =
 /** Holds if a client waits for an answer. */
 export const clientWaits: Condition = ({ clients }) =>
   clients.some(({ current }) => current != null);
-/** Holds if a client has read a value. */
-export const valueRead: Condition = happenedWhere(
-  (facts) => facts.is === 'found' && facts.value !== undefined,
-);
+/** Holds if this client has read this value. Each may be left open. */
+export const valueRead =
+  (client?: number, value?: string): Condition =>
+  ({ since }) =>
+    since.some(
+      ({ facts, place }) =>
+        facts?.is === 'found' &&
+        facts.value !== undefined &&
+        (client === undefined || place === `c${client}`) &&
+        (value === undefined || facts.value === value),
+    );
 /** Holds if a client has incremented a number and got the new one. */
 export const incremented: Condition = happenedWhere((facts) => facts.is === 'counted');
 
@@ -366,7 +376,10 @@ export const clientElement =
   (context) => {
     const { selected, clients, added } = context;
     const isBusy = clients.some((client) => client.id === id && client.current != null);
-    if (isBusy && added.some(({ place }) => place === `c${id}`)) return PLAY(context);
+    const hasSent = added.some(
+      ({ action }) => action && 'client' in action && action.client === id,
+    );
+    if (isBusy && hasSent) return PLAY(context);
     const isOpen = selected !== undefined && 'client' in selected && selected.client === id;
     return isOpen ? SEND_BUTTON : `[data-client="${id}"]`;
   };

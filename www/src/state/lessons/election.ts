@@ -142,7 +142,7 @@ export const lesson: Lesson = {
         {
           says: 'Go back in time',
           when: wentBack,
-          allows: ['past'],
+          allowsPast: true,
           show: [{ backTo: 'leader' }],
           highlight: [BACK],
         },
@@ -160,7 +160,8 @@ export const lesson: Lesson = {
           says: 'Have two leaders at the same moment, in different terms',
           result: "The old leader hasn't heard of the new term, and still wears its crown.",
           when: leadersAtOnce(2),
-          allows: ['network', 'server', 'other', 'past'],
+          allows: 'anything',
+          allowsPast: true,
           missed: [
             {
               when: happened('quorum-lost'),

@@ -16,6 +16,7 @@ import {
   server,
 } from './conditions';
 import type { Condition, DemoStep, Fact, Lesson, Note, RunState } from './lesson';
+import { toSwitchModel } from './moves';
 
 const setMode = (mode: ServiceMode): DemoStep => act(() => ({ do: 'model_service', mode }));
 const hasMode =
@@ -26,21 +27,25 @@ const hasMode =
 const isMute = any(hasMode('silent'), hasMode('down'));
 
 /** Modes whose answers make no sense. */
-const NONSENSE = ['partial', 'not-a-number', 'out-of-range', 'repeats', 'invents'];
+const NONSENSE = ['partial', 'not-a-number', 'out-of-range', 'repeats', 'invents'] as const;
+
+/** Holds if the leader has stopped asking since the learner has switched the model. */
+const pausedAfterSwitch: Condition = (context) => {
+  const switched = context.added.find(({ action }) => action?.do === 'model_service');
+  const since = context.since.filter(({ time }) => switched && time > switched.time);
+  return happened('model-paused')({ ...context, since });
+};
 
 const countReads = (run: RunState): { hits: number; all: number } => {
   const hits = run.clients.reduce((sum, client) => sum + client.hits, 0);
   return { hits, all: hits + run.clients.reduce((sum, client) => sum + client.misses, 0) };
 };
-/** Returns the hit rate since the goal was set, or undefined before `minReads` reads. */
-const hitRate = (
-  minReads: number,
-  context: { before: RunState } & RunState,
-): number | undefined => {
+/** Holds if 300 reads since the goal was set have found their keys less often than those before. */
+const hitRateFell: Condition = (context) => {
   const now = countReads(context);
   const then = countReads(context.before);
   const reads = now.all - then.all;
-  return reads >= minReads ? (now.hits - then.hits) / reads : undefined;
+  return reads >= 300 && (now.hits - then.hits) / reads < then.hits / then.all;
 };
 
 /**
@@ -74,7 +79,7 @@ export const lesson: Lesson = {
       title: 'A full cache must drop keys',
       text: [
         'The cache is nearly full, so it must **evict** keys: drop them to make room. A read that finds no key is a **miss**, and its client then writes the key again.',
-        'The usual rule first evicts keys that were used only once. The leader also counts the misses that variants of that rule would cause.',
+        'The usual rule first evicts keys that were used only once. The leader also tries out other versions of this rule, called **variants**. It only counts how many misses each would have had.',
       ],
       source: 'Flotilla manual, Eviction',
       logs: true,
@@ -137,14 +142,14 @@ export const lesson: Lesson = {
           says: 'Switch the model to "lies"',
           result: 'Its answers still look valid, so the leader will follow them.',
           when: hasMode('lies'),
-          allows: ['other'],
+          allows: [toSwitchModel('lies')],
           show: [setMode('lies')],
           highlight: [MODEL],
         },
         {
           says: 'Play until clients have read 300 more keys',
           result: 'The hit rate has fallen, because the wanted keys are evicted first.',
-          when: (context) => hitRate(300, context) !== undefined,
+          when: all(hasMode('lies'), hitRateFell),
           highlight: [PLAY],
         },
       ],
@@ -200,8 +205,8 @@ export const lesson: Lesson = {
         {
           says: 'Switch the model to an invalid answer',
           result: "The model's next answer will be invalid.",
-          when: (context) => NONSENSE.includes(context.service?.mode ?? ''),
-          allows: ['other'],
+          when: any(...NONSENSE.map(hasMode)),
+          allows: [toSwitchModel(...NONSENSE)],
           show: [setMode('not-a-number')],
           highlight: [MODEL],
         },
@@ -234,8 +239,8 @@ export const lesson: Lesson = {
           says: 'Make the model silent or down, and play until the leader stops asking',
           result:
             'The model has not answered, so the leader stops asking again, and evicts by its usual rule.',
-          when: all(isMute, happened('model-paused')),
-          allows: ['other'],
+          when: all(isMute, pausedAfterSwitch),
+          allows: [toSwitchModel('silent', 'down')],
           show: [setMode('down')],
           highlight: [firstOf([[isMute, PLAY]], MODEL)],
         },
@@ -243,7 +248,7 @@ export const lesson: Lesson = {
           says: 'Repair the model, and play until the leader uses its answer',
           result: 'After its pause, the leader has asked again, and has got a valid answer.',
           when: all(hasMode('works'), happened('model-back')),
-          allows: ['other'],
+          allows: [toSwitchModel('works')],
           show: [setMode('works')],
           highlight: [firstOf([[hasMode('works'), PLAY]], MODEL)],
         },

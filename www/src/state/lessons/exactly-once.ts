@@ -1,4 +1,5 @@
 /** The lesson on sessions and request numbers: a request that is sent twice is applied once. */
+import { hasKind } from '../../engine/event-kinds';
 import {
   ANSWERED_EARLY,
   all,
@@ -22,7 +23,8 @@ import {
   stepUntil,
   valueRead,
 } from './conditions';
-import type { Condition, DemoStep, FindControl, Lesson, Remark, RunState } from './lesson';
+import type { Condition, DemoStep, FindControl, Lesson, Move, Remark, RunState } from './lesson';
+import { THE_LEADER, theClient } from './moves';
 
 const increment: DemoStep = request(1, { do: 'increment', key: 'visits' });
 const answered = (run: RunState): boolean => run.clients[0]?.current == null;
@@ -34,11 +36,24 @@ const answerIsNear: Condition = (run) => {
   const isOpen = node !== undefined && node.last > node.commit;
   return run.clients[0]?.attempts === 1 && (isOpen || answerInFlight(run));
 };
-/** Holds if c1 has sent `INCR visits`, and no client anything else. */
-const oneVisitSent: Condition = all(sent('INCR visits', 1), ({ added }) => added.length === 1);
-const OTHER_REQUESTS: Remark = {
-  when: all(({ added }) => added.length > 0, not(oneVisitSent)),
-  says: 'This task needs exactly one request: `INCR visits`, from c1.',
+/** Holds if the leader has found a write to be a repeated one since it was elected. */
+const recognizedAfterElection: Condition = (context) => {
+  const elected = context.since.findLast((event) => hasKind(event, 'leader'));
+  const since = context.since.filter(({ id }) => elected && id > elected.id);
+  return happened('duplicate', leader)({ ...context, since });
+};
+
+const ONE_VISIT: Move = {
+  verbs: ['increment'],
+  target: theClient(1),
+  value: (action) =>
+    action.do === 'increment' && action.key === 'visits' && (action.add ?? 1) === 1,
+  needsForm: true,
+};
+const DROP_ANSWER: Move = {
+  verbs: ['drop'],
+  value: (action) =>
+    action.do === 'drop' && typeof action.message === 'object' && action.message.to === 'c1',
 };
 const ANSWER_ARRIVED: Remark = {
   when: incremented,
@@ -64,7 +79,6 @@ export const lesson: Lesson = {
   title: 'Count every visit once',
   opening: { scenario: 'lesson-three', at: 500_000 },
   needsRequests: true,
-  tellsValues: true,
   clients: 1,
   messages: ['request', 'response'],
   steps: [
@@ -83,12 +97,8 @@ export const lesson: Lesson = {
           says: 'Send it, and play until the counter is 1',
           result:
             'The leader has applied write #1, and has answered with the new count, 1. The followers apply it a moment later.',
-          when: all(
-            oneVisitSent,
-            happenedWhere((facts) => facts.is === 'counted' && facts.value === 1),
-          ),
-          allows: ['request'],
-          missed: [OTHER_REQUESTS],
+          when: happenedWhere((facts) => facts.is === 'counted' && facts.value === 1),
+          allows: [ONE_VISIT],
           show: [increment],
           highlight: [CLIENT],
         },
@@ -106,9 +116,9 @@ export const lesson: Lesson = {
         {
           says: 'Send `INCR visits`, and play until the leader answers',
           result: 'The leader has counted the visit. Its answer is the framed message beside it.',
-          when: all(oneVisitSent, answerInFlight),
-          allows: ['request'],
-          missed: [OTHER_REQUESTS, ANSWER_ARRIVED],
+          when: all(sent('INCR visits', 1), not(incremented), answerInFlight),
+          allows: [ONE_VISIT],
+          missed: [ANSWER_ARRIVED],
           slowWhile: answerIsNear,
           show: [increment, stepUntil(answerInFlight)],
           highlight: [CLIENT],
@@ -117,7 +127,7 @@ export const lesson: Lesson = {
           says: 'Click the answer, and drop it',
           result: 'The answer is gone. The leader has counted the visit, but c1 still waits.',
           when: all(happened('dropped'), not(answerInFlight), not(answered)),
-          allows: ['other'],
+          allows: [DROP_ANSWER],
           missed: [ANSWER_ARRIVED],
           show: [dropMessage('response', 'c1')],
           highlight: [ANSWER],
@@ -175,7 +185,7 @@ export const lesson: Lesson = {
         {
           says: 'Send `GET visits`, and play until c1 gets its answer',
           result: 'The count is right: the two marked entries have added only one visit.',
-          when: all(sent('GET visits', 1), valueRead),
+          when: all(sent('GET visits', 1), valueRead(1, '2')),
           show: [request(1, { do: 'get', key: 'visits' })],
           highlight: [CLIENT],
         },
@@ -217,8 +227,8 @@ export const lesson: Lesson = {
           says: 'Make c1 repeat a write to a new leader',
           result:
             "The old leader's answer was lost, and c1 has sent its write to the new one. That server has applied the same log, so it knows the number too.",
-          when: all(leaderChanged, happened('duplicate', leader)),
-          allows: ['request', 'other', 'crash', 'network'],
+          when: all(leaderChanged, recognizedAfterElection),
+          allows: [ONE_VISIT, DROP_ANSWER, { verbs: ['crash'], target: THE_LEADER }],
           missed: [
             { when: incremented, says: 'c1 has its answer, so it will not send that write again.' },
           ],
@@ -226,7 +236,7 @@ export const lesson: Lesson = {
           pauses: [
             {
               when: all(answerIsNear, answerInFlight),
-              says: 'The leader has applied the write, and its answer is on the way. Act now.',
+              says: "The leader's answer is on its way. Click it and choose Drop. Then crash the leader.",
             },
           ],
           show: [

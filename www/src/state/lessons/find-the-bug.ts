@@ -21,13 +21,13 @@ import {
   valueRead,
 } from './conditions';
 import type { Lesson } from './lesson';
+import { THE_LEADER, toSet } from './moves';
 
 export const lesson: Lesson = {
   id: 'mistake',
   title: 'Find the bug',
   opening: { scenario: 'lesson-something-is-wrong', at: 600_000 },
   needsRequests: true,
-  tellsValues: true,
   steps: [
     {
       title: 'Everything works',
@@ -39,13 +39,13 @@ export const lesson: Lesson = {
         {
           says: 'Send the write, and play until the client gets its OK',
           when: acknowledged('SET door open'),
-          allows: ['request'],
+          allows: [toSet('door', 'open')],
           show: [put(1, 'door', 'open')],
           highlight: [CLIENT],
         },
         {
           says: 'Send the read, and play until the client gets the value',
-          when: all(sent('GET door'), valueRead),
+          when: all(sent('GET door'), valueRead()),
           show: [act(() => ({ do: 'get', client: 1, key: 'door' }))],
           highlight: [CLIENT],
         },
@@ -62,12 +62,8 @@ export const lesson: Lesson = {
       goals: [
         {
           says: 'Isolate the leader',
-          when: exists(
-            isolatedServer,
-            ({ role }, { cuts }) => role === 'leader' && cuts.length === 4,
-          ),
-          allows: ['network'],
-          missed: [{ when: exists(isolatedServer), says: 'Isolate only the leader.' }],
+          when: exists(isolatedServer, ({ role }) => role === 'leader'),
+          allows: [{ verbs: ['isolate'], target: THE_LEADER }],
           show: [onServer(leader, 'isolate')],
           highlight: [serverElement(leader)],
         },
@@ -90,7 +86,7 @@ export const lesson: Lesson = {
         {
           says: 'Send the write, and play until c2 gets its OK',
           when: acknowledged('SET door closed', 2),
-          allows: ['request'],
+          allows: [toSet('door', 'closed', 2)],
           show: [put(2, 'door', 'closed')],
           highlight: [SECOND_CLIENT],
         },

@@ -13,6 +13,7 @@ import { highlightsOf, movesOf } from './highlights';
 import { type GoalContext, type Pause, type RunState, speedOf } from './lesson';
 import { goalKey, type LessonState, type Progress } from './lesson-state';
 import type { DoneGoal, LessonPlace, Moment } from './place';
+import { distinctKeys } from './run-state';
 
 /** How long a goal may wait for time alone, in real microseconds at its step's speed. */
 const PATIENCE = 40_000_000;
@@ -114,7 +115,8 @@ export class Guide {
     const { done = [], actions = [] } = undo ?? {};
     const { met } = this.state.progress;
     this.begins = new Map(Object.entries(begins));
-    this.#setStart({ ...goalStart, key: this.state.goalKey, actions });
+    // Links before 0.12.0 may have one key for several actions.
+    this.#setStart({ ...goalStart, key: this.state.goalKey, actions: distinctKeys(actions) });
     // A link may name goals that this version of the lesson lacks.
     this.#doneGoals = done.filter(({ step, goal }) => goal < (met[step] ?? 0));
   }
@@ -148,8 +150,7 @@ export class Guide {
     // A run that has just played has stopped by itself, as at a failed check.
     if (start === undefined || latest?.key !== state.goalKey || latest.run.playing)
       return undefined;
-    if (this.isShowing || this.isRebuilding || state.task?.allows?.includes('past'))
-      return undefined;
+    if (this.isShowing || this.isRebuilding || state.task?.allowsPast) return undefined;
     if (keysOf(run).join() !== keysOf(latest.run).join()) return undefined;
 
     const from = latest.run.time > start.time ? latest.run : start;
@@ -232,9 +233,9 @@ export class Guide {
   }
 
   #adviceAt(context: GoalContext): Advice {
-    const { task, lesson } = this.state;
+    const { task } = this.state;
     if (task === undefined) return {};
-    const detour = detourIn(lesson, task, context);
+    const detour = detourIn(task, context);
     if (detour !== undefined) return { missed: detour, isDetour: true };
     if (!this.state.counts(context)) return { highlights: context.playing ? [] : [PLAY_BUTTON] };
 

@@ -28,6 +28,7 @@ import {
   serverElement,
 } from './conditions';
 import type { Condition, DemoStep, FindServer, Lesson, Remark, Step } from './lesson';
+import { HEALING, THE_LEADER, toSet } from './moves';
 
 const byLease = (find: FindServer): DemoStep =>
   act((run) => {
@@ -82,7 +83,6 @@ export const lesson: Lesson = {
   // The lease has its full length only once the followers have stored and sent their promises.
   opening: { scenario: 'lesson-leases', at: 1_600_000 },
   needsRequests: true,
-  tellsValues: true,
   messages: ['response'],
   steps: [
     {
@@ -98,7 +98,7 @@ export const lesson: Lesson = {
           result:
             "`harbor` is open in the leader's cache. The followers apply the write a moment later.",
           when: isOpen,
-          allows: ['request'],
+          allows: [toSet('harbor', 'open', 1)],
           show: [put(1, 'harbor', 'open')],
           highlight: [CLIENT],
         },
@@ -145,12 +145,9 @@ export const lesson: Lesson = {
         {
           says: 'Isolate the leader',
           result: 'n1 reaches no other server, but its lease still runs.',
-          when: all(n1Isolated, not(leaseEnded), ({ cuts }) => cuts.length === 4),
-          allows: ['network'],
-          missed: [
-            { when: all(exists(isolatedServer), not(n1Isolated)), says: 'That was a follower.' },
-            LEADER_OUT,
-          ],
+          when: all(n1Isolated, not(leaseEnded)),
+          allows: [{ verbs: ['isolate'], target: THE_LEADER }],
+          missed: [LEADER_OUT],
           show: [onServer(leader, 'isolate')],
           highlight: [serverElement(leader)],
         },
@@ -213,7 +210,7 @@ export const lesson: Lesson = {
           says: 'Heal the network, under Break something',
           result: 'n1 will follow the new leader as soon as it hears from it.',
           when: (context) => context.cuts.length === 0,
-          allows: ['network'],
+          allows: [HEALING],
           show: [heal],
           highlight: [BREAK],
         },
@@ -255,8 +252,12 @@ export const lesson: Lesson = {
           says: 'Send `SET harbor open`, play, and follow the prompts',
           result:
             "n1's lease has outlasted the election, and it has given the old value. So a check fails: reads must be **linearizable**, which means that they see every earlier write.",
-          when: any(checkFailed('Reads are fresh'), checkFailed('Linearizable')),
-          allows: ['request', 'server', 'network', 'other'],
+          when: all(
+            any(checkFailed('Reads are fresh'), checkFailed('Linearizable')),
+            happened('lease-read', n1),
+            exists(leader, ({ id }) => id !== 1),
+          ),
+          allows: 'anything',
           pauses: [
             {
               when: all(exists(oldLeader), isClosed),

@@ -13,6 +13,7 @@ import {
   type RunState,
   type Step,
 } from './lesson';
+import { writtenAction } from './written-actions';
 
 /** The right choice of a question. */
 export interface Answer {
@@ -161,7 +162,7 @@ export class LessonState {
     const context = this.contextOf(run);
     const { task } = this;
     if (task === undefined || !this.counts(context)) return false;
-    return detourIn(this.lesson, task, context) === undefined && task.when(context);
+    return detourIn(task, context) === undefined && task.when(context);
   }
 
   /** Tells whether the current goal can be met or missed at this moment. */
@@ -171,7 +172,7 @@ export class LessonState {
   }
 
   get #allowsPast(): boolean {
-    return this.task?.allows?.includes('past') ?? false;
+    return this.task?.allowsPast ?? false;
   }
 
   /** Returns the run together with what has changed since the current goal was set. */
@@ -185,8 +186,10 @@ export class LessonState {
     // A learner who goes back and plays sees the events of earlier goals again.
     const events = this.#eventsSinceGoal;
     const since = this.#allowsPast ? events : events.filter(({ step }) => step > before.step);
-    const added = run.actions.filter(
-      ({ key, byHand }) => byHand && !this.earlierActions.includes(key),
+    const added = run.actions.flatMap((view, index) =>
+      view.byHand && !this.earlierActions.includes(view.key)
+        ? [{ ...view, action: writtenAction(run.toml, index) }]
+        : [],
     );
     return { ...run, since, added, before, wentBack: this.#wentBack };
   }

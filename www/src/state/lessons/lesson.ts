@@ -23,18 +23,15 @@ import type { Selected } from '../session/shown-run.svelte';
 
 const DEFAULT_SPEED = 1 / 50;
 
-/**
- * What an action changes. `server` is any other change of one server, such as of its clock, and
- * `other` is the rest, such as a change of members or a dropped message.
- */
-export type ActionKind = 'request' | 'crash' | 'restart' | 'network' | 'disk' | 'server' | 'other';
-
 export interface RunAction extends ActionView {
   /** Names the action by its time and label, which stay the same when the run is opened again. */
   readonly key: string;
-  readonly kind: ActionKind;
-  /** The server or client that it is done to, such as `n1`; else `world`. */
-  readonly place: string;
+}
+
+/** An action of the learner. */
+export interface AddedAction extends RunAction {
+  /** What it does, if the scenario file tells that. */
+  readonly action: Action | undefined;
 }
 
 /** The run at the moment shown. */
@@ -53,6 +50,8 @@ export interface RunState {
   readonly past: readonly EventView[];
   /** All actions of the run, also those after the moment shown. */
   readonly actions: readonly RunAction[];
+  /** The run as a scenario file. */
+  readonly toml: string;
   /** The seed, the injected bugs and the settings, as one text. */
   readonly setup: string;
   readonly selected: Selected;
@@ -64,7 +63,7 @@ export interface GoalContext extends RunState {
   /** The last events since the goal was set, oldest first. */
   readonly since: readonly EventView[];
   /** The learner's actions since the goal was set. */
-  readonly added: readonly RunAction[];
+  readonly added: readonly AddedAction[];
   /** The run when the goal was set. */
   readonly before: RunState;
   /** Whether the learner has gone back in time since. */
@@ -97,19 +96,43 @@ export interface DemoStep {
   readonly byEvent?: boolean;
 }
 
+/** Which servers or clients a move may be done to. */
+export interface Role {
+  /** Completes the sentence "That was not …". */
+  readonly name: string;
+  /** Tells whether the one with this id has the role, in the run when the goal was set. */
+  readonly has: (id: number, before: RunState) => boolean;
+}
+
+/** Something that a goal asks the learner to do. */
+export interface Move {
+  /** Each of them makes the move. No other move of the goal may have one of them. */
+  readonly verbs: readonly Action['do'][];
+  /** The default is any server or client. */
+  readonly target?: Role;
+  /** Checks the action's other fields, such as its key and value. */
+  readonly value?: (action: Action, before: RunState) => boolean;
+  /** How often it is made, each time with another target. The default is once. */
+  readonly count?: number | 'any';
+  /** Whether a typed command won't do, because the client must repeat the request by itself. */
+  readonly needsForm?: boolean;
+}
+
 /** What a step waits for. */
 export interface Goal {
   /** What the learner has to do or see. */
   readonly says: string;
   readonly when: Condition;
   /**
-   * The kinds of actions that the goal asks for. Any other is a detour; see `detours.ts`. With
-   * `past`, the moments before the goal was set count too, and the learner may act there.
+   * The moves that the goal asks for, in their order. Any other action, except a read, is a detour;
+   * see `detours.ts`. A challenge with many solutions allows anything.
    */
-  readonly allows?: readonly (ActionKind | 'past')[];
+  readonly allows?: readonly Move[] | 'anything';
+  /** Whether the moments before the goal was set count too, and the learner may act there. */
+  readonly allowsPast?: boolean;
   /**
    * What has happened when the goal is met. It takes the caption's place at that moment, so it must
-   * be true however the learner got there.
+   * be true however the learner got there: `when` checks all of it that the moves leave open.
    */
   readonly result?: string | ((run: RunState) => string);
   /** How "Show me" does it; without steps, time only has to run. */
@@ -211,8 +234,6 @@ export interface Lesson {
    * answers need.
    */
   readonly needsRequests?: boolean;
-  /** Whether the texts tell values, so that a write is a detour unless a goal asks for requests. */
-  readonly tellsValues?: boolean;
   /** How many clients the stage draws, unless a further one has a request. The default is all. */
   readonly clients?: number;
   /** Whether the stage leaves out the caches, because no step is about values. */

@@ -330,7 +330,8 @@ export class Lessons implements StepList {
     const { at } = state.progress;
     const sameRun = openerOf(state.lesson, at) === openerOf(state.lesson, from.at);
     if (!sameRun) guide.forgetActions();
-    if (session.feedback.notice.startsWith(BEGINS_AT)) session.feedback.notice = '';
+    const { notice } = session.feedback;
+    if (notice.startsWith(BEGINS_AT) || notice === RUN_CLOSED) session.feedback.notice = '';
     this.#enterStep();
     await runs.show(at, begin);
     if (
@@ -538,7 +539,7 @@ export class Lessons implements StepList {
     if (guide === undefined) return;
     const { feedback } = this.#session;
     this.wrong = undefined;
-    if (feedback.notice === PLAYS_TO_GOAL) feedback.notice = '';
+    if ([PLAYS_TO_GOAL, RUN_CLOSED].includes(feedback.notice)) feedback.notice = '';
     // Each goal is a moment that the text is about, so the picture stays while the learner reads.
     if (this.#session.playback.playing) void this.#restAtGoal(guide);
     if (guide.state.progress.over) this.complete(guide.state.lesson.id);

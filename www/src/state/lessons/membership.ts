@@ -12,7 +12,6 @@ import {
   leader,
   leaderChanged,
   logElement,
-  not,
   PLAY,
   put,
   selected,
@@ -27,9 +26,11 @@ import type {
   FindElement,
   FindServer,
   Lesson,
+  Move,
   Note,
   RunState,
 } from './lesson';
+import { ONE_WRITE } from './moves';
 
 const voters = (run: RunState): readonly number[] => leader(run)?.membership.voters ?? [];
 
@@ -46,21 +47,23 @@ function noChange(run: RunState): boolean {
   return members?.outgoing.length === 0 && members.committed && !members.nextVoters;
 }
 
-/** Holds if the leader's log has a newer list of members than before. */
-const membersChanged: Condition = (run) =>
-  (leader(run)?.membership.index ?? 0) > (leader(run.before)?.membership.index ?? 0);
+/** Allows a change to one of the lists of voters that `choices` returns, without learners. */
+const toChange = (choices: (before: RunState) => number[][]): Move => ({
+  verbs: ['change_membership'],
+  value: (action, before) =>
+    action.do === 'change_membership' &&
+    !action.learners?.length &&
+    choices(before).some((choice) => `${choice.toSorted()}` === `${action.voters.toSorted()}`),
+});
 
-/** Holds if one voter has left the cluster, and `isIt` accepts its id. */
-const oneRemoved =
-  (isIt: (id: number, formerLeader: number | undefined) => boolean): Condition =>
-  (run) => {
-    const [gone, ...more] = voters(run.before).filter((id) => !voters(run).includes(id));
-    const isOnlyChange = more.length === 0 && voters(run).length < voters(run.before).length;
-    if (gone === undefined || !isOnlyChange) return false;
-    return leader(run)?.membership.learners.length === 0 && isIt(gone, leader(run.before)?.id);
-  };
-const followerRemoved = oneRemoved((id, formerLeader) => id !== formerLeader);
-const leaderRemoved = oneRemoved((id, formerLeader) => id === formerLeader);
+const votersWithout = (run: RunState, gone: number | undefined): number[] =>
+  voters(run).filter((id) => id !== gone);
+const REMOVE_FOLLOWER = toChange((run) =>
+  votersWithout(run, leader(run)?.id).map((follower) => votersWithout(run, follower)),
+);
+const REMOVE_LEADER = toChange((run) => [votersWithout(run, leader(run)?.id)]);
+
+const oneRemoved: Condition = (run) => voters(run).length === voters(run.before).length - 1;
 
 /** Says whether a server is among the old voters, the new ones or both, during joint consensus. */
 function listNote({ id }: NodeView, run: RunState): Note | undefined {
@@ -129,19 +132,10 @@ export const lesson: Lesson = {
           says: 'Ask to make it a voter',
           result:
             'The list of members is an entry in the log. The leader has added such an entry, which names n4.',
-          when: all(
-            exists(leader, ({ membership: { nextVoters, voters } }) => {
-              return `${nextVoters ?? voters}` === '1,2,3,4';
-            }),
-            ({ added }) => added.filter(({ kind }) => kind === 'other').length <= 1,
+          when: exists(leader, ({ membership: { nextVoters, voters } }) =>
+            (nextVoters ?? voters).includes(4),
           ),
-          allows: ['other'],
-          missed: [
-            {
-              when: membersChanged,
-              says: 'That is another change. The task is to make n4 a voter.',
-            },
-          ],
+          allows: [toChange(() => [[1, 2, 3, 4]])],
           show: [changeVoters((now) => [...now, 4])],
           highlight: [changeElement(server(4), 'voter')],
         },
@@ -204,14 +198,8 @@ export const lesson: Lesson = {
           says: 'Remove a follower, and play until the change is complete',
           result:
             'Three voters remain, so a majority is two again. The removed server still runs, but no longer counts.',
-          when: all(noChange, followerRemoved),
-          allows: ['other'],
-          missed: [
-            {
-              when: all(noChange, membersChanged),
-              says: 'That is another change. The task is to remove one follower.',
-            },
-          ],
+          when: all(noChange, oneRemoved),
+          allows: [REMOVE_FOLLOWER],
           show: [changeVoters((now, run) => now.filter((id) => id !== leaving(run)?.id))],
           highlight: [changeElement(leaving, 'nonMember')],
         },
@@ -231,14 +219,8 @@ export const lesson: Lesson = {
           says: 'Remove the leader, and play until another server leads',
           result:
             'The old leader has completed the change first, with the same two entries. Then the remaining voters have elected one of them.',
-          when: all(leaderChanged, leaderRemoved),
-          allows: ['other'],
-          missed: [
-            {
-              when: all(noChange, membersChanged, not(leaderRemoved)),
-              says: 'That is another change. The task is to remove the leader.',
-            },
-          ],
+          when: all(leaderChanged, oneRemoved),
+          allows: [REMOVE_LEADER],
           show: [changeVoters((now, run) => now.filter((id) => id !== leader(run)?.id))],
           highlight: [changeElement(leader, 'nonMember')],
         },
@@ -247,6 +229,7 @@ export const lesson: Lesson = {
           result:
             'The client has found the new leader, and has its OK. That leader sends the removed servers nothing.',
           when: writeAcknowledged,
+          allows: [ONE_WRITE],
           show: [put(1, 'lamp', 'lit')],
           highlight: [CLIENT],
         },

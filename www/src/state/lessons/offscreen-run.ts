@@ -89,7 +89,6 @@ export class OffscreenRun {
 
   #show({ frame, details, stage, scenarioFile }: Update): void {
     const known = this.#shown;
-    const facts = scenarioFile?.actionFacts.map((facts) => [facts.id, facts] as const);
     this.toml = scenarioFile?.toml ?? this.toml;
     this.#shown = {
       ...frame,
@@ -101,7 +100,7 @@ export class OffscreenRun {
       stage: JSON.parse(stage),
       scenario: scenarioFile?.scenario ?? known?.scenario,
       settings: scenarioFile?.settings ?? known?.settings ?? [],
-      actionFacts: new Map(facts ?? known?.actionFacts),
+      toml: this.toml,
       selected: undefined,
     };
   }

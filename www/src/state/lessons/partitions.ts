@@ -8,7 +8,6 @@ import {
   allConnected,
   BREAK,
   CLIENT,
-  happenedWhere,
   heal,
   leader,
   newLeaderElected,
@@ -20,7 +19,8 @@ import {
   THIRD_CLIENT,
   valueRead,
 } from './conditions';
-import type { Condition, Lesson, RunState } from './lesson';
+import type { Condition, Lesson, Move, RunState } from './lesson';
+import { HEALING, toSet } from './moves';
 
 /**
  * Returns the groups of servers that can exchange messages in both directions, directly or through
@@ -40,17 +40,21 @@ function groups(run: RunState): number[][] {
   return found;
 }
 
-/** Holds if the leader is on the side with two servers. */
-const leaderInMinority: Condition = (run) => {
-  const old = leader(run.before)?.id ?? 0;
-  const sides = groups(run);
-  return sides.length === 2 && sides.some((side) => side.length === 2 && side.includes(old));
+/** Tells whether there are two sides, and the leader of `run` is on one with two servers. */
+const leavesLeaderOneFollower = (sides: readonly number[][], run: RunState): boolean =>
+  sides.length === 2 &&
+  sides.some((side) => side.length === 2 && side.includes(leader(run)?.id ?? 0));
+
+const PARTITION: Move = {
+  verbs: ['partition'],
+  value: (action, before) =>
+    action.do === 'partition' && leavesLeaderOneFollower(action.groups, before),
 };
 
 const readsFromSmallerSide: Condition = (run) => {
   const old = oldLeader(run);
   const side = old ? [old.id] : (groups(run).find((group) => group.length === 2) ?? []);
-  return run.clients.some(({ readsFrom }) => readsFrom != null && side.includes(readsFrom));
+  return side.includes(run.clients[0]?.readsFrom ?? 0);
 };
 
 const inThreeGroups: Condition = (run) => {
@@ -63,7 +67,6 @@ export const lesson: Lesson = {
   title: 'A network cut in two',
   opening: { scenario: 'lesson-partition', at: 600_000 },
   needsRequests: true,
-  tellsValues: true,
   messages: ['request'],
   steps: [
     {
@@ -77,7 +80,7 @@ export const lesson: Lesson = {
           result:
             'A majority has stored red, and the leader has applied it. The followers learn of the commit a moment later.',
           when: acknowledged('SET color red', 1),
-          allows: ['request'],
+          allows: [toSet('color', 'red', 1)],
           show: [put(1, 'color', 'red')],
           highlight: [CLIENT],
         },
@@ -102,9 +105,8 @@ export const lesson: Lesson = {
         {
           says: 'Leave the leader with only one follower',
           result: 'No server has crashed. But to each side, it looks as if the other had.',
-          when: leaderInMinority,
-          allows: ['network'],
-          missed: [{ when: (run) => groups(run).length > 1, says: 'Those are other groups.' }],
+          when: (context) => leavesLeaderOneFollower(groups(context), context.before),
+          allows: [PARTITION],
           show: [
             act((run) => {
               const first = leader(run)?.id ?? 1;
@@ -139,7 +141,7 @@ export const lesson: Lesson = {
           result:
             'Three servers have stored blue, so the new leader has committed it. The smaller side knows nothing of it.',
           when: acknowledged('SET color blue', 3),
-          allows: ['request'],
+          allows: [{ ...toSet('color', 'blue', 3), needsForm: true }],
           show: [put(3, 'color', 'blue')],
           highlight: [THIRD_CLIENT],
         },
@@ -183,8 +185,8 @@ export const lesson: Lesson = {
               ? 'No value comes. Before a leader answers, a majority must confirm that it still leads: a **majority read**. The old leader reaches only one follower.'
               : 'No value comes. Only a leader that a majority confirms may answer: a **majority read**. The smaller side has none.',
           when: (context) =>
-            context.time > context.before.time + 300_000 && not(valueRead)(context),
-          missed: [{ when: valueRead, says: 'Another kind of read has got a value.' }],
+            context.time > context.before.time + 300_000 && not(valueRead(1))(context),
+          missed: [{ when: valueRead(1), says: 'Another kind of read has got a value.' }],
           highlight: [PLAY],
         },
       ],
@@ -202,14 +204,14 @@ export const lesson: Lesson = {
           result:
             'The links work again. The next message will tell the two servers of the newer term.',
           when: allConnected,
-          allows: ['network'],
+          allows: [HEALING],
           show: [heal],
           highlight: [BREAK],
         },
         {
-          says: 'Play until the read is answered',
+          says: "Play until c1's read is answered",
           result: 'The client has tried again, and has got `blue`, never the old value.',
-          when: happenedWhere((facts) => facts.is === 'found' && facts.value === 'blue'),
+          when: valueRead(1, 'blue'),
           missed: [ANSWERED_EARLY],
           highlight: [PLAY],
         },
@@ -236,7 +238,7 @@ export const lesson: Lesson = {
           says: 'Cut the network so that no server can be elected',
           result: (run) =>
             `No group has three servers.${leader(run) ? " The leader hasn't noticed that yet." : ''}`,
-          allows: ['network'],
+          allows: 'anything',
           when: (context) =>
             context.nodes.every((node) => node.status === 'up') && inThreeGroups(context),
           show: [

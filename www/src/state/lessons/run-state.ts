@@ -1,7 +1,6 @@
 /** Converts the run that is shown into what a lesson sees of it. */
-import type { ActionFacts } from '../../engine/core';
 import type { ShownRun } from '../session/shown-run.svelte';
-import type { ActionKind, RunState } from './lesson';
+import type { RunState } from './lesson';
 
 /** The parts of a shown run that a lesson reads. */
 export type Shown = Pick<
@@ -9,27 +8,26 @@ export type Shown = Pick<
   | Exclude<keyof RunState, 'past' | 'actions' | 'setup' | 'playing'>
   | 'history'
   | 'scenario'
-  | 'actionFacts'
   | 'settings'
 >;
 
-const MARKED_KINDS = ['crash', 'restart', 'network', 'disk'] as const;
-
-function kindOf({ place, marker }: Omit<ActionFacts, 'id'>): ActionKind {
-  if (place.startsWith('c')) return 'request';
-  const unmarked = place === 'world' ? 'other' : 'server';
-  return MARKED_KINDS.find((kind) => kind === marker) ?? unmarked;
+/** Numbers the keys that repeat an earlier one, as those of two clicks in one pause may. */
+export function distinctKeys(keys: readonly string[]): string[] {
+  const counts = new Map<string, number>();
+  return keys.map((key) => {
+    const count = (counts.get(key) ?? 0) + 1;
+    counts.set(key, count);
+    return count === 1 ? key : `${key} (${count})`;
+  });
 }
 
 /** Returns the state of the run. An effect that calls this runs for each moment shown. */
 export function runStateOf(shown: Shown, playing: boolean): RunState {
   const { time, step, nodes, clients, messages, cuts, violations } = shown;
-  const { service, details, history, selected, stage, scenario, actionFacts } = shown;
-  const actions = (scenario?.actions ?? []).map((action) => {
-    const facts = actionFacts.get(action.id) ?? { place: 'world' };
-    const key = `${action.time} ${action.label}`;
-    return { ...action, key, kind: kindOf(facts), place: facts.place };
-  });
+  const { service, details, history, selected, stage, scenario, toml } = shown;
+  const views = scenario?.actions ?? [];
+  const keys = distinctKeys(views.map(({ time, label }) => `${time} ${label}`));
+  const actions = views.map((action, at) => ({ ...action, key: keys[at] ?? '' }));
   const values = shown.settings.flatMap(({ settings }) => settings.map(({ given }) => given));
 
   return {
@@ -45,6 +43,7 @@ export function runStateOf(shown: Shown, playing: boolean): RunState {
     past: history.past,
     stage,
     actions,
+    toml,
     setup: `${scenario?.seed} ${scenario?.mutants} ${values}`,
     selected,
     playing,

@@ -1,13 +1,13 @@
 /** The short lesson "Your turn" after the story "A follower catches up". */
 
 import type { NodeView } from '../../engine/core';
-import { hasKind } from '../../engine/event-kinds';
 import {
   act,
   all,
   allCaughtUp,
   CLIENT,
   clientWaits,
+  did,
   downServer,
   exists,
   firstOf,
@@ -29,20 +29,12 @@ import {
   voteNote,
 } from './conditions';
 import type { DemoStep, FindControl, FindServer, Lesson, Note, RunState } from './lesson';
+import { A_FOLLOWER, ANY_WRITES, ONE_RESTART, THE_CRASHED_SERVER } from './moves';
 
 /** A server that is down, and once there is none, Play. */
 const RESTART: FindControl = (run) => serverElement(downServer)(run) ?? PLAY(run);
 
-const writes = (count: number): DemoStep =>
-  act(() => ({
-    do: 'workload',
-    client: 2,
-    for: `${count * 20}ms`,
-    rate: 50,
-    keys: 400,
-    distribution: 'uniform',
-    reads_percent: 0,
-  }));
+const manyWrites: DemoStep = act(() => ({ do: 'write', client: 2, keys: 20, prefix: 'new-' }));
 
 /** A server that has received a part of a snapshot. */
 const receiver: FindServer = (run) => {
@@ -88,7 +80,7 @@ export const lesson: Lesson = {
         {
           says: 'Crash a server before its disk has stored an entry',
           when: happenedWhere((facts) => facts.is === 'lost' && facts.bytes > 0),
-          allows: ['crash'],
+          allows: [ANY_WRITES, { verbs: ['crash'] }],
           missed: [{ when: exists(downServer), says: 'That disk had stored all of its entries.' }],
           slowWhile: inFlight('append'),
           pauses: [
@@ -108,7 +100,7 @@ export const lesson: Lesson = {
         {
           says: 'Get all three servers running and equal',
           when: allCaughtUp,
-          allows: ['restart'],
+          allows: [ONE_RESTART],
           show: [playUntil(not(clientWaits)), restart],
           highlight: [RESTART],
         },
@@ -129,44 +121,24 @@ export const lesson: Lesson = {
         {
           says: 'Crash a follower, and write until the leader drops the entry that it needs',
           when: exists(leader, entryDropped),
-          show: [onServer(follower, 'crash'), writes(40)],
-          allows: ['crash', 'other'],
-          highlight: [
-            firstOf(
-              [
-                [
-                  all(exists(downServer), ({ clients }) =>
-                    clients.some((client) => client.hasWorkload),
-                  ),
-                  PLAY,
-                ],
-                [exists(downServer), SECOND_CLIENT],
-              ],
-              serverElement(follower),
-            ),
-          ],
+          show: [onServer(follower, 'crash'), manyWrites],
+          allows: [{ verbs: ['crash'], target: A_FOLLOWER }, ANY_WRITES],
+          highlight: [firstOf([[exists(downServer), SECOND_CLIENT]], serverElement(follower))],
         },
         {
           says: 'Restart it, and crash it when it has a part of the snapshot',
-          when: (context) => {
-            const earlierReceiver = receiver(context.before);
-            const hasReceivedChunk = context.since.some((event) =>
-              hasKind(event, 'snapshot-received'),
-            );
-            const hasInstalled = context.since.some((event) =>
-              hasKind(event, 'snapshot-installed'),
-            );
-            const down = downServer(context);
-            return (
-              down !== undefined &&
-              ((earlierReceiver !== undefined && earlierReceiver.id === down.id) ||
-                hasReceivedChunk) &&
-              !hasInstalled
-            );
-          },
-          allows: ['restart', 'crash', 'other'],
+          when: all(
+            exists(downServer),
+            happened('snapshot-received'),
+            not(happened('snapshot-installed')),
+          ),
+          allows: [ONE_RESTART, { verbs: ['crash'], target: THE_CRASHED_SERVER }],
           missed: [
             { when: happened('snapshot-installed'), says: 'It has got the whole snapshot.' },
+            {
+              when: all(did('crash'), exists(downServer)),
+              says: 'It had no part of the snapshot yet. Play until the run pauses.',
+            },
           ],
           pauses: [
             {
@@ -181,12 +153,12 @@ export const lesson: Lesson = {
         {
           says: 'Get all three servers running and equal',
           when: allCaughtUp,
-          allows: ['restart', 'other'],
+          allows: [ONE_RESTART],
           show: [restart],
           highlight: [RESTART],
         },
       ],
-      hint: 'A workload of c2 writes 30 keys in a moment. After the restart, play: the run pauses when a piece has arrived.',
+      hint: 'Click c2, and choose Write 20 keys. After the restart, play: the run pauses when a piece has arrived.',
       speed: 1 / 20,
     },
   ],

@@ -46,7 +46,7 @@ export const lesson: Lesson = {
         {
           says: 'Have the entry of your write removed, and the write acknowledged',
           when: all(happened('truncated'), writeReplaced, writeAcknowledged),
-          allows: ['network', 'crash', 'restart', 'server', 'other'],
+          allows: 'anything',
           missed: [
             {
               when: all(

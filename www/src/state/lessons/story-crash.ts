@@ -18,8 +18,10 @@ import {
   valueRead,
 } from './conditions';
 import { majorities, sharedNote } from './crash-picture';
-import type { Condition, Lesson } from './lesson';
+import type { Condition, Lesson, Move } from './lesson';
+import { ONE_RESTART, THE_LEADER } from './moves';
 
+const CRASH_LEADER: Move = { verbs: ['crash'], target: THE_LEADER };
 const leaderDown: Condition = ({ nodes, before }) =>
   nodes.some(({ id, status }) => id === leader(before)?.id && status === 'down');
 const oneLeft = downOrIsolated(2);
@@ -33,7 +35,7 @@ export const lesson: Lesson = {
     {
       title: 'Two majorities share a server',
       text: [
-        'Crash the leader at any moment. Two servers have stored its last committed write, and two will elect the next leader. So one is in both pairs, and it votes only for a server that has the write.',
+        'Crash the leader at any moment. Two servers have stored its last committed write, and two will elect the next leader. There are only three servers, so at least one does both. It votes only for a server that has the write.',
       ],
       source: 'Raft paper, section 5.4',
       logs: true,
@@ -45,8 +47,7 @@ export const lesson: Lesson = {
         {
           says: 'Crash the leader',
           when: leaderDown,
-          allows: ['crash', 'network'],
-          missed: [{ when: exists(downServer), says: 'That was a follower, not the leader.' }],
+          allows: [CRASH_LEADER],
           show: [onServer(leader, 'crash')],
           highlight: [serverElement(leader)],
         },
@@ -62,9 +63,9 @@ export const lesson: Lesson = {
       source: 'Raft paper, section 5.2',
       goals: [
         {
-          says: 'Crash or isolate servers until one is left',
+          says: 'Crash the new leader',
           when: oneLeft,
-          allows: ['crash', 'network'],
+          allows: [CRASH_LEADER],
           show: [onServer(leader, 'crash')],
           highlight: [serverElement(leader)],
         },
@@ -76,14 +77,13 @@ export const lesson: Lesson = {
         {
           says: 'Restart a server',
           when: downOrIsolated(1),
-          allows: ['restart'],
+          allows: [ONE_RESTART],
           show: [restart],
           highlight: [serverElement(downServer)],
         },
         {
           says: 'Click c2, and send `GET color`',
-          when: all(sent('GET color', 2), valueRead),
-          allows: ['restart', 'network'],
+          when: all(sent('GET color', 2), valueRead(2)),
           show: [read],
           highlight: [SECOND_CLIENT],
         },

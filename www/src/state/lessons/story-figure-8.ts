@@ -59,7 +59,8 @@ export const lesson: Lesson = {
       goals: [
         {
           says: 'Make n5 the leader, so that it overwrites that entry',
-          allows: ['network', 'crash', 'restart', 'server', 'other', 'past'],
+          allows: 'anything',
+          allowsPast: true,
           missed: [
             {
               when: ({ nodes }) => nodes.some(({ commit, id }) => id === 1 && commit > 4),
@@ -68,6 +69,7 @@ export const lesson: Lesson = {
           ],
           // n5 is the only server with another entry at that index.
           when: (context) =>
+            leader(context)?.id === 5 &&
             context.since.some((event) => hasKind(event, 'truncated') && event.place !== 'n5'),
           show: [onServer(leader, 'isolate'), restart, playUntil(newLeaderElected)],
           highlight: [

@@ -18,6 +18,7 @@ import {
   writeAcknowledged,
 } from './conditions';
 import type { FindElement, FindServer, Lesson } from './lesson';
+import { ANY_WRITES, ONE_RESTART } from './moves';
 
 const third = server(3);
 const recreate = act((run) => ({ do: 'recreate_cluster', except: [downServer(run)?.id ?? 3] }));
@@ -48,8 +49,13 @@ export const lesson: Lesson = {
         {
           says: 'Start a new cluster while a server is down',
           when: all(happened('recreated'), exists(downServer)),
-          allows: ['crash', 'restart', 'disk'],
-          missed: [{ when: happened('recreated'), says: 'No server was down.' }],
+          allows: [ANY_WRITES, { verbs: ['crash'] }, { verbs: ['recreate_cluster'] }],
+          missed: [
+            {
+              when: happened('recreated'),
+              says: 'The new cluster must leave out the crashed server.',
+            },
+          ],
           pauses: [
             {
               when: exists(downServer),
@@ -73,7 +79,7 @@ export const lesson: Lesson = {
         {
           says: 'Restart the server, so that it checks its disk',
           when: happened('set-aside'),
-          allows: ['restart'],
+          allows: [ANY_WRITES, ONE_RESTART],
           show: [
             playUntil(exists(leader)),
             put(2, 'new', 'life'),

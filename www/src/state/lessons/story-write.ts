@@ -6,7 +6,6 @@ import {
   exists,
   follower,
   isolatedServer,
-  LEADER_OUT,
   leader,
   leaderConnected,
   onServer,
@@ -14,6 +13,7 @@ import {
   serverElement,
 } from './conditions';
 import type { Lesson } from './lesson';
+import { A_FOLLOWER, toSet } from './moves';
 
 export const lesson: Lesson = {
   id: 'story-write',
@@ -30,8 +30,7 @@ export const lesson: Lesson = {
         {
           says: 'Isolate a follower',
           when: all(exists(isolatedServer), leaderConnected),
-          allows: ['network'],
-          missed: [LEADER_OUT],
+          allows: [{ verbs: ['isolate'], target: A_FOLLOWER }],
           show: [onServer(follower, 'isolate')],
           highlight: [serverElement(follower)],
         },
@@ -42,6 +41,7 @@ export const lesson: Lesson = {
               (node) => node.status === 'up' && node.last < (leader(context)?.commit ?? 0),
             ),
           ),
+          allows: [toSet('fruit', 'pear', 1)],
           show: [put(1, 'fruit', 'pear')],
           highlight: [CLIENT],
         },
