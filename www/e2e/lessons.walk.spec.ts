@@ -8,7 +8,6 @@ import type { Action, ServiceMode } from '../src/engine/core';
 import { LESSONS, lessonEntry, TURNS } from '../src/state/lessons/catalogue';
 import { leader, playUntil } from '../src/state/lessons/conditions';
 import { isQuestion, type Lesson, type RunState } from '../src/state/lessons/lesson';
-import { writtenAction } from '../src/state/lessons/written-actions';
 import { Learner } from './learner';
 
 /** A learner who does nothing is given this long, in microseconds of simulated time. */
@@ -295,15 +294,6 @@ for (const [id, goalKey, actions, says] of DETOURS) {
     expect(learner.guide.advice.missed).toBeUndefined();
   });
 }
-
-test('an action is read back from the scenario file, whatever its texts contain', async () => {
-  const learner = await learnerAt('election', '0.0');
-  const values = ['', 'a = 1, b }, {', '"', "'", `"it's"`, `'"`, '\\n', '\t\\\'"', 'é ☃'];
-  for (const value of values) await learner.command('act', set(1, 'key', value));
-  expect(values.map((_, at) => writtenAction(learner.now.toml, at))).toEqual(
-    values.map((value) => set(1, 'key', value)),
-  );
-});
 
 /** A goal, what the learner does before playing for a second, and what the lesson then says. */
 const MISSES: readonly [id: string, goalKey: string, actions: Action[], says: RegExp][] = [

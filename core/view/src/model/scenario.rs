@@ -1,7 +1,7 @@
 //! Scenarios, their settings, and runs saved as tests.
 
 use super::{MarkerKind, border};
-use flotilla_sim::Expectation;
+use flotilla_sim::{Action, Expectation};
 use flotilla_types::Setting;
 use serde::{Deserialize, Serialize};
 
@@ -57,6 +57,9 @@ border! {
         pub sentence: String,
         /// Whether it was done by hand since the run was opened.
         pub by_hand: bool,
+        /// The action itself, if it was done by hand. Lessons compare it with their moves.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        pub action: Option<Action>,
     }
 
     /// What relates an action to its events and marks.

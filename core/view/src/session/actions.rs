@@ -21,16 +21,17 @@ impl Session {
 
     pub(super) fn actions(&self) -> Vec<ActionView> {
         let branch = self.timeline.branch();
-        let views = branch
-            .actions()
-            .zip(1..)
-            .map(|((id, timed), number)| ActionView {
+        let views = branch.actions().zip(1..).map(|((id, timed), number)| {
+            let by_hand = self.timeline.is_by_hand(number);
+            ActionView {
                 id,
                 time: timed.at.0,
                 label: actions::label(&timed.action),
                 sentence: actions::sentence(&timed.action),
-                by_hand: self.timeline.is_by_hand(number),
-            });
+                by_hand,
+                action: by_hand.then(|| timed.action.clone()),
+            }
+        });
         views.collect()
     }
 

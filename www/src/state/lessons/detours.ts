@@ -5,7 +5,7 @@
  */
 import type { Action } from '../../engine/core';
 import { isRead, requestOf } from './command-line';
-import type { AddedAction, Goal, GoalContext, Move, RunState } from './lesson';
+import type { Goal, GoalContext, Move, RunAction, RunState } from './lesson';
 
 const NOT_ASKED = "This task doesn't ask for that";
 
@@ -38,8 +38,8 @@ class Tally {
   ) {}
 
   /** Counts an action, or returns why it is not allowed. */
-  add({ action: written }: AddedAction): string | undefined {
-    if (written === undefined) return NOT_ASKED;
+  add({ action: written }: RunAction): string | undefined {
+    if (written == null) return NOT_ASKED;
     if (isRead(written)) return undefined;
 
     const action = plainFormOf(written);

@@ -13,7 +13,6 @@ import {
   type RunState,
   type Step,
 } from './lesson';
-import { writtenAction } from './written-actions';
 
 /** The right choice of a question. */
 export interface Answer {
@@ -186,10 +185,8 @@ export class LessonState {
     // A learner who goes back and plays sees the events of earlier goals again.
     const events = this.#eventsSinceGoal;
     const since = this.#allowsPast ? events : events.filter(({ step }) => step > before.step);
-    const added = run.actions.flatMap((view, index) =>
-      view.byHand && !this.earlierActions.includes(view.key)
-        ? [{ ...view, action: writtenAction(run.toml, index) }]
-        : [],
+    const added = run.actions.filter(
+      ({ key, byHand }) => byHand && !this.earlierActions.includes(key),
     );
     return { ...run, since, added, before, wentBack: this.#wentBack };
   }

@@ -28,12 +28,6 @@ export interface RunAction extends ActionView {
   readonly key: string;
 }
 
-/** An action of the learner. */
-export interface AddedAction extends RunAction {
-  /** What it does, if the scenario file tells that. */
-  readonly action: Action | undefined;
-}
-
 /** The run at the moment shown. */
 export interface RunState {
   readonly time: number;
@@ -50,8 +44,6 @@ export interface RunState {
   readonly past: readonly EventView[];
   /** All actions of the run, also those after the moment shown. */
   readonly actions: readonly RunAction[];
-  /** The run as a scenario file. */
-  readonly toml: string;
   /** The seed, the injected bugs and the settings, as one text. */
   readonly setup: string;
   readonly selected: Selected;
@@ -63,7 +55,7 @@ export interface GoalContext extends RunState {
   /** The last events since the goal was set, oldest first. */
   readonly since: readonly EventView[];
   /** The learner's actions since the goal was set. */
-  readonly added: readonly AddedAction[];
+  readonly added: readonly RunAction[];
   /** The run when the goal was set. */
   readonly before: RunState;
   /** Whether the learner has gone back in time since. */

@@ -100,7 +100,6 @@ export class OffscreenRun {
       stage: JSON.parse(stage),
       scenario: scenarioFile?.scenario ?? known?.scenario,
       settings: scenarioFile?.settings ?? known?.settings ?? [],
-      toml: this.toml,
       selected: undefined,
     };
   }

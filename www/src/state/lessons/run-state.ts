@@ -24,7 +24,7 @@ export function distinctKeys(keys: readonly string[]): string[] {
 /** Returns the state of the run. An effect that calls this runs for each moment shown. */
 export function runStateOf(shown: Shown, playing: boolean): RunState {
   const { time, step, nodes, clients, messages, cuts, violations } = shown;
-  const { service, details, history, selected, stage, scenario, toml } = shown;
+  const { service, details, history, selected, stage, scenario } = shown;
   const views = scenario?.actions ?? [];
   const keys = distinctKeys(views.map(({ time, label }) => `${time} ${label}`));
   const actions = views.map((action, at) => ({ ...action, key: keys[at] ?? '' }));
@@ -43,7 +43,6 @@ export function runStateOf(shown: Shown, playing: boolean): RunState {
     past: history.past,
     stage,
     actions,
-    toml,
     setup: `${scenario?.seed} ${scenario?.mutants} ${values}`,
     selected,
     playing,
