@@ -8,11 +8,12 @@ import { Host } from './host';
 isolatedTest('a browser that is too old is told what it lacks', async ({ page }) => {
   await page.addInitScript(() => {
     Reflect.deleteProperty(Array.prototype, 'toSorted');
+    WebAssembly.validate = () => false;
     CSS.supports = (condition: string) => !condition.includes(':has(');
   });
   await page.goto('./');
   await expect(page.getByRole('status')).toHaveText(
-    /^Flotilla can't run in this browser: it has no ECMAScript 2023, no :has\(\) in CSS\. Use Chrome or Edge \d+/,
+    /^Flotilla can't run in this browser: it has no WebAssembly SIMD, no ECMAScript 2023, no :has\(\) in CSS\. Use Chrome or Edge \d+/,
   );
   await expect(page.locator('[data-node]')).toHaveCount(0);
 });

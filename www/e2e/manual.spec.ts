@@ -132,6 +132,7 @@ testWithConsoleErrors('a search ranks the page about a subject above mentions of
     evict: 'reference/eviction.html',
     failover: 'use/failover.html',
     'feature level': 'reference/levels.html',
+    'how to back up': 'operate/backup.html',
     install: 'start/install.html',
     kubernetes: 'deploy/index.html',
     lock: 'use/patterns.html',
@@ -177,6 +178,16 @@ isolatedTest(
     }
   },
 );
+
+isolatedTest("the manual follows the browser's font size", async ({ page }) => {
+  const browser = await page.context().newCDPSession(page);
+  await browser.send('Page.setFontSizes', { fontSizes: { standard: 32 } });
+  await page.goto('docs/operate/backup.html');
+  await expect(page.locator('main > p').first()).toHaveCSS('font-size', '34px');
+  // The layout is that of a window of half the size, whose menu is behind a button.
+  await expect(page.getByRole('button', { name: 'Contents and search' })).toBeVisible();
+  expect(await page.evaluate(() => document.documentElement.scrollWidth)).toBe(1280);
+});
 
 isolatedTest(
   'on a phone, a long page lists its sections, and a table of text fits',

@@ -1,7 +1,7 @@
 /** Finds and ranks the sections of the manual. It needs no browser. */
 
 import MiniSearch, { type SearchResult } from 'minisearch';
-import { wordingsOf } from '../src/app/commands/synonyms.ts';
+import { FILLER, wordingsOf } from '../src/app/commands/synonyms.ts';
 
 export interface Section {
   /** Its address, from the root of the manual. */
@@ -34,13 +34,16 @@ export function indexOf(sections: Section[]): Index {
   return index;
 }
 
-/** Returns the pages whose subject has every word of the query, in the singular or the plural. */
+/**
+ * Returns the pages whose subject has every word of the query, in the singular or the plural. Words
+ * such as "how to" don't count.
+ */
 function pagesAbout(index: Index, query: string): SearchResult[] {
   return index.search(query, {
     fields: ['subject'],
     combineWith: 'AND',
     boostDocument: () => 1,
-    processTerm: (word) => word.replace(/(?<=...)s$/, ''),
+    processTerm: (word) => (FILLER.test(word) ? null : word.replace(/(?<=...)s$/, '')),
   });
 }
 

@@ -40,7 +40,13 @@
     } catch (error) {}
     return known;
   }
-  need(typeof WebAssembly === 'object', 'WebAssembly');
+  // A module with one function that uses 128-bit vectors, as the core does.
+  var SIMD = [
+    0, 97, 115, 109, 1, 0, 0, 0, 1, 5, 1, 96, 0, 1, 123, 3, 2, 1, 0, 10, 10, 1, 8, 0, 65, 0, 253, 15,
+    253, 98, 11,
+  ];
+  if (typeof WebAssembly !== 'object') missing.push('WebAssembly');
+  else need(WebAssembly.validate(new Uint8Array(SIMD)), 'WebAssembly SIMD');
   need(typeof Worker === 'function' && moduleWorkers(), 'module workers');
   need(Array.prototype.toSorted, 'ECMAScript 2023');
   need(window.CSS && CSS.supports && CSS.supports('color', 'light-dark(red, red)'), 'light-dark colors in CSS');

@@ -43,11 +43,7 @@ const SYNONYMS: readonly (readonly [RegExp, ...string[]])[] = [
   [/\bcorrupt\w*/, 'damage'],
   [/.*\b(flap|intermittent|unstable).*/, 'cut links', 'a server returns', 'slow down a link'],
   [/(cache )?(hit|miss) (ratio|rate)|cache (hit|miss)\w*/, 'hit rate', 'show charts'],
-  [
-    /(snapshot|compaction) (interval|frequency|threshold|count)/,
-    'snapshot.entries',
-    'snapshot.log_bytes',
-  ],
+  [/(snapshot|compaction) (interval|frequency|threshold|count)/, 'between snapshots'],
   [/\b(throughput|qps|rps)\b/, 'show charts', 'workload'],
   [/\b(rtt|round trip|jitter)\b/, 'latency'],
   [/\b(maxmemory|memory limit|cache size)\b/, 'capacity'],
@@ -66,6 +62,10 @@ const SYNONYMS: readonly (readonly [RegExp, ...string[]])[] = [
   [/\bhighest speed\b/, 'maximum speed'],
   [/\b(play on|resume run)\b/, 'play or pause'],
 ];
+
+/** The words of a question that say nothing about its subject. */
+export const FILLER =
+  /^(an?|the|of|to|in|on|for|from|with|and|is|are|be|do|does|can|i|my|it|its|if|what|when|how|why|happens?|works?|gets?)$/;
 
 /** The most wordings that are tried, because a search with many synonyms has many combinations. */
 const MAX_WORDINGS = 12;
