@@ -10,6 +10,7 @@ import {
   goTo,
   leader,
   open,
+  SMALL,
   settled,
   test,
   time,
@@ -28,11 +29,29 @@ async function busy(page: Page): Promise<void> {
   await expect.poll(() => time(page)).toBe(4_000_000);
 }
 
+async function allCharts(page: Page): Promise<void> {
+  await page.keyboard.press('g');
+  await page.getByRole('button', { name: /^Show \d+ more charts$/ }).click();
+}
+
+test('the small charts are folded, and none is empty', async ({ page }) => {
+  await open(page);
+  await drop(page, 'small.toml', SMALL);
+  await goTo(page, 1_000_000);
+  await page.keyboard.press('g');
+  await expect(chart(page, 'lag')).toBeVisible();
+  await expect(chart(page, 'term')).toHaveCount(0);
+
+  await allCharts(page);
+  await expect(chart(page, 'term')).toBeVisible();
+  await expect(chart(page, 'hits').or(page.getByText('Nothing to measure'))).toHaveCount(0);
+});
+
 test('two large charts come first, and all show the numbers of the moment shown', async ({
   page,
 }) => {
   await busy(page);
-  await page.keyboard.press('g');
+  await allCharts(page);
   await expect(page.locator('[data-chart]')).toHaveCount(12);
   await expect(chart(page, 'lag')).toContainText('n3, now');
 
@@ -69,7 +88,7 @@ test('the line in the charts is the position of the timeline, and can be dragged
   page,
 }) => {
   await busy(page);
-  await page.keyboard.press('g');
+  await allCharts(page);
   const newest = await number(page, 'committed').textContent();
   await chart(page, 'requests').scrollIntoViewIfNeeded();
   const line = chart(page, 'requests').locator('.now');
@@ -93,7 +112,7 @@ test('the line in the charts is the position of the timeline, and can be dragged
 
 test('the selected server is in black, else the leader', async ({ page }) => {
   await busy(page);
-  await page.keyboard.press('g');
+  await allCharts(page);
   const id = await page
     .locator('[data-log]')
     .filter({ hasText: 'leader' })
@@ -108,12 +127,12 @@ test('the selected server is in black, else the leader', async ({ page }) => {
   // At time 0, no server has started yet.
   await page.keyboard.press('Escape');
   await goTo(page, 0);
-  await expect(page.getByText('Thick lines')).toContainText('small charts: n1.');
+  await expect(page.getByText('Thick lines')).toContainText('numbers: n1.');
 });
 
 test('the same numbers stand in a table', async ({ page }) => {
   await busy(page);
-  await page.keyboard.press('g');
+  await allCharts(page);
   await page.getByRole('button', { name: 'Cache size' }).click();
   const table = page.getByRole('table', { name: 'Cache size' });
   const newest = table.getByRole('row', { name: '4.000 s' });
@@ -167,7 +186,7 @@ for (const width of [390, 1280]) {
   }) => {
     await page.setViewportSize({ width, height: 844 });
     await busy(page);
-    await page.keyboard.press('g');
+    await allCharts(page);
     await expect(chart(page, 'writes')).toBeVisible();
     await accessibleInBothThemes(page, 'charts');
     await fits(page, 'charts');

@@ -22,7 +22,9 @@ test('a short window shows one whole step, and the list on demand', async ({ pag
   expect(await boxOf(next)).toEqual(place);
 
   await page.setViewportSize({ width: 1440, height: 900 });
-  await expect(steps).toHaveCount(7);
+  // The third step asks a question, which the later titles would answer.
+  await expect(steps).toHaveCount(3);
+  await expect(page.locator('[data-step-count]')).toHaveText('Step 1 of 7');
 });
 
 test('only committed entries are filled, muted or not', async ({ page }) => {

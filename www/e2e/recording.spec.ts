@@ -147,6 +147,7 @@ test('a real cluster whose leader is killed under load opens as it was', async (
     await expect(panel(page).getByRole('list', { name: 'In events' })).toContainText('added job:0');
     await page.keyboard.press('Escape');
     await command(page, 'Show Charts');
+    await page.getByRole('button', { name: /more charts$/ }).click();
     await expect(page.locator('[data-chart="hits"]')).toContainText('100');
 
     const kill = markers.find(({ label }) => label === `n${killed} killed`)?.time ?? Number.NaN;

@@ -44,12 +44,10 @@ let {
   forward,
 }: Props = $props();
 const { at } = $derived(list);
-/** The titles, except those of later steps that would give away the answer to an open question. */
+/** The listed steps: all but the later ones whose titles would answer an open question. */
 const titles = $derived.by(() => {
   const revealed = Math.min(list.revealed ?? Infinity, list.titles.length - (isQuestion ? 1 : 0));
-  return list.titles.map((name, place) =>
-    place <= at || place < revealed ? name : `Step ${place + 1}`,
-  );
+  return list.titles.slice(0, Math.max(at + 1, revealed));
 });
 
 /** A window with room for the list of all steps around the current one. */
@@ -104,7 +102,7 @@ function keepFocus(frame: HTMLElement): () => void {
   <PanelHeader {title} {onclose} {beside} />
   <StepProgress
     {at}
-    count={titles.length}
+    count={list.titles.length}
     question={isQuestion ? title : undefined}
     bind:showsAll
   />

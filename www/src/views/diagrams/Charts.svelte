@@ -13,11 +13,11 @@ const chosen: number = $derived.by(() => {
   const server = selectedNode ?? leader ?? nodes.find(({ status }) => status === 'up');
   return server?.id ?? 1;
 });
-const explains: string = $derived.by(() => {
-  if (views.now) return 'Small numbers say how much a server differs from the leader.';
-  const role = chosen === session.shown.leader?.id ? ', the leader' : '';
-  return `Thick lines and numbers in the small charts: n${chosen}${role}.\nThin lines: the other servers.`;
-});
+const explains = $derived(
+  views.now
+    ? 'Small numbers say how much a server differs from the leader.'
+    : 'The upright line is the moment shown. Drag it to move in time.',
+);
 </script>
 
 <section aria-label="Charts">

@@ -5,7 +5,7 @@
  */
 import { untrack } from 'svelte';
 import { spanAt } from '../../drawing/charts';
-import { formatTime } from '../../drawing/format';
+import { formatCount, formatTime } from '../../drawing/format';
 import { hitRate } from '../../drawing/hit-rate';
 import type { ChartView, EventView, SeriesView } from '../../engine/core';
 import { getPage } from '../../state/context';
@@ -24,6 +24,13 @@ let series: SeriesView | undefined = $state.raw();
 let outdated = false;
 /** The chart that is shown as a table. */
 let table: string | undefined = $state();
+let isUnfolded = $state(false);
+
+const measured = $derived(
+  series?.charts.filter(({ servers }) => servers.flat().some((value) => value != null)) ?? [],
+);
+const large = $derived(measured.filter(({ subject }) => subject !== 'servers'));
+const folded = $derived(measured.filter(({ subject }) => subject === 'servers'));
 
 /** How many entries a healthy follower may be behind. */
 const NORMAL_LAG = 2;
@@ -86,10 +93,8 @@ $effect(() => {
   <ChartTable {series} bind:chart={table} onclose={() => (table = undefined)} />
 {:else if series}
   <div class="grid" role="group" aria-label="Charts over time, of n{chosen}">
-    {#snippet charts(all: SeriesView, isLarge: boolean)}
-      {#each all.charts.filter(
-        ({ subject }) => (subject !== 'servers') === isLarge,
-      ) as chart (chart.id)}
+    {#snippet charts(all: SeriesView, listed: readonly ChartView[])}
+      {#each listed as chart (chart.id)}
         {const server = $derived(chosenIn(chart, all))}
         <Chart
           {chart}
@@ -106,7 +111,11 @@ $effect(() => {
         />
       {/each}
     {/snippet}
-    <div class="large">{@render charts(series, true)}</div>
+    {#if large.length > 0}
+      <div class="large">{@render charts(series, large)}</div>
+    {:else}
+      <p class="soft">No client has waited, and no follower has lagged yet.</p>
+    {/if}
     <ul class="soft small" aria-label="Faults">
       {#each listedFaults as fault (fault.id)}
         <li>
@@ -115,7 +124,24 @@ $effect(() => {
         </li>
       {/each}
     </ul>
-    <div class="thumbnails">{@render charts(series, false)}</div>
+    {#if folded.length > 0}
+      <div class="row">
+        <button class="quiet" aria-expanded={isUnfolded} onclick={() => (isUnfolded = !isUnfolded)}>
+          {isUnfolded ? 'Hide' : 'Show'}
+          {formatCount(folded.length, 'more chart')}
+        </button>
+        {#if isUnfolded}
+          <p class="soft small">
+            Thick lines and numbers: n{chosen}{chosen === session.shown.leader?.id
+              ? ', the leader'
+              : ''}. Thin lines: the other servers.
+          </p>
+        {/if}
+      </div>
+    {/if}
+    {#if isUnfolded}
+      <div class="thumbnails">{@render charts(series, folded)}</div>
+    {/if}
   </div>
 {/if}
 
@@ -133,10 +159,10 @@ $effect(() => {
   display: grid;
   gap: 16px 20px;
 }
-/* The first row of thumbnails begins in view, which shows that there is more below. */
+/* The faults and the button for more charts stay in view. */
 .large {
-  grid-auto-rows: clamp(150px, 100cqh - 180px, 340px);
-  grid-template-columns: repeat(2, minmax(0, 1fr));
+  grid-auto-rows: clamp(150px, 100cqh - 104px, 340px);
+  grid-template-columns: repeat(auto-fit, minmax(40%, 1fr));
   column-gap: 32px;
 }
 .thumbnails {
