@@ -17,8 +17,8 @@ export function findFlaws(): string[] {
   /** The things whose own parts may overlap. */
   const OWNERS = `[data-node], [data-chip], [data-cache], [data-client], [data-recovery-disk],
     [data-snapshot-card], [data-part], [data-note], [data-figure], .switch, .offer, .caption button`;
-  /** Notices and tips float above the page, and a progress bar repeats its label in another color. */
-  const IGNORED = '.visually-hidden, .notice, .toast, svg.arrived, [role="tooltip"]';
+  /** Tips float above the page, and a progress bar repeats its label in another color. */
+  const IGNORED = '.visually-hidden, svg.arrived, [role="tooltip"]';
 
   interface Shape {
     element: Element;

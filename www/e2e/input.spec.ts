@@ -69,13 +69,21 @@ test.describe('on a first visit', () => {
     expect(await scenarioText(page)).toContain('cat');
     expect(await scenarioText(page)).not.toContain('do = "crash"');
 
-    // Ctrl Z belongs to the command line for as long as that has text.
+    // Ctrl Z belongs to the command line for as long as that has text, or was just emptied.
     const field = page.getByRole('textbox', { name: 'Command' });
     await expect(field).toHaveValue('get');
     await burst(page, () => page.keyboard.press('ControlOrMeta+z'));
     await expect(heading(page)).toHaveText(/get pet/i);
+    await field.fill('get color');
     await field.clear();
     await page.keyboard.press('ControlOrMeta+z');
+    await expect(field).toHaveValue('get color');
+    await expect(heading(page)).toHaveText(/get pet/i);
+
+    // A command that was sent is the run's to undo.
+    await field.press('Enter');
+    await expect(heading(page)).toHaveText(/get color/i);
+    for (const _ of ['get color', 'get pet']) await page.keyboard.press('ControlOrMeta+z');
     await expect(heading(page)).toHaveText('How does a write reach the caches?');
   });
 

@@ -5,6 +5,7 @@
  * sheet over the stage's bottom.
  */
 import { type Component, untrack } from 'svelte';
+import { FLAT } from '../drawing/geometry';
 import { compiledCore } from '../engine/download';
 import { errorText } from '../engine/error-text';
 import FirstCard from '../features/learn/FirstCard.svelte';
@@ -34,7 +35,7 @@ import ViewSwitch from '../views/stage/ViewSwitch.svelte';
 import LogStrip from '../views/time/LogStrip.svelte';
 import TimeBar from '../views/time/TimeBar.svelte';
 import { Address } from './address.svelte';
-import { onKey } from './commands/shortcuts';
+import { onInput, onKey } from './commands/shortcuts';
 import DropAndPaste from './DropAndPaste.svelte';
 import Header from './Header.svelte';
 import NotSaved from './NotSaved.svelte';
@@ -135,14 +136,23 @@ const CAPTION_HEIGHT = 60;
 const TOP_MARGIN = { caption: 12, toast: 4 };
 /** The height that a phone's cluster keeps beside a lesson's caption, and beside a card. */
 const CLUSTER_HEIGHT = { withCaption: 260, withCard: 200 };
-let captionTextHeight = $state(0);
+/** The height that the drawing of the cluster leaves to the band, in pixels. */
+const BAND_ALLOWANCE = { above: 76, below: 84, belowOneLine: 48 };
 let toastHeight = $state(0);
-/** The caption's room. It grows for a notice, but not for each event: that would move servers. */
-const captionHeight = $derived(
-  feedback.notice === '' && feedback.problem === undefined
-    ? CAPTION_HEIGHT
-    : Math.max(CAPTION_HEIGHT, TOP_MARGIN.caption + captionTextHeight),
-);
+/** The height of the band, which holds the offers, the caption and its notice. */
+let bandHeight = $state(0);
+/** The band's room, with its margin. While time runs it only grows, so that no view wobbles. */
+let bandRoom = $state(0);
+$effect(() => {
+  const needed = bandHeight > 0 ? bandHeight + (flat.current ? 4 : TOP_MARGIN.caption) : 0;
+  bandRoom = playback.moving
+    ? Math.max(
+        needed,
+        untrack(() => bandRoom),
+      )
+    : needed;
+});
+const captionHeight = $derived(Math.max(CAPTION_HEIGHT, bandRoom));
 /**
  * Whether the caption needs the visitor's attention: a fault waits for its target, or a problem is
  * shown.
@@ -172,8 +182,11 @@ const isAboutMoment = $derived(
 const hasCaption = $derived(
   isAboutMoment || needsAttention || feedback.notice !== '' || playback.underway,
 );
-const hasOffers = $derived(!isLoading && !inLesson && !tool.fault && !presenting.isOn);
 const isSmall = $derived(phone.current || flat.current);
+/** Whether offers are shown. A small screen has no room for them beside a panel. */
+const hasOffers = $derived(
+  !isLoading && !inLesson && !tool.fault && !presenting.isOn && !(isSmall && isPanelOpen),
+);
 const isAboutLogs = $derived(
   (panel.shown === 'story' && views.showsServers) ||
     (panel.shown === 'task' && views.showsServers && !flat.current) ||
@@ -264,6 +277,14 @@ const covered = $derived.by(() => {
 });
 
 const narrow = $derived(phone.current || covered.bottom > 0);
+/** The height that the cluster gives up to a band that is higher than its allowance. */
+const yielded = $derived.by(() => {
+  const excess = (allowance: number) => Math.min(Math.max(0, bandRoom - allowance), height / 2);
+  // Above a sheet, `covered` has the band's room.
+  if (phone.current) return covered.bottom > 0 ? 0 : excess(BAND_ALLOWANCE.above);
+  if (covered.bottom > 0) return excess(0);
+  return excess(story.isOpen || height < FLAT ? BAND_ALLOWANCE.belowOneLine : BAND_ALLOWANCE.below);
+});
 
 const hasSwitch = $derived(
   !offersLesson &&
@@ -336,6 +357,7 @@ function releaseFocus(event: MouseEvent): void {
 <svelte:window
   onkeydowncapture={() => (panel.byKey = true)}
   onkeydown={(event) => onKey(event, page)}
+  oninputcapture={onInput}
   onclickcapture={releaseFocus}
 />
 
@@ -356,6 +378,7 @@ function releaseFocus(event: MouseEvent): void {
   style:--right="{covered.right}px"
   style:--top="{phone.current && covered.bottom === 0 ? captionHeight : covered.top}px"
   style:--bottom="{covered.bottom}px"
+  style:--band="{phone.current ? 0 : bandRoom}px"
   style:--brief="{brief && sheets.current ? lessonHeight : 0}px"
 >
   {#if startError !== ''}
@@ -367,35 +390,35 @@ function releaseFocus(event: MouseEvent): void {
       {#if views.shown === 'logs'}
         <div class={['view logs', { told: story.isShown }]}><LogsView {hasSwitch} /></div>
       {:else}
-        <FittedStage
-          {page}
-          fits={logsOnStage || (isSmall && brief) ? 'ring' : undefined}
-          inset={covered}
-          {narrow}
-          explains={explained === 'timer' && !isPanelOpen}
-        />
+        <div class="cluster" style:inset={phone.current ? `${yielded}px 0 0` : `0 0 ${yielded}px`}>
+          <FittedStage
+            {page}
+            fits={logsOnStage || (isSmall && brief) ? 'ring' : undefined}
+            inset={covered}
+            {narrow}
+            explains={explained === 'timer' && !isPanelOpen}
+          />
+        </div>
         <Changes />
       {/if}
       {#if lessons.picture.marks.length > 0}
         <Marks selectors={lessons.picture.marks} />
-      {/if}
-      {#if session.actions.actOnCluster && session.shown.isReplay}
-        {#await import('../features/summary/LiveWrite.svelte') then { default: LiveWrite }}
-          <LiveWrite />
-        {/await}
       {/if}
     {:else}
       <div class={['view', { whole: isOfWholeRun && !hasCaption && !brief }]}>
         <View />
       </div>
     {/if}
-    {#if showsCaption}
-      <div class="caption" bind:clientHeight={captionTextHeight}><Caption /></div>
-    {:else if hasToast}
+    <div class="band" bind:clientHeight={bandHeight}>
+      {#if hasOffers && covered.bottom === 0 && !phone.current}
+        <Offers />
+      {/if}
+      {#if showsCaption}
+        <div class="caption"><Caption /></div>
+      {/if}
+    </div>
+    {#if hasToast}
       <div class="toast floats" bind:clientHeight={toastHeight}><Notice /></div>
-    {/if}
-    {#if hasOffers && covered.bottom === 0 && !phone.current}
-      <Offers />
     {/if}
     {#if hasSwitch}
       <div class="switch">
@@ -424,15 +447,23 @@ function releaseFocus(event: MouseEvent): void {
   {#if isPanelOpen && !isLoading}
     <Panel bind:height={panelHeight} />
   {/if}
-  <NotSaved />
 </main>
-<footer class={{ loading: isLoading, empty: hidesTime, low: hidesTimeline }}>
+<footer
+  class={{ loading: isLoading, empty: hidesTime, low: hidesTimeline }}
+  style:--column="{columnWidth}px"
+>
+  <NotSaved />
   {#if !atHome}
-    {#if hasOffers && phone.current && !isPanelOpen && !offersLesson}
+    {#if views.showsServers && session.actions.actOnCluster && session.shown.isReplay}
+      {#await import('../features/summary/LiveWrite.svelte') then { default: LiveWrite }}
+        <LiveWrite />
+      {/await}
+    {/if}
+    {#if hasOffers && phone.current && !offersLesson}
       <Offers />
     {/if}
     {#if showsStrip && !logsOnStage}
-      <div style:margin-right="{columnWidth}px"><LogStrip explains={explained === 'entry'} /></div>
+      <div><LogStrip explains={explained === 'entry'} /></div>
     {/if}
     {#if !presenting.isOn && !hidesTime}
       <TimeBar />
@@ -497,24 +528,37 @@ main.has-column {
   padding: 4px 4px 4px 12px;
   pointer-events: none;
 }
-.caption {
+.cluster {
   position: absolute;
-  bottom: 12px;
-  left: calc(var(--left) + 16px);
-  right: calc(var(--right) + 16px);
+}
+/* Every view ends where the band begins, so nothing in it can cover the view. */
+.band {
+  position: absolute;
+  inset: auto calc(var(--right) + 16px) calc(var(--bottom) + 12px) calc(var(--left) + 16px);
   z-index: 1;
   display: flex;
-  align-items: center;
-  justify-content: center;
-  gap: 14px;
-  min-height: 32px;
+  flex-wrap: wrap;
+  align-items: end;
+  column-gap: 16px;
   pointer-events: none;
   transition:
     left 240ms ease-in-out,
     right 240ms ease-in-out;
 }
-.toast :global(:is(button, a)),
-.caption > :global(*) {
+.caption {
+  display: flex;
+  flex: 1 1 340px;
+  flex-wrap: wrap;
+  align-items: center;
+  justify-content: center;
+  gap: 2px 14px;
+  min-width: 0;
+}
+.caption:has(:global(*)) {
+  min-height: 32px;
+}
+:is(.toast, .band) :global(:is(button, a, select)),
+.band :global(:is(p, [role="alert"])) {
   pointer-events: auto;
 }
 .strip {
@@ -533,23 +577,26 @@ main.has-column {
 }
 .view {
   position: absolute;
-  inset: var(--top) var(--right) max(64px, var(--bottom)) var(--left);
+  inset: var(--top) var(--right) max(64px, var(--bottom) + var(--band)) var(--left);
   display: flex;
   flex-direction: column;
 }
 .view.whole {
   top: 0;
-  bottom: var(--bottom);
+  bottom: calc(var(--bottom) + var(--band));
 }
 /* During steps, the caption is mostly empty. The legend has its place, and gives way to it. */
 .view.logs.told {
-  bottom: var(--bottom);
+  bottom: calc(var(--bottom) + max(0px, var(--band) - 28px));
 }
 footer {
   display: grid;
   grid-template-columns: minmax(0, 1fr);
   gap: 6px;
   padding: 6px 16px 8px;
+}
+footer > :global(div) {
+  margin-right: var(--column);
 }
 footer.low {
   padding-block: 4px;
@@ -568,9 +615,10 @@ footer.loading {
   main {
     margin: 0 8px;
   }
-  .caption {
+  .band {
     inset: calc(var(--brief) + 12px) 16px auto;
-    flex-wrap: wrap;
+  }
+  .caption {
     row-gap: 0;
     justify-content: start;
   }
@@ -588,13 +636,14 @@ footer.loading {
   main {
     margin: 0 8px;
   }
-  .caption {
+  .band {
     inset: auto calc(var(--right) + 8px) calc(var(--bottom) + 4px) calc(var(--left) + 8px);
-    flex-wrap: nowrap;
+  }
+  .caption {
     justify-content: center;
   }
   .view {
-    bottom: max(44px, var(--bottom));
+    bottom: max(44px, var(--bottom) + var(--band));
   }
   .switch {
     top: 8px;
@@ -604,13 +653,9 @@ footer.loading {
     padding: 2px 16px;
   }
 }
-/* Leave room for the button at the left. The caption stays centered only on a wide stage. */
-@media (min-width: 700px) {
+@media (min-width: 700px), (max-height: 499px) {
   main:has(.caption > :global(*), :global(.offer)) .told :global([data-legend]) {
     visibility: hidden;
-  }
-  main:has(:global(.offer)) .caption {
-    padding-inline: 164px clamp(0px, 100% - var(--left) - var(--right) - 640px, 164px);
   }
 }
 </style>

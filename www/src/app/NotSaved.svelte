@@ -1,6 +1,6 @@
 <script lang="ts">
 /**
- * A warning on the stage that the browser doesn't store a changed run or other work. For a run, it
+ * A warning below the stage that the browser doesn't store a changed run or other work. For a run, it
  * has a button that saves its file.
  */
 import X from '@lucide/svelte/icons/x';
@@ -24,7 +24,7 @@ function close(): void {
 </script>
 
 {#if isRun ? closed !== opened : work.isRefused && !knowsOfWork}
-  <div class="row floats" role="alert">
+  <div class="row" role="alert">
     <p class="small">
       <b class="warn">Your {isRun ? 'run' : 'work'} isn't saved.</b> The browser's storage is full
       or turned off.
@@ -38,15 +38,7 @@ function close(): void {
 
 <style>
 div {
-  position: absolute;
-  top: 8px;
-  left: 8px;
-  z-index: 4;
   flex-wrap: nowrap;
-  max-width: min(440px, 100% - 16px);
-  padding: 8px 6px 8px 14px;
-}
-b {
-  display: block;
+  justify-content: center;
 }
 </style>

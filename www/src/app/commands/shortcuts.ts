@@ -25,7 +25,18 @@ export function keyOf(event: KeyboardEvent): string {
   return `${control}${shifts ? 'Shift ' : ''}${key}`;
 }
 
+/**
+ * The field that was typed into last, unless Enter has followed. It has typing to undo even when it
+ * is empty, unlike a command line that has sent its command.
+ */
+let editedField: EventTarget | null = null;
+
+export function onInput(event: Event): void {
+  editedField = event.target;
+}
+
 export function onKey(event: KeyboardEvent, page: Page): void {
+  if (event.key === 'Enter') editedField = null;
   if (event.defaultPrevented || event.altKey || event.isComposing) return;
   const target = event.target instanceof Element ? event.target : undefined;
 
@@ -45,9 +56,10 @@ export function onKey(event: KeyboardEvent, page: Page): void {
     return;
   }
 
-  // In a field with text, Undo and Redo are about the typing.
+  // In a field with text, or one that was just emptied, Undo and Redo are about the typing.
   const field = target?.closest<HTMLInputElement>('input:read-write, textarea');
-  if (field?.value && [UNDO, REDO].includes(keyOf(event))) return;
+  const hasTyping = field && (field.value !== '' || field === editedField);
+  if (hasTyping && [UNDO, REDO].includes(keyOf(event))) return;
 
   if (!control) {
     // Find anything may still be loading, so keep what is typed for it.

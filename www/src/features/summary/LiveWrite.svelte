@@ -1,5 +1,5 @@
 <script lang="ts">
-/** The button on the stage of a live cluster that replays its newest write slowly. */
+/** The button below the stage of a live cluster that replays its newest write slowly. */
 import Play from '@lucide/svelte/icons/play';
 import { untrack } from 'svelte';
 import { shorten } from '../../drawing/format';
@@ -49,7 +49,7 @@ function followLive(): void {
 }
 </script>
 
-<div class="offer">
+<div>
   {#if write}
     {const shown = $derived(write)}
     <button class="lifted" onclick={() => playSlowly(shown)}>
@@ -64,15 +64,12 @@ function followLive(): void {
 </div>
 
 <style>
-.offer {
-  position: absolute;
-  top: calc(var(--top) + 6px);
-  left: calc(var(--left) + 6px);
-  z-index: 1;
+div {
   display: flex;
   gap: 8px;
   align-items: center;
-  max-width: calc(100% - 12px);
+  justify-content: center;
+  min-height: var(--target);
 }
 .lifted {
   flex-shrink: 1;

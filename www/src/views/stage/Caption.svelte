@@ -10,7 +10,7 @@ import type { EventView } from '../../engine/core';
 import { hasKind } from '../../engine/event-kinds';
 /**
  * The caption, which is one line of text on the stage. It shows a problem, the chosen fault,
- * progress, a message of the view, or the current event. A notice stands beside it, so that both
+ * progress, a message of the view, or the current event. A notice stands above it, so that both
  * can be read.
  */
 import { getPage } from '../../state/context';
@@ -160,7 +160,7 @@ const rest = $derived(withoutPadding(sentence.slice(actor.length)));
 
 {#snippet notice()}
   {#if feedback.notice !== ''}
-    <div class={['notice', { only: isToldByPanel }]}><Notice /></div>
+    <div class="notice"><Notice /></div>
   {/if}
 {/snippet}
 
@@ -266,7 +266,10 @@ const rest = $derived(withoutPadding(sentence.slice(actor.length)));
 {/if}
 
 <style>
+/* The text wraps in itself, so that its buttons stay beside it. */
 p {
+  flex: 1;
+  max-width: max-content;
   font-size: 17px;
   line-height: 1.4;
   letter-spacing: -0.005em;
@@ -303,32 +306,27 @@ select {
  * beside the event.
  */
 .notice {
-  position: absolute;
-  bottom: calc(100% + 4px);
   display: flex;
+  flex: 0 0 100%;
+  order: -1;
   align-items: center;
+  justify-content: center;
   gap: 8px;
-  border-radius: 10px;
-  background: var(--stage);
-}
-.notice.only {
-  position: static;
 }
 @media (max-width: 699px) {
   p {
-    flex: 1;
+    max-width: none;
     font-size: 16px;
     text-align: left;
-  }
-  /* A long notice reaches into the drawing. */
-  .notice :global(p) {
-    background: var(--stage);
   }
   button {
     height: 44px;
   }
 }
 @media (max-width: 699px) and (min-height: 500px) {
+  .sentence {
+    padding-block: 0;
+  }
   .alone {
     flex: 0 0 100%;
   }
@@ -342,9 +340,10 @@ select {
 }
 @media (max-height: 499px) {
   p {
-    flex: 0 1 auto;
+    max-width: max-content;
     font-size: 14px;
     line-height: 1.25;
+    text-align: center;
   }
   button {
     height: 36px;

@@ -1,7 +1,7 @@
 <script lang="ts">
 /**
- * The buttons on the stage that suggest what to do next, such as Step by step. They stay in place
- * while events pass. A phone's stage has no free corner, so they stand below it.
+ * The buttons that suggest what to do next, such as Step by step. They stay in place while events
+ * pass: beside the caption, or on a phone below the stage.
  */
 import X from '@lucide/svelte/icons/x';
 import { getPage } from '../../state/context';
@@ -86,12 +86,12 @@ async function write(id: number): Promise<void> {
 
 <style>
 .offers {
-  position: absolute;
-  bottom: 12px;
-  left: calc(var(--left) + 16px);
-  z-index: 1;
-  display: grid;
-  gap: 6px;
+  display: flex;
+  flex-wrap: wrap;
+  gap: 4px 6px;
+}
+.offers:not(:has(.offer)) {
+  display: none;
 }
 .offer {
   display: flex;
@@ -99,13 +99,7 @@ async function write(id: number): Promise<void> {
 }
 @media (max-width: 699px) {
   .offers {
-    position: static;
-    display: flex;
-    flex-wrap: wrap;
     justify-content: center;
-  }
-  .offers:not(:has(.offer)) {
-    display: none;
   }
   button {
     padding-inline: 8px;
