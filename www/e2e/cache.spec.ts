@@ -18,6 +18,7 @@ import {
   SMALL,
   STEPS_OFF,
   test,
+  time,
 } from './cluster';
 
 test.use(STEPS_OFF);
@@ -157,7 +158,7 @@ test('a batch is done whole, and every operation has its form', async ({ page })
   await operation('GET');
   await page.locator('body').press('Escape');
 
-  for (let jump = 0; jump < 10; jump += 1) await page.keyboard.press('Shift+ArrowRight');
+  await goTo(page, (await time(page)) + 200_000);
   await page.keyboard.press('Shift+1');
   await operation('GET');
   await box('Key').fill('fruit');

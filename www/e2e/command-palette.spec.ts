@@ -16,6 +16,8 @@ import {
   time,
 } from './cluster';
 
+declare const flotilla: { toml: () => string };
+
 const FUNCTIONS: Record<string, string> = {
   // Runs and files.
   'other scenarios': 'All chapters',
@@ -36,16 +38,9 @@ const FUNCTIONS: Record<string, string> = {
   // Time.
   play: 'Play or pause',
   'event back': 'One event back',
-  '20 ms': '20 ms back',
   'to the end': 'Go to the end',
   'next key event': 'Next key event',
-  'next message': 'Next message',
-  'event on server': 'Next event on the selected server',
-  'previous election': 'Previous election',
-  'next commit': 'Next commit',
-  'next fault': 'Next fault',
-  'next failed check': 'Next failed check',
-  idle: 'Run until idle',
+  'previous key event': 'Previous key event',
   slower: 'Slower',
   'highest speed': 'Maximum speed',
   'skip idle': 'Skip idle time',
@@ -71,10 +66,10 @@ const FUNCTIONS: Record<string, string> = {
   'pause n2': 'Pause n2',
   'isolate n2': 'Isolate n2',
   'take snapshot': 'Take snapshot',
-  'slow down n2': 'Slow down n2: 5 ms per message',
+  'slow down n2': 'Slow down n2',
   'clock n2 fast': 'Change clock of n2: 5% fast',
-  'damage disk n2': 'Damage disk of n2: slow',
-  'hand over': 'Make n1 leader',
+  'damage disk n2': 'Damage disk of n2',
+  'hand over': 'Make a server leader',
   'shut down n2': 'Shut down n2',
   'followers n2': 'n2: Other servers',
   'older entries n2': 'n2: Log',
@@ -97,12 +92,14 @@ const FUNCTIONS: Record<string, string> = {
   delay: 'Delay',
   deliver: 'Deliver now',
   'in flight': 'Messages',
-  'membership change': 'n1: Members',
-  increment: 'c1: Send a request',
-  'hit rate': 'c1: Workload',
+  'membership change': 'Server: Members',
+  increment: 'Client: Send a request',
+  'hit rate': 'Client: Workload',
   'hit ratio': 'Show Charts',
   flap: 'Cut links',
-  'snapshot interval': 'Setting: Entries',
+  'entries between': 'Setting: Entries between snapshots',
+  'message loss': 'Setting: Message loss',
+  'snapshot interval': 'Settings',
   'crash the primary': 'Crash the leader',
   model: 'Model',
   // Views, lessons, tests.
@@ -190,7 +187,9 @@ const RESULTS: Record<string, (page: Page) => Promise<unknown>> = {
   'n2: Disk': section('Damage the disk'),
   'c1: Workload': section('Start'),
   Model: section('Model'),
-  '20 ms forward': (page) => expect.poll(() => time(page)).toBe(21_000),
+  'Next key event': (page) => expect.poll(() => time(page)).toBeGreaterThan(1_000),
+  'Injected bug: watch is blind': (page) =>
+    expect(page.locator('[data-mutant="watch-is-blind"]')).toBeInViewport(),
   'Compare servers': (page) => expect(page.getByRole('table')).toBeVisible(),
   'Show Cluster': (page) => expect(server(page, 1)).toBeVisible(),
   'Crash n2': (page) => expect(server(page, 2)).toHaveAttribute('data-state', 'down'),
@@ -205,6 +204,33 @@ test('what was found works when it is chosen', async ({ page }) => {
     await command(page, name);
     await works(page);
   }
+});
+
+test('a fault is listed once, and then asks for its server and its variant', async ({ page }) => {
+  await open(page);
+  await stepUntil(page, '[data-state="leader"]');
+  await page.keyboard.press('Control+k');
+  const field = page.getByRole('combobox', { name: 'Find anything' });
+  const hangs = page
+    .getByRole('option')
+    .locator('.grow')
+    .filter({ hasText: /^Hang disk/ });
+  await field.fill('hang');
+  await expect(hangs).toHaveText(['Hang disk']);
+
+  // Words that name the server leave only the variant to ask for. Backspace returns to them.
+  await field.fill('hang n2');
+  await expect(hangs).toHaveText(['Hang disk of n2']);
+  await field.press('Enter');
+  await expect(hangs).toHaveCount(4);
+  await field.press('Backspace');
+  await expect(field).toHaveValue('hang n2');
+
+  await field.fill('hang disk log writes');
+  await hangs.click();
+  await expect(hangs).toHaveText([1, 2, 3].map((id) => `Hang disk of n${id}: only log writes`));
+  await page.keyboard.type('n3\n');
+  await expect.poll(() => page.evaluate(() => flotilla.toml())).toContain('node = 3, part = "log"');
 });
 
 /** Menus load only when the function that this returns is called. */

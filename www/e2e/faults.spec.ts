@@ -208,7 +208,7 @@ test.describe('a message', () => {
     const { at } = await moving(page);
     const messages = page.locator('[data-message]');
     const before = await messages.count();
-    await page.keyboard.press('u');
+    await command(page, 'Duplicate');
     await expect(page.getByText('Click a message.')).toBeVisible();
     await page.mouse.click(at.x, at.y);
     await expect(messages).toHaveCount(before + 1);
@@ -367,8 +367,6 @@ test('the stage has a menu: partition, heal, election timers, messages', async (
   await pick('Spread election timers');
   await expect(await outcome(page)).toContainText('run out one after the other');
 
-  await page.keyboard.press('a');
-  await expect(await outcome(page)).toContainText('run out together');
   await pick('Messages');
   await expect(panel(page).getByRole('listitem')).not.toHaveCount(0);
 });
@@ -399,7 +397,7 @@ test('a fault is picked, a server is clicked, and Esc puts the fault down', asyn
 
   // This fault has a choice beside its instruction.
   await page.keyboard.press('Escape');
-  await page.keyboard.press('l');
+  await command(page, 'Slow down');
   await page.getByRole('combobox', { name: 'Slow down' }).selectOption('20 ms per message');
   await page.keyboard.press('3');
   await expect(await outcome(page)).toContainText('it needs 20 ms for each message');

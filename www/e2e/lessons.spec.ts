@@ -348,7 +348,7 @@ test('on a phone, a lesson says above a card that its step is done, and goes on 
 
   const done = await time(page);
   // The next step begins where this one has ended, although time has run on.
-  await command(page, '20 ms forward');
+  await goTo(page, done + 20_000);
   await expect.poll(() => time(page)).toBeGreaterThan(done);
 
   await next.click();

@@ -5,6 +5,7 @@ import {
   cuts,
   drop,
   expect,
+  goTo,
   open,
   openLesson,
   present,
@@ -23,7 +24,7 @@ test('Present enlarges the run, hides the controls, and turns from step to step'
 }) => {
   await open(page);
   await drop(page, 'crash.toml', `${SMALL}actions = [{ at = "1s", do = "crash", node = 1 }]\n`);
-  await page.keyboard.press('Shift+ArrowRight');
+  await goTo(page, 21_000);
   const height = async (selector: string): Promise<number> =>
     (await page.locator(selector).first().boundingBox())?.height ?? 0;
   const parts = ['[data-log]', '[data-present]', '[data-client] text'];

@@ -104,7 +104,11 @@ const GUIDE: Record<string, (page: Page) => Promise<unknown>> = {
     await page.locator('[data-mark$="restarted"]').waitFor({ state: 'attached' });
     await settled(page);
     await command(page, 'Show Cluster');
-    await command(page, 'Previous election');
+    await command(page, 'Go to a mark on the timeline');
+    await page
+      .getByRole('option', { name: /elected/ })
+      .last()
+      .click();
     await settled(page);
     await page.keyboard.press('w');
     await page.getByText('What led here').waitFor();

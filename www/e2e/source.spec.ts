@@ -128,8 +128,7 @@ test('a recording shows its rules, and Find anything lists all', async ({ page }
   await page.getByRole('button', { name: 'A real incident' }).click();
   await page.getByRole('button', { name: 'Show the steps' }).first().waitFor();
   await command(page, 'Show Cluster');
-  await page.keyboard.press('Control+k');
-  await page.getByRole('combobox').fill('timeline:');
+  await command(page, 'Go to a mark on the timeline');
   await page
     .getByRole('option', { name: /^Timeline: .*(lead|elect)/ })
     .last()
@@ -142,6 +141,7 @@ test('a recording shows its rules, and Find anything lists all', async ({ page }
 
   await page.keyboard.press('Control+k');
   await page.getByRole('combobox').fill('rules');
+  await page.keyboard.press('Enter');
   await expect(page.getByRole('option', { name: /^The rule for/ })).toHaveCount(19);
   await page.getByRole('option', { name: 'The rule for a lease' }).click();
   await expect(page.locator('[data-source]')).toContainText('pub fn lease(');

@@ -2,7 +2,6 @@
 import type { Page } from '@playwright/test';
 import {
   accessible,
-  caption,
   choose,
   drop,
   expect,
@@ -16,7 +15,6 @@ import {
   panel,
   play,
   present,
-  requestForm,
   SMALL,
   STEPS_OFF,
   server,
@@ -63,40 +61,26 @@ async function found(page: Page): Promise<void> {
   await expect(notice(page).getByText('Looking')).toHaveCount(0);
   await settled(page);
 }
-async function next(page: Page, name: string): Promise<void> {
-  await speed(page).click();
-  await page.getByRole('button', { name: `Next ${name}` }).click();
-  await found(page);
-}
-async function previous(page: Page, name: string): Promise<void> {
-  await page.getByRole('button', { name: 'One step back' }).click({ button: 'right' });
-  await choose(page, `Previous ${name}`);
-  await found(page);
-}
 
-test('two menus go to the next and the previous event of a kind', async ({ page }) => {
+test('the speed menu moves by a step, to a key event and to an end', async ({ page }) => {
   await begin(page);
-  await next(page, 'election');
-  await expect(page.locator('[data-state="candidate"]')).toHaveCount(1);
+  const moves = page.getByLabel('Speed').locator('button .grow');
+  const move = async (name: string): Promise<number> => {
+    await speed(page).click();
+    await expect(moves).toHaveCount(6);
+    await moves.getByText(name).click();
+    await found(page);
+    return step(page);
+  };
 
-  const elected = await time(page);
-  await next(page, 'commit');
-  await expect(caption(page)).toContainText('commit');
-
-  await next(page, 'fault');
-  await expect(caption(page)).toContainText('n2');
-  await expect(notice(page), 'the caption says it').toHaveCount(0);
-  expect(await time(page)).toBeGreaterThanOrEqual(2_000_000);
-  await expect(server(page, 2)).toHaveAttribute('data-state', 'down');
-
-  await previous(page, 'fault');
-  await expect(notice(page)).toContainText('No fault before');
-  for (let most = 0; most < 5 && (await time(page)) > elected; most += 1)
-    await previous(page, 'election');
-  expect(await time(page)).toBe(elected);
-
-  await next(page, 'failed check');
-  await expect(notice(page)).toContainText('No failed check until');
+  const first = await move('Next key event');
+  expect(await move('One step forward')).toBeGreaterThan(first);
+  expect(await move('One step back')).toBe(first);
+  const last = await move('Go to the end');
+  expect(await time(page)).toBe(4_000_000);
+  expect(await move('Previous key event')).toBeLessThan(last);
+  await move('Go to the start');
+  expect(await time(page)).toBeLessThan(10_000);
 });
 
 test('a click on the name of a mark goes to its moment', async ({ page }) => {
@@ -108,40 +92,6 @@ test('a click on the name of a mark goes to its moment', async ({ page }) => {
   // The area that takes all clicks lies above it.
   await name.click({ force: true });
   await expect.poll(() => time(page)).toBe(elected);
-});
-
-test('keys go to messages and to events on a server, in both directions', async ({ page }) => {
-  await begin(page);
-  await stepUntil(page, '[data-state="leader"]');
-  await page.keyboard.press('m');
-  await settled(page);
-  const first = await step(page);
-  const moment = await time(page);
-  await page.keyboard.press('m');
-  await settled(page);
-  expect(await step(page)).toBeGreaterThan(first);
-
-  await page.keyboard.press('Shift+M');
-  await settled(page);
-  expect([await step(page), await time(page)]).toEqual([first, moment]);
-
-  await page.keyboard.press('3');
-  for (const key of ['j', 'j', 'Shift+J']) {
-    await page.keyboard.press(key);
-    await expect(caption(page)).toContainText('n3');
-    await settled(page);
-  }
-});
-
-test('a run goes on until it is idle', async ({ page }) => {
-  await begin(page, SMALL);
-  await goTo(page, 500_000);
-  await requestForm(page);
-  await panel(page).getByRole('button', { name: 'Send', exact: true }).click();
-  await page.keyboard.press('q');
-  await expect(notice(page)).toContainText('Idle after');
-  await expect(panel(page)).toContainText('written as entry');
-  await expect(page.locator('[data-message][data-kind="request"]')).toHaveCount(0);
 });
 
 test('the slowest speed and the highest', async ({ page }) => {

@@ -71,8 +71,29 @@ export function shorten(text: string, max: number): string {
 /** Shortens the dots with which workloads pad their values, as in `SET k7 v17…`. */
 export const withoutPadding = (text: string): string => text.replace(/\.{4,}…?/g, '…');
 
-/** Turns `heartbeat_interval` into `Heartbeat interval`. */
-export const settingName = (name: string): string => capitalize(name.replaceAll('_', ' '));
+/** The names of the settings whose keys say too little without their table. */
+const SETTING_NAMES: Readonly<Record<string, string>> = {
+  'snapshot.entries': 'Entries between snapshots',
+  'snapshot.log_bytes': 'Log size between snapshots',
+  'cache.capacity_bytes': 'Cache capacity',
+  'network.latency': 'Network latency',
+  'network.loss_ppm': 'Message loss',
+  'network.duplication_ppm': 'Message duplication',
+  'network.reordering_ppm': 'Message reordering',
+  'disk.sync_latency': 'Disk sync latency',
+  'disk.capacity_bytes': 'Disk capacity',
+  'disk.survival_ppm': 'Unsynced writes that survive',
+  'disk.torn_ppm': 'Torn writes',
+  'disk.name_survival_ppm': 'Unsynced file names that survive',
+  'clients.count': 'Number of clients',
+  'clients.timeout': 'Client timeout',
+  'clients.window': 'Requests in flight',
+  'clients.deadline': 'Client deadline',
+};
+
+/** Names a setting or a table: `raft.heartbeat_interval` is `Heartbeat interval`. */
+export const settingName = (path: string): string =>
+  SETTING_NAMES[path] ?? capitalize(path.slice(path.lastIndexOf('.') + 1).replaceAll('_', ' '));
 
 const BINARY_UNITS = ['bytes', 'KiB', 'MiB', 'GiB', 'TiB'];
 

@@ -113,6 +113,8 @@ export class Panel {
   section: Section | undefined = $state();
   /** The entry that was clicked in the logs; the section Log shows it. */
   entry: number | undefined = $state();
+  /** The setting or the injected bug that was chosen in Find anything, until its panel shows it. */
+  wanted: string | undefined = $state();
   /** What a client's card shows, once the reader has chosen. */
   clientTab: 'request' | 'command' | 'workload' | undefined = $state();
   /**
@@ -140,6 +142,12 @@ export class Panel {
   open(id: PanelId): void {
     if (id !== 'card') this.section = undefined;
     this.#open = [...this.#open.filter((other) => other !== id), id];
+  }
+
+  /** Opens a list at one of its items. */
+  openAt(id: 'settings' | 'bugs', item: string): void {
+    this.wanted = item;
+    this.open(id);
   }
 
   /** Opens a panel without covering the one that is shown. */

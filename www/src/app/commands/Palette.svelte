@@ -1,8 +1,10 @@
 <script lang="ts">
 /**
  * The dialog Find anything (Ctrl K): a field, the best results, the matching keys, and a link to
- * the manual.
+ * the manual. A result with choices, such as a fault's servers, lists them in a second step.
  */
+import ChevronLeft from '@lucide/svelte/icons/chevron-left';
+import ChevronRight from '@lucide/svelte/icons/chevron-right';
 import Search from '@lucide/svelte/icons/search';
 import { Dialog } from 'bits-ui';
 import { untrack } from 'svelte';
@@ -10,7 +12,7 @@ import { findKeys } from '../../features/keys/search';
 import { findValue } from '../../features/summary/search';
 import type { SearchResult } from '../../state/commands/command';
 import { getPage } from '../../state/context';
-import { manualResult, search } from './search';
+import { manualResult, matching, search } from './search';
 
 const page = getPage();
 const base = $props.id();
@@ -19,13 +21,20 @@ const [early = '', ...entered] = page.typed.split('\n');
 page.typed = '';
 let text = $state(early);
 let activeIndex = $state(0);
+let field: HTMLInputElement | undefined;
+/** The result whose choices are listed, with the search that found it. */
+let asking: { result: SearchResult; text: string } | undefined = $state.raw();
 /**
  * The results among the run's keys and values, which arrive later, with the text that was searched
  * for.
  */
 let keys: { key: string; found: SearchResult[] } | undefined = $state.raw();
-const inPage = $derived([...search(page, text), ...(keys?.key === text.trim() ? keys.found : [])]);
-const found = $derived(text.trim() === '' ? inPage : [...inPage, manualResult(text)]);
+const inPage = $derived(
+  asking
+    ? matching(asking.result.choices ?? [], text)
+    : [...search(page, text), ...(keys?.key === text.trim() ? keys.found : [])],
+);
+const found = $derived(asking || text.trim() === '' ? inPage : [...inPage, manualResult(text)]);
 
 $effect(() => {
   const key = text.trim();
@@ -41,6 +50,13 @@ $effect(() =>
 
 function choose(result: SearchResult | undefined): void {
   if (result === undefined) return;
+  if (result.run === undefined) {
+    const [only, other] = result.choices ?? [];
+    if (other) ask({ result, text: asking?.text ?? text });
+    else choose(only);
+    return;
+  }
+
   page.finding = false;
   page.panel.byKey = true;
   // Close Home, because it covers the stage, where the result takes effect.
@@ -48,16 +64,26 @@ function choose(result: SearchResult | undefined): void {
   void result.run();
 }
 
+/** Lists the choices of a result, or with `undefined` returns to the search before. */
+function ask(next: typeof asking): void {
+  text = next ? '' : (asking?.text ?? '');
+  asking = next;
+  activeIndex = 0;
+  field?.focus();
+}
+
 function onkeydown(event: KeyboardEvent): void {
   const by = { ArrowDown: 1, ArrowUp: -1 }[event.key];
   if (by !== undefined) activeIndex = (activeIndex + by + found.length) % Math.max(1, found.length);
   else if (event.key === 'Enter') choose(found[activeIndex]);
+  else if (event.key === 'Backspace' && asking && text === '') ask(undefined);
   else return;
   event.preventDefault();
 }
-function initField(field: HTMLInputElement): void {
-  field.focus();
-  if (entered.length > 0) choose(untrack(() => found[0]));
+function initField(input: HTMLInputElement): void {
+  field = input;
+  input.focus();
+  if (entered.length > 0) untrack(() => choose(found[0]));
 }
 </script>
 
@@ -67,14 +93,24 @@ function initField(field: HTMLInputElement): void {
     <Dialog.Content class="palette floats" preventScroll={false}>
       <Dialog.Title class="visually-hidden">Find anything</Dialog.Title>
       <div class="field">
-        <Search />
+        {#if asking}
+          <button
+            class="quiet asked"
+            aria-label="Back from {asking.result.name}"
+            onclick={() => ask(undefined)}
+          >
+            <ChevronLeft /> <span>{asking.result.name}</span>
+          </button>
+        {:else}
+          <Search />
+        {/if}
         <input
           role="combobox"
           aria-label="Find anything"
           aria-expanded="true"
           aria-controls="{base}-results"
           aria-activedescendant={found.length > 0 ? `${base}-${activeIndex}` : undefined}
-          placeholder="Find anything"
+          placeholder={asking ? 'Which one?' : 'Find anything'}
           autocomplete="off"
           spellcheck="false"
           bind:value={text}
@@ -105,6 +141,8 @@ function initField(field: HTMLInputElement): void {
             {/if}
             {#if result.key}
               <kbd>{result.key}</kbd>
+            {:else if result.run === undefined}
+              <ChevronRight />
             {/if}
           </button>
         {/each}
@@ -139,6 +177,7 @@ function initField(field: HTMLInputElement): void {
 }
 input {
   flex: 1;
+  min-width: 0;
   height: 44px;
   padding: 0;
   background: none;
@@ -151,7 +190,13 @@ input {
   overflow-y: auto;
   padding-top: 8px;
 }
-button {
+.asked {
+  max-width: 55%;
+  gap: 4px;
+  margin-left: -8px;
+  padding-left: 6px;
+}
+button[role="option"] {
   width: 100%;
   gap: 12px;
   height: max(42px, var(--target));
@@ -163,6 +208,7 @@ button[aria-selected="true"] {
 button > :global(svg) {
   color: var(--soft);
 }
+.asked span,
 .grow,
 .about {
   overflow: hidden;

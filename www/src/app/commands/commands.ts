@@ -41,23 +41,18 @@ import Undo from '@lucide/svelte/icons/undo-2';
 import Zap from '@lucide/svelte/icons/zap';
 import ZoomIn from '@lucide/svelte/icons/zoom-in';
 import ZoomOut from '@lucide/svelte/icons/zoom-out';
-import type { EventFilter } from '../../engine/core';
 import { CLUSTER_COMMANDS } from '../../state/commands/cluster';
 import { CLUSTER_SIZES, type Command, type CommandTable } from '../../state/commands/command';
 import { ELECTION_COMMANDS } from '../../state/commands/elections';
 import { FAULTS } from '../../state/commands/faults';
 import { REAL_SERVER_COMMAND } from '../../state/commands/real-server';
-import type { Page } from '../../state/context';
 import type { PanelId } from '../../state/panel-state.svelte';
-import { runUntilIdle, seekNext, seekPrevious } from '../../state/session/seek';
 import type { Session } from '../../state/session/session.svelte';
 import { VIEWS } from '../../state/views.svelte';
 import { STORY } from '../../state/walkthrough/transition';
 import { MANUAL, sourceCode } from '../../ui/external-links';
 import type { Icon } from '../../ui/icon';
 
-/** How far Shift and an arrow key jump, in microseconds. */
-const JUMP = 20_000;
 /** The limits of the speed, in simulated time per real time. */
 const MIN_SPEED = 1 / 1000;
 const MAX_SPEED = 100;
@@ -76,37 +71,6 @@ const panelCommand = (
   run: (page) => page.panel.toggle(id),
   ...more,
 });
-
-/** The kinds of events that Next and Previous go to. */
-const EVENTS: readonly { id: string; name: string; filter: EventFilter; key?: string }[] = [
-  { id: 'key', name: 'key event', filter: 'keyEvent', key: 'N' },
-  { id: 'message', name: 'message', filter: 'message', key: 'M' },
-  { id: 'election', name: 'election', filter: 'election' },
-  { id: 'commit', name: 'commit', filter: 'commit' },
-  { id: 'fault', name: 'fault', filter: 'fault' },
-  { id: 'check', name: 'failed check', filter: 'violation' },
-];
-const seekCommands = EVENTS.flatMap(({ id, name, filter, key }): Command[] => [
-  {
-    id: `next-${id}`,
-    name: `Next ${name}`,
-    icon: SkipForward,
-    ...(key ? { key } : {}),
-    run: ({ session, steps }) => (id === 'key' ? steps.skip(true) : seekNext(session, filter)),
-  },
-  {
-    id: `previous-${id}`,
-    name: `Previous ${name}`,
-    icon: SkipBack,
-    ...(key ? { key: `Shift ${key}` } : {}),
-    run: ({ session, steps }) => (id === 'key' ? steps.skip(false) : seekPrevious(session, filter)),
-  },
-]);
-const seekOnSelected = (seek: typeof seekNext) => (page: Page) => {
-  const node = page.session.shown.selectedNode;
-  if (node) void seek(page.session, { node: node.id });
-  else page.session.feedback.notice = 'Click a server first: this goes to its next event.';
-};
 
 const newClusterCommands = CLUSTER_SIZES.map(
   (servers): Command => ({
@@ -277,18 +241,19 @@ const COMMANDS: readonly Command[] = [
     run: ({ steps }) => steps.moveByEvent(true),
   },
   {
-    id: 'back-20',
-    name: '20 ms back',
+    id: 'previous-key',
+    name: 'Previous key event',
     icon: SkipBack,
-    key: 'Shift ←',
-    run: ({ session }) => session.playback.jump(-JUMP),
+    key: 'Shift N',
+    run: ({ steps }) => steps.skip(false),
   },
   {
-    id: 'forward-20',
-    name: '20 ms forward',
+    id: 'next-key',
+    name: 'Next key event',
     icon: SkipForward,
-    key: 'Shift →',
-    run: ({ session }) => session.playback.jump(JUMP),
+    key: 'N',
+    keywords: 'skip election fault',
+    run: ({ steps }) => steps.skip(true),
   },
   {
     id: 'start',
@@ -303,29 +268,6 @@ const COMMANDS: readonly Command[] = [
     icon: SkipForward,
     key: 'End',
     run: ({ session }) => session.playback.seek(session.shown.endTime),
-  },
-  ...seekCommands,
-  {
-    id: 'next-on-server',
-    name: 'Next event on the selected server',
-    icon: SkipForward,
-    key: 'J',
-    run: seekOnSelected(seekNext),
-  },
-  {
-    id: 'previous-on-server',
-    name: 'Previous event on the selected server',
-    icon: SkipBack,
-    key: 'Shift J',
-    run: seekOnSelected(seekPrevious),
-  },
-  {
-    id: 'idle',
-    name: 'Run until idle',
-    icon: SkipForward,
-    key: 'Q',
-    keywords: 'settle',
-    run: ({ session }) => runUntilIdle(session),
   },
   {
     id: 'skip-idle',
@@ -467,7 +409,6 @@ const COMMANDS: readonly Command[] = [
     id: 'align',
     name: 'Align election timers',
     icon: AlignStart,
-    key: 'A',
     keywords: 'split vote tie',
     run: ({ session }) => session.actions.act({ do: 'align_timers' }),
   },
@@ -475,7 +416,6 @@ const COMMANDS: readonly Command[] = [
     id: 'spread',
     name: 'Spread election timers',
     icon: Shuffle,
-    key: 'Shift A',
     run: ({ session }) => session.actions.act({ do: 'spread_timers' }),
   },
   ...ELECTION_COMMANDS,
@@ -621,10 +561,10 @@ const SIMULATION_COMMANDS: readonly string[] = [
 
 /** The commands that work for any run that is only shown, and not simulated or replayed. */
 const SHOWING_COMMANDS: readonly string[] = [
-  ...[...newClusterCommands, ...seekCommands].map(({ id }) => id),
+  ...newClusterCommands.map(({ id }) => id),
   ...['find', 'open', 'share', 'home', 'start-over', 'reopen'],
-  ...['next-step', 'play', 'back', 'forward', 'back-20', 'forward-20', 'start', 'end'],
-  ...['next-on-server', 'previous-on-server', 'skip-idle', 'slower', 'faster', 'fastest'],
+  ...['next-step', 'play', 'back', 'forward', 'previous-key', 'next-key', 'start', 'end'],
+  ...['skip-idle', 'slower', 'faster', 'fastest'],
   ...['zoom-in', 'zoom-out', 'show-all', 'events', 'messages', 'view-logs'],
   ...['view-cluster', 'view-sequence', 'next-view', 'present', 'theme', 'help'],
   ...['manual', 'source-code', 'start-from-logs', 'start-tour', 'continue-tour'],

@@ -1,10 +1,7 @@
 /** Decides which results match a search, and in which order. It knows nothing of the playground. */
 import type { Searchable } from '../../state/commands/command';
-import { wordingsOf } from './synonyms';
+import { FILLER, wordingsOf } from './synonyms';
 
-/** The words of a question that say nothing about its subject. */
-const FILLER =
-  /^(an?|the|of|to|in|on|for|from|with|and|is|are|be|do|does|can|i|my|it|its|if|what|when|how|why|happens?|works?|gets?)$/;
 /**
  * Matches the ending of a word. "story" keeps its ending, because it would otherwise find "store".
  */
@@ -60,11 +57,21 @@ function matchOf({ name, terms = [], keywords = '' }: Searchable, text: string):
   return among.length > 0 ? 'term among other words' : undefined;
 }
 
-/** Returns the results that match `text` or a synonym, the best first. `text` is in lower case. */
+/** A result that a search has found. */
+export interface Found<Result> {
+  result: Result;
+  /** Its choices that match, if they do better than the result itself, and none does best. */
+  among?: Result[];
+}
+
+/**
+ * Returns the results that match `text` or a synonym, the best first. `text` is in lower case. A
+ * result with choices is found once: as the choice that the words single out, or else as itself.
+ */
 export function ranked<Result extends Searchable>(
   results: readonly Result[],
   text: string,
-): Result[] {
+): Found<Result>[] {
   const wordings = wordingsOf(text);
   const rankOf = (result: Result): number => {
     // A whole name of several words means that result. A single word may also be a term,
@@ -78,10 +85,24 @@ export function ranked<Result extends Searchable>(
     return Math.min(...ranks);
   };
 
-  const found = results
-    .map((result) => ({ result, rank: rankOf(result) }))
-    .filter(({ rank }) => Number.isFinite(rank))
-    .sort((one, other) => one.rank - other.rank);
-  const sure = found.filter(({ rank }) => rank < MATCHES.indexOf('long term among other words'));
-  return (sure.length > 0 ? sure : found).map(({ result }) => result);
+  type Ranked = Found<Result> & { rank: number };
+  function matching(candidates: readonly Result[]): Ranked[] {
+    const found = candidates
+      .map(narrowed)
+      .filter(({ rank }) => Number.isFinite(rank))
+      .sort((one, other) => one.rank - other.rank);
+    const sure = found.filter(({ rank }) => rank < MATCHES.indexOf('long term among other words'));
+    return sure.length > 0 ? sure : found;
+  }
+
+  function narrowed(result: Result): Ranked {
+    const rank = rankOf(result);
+    const choices = matching(result.choices ?? []);
+    const [best, second] = choices;
+    if (best === undefined || rank <= best.rank) return { result, rank };
+    if (best.rank !== second?.rank) return best;
+    return { result, rank: best.rank, among: choices.flatMap((one) => one.among ?? one.result) };
+  }
+
+  return matching(results);
 }

@@ -1,6 +1,6 @@
 /**
  * Find anything: commands, servers, clients, events, settings, lessons, scenarios, rules and
- * injected bugs.
+ * injected bugs. What exists for each server, or many times, is one result with choices.
  */
 import Activity from '@lucide/svelte/icons/activity';
 import BookOpen from '@lucide/svelte/icons/book-open';
@@ -15,9 +15,14 @@ import Sliders from '@lucide/svelte/icons/sliders-horizontal';
 import Undo from '@lucide/svelte/icons/undo-2';
 import { formatTime, settingName } from '../../drawing/format';
 import type { FailureView, NodeView } from '../../engine/core';
-import { clusterResults } from '../../state/commands/cluster';
+import { clusterResults, forEachServer, serverKeywords } from '../../state/commands/cluster';
 import { removalName, type SearchResult } from '../../state/commands/command';
-import { faultChoices, faultName, SERVER_FAULTS } from '../../state/commands/faults';
+import {
+  faultChoices,
+  faultName,
+  SERVER_FAULTS,
+  type ServerFault,
+} from '../../state/commands/faults';
 import type { Page } from '../../state/context';
 import { openSubject, withNames } from '../../state/course/subjects';
 import { INCIDENT, type Subject, TOPICS } from '../../state/course/topics';
@@ -38,74 +43,97 @@ const recentCommands: string[] = [];
 /** Exercises have results of their own, whose names say what they are. */
 const isNoExercise = ({ kind }: Subject): boolean => kind !== 'exercise';
 
-/** Returns the results for one server: its card, its faults and the sections of its card. */
-function serverResults(page: Page, node: NodeView): SearchResult[] {
-  const { session, panel, tool } = page;
+/** Returns a fault on one server, with its variants as choices. */
+function faultResult({ session, tool }: Page, fault: ServerFault, node: NodeView): SearchResult {
   const context = session.shown.placeOf(node);
-  const leaderKeyword = node.status === 'up' && node.role === 'leader' ? 'leader' : '';
-  const faults = SERVER_FAULTS.flatMap((fault): SearchResult[] => {
-    if (!page.commands.isOffered(fault.id)) return [];
+  const verb = faultName(fault, context);
+  const server = ['limit', 'clock', 'disk', 'hang'].includes(fault.id)
+    ? `of n${node.id}`
+    : `n${node.id}`;
+  const name = fault.id === 'foreign' ? verb.replace(' ', ` ${server} `) : `${verb} ${server}`;
+  const common = { icon: fault.icon, keywords: serverKeywords(node) };
+  const use = (choice: string) => () => tool.useOnServer(fault, node, choice);
 
-    const name = faultName(fault, context);
-    const { icon, key } = fault;
-    const choices = faultChoices(fault, context);
-    if (!choices) {
-      const run = (): unknown => tool.useOnServer(fault, node, '');
-      const shortcut = session.shown.selectedNode?.id === node.id ? key : undefined;
-      const [verb, ...more] = fault.id === 'foreign' ? name.split(' ') : [name];
-      return [
-        {
-          name: [verb, `${fault.id === 'hang' ? 'of ' : ''}n${node.id}`, ...more].join(' '),
-          icon,
-          key: shortcut,
-          keywords: `the ${leaderKeyword}`,
-          run,
-        },
-      ];
-    }
-
-    return choices.map(({ id, name: choice }) => ({
-      name: `${name}${fault.id === 'slow' ? '' : ' of'} n${node.id}: ${choice}`,
-      icon,
-      keywords: leaderKeyword,
-      run: () => tool.useOnServer(fault, node, id),
-    }));
-  });
-
-  const adminCommands = [
-    {
-      name: `Make n${node.id} leader`,
-      icon: Circle,
-      keywords: 'hand over leadership transfer',
-      run: () => session.actions.act({ do: 'transfer_leadership', to: node.id }),
-    },
-    {
-      name: `Shut down n${node.id}`,
-      icon: Circle,
-      run: () => session.actions.act({ do: 'shut_down', node: node.id }),
-    },
-  ];
-
-  const sections = Object.entries(SECTION_NAMES).map(([id, { name, keywords }]) => ({
-    name: `n${node.id}: ${name}`,
-    icon: Circle,
-    keywords: `${keywords} ${leaderKeyword}`,
-    run: () => {
-      session.select({ node: node.id });
-      panel.section = id as Section;
-    },
+  const choices = faultChoices(fault, context)?.map((choice) => ({
+    ...common,
+    name: `${name}: ${choice.name}`,
+    run: use(choice.id),
   }));
-  return [
-    {
-      name: `Select ${session.shown.nameOf(node.id)}`,
-      icon: Circle,
+  const key = session.shown.selectedNode?.id === node.id ? fault.key : undefined;
+  return choices ? { ...common, name, choices } : { ...common, name, key, run: use('') };
+}
+
+/** Returns the results that ask for a server: its card, the card's sections, and its commands. */
+function serverResults({ session, panel }: Page): SearchResult[] {
+  const { shown, actions } = session;
+  const cards = forEachServer(
+    session,
+    'Select a server',
+    Circle,
+    'card state vote lease',
+    (node) => ({
+      name: `Select ${shown.nameOf(node.id)}`,
+      terms: [`n${node.id}`],
       key: String(node.id),
-      keywords: `server card state vote lease ${leaderKeyword}`,
       run: () => session.select({ node: node.id }),
-    },
-    ...faults,
-    ...(session.shown.isReplay ? [] : adminCommands),
-    ...(isOnlyShown(session) ? [] : sections),
+    }),
+  );
+  const sections = Object.entries(SECTION_NAMES).map(([id, { name, keywords }]) =>
+    forEachServer(session, `Server: ${name}`, Circle, keywords, (node) => ({
+      name: `n${node.id}: ${name}`,
+      run: () => {
+        session.select({ node: node.id });
+        panel.section = id as Section;
+      },
+    })),
+  );
+  const commands = [
+    forEachServer(
+      session,
+      'Make a server leader',
+      Circle,
+      'hand over leadership transfer',
+      ({ id }) => ({
+        name: `Make n${id} leader`,
+        run: () => actions.act({ do: 'transfer_leadership', to: id }),
+      }),
+    ),
+    forEachServer(session, 'Shut down a server', Circle, '', ({ id }) => ({
+      name: `Shut down n${id}`,
+      run: () => actions.act({ do: 'shut_down', node: id }),
+    })),
+  ];
+  return [cards, ...(shown.isReplay ? [] : commands), ...(isOnlyShown(session) ? [] : sections)];
+}
+
+/** Returns the results that ask for a client. */
+function clientResults({ session, panel, ownWrites }: Page): SearchResult[] {
+  const { clients, isReplay } = session.shown;
+  if (isReplay || clients.length === 0) return [];
+
+  const tab = (name: string, id: 'request' | 'workload', keywords: string): SearchResult => ({
+    name: `Client: ${name}`,
+    icon: Send,
+    keywords,
+    choices: clients.map((client) => ({
+      name: `c${client.id}: ${name}`,
+      icon: Send,
+      key: id === 'request' ? `Shift ${client.id}` : undefined,
+      keywords,
+      run: () => {
+        panel.clientTab = id;
+        session.select({ client: client.id });
+      },
+    })),
+  });
+  return [
+    tab(
+      'Send a request',
+      'request',
+      'client get set increment append delete batch expiry version list read',
+    ),
+    tab('Workload', 'workload', 'client load hit rate eviction policy capacity'),
+    { name: 'Send a write', icon: Send, run: () => ownWrites.send() },
   ];
 }
 
@@ -113,18 +141,46 @@ function serverResults(page: Page, node: NodeView): SearchResult[] {
 const isOnlyShown = ({ shown }: Page['session']): boolean =>
   shown.trace !== undefined || shown.isObserved;
 
-/**
- * Returns a result for each of Raft's rules, except in a run that executes none, or an exercise,
- * which may ask for one.
- */
+/** Returns Raft's rules, except in a run that executes none, or an exercise, which may ask. */
 function ruleResults({ session, source }: Page): SearchResult[] {
   if (isOnlyShown(session) || session.shown.exercise) return [];
-  return Object.entries(SOURCE_RULES).map(([rule, { keywords }]) => ({
+  const choices = Object.entries(SOURCE_RULES).map(([rule, { keywords }]) => ({
     name: titleOf(rule),
     icon: Code,
     keywords: `${keywords} show raft's rules source rust`,
     run: () => source.open({ rule }),
   }));
+  return [{ name: "Raft's rules", icon: Code, terms: ['rule'], keywords: 'source rust', choices }];
+}
+
+/** Returns the choices of a command: a fault's servers, the settings, or the injected bugs. */
+function choicesOf(page: Page, id: string): SearchResult[] | undefined {
+  const { session, panel } = page;
+  const fault = SERVER_FAULTS.find((candidate) => candidate.id === id);
+  if (fault)
+    return session.shown.nodes
+      .filter(({ status }) => status === 'up' || fault.id !== 'kill')
+      .map((node) => faultResult(page, fault, node));
+
+  if (id === 'settings')
+    return session.shown.settings
+      .flatMap((table) => table.settings)
+      .map(({ path, about }) => ({
+        name: `Setting: ${settingName(path)}`,
+        icon: Sliders,
+        about: path,
+        keywords: `${path} ${about}`,
+        run: () => panel.openAt('settings', path),
+      }));
+
+  if (id === 'bugs')
+    return session.catalogue.mutants.map(({ name, description }) => ({
+      name: `Injected bug: ${name.replaceAll('-', ' ')}`,
+      icon: Bug,
+      keywords: description,
+      run: () => panel.openAt('bugs', name),
+    }));
+  return undefined;
 }
 
 /**
@@ -146,7 +202,7 @@ function figure10Result(page: Page): SearchResult {
 }
 
 function allResults(page: Page): SearchResult[] {
-  const { session, panel, scenarios, lessons } = page;
+  const { session, scenarios, lessons } = page;
   const commands = page.commands.all
     .filter(({ id }) => id !== 'find' && page.commands.isOffered(id))
     .map(
@@ -155,6 +211,7 @@ function allResults(page: Page): SearchResult[] {
         icon,
         key,
         ...(keywords ? { keywords } : {}),
+        choices: choicesOf(page, id),
         run: () => {
           recentCommands.splice(
             0,
@@ -166,22 +223,6 @@ function allResults(page: Page): SearchResult[] {
         },
       }),
     );
-
-  const clients = (session.shown.isReplay ? [] : session.shown.clients).flatMap(({ id }) =>
-    [false, true].map((workload) => ({
-      name: workload ? `c${id}: Workload` : `c${id}: Send a request`,
-      icon: Send,
-      key: workload ? undefined : `Shift ${id}`,
-      keywords: workload
-        ? 'client load hit rate eviction policy capacity'
-        : 'client get set increment append delete batch expiry version list read',
-      run: () => {
-        panel.clientTab = workload ? 'workload' : 'request';
-        session.select({ client: id });
-      },
-    })),
-  );
-  const write = { name: 'Send a write', icon: Send, run: () => page.ownWrites.send() };
 
   const actions =
     session.shown.scenario?.actions.filter(({ id }) => !session.actions.isOfLastEdit(id)) ?? [];
@@ -196,19 +237,6 @@ function allResults(page: Page): SearchResult[] {
     icon: Clock,
     run: () => session.playback.seek(time),
   }));
-
-  const settings = session.shown.settings.flatMap((table) =>
-    table.settings.map((setting) => ({
-      name: `Setting: ${settingName(setting.name)}`,
-      icon: Sliders,
-      about: setting.path,
-      keywords: `${setting.path} ${setting.about}`,
-      run: () => {
-        page.wantedSetting = setting.path;
-        panel.open('settings');
-      },
-    })),
-  );
 
   const subjects = TOPICS.flatMap((topic) =>
     withNames(page, [...topic.course, ...topic.more, ...topic.unlisted].filter(isNoExercise)).map(
@@ -239,12 +267,6 @@ function allResults(page: Page): SearchResult[] {
     run: () => page.scenarios.openExercise(id),
   }));
 
-  const bugs = session.catalogue.mutants.map((bug) => ({
-    name: `Injected bug: ${bug.name.replaceAll('-', ' ')}`,
-    icon: Bug,
-    keywords: bug.description,
-    run: () => panel.open('bugs'),
-  }));
   const model = {
     name: 'Model',
     icon: Activity,
@@ -265,9 +287,8 @@ function allResults(page: Page): SearchResult[] {
   return [
     ...crash,
     ...commands,
-    ...session.shown.nodes.flatMap((node) => serverResults(page, node)),
-    ...clients,
-    ...(clients.length > 0 ? [write] : []),
+    ...serverResults(page),
+    ...clientResults(page),
     ...(isOnlyShown(session) ? [] : [model]),
     ...subjects,
     figure10Result(page),
@@ -286,12 +307,10 @@ function allResults(page: Page): SearchResult[] {
       keywords: 'trace test-raft program language',
       run: () => scenarios.openExampleTrace(),
     },
-    ...events,
-    ...removals,
-    ...(session.shown.isObserved ? [] : settings),
-    ...(isOnlyShown(session) ? [] : bugs),
+    { name: 'Go to a mark on the timeline', icon: Clock, choices: events },
+    { name: 'Remove an action', icon: Undo, choices: removals },
     ...ruleResults(page),
-  ];
+  ].filter(({ run, choices }: SearchResult) => run !== undefined || choices?.length);
 }
 
 /** Hands a search to the manual, which also knows the real server. */
@@ -304,11 +323,11 @@ export const manualResult = (text: string): SearchResult => ({
 
 /** Returns the best results for `text`, or recent and common commands if it is empty. */
 export function search(page: Page, text: string): SearchResult[] {
-  const words = text.toLowerCase().split(/\s+/).filter(Boolean);
-  if (words.length === 0) {
+  if (text.trim() === '') {
     const node = page.session.shown.selectedNode;
-    // Skip the first result, which selects the server, and offer the next three.
-    const forServer = node ? serverResults(page, node).slice(1, 4) : [];
+    const forServer = SERVER_FAULTS.filter(
+      ({ id, key }) => key && page.commands.isOffered(id),
+    ).flatMap((fault) => (node ? [faultResult(page, fault, node)] : []));
 
     const recent = recentCommands
       .filter((id) => page.commands.isOffered(id))
@@ -328,11 +347,22 @@ export function search(page: Page, text: string): SearchResult[] {
       .slice(0, MAX_RESULTS);
   }
 
-  // Whoever asks for the rules gets all of them.
-  const max =
-    MAX_RESULTS + (/^(the )?rules?$/.test(words.join(' ')) ? ruleResults(page).length : 0);
-  const results = ranked(allResults(page), words.join(' ')).slice(0, max);
-  return withRedisCommand(page, text, results, max);
+  const results = matching(allResults(page), text).slice(0, MAX_RESULTS);
+  return withRedisCommand(page, text, results, MAX_RESULTS);
+}
+
+/**
+ * Returns the results that match `text`, or all if it is empty. Where the words fit several of a
+ * result's choices, it names these and asks for one of them.
+ */
+export function matching(results: readonly SearchResult[], text: string): SearchResult[] {
+  const words = text.trim().toLowerCase().replace(/\s+/g, ' ');
+  if (words === '') return [...results];
+  return ranked(results, words).map(({ result, among }) => {
+    if (among === undefined) return result;
+    const about = among.map(({ name }) => name.replace(/^(Setting|Injected bug|Timeline): /, ''));
+    return { name: result.name, icon: result.icon, about: about.join(', '), choices: among };
+  });
 }
 
 /** Returns the commands that an empty search offers first for this kind of run. */

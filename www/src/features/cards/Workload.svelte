@@ -91,8 +91,7 @@ function evictBy(chosen: EvictionPolicy): void {
   );
 }
 function showWindow(): void {
-  page.wantedSetting = 'clients.window';
-  page.panel.open('settings');
+  page.panel.openAt('settings', 'clients.window');
 }
 const busy = $derived(shown.clients.filter((client) => client.hasWorkload).length);
 const queued = $derived(shown.clients.reduce((sum, client) => sum + client.queued, 0));

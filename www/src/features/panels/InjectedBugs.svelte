@@ -13,12 +13,19 @@ import SearchField from '../../ui/SearchField.svelte';
 import PanelHeader from '../../views/PanelHeader.svelte';
 import SearchProgress from './SearchProgress.svelte';
 
-const { session, search } = getPage();
+const { session, search, panel } = getPage();
 const { subjects, coverage } = $derived(session.catalogue);
 const enabledBugs = $derived(session.shown.scenario?.mutants ?? []);
 const trial = new ScenarioTrial();
 let filter = $state('');
 onDestroy(() => trial.stop());
+
+// Show the bug that was chosen in Find anything.
+$effect(() => {
+  if (panel.shown !== 'bugs' || panel.wanted === undefined) return;
+  filter = panel.wanted;
+  panel.wanted = undefined;
+});
 
 /**
  * The run that the search found, while it is open. It shows the bug's harm, whereas the trial stops

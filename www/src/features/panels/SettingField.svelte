@@ -25,7 +25,7 @@ function discard(event: KeyboardEvent): void {
 
 <div class={['field', { changed, wrong: refusal !== undefined }]} data-setting={setting.path}>
   <div class="head">
-    <label for="{base}-value" id="{base}-name">{settingName(setting.name)}</label>
+    <label for="{base}-value" id="{base}-name">{settingName(setting.path)}</label>
     {#if isDraft}
       <span class="mark wait">not applied</span>
     {:else if changed}

@@ -3,7 +3,7 @@
  * The panel Settings: the run's main settings, and a searchable list of the others. A change runs
  * the scenario again.
  */
-import { onMount, tick, untrack } from 'svelte';
+import { tick, untrack } from 'svelte';
 import { settingName } from '../../drawing/format';
 import type { SettingView } from '../../engine/core';
 import { CLUSTER_SIZES } from '../../state/commands/command';
@@ -21,18 +21,18 @@ import PanelHeader from '../../views/PanelHeader.svelte';
 import SettingField from './SettingField.svelte';
 
 const page = getPage();
-const { session } = page;
+const { session, panel } = page;
 const settings = $derived(new Settings(session));
 let filter = $state('');
-/** The setting that was chosen in Find anything. */
-const requestedPath = page.wantedSetting;
-onMount(() => {
-  page.wantedSetting = undefined;
-  if (requestedPath === undefined) return;
-  filter = requestedPath;
+// Show the setting that was chosen in Find anything.
+$effect(() => {
+  const path = panel.shown === 'settings' ? panel.wanted : undefined;
+  if (path === undefined) return;
+  panel.wanted = undefined;
+  filter = path;
   void tick().then(() => {
     const field = document.querySelector<HTMLElement>(
-      `[data-setting="${requestedPath}"] :is(input, select)`,
+      `[data-setting="${path}"] :is(input, select)`,
     );
     field?.focus();
     if (field instanceof HTMLInputElement) field.select();
@@ -65,6 +65,7 @@ const SWITCHES = [
     toggle: toggleAsOnRealServer,
   },
 ];
+const opensAtSetting = panel.wanted !== undefined;
 let isUnfolded = $state(false);
 
 /**
@@ -125,7 +126,7 @@ const foldedCount = $derived(
 function shownSections(isFolded: boolean): Section[] {
   const matches = (setting: SettingView): boolean => {
     if (filterWords.length === 0) return isUnfolded || !isFolded;
-    const text = `${setting.path} ${settingName(setting.name)} ${setting.about}`.toLowerCase();
+    const text = `${setting.path} ${settingName(setting.path)} ${setting.about}`.toLowerCase();
     return filterWords.every((word) => text.includes(word));
   };
   return sections
@@ -159,7 +160,7 @@ const below = $derived(shownSections(true));
   title="Settings"
   about={settings.changed.length > 0 ? `${settings.changed.length} changed` : ''}
 />
-<SearchField label="Find a setting" bind:value={filter} focused={requestedPath === undefined}>
+<SearchField label="Find a setting" bind:value={filter} focused={!opensAtSetting}>
   {#if settings.changed.length > 0}
     <button class="quiet" onclick={() => settings.resetAll()}>Reset all</button>
   {/if}

@@ -13,6 +13,7 @@ import RotateCw from '@lucide/svelte/icons/rotate-cw';
 import { directionsOf, isBetweenSites, isCut, linkName } from '../../drawing/links';
 import { changeBlocker, withMemberKind } from '../../drawing/membership';
 import type { Action, LinkEnds, NodeView } from '../../engine/core';
+import type { Icon } from '../../ui/icon';
 import type { Page } from '../context';
 import { runUntilIdle } from '../session/seek';
 import type { Session } from '../session/session.svelte';
@@ -150,12 +151,14 @@ export const CLUSTER_COMMANDS: readonly Command[] = [
   },
 ];
 
-/**
- * Returns the entries of a server's menu that replace, remove or move it. Their names leave out the
- * server.
- */
+const removeServer = (session: Session, node: NodeView): Promise<void> =>
+  changeMembers(session, {
+    do: 'change_membership',
+    ...withMemberKind((session.shown.leader ?? node).membership, node.id, 'nonMember'),
+  });
+
+/** Returns the entries of a server's menu that replace, remove or move it. */
 export function memberItems({ session }: Page, node: NodeView): Item[] {
-  const { leader } = session.shown;
   const sites = sitesOf(session);
   const moves = moveItems(session, node);
   const disabled = isRemoved(session, node);
@@ -170,37 +173,56 @@ export function memberItems({ session }: Page, node: NodeView): Item[] {
       name: 'Remove from the cluster',
       icon: Minus,
       disabled,
-      run: () =>
-        changeMembers(session, {
-          do: 'change_membership',
-          ...withMemberKind((leader ?? node).membership, node.id, 'nonMember'),
-        }),
+      run: () => removeServer(session, node),
     },
     ...(sites.length > 0 ? [{ name: 'Move to another site', icon: Building, entries: moves }] : []),
   ];
 }
 
+/** Returns the words that find a server besides its name. */
+export function serverKeywords({ status, role }: NodeView): string {
+  if (status !== 'up') return 'the dead crashed failed server';
+  return role === 'leader' ? 'the leader server' : 'the server';
+}
+
+/** Returns a result of Find anything that asks for a server, among those that have a choice. */
+export function forEachServer(
+  { shown }: Session,
+  name: string,
+  icon: Icon,
+  keywords: string,
+  choiceOf: (node: NodeView) => Omit<SearchResult, 'icon'> | undefined,
+): SearchResult {
+  const choices = shown.nodes.flatMap((node) => {
+    const choice = choiceOf(node);
+    return choice ? [{ ...choice, icon, keywords: `${keywords} ${serverKeywords(node)}` }] : [];
+  });
+  return { name, icon, keywords, choices };
+}
+
 /** Returns the results about members, sites and links for Find anything. */
-export function clusterResults(page: Page): SearchResult[] {
-  const { session } = page;
+export function clusterResults({ session }: Page): SearchResult[] {
   const { nodes, stage } = session.shown;
   const sites = sitesOf(session);
-  const ofServers = nodes.flatMap((node) =>
-    memberItems(page, node).flatMap(
-      ({ name, icon = Building, run, entries, disabled }): SearchResult[] => {
-        const keywords = `a server member ${node.status === 'up' ? '' : 'dead crashed failed'}`;
-        if (run)
-          return disabled
-            ? []
-            : [{ name: name.replace(' ', ` n${node.id} `), icon, keywords, run }];
-        return (entries ?? []).map((site) => ({
-          name: `Move n${node.id} to ${site.name}`,
-          icon,
-          keywords: 'site',
-          run: () => site.run?.(),
-        }));
-      },
-    ),
+  const ofMembers = (verb: string, rest: string, icon: Icon, run: typeof replaceServer) =>
+    forEachServer(session, `${verb} a server ${rest}`, icon, 'member', (node) =>
+      isRemoved(session, node)
+        ? undefined
+        : { name: `${verb} n${node.id} ${rest}`, run: () => run(session, node) },
+    );
+  const moves = forEachServer(
+    session,
+    'Move a server to another site',
+    Building,
+    'site',
+    (node) => ({
+      name: `Move n${node.id}`,
+      choices: moveItems(session, node).map(({ name, run }) => ({
+        name: `Move n${node.id} to ${name}`,
+        icon: Building,
+        run,
+      })),
+    }),
   );
 
   const links: LinkEnds[] = [
@@ -209,22 +231,42 @@ export function clusterResults(page: Page): SearchResult[] {
   ];
   const remove = (): unknown =>
     session.actions.act(...sites.map(({ name }) => ({ do: 'set_site' as const, name, nodes: [] })));
-  return [
-    ...sites.map(({ name }) => ({
-      name: `Add a server in ${name}`,
+  const ofSites: SearchResult[] = [
+    {
+      name: 'Add a server in a site',
       icon: Plus,
-      run: () => addServer(session, name),
-    })),
-    ...sites
-      .flatMap((site) => siteFaults(session, site))
-      .map((fault) => ({ ...fault, keywords: 'a whole data center outage' })),
-    ...(sites.length > 0 ? [{ name: 'Remove all sites', icon: Building, run: remove }] : []),
-    ...ofServers,
-    ...links.map((link) => ({
-      name: `${isBetweenSites(link) ? 'Connection' : 'Link'} between ${linkName(link)}`,
+      choices: sites.map(({ name }) => ({
+        name: `Add a server in ${name}`,
+        icon: Plus,
+        run: () => addServer(session, name),
+      })),
+    },
+    {
+      name: 'Break or repair a whole site',
+      icon: Building,
+      keywords: 'data center outage',
+      choices: sites
+        .flatMap((site) => siteFaults(session, site))
+        .map((fault) => ({ ...fault, keywords: 'a whole data center outage' })),
+    },
+    { name: 'Remove all sites', icon: Building, run: remove },
+    moves,
+  ];
+  const keywords = 'delay latency bandwidth loss';
+  return [
+    ...(sites.length > 0 ? ofSites : []),
+    ofMembers('Replace', 'with a new server', RefreshCw, replaceServer),
+    ofMembers('Remove', 'from the cluster', Minus, removeServer),
+    {
+      name: 'Select a link',
       icon: Cable,
-      keywords: 'delay latency bandwidth loss',
-      run: () => session.select({ link }),
-    })),
+      keywords,
+      choices: links.map((link) => ({
+        name: `${isBetweenSites(link) ? 'Connection' : 'Link'} between ${linkName(link)}`,
+        icon: Cable,
+        keywords,
+        run: () => session.select({ link }),
+      })),
+    },
   ];
 }

@@ -38,6 +38,11 @@ export interface Searchable {
   terms?: readonly string[];
   /** More words that find it. */
   keywords?: string;
+  /**
+   * What it stands for, such as one fault on each server. Together they take one row of the
+   * results: see `ranked`.
+   */
+  choices?: readonly this[] | undefined;
 }
 
 export interface SearchResult extends Searchable {
@@ -45,7 +50,8 @@ export interface SearchResult extends Searchable {
   key?: string | undefined;
   /** A description beside the name, in a softer color. */
   about?: string;
-  run: () => unknown;
+  /** What choosing it does. Without this, Find anything asks for one of its `choices`. */
+  run?: (() => unknown) | undefined;
 }
 
 export const CLUSTER_SIZES = [3, 5, 7] as const;

@@ -77,7 +77,6 @@ export const SERVER_FAULTS: readonly ServerFault[] = [
     id: 'kill',
     name: 'Kill',
     tip: 'Only the process ends: all of its files stay',
-    key: 'K',
     icon: OctagonX,
     on: 'server',
   },
@@ -85,7 +84,6 @@ export const SERVER_FAULTS: readonly ServerFault[] = [
   {
     id: 'slow',
     name: 'Slow down',
-    key: 'L',
     icon: Hourglass,
     on: 'server',
     choices: [
@@ -117,7 +115,6 @@ export const SERVER_FAULTS: readonly ServerFault[] = [
   {
     id: 'clock',
     name: 'Change clock',
-    key: 'T',
     icon: Clock,
     on: 'server',
     choices: [
@@ -131,7 +128,6 @@ export const SERVER_FAULTS: readonly ServerFault[] = [
   {
     id: 'disk',
     name: 'Damage disk',
-    key: 'D',
     icon: HardDrive,
     on: 'server',
     choices: [
@@ -169,12 +165,12 @@ export const SERVER_FAULTS: readonly ServerFault[] = [
     icon: AlarmClock,
     on: 'server',
   },
-  { id: 'snapshot', name: 'Take snapshot', key: 'S', icon: Camera, on: 'server' },
+  { id: 'snapshot', name: 'Take snapshot', icon: Camera, on: 'server' },
 ];
 
 const NETWORK_FAULTS: readonly NetworkFault[] = [
   { id: 'partition', name: 'Partition', icon: Split, on: 'network' },
-  { id: 'cut', name: 'Cut links', key: 'X', icon: Scissors, on: 'network' },
+  { id: 'cut', name: 'Cut links', icon: Scissors, on: 'network' },
 ];
 
 export const MESSAGE_FAULTS: readonly MessageFault[] = [
@@ -190,8 +186,8 @@ export const MESSAGE_FAULTS: readonly MessageFault[] = [
       { id: '500ms', name: 'by 500 ms' },
     ],
   },
-  { id: 'duplicate', name: 'Duplicate', key: 'U', icon: Copy, on: 'message' },
-  { id: 'deliver', name: 'Deliver now', key: 'Y', icon: SkipForward, on: 'message' },
+  { id: 'duplicate', name: 'Duplicate', icon: Copy, on: 'message' },
+  { id: 'deliver', name: 'Deliver now', icon: SkipForward, on: 'message' },
 ];
 
 export const FAULTS: readonly Fault[] = [...SERVER_FAULTS, ...NETWORK_FAULTS, ...MESSAGE_FAULTS];

@@ -216,33 +216,13 @@ function allFaults(page: Page): MenuEntry[] {
   return left.length > 0 && right.length > 0 ? [...left, 'column', ...right] : [...left, ...right];
 }
 
-export const goMenu = (page: Page, forward: boolean): MenuEntry[] =>
-  forward
-    ? items(
-        page,
-        'forward',
-        'next-key',
-        'next-message',
-        'next-election',
-        'next-commit',
-        'next-fault',
-        'next-check',
-        'next-on-server',
-        'idle',
-        'end',
-      )
-    : items(
-        page,
-        'back',
-        'previous-key',
-        'previous-message',
-        'previous-election',
-        'previous-commit',
-        'previous-fault',
-        'previous-check',
-        'previous-on-server',
-        'start',
-      );
+/** Returns the moves in time: by a step, to a key event and to an end, each in both directions. */
+export const goMenu = (page: Page): Item[] =>
+  items(
+    page,
+    ...(page.steps.goesByEvents ? ['back', 'forward'] : ['step-back', 'step-forward']),
+    ...['previous-key', 'next-key', 'start', 'end'],
+  );
 
 export const viewMenu = (page: Page, offersSummary = true): MenuEntry[] =>
   page.views.offered

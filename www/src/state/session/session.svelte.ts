@@ -71,7 +71,7 @@ const UNDO_DAMAGED = 'The saved undo history is damaged, so Undo reverts one act
 function nameOfChanges(changes: readonly SettingChange[]): string {
   const [first, second] = changes;
   if (first === undefined || second !== undefined) return `changing ${changes.length} settings`;
-  return `changing "${settingName(first.path.split('.').at(-1) ?? '')}"`;
+  return `changing "${settingName(first.path)}"`;
 }
 
 export class Session {

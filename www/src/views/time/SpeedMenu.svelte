@@ -1,8 +1,5 @@
 <script lang="ts">
-/**
- * The menu of the time bar's speed button: a slider for the speed, and jumps to the next event of
- * each kind.
- */
+/** The menu of the time bar's speed button: a slider for the speed, and the moves in time. */
 import { Popover } from 'bits-ui';
 import { speedText } from '../../drawing/format';
 import { goMenu } from '../../state/commands/menus';
@@ -26,9 +23,6 @@ function set(value: number): void {
 function close(): void {
   page.speedMenuAt = undefined;
 }
-const items = goMenu(page, true).flatMap((entry) =>
-  typeof entry === 'object' && 'run' in entry ? [entry] : [],
-);
 </script>
 
 <Popover.Root open onOpenChange={close}>
@@ -61,8 +55,8 @@ const items = goMenu(page, true).flatMap((entry) =>
           <input type="checkbox" bind:checked={session.playback.hurry}>
         </label>
       </div>
-      <div class="menu-heading">Go to</div>
-      {#each items as item (item.name)}
+      <div class="menu-line"></div>
+      {#each goMenu(page) as item (item.name)}
         <button
           class="menu-item"
           onclick={() => {

@@ -12,7 +12,7 @@ import ListChecks from '@lucide/svelte/icons/list-checks';
 import Undo from '@lucide/svelte/icons/undo-2';
 import Zap from '@lucide/svelte/icons/zap';
 import { formatTime, speedText } from '../../drawing/format';
-import { breakMenu, goMenu, liveMenu } from '../../state/commands/menus';
+import { breakMenu, liveMenu } from '../../state/commands/menus';
 import { getPage } from '../../state/context';
 import PlayButton from './PlayButton.svelte';
 import Timeline from './Timeline.svelte';
@@ -22,11 +22,6 @@ const { session, lessons, steps } = page;
 const { shown } = session;
 const back = $derived(steps.goesByEvents ? 'back' : 'step-back');
 const forward = $derived(steps.goesByEvents ? 'forward' : 'step-forward');
-
-function go(event: MouseEvent & { currentTarget: HTMLElement }, isForward: boolean): void {
-  event.preventDefault();
-  page.toggleMenu(event.currentTarget, 'Go to', goMenu(page, isForward));
-}
 
 /** Returns a command's name with its shortcut, such as `One event back (←)`. */
 function nameWithKey(id: string): string {
@@ -43,7 +38,6 @@ function nameWithKey(id: string): string {
       aria-label={page.commands.get(back).name}
       data-tip={nameWithKey(back)}
       onclick={() => steps.move(false)}
-      oncontextmenu={(event) => go(event, false)}
     >
       <ChevronLeft />
     </button>
@@ -53,7 +47,6 @@ function nameWithKey(id: string): string {
       aria-label={page.commands.get(forward).name}
       data-tip={nameWithKey(forward)}
       onclick={() => steps.move(true)}
-      oncontextmenu={(event) => go(event, true)}
     >
       <ChevronRight />
     </button>
