@@ -42,8 +42,8 @@
   }
   // A module with one function that uses 128-bit vectors, as the core does.
   var SIMD = [
-    0, 97, 115, 109, 1, 0, 0, 0, 1, 5, 1, 96, 0, 1, 123, 3, 2, 1, 0, 10, 10, 1, 8, 0, 65, 0, 253, 15,
-    253, 98, 11,
+    0, 97, 115, 109, 1, 0, 0, 0, 1, 5, 1, 96, 0, 1, 123, 3, 2, 1, 0, 10, 10, 1, 8, 0, 65, 0, 253,
+    15, 253, 98, 11,
   ];
   if (typeof WebAssembly !== 'object') missing.push('WebAssembly');
   else need(WebAssembly.validate(new Uint8Array(SIMD)), 'WebAssembly SIMD');

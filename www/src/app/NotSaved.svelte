@@ -1,7 +1,7 @@
 <script lang="ts">
 /**
- * A warning below the stage that the browser doesn't store a changed run or other work. For a run, it
- * has a button that saves its file.
+ * A warning below the stage that the browser doesn't store a changed run or other work. For a run,
+ * it has a button that saves its file.
  */
 import X from '@lucide/svelte/icons/x';
 import { getPage } from '../state/context';
