@@ -164,6 +164,8 @@ test('only a crash meets its goal, steps can be clicked, and the speed returns',
   await expect(page.locator('[data-goal="met"]')).toHaveCount(0);
   await expect(second).toHaveCount(0);
 
+  await lesson(page).getByRole('button', { name: 'Try again' }).click();
+  await expect(page.locator('[data-missed]')).toHaveCount(0);
   await command(page, 'Crash n1');
   await goTo(page, 2_000_000);
   await second.click();

@@ -143,7 +143,7 @@ async function followUntil(page: Page, text: string | RegExp): Promise<void> {
 /** Clicks Next until the last step. */
 async function followSteps(page: Page): Promise<void> {
   await atStep(page, 1);
-  while (await page.getByRole('group', { name: 'Try next' }).isHidden()) {
+  while (await page.locator('[data-next-step]').isEnabled()) {
     await page.locator('[data-next-step]').click();
     await settled(page);
   }

@@ -36,8 +36,13 @@ async function press(page: Page, name: string | RegExp): Promise<void> {
 
 async function toLastStep(page: Page): Promise<void> {
   await settled(page);
-  await page.locator('[data-phase] h3 button').last().click();
-  await settled(page);
+  // The list leaves out the steps that answer an open question, so only Next leads to them.
+  const later = page.locator('[data-phase].later h3 button').last();
+  const forward = panel(page).getByRole('button', { name: /^(Next|Skip|Show me)$/ });
+  do {
+    await ((await later.isVisible()) ? later : forward).click();
+    await settled(page);
+  } while (!/ (\d+) of \1$/.test((await page.locator('[data-step-count]').textContent()) ?? ''));
 }
 
 async function clickMark(page: Page, name: string): Promise<void> {

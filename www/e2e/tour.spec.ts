@@ -42,8 +42,13 @@ async function finish(page: Page): Promise<number> {
   await settled(page);
   const count = await page.locator('[data-step-count]').textContent();
   const [at, last] = count?.match(/\d+/g) ?? [];
-  if (at !== last) await page.locator('[data-phase] h3 button').last().click();
-  await settled(page);
+  // The list leaves out the steps that answer an open question, so only Next leads to them.
+  const forward = page.locator('[data-next-step]:enabled');
+  while (await forward.isVisible()) {
+    const later = page.locator('[data-phase].later h3 button').last();
+    await ((await later.isVisible()) ? later : forward).click();
+    await settled(page);
+  }
   return Number(last) - Number(at);
 }
 
@@ -121,7 +126,7 @@ test('the answer is hidden until its step, and closing the ending turns the bug 
   await expect(stepTitle(page)).toHaveText('n3 wants to lead');
   const progress = await page.evaluate(() => localStorage.getItem('flotilla.lessons'));
   expect(JSON.parse(progress ?? '{}').done).toEqual(['story-write']);
-  await expect(page.locator('.later h3')).toHaveText(['Step 4', 'Step 5', 'Step 6', 'Step 7']);
+  await expect(page.locator('.later h3')).toHaveCount(0);
   await press(page, 'Yes: n3 asked first');
   await expect(page.locator('[data-answer]')).toContainText(
     "The answer is: No: n3's log is behind",

@@ -177,8 +177,6 @@ export class Page {
   help = $state(false);
   /** Whether single letters are shortcuts. */
   letterKeys = $state(readSetting(LETTER_KEYS) !== 'off');
-  /** The setting that the settings show first. */
-  wantedSetting: string | undefined = $state();
   /** The button of the speed menu, while that is open. */
   speedMenuAt: HTMLElement | undefined = $state.raw();
 
