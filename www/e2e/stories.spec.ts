@@ -178,8 +178,7 @@ test('the "What if" is the last step, and completes its story', async ({ page })
   await atStep(page, 6);
   await expect(cached(page, 3, 'color')).toHaveText('blue');
 
-  await openStory(page, 'story-crash');
-  await page.locator('[data-phase] h3 button').last().click();
+  await open(page, '?scenario=story-crash&step=what-if');
   await expect(current(page)).toContainText('What if');
   await settled(page);
   await openHome(page);

@@ -135,7 +135,13 @@ export class Page {
     this.rules,
     this.work,
   );
-  readonly keys = new Keys(this.session, this.panel, this.lessons, this.story);
+  readonly keys: Keys = new Keys(
+    this.session,
+    this.panel,
+    this.lessons,
+    this.story,
+    () => this.focus.diagnosis?.key,
+  );
   readonly incidents = new Incidents(this.session, this.views, this.story, this.walkthroughs);
   readonly compare = new Compare(
     this.session,
