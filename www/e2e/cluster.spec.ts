@@ -94,7 +94,7 @@ test('after a crash by key there is a new leader, and the old one recovers @main
   await panel(page).getByRole('button', { name: 'Restart' }).click();
   await expect(server(page, first)).toHaveAttribute('data-state', 'follower');
   await panel(page).getByRole('button', { name: 'Recovery' }).click();
-  await expect(page.locator('[data-outcome]')).toHaveText('All data is intact.');
+  await expect(page.locator('[data-outcome]')).toContainText('found no damage');
 });
 
 test('after a click on a server, its card crashes it, and Space plays', async ({ page }) => {

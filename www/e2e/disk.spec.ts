@@ -50,9 +50,7 @@ test('after its disk was wiped, a server has no vote until it has caught up', as
   await restart(page);
   await expect(server(page, 3)).toContainText('vote on hold');
   const outcome = page.locator('[data-outcome]');
-  await expect(outcome).toContainText(
-    'Its vote is on hold until the leader has sent it what is missing.',
-  );
+  await expect(outcome).toContainText('It may have lost data, so its vote is on hold.');
 
   await fasten(page, 16);
   await playUntil(page, async () => {
@@ -70,7 +68,7 @@ test('a server finds a flipped bit when it restarts', async ({ page }) => {
   await expect(panel(page).locator('fieldset')).toContainText('damaged');
   await tool(page, 'Kill').click();
   await restart(page);
-  await expect(page.locator('[data-outcome]')).toContainText('may have lacked data');
+  await expect(page.locator('[data-outcome]')).toContainText('may have lost data');
 });
 
 test('the tools need their numbers, list a saved copy, and fill the disk', async ({ page }) => {

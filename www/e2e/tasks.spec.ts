@@ -120,7 +120,7 @@ test('an expert flips a bit on the disk of n3, restarts it, and reads what it fo
   await panel(page).getByRole('button', { name: 'Restart' }).click();
   await panel(page).getByRole('button', { name: 'Recovery' }).click();
 
-  await expect(panel(page).locator('[data-outcome]')).toContainText('may have lacked data');
+  await expect(panel(page).locator('[data-outcome]')).toContainText('may have lost data');
   const { clicks, keys } = await counted('Flip a bit');
   expect(clicks).toBeLessThanOrEqual(8);
   expect(keys).toBe(0);

@@ -88,7 +88,7 @@ pub use network::{
     CatchUpView, LinkEnds, LinkValues, StageLink, StageNetwork, StageServer, StageSide, StageSite,
 };
 pub use prompt::{ExchangeView, PromptView, RedisCommandInfo};
-pub use recovery::{ComparedView, RecoveryPhase, RecoveryView};
+pub use recovery::{ComparedView, RecoveryPhase, RecoveryStepView, RecoveryView, StartView};
 pub use scenario::{
     ActionFacts, ActionView, RecordingView, SavedTest, ScenarioInfo, ScenarioView, SettingChange,
     SettingRefusal, SettingView, SettingsTable,
@@ -96,8 +96,8 @@ pub use scenario::{
 pub use series::{CellView, ChartSubject, ChartView, ComparisonRow, ComparisonView, SeriesView};
 pub use server::{
     AlertView, ClockView, EntryView, LeaseView, MembershipView, MetricGroup, MetricRow, NodeDetail,
-    NodeStatus, NodeView, PositionView, ProgressView, RecoveryStepView, SnapshotProgressView,
-    StartCheckView, StickinessView, TimerView, VotesView,
+    NodeStatus, NodeView, PositionView, ProgressView, SnapshotProgressView, StartCheckView,
+    StickinessView, TimerView, VotesView,
 };
 pub use stage::{
     AppliedBy, EventSubject, FoundKeys, KeyHistory, KeyHistoryRow, KeyName, StageCache,

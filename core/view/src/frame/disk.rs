@@ -2,10 +2,9 @@
 
 use crate::cluster::snapshot_index;
 use crate::explain::faults::name_change;
-use crate::explain::recovery;
 use crate::model::{
     CrashView, DiskView, FileKind, FileSurvivalView, FileView, ManifestView, NameChangeView,
-    RecoveryStepView, SavedDiskView, StretchState, StretchView, UnsyncedAppendView,
+    SavedDiskView, StretchState, StretchView, UnsyncedAppendView,
 };
 use flotilla_replica::Replica;
 use flotilla_sim::{FileState, LastCrash, NameChange, Node, PieceState, SimDisk, World};
@@ -95,22 +94,6 @@ pub(crate) fn saved_disks(world: &World) -> Vec<SavedDiskView> {
         bytes: image.disk.bytes(),
     });
     view.collect()
-}
-
-pub(crate) fn recovery(node: &Node) -> Vec<RecoveryStepView> {
-    let steps = node.recovery().iter().map(|finding| {
-        let explanation = recovery::explain(node.id(), finding);
-        RecoveryStepView {
-            kind: explanation.kind.into(),
-            caption: explanation.caption,
-            reason: explanation.reason,
-            rule: explanation.rule,
-            outcome: finding.case().outcome().to_string(),
-            // The outcomes are declared from the mildest to the most severe.
-            gravity: finding.case().outcome() as u32,
-        }
-    });
-    steps.collect()
 }
 
 fn crash(last: &LastCrash) -> CrashView {
@@ -331,32 +314,9 @@ mod tests {
             (1, log.bytes)
         );
 
-        let steps = at(&mut session, 7_500).recovery;
+        let steps = at(&mut session, 7_500).start.findings;
         let torn = steps.iter().find(|step| step.kind == "torn-tail");
         assert!(torn.is_some_and(|step| step.rule.is_some()), "{steps:?}");
-    }
-
-    #[test]
-    fn the_report_of_a_superseded_server_begins_with_the_cause() {
-        let text = with_header!(
-            "name = \"x\"\nend = \"9s\"\nnodes = 3\n\
-            actions = [\n\
-              { at = \"1s\", do = \"write\", client = 1, keys = 5, prefix = \"k\" },\n\
-              { at = \"2s\", do = \"keep_image\", node = 3, image = \"old\" },\n\
-              { at = \"2100ms\", do = \"write\", client = 1, keys = 5, prefix = \"k\" },\n\
-              { at = \"3s\", do = \"crash\", node = 3 },\n\
-              { at = \"3s\", do = \"restore_image\", node = 3, image = \"old\" },\n\
-              { at = \"3s\", do = \"restart\", node = 3 },\n\
-            ]\n"
-        );
-        let mut session = Session::parse(text).expect("a scenario");
-        session.run_until(Instant(4_000_000), u64::MAX);
-
-        let steps = session.details(usize::MAX).swap_remove(2).recovery;
-        let kinds: Vec<String> = steps.into_iter().map(|step| step.kind).collect();
-        let place = |kind: &str| kinds.iter().position(|other| other == kind);
-        let [old, renewed] = ["recovered", "superseded"].map(place);
-        assert!(old.is_some() && old < renewed, "{kinds:?}");
     }
 
     #[test]

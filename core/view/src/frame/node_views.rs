@@ -9,8 +9,8 @@ use crate::explain::start_check;
 use crate::explain::world::result_text;
 use crate::model::{
     ClientView, ClockView, CutView, EntryView, LeaseView, MembershipView, NodeDetail, NodeStatus,
-    NodeView, PositionView, ProgressView, SnapshotProgressView, StartCheckView, StickinessView,
-    TimerView, VotesView,
+    NodeView, PositionView, ProgressView, SnapshotProgressView, StartCheckView, StartView,
+    StickinessView, TimerView, VotesView,
 };
 use flotilla_cache::StampedCommand;
 use flotilla_raft::{
@@ -320,7 +320,12 @@ pub(crate) fn cuts(world: &World) -> Vec<CutView> {
         .collect()
 }
 
-pub(crate) fn node_detail(world: &World, node: &Node, now: Instant) -> NodeDetail {
+pub(crate) fn node_detail(
+    world: &World,
+    node: &Node,
+    now: Instant,
+    start: StartView,
+) -> NodeDetail {
     let (log, log_hidden) = log(world, node).unwrap_or_default();
     NodeDetail {
         id: node.id().0,
@@ -329,7 +334,7 @@ pub(crate) fn node_detail(world: &World, node: &Node, now: Instant) -> NodeDetai
         cache: cache::cache(node),
         disk: disk::disk(node),
         saved_disks: disk::saved_disks(world),
-        recovery: disk::recovery(node),
+        start,
         metrics: node.replica().map_or(Vec::new(), |replica| {
             let local_now = node.clock().at(now);
             metrics::groups(&replica.metrics(local_now))

@@ -4,8 +4,9 @@
 //! The core decides in one step. The first three steps here are made from the disk that the server
 //! found and from the report that recovery returns for it; the fourth follows the run.
 //! `differences.rs` has the comparison, `decision.rs` what is used and what is quarantined, and
-//! `catch_up.rs` the last step.
+//! `catch_up.rs` the last step. `card.rs` quotes them for the server's card.
 
+pub(crate) mod card;
 mod catch_up;
 mod decision;
 mod differences;

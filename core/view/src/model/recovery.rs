@@ -1,10 +1,38 @@
 //! A server's recovery from its disk, divided into phases for the reader. In the simulation, the
 //! server reads, compares and decides in a single step.
 
-use super::{DecisionView, LogRow, border};
+use super::{DecisionView, LogRow, Rule, border};
 use serde::Serialize;
 
 border! {
+    /// A server's latest start, for its card.
+    pub struct StartView {
+        /// The outcome in a few words: `vote on hold`.
+        pub summary: String,
+        /// What the server found.
+        pub headline: String,
+        /// What it decided, or what it checked if it found nothing.
+        pub text: String,
+        /// What has become of the server by the moment shown. None while it runs after an ordinary
+        /// start.
+        pub now: Option<String>,
+        /// All that it found and decided, in order.
+        pub findings: Vec<RecoveryStepView>,
+    }
+
+    pub struct RecoveryStepView {
+        /// The kind of finding: `torn-tail`.
+        pub kind: String,
+        /// What was found.
+        pub caption: String,
+        /// The numbers, and what is decided.
+        #[serde(skip_serializing_if = "Option::is_none")]
+        pub reason: Option<String>,
+        pub rule: Option<Rule>,
+        /// What recovery does with it: `set aside`.
+        pub outcome: String,
+    }
+
     #[non_exhaustive]
     pub struct RecoveryView {
         /// The step of the run in which the server started.

@@ -1,6 +1,6 @@
 //! A server as the playground draws it, and the details that an open panel shows.
 
-use super::{CacheView, DiskView, Rule, SavedDiskView, border};
+use super::{CacheView, DiskView, SavedDiskView, StartView, border};
 use flotilla_raft::Standing;
 use flotilla_replica::monitoring::{RoleKind, Severity};
 use serde::Serialize;
@@ -193,8 +193,7 @@ border! {
         pub disk: DiskView,
         /// The saved disk images of all servers.
         pub saved_disks: Vec<SavedDiskView>,
-        /// What its last recovery found and decided, in order.
-        pub recovery: Vec<RecoveryStepView>,
+        pub start: StartView,
         /// Its metrics; empty while the server is down.
         pub metrics: Vec<MetricGroup>,
     }
@@ -207,21 +206,6 @@ border! {
         pub durable: bool,
         pub committed: bool,
         pub applied: bool,
-    }
-
-    pub struct RecoveryStepView {
-        /// The kind of finding: `torn-tail`.
-        pub kind: String,
-        /// What was found.
-        pub caption: String,
-        /// The numbers, and what is decided.
-        #[serde(skip_serializing_if = "Option::is_none")]
-        pub reason: Option<String>,
-        pub rule: Option<Rule>,
-        /// What recovery does with it: `set aside`.
-        pub outcome: String,
-        /// How serious the finding is; 0 if all is as it should be.
-        pub gravity: u32,
     }
 
     pub struct MetricGroup {

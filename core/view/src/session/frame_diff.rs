@@ -3,6 +3,7 @@
 
 use super::{Session, checks};
 use crate::events::{Recorded, views, violation};
+use crate::frame::recovery::card;
 use crate::frame::{cache, messages, node_views};
 use crate::model::{EventView, Frame, LogsView, MessageView, NodeDetail, PageUpdate};
 use crate::observer::open_causes::OpenCauses;
@@ -264,11 +265,22 @@ impl Session {
     /// Returns a server's details, or `None` if there is no such server or the playground has them
     /// already.
     fn changed_detail(&mut self, index: usize) -> Option<NodeDetail> {
-        let world = self.timeline.world();
-        let now = self.timeline.cursor();
-        let detail = node_views::node_detail(world, world.nodes().get(index)?, now);
+        let detail = self.detail(index)?;
         let is_new = self.frame_diff.details.update(detail.id, &detail);
         is_new.then_some(detail)
+    }
+
+    pub(super) fn detail(&mut self, index: usize) -> Option<NodeDetail> {
+        let hides_bug = self.hides_bug();
+        let world = self.timeline.world();
+        let node = world.nodes().get(index)?;
+        let start = card::of(world, node, self.logs.recovery(node), hides_bug);
+        Some(node_views::node_detail(
+            world,
+            node,
+            self.timeline.cursor(),
+            start,
+        ))
     }
 }
 

@@ -118,3 +118,6 @@ impl Session {
         self.branch_with_bugs(bugs.map(KnownBug::name), name)
     }
 }
+
+#[cfg(test)]
+mod tests;

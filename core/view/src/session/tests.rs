@@ -3,7 +3,6 @@ use std::collections::BTreeMap;
 
 use super::{Look, Session, frame_diff};
 use crate::explain::{explain, weight};
-use crate::frame::node_views;
 use crate::{MarkerKind, SettingChange, Weight};
 use flotilla_client::OVERLOADED;
 use flotilla_replica::ClientId;
@@ -144,10 +143,8 @@ fn details_put_together_are_all_servers() {
         let news = session.details(usize::MAX);
         received += news.len();
         known.extend(news.into_iter().map(|detail| (detail.id, detail)));
-        let world = session.timeline.world();
-        let now = session.timeline.cursor();
-        for node in world.nodes() {
-            let detail = node_views::node_detail(world, node, now);
+        for index in 0..session.timeline.world().nodes().len() {
+            let detail = session.detail(index).expect("the server exists");
             assert_eq!(known.get(&detail.id), Some(&detail));
         }
     };

@@ -11,51 +11,31 @@ import Words from '../../ui/Words.svelte';
 let { node, detail }: { node: NodeView; detail: NodeDetail } = $props();
 const { recovery } = getPage();
 const steps = $derived(recovery.of(node.id));
-/**
- * The gravest finding. A `gravity` of 0 means intact, up to 2 no sign of lost data, and above that
- * possible loss.
- */
-const worst = $derived(
-  detail.recovery.reduce<NodeDetail['recovery'][number] | undefined>(
-    (most, step) => (most && most.gravity >= step.gravity ? most : step),
-    undefined,
-  ),
-);
+const { headline, text, now, findings } = $derived(detail.start);
 </script>
 
-{#if node.status === 'failed' && node.failure}
-  <p class="note"><b class="bad">n{node.id} did not start.</b> {node.failure}</p>
-{:else if worst}
-  <p class="note" data-outcome={worst.outcome}>
-    {#if worst.gravity === 0 && detail.disk.damage}
-      <b>All that n{node.id} read at its last start was intact.</b>
-    {:else if worst.gravity === 0}
-      <b>All data is intact.</b>
-    {:else if worst.gravity <= 2}
-      <b>Nothing shows that acknowledged data is missing.</b>
-    {:else}
-      <b>When it started, n{node.id} may have lacked data of this cluster.</b>
-      {#if node.standing === 'voteOnHold'}
-        Its vote is on hold until the leader has sent it what is missing.
-      {:else if node.status === 'up'}
-        It has caught up since: nothing is missing now, and its vote counts again.
+<div class="note" data-outcome>
+  <p><b>{headline}</b> {text}</p>
+  {#if now || detail.disk.damage}
+    <p>
+      <b>Now:</b>
+      {now ?? ''}
+      {#if detail.disk.damage}
+        A file is damaged. {detail.disk.damage}
       {/if}
-    {/if}
-    {#if detail.disk.damage}
-      But a file is damaged. {detail.disk.damage}
-    {/if}
-  </p>
-{/if}
+    </p>
+  {/if}
+</div>
 {#if steps}
   <p>
     <button class="quiet" onclick={() => recovery.show(node.id, steps.time)}>Show the steps</button>
   </p>
 {/if}
-{#if worst}
+{#if findings.length > 0}
   <h3>At the last start</h3>
 {/if}
 <ol>
-  {#each detail.recovery as found, at (at)}
+  {#each findings as found, at (at)}
     <li>
       <b><Words text={found.caption} /></b>
       {found.reason ?? ''}
@@ -63,17 +43,13 @@ const worst = $derived(
         {capitalize(found.outcome)}. {found.rule ? ruleText(found.rule) : ''}
       </span>
     </li>
-  {:else}
-    <li class="soft">
-      {steps?.trusted
-        ? `n${node.id} trusted its snapshot without a check. This is the injected bug.`
-        : `n${node.id} has not started from its disk yet. Crash it, then restart it.`}
-    </li>
   {/each}
 </ol>
 
 <style>
 .note {
+  display: grid;
+  gap: 8px;
   padding: 10px 14px;
   border-radius: 12px;
   background: color-mix(in srgb, var(--ink) 5%, var(--card));

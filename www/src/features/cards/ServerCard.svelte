@@ -30,7 +30,7 @@ import Recovery from './Recovery.svelte';
 
 let { node }: { node: NodeView } = $props();
 const page = getPage();
-const { session, panel, tool, lessons, recovery } = page;
+const { session, panel, tool, lessons } = page;
 const { shown } = session;
 
 const VIEWS: Record<Section, Component<{ node: NodeView; detail: NodeDetail }>> = {
@@ -105,18 +105,6 @@ function diskSummary(disk: DiskView): string {
   return node.durable < node.last ? `storing ${node.last}` : 'storing';
 }
 
-function recoverySummary(): string {
-  const steps = detail?.recovery ?? [];
-  if (steps.length === 0)
-    return recovery.of(node.id)?.trusted ? 'trusted its snapshot' : 'first start';
-
-  // A gravity of 0 means that the disk was intact, and one above 2 that data may have been lost.
-  const worst = Math.max(...steps.map((step) => step.gravity));
-  if (worst === 0) return detail?.disk.damage ? 'found no damage' : 'intact at the last start';
-  if (worst > 2) return node.standing === 'voteOnHold' ? 'vote on hold' : 'repaired, caught up';
-  return steps.find((step) => step.gravity === worst)?.outcome ?? '';
-}
-
 /** A short text for each section. */
 const values = $derived.by((): Partial<Record<Section, string>> => {
   const voters = (up ? node : shown.leader)?.membership.voters.length;
@@ -126,7 +114,7 @@ const values = $derived.by((): Partial<Record<Section, string>> => {
     log: entriesText(node, detail),
     cache: formatCount(node.keys, 'key'),
     disk: disk ? `${formatBytes(disk.used)}, ${diskSummary(disk)}` : '',
-    recovery: recoverySummary(),
+    recovery: detail?.start.summary ?? '',
     members: voters ? formatCount(voters, 'voter') : '',
     clock: clockText(node.clock, shown.time),
     metrics: '',

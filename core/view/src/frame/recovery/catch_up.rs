@@ -4,6 +4,7 @@
 use super::Recovery;
 use crate::frame::node_views::stored_last;
 use crate::model::RecoveryPhase;
+use flotilla_raft::Standing;
 use flotilla_replica::Replica;
 use flotilla_sim::World;
 use flotilla_storage::cases::Outcome;
@@ -14,14 +15,31 @@ pub(super) fn is_done(replica: &Replica, target: Index) -> bool {
     let raft = replica.raft();
     let has_joined = raft.leader().is_some() || raft.commit() > target;
     let may_vote = !raft.is_vote_on_hold() && raft.membership_index() <= raft.commit();
-    has_joined && may_vote && raft.commit().min(stored_last(raft)) >= target
+    // The target is 0 if no other server ran at the start, but a leader always commits an entry.
+    has_joined && may_vote && raft.commit().min(stored_last(raft)) >= target.max(Index(1))
 }
 
 pub(super) fn phase(world: &World, replica: &Replica, recovery: &Recovery) -> RecoveryPhase {
     let trusted = recovery.found.trusted == Some(true);
     let was_on_hold = recovery.found.outcome == Outcome::VoteOnHold && !trusted;
-    let (caption, text) = if is_done(replica, recovery.target) {
-        done(replica, was_on_hold, trusted)
+
+    // A server may not know that it was removed, so the leader's membership counts.
+    let node = replica.id();
+    let leader = world.leader().and_then(|id| world.node(id).replica());
+    let standing = leader.unwrap_or(replica).raft().membership().standing(node);
+
+    let (caption, text) = if world.member(node).is_none() {
+        (
+            format!("{node} runs with another cluster's id."),
+            "It rejects every message of this cluster, so it can't catch up.".into(),
+        )
+    } else if leader.is_some() && standing == Standing::NonMember {
+        (
+            format!("{node} is not a member of the cluster."),
+            "It gets no new entries, and has no vote.".into(),
+        )
+    } else if is_done(replica, recovery.target) {
+        done(replica, was_on_hold && standing == Standing::Voter, trusted)
     } else {
         in_progress(world, replica)
     };
@@ -45,27 +63,30 @@ fn done(replica: &Replica, was_on_hold: bool, trusted: bool) -> (String, String)
     let node = replica.id();
     let commit = replica.raft().commit();
     let applied = replica.applied().index;
-    match (trusted, was_on_hold) {
-        (true, _) if applied > commit => (
+    match trusted {
+        true if applied > commit => (
             format!("{node} stores the new entries and applies none of them."),
             format!(
                 "Entry {commit} is committed, but {node} believes that it has applied {applied}. A read \
                  from {node} finds none of this cluster's writes."
             ),
         ),
-        (true, _) => (
+        true => (
             format!("{node} takes part as if nothing had happened."),
             "Its vote counts, so it can help to elect a leader that lacks committed entries."
                 .into(),
         ),
-        (false, true) => (
-            format!("{node} has caught up, so its vote counts again."),
-            format!("It has every committed entry up to {commit}, and its vote counts again."),
-        ),
-        (false, false) => (
-            format!("{node} has caught up."),
-            format!("It has every committed entry up to {commit}, and takes part as before."),
-        ),
+        false => {
+            let vote = if was_on_hold {
+                ", so its vote counts again"
+            } else {
+                ""
+            };
+            (
+                format!("{node} has caught up{vote}."),
+                format!("It has every committed entry up to {commit}."),
+            )
+        }
     }
 }
 
