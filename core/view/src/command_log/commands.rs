@@ -74,6 +74,9 @@ pub(crate) struct Connection {
     database: u8,
     /// The number of commands from before the recording, whose replies come first.
     unrecorded: u64,
+    /// For a recorded server's direct requests: how many came before its first note. They are
+    /// commands of its connections, whose notes have only the replies.
+    before_notes: u64,
     unanswered: VecDeque<usize>,
     transaction: Option<Vec<usize>>,
 }
@@ -440,7 +443,8 @@ impl Commands {
         let state = &mut self.connections[connection];
         if state.unrecorded > 0 {
             state.unrecorded -= 1;
-            if time > Instant::ZERO {
+            let server = state.server;
+            if time > Instant::ZERO && !self.take_direct_request(server) {
                 self.all.push(Command {
                     connection,
                     sent: time,
@@ -454,6 +458,19 @@ impl Commands {
             self.correct_entry(id, |command| command.has_result(&reply));
             self.end(time, id, Some(reply));
         }
+    }
+
+    /// Tells whether a command without a note is already listed, as a direct request of `server`.
+    /// Each such request stands for one command.
+    fn take_direct_request(&mut self, server: Option<NodeId>) -> bool {
+        let direct = server.and_then(|server| self.open.get(&(server.0, DIRECT_REQUESTS)));
+        let Some(&at) = direct else {
+            return false;
+        };
+        let left = &mut self.connections[at].before_notes;
+        let is_listed = *left > 0;
+        *left = left.saturating_sub(1);
+        is_listed
     }
 
     fn end(&mut self, time: Instant, id: usize, reply: Option<Bytes>) {
@@ -513,6 +530,7 @@ impl Commands {
             None => client.to_string(),
         };
         state.server = server;
+        state.before_notes += u64::from(server.is_some());
     }
 
     /// Adds a client's direct request as a command, and returns its id.

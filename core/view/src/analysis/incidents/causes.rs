@@ -494,6 +494,10 @@ impl Summary {
                 election.leader,
                 rounded_span(election.time.since(fault.from))
             ),
+            // Without the campaign, it is unknown since when there was no leader.
+            Some(election) if fault.kind == Kind::Election && election.campaign.is_none() => {
+                format!("{} was elected.", election.leader)
+            }
             Some(election)
                 if fault.led
                     && fault.kind != Kind::HungDisk

@@ -93,6 +93,7 @@ impl Election {
     pub fn reason(&self, former: &str) -> String {
         match self.term_end {
             None | Some(TermEnd::Asked(_)) if self.is_transfer() => String::new(),
+            None if self.campaign.is_none() => "The cause is unknown.".into(),
             None => format!("Another server did not hear from {former} in time."),
             Some(TermEnd::Asked(to)) => {
                 format!("{former} asked {to} to take over, but {to} did not win that election.")

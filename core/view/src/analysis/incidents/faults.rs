@@ -12,6 +12,7 @@ use crate::cluster::catch_up::CatchUps;
 use crate::cluster::connectivity::NoWinner;
 use crate::command_log::End;
 use flotilla_raft::{CampaignReason, Event as RaftEvent, FollowReason, Membership};
+use flotilla_replica::monitoring::RoleKind;
 use flotilla_replica::recording::Observation;
 use flotilla_replica::{DiskQueue, Event, Replica};
 use flotilla_sim::{Address, MessageKind, Node, Place, SimEventKind, Step, World};
@@ -74,6 +75,9 @@ struct Server {
     unheard: u32,
     /// Whether it has timed out or lost its quorum since it last got a message.
     has_lost_contact: bool,
+    /// When it last got a message from the leader, and a request to take over.
+    heard_leader_at: Instant,
+    asked_at: Option<Instant>,
     campaign: Option<Campaign>,
     /// The index of its latest catch-up among the faults.
     catch_up: Option<usize>,
@@ -86,6 +90,18 @@ impl Server {
         self.active_at = time;
         self.runs_since = time;
         self.unheard_since = None;
+    }
+
+    /// Notes that an observed server asks for votes. It doesn't say why, but its messages do: a
+    /// transfer follows the leader's request at once, and has no pre-vote.
+    fn on_observed_campaign(&mut self, role: RoleKind, now: Instant) {
+        let is_asked = self.asked_at.take().is_some_and(|at| now <= at + LATE);
+        let is_transfer = is_asked && role == RoleKind::Candidate;
+        let silence = now.since(self.heard_leader_at.max(self.runs_since));
+        self.campaign.get_or_insert(Campaign {
+            began: now,
+            waited: (!is_transfer).then_some(silence),
+        });
     }
 
     /// Returns since when the server has been running and waiting for its current sync.
@@ -344,20 +360,22 @@ impl Faults {
                         .get_or_insert(now.max(receiver.active_at));
                 }
             }
-            // An observed server doesn't say why it campaigns, but this message shows a transfer.
-            SimEventKind::Delivered {
-                kind: MessageKind::TimeoutNow,
+            // If the former leader campaigns itself, no message shows why it stopped leading.
+            SimEventKind::Observed(Observation::Role {
+                role: role @ (RoleKind::PreCandidate | RoleKind::Candidate),
                 ..
-            } if world.is_observed() => {
-                self.server(node).campaign = Some(Campaign {
-                    began: now,
-                    waited: None,
-                })
-            }
+            }) if self.leader != server => self.server(node).on_observed_campaign(*role, now),
             SimEventKind::Delivered {
-                from: Address::Node(_),
+                from: Address::Node(from),
+                kind,
                 ..
             } if world.is_replay() => {
+                if self.leader == Some(*from) {
+                    self.server(node).heard_leader_at = now;
+                }
+                if *kind == MessageKind::TimeoutNow {
+                    self.server(node).asked_at = Some(now);
+                }
                 self.server(node).unheard_since = None;
                 let had_lost_contact = std::mem::take(&mut self.server(node).has_lost_contact);
                 if had_lost_contact {

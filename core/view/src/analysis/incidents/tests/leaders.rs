@@ -1,7 +1,10 @@
 //! What a summary says about majorities, elections and clocks.
 
 use super::{cards, played_by, told};
+use crate::{SentQuery, Session};
 use expect_test::expect;
+use flotilla_sim::Recording;
+use flotilla_types::Instant;
 
 #[test]
 fn a_removed_server_is_not_missed_from_the_majority() {
@@ -143,4 +146,49 @@ fn a_throttled_leader_explains_its_election_and_the_waits() {
           Until the end, it stood still again and again, for 600 ms each time. n3 was elected after 250 ms.
           1 command waited for 537 ms.
     "#]].assert_eq(&told(&actions, ""));
+}
+
+/// Plays a recording of an earlier release, whose servers can only be observed.
+fn observed(file: &'static [u8]) -> Session {
+    let mut session = Session::recorded(Recording::open(&file.into()).expect("a recording"));
+    session.seek(Instant(u64::MAX), u64::MAX);
+    session
+}
+
+#[test]
+fn an_observed_transfer_is_no_timeout() {
+    let file = include_bytes!("../../../../../../tests/released/0.9.0/cluster.flotilla");
+    let cards = cards(&observed(file).summary());
+    assert!(cards.contains("The leader n2 handed over"), "{cards}");
+}
+
+#[test]
+fn an_observed_cluster_lacks_a_leader_since_that_fell_silent() {
+    let file = include_bytes!("../../../../../../tests/released/0.10.0/isolated-leader.flotilla");
+    let mut session = observed(file);
+    let cards = cards(&session.summary());
+    let cause = "Another server did not hear from n2 in time. There was no leader for 862 ms";
+    assert!(cards.contains(cause), "{cards}");
+
+    // The first SET on n2 has no note, but its request is recorded.
+    let query = SentQuery {
+        limit: usize::MAX,
+        ..SentQuery::default()
+    };
+    let rows = session.sent(&query).rows;
+    let commands = Vec::from_iter(rows.iter().take(3).map(|row| &*row.command));
+    assert_eq!(
+        commands,
+        ["INFO raft", "SET one:color blue", "INCR one:visits"]
+    );
+}
+
+#[test]
+fn an_unknown_cause_of_an_election_is_called_unknown() {
+    let file = include_bytes!("../../../../../../tests/released/0.11.0/start-check.flotilla");
+    let cards = cards(&observed(file).summary());
+    assert!(
+        cards.contains("The cause is unknown. n2 was elected."),
+        "{cards}"
+    );
 }
