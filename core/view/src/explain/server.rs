@@ -208,10 +208,11 @@ pub(super) fn explain(node: NodeId, event: &Event) -> Explanation {
             "Space for files set aside is limited",
             "docs/reference/recovery.md",
         ),
-        Event::ForeignMessageRefused { from, cluster } => story(
+        Event::ForeignMessageRefused { from, .. } => story(
             "foreign",
             format!("{node} rejects a message from {from}: it belongs to another cluster."),
-            Some(format!("The message is from cluster {cluster}.")),
+            // The name in a message is derived from a cluster's id, and doesn't reveal that id.
+            Some(format!("The message doesn't name the cluster of {node}.")),
         )
         .by("Every message names its cluster", "docs/how/snapshots.md"),
         Event::KeysRemoved { index, removed } => eviction::removed(node, *index, removed),
