@@ -10,7 +10,7 @@ import TourProgress from './TourProgress.svelte';
 const { tour, walkthroughs, ownWrites } = getPage();
 
 const LEARNED =
-  'Without this bug, a server trusts no data that it has not checked. And a majority stores each write.';
+  'Two rules keep data safe: a majority stores each write, and each server checks its disk.';
 
 async function explore(): Promise<void> {
   if (ownWrites.resting) await ownWrites.wake(ownWrites.resting);
