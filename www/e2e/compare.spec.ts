@@ -50,7 +50,7 @@ isolatedTest(
     await view(page).getByRole('button', { name: 'Copy as Markdown' }).click();
     await expect(view(page).getByRole('button', { name: 'Copied' })).toBeVisible();
     expect(await page.evaluate(() => navigator.clipboard.readText())).toMatch(
-      /- B: .*1s to 2s.*\| A \| B \| Result \|.*\| Longest wait of a client \|.*### Verdict/s,
+      /- Both: \d servers, [^\n]*\n- A: [^\n]*\n- B: .*1s to 2s.*\| A \| B \| Result \|.*\| Longest wait of a client \|.*### Verdict/s,
     );
     await accessible(page);
     const last = await dots(page).last().getAttribute('aria-label');

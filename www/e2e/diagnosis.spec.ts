@@ -8,6 +8,7 @@ import {
   drop,
   expect,
   fits,
+  goTo,
   open,
   panel,
   STEPS_OFF,
@@ -37,7 +38,7 @@ count = 2
 `;
 
 async function copied(page: Page, within: Locator): Promise<string> {
-  await within.getByRole('button', { name: 'Copy as Markdown' }).click();
+  await within.getByRole('button', { name: 'Copy as Markdown' }).press('Enter');
   await expect(within.getByRole('button', { name: 'Copied' })).toBeVisible();
   return page.evaluate(() => navigator.clipboard.readText());
 }
@@ -54,7 +55,7 @@ test('a wrong reply leads from Summary to the bug, and both are copied as Markdo
   const wrong = summary.getByRole('group', { name: '1 wrong reply' });
   await expect(wrong).toContainText(/The right answer was "<b>\*blue\*"\. .* because it answers/);
   expect(await copied(page, summary)).toMatch(
-    /^## 1 wrong reply.*### Set-up.*Injected bug: reads-without-confirming.*was "\\<b\\>\\\*blue\\\*"/s,
+    /^## 1 wrong reply.*### Set-up.*Injected bug: reads-without-confirming.*was `"<b>\*blue\*"`/s,
   );
 
   await wrong.getByRole('button', { name: 'Why?' }).click();
@@ -89,15 +90,39 @@ test("users' text stays text in Markdown", () => {
     '',
     '### y',
     '',
-    String.raw`- \# a - \[x\](y)`,
-    '- 1\\. www\\.a.b http\\://a \\`b\\` \\<i\\> \\&amp; \\@c',
+    '- `#` a - `[x](y)`',
+    '- 1\\. `www.a.b` `http://a` `` `b` `` `<i>` `&amp`; `@c`',
     '',
-    String.raw`| a\|b |`,
+    '| `a\\|b` |',
     '| --- |',
     '',
-    '**a\\_b** `c*` d\\*',
+    '**`a_b`** `c*` `d*`',
     '',
     String.raw`\-`,
     '',
   ]);
+});
+
+test("users' keys and values are exact code spans in Markdown", () => {
+  for (const [paragraph, expected] of [
+    ['c1 got "Ann  Lee" for GET name', 'c1 got `"Ann  Lee"` for `GET name`'],
+    ['n1 reads user:100:name from its cache.', 'n1 reads `user:100:name` from its cache.'],
+    ['It skips entry 4, SET a "b, c". So', 'It skips entry 4, `SET a "b, c"`. So'],
+    ['Why did c1 get "a`\nb"?', 'Why did c1 get ``"a`\\nb"``?'],
+  ] as const) {
+    const markdown = toMarkdown('x', [{ heading: 'y', blocks: [{ paragraph }] }], { reason: '' });
+    expect(markdown.split('\n')[4]).toBe(expected);
+  }
+});
+
+test("Summary's set-up lists the reader's actions, and counts the scripted requests", async ({
+  page,
+}) => {
+  await open(page);
+  await goTo(page, 2_000_000);
+  await command(page, 'Crash n2');
+  await command(page, 'Show Summary');
+  expect(await copied(page, page.getByRole('region', { name: 'Incidents' }))).toMatch(
+    /\n- 2\.000 s: n2 crashes[^#]*\n- \d+ scripted client actions\n\n/,
+  );
 });

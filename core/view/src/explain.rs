@@ -202,12 +202,21 @@ pub(crate) fn ends_at(last: Index) -> String {
 
 /// Shortens a string to at most `words` words. Also returns the whole text if it was cut.
 fn quote(text: String, words: usize) -> (String, Option<String>) {
-    let all: Vec<&str> = text.split_whitespace().collect();
-    if all.len() <= words {
-        (text, None)
-    } else {
-        (format!("{} …", all[..words - 1].join(" ")), Some(text))
+    if text.split_whitespace().count() <= words {
+        return (text, None);
     }
+
+    // Keep the spaces between the words, which may be part of a user's value.
+    let mut rest = text.as_str();
+    for _ in 1..words {
+        rest = rest
+            .trim_start()
+            .trim_start_matches(|letter: char| !letter.is_whitespace());
+    }
+    (
+        format!("{} …", &text[..text.len() - rest.len()]),
+        Some(text),
+    )
 }
 
 /// Like `quote`, but returns only the shortened string.

@@ -52,6 +52,7 @@ header {
 .title {
   min-width: 0;
   overflow-wrap: anywhere;
+  white-space: pre-wrap;
 }
 .beside {
   flex: 1;

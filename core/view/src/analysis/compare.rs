@@ -174,6 +174,7 @@ impl Experiment {
             variants,
             sides,
             shared,
+            common,
             warnings,
             length_note,
         } = Pair::new(&base, changes)?;
@@ -185,6 +186,7 @@ impl Experiment {
             lease_side: variant::lease_side(&variants),
             sides,
             shared,
+            common,
             warnings,
             has_change,
             seeds: SEEDS,

@@ -56,6 +56,9 @@ border! {
         /// The changes to the scenario that A and B share, in words.
         #[serde(default)]
         pub shared: String,
+        /// The set-up that A and B have in common, in phrases: `5 servers`, `no fault`.
+        #[serde(default)]
+        pub common: Vec<String>,
         /// Sentences about changes that are given twice or have no effect.
         #[serde(default)]
         pub warnings: Vec<String>,

@@ -122,7 +122,7 @@ async function share(): Promise<void> {
       <p class="soft small">{report.notes.join(' ')}</p>
     {/if}
     {#if setup?.hasChange && report && !compare.isRunning}
-      <p><CopyMarkdown report={() => comparisonReport(setup, report)} /></p>
+      <p><CopyMarkdown report={() => comparisonReport(page, setup, report)} /></p>
     {/if}
     {#if !compare.isEditing && !compare.isRunning && subject.toml != null}
       <h3>Another question</h3>

@@ -15,7 +15,7 @@ const { focus } = getPage();
 
 <p class="sentence" data-judgment={diagnosis.judgment}>
   <b><Words text={withoutPadding(diagnosis.verdict)} /></b>
-  <Words text={withoutPadding(diagnosis.cause)} />
+  <span><Words text={withoutPadding(diagnosis.cause)} /></span>
 </p>
 {#if diagnosis.links.length > 0}
   <ol aria-label="The cause">
@@ -43,6 +43,11 @@ const { focus } = getPage();
 .sentence,
 button {
   overflow-wrap: anywhere;
+}
+/* A value may differ from another only in its spaces. */
+span,
+b {
+  white-space: pre-wrap;
 }
 b {
   font-weight: 600;

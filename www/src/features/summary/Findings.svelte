@@ -65,6 +65,10 @@ h3 {
   min-width: 0;
   overflow-wrap: anywhere;
 }
+/* A value may differ from another only in its spaces. */
+.text p {
+  white-space: pre-wrap;
+}
 b {
   font-weight: 600;
 }

@@ -1,6 +1,7 @@
 /**
  * Writes a result as Markdown, for an issue or a design document: the set-up, the key events, the
- * verdict and a link. Names, keys and values come from users, so all text is escaped.
+ * verdict and a link. Names, keys and values come from users, so they are written as code spans,
+ * and all other text is escaped.
  */
 import { formatTime } from '../../drawing/format';
 
@@ -28,21 +29,60 @@ export interface Section {
   blocks: readonly Block[];
 }
 
-/** A result, without the set-up of its run. */
+/** A result, without its link. */
 export interface Report {
   title: string;
-  /** Lines for the set-up that the run itself doesn't have. */
+  /** The set-up, if the result is not about the open run. */
   setUp?: readonly string[];
   sections: readonly Section[];
 }
 
-/** Makes a text safe within one line: it can begin no markup, block or automatic link. */
-const escaped = (text: string): string =>
-  text
-    .replace(/[\s\p{Cc}]+/gu, ' ')
-    .replace(/[\\`*_[\]<>|~&#$@]|:(?=\/\/)|(?<=\bwww)\./gi, '\\$&')
+const plain = (text: string): string =>
+  text.replace(/[\s\p{Cc}]+/gu, ' ').replace(/[\\`*_[\]<>|~&#$]/g, '\\$&');
+
+/** Writes a text as a code span, which keeps it exact. Control characters are spelled out. */
+function code(text: string): string {
+  const line = text.replace(/\p{Cc}/gu, (control) => JSON.stringify(control).slice(1, -1));
+  const longest = Math.max(0, ...(line.match(/`+/g) ?? []).map((run) => run.length));
+  const fence = '`'.repeat(longest + 1);
+  // Markdown removes one space from both ends.
+  const space = /^[` ]|[` ]$/.test(line) ? ' ' : '';
+  return `${fence}${space}${line}${space}${fence}`;
+}
+
+/**
+ * Finds users' data in a sentence: a text in quotes, a command up to the end of its clause, or a
+ * word with a character that Markdown or GitHub would interpret. No backslash stops an emoji such
+ * as `:100:`, a mention or a link, but a code span does.
+ */
+const DATA = new RegExp(
+  [
+    /(?<=^|[\s(])".*?"(?=[.,:;?)]*(?:\s|$))/,
+    /(?<=(?:[:,;]|'s|\bfor|\bsent) )[A-Z]{3,}(?: (?:".*?"|\S*[^\s.,:;?]))+?(?=[.?]?$|[.,;] )/,
+    /(?<=^|\s)(?=\S*(?:[\\`*_[\]<>|~&#$@]|:\S|\b[wW]{3}\.))\S+?(?=[.,:;?]?(?:\s|$))/,
+  ]
+    .map(({ source }) => source)
+    .join('|'),
+  'gs',
+);
+
+/** Writes a sentence in one line, with users' data as code spans. It can begin no other markup. */
+function escaped(text: string): string {
+  let markup = '';
+  let end = 0;
+  for (const { 0: data, index } of text.matchAll(DATA)) {
+    markup += plain(text.slice(end, index)) + code(data);
+    end = index + data.length;
+  }
+  return (markup + plain(text.slice(end)))
     .replace(/^( ?)([-+=])/, '$1\\$2')
     .replace(/^( ?\d+)([.)])(?= |$)/, '$1\\$2');
+}
+
+/** Joins the phrases of sentences, in which the core has marked the users' data. */
+export const phrased = (phrases: readonly { text: string; isCode?: boolean }[]): Markup => ({
+  markup: phrases.map(({ text, isCode }) => (isCode ? code(text) : escaped(text))).join(''),
+});
 
 const written = (text: Text): string => (typeof text === 'string' ? escaped(text) : text.markup);
 
@@ -50,7 +90,9 @@ const written = (text: Text): string => (typeof text === 'string' ? escaped(text
 export function prose(text: string): Markup {
   const parts = text.split(/(\*\*[^*]+\*\*|`[^`]+`)/).map((part, at) => {
     if (at % 2 === 0) return escaped(part);
-    return part.startsWith('`') ? part.replace(/\s+/g, ' ') : `**${escaped(part.slice(2, -2))}**`;
+    return part.startsWith('`')
+      ? code(part.slice(1, -1).replace(/\s*\n\s*/g, ' '))
+      : `**${escaped(part.slice(2, -2))}**`;
   });
   return { markup: parts.join('') };
 }
@@ -66,7 +108,9 @@ function itemLine({ time, title, text = '' }: Item): string {
 function blockText(block: Block): string {
   if ('paragraph' in block) return written(block.paragraph).trim();
   if ('items' in block) return block.items.map(itemLine).join('\n');
-  const [header = [], ...rows] = block.table.map((row) => row.map(escaped));
+  // In a table, even a code span needs its bars escaped.
+  const cell = (text: string): string => escaped(text).replaceAll('|', '\\|');
+  const [header = [], ...rows] = block.table.map((row) => row.map(cell));
   return [header, header.map(() => '---'), ...rows]
     .map((row) => `| ${row.join(' | ')} |`)
     .join('\n');

@@ -1,37 +1,41 @@
 /** Turns what Why?, Summary, the steps and a comparison show into reports for "Copy as Markdown". */
 import { failureText } from '../../drawing/checks';
-import { sentenceOf } from '../../drawing/diagnosis';
 import { formatCount, formatTime } from '../../drawing/format';
 import type { CompareReport, CompareSetup, Diagnosis, SummaryView } from '../../engine/core';
 import { errorText } from '../../engine/error-text';
 import { hasKind } from '../../engine/event-kinds';
 import type { Page } from '../context';
-import { type Item, prose, type Report, type Section, toMarkdown } from './markdown';
+import { type Item, phrased, prose, type Report, type Section, toMarkdown } from './markdown';
 
 /** The most actions that a set-up lists. The link has all. */
 const MAX_ACTIONS = 20;
 
-/** Writes a report as Markdown, with the set-up of the open run and a link to it. */
-export function markdownOf(page: Page, { title, setUp = [], sections }: Report): string {
+/** Writes a report as Markdown, with its set-up and a link. */
+export function markdownOf(page: Page, { title, setUp, sections }: Report): string {
   let link: { address: string } | { reason: string };
   try {
     link = { address: page.scenarios.link() };
   } catch (error) {
     link = { reason: `There is no link. ${errorText(error)}` };
   }
-  const items = [...runLines(page), ...setUp].map((line) => ({ title: line }));
-  const blocks = [{ items: [...items, ...actionItems(page)] }];
+  const lines = (setUp ?? runLines(page)).map((line) => ({ title: line }));
+  const blocks = [{ items: setUp ? lines : [...lines, ...actionItems(page)] }];
   return toMarkdown(title, [{ heading: 'Set-up', blocks }, ...sections], link);
 }
 
-function runLines({ session: { shown }, lessons, rules }: Page): string[] {
+const ruleLines = ({ rules }: Page): string[] =>
+  Object.entries(rules.inRun).flatMap(([rule, text]) =>
+    text === '' ? [] : `Custom ${rule} rule: ${text}`,
+  );
+
+function runLines(page: Page): string[] {
+  const { shown } = page.session;
   const { name = '', seed, mutants = [] } = shown.scenario ?? {};
   const servers = formatCount(shown.nodes.length, 'server');
   if (shown.trace) return [`A trace of ${servers}`];
   if (shown.recording) return [`A recording of ${servers}, release ${shown.recording.release}`];
 
-  const bugs = lessons.hidesBug ? [] : mutants;
-  const ownRules = Object.entries(rules.inRun).filter(([, text]) => text !== '');
+  const bugs = page.lessons.hidesBug ? [] : mutants;
   const settings = shown.settings
     .flatMap((table) => table.settings)
     .filter((setting) => setting.given !== setting.default)
@@ -39,19 +43,32 @@ function runLines({ session: { shown }, lessons, rules }: Page): string[] {
   return [
     `${name}: ${servers}, seed ${seed}`,
     ...bugs.map((bug) => `Injected bug: ${bug}`),
-    ...ownRules.map(([rule, text]) => `Custom ${rule} rule: ${text}`),
+    ...ruleLines(page),
     ...(settings.length > 0 ? [`Settings: ${settings.join(', ')}`] : []),
   ];
 }
 
-function actionItems({ session }: Page): Item[] {
-  const actions = session.shown.scenario?.actions ?? [];
-  const items = actions
+/** Lists the reader's own actions and the faults. The scenario's requests are only counted. */
+function actionItems({ session: { shown } }: Page): Item[] {
+  const actions = shown.scenario?.actions ?? [];
+  const notable = actions.filter(
+    ({ id, byHand }) => byHand || !shown.actionFacts.get(id)?.place.startsWith('c'),
+  );
+  const listed = notable
+    .toSorted((a, b) => Number(b.byHand) - Number(a.byHand))
     .slice(0, MAX_ACTIONS)
-    .map(({ time, sentence }) => ({ time, title: sentence }));
-  const more = actions.length - items.length;
-  return more > 0 ? [...items, { title: formatCount(more, 'more action') }] : items;
+    .toSorted((a, b) => a.time - b.time);
+  const counted = (count: number, what: string): Item[] =>
+    count > 0 ? [{ title: formatCount(count, what) }] : [];
+  return [
+    ...listed.map(({ time, sentence }) => ({ time, title: sentence })),
+    ...counted(notable.length - listed.length, 'more action'),
+    ...counted(actions.length - notable.length, 'scripted client action'),
+  ];
 }
+
+/** Unlike the panels, a report abbreviates no value in a diagnosis. */
+const conclusion = ({ verdict, cause }: Diagnosis): string => `${verdict} ${cause}`.trim();
 
 const keyEvents = (items: readonly Item[]): Section => ({
   heading: 'Key events',
@@ -106,7 +123,7 @@ function diagnosisReport(diagnosis: Diagnosis, otherwise: readonly Item[]): Repo
     title: diagnosis.question,
     sections: [
       keyEvents(links.length > 0 ? links.toReversed() : otherwise),
-      verdict(sentenceOf(diagnosis)),
+      verdict(conclusion(diagnosis)),
     ],
   };
 }
@@ -132,7 +149,7 @@ export function summaryReport(summary: SummaryView): Report {
     const items = findings.map(({ time, title, diagnosis }) => ({
       time,
       title,
-      text: sentenceOf(diagnosis),
+      text: conclusion(diagnosis),
     }));
     return {
       heading: title,
@@ -142,7 +159,7 @@ export function summaryReport(summary: SummaryView): Report {
   const incidents = summary.incidents.map(({ time, title, times, lines }) => ({
     time,
     title: times > 1 ? `${title}, ${times} times` : title,
-    text: lines.map((line) => line.map(({ text }) => text).join('')).join(' '),
+    text: phrased(lines.flatMap((line) => [...line, { text: ' ' }])),
   }));
   const alerts = summary.alerts.map(({ time, caption, times }) => ({
     time,
@@ -159,7 +176,9 @@ export function summaryReport(summary: SummaryView): Report {
   };
 }
 
-export function comparisonReport(setup: CompareSetup, report: CompareReport): Report {
+export function comparisonReport(page: Page, setup: CompareSetup, report: CompareReport): Report {
+  const { recording, scenario } = page.session.shown;
+  const common = page.lessons.hidesBug ? [] : (setup.common ?? []);
   const rows = report.rows.filter(({ lines }) => lines.some(({ dots }) => dots.length > 0));
   const labels = [...new Set(rows.flatMap(({ lines }) => lines.map(({ label }) => label)))];
   const table = rows.map(({ name, lines, verdict }) => [
@@ -169,7 +188,12 @@ export function comparisonReport(setup: CompareSetup, report: CompareReport): Re
   ]);
   return {
     title: setup.question ?? 'Comparison of A and B',
-    setUp: [`A: ${setup.sides[0]}`, `B: ${setup.sides[1]}`],
+    setUp: [
+      ...(recording ? runLines(page) : [`Based on: ${scenario?.name}`, ...ruleLines(page)]),
+      ...(common.length > 0 ? [`Both: ${common.join(', ')}`] : []),
+      `A: ${setup.sides[0]}`,
+      `B: ${setup.sides[1]}`,
+    ],
     sections: [
       { heading: 'Measures', blocks: [{ table: [['Measure', ...labels, 'Result'], ...table] }] },
       verdict(

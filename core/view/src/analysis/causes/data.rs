@@ -117,6 +117,9 @@ impl Reply<'_> {
         let mut calls = contradiction.calls.iter();
         let write = calls.rfind(|call| call.writes() && Some(call.began) != wrong);
         let verdict = match (right.filter(|right| *right != self.text()), write) {
+            (Some(right), _) if right.replace(' ', "") == self.text().replace(' ', "") => {
+                format!("The right answer was {right}, which differs only in its spaces.")
+            }
             (Some(right), _) => format!("The right answer was {right}."),
             (None, Some(write)) => {
                 let command = command_text(&(&*write.operation).into());

@@ -310,3 +310,23 @@ fn a_wrong_value_is_refused_with_what_would_be_right() {
         the scenario of B is wrong (the scenario has no version, so add the line `flotilla = 11`), but must be a scenario file
     "#]].assert_eq(&errors.concat());
 }
+
+#[test]
+fn the_common_set_up_is_the_one_that_is_compared() {
+    let crash = r#"{ at = "1s", do = "crash", node = 1 }"#;
+    let file = file(3, crash) + "[raft]\npre_vote = false\n";
+    let common = |changes| experiment(&file, changes).setup().common.join("; ");
+
+    assert_eq!(
+        common(&[LONGER]),
+        "3 servers; the scenario's faults (n1 crashed); the scenario's requests; pre-vote off"
+    );
+    assert_eq!(
+        common(&[
+            ("both.nodes", "5"),
+            ("both.fault", "none"),
+            ("raft.pre_vote", "true")
+        ]),
+        "5 servers; no fault; the scenario's requests"
+    );
+}

@@ -6,7 +6,7 @@ use super::fields::{self, BUGS, NODES, NONE, SCENARIO};
 use super::load::{self, LOAD, READS, STEADY, WORKLOAD};
 use super::plan::{Plan, is_of_client};
 use super::{cluster_size, links};
-use crate::explain::{list, span};
+use crate::explain::{actions, list, span};
 use crate::model::{CompareField, SettingChange};
 use crate::scenario::settings;
 use flotilla_sim::{Expect, ReadPath, Scenario, bounds};
@@ -33,6 +33,8 @@ pub(super) struct Pair {
     pub sides: [String; 2],
     /// The changes to the scenario that both sides share, in words.
     pub shared: String,
+    /// The whole set-up that both sides share, in phrases.
+    pub common: Vec<String>,
     pub warnings: Vec<String>,
     /// Says that one side runs longer than it would alone.
     pub length_note: Option<String>,
@@ -209,6 +211,45 @@ impl Variant {
         });
         own
     }
+
+    /// Describes what `other` has too: the servers, the faults, the load, and whatever is `changed`
+    /// or not at its default.
+    fn common_set_up(&self, other: &Variant, changed: &[CompareField]) -> Vec<String> {
+        let mut given = Vec::from_iter(settings::all(&self.scenario));
+        given.retain(|named| named.setting.given != named.setting.default);
+        let is_notable = |field: &CompareField| match field.path.as_str() {
+            NODES | FAULT | LOAD => true,
+            BUGS => field.value != NONE || changed.contains(field),
+            settings::ELECTION_TIMEOUT => given
+                .iter()
+                .any(|named| named.path.starts_with(&field.path)),
+            path => changed.contains(field) || given.iter().any(|named| named.path == path),
+        };
+
+        let differing = self.differing_fields(other);
+        let mut fields = self.fields();
+        fields.retain(|field| is_notable(field) && !differing.contains(field));
+        let labels = self.fault_labels();
+        let has_same_faults = labels == other.fault_labels();
+        let phrases = fields
+            .iter()
+            .map(|field| match (&*field.path, &*field.value) {
+                (FAULT, SCENARIO) if has_same_faults => {
+                    format!("{} ({})", field.phrase(), labels.join(", "))
+                }
+                _ => field.phrase(),
+            });
+        phrases.collect()
+    }
+
+    /// Names the first few faults: `n1 crashed`.
+    fn fault_labels(&self) -> Vec<String> {
+        let planned = self.plan.iter().flat_map(Plan::actions);
+        let mut faults = planned.filter(|action| faults::is_fault(action));
+        let mut labels = Vec::from_iter(faults.by_ref().take(MAX_NAMED).map(actions::label));
+        labels.extend(faults.next().map(|_| "…".into()));
+        labels
+    }
 }
 
 fn describe(fields: &[CompareField]) -> String {
@@ -328,6 +369,7 @@ impl Pair {
         let mut shared = a.differing_fields(base);
         let is_a_unchanged = shared.is_empty();
         shared.retain(|field| !differing.contains(field));
+        let common = a.common_set_up(&b, &shared);
         let first = match describe(&differing) {
             text if text.is_empty() => "As it is".into(),
             text if is_a_unchanged => format!("As it is: {text}"),
@@ -346,6 +388,7 @@ impl Pair {
         Ok(Pair {
             sides: [first, second].map(|side| settings::capitalized(&side)),
             shared: describe(&shared),
+            common,
             variants: [a, b],
             warnings,
             length_note,
