@@ -164,7 +164,7 @@ cases! {
         "The server crashed while creating the segment. Nothing in it was durable.",
         "All File Systems Are Not Created Equal, OSDI 2014";
     Damage, "damage", VoteOnHold,
-        "Durable data is damaged, and no snapshot covers it.",
+        "Durable data is damaged, and no snapshot covers all of its segment.",
         "The server keeps everything before the damage, and the leader sends the rest. The damaged \
          bytes may have contained a vote, so the server may not vote until then.",
         "Protocol-Aware Recovery, FAST 2018";
@@ -173,7 +173,7 @@ cases! {
         "The snapshot and the later segments are complete without it.",
         "docs/reference/recovery.md";
     SegmentMissing, "segment-missing", VoteOnHold,
-        "A segment between two others is missing, and no snapshot covers it.",
+        "A segment between two others is missing, and no snapshot covers all of it.",
         "The leader sends the missing entries again.",
         "docs/reference/recovery.md";
     SegmentMissingCovered, "segment-missing-covered", Used,
