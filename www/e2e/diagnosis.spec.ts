@@ -38,7 +38,7 @@ count = 2
 `;
 
 async function copied(page: Page, within: Locator): Promise<string> {
-  await within.getByRole('button', { name: 'Copy as Markdown' }).press('Enter');
+  await within.getByRole('button', { name: 'Copy as Markdown' }).click();
   await expect(within.getByRole('button', { name: 'Copied' })).toBeVisible();
   return page.evaluate(() => navigator.clipboard.readText());
 }

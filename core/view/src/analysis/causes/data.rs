@@ -150,6 +150,7 @@ impl Run<'_> {
 
         let is_wrong = !failed.is_empty() || matches!(reply.verdict, Verdict::Contradicted(_));
         let mut chain = Chain::new(self, step);
+        chain.key = keys.first().map(Key::name);
         let own = chain.own_entry(reply, index);
 
         // The reply to a write depends on its keys as they were before it.
@@ -203,6 +204,7 @@ impl Run<'_> {
         servers.sort_by_key(|server| server.id != newest);
 
         let mut chain = Chain::new(self, step);
+        chain.key = Some(key.name());
         let fates = servers.iter().map(|server| {
             let change = chain.last_change(server, Some(key), |_| true);
             let found = change.map(|change| (chain.fate(server, &change), change));
