@@ -51,6 +51,8 @@ pub struct Node {
     /// What it has received for its next step.
     pub(super) inputs: Inputs,
     roll_call: Option<RollCall>,
+    /// Whether an action has run `init` on its disk.
+    pub(crate) was_initialized: bool,
     pub(super) setup: Setup,
     pub(super) runs: u64,
     pub(super) recovery: Vec<Finding>,
@@ -141,6 +143,7 @@ impl Node {
             is_timeout_ordered: false,
             inputs: Inputs::default(),
             roll_call: None,
+            was_initialized: false,
             setup: Setup::default(),
             runs: 0,
             recovery: Vec::new(),

@@ -99,7 +99,9 @@ impl World {
     pub(crate) fn init(&mut self, id: NodeId) {
         if !self.refuse_if_running(id) {
             self.wipe_disk(id);
-            self.node_mut(id).device.disk_mut().replace_with_new();
+            let node = self.node_mut(id);
+            node.device.disk_mut().replace_with_new();
+            node.was_initialized = true;
             self.record(Place::Node(id), SimEventKind::Initialized);
         }
     }

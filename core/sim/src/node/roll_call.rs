@@ -15,8 +15,9 @@ impl World {
         let node = self.node(id);
         let founders = self.founders();
         let replica = node.replica().filter(|replica| {
-            // A server that joins later was never prepared with `init`.
-            let is_prepared = id.0 <= founders || replica.raft().log().last().index > Index::ZERO;
+            // The first disk of a server that joins later was not prepared with `init`.
+            let has_entries = replica.raft().log().last().index > Index::ZERO;
+            let is_prepared = id.0 <= founders || node.was_initialized || has_entries;
             replica.config().raft.start_check && is_prepared
         });
 

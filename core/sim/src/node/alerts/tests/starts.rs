@@ -145,19 +145,26 @@ fn a_first_copy_that_names_only_its_own_server_does_not_lead() {
 
 #[test]
 fn a_server_that_was_prepared_for_a_new_cluster_joins_without_a_vote() {
-    let mut world = real(
-        "nodes = 3",
-        "{ at = '1s', do = 'crash', node = 2 },
-        { at = '1s', do = 'init', node = 2 },
-        { at = '1s', do = 'isolate', node = 1 },
-        { at = '1s', do = 'restart', node = 2 }",
-    );
-    let steps = run(&mut world, 1_010);
+    // n2 is a founder, and n4 is not.
+    for node in [2, 4] {
+        let mut world = real(
+            "nodes = 4\nvoters = 3",
+            &format!(
+                "{{ at = '600ms', do = 'change_membership', voters = [1, 2, 3, 4] }},
+                {{ at = '2s', do = 'crash', node = {node} }},
+                {{ at = '2s', do = 'init', node = {node} }},
+                {{ at = '2s', do = 'isolate', node = 1 }},
+                {{ at = '2s', do = 'restart', node = {node} }}"
+            ),
+        );
+        let steps = run(&mut world, 2_010);
 
-    let mut events = steps.iter().flat_map(|step| &step.events);
-    assert!(events.any(|event| event.kind == SimEventKind::ClusterFound { peer: N3 }));
-    let raft = world.node(N2).replica().expect("it runs again").raft();
-    assert!(raft.incarnation() > Incarnation::FIRST && raft.is_vote_on_hold());
+        let mut events = steps.iter().flat_map(|step| &step.events);
+        assert!(events.any(|event| matches!(event.kind, SimEventKind::ClusterFound { .. })));
+        let replica = world.node(NodeId(node)).replica();
+        let raft = replica.expect("it runs again").raft();
+        assert!(raft.incarnation() > Incarnation::FIRST && raft.is_vote_on_hold());
+    }
 }
 
 #[test]
