@@ -39,6 +39,12 @@ async function openSearch(page: Page): Promise<void> {
   await expect(panel(page).getByRole('heading', { name: 'Find a failure' })).toBeVisible();
 }
 
+/** Unfolds the options of the search, and types its first seed. */
+async function typeSeed(page: Page, seed: string): Promise<void> {
+  await panel(page).getByText('Options').click();
+  await panel(page).getByRole('textbox', { name: 'First seed' }).fill(seed);
+}
+
 test('an injected bug makes a check fail in this scenario, until it is turned off', async ({
   page,
 }) => {
@@ -98,7 +104,7 @@ test('a search uses the bug that is on, and the longest seed', async ({ page }) 
   await bug(page, 'answers-before-commit').getByRole('checkbox').click();
   await expect(status(page)).toHaveText('Injected bug is on');
   await command(page, 'Find a failure');
-  await panel(page).getByRole('textbox', { name: 'First seed' }).fill('9007199254740000');
+  await typeSeed(page, '9007199254740000');
   await panel(page).getByRole('button', { name: 'Start' }).click();
   await expect(panel(page)).toContainText(/seed 900719925474\d{4}\./, { timeout: 120_000 });
 });
@@ -110,15 +116,13 @@ test('a search finds no failure in Raft without bugs, and goes on while the pane
   await openSearch(page);
   const runs = async (): Promise<number> =>
     Number(await panel(page).locator('[data-runs]').getAttribute('data-runs'));
-  const seed = panel(page).getByRole('textbox', { name: 'First seed' });
-  await seed.fill('many');
+  await expect(panel(page).getByRole('checkbox')).toHaveCount(0);
+  await expect(panel(page).getByRole('button', { name: 'Start' })).toBeInViewport({ ratio: 1 });
+  await typeSeed(page, 'many');
   await expect(panel(page)).toContainText('A seed is a whole number');
   await expect(panel(page).getByRole('button', { name: 'Start' })).toBeDisabled();
 
-  await seed.fill('0');
-  await panel(page).getByRole('checkbox').first().hover();
-  await expect(panel(page).getByRole('button', { name: 'Start' })).toBeInViewport({ ratio: 1 });
-
+  await panel(page).getByRole('textbox', { name: 'First seed' }).fill('0');
   await panel(page).getByRole('button', { name: 'Start' }).click();
   await expect(panel(page).locator('[data-runs]')).toBeInViewport();
   await expect.poll(runs, { timeout: 60_000 }).toBeGreaterThan(3);
@@ -142,7 +146,7 @@ test('a search finds a bug that was added', async ({ page }) => {
   await panel(page).getByRole('combobox', { name: 'Add a bug' }).selectOption('votes-twice');
   await expect(panel(page)).toContainText('A server votes more than once per term');
 
-  await panel(page).getByRole('textbox', { name: 'First seed' }).fill('0');
+  await typeSeed(page, '0');
   await panel(page).getByRole('button', { name: 'Start' }).click();
   await found(page);
   await expect(alertOf(page)).toHaveCount(0);
@@ -165,7 +169,7 @@ for (const width of [390, 1280]) {
     await fits(page, 'injected bugs');
     await panel(page).getByRole('button', { name: 'Close' }).click();
     await openSearch(page);
-    await panel(page).getByRole('textbox', { name: 'First seed' }).fill('0');
+    await typeSeed(page, '0');
     await panel(page).getByRole('button', { name: 'Start' }).click();
     await expect(page.locator('[data-phase="hunting"]')).toBeVisible();
     await accessibleInBothThemes(page, 'the search');

@@ -22,7 +22,6 @@ const bugsOfSearch = search.bug === undefined ? (search.options?.mutants ?? []) 
 const isSearching = search.busy && search.bug === undefined;
 const bugs = new SvelteSet(isSearching || bugsOfRun.length === 0 ? bugsOfSearch : bugsOfRun);
 let seed = $state('');
-let progress: HTMLElement | undefined = $state();
 
 // Tells whether a kind of fault is checked. Faults that Raft can't survive are off at first.
 const isOn = (name: string, survivable: boolean): boolean => survivable !== toggled.has(name);
@@ -45,9 +44,6 @@ async function start(): Promise<void> {
   const firstSeed = seed.trim() === '' ? await session.queue.library('freshSeed') : Number(seed);
   search.start({ modes: selectedModes, mutants: [...bugs], firstSeed }, open);
 }
-$effect(() => {
-  if (search.phase !== 'idle' && search.bug === undefined) progress?.scrollIntoView();
-});
 </script>
 
 <PanelHeader title="Find a failure" />
@@ -57,28 +53,11 @@ $effect(() => {
     it. Without an injected bug, no check should fail.
   </p>
   <fieldset>
-    <legend>Faults</legend>
-    {#each modes as mode (mode.name)}
-      <label>
-        <input
-          type="checkbox"
-          checked={isOn(mode.name, mode.survivable)}
-          data-mode={mode.name}
-          onchange={() => toggle(mode.name)}
-        >
-        <span>
-          {FAULT_NAMES[mode.name] ?? mode.name}
-          <span class="soft small">{mode.description}</span>
-        </span>
-      </label>
-    {/each}
-  </fieldset>
-  <fieldset>
     <legend>Injected bugs</legend>
     {#each [...bugs] as name (name)}
       <p class="row">
         <span class="grow">{mutants.find((bug) => bug.name === name)?.description ?? name}</span>
-        <button class="quiet" aria-label="Without {name}" onclick={() => bugs.delete(name)}>
+        <button class="quiet" aria-label="Remove {name}" onclick={() => bugs.delete(name)}>
           Remove
         </button>
       </p>
@@ -101,22 +80,7 @@ $effect(() => {
       {/each}
     </select>
   </fieldset>
-  <div bind:this={progress}>
-    {#if search.bug === undefined}
-      <SearchProgress {coverage} onopen={() => search.found && open(search.found)} />
-    {/if}
-  </div>
-  <div class="row start">
-    <label class="seed">
-      First seed
-      <input
-        inputmode="numeric"
-        placeholder="any"
-        aria-invalid={seedError !== ''}
-        bind:value={seed}
-      >
-    </label>
-    <span class="push"></span>
+  <div class="row">
     {#if search.busy}
       <button class="solid" onclick={() => search.stop()}>Stop</button>
     {:else}
@@ -128,10 +92,43 @@ $effect(() => {
         Start
       </button>
     {/if}
-    {#if seedError !== ''}
+    {#if selectedModes.length === 0}
+      <p class="bad">Choose at least one kind of run.</p>
+    {:else if seedError !== ''}
       <p class="bad" role="alert">{seedError}</p>
     {/if}
   </div>
+  {#if search.bug === undefined}
+    <SearchProgress {coverage} onopen={() => search.found && open(search.found)} />
+  {/if}
+  <details>
+    <summary>Options</summary>
+    <label class="seed">
+      First seed
+      <input
+        inputmode="numeric"
+        placeholder="any"
+        aria-invalid={seedError !== ''}
+        bind:value={seed}
+      >
+    </label>
+    <fieldset>
+      <legend>Kinds of runs to try, in turn</legend>
+      {#each modes as mode (mode.name)}
+        <label>
+          <input
+            type="checkbox"
+            checked={isOn(mode.name, mode.survivable)}
+            onchange={() => toggle(mode.name)}
+          >
+          <span>
+            {FAULT_NAMES[mode.name] ?? mode.name}
+            <span class="soft small">{mode.description}</span>
+          </span>
+        </label>
+      {/each}
+    </fieldset>
+  </details>
 </PanelBody>
 
 <style>
@@ -154,16 +151,11 @@ label input[type="checkbox"] {
 .small {
   display: block;
 }
-/* The button Start stays in view while the rest scrolls. */
-.start {
-  position: sticky;
-  bottom: -20px;
-  margin: 0 -20px -20px;
-  padding: 12px 20px;
-  border-top: 1px solid var(--line);
-  background: var(--card);
+summary {
+  cursor: pointer;
 }
 .seed {
+  margin: 12px 0;
   align-items: center;
   white-space: nowrap;
 }
