@@ -182,7 +182,7 @@ pub(super) fn act(world: &mut World, action: &Action) {
         Action::PauseClient { client } => world.pause_client(*client),
         Action::RestClient { client } => world.rest_client(*client),
         Action::WakeClient { client } => world.wake_client(*client),
-        Action::StopWorkload { client } => world.stop_workload(*client),
+        Action::StopWorkload { client, drain } => world.stop_workload(*client, *drain),
         Action::Pause { node } => world.pause(*node),
         Action::Resume { node } => world.resume(*node),
         Action::Throttle { node, runs, stands } => world.throttle(*node, *runs, *stands),
@@ -370,10 +370,15 @@ impl World {
         }
     }
 
-    fn stop_workload(&mut self, client: Option<ClientId>) {
+    fn stop_workload(&mut self, client: Option<ClientId>, drain: bool) {
         let mut stopped = false;
         for client in self.clients_named(client) {
-            self.with_client(client, |client, _, out| stopped |= client.end_workload(out));
+            self.with_client(client, |client, _, out| {
+                if client.has_workload() && !drain {
+                    client.drop_workload_requests();
+                }
+                stopped |= client.end_workload(out);
+            });
         }
         if !stopped {
             self.refuse(ActionRefusal::NoWorkload { client });

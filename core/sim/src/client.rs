@@ -112,6 +112,7 @@ struct Queued {
     operation: Arc<Operation>,
     /// The write to send next if this read finds nothing.
     on_miss: Option<Arc<Operation>>,
+    is_of_workload: bool,
 }
 
 #[derive(Clone, Debug)]
@@ -222,6 +223,7 @@ impl Client {
         let queued = operations.into_iter().map(|operation| Queued {
             operation: operation.into(),
             on_miss: None,
+            is_of_workload: false,
         });
         self.queue.extend(queued);
         self.invoke(now, out);
@@ -246,6 +248,14 @@ impl Client {
             out.events.push(ClientEvent::WorkloadEnded);
         }
         ended
+    }
+
+    /// Drops the queued operations that a workload has drawn.
+    pub(crate) fn drop_workload_requests(&mut self) {
+        for queue in core::iter::once(&mut self.queue).chain(&mut self.deferred) {
+            let others = queue.iter().filter(|queued| !queued.is_of_workload);
+            *queue = others.cloned().collect();
+        }
     }
 
     /// Pauses until the session has expired, if there is one.
@@ -321,6 +331,7 @@ impl Client {
                 self.queue.push_back(Queued {
                     operation: operation.into(),
                     on_miss: on_miss.map(Arc::new),
+                    is_of_workload: true,
                 });
             } else {
                 self.skipped += 1;
@@ -377,7 +388,10 @@ impl Client {
     /// Sends queued operations until the window is full.
     fn invoke(&mut self, now: Instant, out: &mut ClientOutput) {
         while self.paused.is_none() && self.protocol.has_room() {
-            let Some(Queued { operation, on_miss }) = self.queue.pop_front() else {
+            let Some(Queued {
+                operation, on_miss, ..
+            }) = self.queue.pop_front()
+            else {
                 return;
             };
             out.events.push(ClientEvent::Invoked(operation.clone()));
@@ -496,8 +510,11 @@ impl Client {
         if let Some(operation) = on_miss
             && misses > 0
         {
-            let on_miss = None;
-            self.queue.push_front(Queued { operation, on_miss });
+            self.queue.push_front(Queued {
+                operation,
+                on_miss: None,
+                is_of_workload: true,
+            });
         }
 
         self.answers.count(&answered.result);

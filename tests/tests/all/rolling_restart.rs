@@ -139,7 +139,10 @@ fn a_rolling_restart_that_waits_for_readiness_keeps_a_majority_and_fails_no_requ
             wiped += u32::from(loses_disk);
             operator.restart(node, loses_disk);
         }
-        operator.act(Action::StopWorkload { client: None });
+        operator.act(Action::StopWorkload {
+            client: None,
+            drain: true,
+        });
         operator.wait(DOWN);
         for client in operator.timeline.world().clients() {
             let answers = client.answers();

@@ -659,6 +659,8 @@ pub(super) fn undo_everything(world: &World) -> Vec<Action> {
         .filter(|client| client.has_workload());
     actions.extend(busy.map(|client| Action::StopWorkload {
         client: Some(client.id()),
+        // The cluster must also cope with the requests that its faults have held up.
+        drain: true,
     }));
     actions.extend(restarts(world));
     actions

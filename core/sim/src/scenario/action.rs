@@ -107,10 +107,13 @@ described! {
         /// Starts a workload: clients send many random requests. It replaces their previous
         /// workload.
         Workload(Workload),
-        /// Stops the workload of one client or of all.
+        /// Stops the workload of one client or of all, and drops its requests that were not sent
+        /// yet.
         StopWorkload {
             /// All clients if omitted.
             client: Option<ClientId> = None,
+            /// Whether to send those requests instead.
+            drain: bool = false,
         },
         /// The leader changes the cache's settings. All servers apply the change at the same entry.
         ConfigureCache {

@@ -278,7 +278,7 @@ impl Action {
             Action::PauseClient { client: id }
             | Action::RestClient { client: id }
             | Action::WakeClient { client: id } => client(*id),
-            Action::StopWorkload { client: id } => id.map_or(Ok(()), client),
+            Action::StopWorkload { client: id, .. } => id.map_or(Ok(()), client),
             Action::Write {
                 client: id,
                 keys,

@@ -187,7 +187,10 @@ fn any_request(rng: &mut Rng, client: ClientId, key: String) -> Action {
             policy: None,
             capacity_bytes: Some(rng.between(1, 4_000)),
         },
-        4 => Action::StopWorkload { client: None },
+        4 => Action::StopWorkload {
+            client: None,
+            drain: true,
+        },
         5 => Action::Workload(Workload {
             duration: Some(Duration::millis(300)),
             read_through: true,

@@ -209,9 +209,10 @@ pub(crate) fn sentence(action: &Action) -> String {
             let rate = count(workload.rate, "request", "requests");
             format!("{client} starts a workload of {rate} per second.")
         }
-        Action::StopWorkload { client: None } => "All workloads end.".into(),
+        Action::StopWorkload { client: None, .. } => "All workloads end.".into(),
         Action::StopWorkload {
             client: Some(client),
+            ..
         } => format!("{client}'s workload ends."),
         Action::ConfigureCache {
             policy,

@@ -147,7 +147,7 @@ fn a_follower_that_has_caught_up_answers_reads_again() {
         send(700, (1, 1), &[&(with_value("SET large") + "end")]),
         "{ at = '1s', do = 'set_link', from = 1, to = 2, bandwidth = '800 kbit/s' },".into(),
         workload(100, 10_000),
-        "{ at = '1400ms', do = 'stop_workload', client = 1 },".into(),
+        "{ at = '1400ms', do = 'stop_workload', client = 1, drain = true },".into(),
         send(2_000, (2, 1), &["GET other"]),
         send(8_000, (2, 1), &["GET large"]),
     ];

@@ -63,7 +63,8 @@ pub(super) fn request() -> impl Strategy<Value = Action> {
             Action::ConfigureCache { policy, capacity_bytes }
         }),
         workload().prop_map(Action::Workload),
-        of(client()).prop_map(|client| Action::StopWorkload { client }),
+        (of(client()), proptest::bool::ANY)
+            .prop_map(|(client, drain)| Action::StopWorkload { client, drain }),
         client().prop_map(|client| Action::RestClient { client }),
         client().prop_map(|client| Action::WakeClient { client }),
     ]

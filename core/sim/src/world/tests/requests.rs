@@ -288,7 +288,10 @@ fn workload(client: Option<ClientId>) -> Workload {
 
 /// Three clients with workloads and windows, over a network that loses and duplicates messages.
 fn busy(seed: u64) -> World {
-    let stop = Action::StopWorkload { client: None };
+    let stop = Action::StopWorkload {
+        client: None,
+        drain: true,
+    };
     acting(&[Action::Workload(workload(None))], |scenario| {
         scenario.seed = seed;
         scenario.actions.push(at(3_000, stop));
@@ -339,9 +342,37 @@ fn workloads_stop_and_depend_only_on_the_seed() {
 }
 
 #[test]
+fn a_stopped_workload_sends_its_backlog_only_if_it_drains() {
+    for drain in [false, true] {
+        let flood = Action::Workload(Workload::new(5_000, 30));
+        let mut world = acting(&[flood], |scenario| {
+            let stop = Action::StopWorkload {
+                client: None,
+                drain,
+            };
+            scenario
+                .actions
+                .extend([at(1_400, put("own", "1", None)), at(1_500, stop)]);
+        });
+        while world.actions_done() < 3 {
+            world.step();
+        }
+        // The write that is no part of the workload stays in any case.
+        let queued = world.clients()[0].queued();
+        assert!(if drain { queued > 100 } else { queued == 1 }, "{queued}");
+    }
+}
+
+#[test]
 fn stopping_an_absent_workload_is_refused() {
     let client = Some(C1);
-    let mut world = acting(&[Action::StopWorkload { client }], |_| {});
+    let mut world = acting(
+        &[Action::StopWorkload {
+            client,
+            drain: false,
+        }],
+        |_| {},
+    );
     let steps = run(&mut world, Duration::secs(2));
     let why = ActionRefusal::NoWorkload { client };
     assert_eq!(refusals(&steps), [&SimEventKind::ActionRefused { why }]);
