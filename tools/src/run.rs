@@ -5,8 +5,8 @@ use crate::file::{self, Input};
 use crate::output::println;
 use crate::scenario::{missed_steps, note, warn};
 use anyhow::{Context, Result};
-use flotilla_core::check::{self, Check, Checker};
-use flotilla_core::sim::{ScenarioFile, Timeline};
+use flotilla_core::check::{self, Checker, Violation};
+use flotilla_core::sim::{ScenarioFile, Timeline, World};
 use flotilla_core::view::{Weight, explain};
 
 /// Runs the scenario and prints its events. Returns false if an expectation was not met or an
@@ -55,35 +55,41 @@ pub fn run(args: &RunArgs) -> Result<bool> {
         &file.scenario.notice_after_run(&refused, &expectations),
     );
     warn(&args.file, &warnings);
-    for expectation in &expectations {
-        let met = if expectation.met { "met" } else { "NOT MET" };
-        println!("{met}: {} ({})", expectation.what, expectation.found);
+    let (lines, has_passed) = verdict(world, checker);
+    for line in lines {
+        println!("{line}");
     }
+    println!("fingerprint {:016x}", world.fingerprint());
+    Ok(has_passed)
+}
+
+/// Returns a line for each expectation and each failed invariant, and whether the run has passed.
+pub fn verdict(world: &World, checker: &Checker) -> (Vec<String>, bool) {
+    let expectations = check::expectations(world, checker);
+    let mut lines = Vec::from_iter(expectations.iter().map(|expectation| {
+        let met = if expectation.met { "met" } else { "NOT MET" };
+        format!("{met}: {} ({})", expectation.what, expectation.found)
+    }));
+
     let unexpected = check::unexpected(world, checker);
-    for invariant in Check::ALL {
-        let seen = || {
-            checker
-                .violations()
-                .iter()
-                .filter(|seen| seen.check == invariant)
-        };
-        let Some(first) = seen().next() else {
-            continue;
-        };
+    for invariant in checker.failed_checks() {
+        let all = checker.violations().iter();
+        let seen = Vec::from_iter(all.filter(|seen| seen.check == invariant));
         let result = if unexpected.contains(&invariant) {
             "FAILED"
         } else {
             "failed as expected"
         };
         let name = invariant.name();
-        let step = first.step;
-        let times = seen().count();
-        println!(
-            "{result}: {name} at step {step}: {} ({times} times)",
-            first.seen
-        );
+        let Violation {
+            step, seen: first, ..
+        } = seen[0];
+        let times = seen.len();
+        lines.push(format!(
+            "{result}: {name} at step {step}: {first} ({times} times)"
+        ));
     }
 
-    println!("fingerprint {:016x}", world.fingerprint());
-    Ok(unexpected.is_empty() && expectations.iter().all(|expectation| expectation.met))
+    let are_met = expectations.iter().all(|expectation| expectation.met);
+    (lines, are_met && unexpected.is_empty())
 }

@@ -7,6 +7,7 @@ use crate::pool::{self, FailedRun, Job, Problem};
 use crate::report;
 use anstream::eprintln;
 use anyhow::{Context, Result};
+use flotilla_core::check::expect_failures;
 use flotilla_core::check::failure_search::{CheckedRun, Counts, Shrinking};
 use flotilla_core::sim::{RunMode, Scenario};
 use flotilla_core::types::file_kinds::{Existing, FileKind};
@@ -136,12 +137,9 @@ fn shrink(args: &SweepArgs, failed: FailedRun) -> Result<ShrunkFailure> {
         .map(Problem::says)
         .unwrap_or_default();
     small.about = format!("{job}: {shows}");
-    if let Some(Problem::Failure(failure)) = &outcome.problem
-        && failure.step().is_some()
-    {
-        small.expect.broken = vec![failure.name().into()];
-        small.expect.leader = false;
-        small.expect.equal = false;
+    if let Some(Problem::Failure(failure)) = &outcome.problem {
+        failure.name_in(&mut small, job.mode);
+        expect_failures(&mut small);
     }
 
     let at = failure_moment(&outcome);
@@ -163,9 +161,7 @@ fn shrink(args: &SweepArgs, failed: FailedRun) -> Result<ShrunkFailure> {
 /// Returns the time and step of a run's failure.
 fn failure_moment(outcome: &pool::Outcome) -> Option<(Instant, u64)> {
     match &outcome.problem {
-        Some(Problem::Failure(failure)) => {
-            Some((failure.time()?, failure.step().unwrap_or(outcome.steps)))
-        }
+        Some(Problem::Failure(failure)) => Some((failure.time()?, failure.step())),
         _ => None,
     }
 }

@@ -3,14 +3,16 @@
 //! be opened, and [`Shrinking`] makes it small.
 //!
 //! Start with `verdict.rs` (what counts as a failure) and `coverage.rs` (the situations that runs
-//! came across), then read `run.rs`, `shrink.rs` and `impact.rs`. The search adds the invariants of
-//! the modules `slow_invariants`, `liveness` and `applications` to those of the
-//! [`Checker`](crate::Checker).
+//! came across), then read `run.rs`, `shrink.rs` and `impact.rs`. `mode_checks.rs` adds the
+//! invariants of the modules `slow_invariants`, `liveness` and `applications` to those of the
+//! [`Checker`](crate::Checker). `named_checks.rs` repeats one of them in the scenario of a failure.
 
 mod coverage;
 pub(crate) mod impact;
 #[cfg(test)]
 mod mismatch_tests;
+pub(crate) mod mode_checks;
+pub(crate) mod named_checks;
 pub(crate) mod run;
 #[cfg(test)]
 mod safeguard_tests;

@@ -1,5 +1,7 @@
 //! The list of checks.
 
+use crate::slow_invariants;
+use flotilla_sim::Scenario;
 use serde::Serialize;
 
 /// For each check: its name, a short name for narrow places, what it tests, the source of that
@@ -10,47 +12,77 @@ macro_rules! checks {
         #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize)]
         pub enum Check {
             $(#[doc = $says] #[doc = ""] #[doc = $source] $check,)+
+            /// One of the failure search's slow checks, which a scenario has named.
+            Slow(&'static str),
         }
 
         pub const CHECKS: usize = [$($name),+].len();
 
         impl Check {
+            /// The checks of every run.
             pub const ALL: [Check; CHECKS] = [$(Check::$check),+];
+
+            /// Returns its position in [`Check::of`].
+            pub(crate) fn index(self) -> usize {
+                enum Index { $($check,)+ }
+                match self {
+                    $(Check::$check => Index::$check as usize,)+
+                    Check::Slow(_) => CHECKS,
+                }
+            }
 
             #[must_use]
             pub fn name(self) -> &'static str {
-                match self { $(Check::$check => $name,)+ }
+                match self { $(Check::$check => $name,)+ Check::Slow(name) => name }
             }
 
             /// Returns a short name, for narrow places.
             #[must_use]
             pub fn short(self) -> &'static str {
-                match self { $(Check::$check => $short,)+ }
+                match self { $(Check::$check => $short,)+ Check::Slow(name) => name }
             }
 
             /// What it tests, in one sentence.
             #[must_use]
             pub fn says(self) -> &'static str {
-                match self { $(Check::$check => $says,)+ }
+                match self {
+                    $(Check::$check => $says,)+
+                    Check::Slow(_) => "This scenario names a slow check of the failure search.",
+                }
             }
 
             /// The paper or document that states the property.
             #[must_use]
             pub fn source(self) -> &'static str {
-                match self { $(Check::$check => $source,)+ }
+                match self {
+                    $(Check::$check => $source,)+
+                    Check::Slow(_) => "docs/reference/checks.md",
+                }
             }
 
             /// Names what the check counts as its comparisons. Until there is one, passing means
             /// nothing.
             #[must_use]
             pub fn counted(self) -> &'static str {
-                match self { $(Check::$check => $counted,)+ }
+                match self { $(Check::$check => $counted,)+ Check::Slow(_) => "steps" }
             }
         }
     };
 }
 
 impl Check {
+    /// Lists the checks of a scenario's run: those of every run, and then its slow one.
+    pub fn of(scenario: &Scenario) -> impl Iterator<Item = Check> + use<> {
+        Check::ALL.into_iter().chain(Check::slow_of(scenario))
+    }
+
+    /// Returns the slow check that a scenario names, if there is such a check.
+    pub(crate) fn slow_of(scenario: &Scenario) -> Option<Check> {
+        let named = scenario.slow_check.as_deref()?;
+        let name = slow_invariants::NAMES.iter().find(|name| **name == named)?;
+        Some(Check::Slow(name))
+    }
+
     /// Tells whether the check holds even after a disk has forgotten what it had stored. The others
     /// compare servers or replies with one history, and there may be several then.
     #[must_use]

@@ -16,6 +16,7 @@ mod resource_limits;
 mod restarts;
 
 use super::applications::ScenarioApplications;
+use super::failure_search::named_checks::NamedChecks;
 use super::invariant_list::{CHECKS, Check};
 use super::linearizability::{Contradiction, ExpiryBounds, History, Record, Sent};
 use acknowledged::Acknowledged;
@@ -98,8 +99,10 @@ pub struct Checker {
     pub(crate) violations: List<Violation>,
     /// Whether only the checks that [survive old disks](Check::survives_old_disks) still apply.
     pub(crate) allows_several_histories: bool,
-    /// The number of comparisons of each check.
-    comparisons: [u64; CHECKS],
+    /// The number of comparisons of each check, and then of the slow one.
+    comparisons: [u64; CHECKS + 1],
+    /// What a scenario from the failure search adds to the usual checks.
+    named_checks: Option<Arc<NamedChecks>>,
 }
 
 /// What the first server to reach an index had there. Later servers are compared with it.
@@ -137,6 +140,20 @@ fn forget_oldest<K: Ord + Clone, V: Clone>(facts: &mut Map<K, V>) -> Option<(K, 
 
 impl Observer for Checker {
     fn observe(&mut self, world: &World, step: &Step) {
+        if step.number == 1 {
+            self.named_checks = NamedChecks::of(world.scenario()).map(Arc::new);
+        }
+        let Some(mut named) = self.named_checks.take() else {
+            return self.check_step(world, step);
+        };
+        Arc::make_mut(&mut named).observe(self, world, step);
+        self.named_checks = Some(named);
+    }
+}
+
+impl Checker {
+    /// Runs the checks of every run.
+    pub(crate) fn check_step(&mut self, world: &World, step: &Step) {
         let mut failures = Vec::new();
         for event in &step.events {
             self.expiry_bounds.observe(world, event);
@@ -247,7 +264,7 @@ impl Observer for Checker {
         }
 
         let (answers, wrong) = self.client_replies.observe(world, step);
-        self.comparisons[Check::AnswersUsed as usize] += answers;
+        self.comparisons[Check::AnswersUsed.index()] += answers;
         failures.extend(wrong.map(|seen| (Check::AnswersUsed, Vec::new(), seen)));
         if self.allows_several_histories {
             failures.retain(|(check, ..)| check.survives_old_disks());
@@ -280,18 +297,17 @@ impl Observer for Checker {
 type Failures = Vec<(Check, Vec<NodeId>, String)>;
 
 impl Checker {
-    /// Returns a checker for a random run, which has stricter checks of its applications.
-    pub(crate) fn without_applications() -> Checker {
-        Checker {
-            applications: ScenarioApplications::ended(),
-            ..Checker::default()
-        }
-    }
-
     /// Returns the violations, oldest first.
     #[must_use]
     pub fn violations(&self) -> &List<Violation> {
         &self.violations
+    }
+
+    /// Lists the checks that have failed, in the order of [`Check::of`].
+    #[must_use]
+    pub fn failed_checks(&self) -> Vec<Check> {
+        let failed = self.violations.iter().map(|violation| violation.check);
+        SmallSet::from_iter(failed).into_iter().collect()
     }
 
     /// Whether the checker has found so many violations that it keeps no further ones.
@@ -352,7 +368,7 @@ impl Checker {
     pub fn compared(&self, check: Check) -> u64 {
         match check {
             Check::Linearizable => self.history.checked(),
-            check => self.comparisons[check as usize],
+            check => self.comparisons[check.index()],
         }
     }
 
@@ -370,8 +386,8 @@ impl Checker {
         self.facts.get(index.0)?.committed
     }
 
-    fn count(&mut self, check: Check) {
-        self.comparisons[check as usize] += 1;
+    pub(crate) fn count(&mut self, check: Check) {
+        self.comparisons[check.index()] += 1;
     }
 
     /// Forgets all facts about the old cluster when a new one replaces it. Faults of disks and

@@ -7,7 +7,7 @@
 //! Start with `invariant_list.rs` and `invariants.rs`, the checker.
 //!
 //! - Checked in any run: `invariants`, `linearizability`, and some of `applications`.
-//! - Checked only in randomized tests: `slow_invariants` and `liveness`.
+//! - Checked in randomized tests, or if a scenario names them: `slow_invariants` and `liveness`.
 //! - The searches: `failure_search` makes random runs and shrinks their failures, and
 //!   `custom_rules` does so for a user's Raft rules.
 //! - `kv` checks histories of other stores.
@@ -28,7 +28,7 @@ mod slow_invariants;
 mod tests;
 
 pub use custom_rules::{Counterexample, Decided, RuleFailure, RuleTest, RuleVerdict, test_rules};
-pub use expected_violations::{expectations, unexpected};
+pub use expected_violations::{expect_failures, expectations, unexpected};
 pub use invariant_list::Check;
 pub use invariants::redis_replies::is_command;
 pub use invariants::{Checker, Violation};

@@ -1,7 +1,8 @@
-//! The invariants that are too slow for the playground, so that only the failure search runs them.
+//! The invariants that are too slow for every run. The failure search checks all of them, and a
+//! scenario can name one.
 //!
 //! Each sees every step in its `observe`, which returns a description of what is wrong.
-//! `failure_search/run.rs` gives them their names, and says in which modes they apply.
+//! `failure_search/mode_checks.rs` gives them their names, and says in which modes they apply.
 
 pub(crate) mod clock_jumps;
 pub(crate) mod deadlines;
@@ -20,3 +21,15 @@ mod scan_pages;
 pub(crate) mod snapshots;
 pub(crate) mod terms_and_votes;
 pub(crate) mod true_copies;
+
+/// The names of these checks, and of those in `liveness` and `applications`.
+#[rustfmt::skip]
+pub(crate) const NAMES: &[&str] = &[
+    "Appends", "Bounded work", "Calm", "Catch-up", "Commits the sender's", "Contents", "Departures",
+    "Dialogues", "Discovery", "Elections", "Expired keys", "Expiry", "Folder", "Groups",
+    "Histories", "Jobs", "Keeps committed", "Known entries", "Late", "Late writes", "Leases",
+    "Local caches", "Locks", "Messages", "Notifications", "Numbered messages", "Orders", "Overload",
+    "Overtaken", "Progress", "Promises", "Readiness", "Reads", "Repair", "Replies", "Rest",
+    "Restart", "Returns", "Scans", "Service", "Shares", "Sleeping", "Snapshots", "Stored before OK",
+    "Stored commit", "Timeouts", "Total", "True alerts", "Watch", "Writes",
+];

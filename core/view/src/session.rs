@@ -13,6 +13,7 @@
 //! - `story.rs` has the steps of a scenario's story, and `walkthrough.rs` those of any run.
 //! - `incidents.rs` has the run's incidents, and `exercise.rs` a student's task.
 //! - `checks.rs` has invariants, clients' requests and injected bugs.
+//! - `expectations.rs` says when the scenario's `[expect]` applies.
 //! - `diagnosis.rs` has the causes of replies, of keys' states and of failed checks.
 //! - `origin.rs` tells what no longer applies in a scenario of another release.
 //! - `library.rs` has what only the npm package needs.
@@ -48,6 +49,7 @@ mod decision;
 mod diagnosis;
 mod event_log;
 pub(super) mod exercise;
+mod expectations;
 mod experiment;
 mod export;
 mod frame_diff;
@@ -100,6 +102,8 @@ pub struct Session {
     branch_diff: Option<BranchDiff>,
     exercise: Option<OpenExercise>,
     story: Option<OpenStory>,
+    /// The scenario as it was opened or typed, if it expects anything and is no exercise.
+    written: Option<Arc<Scenario>>,
     /// The comments of the file that was opened. An exercise keeps none, because its comments may
     /// have its answers.
     comments: Arc<Comments>,
@@ -119,6 +123,7 @@ impl Session {
 
     fn of_world(world: World) -> Session {
         Session {
+            written: expectations::written(world.scenario()),
             timeline: Timeline::of(world, RunObserver::default()),
             log: EventLog::default(),
             frame_diff: FrameDiff::default(),
@@ -148,7 +153,7 @@ impl Session {
         let file = ScenarioFile::parse(text)?;
         let notice = crate::scenario::editor::notice(file.warnings());
         let ScenarioFile {
-            scenario,
+            mut scenario,
             exercise,
             story,
             ..
@@ -158,11 +163,16 @@ impl Session {
             None => Comments::of(text),
         };
         let exercise = exercise.map(|file| OpenExercise::new(file, &scenario));
+        let told = story
+            .as_ref()
+            .and_then(|story| expectations::take_from_story(&mut scenario, story));
+        let session = Session::with_exercise(scenario, exercise);
         Ok(Session {
+            written: told.or(session.written),
             story: story.map(|file| OpenStory { file }),
             comments: Arc::new(comments),
             notice,
-            ..Session::with_exercise(scenario, exercise)
+            ..session
         })
     }
 
@@ -438,7 +448,7 @@ impl Session {
     }
 
     fn toml_with(&self, tables: &str) -> String {
-        let written = self.timeline.world().scenario().to_toml() + tables;
+        let written = self.scenario_toml() + tables;
         self.comments.added_to(&written)
     }
 

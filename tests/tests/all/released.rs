@@ -94,45 +94,45 @@ fn every_scenario_runs_and_only_these_no_longer_meet_their_expectations() {
           This scenario was made with Flotilla 0.4.0.
           It runs on today's servers, so its timing may differ.
           Its cluster starts at feature level 10 instead of 4.
-          Expected, but not met in this release: 1 read that found a value (found: 0).
+          Expected, but not met: 1 read that found a value (found: 0).
         0.4.0/features/late-transfer.toml
           This scenario was made with Flotilla 0.4.0.
           It runs on today's servers, so its timing may differ.
           Its cluster starts at feature level 10 instead of 4.
-          Expected, but not met in this release: at least 2 terms with a leader (found: 1 term).
+          Expected, but not met: at least 2 terms with a leader (found: 1 term).
         0.4.0/scenarios/longest-log-wins.toml
           This scenario was made with Flotilla 0.3.0 or earlier.
           It runs on today's servers, so its timing may differ.
           Its cluster starts at feature level 10 instead of 1.
-          Expected, but not met in this release: the check "Leader Completeness" fails (found: it passes).
+          Expected, but not met: the check "Leader Completeness" fails (found: it passes).
         0.7.0/features/harm-answer-to-earlier-run.toml
           This scenario was made with Flotilla 0.7.0.
           It runs on today's servers, so its timing may differ.
           Its cluster starts at feature level 10 instead of 7.
           The message number may now name another message in `delay` at 1040ms.
-          This release refuses `delay` at 1040ms.
-          Expected, but not met in this release: the check "Reads are fresh" fails (found: it passes) and the check "Linearizable" fails (found: it passes).
+          The simulator refuses `delay` at 1040ms.
+          Expected, but not met: the check "Reads are fresh" fails (found: it passes) and the check "Linearizable" fails (found: it passes).
         0.8.0/features/harm-answer-to-earlier-run.toml
           This scenario was made with Flotilla 0.8.0.
           It runs on today's servers, so its timing may differ.
           Its cluster starts at feature level 10 instead of 8.
           The message number may now name another message in `delay` at 1040ms.
-          This release refuses `delay` at 1040ms.
-          Expected, but not met in this release: the check "Reads are fresh" fails (found: it passes) and the check "Linearizable" fails (found: it passes).
+          The simulator refuses `delay` at 1040ms.
+          Expected, but not met: the check "Reads are fresh" fails (found: it passes) and the check "Linearizable" fails (found: it passes).
         0.8.0/scenarios/rolling-restart.toml
           This scenario was made with Flotilla 0.8.0.
           It runs on today's servers, so its timing may differ.
           Its cluster starts at feature level 10 instead of 8.
-          Expected, but not met in this release: at least 4 terms with a leader (found: 3 terms).
+          Expected, but not met: at least 4 terms with a leader (found: 3 terms).
         0.9.0/scenarios/rolling-restart.toml
           This scenario was made with Flotilla 0.9.0.
           It runs on today's servers, so its timing may differ.
           Its cluster starts at feature level 10 instead of 9.
-          Expected, but not met in this release: at least 4 terms with a leader (found: 3 terms).
+          Expected, but not met: at least 4 terms with a leader (found: 3 terms).
         0.10.0/scenarios/rolling-restart.toml
           This scenario was made with Flotilla 0.10.0.
           It runs on today's servers, so its timing may differ.
-          Expected, but not met in this release: at least 4 terms with a leader (found: 3 terms).
+          Expected, but not met: at least 4 terms with a leader (found: 3 terms).
     "#]]
     .assert_eq(&files);
 

@@ -1,4 +1,5 @@
 mod after_failure;
+mod one_verdict;
 mod visitor;
 
 use super::{SEEDS, jobs, search};
@@ -6,7 +7,7 @@ use crate::pool::{self, Job, Problem};
 use anyhow::Result;
 use expect_test::expect_file;
 use flotilla_core::check::failure_search::{CheckedRun, Failure};
-use flotilla_core::sim::{RunMode, Scenario};
+use flotilla_core::sim::Scenario;
 use flotilla_core::types::{KnownBug, Level, Mutants};
 use indicatif::ProgressBar;
 use std::fmt::Write;
@@ -27,10 +28,9 @@ fn stored_scenario(bug: KnownBug) -> Result<Option<Scenario>> {
     Ok(Some(Scenario::parse(&text)?))
 }
 
-/// Replays a stored scenario. A name that begins with a mode and a colon selects its checks.
+/// Replays a stored scenario, with all checks of its mode.
 fn replay(scenario: Scenario) -> CheckedRun {
-    let prefix = scenario.name.split_once(':');
-    let mode = prefix.and_then(|(mode, _)| RunMode::named(mode).ok());
+    let mode = scenario.search_mode;
     CheckedRun::replay(scenario, mode)
 }
 

@@ -21,9 +21,9 @@ export function checkResults(
   states: readonly CheckState[],
   violations: readonly ViolationView[],
 ): CheckResult[] {
-  return infos.flatMap((info, index) => {
-    const state = states[index];
-    if (state === undefined) return [];
+  return states.flatMap((state, index) => {
+    const info = state.slow ?? infos[index];
+    if (info === undefined) return [];
     const failures = violations.filter((violation) => violation.check === info.name);
     const first = failures[0];
     const last = failures.at(-1);
@@ -32,17 +32,9 @@ export function checkResults(
   });
 }
 
-/**
- * Returns the scenario's failed expectations. A run that was changed by hand may end differently,
- * so it has none.
- */
 export const unmetExpectations = (run: {
-  provenance: { changedByHand: boolean };
   shown: { expectations: readonly Expectation[] };
-}): Expectation[] =>
-  run.provenance.changedByHand
-    ? []
-    : run.shown.expectations.filter((expectation) => !expectation.met);
+}): Expectation[] => run.shown.expectations.filter((expectation) => !expectation.met);
 
 const STANDING_TEXTS: Record<Standing, string> = {
   nothing: 'nothing to check yet',

@@ -147,6 +147,7 @@ fn random_runs_complete_operations_for_every_check() {
         let mut run = CheckedRun::new(RunMode::ShippedCalm, seed, Mutants::default());
         assert_eq!(run.run(2_000), None);
         let history = &run
+            .checks
             .applications
             .as_ref()
             .expect("the mode has them")

@@ -79,11 +79,7 @@ impl<F: FnMut(&Scenario) -> Option<Instant>> Shrinking<F> {
         let Some(at) = (self.fails)(&candidate) else {
             return false;
         };
-        if at < candidate.end {
-            candidate.actions.retain(|timed| timed.at <= at);
-            // Rounded up to 100 ms, which is easier to read.
-            candidate.end = Instant(at.0.div_ceil(100_000) * 100_000).min(candidate.end);
-        }
+        end_after(&mut candidate, at);
         self.best = candidate;
         true
     }
@@ -194,6 +190,15 @@ impl<F: FnMut(&Scenario) -> Option<Instant>> Shrinking<F> {
                 }
             });
         }
+    }
+}
+
+/// Removes what follows a failure at this time.
+pub(super) fn end_after(scenario: &mut Scenario, at: Instant) {
+    if at < scenario.end {
+        scenario.actions.retain(|timed| timed.at <= at);
+        // Rounded up to 100 ms, which is easier to read.
+        scenario.end = Instant(at.0.div_ceil(100_000) * 100_000).min(scenario.end);
     }
 }
 

@@ -1,4 +1,5 @@
-use super::run::{CheckedRun, IDLE_TEST_INTERVAL, Verdict};
+use super::mode_checks::IDLE_TEST_INTERVAL;
+use super::run::{CheckedRun, Verdict};
 use super::shrink::Shrinking;
 use super::*;
 use flotilla_cache::PolicyKind;

@@ -1,18 +1,23 @@
 //! What counts as a failure, and why a cluster is not idle.
 
+use super::shrink::end_after;
 use crate::{Check, Violation};
 use core::fmt;
 use flotilla_raft::Role;
 use flotilla_replica::Replica;
 use flotilla_replica::monitoring::Alert;
 use flotilla_sim::{
-    ClientEvent, Node, RetryReason, RunMode, SimEventKind, Status, Step, World, expectations,
+    ClientEvent, Node, RetryReason, RunMode, Scenario, SimEventKind, Status, Step, World,
+    expectations,
 };
 use flotilla_types::{Duration, Instant, LogTime};
 
 /// The time within which the leader writes an entry that removes what has expired, and all members
 /// apply it.
 const EXPIRY_WITHIN: Duration = Duration::secs(1);
+
+/// The name of the check that a cluster becomes idle after its last fault.
+pub(crate) const PROGRESS: &str = "Progress";
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Failure {
@@ -21,6 +26,7 @@ pub enum Failure {
     NotIdle {
         /// When the run stopped waiting.
         at: Instant,
+        step: u64,
         why: Vec<String>,
     },
     /// The run has taken too many steps.
@@ -31,6 +37,7 @@ pub enum Failure {
     Wrong {
         name: &'static str,
         at: Instant,
+        step: u64,
         seen: String,
     },
 }
@@ -41,18 +48,47 @@ impl Failure {
     pub fn name(&self) -> &'static str {
         match self {
             Failure::CheckFailed(violation) => violation.check.name(),
-            Failure::NotIdle { .. } => "Progress",
+            Failure::NotIdle { .. } => PROGRESS,
             Failure::TooManySteps { .. } => "Rest",
             Failure::Wrong { name, .. } => name,
         }
     }
 
-    /// Returns the failing step, or `None` if the failure is not at one step.
+    /// Prepares the scenario of the failed run for other hosts, whose [`Checker`](crate::Checker)
+    /// then finds this failure again. It names the mode and the check, and ends after the failure.
+    pub fn name_in(&self, scenario: &mut Scenario, mode: RunMode) {
+        scenario.search_mode = Some(mode);
+        scenario.slow_check = match self {
+            Failure::CheckFailed(_) => None,
+            _ => Some(self.name().into()),
+        };
+        if let Failure::CheckFailed(Violation { time: at, .. }) | Failure::Wrong { at, .. } = self {
+            end_after(scenario, *at);
+        }
+    }
+
+    /// Returns the step after which the run failed.
     #[must_use]
-    pub fn step(&self) -> Option<u64> {
+    pub fn step(&self) -> u64 {
         match self {
-            Failure::CheckFailed(violation) => Some(violation.step),
-            Failure::NotIdle { .. } | Failure::TooManySteps { .. } | Failure::Wrong { .. } => None,
+            Failure::CheckFailed(Violation { step, .. })
+            | Failure::NotIdle { step, .. }
+            | Failure::TooManySteps { steps: step }
+            | Failure::Wrong { step, .. } => *step,
+        }
+    }
+
+    /// Says what the check saw.
+    #[must_use]
+    pub fn seen(&self) -> String {
+        match self {
+            Failure::CheckFailed(Violation { seen, .. }) | Failure::Wrong { seen, .. } => {
+                seen.clone()
+            }
+            Failure::NotIdle { why, .. } => format!("the cluster is not idle: {}", why.join("; ")),
+            Failure::TooManySteps { steps } => {
+                format!("the cluster is not idle after {steps} steps")
+            }
         }
     }
 
@@ -77,7 +113,7 @@ impl fmt::Display for Failure {
                 violation.step,
                 violation.seen
             ),
-            Failure::NotIdle { at, why } => {
+            Failure::NotIdle { at, why, .. } => {
                 write!(f, "not idle at {at}: {}", why.join("; "))
             }
             Failure::TooManySteps { steps } => write!(f, "not idle after {steps} steps"),

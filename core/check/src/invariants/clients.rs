@@ -105,7 +105,7 @@ impl Checker {
 
     pub(super) fn compare_replies(&mut self, world: &World, step: &Step, failures: &mut Failures) {
         let compared = self.replies.observe(world, step, self.history.record());
-        self.comparisons[Check::RepliesAreRight as usize] += compared.count;
+        self.comparisons[Check::RepliesAreRight.index()] += compared.count;
         let Some(mut contradiction) = compared.contradiction else {
             let seen = self.applications.observe(step);
             return failures.extend(seen.map(|seen| (Check::RepliesAreRight, Vec::new(), seen)));

@@ -218,6 +218,7 @@ fn listed(items: impl Iterator<Item = String>) -> Option<String> {
 impl Scenario {
     /// Returns [`Scenario::notice`], followed by what only a run shows: the actions that were
     /// refused, and the expectations that are not met. Adds nothing for a scenario of this release.
+    /// It doesn't blame this release for either, because the file may have had them all along.
     ///
     /// [`World::refused_action`] finds the actions. Pass `expectations` only after the run.
     #[must_use]
@@ -231,10 +232,10 @@ impl Scenario {
         }
 
         let refused = listed(refused.iter().map(lints::name));
-        let refused = refused.map(|actions| format!("This release refuses {actions}."));
+        let refused = refused.map(|actions| format!("The simulator refuses {actions}."));
         let unmet = expectations.iter().filter(|expectation| !expectation.met);
         let unmet = listed(unmet.map(|unmet| format!("{} (found: {})", unmet.what, unmet.found)));
-        let unmet = unmet.map(|unmet| format!("Expected, but not met in this release: {unmet}."));
+        let unmet = unmet.map(|unmet| format!("Expected, but not met: {unmet}."));
 
         let sentences = [self.notice.clone()]
             .into_iter()

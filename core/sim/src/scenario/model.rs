@@ -8,6 +8,7 @@ use crate::client::ClientConfig;
 use crate::disk::capacity::Capacity;
 use crate::log_table::LogTable;
 use crate::model_service::ServiceConfig;
+use crate::nemesis::RunMode;
 use crate::network::latency::Latency;
 use crate::network::{NetworkConfig, Sites};
 use flotilla_replica::CacheOverrides;
@@ -40,6 +41,11 @@ pub struct Scenario {
     pub service: ServiceConfig,
     /// In the order of time.
     pub actions: Vec<TimedAction>,
+    /// The mode of the failure search that has found this run. The invariants then make the
+    /// exceptions of that mode.
+    pub search_mode: Option<RunMode>,
+    /// The name of one of the failure search's slow invariants, which this run checks too.
+    pub slow_check: Option<String>,
     /// What must be true at the end.
     pub expect: Expect,
     /// Sentences on the release that made it, and on what was changed when it was read. Empty if
@@ -191,6 +197,8 @@ impl Scenario {
             clients: ClientConfig::default(),
             service: ServiceConfig::default(),
             actions: Vec::new(),
+            search_mode: None,
+            slow_check: None,
             expect: Expect::default(),
             notice: String::new(),
             origin: Origin::CURRENT,
@@ -220,6 +228,9 @@ impl Scenario {
     pub(super) fn check_settings(&self) -> Result<(), ConfigError> {
         check_text("name", &self.name, 1, bounds::NAME)?;
         check_text("about", &self.about, 0, bounds::ABOUT)?;
+        if let Some(name) = &self.slow_check {
+            check_text("slow_check", name, 1, bounds::NAME)?;
+        }
         if self.seed >= bounds::SEED {
             return Err(ConfigError::new(
                 "seed",

@@ -4,12 +4,13 @@ use super::action::{Action, TimedAction};
 use super::aliases::{BEYOND_PAPER, given_twice, known_settings, misplaced_field, plain_settings};
 use super::migrate::{self, Origin};
 use super::model::{Expect, Scenario, bounds};
-use super::schema::{FieldError, FieldKind, Row};
+use super::schema::{FieldError, FieldKind, Row, shorten};
 use super::syntax::SyntaxError;
 use super::validate::check_totals;
 use super::value::{self, Table, Value};
 use super::{exercise, story};
 use crate::log_table::LogTable;
+use crate::nemesis::RunMode;
 use flotilla_cache::EvictionPolicy;
 use flotilla_types::{ConfigError, Duration, Instant, Level, Mutants, units};
 use std::fmt::Display;
@@ -42,7 +43,7 @@ pub enum ScenarioError {
 
 /// The top-level fields of a file: name, description and kind.
 #[rustfmt::skip]
-pub(super) const TOP_LEVEL: [(&str, &str, FieldKind); 13] = [
+pub(super) const TOP_LEVEL: [(&str, &str, FieldKind); 15] = [
     ("flotilla", "The file format version, and the feature level at which its cluster starts. A level that is too old is taken as the oldest supported one.", FieldKind::Count),
     ("release", "The release that made the file. Every file runs with today's behavior.", FieldKind::Text),
     ("name", "The title of the run.", FieldKind::Text),
@@ -55,6 +56,8 @@ pub(super) const TOP_LEVEL: [(&str, &str, FieldKind); 13] = [
     (Scenario::AS_ON_REAL_SERVER, "Whether the settings have the defaults of a real server instead of the simulator's. Tables still override them.", FieldKind::Switch),
     ("logs", "The logs at the start: a line for each server, and a term for each entry. Elections are then as in the paper, with timers held.", FieldKind::Text),
     ("mutants", "The injected bugs to enable.", FieldKind::Texts),
+    ("search_mode", "The mode of the failure search that found the run. The invariants make that mode's exceptions.", FieldKind::Text),
+    ("slow_check", "One of the failure search's slow invariants, to check in this run too.", FieldKind::Text),
     ("actions", "What happens, and when.", FieldKind::Operations),
 ];
 
@@ -152,6 +155,8 @@ impl Scenario {
         let logs: Option<String> = file.field("logs", Some(None))?;
         let logs = logs.as_deref().map(read_logs).transpose()?;
         let rows = logs.as_ref().map(|table| table.rows.len() as u32);
+        let mode: Option<String> = file.field("search_mode", Some(None))?;
+        let mode = mode.map(|name| RunMode::named(&shorten(&name))).transpose();
 
         let mut scenario = Scenario {
             logs: logs.map(Arc::new),
@@ -160,6 +165,8 @@ impl Scenario {
             voters: file.field("voters", Some(None))?,
             bootstrap: file.field("bootstrap", Some(false))?,
             mutants: mutants.map_err(|error| FieldError::new("mutants", error.to_string()))?,
+            search_mode: mode.map_err(|error| FieldError::new("search_mode", error))?,
+            slow_check: file.field("slow_check", Some(None))?,
             ..Scenario::new(
                 name,
                 file.field("seed", Some(0))?,

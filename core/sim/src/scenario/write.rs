@@ -51,6 +51,12 @@ impl Scenario {
         if !mutants.is_empty() {
             let _ = writeln!(text, "mutants = [{}]", mutants.join(", "));
         }
+        if let Some(mode) = self.search_mode {
+            let _ = writeln!(text, "search_mode = {}", quoted(mode.name()));
+        }
+        if let Some(name) = &self.slow_check {
+            let _ = writeln!(text, "slow_check = {}", quoted(name));
+        }
 
         if !self.actions.is_empty() {
             text.push_str("actions = [\n");

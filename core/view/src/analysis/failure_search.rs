@@ -10,10 +10,10 @@ use crate::model::{
     FailureView, ModeInfo, MutantInfo, ScenarioRunReport, SearchReport, ShrinkView, ShrunkView,
     SizeView,
 };
-use flotilla_check::Checker;
 use flotilla_check::failure_search::{
     CheckedRun, Counts, Coverage, CoverageMark, Failure, Shrinking, Verdict,
 };
+use flotilla_check::{Checker, expect_failures};
 use flotilla_sim::{Observer, RunMode, Scenario, ScenarioError, World, bounds};
 use flotilla_types::{ConfigError, Instant, KnownBug, Mutants, Subject};
 use std::sync::Arc;
@@ -182,7 +182,8 @@ impl FailureSearch {
         report.undecided += run.checker().undecided();
         coverage.add(run.coverage());
         if let Verdict::Failed(failure) = verdict {
-            let scenario = Scenario::clone(run.world().scenario());
+            let mut scenario = Scenario::clone(run.world().scenario());
+            failure.name_in(&mut scenario, mode);
             report.found = Some(failure_view(mode, seed, &failure, scenario));
         }
         self.reported_steps = 0;
@@ -198,7 +199,7 @@ fn parse_mode(name: &str) -> Result<RunMode, ConfigError> {
     })
 }
 
-/// Describes a failed run. Its scenario expects the failure, so that it can serve as a test.
+/// Describes a failed run.
 fn failure_view(
     mode: RunMode,
     seed: u64,
@@ -206,17 +207,16 @@ fn failure_view(
     mut scenario: Scenario,
 ) -> FailureView {
     scenario.name = format!("{} {seed}", mode.name());
+    scenario.about = format!(
+        "A run that the failure search has found. {}.",
+        mode.description()
+    );
     let description = match failure {
-        Failure::Wrong { name, at, seen } => format!("The check \"{name}\" fails at {at}: {seen}."),
+        Failure::Wrong { name, at, seen, .. } => {
+            format!("The check \"{name}\" fails at {at}: {seen}.")
+        }
         other => other.to_string(),
     };
-    scenario.about = format!("{} {seed}: {description}", mode.name());
-
-    if failure.step().is_some() {
-        scenario.expect.broken = vec![failure.name().into()];
-        scenario.expect.leader = false;
-        scenario.expect.equal = false;
-    }
 
     FailureView {
         mode: mode.name().into(),
@@ -238,7 +238,8 @@ fn size(counts: Counts) -> SizeView {
     }
 }
 
-/// Shrinks a failed run with at most `max_runs` attempts, and calls `report` after each.
+/// Shrinks a failed run with at most `max_runs` attempts, and calls `report` after each. The
+/// result expects its failures, so that it can serve as a test.
 ///
 /// # Errors
 /// The failure has no valid scenario, or an unknown mode.
@@ -272,7 +273,7 @@ fn shrink_with(
         failed.map(|failed| failed.time().unwrap_or(candidate.end))
     };
 
-    let (small, minimal) = match Shrinking::new(scenario.clone(), max_runs, fails) {
+    let (mut small, minimal) = match Shrinking::new(scenario.clone(), max_runs, fails) {
         Some(mut shrinking) => {
             let minimal = shrinking.finish();
             (shrinking.best().clone(), minimal)
@@ -281,7 +282,10 @@ fn shrink_with(
         None => (scenario, false),
     };
     let found = match failure(&small, mode) {
-        Some(failure) => failure_view(mode, whole.seed, &failure, small),
+        Some(failure) => {
+            expect_failures(&mut small);
+            failure_view(mode, whole.seed, &failure, small)
+        }
         None => whole.clone(),
     };
     Ok(ShrunkView {
@@ -430,7 +434,7 @@ mod tests {
         let report = run.work(u64::MAX);
         let broken = report.broken.expect("it is a failing scenario");
         assert_eq!(
-            (broken.check, Some(broken.step)),
+            (broken.check, broken.step),
             (small.found.check, small.found.step)
         );
         assert!(report.over);
@@ -444,6 +448,7 @@ mod tests {
             let failure = Failure::Wrong {
                 name: "Jobs",
                 at: Instant(2_000_000),
+                step: 9,
                 seen: "two workers got job 7".into(),
             };
             let found = failure_view(mode, 1, &failure, scenario.clone());
@@ -452,7 +457,7 @@ mod tests {
                     .description
                     .starts_with("The check \"Jobs\" fails at 2")
             );
-            assert_eq!((found.time, found.step), (Some(2_000_000), None));
+            assert_eq!((found.time, found.step), (Some(2_000_000), 9));
 
             let mut session = Session::parse(&found.toml).expect("it can be read");
             session.run_until(Instant(2_000_000), u64::MAX);

@@ -15,8 +15,11 @@ border! {
         pub counted: String,
     }
 
-    /// The state of one invariant. A frame lists them in the order of `checks()`.
+    /// The state of one invariant. A frame lists them in the order of `checks()`, and then the
+    /// slow one that its scenario names.
     pub struct CheckState {
+        /// Describes the slow check, which `checks()` lacks.
+        pub slow: Option<CheckInfo>,
         pub standing: CheckStanding,
         /// How often the check had something to compare.
         pub compared: u64,

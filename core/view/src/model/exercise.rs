@@ -24,6 +24,8 @@ border! {
         pub what: String,
         /// Whether the goal is met even without the actions of the solution.
         pub is_met_anyway: bool,
+        /// Whether the same solution misses the goal if it comes a little later.
+        pub depends_on_timing: bool,
     }
 
     /// What a teacher can choose from.

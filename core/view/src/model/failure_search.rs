@@ -50,9 +50,8 @@ border! {
         /// faults ended.
         pub check: String,
         pub description: String,
-        /// The step in which the check failed; none if the whole run is the failure.
-        #[serde(default, skip_serializing_if = "Option::is_none")]
-        pub step: Option<u64>,
+        /// The step in which the check failed.
+        pub step: u64,
         #[serde(default, skip_serializing_if = "Option::is_none")]
         pub time: Option<u64>,
         /// The run as a scenario file.

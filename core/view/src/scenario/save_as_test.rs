@@ -1,7 +1,7 @@
 //! Saves a run as a test: the same scenario, which expects what is true at its end.
 
 use crate::model::SavedTest;
-use flotilla_check::{Check, Checker};
+use flotilla_check::Checker;
 use flotilla_sim::{Observer, Origin, Scenario, ScenarioFile, World, observed_expectations};
 use flotilla_types::{ConfigError, Instant};
 use std::sync::Arc;
@@ -59,8 +59,7 @@ pub(crate) fn with_current_origin(scenario: &Scenario) -> Scenario {
 }
 
 pub(crate) fn failed_checks(checker: &Checker) -> Vec<String> {
-    let has_failed = |check: &Check| checker.violations().iter().any(|seen| seen.check == *check);
-    let failed = Check::ALL.into_iter().filter(has_failed);
+    let failed = checker.failed_checks().into_iter();
     failed.map(|check| check.name().into()).collect()
 }
 

@@ -54,6 +54,8 @@ impl KeptBranch {
 #[derive(Debug, PartialEq)]
 struct Origin {
     story: Option<Story>,
+    /// The scenario that the expectations are about.
+    written: Option<Arc<Scenario>>,
     is_recorded: bool,
 }
 
@@ -306,6 +308,7 @@ impl Session {
     pub(super) fn branch_with_scenario(&mut self, scenario: Scenario, name: &str) -> String {
         let origin = Origin {
             story: None,
+            written: None,
             is_recorded: false,
         };
         self.branch_off(scenario, origin, name)
@@ -319,6 +322,7 @@ impl Session {
     fn origin(&self) -> Origin {
         Origin {
             story: self.story.as_ref().map(|open| open.file.clone()),
+            written: self.written.clone(),
             is_recorded: self.timeline.world().recording().is_some(),
         }
     }
@@ -357,6 +361,7 @@ impl Session {
 
     fn restart_from(&mut self, scenario: Arc<Scenario>, origin: Arc<Origin>) {
         let story = origin.story.clone().map(|file| OpenStory { file });
+        let written = origin.written.clone();
         let recording = self.latest_recording();
         let world = self.initial_world(scenario, &origin);
         *self = Session {
@@ -366,6 +371,7 @@ impl Session {
                 ..std::mem::take(&mut self.branches)
             },
             story,
+            written,
             exercise: self.exercise.take(),
             comments: Arc::clone(&self.comments),
             keys: std::mem::take(&mut self.keys),

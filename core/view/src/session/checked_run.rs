@@ -45,7 +45,8 @@ impl Default for CheckedRun {
             latest_step: 0,
             checkpoints: Checkpoints::new(Checker::default(), MAX_CHECKPOINT_GAP),
             last_used: PastChecker::default(),
-            comparisons: Check::ALL.map(|_| StepTimes::default()).into(),
+            // One more is for a slow check.
+            comparisons: vec![StepTimes::default(); Check::ALL.len() + 1],
             damaged_disks: Vec::new(),
             confirmed: Vec::new(),
         }
@@ -67,7 +68,7 @@ impl CheckedRun {
         if is_reliable && judged > 0 && judged == replies_in(step) {
             self.confirmed.push(step.number);
         }
-        for (check, times) in Check::ALL.into_iter().zip(&mut self.comparisons) {
+        for (check, times) in Check::of(world.scenario()).zip(&mut self.comparisons) {
             while times.count() < latest.compared(check) {
                 times.push(step.time);
             }
@@ -116,7 +117,7 @@ impl CheckedRun {
             .comparisons
             .iter()
             .map(move |times| times.count_until(now));
-        Check::ALL.into_iter().zip(counts)
+        Check::of(world.scenario()).zip(counts)
     }
 
     /// Returns the checker as it was after `step`, which must have been checked.
@@ -151,7 +152,8 @@ impl CheckedRun {
             self.checkpoints.forget_after(step);
             self.damaged_disks.retain(|(_, since)| *since <= step);
             self.confirmed.retain(|confirmed| *confirmed <= step);
-            for (check, times) in Check::ALL.into_iter().zip(&mut self.comparisons) {
+            let checks = Check::of(timeline.world().scenario());
+            for (check, times) in checks.zip(&mut self.comparisons) {
                 times.truncate(self.latest.compared(check));
             }
         }

@@ -4,6 +4,7 @@
 use super::branches::name_for_bug;
 use super::commands::redis_keys;
 use super::{CheckedRun, Session};
+use crate::explain::harm::protects;
 use crate::explain::requests;
 use crate::explain::world::result_text;
 use crate::model::{
@@ -21,14 +22,20 @@ const MAX_KEYS: usize = 100;
 
 #[must_use]
 pub fn checks() -> Vec<CheckInfo> {
-    let info = |check: Check| CheckInfo {
+    Check::ALL.into_iter().map(info).collect()
+}
+
+fn info(check: Check) -> CheckInfo {
+    CheckInfo {
         name: check.name().into(),
         short: check.short().into(),
-        description: check.says().into(),
+        description: match check {
+            Check::Slow(name) => format!("{} {}", check.says(), protects(name)),
+            _ => check.says().into(),
+        },
         source: check.source().into(),
         counted: check.counted().into(),
-    };
-    Check::ALL.into_iter().map(info).collect()
+    }
 }
 
 pub(super) fn states(checks: &CheckedRun, world: &World) -> Vec<CheckState> {
@@ -46,7 +53,12 @@ pub(super) fn states(checks: &CheckedRun, world: &World) -> Vec<CheckState> {
             None if compared == 0 => CheckStanding::Nothing,
             None => CheckStanding::Holds,
         };
-        CheckState { standing, compared }
+        let slow = matches!(check, Check::Slow(_)).then(|| info(check));
+        CheckState {
+            slow,
+            standing,
+            compared,
+        }
     };
     checks.compared(world).map(state).collect()
 }

@@ -12,8 +12,19 @@ use flotilla_sim::{
     check_expect, observed_expectations, own_actions,
 };
 use flotilla_types::words::count_in_digits;
-use flotilla_types::{ConfigError, Instant};
+use flotilla_types::{ConfigError, Duration, Instant};
 use std::sync::Arc;
+
+/// Students don't act in the same millisecond as their teacher, so a goal is also tried with the
+/// solution this much later.
+const SOLUTION_DELAYS: [Duration; 3] = [
+    Duration::millis(3),
+    Duration::millis(23),
+    Duration::millis(110),
+];
+
+/// Under a workload, these counts survive a few such delays only by chance.
+const COUNTING_GOALS: [&str; 4] = ["keys", "reads_found", "reads_absent", "lease_reads"];
 
 #[derive(Debug)]
 pub(super) struct OpenExercise {
@@ -85,6 +96,8 @@ impl Session {
             world.hide_bugs();
         }
         let mut session = Session::of_world(world);
+        // In an exercise, `[expect]` has the goals, which outlast the student's actions.
+        session.written.take_if(|_| exercise.is_some());
         session.exercise = exercise;
         session
     }
@@ -226,30 +239,43 @@ impl Session {
     }
 
     /// Lists the possible goals: what is true at the end of this run, and whether that needs the
-    /// actions with the ids in `solution`.
+    /// actions with the ids in `solution`, or even their exact times.
     ///
     /// # Errors
     /// The end is too far away, or an id is unknown.
     pub fn exercise_choices(&self, solution: &[u32]) -> Result<ExerciseChoices, ConfigError> {
         let observed = self.achieved()?;
-        let mut unsolved_scenario = self.scenario_without(solution)?;
-        unsolved_scenario.expect = observed.only(&["broken".into()]);
-        let (unsolved, checker) = save_as_test::run(&unsolved_scenario)?;
+        let run = |mut scenario: Scenario| {
+            scenario.expect = observed.only(&["broken".into()]);
+            save_as_test::run(&scenario)
+        };
+        let unsolved = run(self.scenario_without(solution)?)?;
+        let delayed = SOLUTION_DELAYS
+            .iter()
+            .map(|delay| run(self.scenario_delaying(solution, *delay)?));
+        let delayed = delayed.collect::<Result<Vec<_>, _>>()?;
+        let mut actions = self.timeline.world().scenario().actions.iter();
+        let has_load = actions.any(|timed| matches!(timed.action, Action::Workload(_)));
 
         let mut goals = Vec::new();
         for name in observed.names() {
             let name = String::from(name);
             let goal = observed.only(core::slice::from_ref(&name));
-            let results = if goal.broken.is_empty() {
-                check_expect(&goal, &unsolved)
-            } else {
-                flotilla_check::expectations(&unsolved, &checker)
+            let results = |(world, checker): &(World, Checker)| {
+                if goal.broken.is_empty() {
+                    check_expect(&goal, world)
+                } else {
+                    flotilla_check::expectations(world, checker)
+                }
             };
-            let sentences: Vec<&str> = results.iter().map(|result| result.what.as_str()).collect();
+            let is_met = |end: &(World, Checker)| results(end).iter().all(|result| result.met);
+            let counts_load = has_load && COUNTING_GOALS.contains(&name.as_str());
+            let sentences = results(&unsolved).into_iter().map(|result| result.what);
             goals.push(GoalChoice {
                 name,
-                what: sentences.join("; "),
-                is_met_anyway: results.iter().all(|result| result.met),
+                what: Vec::from_iter(sentences).join("; "),
+                is_met_anyway: is_met(&unsolved),
+                depends_on_timing: counts_load || !delayed.iter().all(is_met),
             });
         }
 
@@ -334,6 +360,30 @@ impl Session {
             }
         }
         Ok(observed)
+    }
+
+    fn scenario_delaying(&self, ids: &[u32], delay: Duration) -> Result<Scenario, ConfigError> {
+        let mut branch = self.timeline.branch();
+        let in_order = branch.actions().map(|(id, _)| id);
+        for id in Vec::from_iter(in_order.filter(|id| ids.contains(id))) {
+            let TimedAction { at, action } = branch.remove(id)?;
+            branch.put_back(
+                id,
+                TimedAction {
+                    at: at + delay,
+                    action,
+                },
+            )?;
+        }
+
+        // A server must be added before the other actions name it, or else nothing is delayed.
+        let delayed = branch.scenario();
+        let is_possible = delayed.premature_action().is_none();
+        Ok(Scenario::clone(if is_possible {
+            delayed
+        } else {
+            self.timeline.world().scenario()
+        }))
     }
 
     fn scenario_without(&self, ids: &[u32]) -> Result<Scenario, ConfigError> {

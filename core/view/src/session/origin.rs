@@ -2,7 +2,7 @@
 
 use super::Session;
 use flotilla_check::Checker;
-use flotilla_sim::{Expect, Observer, TimedAction, World};
+use flotilla_sim::{Observer, TimedAction, World};
 use std::sync::Arc;
 
 /// The limit of simulator steps for the notice. It says nothing about later actions, or about the
@@ -25,10 +25,8 @@ impl TrialRun {
         let scenario = session.timeline.world().scenario();
         let numbers = 1..=scenario.actions.len();
         let by_hand = Vec::from_iter(numbers.map(|number| session.timeline.is_by_hand(number)));
-        // An exercise's goals wait for the student, and a visitor's actions change the outcome.
-        let has_expectations = scenario.expect != Expect::default()
-            && session.exercise.is_none()
-            && !by_hand.contains(&true);
+        // A visitor's actions change the outcome.
+        let has_expectations = session.has_expectations() && !by_hand.contains(&true);
 
         TrialRun {
             world: World::new(Arc::clone(scenario)),
@@ -134,8 +132,9 @@ mod tests {
         expect![[r#"
             This scenario was made with Flotilla 0.10.0
             It runs on today's servers, so its timing may differ
-            This release refuses restart at 500ms
-            Expected, but not met in this release: 1 key on every running member (found: n1: 0, n2: 0, n3: 0)."#]].assert_eq(&session.origin_notice().replace(". ", "\n"));
+            The simulator refuses restart at 500ms
+            Expected, but not met: 1 key on every running member (found: n1: 0, n2: 0, n3: 0)."#]]
+        .assert_eq(&session.origin_notice().replace(". ", "\n"));
         assert_eq!(
             open(&session.toml()).origin_notice(),
             session.origin_notice()

@@ -52,12 +52,10 @@ $effect(() => {
     );
   }
 });
-/**
- * Tells whether a goal is chosen. Alerts and hit rates are off by default, as they would rule out
- * other solutions.
- */
-const isGoal = ({ name, isMetAnyway }: GoalChoice): boolean =>
-  form.goals[name] ?? (!isMetAnyway && !['alerts', 'hit_percent_at_least'].includes(name));
+/** These goals would rule out other solutions, so they are off by default. */
+const NARROW_GOALS = ['alerts', 'hit_percent_at_least'];
+const isGoal = ({ name, isMetAnyway, dependsOnTiming }: GoalChoice): boolean =>
+  form.goals[name] ?? !(isMetAnyway || dependsOnTiming || NARROW_GOALS.includes(name));
 const goals = $derived(choices.goals.filter(isGoal));
 const isAllowed = ({ name, verbs }: (typeof VERB_GROUPS)[number]): boolean =>
   form.groups[name] ?? verbs.some((verb) => choices.verbs.includes(verb));
@@ -170,6 +168,7 @@ async function submit(event: SubmitEvent): Promise<void> {
               checked={isGoal(goal)}
               onchange={(on) => (form.goals[goal.name] = on)}
               text={capitalize(goal.what)}
+              note={goal.dependsOnTiming ? 'depends on exact timing' : ''}
             />
           {/each}
           {#if noGoals !== ''}

@@ -5,7 +5,6 @@
  */
 import Check from '@lucide/svelte/icons/check';
 import Minus from '@lucide/svelte/icons/minus';
-import X from '@lucide/svelte/icons/x';
 import {
   type CheckResult,
   checkResults,
@@ -45,9 +44,7 @@ const bugs = $derived(
       ),
 );
 const unmet = $derived(unmetExpectations(session));
-const otherExpectations = $derived(
-  session.shown.expectations.filter((expectation) => !unmet.includes(expectation)),
-);
+const met = $derived(session.shown.expectations.filter((expectation) => expectation.met));
 /** The subtitle. It has the same priorities as the header's button that opens this panel. */
 const about = $derived.by(() => {
   if (failed.length === 0 && unmet.length > 0)
@@ -200,22 +197,11 @@ function showRequests({ time, step }: ViolationView): void {
       {/if}
     {/each}
   </section>
-  {#if otherExpectations.length > 0}
+  {#if met.length > 0}
     <section class="list" aria-label="Expectations">
-      <p class="soft small">
-        This scenario expects at its end{session.provenance.changedByHand
-          ? ' (you have changed the run, so it may end differently)'
-          : ''}:
-      </p>
-      {#each otherExpectations as expectation (expectation.what)}
-        <p class={['expected', { bad: !expectation.met }]} data-met={expectation.met}>
-          {#if expectation.met}
-            <Check />
-          {:else}
-            <X />
-          {/if}
-          <span>{expectation.what}{expectation.met ? '' : `: ${expectation.found}`}</span>
-        </p>
+      <p class="soft small">This scenario expects at its end:</p>
+      {#each met as expectation (expectation.what)}
+        <p class="expected" data-met="true"><Check /><span>{expectation.what}</span></p>
       {/each}
     </section>
   {/if}
@@ -290,8 +276,6 @@ summary {
 .expected :global(svg) {
   width: 16px;
   margin-top: 2px;
-}
-.expected:not(.bad) :global(svg) {
   color: var(--good);
 }
 .alert {

@@ -74,6 +74,9 @@ export type Direction = keyof EditHistory;
 /** The name of an edit that turns an injected bug on or off. */
 export const SWITCHING_BUG = 'switching the injected bug';
 
+/** The name of an edit that runs the editor's text. */
+export const EDITING_TEXT = 'editing the scenario';
+
 export const NO_EDITS: EditHistory = { undo: [], redo: [] };
 
 /** Adds a new edit, after which nothing can be redone. */

@@ -1,9 +1,13 @@
-/** Converts the undo groups that releases up to 0.10.0 have saved into a history of edits. */
+/**
+ * Converts the saved runs of earlier releases: their undo groups, and their outdated expectations.
+ */
 import type { ActionView } from '../../engine/core';
 import type { CommandQueue } from './command-queue.svelte';
 import {
+  EDITING_TEXT,
   type Edit,
   type EditHistory,
+  isIntact,
   isIntactStep,
   MAX_EDITS,
   renumbered,
@@ -11,6 +15,7 @@ import {
   SWITCHING_BUG,
   type TourProgress,
 } from './edit-history';
+import type { SavedProvenance } from './provenance.svelte';
 
 /** The changes of one gesture. It names actions by their numbers in the saved file. */
 export interface UndoGroup {
@@ -71,4 +76,36 @@ export async function editsOfGroups(run: GroupedRun, queue: CommandQueue): Promi
     });
   }
   return { undo, redo: [] };
+}
+
+interface SavedFile extends SavedProvenance {
+  toml: string;
+  edits?: EditHistory | undefined;
+}
+
+function withoutExpect(toml: string): string {
+  // A story follows the run's own tables, and may quote the original scenario.
+  const [own = ''] = toml.split('\n[story]\n');
+  return own.replace(/\n\[expect\].*\n(.+\n)*/, '') + toml.slice(own.length);
+}
+
+/**
+ * Removes `[expect]` from a changed run and its changed versions, where releases up to 0.11.0 have
+ * left it. It stays if it has an exercise's goals, or if the visitor may have typed it.
+ */
+export function withoutOutdatedExpect<Run extends SavedFile>(run: Run): Run {
+  const { toml: storedText, changed, edits } = run;
+  if (!changed || storedText.includes('\n[exercise]')) return run;
+  const toml = withoutExpect(storedText);
+  if (toml === storedText) return run;
+  if (!edits || !isIntact(edits)) return { ...run, toml, storedText };
+  if (edits.undo.some(({ name }) => name === EDITING_TEXT)) return run;
+
+  const updated = (edit: Edit): Edit => {
+    const { version } = edit;
+    if (version.byHand.length === 0) return edit;
+    return { ...edit, version: { ...version, toml: withoutExpect(version.toml) } };
+  };
+  const history = { undo: edits.undo.map(updated), redo: edits.redo.map(updated) };
+  return { ...run, toml, storedText, edits: history };
 }

@@ -10,6 +10,8 @@ export interface SavedProvenance {
   basis?: string | undefined;
   /** The value of `isEdited`. */
   changed?: boolean;
+  /** The text under which the browser has the run, if it was converted before it was opened. */
+  storedText?: string;
 }
 
 export class Provenance {
@@ -32,11 +34,12 @@ export class Provenance {
 
   /** Starts the record of a run that was opened from `text`, and whose scenario file is `toml`. */
   reset(
-    { origin, basis, changed = false }: SavedProvenance,
+    { origin, basis, changed = false, storedText }: SavedProvenance,
     text: string | undefined,
     toml: string | undefined,
   ): void {
-    this.#restored = changed && text !== undefined ? { stored: text, written: toml } : undefined;
+    this.#restored =
+      changed && text !== undefined ? { stored: storedText ?? text, written: toml } : undefined;
     this.origin = origin;
     this.sourceScenario = basis;
     this.#wasEditedWhenOpened = changed;

@@ -134,7 +134,8 @@ fn completions_fit_their_place() {
         (
             "|",
             "",
-            "release about seed voters bootstrap as_on_real_server logs mutants actions",
+            "release about seed voters bootstrap as_on_real_server logs mutants search_mode \
+             slow_check actions",
         ),
         ("# se|", "", ""),
     ] {

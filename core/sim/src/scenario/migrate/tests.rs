@@ -47,8 +47,8 @@ fn the_notice_names_the_release_and_all_that_no_longer_applies() {
         Its cluster starts at feature level 10 instead of 2.
         The level is high enough already, so there is nothing to raise for `raise_level` at 1s and `send` at 1s.
         The message number may now name another message in `drop` at 2s.
-        This release refuses `drop` at 2s.
-        Expected, but not met in this release: 1 key on every running member (found: n1: 0, n2: 0, n3: 0)."#]]
+        The simulator refuses `drop` at 2s.
+        Expected, but not met: 1 key on every running member (found: n1: 0, n2: 0, n3: 0)."#]]
     .assert_eq(&notice.replace(". ", ".\n"));
 }
 

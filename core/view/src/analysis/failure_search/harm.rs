@@ -10,11 +10,10 @@ use super::{failure_view, parse_mode, shrink, shrink_with, size};
 use crate::explain::harm::protects;
 use crate::model::failure_search::HarmView;
 use crate::model::{FailureView, ShrinkView};
-use flotilla_check::Checker;
+use crate::scenario::save_as_test::failed_checks;
 use flotilla_check::failure_search::{Counts, Failure, check_to_end, continue_to_harm, first_harm};
 use flotilla_sim::{FaultyRun, Scenario, ScenarioError};
 use flotilla_types::{Instant, KnownBug};
-use std::collections::BTreeSet;
 
 /// Returns the prepared run of the injected bug with this name, if it has one.
 #[must_use]
@@ -58,8 +57,7 @@ pub fn shrink_to_harm(
 
     let (shrunk, note) = match continued {
         Some(whole) => {
-            let mut shrunk = shrink_with(&whole, max_runs, report, |scenario, _| harm(scenario))?;
-            shrunk.found.toml = expecting_all_failures(&shrunk.found.toml)?;
+            let shrunk = shrink_with(&whole, max_runs, report, |scenario, _| harm(scenario))?;
             let note = if whole.check == first.check {
                 String::new()
             } else {
@@ -89,16 +87,4 @@ fn harm(scenario: &Scenario) -> Option<Failure> {
     first_harm(&check_to_end(scenario))
         .cloned()
         .map(Failure::CheckFailed)
-}
-
-/// Makes a scenario expect every invariant that fails in it, so that it is a test as it is.
-fn expecting_all_failures(toml: &str) -> Result<String, ScenarioError> {
-    let mut scenario = Scenario::parse(toml)?;
-    scenario.expect.broken = failed_checks(&check_to_end(&scenario));
-    Ok(scenario.to_toml())
-}
-
-fn failed_checks(checker: &Checker) -> Vec<String> {
-    let failed = BTreeSet::from_iter(checker.violations().iter().map(|violation| violation.check));
-    failed.iter().map(|check| check.name().into()).collect()
 }

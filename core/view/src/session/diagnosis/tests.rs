@@ -58,7 +58,7 @@ fn the_harm_of_a_bug_leads_to_its_decision_and_without_the_bug_none_is_blamed() 
         runs += 1;
         let scenario = parsed(&harm.found.toml);
         let mut session = played(scenario.clone());
-        let event = event_id(harm.found.step.expect("a check fails"), 0);
+        let event = event_id(harm.found.step, 0);
         let diagnosis = session.diagnosis(event).expect("a check fails");
         chains += &format!("{bug}\n{}\n", text(&diagnosis));
 

@@ -189,6 +189,30 @@ fn a_teacher_makes_an_exercise_without_the_solution() {
 }
 
 #[test]
+fn a_goal_that_a_later_solution_may_miss_depends_on_timing() {
+    let depends = |text: &str, crash_at_ms, name: &str| {
+        let mut session = open(text, crash_at_ms);
+        let id = session.scenario().actions.len() as u32 + 1;
+        session.act(Action::crash(NodeId(1))).expect("possible");
+        let goals = session.exercise_choices(&[id]).expect("short").goals;
+        let goal = goals.iter().find(|goal| goal.name == name);
+        goal.expect("it is achieved").depends_on_timing
+    };
+
+    let load = r#"[{ at = "900ms", do = "workload", rate = 100, keys = 5, for = "200ms" }, {"#;
+    let loaded = SCENARIO.replace("[{", load);
+    assert!(depends(&loaded, 1_000, "reads_absent"));
+    assert!(!depends(&loaded, 1_000, "elections"));
+
+    // After a later crash, the run ends before the election.
+    let mut session = open(SCENARIO, 1_000);
+    session.act(Action::crash(NodeId(1))).expect("possible");
+    while session.timeline.world().elections() < 2 && session.step_forward() {}
+    let end = format!("{}us", session.timeline.cursor().0);
+    assert!(depends(&SCENARIO.replace("3s", &end), 1_000, "elections"));
+}
+
+#[test]
 fn the_rule_to_write_is_handed_out_only_if_it_needs_repair() {
     let task = format!("{SCENARIO}[exercise]\ntask = 'Write it.'\nrule = 'vote'");
     let exercise = file(&open(&task, 0));

@@ -16,7 +16,7 @@ fn assert_is_shown(found: &FailureView) {
     assert!(
         shown
             .iter()
-            .any(|violation| violation.check == found.check && Some(violation.step) == found.step)
+            .any(|violation| violation.check == found.check && violation.step == found.step)
     );
     assert_eq!(
         BTreeSet::from_iter(shown.into_iter().map(|violation| violation.check)),
