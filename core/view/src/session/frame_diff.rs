@@ -176,7 +176,6 @@ impl Session {
         let end = world
             .recording()
             .map_or(world.scenario().end, |recording| recording.end());
-        let has_ended = self.timeline.cursor() >= end && world.recording().is_none();
         Frame {
             time: self.timeline.cursor().0,
             step: world.steps(),
@@ -201,11 +200,7 @@ impl Session {
                 .map(violation)
                 .collect(),
             checks: checks::states(&self.log.checks, world),
-            expectations: if has_ended {
-                flotilla_check::expectations(world, self.log.checks.latest())
-            } else {
-                Vec::new()
-            },
+            expectations: self.expectations(),
             nodes,
             clients,
         }

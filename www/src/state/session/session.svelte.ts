@@ -16,6 +16,7 @@ import { Branches } from './branches.svelte';
 import { Catalogue } from './catalogue.svelte';
 import { CommandQueue, withoutProxies } from './command-queue.svelte';
 import {
+  EDITING_TEXT,
   type EditHistory,
   isIntact,
   NO_EDITS,
@@ -24,7 +25,7 @@ import {
 } from './edit-history';
 import { Edits } from './edits.svelte';
 import { Feedback, type Problem } from './feedback.svelte';
-import { areIntactGroups, editsOfGroups, type UndoGroup } from './legacy';
+import { areIntactGroups, editsOfGroups, type UndoGroup, withoutOutdatedExpect } from './legacy';
 import { Playback, STARTED_AT } from './playback.svelte';
 import { Provenance, type SavedProvenance } from './provenance.svelte';
 import { type OrReplaced, REPLACED } from './replaced';
@@ -207,7 +208,8 @@ export class Session {
     };
   }
 
-  restore(run: KeptRun): Promise<boolean> {
+  restore(kept: KeptRun): Promise<boolean> {
+    const run = withoutOutdatedExpect(kept);
     return this.open(run.file ?? run.toml, run, run.origin);
   }
 
@@ -399,9 +401,7 @@ export class Session {
    * @throws Error with what is wrong in the text. The current run then stays.
    */
   openAsBranch(text: string, name: string): Promise<void> {
-    return this.edits.record('editing the scenario', () =>
-      this.#openBranch('openAsBranch', text, name),
-    );
+    return this.edits.record(EDITING_TEXT, () => this.#openBranch('openAsBranch', text, name));
   }
 
   /** Like `openAsBranch`, for an encoded run of a comparison. */
