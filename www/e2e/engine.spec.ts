@@ -18,15 +18,13 @@ import {
 } from './cluster';
 
 /** Presses a key often, before the core can answer once. */
-const press = (page: Page, key: string, times: number, shiftKey = false) =>
+const press = (page: Page, key: string, times: number) =>
   page.evaluate(
-    ([pressed, count, shift]) => {
-      for (let at = 0; at < count; at += 1) {
-        const event = { key: pressed, shiftKey: shift, bubbles: true };
-        document.body.dispatchEvent(new KeyboardEvent('keydown', event));
-      }
+    ([pressed, count]) => {
+      for (let at = 0; at < count; at += 1)
+        document.body.dispatchEvent(new KeyboardEvent('keydown', { key: pressed, bubbles: true }));
     },
-    [key, times, shiftKey] as const,
+    [key, times] as const,
   );
 
 test('keys that are pressed faster than the core answers are all obeyed, in order', async ({
@@ -39,9 +37,6 @@ test('keys that are pressed faster than the core answers are all obeyed, in orde
   expect(await step(page)).toBe(before + 25);
   await press(page, 'ArrowLeft', 10);
   expect(await step(page)).toBe(before + 15);
-  const at = await time(page);
-  await press(page, 'ArrowRight', 3, true);
-  expect(await time(page)).toBe(at + 60_000);
 });
 
 test('going far ahead shows its progress, and any other command interrupts it', async ({

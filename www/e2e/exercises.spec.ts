@@ -224,10 +224,10 @@ test('a wrong prediction gets its reason at the moment that shows the answer', a
 
   await button(page, 'Show answer 1').click();
   await expect(panel(page)).toContainText("n1 can't know of the partition yet");
-  await expect(panel(page)).not.toContainText('as in the Raft paper');
+  await expect(panel(page)).not.toContainText('In the Raft paper');
 
   await button(page, 'Show the rest').click();
-  await expect(panel(page)).toContainText('as in the Raft paper');
+  await expect(panel(page)).toContainText('In the Raft paper');
   expect(await time(page)).toBe(3_000_000);
   await expect(page.locator('[data-part]')).toHaveCount(2);
   await expect(page.locator('[data-badge]')).toHaveCount(0);

@@ -138,12 +138,13 @@ test('a story counts as done at its end, and Your turn leads to the next one', a
   await page.evaluate(() => localStorage.setItem('flotilla.lessons', '{"done":["election"]}'));
   await page.locator('[data-phase="5"] button').click();
   await atStep(page, 5);
+  await page.getByRole('button', { name: 'Next', exact: true }).click();
+  await atStep(page, 6);
   await openHome(page);
   for (const id of ['story-write', 'election'])
     await expect(page.locator(`[data-subject-id="${id}"]`).getByLabel('done')).toBeVisible();
 
   await page.keyboard.press('Escape');
-  await page.getByRole('button', { name: 'Next', exact: true }).click();
   await page.getByRole('button', { name: 'Your turn' }).click();
   await expect.poll(() => time(page)).toBe(400_000);
 

@@ -94,7 +94,7 @@ test('Next alone leads through every story, title by title', async ({ page }) =>
 });
 
 for (const id of ['another-life', 'another-life-believed']) {
-  test(`Page Down presents ${id} to its verdict @main`, async ({ page }) => {
+  test(`Page Down presents ${id} to its verdict`, async ({ page }) => {
     await open(page, `?scenario=${id}`);
     await atStep(page, 1);
     await page.keyboard.press('Shift+P');

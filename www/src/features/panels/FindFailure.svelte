@@ -152,6 +152,8 @@ label input[type="checkbox"] {
   display: block;
 }
 summary {
+  align-content: center;
+  min-height: var(--target);
   cursor: pointer;
 }
 .seed {

@@ -483,7 +483,8 @@ const slide = (isTakenOut: boolean): { y: number; opacity: number; duration: num
     </defs>
     {#each large ? subject.entries.filter((index) => index <= axis.lastCell) : [] as index}
       {const x = $derived(axis.end(index - 1))}
-      <rect class="column" x={x - GAP / 2} width={axis.end(index) - x} {height} rx="8" />
+      {const width = $derived(Math.max(0, axis.end(index) - x))}
+      <rect class="column" x={x - GAP / 2} {width} {height} rx="8" />
     {/each}
     {#if table || large}
       <IndexRuler {axis} {hasSafe} marked={large ? [...subject.entries, ...large.subject] : []} />
