@@ -119,7 +119,7 @@ test('on a phone the lines wrap, and a skip without harm leads to a search', asy
   await button(page, 'What if it skipped this?').click();
   await expect(panel(page)).toContainText('Nothing goes wrong in this run.');
   await button(page, 'Find a failure').click();
-  await expect(button(page, 'Without single-step-change')).toBeVisible();
+  await expect(button(page, 'Remove single-step-change')).toBeVisible();
 });
 
 test('a recording shows its rules, and Find anything lists all', async ({ page }) => {

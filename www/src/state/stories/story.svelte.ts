@@ -209,15 +209,16 @@ export class Story implements StepList {
   }
 
   /**
-   * Forgets the last run. If the new one `isTold`, goes to its first step, unless it opens at a
-   * later `time`. Before that, it tells `onReady` whether the reader has moved meanwhile.
+   * Forgets the last run. If the new one `isTold`, goes to its first step, unless it opens at
+   * another `time`. Before that, it tells `onReady` whether the reader has moved meanwhile.
    */
   onOpened(isTold: boolean, time: number | undefined, onReady: (hasMoved: boolean) => void): void {
     const { shown, playback, queue } = this.session;
     if (this.#reading?.scenario !== shown.scenario) this.written = undefined;
     this.answers.clear();
     const { opened } = shown;
-    const hasOwnMoment = time !== undefined && (time > STARTED_AT || shown.trace !== undefined);
+    const isAtStart = (time === 0 || time === STARTED_AT) && shown.trace === undefined;
+    const hasOwnMoment = time !== undefined && !isAtStart;
     this.#ready = queue.whileBusy(async () => {
       await this.#read();
       if (!isTold || opened !== shown.opened) return;

@@ -163,7 +163,8 @@ fn a_server_that_was_prepared_for_a_new_cluster_joins_without_a_vote() {
         assert!(events.any(|event| matches!(event.kind, SimEventKind::ClusterFound { .. })));
         let replica = world.node(NodeId(node)).replica();
         let raft = replica.expect("it runs again").raft();
-        assert!(raft.incarnation() > Incarnation::FIRST && raft.is_vote_on_hold());
+        assert!(raft.incarnation() > Incarnation::FIRST);
+        assert_eq!(raft.is_vote_on_hold(), node == 2, "n4 knows no members yet");
     }
 }
 
