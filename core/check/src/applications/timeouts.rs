@@ -6,7 +6,7 @@ use super::history::{Call, History, Op};
 use super::{CheckResult, MAX_DRIFT_PPM, timers_wrong_until};
 use flotilla_sim::{Node, Step, World};
 use flotilla_types::{Duration, Instant, NodeId};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// The most by which long steps extend a deadline, and the wait of a write that is not sent yet.
 const MAX_EXTENSION: Duration = Duration::secs(30);
@@ -26,6 +26,8 @@ pub(super) struct Timeouts {
     is_busy: bool,
     /// Until when each server could not keep a deadline, because of a pause or a wrong clock.
     excused_until: BTreeMap<NodeId, Instant>,
+    /// The servers that were paused after the previous step.
+    paused: BTreeSet<NodeId>,
     /// How many terms had a leader when the first long step began.
     elections_before: Option<u64>,
 }
@@ -44,7 +46,14 @@ impl Timeouts {
         }
 
         for node in world.nodes() {
-            let paused = node.input_queue().is_paused().then_some(step.time);
+            // A pause lasts until the step that ends it, however long before that the last one was.
+            let was_paused = self.paused.remove(&node.id());
+            let is_paused = node.input_queue().is_paused();
+            if is_paused {
+                self.paused.insert(node.id());
+            }
+
+            let paused = (was_paused || is_paused).then_some(step.time);
             let wrong = timers_wrong_until(world, step, node.id(), MAX_DRIFT_PPM);
             if let Some(until) = paused.max(wrong) {
                 let excused_until = self.excused_until.entry(node.id()).or_default();
