@@ -64,7 +64,7 @@ const CROWN_BOX = { side: 28, radiiAbove: 1.4, belowCircle: 12 };
 const EVIDENCE = { minWidth: 236, fontSize: 13, padding: 26, frame: 60, row: 23, ruler: 16 };
 const STRIP_HEIGHT = { normal: 66, high: 88 };
 
-/** With `showsTerms`, the card has a ruler for the indexes. */
+/** Returns the size of an evidence card. With `showsTerms`, it has a ruler for the indexes. */
 export function evidenceSize({ server, rows, verdict }: Evidence, showsTerms = false): FigureSize {
   const ruler = showsTerms ? EVIDENCE.ruler : 0;
   return {
