@@ -15,8 +15,8 @@ pub(crate) mod ports;
 pub(crate) mod serve;
 mod sockets;
 
+use crate::clients::connected_client::ConnectedClient;
 use crate::clients::registry::Registry;
-use crate::clients::session::Session;
 use crate::cluster::announce::SentinelReport;
 use crate::cluster::heartbeat_relay::HeartbeatRelay;
 use crate::cluster::links::Links;
@@ -97,7 +97,7 @@ pub struct Host {
     admin: Admin,
     /// The inputs for the next step of the replica.
     inputs: Inputs,
-    connections: Connections<Session>,
+    connections: Connections<ConnectedClient>,
     /// This server's address for Sentinel clients, as the other servers were last told.
     sentinel: SentinelReport,
     links: Links,
@@ -114,7 +114,7 @@ impl Host {
         core: InstrumentedReplica,
         clock: Clock,
         (disk, threads): (DiskThreads, Threads),
-        (mut connections, sentinel): (Connections<Session>, SentinelReport),
+        (mut connections, sentinel): (Connections<ConnectedClient>, SentinelReport),
         clients: Arc<Registry>,
         admin: Admin,
     ) -> Host {

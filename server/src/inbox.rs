@@ -1,6 +1,6 @@
 //! What the tasks and threads of a server send to its loop, and what sockets get back.
 
-use crate::clients::session::Session;
+use crate::clients::connected_client::ConnectedClient;
 use crate::cluster::control_message::{AdminCommand, ControlMessage};
 use crate::cluster::peer::{ConnectionSerial, Link, Traffic};
 use bytes::Bytes;
@@ -161,7 +161,7 @@ pub enum Event {
 /// What the socket of a Redis client tells the loop.
 #[derive(Debug)]
 pub enum FromSocket {
-    Opened(Box<Session>),
+    Opened(Box<ConnectedClient>),
     Commands(Vec<Vec<Bytes>>),
     /// The rest of the input is no command.
     Invalid(Error),

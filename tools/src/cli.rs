@@ -7,7 +7,7 @@ use clap::parser::ValueSource;
 use clap::{ArgMatches, Args, Parser, Subcommand, ValueEnum};
 use clap_complete::Shell;
 use flotilla_core::sim::{Endurance, RunMode, bounds};
-use flotilla_core::types::{Duration, KnownBug, Level, units};
+use flotilla_core::types::{Duration, InjectedBug, Level, units};
 use flotilla_core::view::SettingChange;
 use std::num::NonZeroUsize;
 use std::ops::Range;
@@ -217,8 +217,8 @@ pub struct SweepArgs {
 #[derive(Debug, Args)]
 pub struct MutantsArgs {
     /// The injected bugs to test [default: all]
-    #[arg(value_name = "NAME", value_parser = known_bug)]
-    pub names: Vec<KnownBug>,
+    #[arg(value_name = "NAME", value_parser = injected_bug)]
+    pub names: Vec<InjectedBug>,
     /// The number of seeds to try in each fault mode
     #[arg(long, value_name = "N", default_value_t = crate::mutants::SEEDS)]
     pub seeds: u64,
@@ -429,9 +429,9 @@ fn setting(text: &str) -> Result<SettingChange, String> {
     Ok(SettingChange { path, value })
 }
 
-fn known_bug(name: &str) -> Result<KnownBug, String> {
-    KnownBug::named(name).ok_or_else(|| {
-        let names: Vec<&str> = KnownBug::ALL.iter().map(|bug| bug.name()).collect();
+fn injected_bug(name: &str) -> Result<InjectedBug, String> {
+    InjectedBug::named(name).ok_or_else(|| {
+        let names: Vec<&str> = InjectedBug::ALL.iter().map(|bug| bug.name()).collect();
         format!(
             "unknown injected bug `{name}`; choose from {}",
             names.join(", ")

@@ -8,7 +8,7 @@ use anyhow::Result;
 use console::style;
 use flotilla_core::check::failure_search::Failure;
 use flotilla_core::sim::{RunMode, Scenario, World};
-use flotilla_core::types::{KnownBug, Level, Mutants};
+use flotilla_core::types::{InjectedBug, Level, Mutants};
 use flotilla_core::view::explain;
 use indicatif::ProgressBar;
 use serde_json::{Value, json};
@@ -73,7 +73,7 @@ impl BugEvent {
 pub fn run(args: &MutantsArgs) -> Result<bool> {
     pool::capture_panics();
     let mutants = match args.names.as_slice() {
-        [] => KnownBug::ALL,
+        [] => InjectedBug::ALL,
         some => some,
     };
     let jobs = jobs(args.seeds);
@@ -118,7 +118,7 @@ fn jobs(seeds: u64) -> Vec<Job> {
 
 /// The first of these runs that fails with an injected bug.
 fn search(
-    bug: KnownBug,
+    bug: InjectedBug,
     jobs: &[Job],
     threads: Option<NonZeroUsize>,
     bar: &ProgressBar,
@@ -142,7 +142,7 @@ fn search(
     }))
 }
 
-fn print(bug: KnownBug, caught: Option<&Caught>, tried: usize) {
+fn print(bug: InjectedBug, caught: Option<&Caught>, tried: usize) {
     let name = bug.name();
     match caught {
         Some(caught) => {
@@ -168,7 +168,7 @@ fn print(bug: KnownBug, caught: Option<&Caught>, tried: usize) {
     }
 }
 
-fn as_json(bug: KnownBug, caught: Option<&Caught>) -> Value {
+fn as_json(bug: InjectedBug, caught: Option<&Caught>) -> Value {
     let bug_event = caught.and_then(|caught| caught.bug_event.as_ref());
     json!({
         "mutant": bug.name(),

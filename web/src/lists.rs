@@ -48,7 +48,7 @@ pub fn checks() -> Result<JsValue, JsError> {
 }
 
 /// The injected bugs.
-#[wasm_bindgen(unchecked_return_type = "MutantInfo[]")]
+#[wasm_bindgen(unchecked_return_type = "InjectedBugInfo[]")]
 pub fn mutants() -> Result<JsValue, JsError> {
     to_js(&view::mutants())
 }

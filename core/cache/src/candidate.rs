@@ -1,12 +1,12 @@
 //! A key that the leader asks the eviction model to score.
 
-use super::command::EntryId;
+use super::command::KeyId;
 use super::eviction::Features;
 use serde::{Deserialize, Serialize};
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Candidate {
-    pub entry: EntryId,
+    pub entry: KeyId,
     pub version: u64,
     /// Bytes of key and value.
     pub size: u64,

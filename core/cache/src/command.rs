@@ -30,9 +30,9 @@ pub struct Sequence(pub u64);
 /// Names a key from its first write until it leaves the cache. It is shorter than the key, and a
 /// key that returns gets a new one.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
-pub struct EntryId(pub u64);
+pub struct KeyId(pub u64);
 
-impl fmt::Display for EntryId {
+impl fmt::Display for KeyId {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "#{}", self.0)
     }
@@ -45,7 +45,7 @@ pub struct TimeToLive(pub u64);
 /// Reads of one cache entry outside the log.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct ReadCount {
-    pub entry: EntryId,
+    pub entry: KeyId,
     /// At least 1.
     pub times: u32,
 }
@@ -53,7 +53,7 @@ pub struct ReadCount {
 /// An entry that a model wants to evict.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Victim {
-    pub entry: EntryId,
+    pub entry: KeyId,
     /// The version that the model saw.
     pub version: u64,
 }

@@ -10,11 +10,11 @@
 //! a separate digest of those results.
 
 use super::collection::DENSE_ITEM_BYTES;
-use super::command::{EntryId, SessionId};
+use super::command::{KeyId, SessionId};
 use super::scripts::{Rank, Scripts};
-use super::session::Sessions;
+use super::session::SessionTable;
 use super::state::Cache;
-use super::store::{Entry, entries_after};
+use super::store::{CachedKey, entries_after};
 use super::subscriptions::Subscriptions;
 use core::hash::Hasher;
 use flotilla_types::{Fingerprint, NumberMap};
@@ -28,8 +28,8 @@ const ROW_WORK: u64 = 64;
 #[derive(Clone, Debug)]
 #[doc(alias = "content digest")]
 pub struct FrozenContents {
-    entries: NumberMap<Entry>,
-    sessions: Sessions,
+    entries: NumberMap<CachedKey>,
+    sessions: SessionTable,
     scripts: Scripts,
     subscriptions: Subscriptions,
     next_row: Cursor,
@@ -40,9 +40,9 @@ pub struct FrozenContents {
 #[derive(Clone, Debug)]
 enum Cursor {
     /// The keys after this entry.
-    Keys(EntryId),
+    Keys(KeyId),
     /// The items and then the records of this entry, from this rank on.
-    Items(EntryId, usize),
+    Items(KeyId, usize),
     /// The sessions after this one, or all of them.
     Sessions(Option<SessionId>),
     Scripts(Rank),
@@ -73,7 +73,7 @@ impl Rows {
     }
 }
 
-impl Entry {
+impl CachedKey {
     /// Hashes the key's value, but not when or by which entry it was written. So it can be compared
     /// between caches that have applied different logs.
     #[must_use]
@@ -106,7 +106,7 @@ impl FrozenContents {
             sessions: state.sessions.clone(),
             scripts: state.scripts.clone(),
             subscriptions: state.subscriptions.clone(),
-            next_row: Cursor::Keys(EntryId(0)),
+            next_row: Cursor::Keys(KeyId(0)),
             rows,
         }
     }
@@ -140,7 +140,7 @@ impl FrozenContents {
         None
     }
 
-    fn read_keys(&mut self, last: EntryId, until: u64) -> Cursor {
+    fn read_keys(&mut self, last: KeyId, until: u64) -> Cursor {
         for (id, entry) in entries_after(&self.entries, last) {
             let database = entry.database().into();
             let expires = entry.expires;
@@ -166,7 +166,7 @@ impl FrozenContents {
         Cursor::Sessions(None)
     }
 
-    fn read_items(&mut self, id: EntryId, first: usize, until: u64) -> Cursor {
+    fn read_items(&mut self, id: KeyId, first: usize, until: u64) -> Cursor {
         let collection = self.entries[id.0].collection();
         let collection = collection.expect("only a collection has items");
         for (item, rank) in collection.items(first..collection.len()).zip(first..) {
@@ -224,7 +224,7 @@ mod tests {
     use super::{FrozenContents, ROW_WORK};
     use crate::store::{Apart, Content};
     use crate::{
-        Apply, Cache, Collection, Command, Config, EntryId, HashSecret, Kind, Operation, Scope,
+        Apply, Cache, Collection, Command, Config, HashSecret, KeyId, Kind, Operation, Scope,
         Sequence, SessionId, StampedCommand, SubscriptionChange,
     };
     use flotilla_types::{Index, LogTime, NodeId};
@@ -268,7 +268,7 @@ mod tests {
             hash.put(&field.to_le_bytes(), value.as_bytes());
         }
         let store = &mut cache.state.store;
-        store.update(EntryId(2), |entry| {
+        store.update(KeyId(2), |entry| {
             entry.apart = Some(Apart::Collection(hash).into())
         });
     }
@@ -334,7 +334,7 @@ mod tests {
             |_| {},
             |cache| {
                 let store = &mut cache.state.store;
-                store.update(EntryId(3), |entry| {
+                store.update(KeyId(3), |entry| {
                     entry.overwrite(Content {
                         value: b"3",
                         version: entry.version,
@@ -346,11 +346,11 @@ mod tests {
                 cache
                     .state
                     .store
-                    .update(EntryId(1), |entry| entry.version += 1);
+                    .update(KeyId(1), |entry| entry.version += 1);
             },
             |cache| {
                 let store = &mut cache.state.store;
-                store.update(EntryId(1), |entry| entry.expires = Some(LogTime(0)));
+                store.update(KeyId(1), |entry| entry.expires = Some(LogTime(0)));
             },
             |cache| set_hash(cache, 0..1_000, "w"),
             |cache| set_hash(cache, 1..1_001, "v"),

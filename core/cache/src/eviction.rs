@@ -10,7 +10,7 @@
 //!   ([`Feedback`]) stays on the leader.
 //!
 //! It knows entries by id, size and key hash, and does not know keys, values or the log. What a
-//! policy notes about an entry is its [`Position`], which the cache keeps in the entry itself.
+//! policy notes about an entry is its [`QueuePlace`], which the cache keeps in the entry itself.
 //! Start with `lru.rs`, then the other policies, then `history.rs`.
 
 mod ghosts;
@@ -32,7 +32,7 @@ pub use shadows::Shadows;
 pub(super) use snapshot::{Cursor, Kept, Remnant};
 pub use training_samples::{Feedback, Outcome, Sample};
 
-use super::{EntryId, PolicyKind};
+use super::{KeyId, PolicyKind};
 use crate::OldRule;
 use flotilla_types::{Level, SmallSet};
 use history::History;
@@ -45,19 +45,19 @@ use volatile_lru::VolatileLru;
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 // Without padding, a whole entry fits into 64 bytes.
 #[repr(Rust, packed)]
-pub struct Position {
+pub struct QueuePlace {
     queue: u8,
     pub(super) place: u64,
     pub(super) uses: u8,
 }
 
 /// The entries of a cache, as a policy sees them.
-pub trait Entries {
+pub trait CachedKeys {
     /// Returns an entry's size (the bytes of key and value) and its position.
-    fn known(&self, entry: EntryId) -> (u64, Position);
+    fn known(&self, entry: KeyId) -> (u64, QueuePlace);
     /// Returns the hash by which an evicted key is recognized when it returns.
-    fn key_hash(&self, entry: EntryId) -> u64;
-    fn set_position(&mut self, entry: EntryId, position: Position);
+    fn key_hash(&self, entry: KeyId) -> u64;
+    fn set_position(&mut self, entry: KeyId, position: QueuePlace);
 }
 
 /// The bytes that a remembered evicted key (a ghost) counts towards `maxmemory`.
@@ -68,20 +68,20 @@ const UNCOUNTED_HISTORY: u64 = 32 << 20;
 /// An eviction policy.
 trait Policy {
     /// Adds an entry, and returns its position.
-    fn insert(&mut self, entry: EntryId, key_hash: u64, size: u64) -> Position;
+    fn insert(&mut self, entry: KeyId, key_hash: u64, size: u64) -> QueuePlace;
     /// Counts a use, and returns the new position.
-    fn access(&mut self, entry: EntryId, size: u64, position: Position) -> Position;
-    fn resize(&mut self, position: Position, from: u64, to: u64);
+    fn access(&mut self, entry: KeyId, size: u64, position: QueuePlace) -> QueuePlace;
+    fn resize(&mut self, position: QueuePlace, from: u64, to: u64);
     /// Removes an entry that was evicted or deleted, or has expired.
-    fn remove(&mut self, size: u64, position: Position);
+    fn remove(&mut self, size: u64, position: QueuePlace);
     /// Chooses the entry to evict. Called again before that entry is removed, it returns the same
     /// one.
-    fn victim(&mut self, entries: &mut dyn Entries) -> Option<EntryId>;
+    fn victim(&mut self, entries: &mut dyn CachedKeys) -> Option<KeyId>;
     /// Sets the capacity in bytes, which may influence the choice of victims.
     fn set_capacity(&mut self, capacity: u64);
 
     /// Restores an entry of a snapshot; false if its position is impossible.
-    fn restore(&mut self, entry: EntryId, size: u64, position: Position) -> bool;
+    fn restore(&mut self, entry: KeyId, size: u64, position: QueuePlace) -> bool;
     /// Returns the next record of an evicted key for a snapshot, and the `from` of the following
     /// call. The first call passes 0.
     fn remnant_from(&self, _from: u64) -> Option<(u64, Remnant)> {
@@ -166,7 +166,7 @@ impl Eviction {
     }
 
     /// Adds an entry, and returns its position. `size` is the bytes of key and value.
-    pub fn insert(&mut self, entry: EntryId, key_hash: u64, size: u64) -> Position {
+    pub fn insert(&mut self, entry: KeyId, key_hash: u64, size: u64) -> QueuePlace {
         if let Some(history) = &mut self.history {
             history.insert(entry, key_hash, size);
         }
@@ -174,7 +174,7 @@ impl Eviction {
     }
 
     /// Counts a use, and returns the entry's new position.
-    pub fn access(&mut self, entry: EntryId, known: (u64, Position)) -> Position {
+    pub fn access(&mut self, entry: KeyId, known: (u64, QueuePlace)) -> QueuePlace {
         if let Some(history) = &mut self.history {
             history.access(entry);
         }
@@ -183,7 +183,7 @@ impl Eviction {
     }
 
     /// See [`Cache::is_use_relevant`](crate::Cache::is_use_relevant).
-    pub(super) fn is_use_relevant(&self, position: Position) -> bool {
+    pub(super) fn is_use_relevant(&self, position: QueuePlace) -> bool {
         match &self.active {
             ActivePolicy::Lru(_) => true,
             ActivePolicy::S3Fifo(active) => self.history.is_some() || active.counts_use(position),
@@ -192,7 +192,7 @@ impl Eviction {
         }
     }
 
-    pub fn resize(&mut self, entry: EntryId, position: Position, (from, to): (u64, u64)) {
+    pub fn resize(&mut self, entry: KeyId, position: QueuePlace, (from, to): (u64, u64)) {
         if let Some(history) = &mut self.history {
             history.resize(entry, to);
         }
@@ -200,7 +200,7 @@ impl Eviction {
     }
 
     /// Removes an entry from the policy. It must still be in `entries`.
-    pub fn remove(&mut self, entry: EntryId, entries: &mut dyn Entries) {
+    pub fn remove(&mut self, entry: KeyId, entries: &mut dyn CachedKeys) {
         if let Some(history) = &mut self.history {
             history.remove(entry);
             // Look for a victim only for the side effect: S3-FIFO then moves used entries to the
@@ -214,13 +214,13 @@ impl Eviction {
 
     /// Chooses the entry to evict. The caller then removes it, and calls again if it needs more
     /// room.
-    pub fn victim(&mut self, entries: &mut dyn Entries) -> Option<EntryId> {
+    pub fn victim(&mut self, entries: &mut dyn CachedKeys) -> Option<KeyId> {
         self.active.policy().victim(entries)
     }
 
     /// Returns the next victims if no client used any key, the first one first.
     #[must_use]
-    pub fn next_victims<E: Entries + Clone>(&self, entries: &E, count: usize) -> Vec<EntryId> {
+    pub fn next_victims<E: CachedKeys + Clone>(&self, entries: &E, count: usize) -> Vec<KeyId> {
         let mut active = self.active.clone();
         let mut entries = entries.clone();
         let policy = active.policy();
@@ -237,7 +237,7 @@ impl Eviction {
     /// come the least recently used entries of each class (similar size and number of uses), then
     /// random ones.
     #[must_use]
-    pub fn candidates<E: Entries + Clone>(&self, entries: &E, count: usize) -> Vec<EntryId> {
+    pub fn candidates<E: CachedKeys + Clone>(&self, entries: &E, count: usize) -> Vec<KeyId> {
         let Some(history) = &self.history else {
             return Vec::new();
         };
@@ -256,7 +256,7 @@ impl Eviction {
     /// Returns random entries, others at each tick: the leader observes them so that the model
     /// learns.
     #[must_use]
-    pub fn random_entries(&self, count: usize) -> Vec<EntryId> {
+    pub fn random_entries(&self, count: usize) -> Vec<KeyId> {
         let random = self.history.iter().flat_map(History::random_entries);
         random.take(count).collect()
     }
@@ -264,7 +264,7 @@ impl Eviction {
     /// Returns what the model learns about an entry. `time_to_expiry` is in microseconds of log
     /// time.
     #[must_use]
-    pub fn features(&self, entry: EntryId, time_to_expiry: Option<u64>) -> Option<Features> {
+    pub fn features(&self, entry: KeyId, time_to_expiry: Option<u64>) -> Option<Features> {
         self.history.as_ref()?.features(entry, time_to_expiry)
     }
 
@@ -272,7 +272,7 @@ impl Eviction {
     /// [`Eviction::tick`]: the model did not know about later uses, so an entry used since then
     /// should stay.
     #[must_use]
-    pub fn last_used(&self, entry: EntryId) -> Option<u64> {
+    pub fn last_used(&self, entry: KeyId) -> Option<u64> {
         self.history.as_ref()?.last_used(entry)
     }
 
@@ -340,16 +340,16 @@ impl Eviction {
 
     /// Changes the policy. The new one receives all entries in the order in which the former one
     /// would have evicted them.
-    pub fn switch<E: Entries + Clone>(&mut self, kind: PolicyKind, entries: &mut E) {
+    pub fn switch<E: CachedKeys + Clone>(&mut self, kind: PolicyKind, entries: &mut E) {
         // These policies ignore expiry, so the closure can say that no entry has one.
         self.replace(Eviction::new(kind, self.capacity), entries, |_, _| false);
     }
 
-    fn replace<E: Entries + Clone>(
+    fn replace<E: CachedKeys + Clone>(
         &mut self,
         mut new: Eviction,
         entries: &mut E,
-        has_expiry: impl Fn(&E, EntryId) -> bool,
+        has_expiry: impl Fn(&E, KeyId) -> bool,
     ) {
         for entry in self.next_victims(entries, usize::MAX) {
             let (size, _) = entries.known(entry);

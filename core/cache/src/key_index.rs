@@ -3,7 +3,7 @@
 //! The hashes stand in shards, and the index grows and shrinks by one shard at a time, so no step
 //! moves all of them (Litwin, "Linear Hashing: A New Tool for File and Table Addressing", 1980).
 
-use super::command::EntryId;
+use super::command::KeyId;
 use ecow::EcoVec;
 use flotilla_types::{NumberMap, prefetch};
 use siphasher::sip::SipHasher13;
@@ -32,7 +32,7 @@ impl core::fmt::Debug for HashSecret {
 }
 
 /// Hashes with their entries, in the order of the hashes.
-type Shard = EcoVec<(u64, EntryId)>;
+type Shard = EcoVec<(u64, KeyId)>;
 
 /// A hash table from key hashes to entries. Cloning is cheap: a change copies one shard if a clone
 /// has it too.
@@ -44,12 +44,12 @@ pub(super) struct KeyIndex {
 }
 
 /// Estimates the index of a hash in its shard by interpolation, as hashes are spread evenly.
-fn guess(shard: &[(u64, EntryId)], hash: u64) -> usize {
+fn guess(shard: &[(u64, KeyId)], hash: u64) -> usize {
     (((hash >> 32) * shard.len() as u64) >> 32) as usize
 }
 
 /// Returns the first place whose hash is at least this one.
-fn lower_bound(shard: &[(u64, EntryId)], hash: u64) -> usize {
+fn lower_bound(shard: &[(u64, KeyId)], hash: u64) -> usize {
     // A shard this large suggests uneven hashes, for which the walk from a guess could be long.
     if shard.len() > 4 * PER_SHARD {
         return shard.partition_point(|(stored, _)| *stored < hash);
@@ -64,7 +64,7 @@ fn lower_bound(shard: &[(u64, EntryId)], hash: u64) -> usize {
     at
 }
 
-fn entries_with(shard: &[(u64, EntryId)], hash: u64) -> impl Iterator<Item = EntryId> {
+fn entries_with(shard: &[(u64, KeyId)], hash: u64) -> impl Iterator<Item = KeyId> {
     let rest = shard[lower_bound(shard, hash)..].iter();
     rest.map_while(move |(stored, entry)| (*stored == hash).then_some(*entry))
 }
@@ -82,14 +82,14 @@ impl KeyIndex {
         }
     }
 
-    fn shard(&self, hash: u64) -> &[(u64, EntryId)] {
+    fn shard(&self, hash: u64) -> &[(u64, KeyId)] {
         self.shards
             .get(self.shard_of(hash))
             .map_or(&[], |shard| shard)
     }
 
     /// Returns the first entry of each hash that has one. See [`prefetch`].
-    pub(super) fn get_all(&self, hashes: &[u64]) -> impl Iterator<Item = EntryId> {
+    pub(super) fn get_all(&self, hashes: &[u64]) -> impl Iterator<Item = KeyId> {
         let numbers = Vec::from_iter(hashes.iter().map(|hash| self.shard_of(*hash)));
         let shards = self.shards.get_all(&numbers).into_iter().zip(hashes);
         let shards = shards.filter_map(|(shard, hash)| Some((shard?, *hash)));
@@ -101,11 +101,11 @@ impl KeyIndex {
     }
 
     /// Returns the entries with this hash: almost always one, or none.
-    pub(super) fn get(&self, hash: u64) -> impl Iterator<Item = EntryId> {
+    pub(super) fn get(&self, hash: u64) -> impl Iterator<Item = KeyId> {
         entries_with(self.shard(hash), hash)
     }
 
-    pub(super) fn insert(&mut self, hash: u64, entry: EntryId) {
+    pub(super) fn insert(&mut self, hash: u64, entry: KeyId) {
         let shard = self.shard_mut(hash);
         shard.insert(lower_bound(shard, hash), (hash, entry));
         self.len += 1;
@@ -115,7 +115,7 @@ impl KeyIndex {
     }
 
     /// Removes an entry, which must be in the index.
-    pub(super) fn remove(&mut self, hash: u64, entry: EntryId) {
+    pub(super) fn remove(&mut self, hash: u64, entry: KeyId) {
         let shard = self.shard_mut(hash);
         let at = (lower_bound(shard, hash)..shard.len()).find(|at| shard[*at].1 == entry);
         shard.remove(at.expect("every entry is in the index"));
@@ -166,7 +166,7 @@ impl KeyIndex {
 
 #[cfg(test)]
 mod tests {
-    use super::{EntryId, KeyIndex, PER_SHARD};
+    use super::{KeyId, KeyIndex, PER_SHARD};
     use flotilla_types::Fingerprint;
 
     #[test]
@@ -184,8 +184,8 @@ mod tests {
     fn hashes_that_all_belong_to_one_shard_are_found() {
         let mut index = KeyIndex::default();
         let hash = |entry: u64| (entry * 7 % 1_000) << 20;
-        (0..1_000).for_each(|entry| index.insert(hash(entry), EntryId(entry)));
-        assert!((0..1_000).all(|entry| index.get(hash(entry)).eq([EntryId(entry)])));
+        (0..1_000).for_each(|entry| index.insert(hash(entry), KeyId(entry)));
+        assert!((0..1_000).all(|entry| index.get(hash(entry)).eq([KeyId(entry)])));
     }
 
     #[test]
@@ -195,7 +195,7 @@ mod tests {
 
         for entry in 0..9_000 {
             assert_eq!(index.get(hash(entry)).count() as u64, entry % 3);
-            index.insert(hash(entry), EntryId(entry));
+            index.insert(hash(entry), KeyId(entry));
         }
         assert!(
             index
@@ -205,13 +205,13 @@ mod tests {
         );
 
         for middle in (1..9_000).step_by(3) {
-            index.remove(hash(middle), EntryId(middle));
-            let left = [middle + 1, middle - 1].map(EntryId);
+            index.remove(hash(middle), KeyId(middle));
+            let left = [middle + 1, middle - 1].map(KeyId);
             assert!(index.get(hash(middle)).eq(left));
         }
 
         for entry in (0..9_000).filter(|entry| entry % 3 != 1) {
-            index.remove(hash(entry), EntryId(entry));
+            index.remove(hash(entry), KeyId(entry));
         }
         assert_eq!((index.len(), index.shards.len()), (0, 1));
     }

@@ -20,7 +20,7 @@
 //!
 //! # Terms
 //!
-//! - An *entry* of the cache is a key with its value. Its `EntryId` lasts until it is removed.
+//! - An *entry* of the cache is a key with its value. Its `KeyId` lasts until it is removed.
 //! - *Log time* is the latest time that a leader has stamped on an applied log entry. Keys expire
 //!   by it, and so at the same point of the log on every server.
 //! - A *batch* is atomic, like MULTI and EXEC. A *series* only packs independent operations into
@@ -89,7 +89,7 @@ pub use collection::{
     MAX_LISTPACK_MEMBERS, MAX_PACKED_ITEMS, Pending, SetBuilder, StreamId,
 };
 pub use command::{
-    Answer, Apply, Condition, Configure, EntryId, Expiry, Operation, ReadCount, RedisCommand,
+    Answer, Apply, Condition, Configure, Expiry, KeyId, Operation, ReadCount, RedisCommand,
     Sequence, SessionId, TimeToLive, Victim,
 };
 pub use config::{
@@ -105,14 +105,15 @@ pub use policy::EvictionPolicy;
 pub use query::{Description, Found, Query, VersionedValue};
 pub use refusal::Refusal;
 pub use scripts::Scripts;
-pub use session::Session;
+pub use session::ClientSession;
 pub use snapshot::{RestoreError, SnapshotReader, SnapshotWriter};
 pub use state::{
     Applied, Applier, Cache, Execution, Interpreter, Keyspace, Lookups, MAX_WORK, MIN_EXCESS,
     RemovalReason, Removed, Replied, Seen,
 };
 pub use store::{
-    AccessKind, ChangedKeys, DATABASES, Deadline, Entry, KeyAccess, KeyCount, ScriptReads, key_hash,
+    AccessKind, CachedKey, ChangedKeys, DATABASES, Deadline, KeyAccess, KeyCount, ScriptReads,
+    key_hash,
 };
 pub use subscriptions::{Scope, SubscriptionChange, Subscriptions};
 pub use text::text;

@@ -1,8 +1,8 @@
-//! How injected bugs (see [`KnownBug`](flotilla_types::KnownBug)) corrupt the cache. None of this
+//! How injected bugs (see [`InjectedBug`](flotilla_types::InjectedBug)) corrupt the cache. None of this
 //! comes from the log.
 
 use super::command::{Sequence, SessionId};
-use super::session::Sessions;
+use super::session::SessionTable;
 use super::state::Cache;
 use super::store::Content;
 
@@ -13,7 +13,7 @@ impl Cache {
     }
 
     pub fn forget_sessions(&mut self) {
-        self.state.sessions = Sessions::default();
+        self.state.sessions = SessionTable::default();
     }
 
     /// Changes the last byte of a string, as failing memory might. Returns false if the key has

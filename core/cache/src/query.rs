@@ -1,7 +1,7 @@
 //! Reads, and what they find. A read may go through the log or not. The note "Level 2" marks those
 //! that a cluster at level 1 refuses.
 
-use super::command::{EntryId, RedisCommand};
+use super::command::{KeyId, RedisCommand};
 use super::level::NamedSettings;
 use super::state::Seen;
 use bytes::Bytes;
@@ -37,7 +37,7 @@ pub enum Query {
     /// stays there meanwhile is on exactly one page.
     Scan {
         /// Continues after this entry; 0 starts.
-        after: EntryId,
+        after: KeyId,
         /// The maximum number of keys on the page.
         limit: u32,
     },
@@ -122,7 +122,7 @@ pub enum Found {
     Scanned {
         keys: Vec<Bytes>,
         /// Where the next page starts, if there is one.
-        next: Option<EntryId>,
+        next: Option<KeyId>,
     },
     /// The expiry time: `None` if the key is absent, and `Some(None)` if it does not expire.
     Expiry(Option<Option<CalendarTime>>),

@@ -15,7 +15,7 @@ use serde::{Deserialize, Serialize};
 /// plus the window (`Config::answers`) is applied, so no answer is forgotten before the client
 /// acknowledges it.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
-pub struct Session {
+pub struct ClientSession {
     forgotten: u64,
     answers: SmallMap<u64, Saved>,
     /// Encoded bytes of all answers.
@@ -58,9 +58,9 @@ pub(super) enum Lookup {
     Refused(Refusal),
 }
 
-impl Session {
-    fn new(active: LogTime, active_index: u64) -> Session {
-        Session {
+impl ClientSession {
+    fn new(active: LogTime, active_index: u64) -> ClientSession {
+        ClientSession {
             forgotten: 0,
             answers: SmallMap::new(),
             bytes: 0,
@@ -70,11 +70,11 @@ impl Session {
     }
 
     /// Checks a session from a snapshot; `None` if it is impossible.
-    pub(super) fn validated(self) -> Option<Session> {
+    pub(super) fn validated(self) -> Option<ClientSession> {
         let next = self.answers.first().map(|(next, _)| *next);
         let bytes = self.all_answers().map(encoded_size).sum();
         let possible = next.is_none_or(|next| next > self.forgotten);
-        possible.then_some(Session { bytes, ..self })
+        possible.then_some(ClientSession { bytes, ..self })
     }
 
     fn look_up(&self, sequence: Sequence, config: &Config) -> Lookup {
@@ -210,15 +210,15 @@ pub(super) fn encoded_size(answer: &Answer) -> u64 {
 ///
 /// Invariant: `order` has one item for each session in `open`.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
-pub(super) struct Sessions {
-    open: NumberMap<Session>,
+pub(super) struct SessionTable {
+    open: NumberMap<ClientSession>,
     /// The session that was silent for longest comes first.
     order: Set<(LogTime, u64, SessionId)>,
     /// The memory of all sessions, by the formula of `maxmemory`.
     memory: u64,
 }
 
-impl Sessions {
+impl SessionTable {
     /// Closes the session that was silent for longest, if the maximum is reached.
     pub(super) fn make_room(&mut self, config: &Config) -> Option<SessionId> {
         if (self.open.len() as u64) < config.sessions {
@@ -232,11 +232,11 @@ impl Sessions {
     /// Opens a session, whose id is the log index `index`.
     pub(super) fn open(&mut self, time: LogTime, index: u64) -> SessionId {
         let id = SessionId(index);
-        self.insert(id, Session::new(time, index));
+        self.insert(id, ClientSession::new(time, index));
         id
     }
 
-    pub(super) fn insert(&mut self, id: SessionId, session: Session) {
+    pub(super) fn insert(&mut self, id: SessionId, session: ClientSession) {
         self.order
             .insert((session.active, session.active_index, id));
         self.memory += session.memory();
@@ -328,7 +328,7 @@ impl Sessions {
         session.is_none_or(|session| session.active + config.session_timeout <= time)
     }
 
-    pub(super) fn get(&self, id: SessionId) -> Option<&Session> {
+    pub(super) fn get(&self, id: SessionId) -> Option<&ClientSession> {
         self.open.get(id.0)
     }
 
@@ -348,18 +348,18 @@ impl Sessions {
     pub(super) fn after(
         &self,
         last: Option<SessionId>,
-    ) -> impl Iterator<Item = (SessionId, &Session)> {
+    ) -> impl Iterator<Item = (SessionId, &ClientSession)> {
         let rest = self.open.range(last.map_or(0, |last| last.0)..=u64::MAX);
         let rest = rest.map(|(id, session)| (SessionId(id), session));
         rest.filter(move |(id, _)| Some(*id) != last)
     }
 
-    pub(super) fn iter(&self) -> impl Iterator<Item = (SessionId, &Session)> {
+    pub(super) fn iter(&self) -> impl Iterator<Item = (SessionId, &ClientSession)> {
         self.after(None)
     }
 }
 
-impl Sessions {
+impl SessionTable {
     /// Panics if an invariant of the sessions is broken.
     pub(super) fn check_invariants(&self, limits: Option<&Config>) {
         let (sessions, answers) = limits.map_or((u64::MAX, u64::MAX), |config| {
@@ -374,7 +374,7 @@ impl Sessions {
         assert_eq!(self.order, order.collect());
         assert_eq!(
             self.memory,
-            self.open.values().map(Session::memory).sum::<u64>()
+            self.open.values().map(ClientSession::memory).sum::<u64>()
         );
 
         for session in self.open.values() {

@@ -15,17 +15,17 @@ mod collections;
 mod legacy;
 
 use super::collection::{Collection, Encoding, Kind, StreamId};
-use super::command::{EntryId, SessionId};
+use super::command::{KeyId, SessionId};
 use super::config::Config;
 use super::eviction::{Cursor, Eviction, Kept, Remnant};
 use super::key_index::HashSecret;
 use super::level::{Calendar, NamedSettings};
 use super::policy::EvictionPolicy;
 use super::scripts::Rank;
-use super::session::Session;
+use super::session::ClientSession;
 use super::state::{Cache, State};
 use super::state::{Limits, Removals};
-use super::store::{Apart, DATABASES, Entry, Store, entries_after, key_hash};
+use super::store::{Apart, CachedKey, DATABASES, Store, entries_after, key_hash};
 use crate::OldRule;
 use bytes::Bytes;
 use collections::{ItemWriter, OpenKey};
@@ -68,7 +68,7 @@ enum Row<'a, E = Box<Eviction>, K = Kept, N = u64> {
         key: KeyRow<'a>,
         kept: K,
     },
-    Session(SessionId, Session),
+    Session(SessionId, ClientSession),
     Remnant(Remnant),
     /// The last row, with the number of keys.
     End(N),
@@ -134,7 +134,7 @@ enum Row<'a, E = Box<Eviction>, K = Kept, N = u64> {
 struct KeyRow<'a> {
     #[serde(serialize_with = "as_bytes")]
     key: &'a [u8],
-    entry: EntryId,
+    entry: KeyId,
     #[serde(serialize_with = "as_bytes")]
     value: &'a [u8],
     version: u64,
@@ -151,9 +151,9 @@ fn as_bytes<S: Serializer>(bytes: &[u8], to: S) -> Result<S::Ok, S::Error> {
 enum NextRow {
     Head,
     /// The keys after this entry.
-    Keys(EntryId),
+    Keys(KeyId),
     /// The items of this entry.
-    Items(EntryId),
+    Items(KeyId),
     Sessions(Option<SessionId>),
     Remnants(Cursor),
     /// The scripts from this rank on.
@@ -171,7 +171,7 @@ pub struct SnapshotWriter {
     /// new key would copy a shard of it.
     state: State,
     /// The entries. A collection moves from here to `items` when it is written.
-    entries: NumberMap<Entry>,
+    entries: NumberMap<CachedKey>,
     keys: u64,
     /// The total size of keys and values.
     bytes: usize,
@@ -257,7 +257,7 @@ impl SnapshotWriter {
                     encode(&row, &mut self.rest);
                 }
 
-                self.next_row = NextRow::Keys(EntryId(0));
+                self.next_row = NextRow::Keys(KeyId(0));
             }
             NextRow::Keys(last) => {
                 let mut next = NextRow::Sessions(None);
@@ -369,7 +369,7 @@ fn encode(row: &Row<'_>, out: &mut Vec<u8>) {
 pub struct SnapshotReader {
     cache: Cache,
     /// Keys that were read, and are not in the store yet.
-    keys: Vec<(EntryId, Entry)>,
+    keys: Vec<(KeyId, CachedKey)>,
     /// The collection whose items are being read.
     open: Option<OpenKey>,
     /// The beginning of an incomplete row.
@@ -543,7 +543,7 @@ impl SnapshotReader {
         self.restore(row).then_some(())
     }
 
-    fn restore_key(&mut self, id: EntryId, entry: Entry, kept: Kept) -> bool {
+    fn restore_key(&mut self, id: KeyId, entry: CachedKey, kept: Kept) -> bool {
         let state = &mut self.cache.state;
         let hash = key_hash(entry.key());
         let size = entry.size();

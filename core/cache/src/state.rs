@@ -6,7 +6,7 @@
 
 use super::candidate::Candidate;
 use super::command::SessionId;
-use super::command::{Answer, Apply, EntryId, Operation, Victim};
+use super::command::{Answer, Apply, KeyId, Operation, Victim};
 use super::config::Config;
 use super::eviction::{Eviction, Features};
 use super::key_index::HashSecret;
@@ -16,15 +16,15 @@ use super::policy::EvictionPolicy;
 use super::query::{Found, Query};
 use super::refusal::Refusal;
 use super::scripts::Scripts;
-use super::session::{Lookup, Session, Sessions};
-use super::store::{Entry, KeyCount, Store, entries_after};
+use super::session::{ClientSession, Lookup, SessionTable};
+use super::store::{CachedKey, KeyCount, Store, entries_after};
 use super::subscriptions::Subscriptions;
 use super::wakeups::Notice;
 use crate::OldRule;
 use bytes::Bytes;
 use core::cmp::Reverse;
 use core::hash::{Hash, Hasher};
-use flotilla_types::KnownBug;
+use flotilla_types::InjectedBug;
 
 use flotilla_types::{Duration, Fingerprint, Index, Level, LogTime, Mutants};
 use serde::Serialize;
@@ -42,11 +42,11 @@ pub(super) struct State {
     /// The latest stamp in the log.
     pub(super) time: LogTime,
     pub(super) capacity: u64,
-    /// How many [`EntryId`]s were given out.
+    /// How many [`KeyId`]s were given out.
     pub(super) entries_created: u64,
     pub(super) store: Store,
     pub(super) eviction: Eviction,
-    pub(super) sessions: Sessions,
+    pub(super) sessions: SessionTable,
     pub(super) level: Level,
     /// How log time maps to calendar time. `None` at level 1.
     pub(super) calendar: Option<Calendar>,
@@ -79,7 +79,7 @@ pub struct Applier<'a> {
     /// The hits and misses of the entry's Redis commands. A duplicate has none.
     pub lookups: Lookups,
     /// One of `mutants` that has changed what the entry did.
-    pub bug: Option<KnownBug>,
+    pub bug: Option<InjectedBug>,
 }
 
 impl<'a> Applier<'a> {
@@ -149,7 +149,7 @@ impl Cache {
             entries_created: 0,
             store,
             eviction: Eviction::new(config.policy.tracked(), config.capacity_bytes),
-            sessions: Sessions::default(),
+            sessions: SessionTable::default(),
             level: Level::ONE,
             calendar: None,
             limits: Limits::default(),
@@ -452,39 +452,39 @@ impl Cache {
 
     /// Looks up a key in database 0. Returns `None` if the key is absent or has expired.
     #[must_use]
-    pub fn get(&self, key: &[u8]) -> Option<&Entry> {
+    pub fn get(&self, key: &[u8]) -> Option<&CachedKey> {
         self.state.live(key).map(|(_, cached)| cached)
     }
 
     /// Like [`Cache::get`], in any database.
     #[must_use]
-    pub fn get_in(&self, database: u8, key: &[u8]) -> Option<&Entry> {
+    pub fn get_in(&self, database: u8, key: &[u8]) -> Option<&CachedKey> {
         let (_, entry) = self.state.find_for_write(database, key);
         entry
     }
 
     /// Looks up an entry by its id. Returns `None` if it was removed or has expired.
     #[must_use]
-    pub fn entry(&self, entry: EntryId) -> Option<&Entry> {
+    pub fn entry(&self, entry: KeyId) -> Option<&CachedKey> {
         self.state.live_at(entry)
     }
 
     /// Returns the id that a key has until it is removed, or `None` if it is absent or has expired.
     #[must_use]
-    pub fn entry_of(&self, key: &[u8]) -> Option<EntryId> {
+    pub fn entry_of(&self, key: &[u8]) -> Option<KeyId> {
         self.state.live(key).map(|(entry, _)| entry)
     }
 
     /// Returns the most recently written key, or the smallest of several that one log entry wrote.
     /// It scans all keys.
     #[must_use]
-    pub fn last_written(&self) -> Option<&Entry> {
+    pub fn last_written(&self) -> Option<&CachedKey> {
         let all = self.state.store.entries.values();
         all.max_by_key(|entry| (entry.version, Reverse(entry.key())))
     }
 
     /// Lists all keys in order, including expired ones that are not removed yet.
-    pub fn iter(&self) -> impl Iterator<Item = (EntryId, &Entry)> {
+    pub fn iter(&self) -> impl Iterator<Item = (KeyId, &CachedKey)> {
         self.state.store.with_prefix(&[]).into_iter()
     }
 
@@ -529,13 +529,13 @@ impl Cache {
     }
 
     #[must_use]
-    pub fn key_of(&self, entry: EntryId) -> Option<&[u8]> {
-        self.state.store.get(entry).map(Entry::key)
+    pub fn key_of(&self, entry: KeyId) -> Option<&[u8]> {
+        self.state.store.get(entry).map(CachedKey::key)
     }
 
     /// Returns what a model learns about an entry.
     #[must_use]
-    pub fn features(&self, entry: EntryId) -> Option<Features> {
+    pub fn features(&self, entry: KeyId) -> Option<Features> {
         let cached = self.state.live_at(entry)?;
         let left = cached.expires.map(|expires| expires.since(self.state.time));
         let left = left.map(Duration::as_micros);
@@ -545,14 +545,14 @@ impl Cache {
     /// Returns how many uses of an entry the policy has counted, and the entry's place in its
     /// queue: higher ones entered it later.
     #[must_use]
-    pub fn usage(&self, entry: EntryId) -> Option<(u8, u64)> {
+    pub fn usage(&self, entry: KeyId) -> Option<(u8, u64)> {
         let position = self.state.store.get(entry)?.position;
         Some((position.uses, position.place))
     }
 
     /// Tells whether one more use of an entry could change which keys the policy evicts.
     #[must_use]
-    pub fn is_use_relevant(&self, entry: EntryId) -> bool {
+    pub fn is_use_relevant(&self, entry: KeyId) -> bool {
         let cached = self.state.store.get(entry);
         cached.is_some_and(|cached| self.state.eviction.is_use_relevant(cached.position))
     }
@@ -560,7 +560,7 @@ impl Cache {
     /// Returns the entries that the policy would evict next if no client used any key, the first
     /// one first.
     #[must_use]
-    pub fn next_victims(&self, count: usize) -> Vec<EntryId> {
+    pub fn next_victims(&self, count: usize) -> Vec<KeyId> {
         if self.state.limits.refusing.is_some() {
             return self.state.evictable(None).take(count).collect();
         }
@@ -593,14 +593,14 @@ impl Cache {
 
     /// Tells whether the entry exists and its latest use was not after use number `uses`.
     #[must_use]
-    pub fn is_unused_since(&self, entry: EntryId, uses: u64) -> bool {
+    pub fn is_unused_since(&self, entry: KeyId, uses: u64) -> bool {
         let last = self.state.eviction.last_used(entry);
         last.is_some_and(|last| last <= uses)
     }
 
     /// Returns a random entry, another one after each use, so that a model learns from all.
     #[must_use]
-    pub fn random_entry(&self) -> Option<EntryId> {
+    pub fn random_entry(&self) -> Option<KeyId> {
         self.state.eviction.random_entries(1).first().copied()
     }
 
@@ -610,11 +610,11 @@ impl Cache {
     }
 
     #[must_use]
-    pub fn session(&self, id: SessionId) -> Option<&Session> {
+    pub fn session(&self, id: SessionId) -> Option<&ClientSession> {
         self.state.sessions.get(id)
     }
 
-    pub fn sessions(&self) -> impl Iterator<Item = (SessionId, &Session)> {
+    pub fn sessions(&self) -> impl Iterator<Item = (SessionId, &ClientSession)> {
         self.state.sessions.iter()
     }
 
@@ -649,7 +649,7 @@ impl Cache {
     #[must_use]
     pub fn content_digest(&self) -> u64 {
         let mut digest = Fingerprint::default();
-        for (id, entry) in entries_after(&self.state.store.entries, EntryId(0)) {
+        for (id, entry) in entries_after(&self.state.store.entries, KeyId(0)) {
             let expires = entry.expires.map_or(0, |expires| expires.0);
             for number in [id.0, entry.version, expires] {
                 digest.write_u64(number);

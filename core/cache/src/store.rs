@@ -10,8 +10,8 @@ pub use changes::{AccessKind, ChangedKeys, Deadline, KeyAccess, ScriptReads};
 pub(super) use value::{Apart, LONG_BYTES, Patch};
 
 use super::collection::{Collection, Kind, Leaves};
-use super::command::EntryId;
-use super::eviction::{self, Eviction, Position};
+use super::command::KeyId;
+use super::eviction::{self, Eviction, QueuePlace};
 use super::key_index::{HashSecret, KeyIndex};
 use super::query::VersionedValue;
 use super::refusal::Refusal;
@@ -20,7 +20,7 @@ use core::hash::{Hash, Hasher};
 use ecow::EcoBytes;
 use flotilla_types::{LogTime, NumberMap, Set, StableHash, prefetch};
 use std::sync::Arc;
-use undo::Entries;
+use undo::KeyTable;
 use value::SharedString;
 
 /// Whether prefetching works. WebAssembly has no instruction for it.
@@ -28,7 +28,7 @@ const CAN_PREFETCH: bool = !cfg!(target_arch = "wasm32");
 
 /// A key in the cache, with its value.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Entry {
+pub struct CachedKey {
     /// The key, followed by the value if that is a short string. Reading both costs one cache miss.
     bytes: EcoBytes,
     key_len: u32,
@@ -38,14 +38,14 @@ pub struct Entry {
     /// When the key expires, or `None` if it does not expire.
     pub expires: Option<LogTime>,
     /// The entry's position in the eviction policy's queues.
-    pub(super) position: Position,
+    pub(super) position: QueuePlace,
     /// A long string or a collection.
     pub(super) apart: Option<Arc<Apart>>,
 }
 
 /// Hashes a string as key and value in one piece, however it is stored, so that digests equal those
 /// of earlier releases.
-impl Hash for Entry {
+impl Hash for CachedKey {
     fn hash<H: Hasher>(&self, state: &mut H) {
         match self.long_string() {
             Some(_) => [self.key(), self.value()].concat().hash(state),
@@ -67,8 +67,13 @@ pub(super) struct Content<'a> {
     pub(super) expires: Option<LogTime>,
 }
 
-impl Entry {
-    pub(super) fn new(database: u8, key: &[u8], content: Content<'_>, position: Position) -> Entry {
+impl CachedKey {
+    pub(super) fn new(
+        database: u8,
+        key: &[u8],
+        content: Content<'_>,
+        position: QueuePlace,
+    ) -> CachedKey {
         let Content {
             value,
             version,
@@ -84,7 +89,7 @@ impl Entry {
         bytes.extend_from_slice(key);
         bytes.extend_from_slice(short);
 
-        Entry {
+        CachedKey {
             bytes,
             key_len: key.len() as u32,
             database,
@@ -108,7 +113,7 @@ impl Entry {
             None if is_as_long => &mut self.bytes.make_mut()[self.key_len as usize..],
             Some(Some(Apart::String(long))) if is_as_long => long,
             _ => {
-                let new = Entry::new(self.database, self.key(), content, self.position);
+                let new = CachedKey::new(self.database, self.key(), content, self.position);
                 return core::mem::replace(self, new).apart;
             }
         };
@@ -128,7 +133,7 @@ impl Entry {
         &self.bytes[..self.key_len as usize]
     }
 
-    /// Returns the entry's string, which is empty if it has a [collection](Entry::collection).
+    /// Returns the entry's string, which is empty if it has a [collection](CachedKey::collection).
     #[must_use]
     pub fn value(&self) -> &[u8] {
         match &self.apart {
@@ -154,7 +159,7 @@ impl Entry {
             .map_or("string", |collection| collection.kind().name())
     }
 
-    pub(super) fn as_string(&self) -> Result<&Entry, Refusal> {
+    pub(super) fn as_string(&self) -> Result<&CachedKey, Refusal> {
         self.collection()
             .map_or(Ok(self), |_| Err(Refusal::WrongType))
     }
@@ -196,12 +201,12 @@ impl Entry {
     }
 
     /// Returns the size and the position, which are all that an eviction policy needs.
-    pub(super) fn known(&self) -> (u64, Position) {
+    pub(super) fn known(&self) -> (u64, QueuePlace) {
         (self.size(), self.position)
     }
 
     /// Tells the policy of a use that may have changed the expiry.
-    pub(super) fn count_write(&mut self, id: EntryId, eviction: &mut Eviction) {
+    pub(super) fn count_write(&mut self, id: KeyId, eviction: &mut Eviction) {
         let (size, position) = self.known();
         let position = eviction.access(id, (size, position));
         self.position = eviction.note_expiry(id, size, position, self.expires.is_some());
@@ -225,16 +230,16 @@ pub struct KeyCount {
     pub expiring: u32,
 }
 
-impl eviction::Entries for Entries {
-    fn known(&self, entry: EntryId) -> (u64, Position) {
+impl eviction::CachedKeys for KeyTable {
+    fn known(&self, entry: KeyId) -> (u64, QueuePlace) {
         self[entry.0].known()
     }
 
-    fn key_hash(&self, entry: EntryId) -> u64 {
+    fn key_hash(&self, entry: KeyId) -> u64 {
         key_hash(self[entry.0].key())
     }
 
-    fn set_position(&mut self, entry: EntryId, position: Position) {
+    fn set_position(&mut self, entry: KeyId, position: QueuePlace) {
         self.get_mut(entry.0).expect("it is there").position = position;
     }
 }
@@ -245,17 +250,17 @@ impl eviction::Entries for Entries {
 /// of the lengths of all keys and values.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Store {
-    pub(super) entries: Entries,
+    pub(super) entries: KeyTable,
     hashes: KeyIndex,
     pub(super) secret: HashSecret,
-    expiries: Set<(LogTime, EntryId)>,
+    expiries: Set<(LogTime, KeyId)>,
     bytes: u64,
     counts: [KeyCount; DATABASES as usize],
     /// See [`Cache::memory_written`](super::Cache::memory_written).
     pub(super) written: u64,
     /// The long strings and dense collections whose copy `written` has counted since
     /// [`Cache::expect_copies`](super::Cache::expect_copies).
-    pub(super) patched: Set<EntryId>,
+    pub(super) patched: Set<KeyId>,
     /// See [`Cache::evicted_queues`](super::Cache::evicted_queues).
     pub(super) evicted_queues: u64,
     /// The parts of removed large collections that are not freed yet.
@@ -283,11 +288,11 @@ impl Hash for Store {
 
 /// Lists the entries after this one, oldest first.
 pub(super) fn entries_after(
-    entries: &NumberMap<Entry>,
-    last: EntryId,
-) -> impl Iterator<Item = (EntryId, &Entry)> {
+    entries: &NumberMap<CachedKey>,
+    last: KeyId,
+) -> impl Iterator<Item = (KeyId, &CachedKey)> {
     let later = entries.range(last.0..=u64::MAX);
-    later.filter_map(move |(id, entry)| (id > last.0).then_some((EntryId(id), entry)))
+    later.filter_map(move |(id, entry)| (id > last.0).then_some((KeyId(id), entry)))
 }
 
 /// Identifies a key where the key itself would be too long.
@@ -297,11 +302,11 @@ pub fn key_hash(key: &[u8]) -> u64 {
 }
 
 impl Store {
-    pub(super) fn find(&self, database: u8, key: &[u8]) -> Option<(EntryId, &Entry)> {
+    pub(super) fn find(&self, database: u8, key: &[u8]) -> Option<(KeyId, &CachedKey)> {
         self.find_hashed(self.secret.hash(key), database, key)
     }
 
-    fn find_hashed(&self, hash: u64, database: u8, key: &[u8]) -> Option<(EntryId, &Entry)> {
+    fn find_hashed(&self, hash: u64, database: u8, key: &[u8]) -> Option<(KeyId, &CachedKey)> {
         let candidates = self.hashes.get(hash);
         let mut candidates = candidates.map(|id| (id, &self.entries[id.0]));
         candidates.find(|(_, entry)| entry.database == database && entry.key() == key)
@@ -324,17 +329,17 @@ impl Store {
         }
     }
 
-    pub(super) fn get(&self, entry: EntryId) -> Option<&Entry> {
+    pub(super) fn get(&self, entry: KeyId) -> Option<&CachedKey> {
         self.entries.get(entry.0)
     }
 
     /// Adds a key that is not there yet. Returns whether the id is new, too.
-    pub(super) fn insert(&mut self, id: EntryId, entry: Entry) -> bool {
+    pub(super) fn insert(&mut self, id: KeyId, entry: CachedKey) -> bool {
         self.insert_hashed(self.secret.hash(entry.key()), id, entry)
     }
 
     /// Takes all entries. Returns false, and stops, at a key or an id that is there already.
-    pub(super) fn insert_all(&mut self, entries: &mut Vec<(EntryId, Entry)>) -> bool {
+    pub(super) fn insert_all(&mut self, entries: &mut Vec<(KeyId, CachedKey)>) -> bool {
         let hashes = Vec::from_iter(
             entries
                 .iter()
@@ -350,7 +355,7 @@ impl Store {
         })
     }
 
-    fn insert_hashed(&mut self, hash: u64, id: EntryId, entry: Entry) -> bool {
+    fn insert_hashed(&mut self, hash: u64, id: KeyId, entry: CachedKey) -> bool {
         if let Some(changes) = &mut self.changes {
             changes.add(AccessKind::Change, entry.key());
         }
@@ -368,9 +373,9 @@ impl Store {
     /// Changes the value of an entry that exists. Returns the entry and its former size.
     pub(super) fn update(
         &mut self,
-        id: EntryId,
-        change: impl FnOnce(&mut Entry),
-    ) -> (&mut Entry, u64) {
+        id: KeyId,
+        change: impl FnOnce(&mut CachedKey),
+    ) -> (&mut CachedKey, u64) {
         self.note_change(id);
         self.try_update(id, change)
     }
@@ -379,9 +384,9 @@ impl Store {
     /// must call [`Store::note_change`].
     pub(super) fn try_update(
         &mut self,
-        id: EntryId,
-        change: impl FnOnce(&mut Entry),
-    ) -> (&mut Entry, u64) {
+        id: KeyId,
+        change: impl FnOnce(&mut CachedKey),
+    ) -> (&mut CachedKey, u64) {
         let entry = self.entries.get_mut(id.0).expect("the entry exists");
         let former = entry.expires;
         let size = entry.size();
@@ -404,12 +409,12 @@ impl Store {
     }
 
     /// Applies a partial write to an entry, which must have a long string.
-    pub(super) fn patch(&mut self, id: EntryId, patch: Patch<'_>) {
+    pub(super) fn patch(&mut self, id: KeyId, patch: Patch<'_>) {
         let len_before = self.entries.patch(id.0, patch);
         self.bytes = self.bytes - len_before + patch.len as u64;
     }
 
-    pub(super) fn remove(&mut self, id: EntryId) -> Option<Entry> {
+    pub(super) fn remove(&mut self, id: KeyId) -> Option<CachedKey> {
         let entry = self.entries.remove(id.0)?;
         if let Some(changes) = &mut self.changes {
             changes.add(AccessKind::Change, entry.key());
@@ -432,9 +437,9 @@ impl Store {
     }
 
     /// Moves the keys of each of the two databases to the other, with a new version. Returns them.
-    pub(super) fn swap(&mut self, [one, other]: [u8; 2], version: u64) -> Vec<EntryId> {
+    pub(super) fn swap(&mut self, [one, other]: [u8; 2], version: u64) -> Vec<KeyId> {
         self.expect_many_changes();
-        let all = entries_after(&self.entries, EntryId(0));
+        let all = entries_after(&self.entries, KeyId(0));
         let moved = all.filter(|(_, entry)| [one, other].contains(&entry.database));
         let moved = Vec::from_iter(moved.map(|(id, _)| id));
         for id in &moved {
@@ -455,8 +460,8 @@ impl Store {
     }
 
     /// Returns the keys with a prefix, in their order. It looks at all keys.
-    pub(super) fn with_prefix(&self, prefix: &[u8]) -> Vec<(EntryId, &Entry)> {
-        let all = entries_after(&self.entries, EntryId(0));
+    pub(super) fn with_prefix(&self, prefix: &[u8]) -> Vec<(KeyId, &CachedKey)> {
+        let all = entries_after(&self.entries, KeyId(0));
         let mut found: Vec<_> = all
             .filter(|(_, entry)| entry.key().starts_with(prefix))
             .collect();
@@ -479,9 +484,9 @@ impl Store {
     }
 
     /// Lists the expired keys that are not removed yet.
-    pub(super) fn expired(&self, time: LogTime) -> impl Iterator<Item = EntryId> {
+    pub(super) fn expired(&self, time: LogTime) -> impl Iterator<Item = KeyId> {
         self.expiries
-            .range(..=(time, EntryId(u64::MAX)))
+            .range(..=(time, KeyId(u64::MAX)))
             .map(|(_, id)| *id)
     }
 
@@ -499,17 +504,17 @@ impl Store {
 
     /// Tells whether a key expires after `time` and no later than `until`.
     pub(super) fn expires_between(&self, time: LogTime, until: LogTime) -> bool {
-        let after = (time, EntryId(u64::MAX));
+        let after = (time, KeyId(u64::MAX));
         let next = self.expiries.range(after..).next();
         next.is_some_and(|(expires, _)| *expires <= until)
     }
 
     /// Lists the keys with an expiry, the earliest first.
-    pub(super) fn expiring(&self) -> impl Iterator<Item = (LogTime, EntryId)> {
+    pub(super) fn expiring(&self) -> impl Iterator<Item = (LogTime, KeyId)> {
         self.expiries.iter().copied()
     }
 
-    pub(super) fn first_expired(&self, time: LogTime) -> Option<EntryId> {
+    pub(super) fn first_expired(&self, time: LogTime) -> Option<KeyId> {
         let (expires, entry) = self.expiries.first()?;
         (*expires <= time).then_some(*entry)
     }
@@ -521,7 +526,7 @@ impl Store {
     pub(super) fn check_invariants(&self, entries_created: u64) {
         let newest = self.entries.last();
         assert!(newest.is_none_or(|(newest, _)| newest <= entries_created));
-        let entries = || self.entries.iter().map(|(id, entry)| (EntryId(id), entry));
+        let entries = || self.entries.iter().map(|(id, entry)| (KeyId(id), entry));
         let bytes: u64 = entries().map(|(_, entry)| entry.size()).sum();
         assert_eq!(self.bytes, bytes);
         assert_eq!(self.hashes.len(), self.len());

@@ -1,7 +1,7 @@
 //! Notices: what an applied log entry means for clients that wait in a blocking command, or for
 //! published messages.
 
-use super::command::{EntryId, SessionId};
+use super::command::{KeyId, SessionId};
 use super::notification::Notification;
 use super::store::{ChangedKeys, ScriptReads};
 use super::subscriptions::{Scope, SubscriptionChange};
@@ -15,7 +15,7 @@ use bytes::Bytes;
 pub enum Notice {
     /// A list, a sorted set or a stream was written.
     Written {
-        entry: EntryId,
+        entry: KeyId,
         /// False if the key already had elements to take. A client that still waits for such a key
         /// is queued behind other clients, so this write does not wake it.
         may_end_waits: bool,

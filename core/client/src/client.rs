@@ -31,7 +31,7 @@ pub struct Client {
     pub(crate) deadlines: Deadlines,
     servers: u32,
     rng: Rng,
-    session: Option<Session>,
+    session: Option<SessionHandle>,
     /// Batcher that wait for a session or for room in the window, oldest first.
     waiting: List<Waiting>,
     /// All requests in flight, by number.
@@ -54,7 +54,7 @@ pub struct Client {
 }
 
 #[derive(Clone, Copy, Debug)]
-struct Session {
+struct SessionHandle {
     id: SessionId,
     /// The number of the next write.
     next: u64,
@@ -383,7 +383,7 @@ impl Client {
         match (&sent.purpose, answer) {
             (Purpose::OpenSession, Answer::SessionOpened(id)) => {
                 self.requests.remove(&request);
-                self.session = Some(Session {
+                self.session = Some(SessionHandle {
                     id,
                     next: 1,
                     confirmed_at,
@@ -507,7 +507,7 @@ impl Client {
             };
             let purpose = match (first.call, numbering) {
                 (Call::Write(operation), Some((session, sequence))) => {
-                    self.session = self.session.map(|open| Session {
+                    self.session = self.session.map(|open| SessionHandle {
                         next: open.next + 1,
                         ..open
                     });

@@ -4,7 +4,7 @@
 //! explanations.
 
 use crate::{BugEffect, LogReport, Membership, ReportedEntry, RuleDecision, StickinessReason};
-use flotilla_types::{Address, Duration, Incarnation, Index, KnownBug, NodeId, Position, Term};
+use flotilla_types::{Address, Duration, Incarnation, Index, InjectedBug, NodeId, Position, Term};
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 
@@ -244,7 +244,7 @@ pub enum Event {
     },
     /// An injected bug made the server do something wrong.
     KnownBug {
-        mutant: KnownBug,
+        mutant: InjectedBug,
         effect: BugEffect,
     },
     /// A custom rule decided otherwise than Raft.

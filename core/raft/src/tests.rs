@@ -4,7 +4,7 @@ use crate::{
     Config, Entry, Event, Membership, Message, Output, Payload, Raft, Restored, Role, Snapshot,
 };
 use bytes::Bytes;
-use flotilla_types::{Duration, Index, Instant, KnownBug, Mutants, NodeId, Position, Term};
+use flotilla_types::{Duration, Index, InjectedBug, Instant, Mutants, NodeId, Position, Term};
 use std::collections::VecDeque;
 use std::sync::Arc;
 
@@ -117,7 +117,7 @@ impl Cluster {
         }
     }
 
-    fn with_mutant(mut self, mutant: KnownBug) -> Cluster {
+    fn with_bug(mut self, mutant: InjectedBug) -> Cluster {
         let mutants = Mutants::named(&[mutant.name().into()]).expect("tests have the feature");
         let servers = self.servers.into_iter();
         self.servers = servers.map(|server| server.with_mutants(mutants)).collect();

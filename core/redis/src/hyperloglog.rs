@@ -9,7 +9,7 @@ mod sketch;
 use crate::arguments::{Error, Outcome};
 use crate::resp::Value;
 use bytes::Bytes;
-use flotilla_cache::{Entry, KeyEvent, Keyspace};
+use flotilla_cache::{CachedKey, KeyEvent, Keyspace};
 use sketch::{Changes, INDEX_BITS, REGISTERS, Sketch, dense, for_used_groups};
 
 /// The bits of a hash that don't choose the register.
@@ -151,7 +151,7 @@ fn add(
 }
 
 pub(crate) fn pfadd(keyspace: &mut Keyspace<'_>, args: &[Bytes]) -> Outcome {
-    let existing = keyspace.string(&args[0])?.map(Entry::value);
+    let existing = keyspace.string(&args[0])?.map(CachedKey::value);
     let elements = &args[1..];
 
     if let Some(value) = existing

@@ -7,7 +7,7 @@ use crate::pattern::matches_with_work;
 use crate::resp::{HEADER_BYTES, Value};
 use bytes::Bytes;
 use flotilla_cache::{
-    Collection, Encoding, Entry, EntryId, KeyEvent, Keyspace, Kind, MAX_WORK, OldRule, Refusal,
+    CachedKey, Collection, Encoding, KeyEvent, KeyId, Keyspace, Kind, MAX_WORK, OldRule, Refusal,
 };
 
 pub(crate) fn del(keyspace: &mut Keyspace<'_>, keys: &[Bytes]) -> Outcome {
@@ -36,7 +36,7 @@ pub(crate) fn touch(keyspace: &Keyspace<'_>, keys: &[Bytes]) -> Outcome {
 
 pub(crate) fn type_of(keyspace: &Keyspace<'_>, args: &[Bytes]) -> Outcome {
     Ok(Value::status(
-        keyspace.peek(&args[0]).map_or("none", Entry::type_name),
+        keyspace.peek(&args[0]).map_or("none", CachedKey::type_name),
     ))
 }
 
@@ -44,7 +44,7 @@ pub(crate) fn dbsize(keyspace: &Keyspace<'_>, _: &[Bytes]) -> Outcome {
     Ok(Value::Integer(keyspace.key_count() as i64))
 }
 
-fn name(entry: &Entry) -> Value {
+fn name(entry: &CachedKey) -> Value {
     Value::Bulk(Bytes::copy_from_slice(entry.key()))
 }
 
@@ -70,7 +70,8 @@ pub(crate) fn memory(keyspace: &Keyspace<'_>, args: &[Bytes]) -> Outcome {
 }
 
 pub(crate) fn object(keyspace: &Keyspace<'_>, args: &[Bytes]) -> Outcome {
-    let describe: fn(&Entry) -> Outcome = match (&args[0].to_ascii_uppercase()[..], args.len()) {
+    let describe: fn(&CachedKey) -> Outcome = match (&args[0].to_ascii_uppercase()[..], args.len())
+    {
         (b"ENCODING", 2) => |entry| Ok(Value::text(encoding(entry))),
         (b"REFCOUNT", 2) => |_| Ok(Value::Integer(1)),
         (b"FREQ", 2) => |_| Err(not_tracked("not selected, access frequency")),
@@ -82,7 +83,7 @@ pub(crate) fn object(keyspace: &Keyspace<'_>, args: &[Bytes]) -> Outcome {
 
 /// Names a collection's compact encoding, or else the encoding of Redis that holds any value of
 /// this type, whatever its size.
-fn encoding(entry: &Entry) -> &'static str {
+fn encoding(entry: &CachedKey) -> &'static str {
     match entry.collection().map(Collection::encoding) {
         Some(Encoding::Listpack) => return "listpack",
         Some(Encoding::Intset) => return "intset",
@@ -297,7 +298,7 @@ pub(crate) fn keys(keyspace: &Keyspace<'_>, args: &[Bytes]) -> Outcome {
     let mut bytes = 0;
 
     for entry in keyspace
-        .entries(EntryId(u64::MAX))
+        .entries(KeyId(u64::MAX))
         .filter_map(|(_, entry)| entry)
     {
         if is_match(keyspace, &args[0], entry.key())? {
@@ -338,7 +339,7 @@ pub(crate) fn scan(keyspace: &Keyspace<'_>, args: &[Bytes]) -> Outcome {
     let mut next = 0;
     let mut visits_left = count * MAX_VISITS_PER_KEY;
     let mut bytes = 0;
-    for (id, entry) in keyspace.entries(EntryId(from.unwrap_or(u64::MAX))) {
+    for (id, entry) in keyspace.entries(KeyId(from.unwrap_or(u64::MAX))) {
         bytes += entry.map_or(0, |entry| HEADER_BYTES + entry.key().len());
         // Keys may take only half of the size limit, which leaves room for the cursor.
         if visits_left == 0 || (!found.is_empty() && check_reply_size(keyspace, 2 * bytes).is_err())

@@ -4,7 +4,7 @@ use crate::arguments::{Error, Outcome, integer};
 use crate::decimal::Decimal;
 use crate::resp::Value;
 use bytes::Bytes;
-use flotilla_cache::{Entry, KeyEvent, Keyspace, Refusal};
+use flotilla_cache::{CachedKey, KeyEvent, Keyspace, Refusal};
 
 pub(crate) fn add(keyspace: &mut Keyspace<'_>, key: &[u8], by: i64) -> Outcome {
     let value = keyspace
@@ -48,7 +48,9 @@ pub(crate) fn sum(one: Decimal, other: Decimal) -> Result<String, Error> {
 }
 
 pub(crate) fn incrbyfloat(keyspace: &mut Keyspace<'_>, args: &[Bytes]) -> Outcome {
-    let before = keyspace.string(&args[0])?.map_or(&b"0"[..], Entry::value);
+    let before = keyspace
+        .string(&args[0])?
+        .map_or(&b"0"[..], CachedKey::value);
     let sum = sum(decimal(before)?, decimal(&args[1])?)?;
     keyspace.set_value(&args[0], sum.as_bytes())?;
     keyspace.notify(KeyEvent::string("incrbyfloat"), &args[0]);

@@ -4,7 +4,7 @@ use crate::arguments::{Error, Options, Outcome, index_range, integer};
 use crate::expiry::{self, Scale};
 use crate::resp::Value;
 use bytes::Bytes;
-use flotilla_cache::{Condition, Entry, KeyEvent, Keyspace, Refusal};
+use flotilla_cache::{CachedKey, Condition, KeyEvent, Keyspace, Refusal};
 
 /// Returns a key's string. A long one is shared with the cache, and not copied.
 fn value(keyspace: &Keyspace<'_>, key: &[u8]) -> Result<Option<Bytes>, Refusal> {
@@ -13,7 +13,7 @@ fn value(keyspace: &Keyspace<'_>, key: &[u8]) -> Result<Option<Bytes>, Refusal> 
 
 /// Borrows a key's string, which is empty if the key is absent.
 pub(crate) fn bytes<'a>(keyspace: &'a Keyspace<'_>, key: &[u8]) -> Result<&'a [u8], Refusal> {
-    Ok(keyspace.string(key)?.map_or(&[], Entry::value))
+    Ok(keyspace.string(key)?.map_or(&[], CachedKey::value))
 }
 
 /// Returns the length of the value after a write that ends at `end`.

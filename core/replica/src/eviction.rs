@@ -20,7 +20,7 @@ pub(crate) use read_digest::ReadDigest;
 use crate::shared::Shared;
 use bytes::Bytes;
 use flotilla_cache::eviction::Shadows;
-use flotilla_cache::{Command, EntryId, Query, ReadCount};
+use flotilla_cache::{Command, KeyId, Query, ReadCount};
 use flotilla_types::Instant;
 use flush::MAX_FLUSH_KEYS;
 
@@ -59,7 +59,7 @@ impl Eviction {
         &mut self,
         shared: &Shared,
         now: Instant,
-        entries: impl IntoIterator<Item = EntryId>,
+        entries: impl IntoIterator<Item = KeyId>,
     ) {
         let flushes = flush::is_enabled(shared);
         let limit = self.buffer_limit(shared, now);

@@ -55,7 +55,7 @@ use flotilla_cache::Command;
 use flotilla_raft::{Output, ReadOutcome};
 use flotilla_redis::ScriptEngine;
 use flotilla_storage::{DiskError, Quarantine, Record, ReportedMarker};
-use flotilla_types::{CalendarTime, Instant, KnownBug, earlier};
+use flotilla_types::{CalendarTime, InjectedBug, Instant, earlier};
 use std::iter::Peekable;
 use std::sync::Arc;
 
@@ -215,7 +215,7 @@ impl Replica {
             self.assert_invariants();
         }
 
-        if self.shared.has_mutant(KnownBug::SnapshotNamedBeforeData) {
+        if self.shared.has_bug(InjectedBug::SnapshotNamedBeforeData) {
             mutants::remove_syncs(out);
         }
         self.shared.cache.free_garbage();

@@ -109,7 +109,7 @@ impl Replica {
             .propose(now, &[stamped.encode()], &mut self.shared.output)
         {
             Ok(at) => {
-                self.report_copy_if_mutant(origin, at.index, out);
+                self.report_copy_if_buggy(origin, at.index, out);
                 self.proposals.insert(at.term, at.index, origin, stamped);
             }
             Err(ProposeRefusal::NotLeader) => self.shared.redirect(origin, out),
@@ -291,7 +291,7 @@ impl Replica {
             query,
             Query::Redis(_) | Query::Watch { .. } | Query::Copies(_)
         ) {
-            self.touch_if_mutant(&query, out);
+            self.touch_if_buggy(&query, out);
             self.eviction.record_read(&self.shared, now, &query);
         }
 

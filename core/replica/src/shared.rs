@@ -14,7 +14,7 @@ use crate::server::shutdown::Shutdown;
 use crate::serving::pending_requests::RequestOrigin;
 use flotilla_cache::Cache;
 use flotilla_raft::{EventLevel, Output, Raft, Role};
-use flotilla_types::{Incarnation, Instant, KnownBug, NodeId, Position, Term};
+use flotilla_types::{Incarnation, InjectedBug, Instant, NodeId, Position, Term};
 use std::sync::Arc;
 
 #[derive(Clone, Debug)]
@@ -71,7 +71,7 @@ impl Shared {
         self.output.level
     }
 
-    pub(super) fn has_mutant(&self, mutant: KnownBug) -> bool {
+    pub(super) fn has_bug(&self, mutant: InjectedBug) -> bool {
         self.member.mutants.is_on(mutant)
     }
 

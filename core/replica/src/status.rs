@@ -21,7 +21,7 @@ use crate::server::Replica;
 use crate::serving::pending_requests::RequestOrigin;
 use crate::serving::request_hold::HeldRequests;
 use crate::time::Source;
-use encoding::{Question, Statement};
+use encoding::{Statement, StatusRequest};
 use flotilla_cache::NamedSettings;
 use flotilla_raft::Message;
 use flotilla_types::{Address, Duration, Index, Instant, Level, NodeId, SmallMap, Term};
@@ -142,7 +142,7 @@ impl Replica {
         match message {
             Message::StatusRequest(status) if status.term >= self.term() => {
                 if let (Some(question), None) =
-                    (Question::decode(&status.content), self.status.leads)
+                    (StatusRequest::decode(&status.content), self.status.leads)
                 {
                     self.on_question(now, from.node, status.term, &question, out);
                 }

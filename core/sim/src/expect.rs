@@ -6,7 +6,7 @@ use super::client::{Answers, Client};
 use super::node::Node;
 use super::scenario::Expect;
 use super::world::World;
-use flotilla_cache::Entry;
+use flotilla_cache::CachedKey;
 use flotilla_raft::Role;
 use flotilla_replica::Replica;
 use flotilla_types::words::count_in_digits;
@@ -133,11 +133,12 @@ impl Results {
 
     fn check_values(&mut self, expect: &Expect, world: &World) {
         for (key, value) in &expect.values {
-            let values: Vec<(NodeId, Option<&Entry>)> = running_members(world)
+            let values: Vec<(NodeId, Option<&CachedKey>)> = running_members(world)
                 .map(|(node, replica)| (node.id(), replica.cache().get(key.as_bytes())))
                 .collect();
-            let is_equal =
-                |entry: &Entry| entry.collection().is_none() && entry.value() == value.as_bytes();
+            let is_equal = |entry: &CachedKey| {
+                entry.collection().is_none() && entry.value() == value.as_bytes()
+            };
             let met =
                 !values.is_empty() && values.iter().all(|(_, entry)| entry.is_some_and(is_equal));
             let found = values.iter().map(|(node, found)| match found {

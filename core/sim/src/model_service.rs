@@ -2,7 +2,7 @@
 //! it questions over the network. Actions can slow it down or break it.
 
 use super::network::latency::Latency;
-use flotilla_cache::EntryId;
+use flotilla_cache::KeyId;
 use flotilla_cache::model::{MAX_SCORE, Model};
 use flotilla_replica::{ModelError, ModelRequest, ModelResponse, Score, Scored};
 use flotilla_types::{Duration, NodeId, Rng, SmallMap, settings};
@@ -220,7 +220,7 @@ fn break_scores(mode: ServiceMode, mut scores: Vec<Scored>) -> Vec<Scored> {
         }
         ServiceMode::Invents => {
             break_thirds(&mut scores, |scored| {
-                scored.entry = EntryId(scored.entry.0 + 1_000_000)
+                scored.entry = KeyId(scored.entry.0 + 1_000_000)
             });
         }
         ServiceMode::Lies => {

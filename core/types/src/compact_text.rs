@@ -129,7 +129,7 @@ impl<'a> Serializer for &'a mut Writer {
             "NodeId" => self.put(format_args!("n{inner}")),
             "ClientId" => self.put(format_args!("c{inner}")),
             "SessionId" => self.put(format_args!("s{inner}")),
-            "MessageId" | "EntryId" => self.put(format_args!("#{inner}")),
+            "MessageId" | "KeyId" => self.put(format_args!("#{inner}")),
             "ClusterId" => self.put(ClusterId(number()?)),
             "Instant" | "LogTime" | "TimeToLive" => self.put(Duration(number()?)),
             _ => self.put(inner),

@@ -42,7 +42,7 @@ pub use fingerprint::{Fingerprint, StableHash};
 pub use header::HEADER;
 pub use ids::{Address, ClusterId, Incarnation, Index, NodeId, Position, Term};
 pub use level::Level;
-pub use mutants::{KnownBug, Mutants, Subject};
+pub use mutants::{InjectedBug, Mutants, Subject};
 pub use rng::Rng;
 pub use rope::Rope;
 pub use settings::{Setting, SettingKind, SettingValue, Settings, prose};

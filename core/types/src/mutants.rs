@@ -21,47 +21,47 @@ pub enum Subject {
     OldDisks,
 }
 
-/// Declares `KnownBug`. A row has the bug's subject, its name in scenario files, what a server does
+/// Declares `InjectedBug`. A row has the bug's subject, its name in scenario files, what a server does
 /// wrong, and a source.
-macro_rules! known_bugs {
+macro_rules! injected_bugs {
     ($($bug:ident: $subject:ident, $name:literal, $description:literal, $source:literal;)+) => {
         #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize)]
         #[serde(rename_all = "kebab-case")]
         #[non_exhaustive]
         #[doc(alias = "injected bug")]
-        pub enum KnownBug {
+        pub enum InjectedBug {
             $(#[doc = $description] $bug,)+
         }
 
-        impl KnownBug {
-            pub const ALL: &[KnownBug] = &[$(KnownBug::$bug),+];
+        impl InjectedBug {
+            pub const ALL: &[InjectedBug] = &[$(InjectedBug::$bug),+];
 
             /// Returns the bug's name in scenario files.
             #[must_use]
             pub fn name(self) -> &'static str {
-                match self { $(KnownBug::$bug => $name,)+ }
+                match self { $(InjectedBug::$bug => $name,)+ }
             }
 
             #[must_use]
             pub fn subject(self) -> Subject {
-                match self { $(KnownBug::$bug => Subject::$subject,)+ }
+                match self { $(InjectedBug::$bug => Subject::$subject,)+ }
             }
 
             #[must_use]
             pub fn description(self) -> &'static str {
-                match self { $(KnownBug::$bug => $description,)+ }
+                match self { $(InjectedBug::$bug => $description,)+ }
             }
 
             /// Returns where the bug has happened, or who warns of it.
             #[must_use]
             pub fn source(self) -> &'static str {
-                match self { $(KnownBug::$bug => $source,)+ }
+                match self { $(InjectedBug::$bug => $source,)+ }
             }
         }
     };
 }
 
-known_bugs! {
+injected_bugs! {
     RecoveryIgnoresIdentity: Storage, "recovery-ignores-identity",
         "A server trusts the newest snapshot on its disk, even one from another cluster, and skips all entries up to its index.",
         "openraft issue 1892; hashicorp/raft issue 395; docs/reference/recovery.md";
@@ -236,12 +236,15 @@ known_bugs! {
 }
 
 // Each bug needs one bit of `Mutants::switched_on`.
-const _: () = assert!(KnownBug::ALL.len() <= u64::BITS as usize);
+const _: () = assert!(InjectedBug::ALL.len() <= u64::BITS as usize);
 
-impl KnownBug {
+impl InjectedBug {
     #[must_use]
-    pub fn named(name: &str) -> Option<KnownBug> {
-        KnownBug::ALL.iter().copied().find(|bug| bug.name() == name)
+    pub fn named(name: &str) -> Option<InjectedBug> {
+        InjectedBug::ALL
+            .iter()
+            .copied()
+            .find(|bug| bug.name() == name)
     }
 }
 
@@ -264,8 +267,8 @@ impl Mutants {
     pub fn named(names: &[String]) -> Result<Mutants, ConfigError> {
         let mut mutants = Mutants::default();
         for name in names {
-            let Some(bug) = KnownBug::named(name) else {
-                let all: Vec<&str> = KnownBug::ALL.iter().map(|bug| bug.name()).collect();
+            let Some(bug) = InjectedBug::named(name) else {
+                let all: Vec<&str> = InjectedBug::ALL.iter().map(|bug| bug.name()).collect();
                 let accepted = match similar(name, all.iter().copied()) {
                     Some(bug) => format!("an injected bug. Did you mean `{bug}`?"),
                     None => format!("any of {}", all.join(", ")),
@@ -278,13 +281,13 @@ impl Mutants {
     }
 
     #[cfg(feature = "mutants")]
-    fn switch_on(&mut self, bug: KnownBug) -> Result<(), ConfigError> {
+    fn switch_on(&mut self, bug: InjectedBug) -> Result<(), ConfigError> {
         self.switched_on |= 1 << bug as u64;
         Ok(())
     }
 
     #[cfg(not(feature = "mutants"))]
-    fn switch_on(&mut self, bug: KnownBug) -> Result<(), ConfigError> {
+    fn switch_on(&mut self, bug: InjectedBug) -> Result<(), ConfigError> {
         Err(ConfigError::new("mutants", bug.name(), NOT_BUILT_IN))
     }
 
@@ -326,7 +329,7 @@ impl Mutants {
     #[must_use]
     #[inline]
     pub fn keeps_guards(&self) -> bool {
-        let is_of_old_disks = |bug: KnownBug| bug.subject() == Subject::OldDisks;
+        let is_of_old_disks = |bug: InjectedBug| bug.subject() == Subject::OldDisks;
         self.rules().is_empty() && (!self.has_bugs() || self.bugs().all(is_of_old_disks))
     }
 
@@ -340,27 +343,27 @@ impl Mutants {
     #[cfg(feature = "mutants")]
     #[must_use]
     #[inline]
-    pub fn is_on(&self, bug: KnownBug) -> bool {
+    pub fn is_on(&self, bug: InjectedBug) -> bool {
         self.switched_on & (1 << bug as u64) != 0
     }
 
     #[cfg(not(feature = "mutants"))]
     #[must_use]
     #[inline]
-    pub fn is_on(&self, _bug: KnownBug) -> bool {
+    pub fn is_on(&self, _bug: InjectedBug) -> bool {
         false
     }
 
     /// Returns the injected bugs that are on.
-    pub fn bugs(self) -> impl Iterator<Item = KnownBug> {
-        let all = KnownBug::ALL.iter().copied();
+    pub fn bugs(self) -> impl Iterator<Item = InjectedBug> {
+        let all = InjectedBug::ALL.iter().copied();
         all.filter(move |bug| self.is_on(*bug))
     }
 }
 
 #[cfg(test)]
 mod tests {
-    use super::{KnownBug, Mutants};
+    use super::{InjectedBug, Mutants};
 
     #[test]
     fn an_unknown_name_is_rejected_with_the_known_ones() {
@@ -371,9 +374,9 @@ mod tests {
 
     #[test]
     fn named_bugs_are_switched_on_if_built_in() {
-        let names: Vec<String> = KnownBug::ALL.iter().map(|m| m.name().into()).collect();
+        let names: Vec<String> = InjectedBug::ALL.iter().map(|m| m.name().into()).collect();
         match Mutants::named(&names) {
-            Ok(mutants) => assert!(mutants.bugs().eq(KnownBug::ALL.iter().copied())),
+            Ok(mutants) => assert!(mutants.bugs().eq(InjectedBug::ALL.iter().copied())),
             Err(error) => assert!(error.to_string().contains("feature"), "{error}"),
         }
         assert_eq!(Mutants::default().bugs().count(), 0);

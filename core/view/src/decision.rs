@@ -21,7 +21,7 @@ use events::Server;
 use flotilla_replica::{BugEffect, Event, OperatorRefusal, StartError};
 use flotilla_sim::{Place, SimEventKind, Step, World};
 use flotilla_storage::cases::Case;
-use flotilla_types::{KnownBug, NodeId};
+use flotilla_types::{InjectedBug, NodeId};
 use reasons::Reason;
 
 /// The rule's name for a finding that is shown as its row in the table of recovery's cases.
@@ -118,7 +118,7 @@ fn share(agreeing: &[NodeId], voters: &[NodeId]) -> String {
 }
 
 impl DecisionView {
-    pub(crate) fn ignored_by(mut self, bug: KnownBug) -> DecisionView {
+    pub(crate) fn ignored_by(mut self, bug: InjectedBug) -> DecisionView {
         self.bug = Some(bug.name().into());
         self.is_ignored = true;
         self

@@ -71,8 +71,8 @@ pub use editor::{CheckedText, CompletionView, MarkedText};
 pub use event::{EventView, Facts, Marker, MarkerKind, Rule, ViolationView, Weight};
 pub use exercise::{ExerciseChoices, ExerciseFiles, ExerciseView, GoalChoice};
 pub use failure_search::{
-    FailureView, ModeInfo, MutantInfo, ScenarioRunReport, SearchReport, ShrinkView, ShrunkView,
-    SizeView,
+    FailureView, InjectedBugInfo, ModeInfo, ScenarioRunReport, SearchReport, ShrinkView,
+    ShrunkView, SizeView,
 };
 pub use flotilla_sim::MessageKind;
 pub use incidents::{

@@ -66,7 +66,7 @@ pub enum Found {
     /// A stream's metadata, which is reported before its entries.
     Stream(Stream),
     /// An entry of a stream, with alternating fields and values.
-    Entry(StreamId, Vec<Bytes>),
+    StreamEntry(StreamId, Vec<Bytes>),
     /// Why the key can't be taken.
     Unusable(String),
     /// Something besides the keys that Flotilla lacks.

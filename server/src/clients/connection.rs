@@ -11,9 +11,9 @@ pub use graceful_close::close_with;
 pub use read_ahead::Input;
 
 use super::budget::Share;
+use super::connected_client::ConnectedClient;
 use super::registry::{Client, ClientPort, Registry};
 use super::resp::Parser;
-use super::session::Session;
 use crate::inbox::{Event, FromSocket, ToSocket};
 use crate::security::tls::{Reader, Writer};
 use crate::system::lock;
@@ -130,7 +130,7 @@ impl ClientSocket {
         let (socket, from_loop) = mpsc::unbounded_channel();
         let share = registry.budget.share(id.0, socket.clone());
         let client = registry.add(id, address, port, socket);
-        let session = Session::new(Arc::clone(registry), Arc::clone(&client));
+        let connected = ConnectedClient::new(Arc::clone(registry), Arc::clone(&client));
 
         let connection = ClientSocket {
             registry: Arc::clone(registry),
@@ -147,7 +147,7 @@ impl ClientSocket {
             shared: SharedPieces::default(),
             share,
             state: ConnectionState::default(),
-            needs_auth: session.needs_auth(),
+            needs_auth: connected.needs_auth(),
             now: Instant::now(),
             idle_timeout: lock(&registry.timeouts).idle(),
             has_input_ended: false,
@@ -156,7 +156,7 @@ impl ClientSocket {
             closing: None,
             is_too_large: false,
         };
-        connection.tell(FromSocket::Opened(session.into()));
+        connection.tell(FromSocket::Opened(connected.into()));
         connection
     }
 

@@ -1,9 +1,9 @@
 //! A few short connections beyond `maxclients`, so that `flotilla status` reaches a full server.
 
+use super::connected_client::{no_password, wrong_password};
 use super::connection::close_with;
 use super::registry::Registry;
 use super::resp::Parser;
-use super::session::{no_password, wrong_password};
 use crate::inbox::Event;
 use crate::security::tls::{self, Caller, Reader, Tls, Writer};
 use bytes::{Bytes, BytesMut};

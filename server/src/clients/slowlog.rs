@@ -33,11 +33,11 @@ pub struct Slowlog {
     settings: [AtomicI64; 2],
     count: AtomicI64,
     /// The entries, newest first.
-    entries: Mutex<VecDeque<Entry>>,
+    entries: Mutex<VecDeque<SlowCommand>>,
 }
 
 #[derive(Debug)]
-struct Entry {
+struct SlowCommand {
     id: i64,
     seconds: i64,
     took: Duration,
@@ -50,7 +50,7 @@ struct Entry {
     left_out: usize,
 }
 
-impl Entry {
+impl SlowCommand {
     fn reply(&self) -> Value {
         let mut rest = &self.text[..];
         let mut words = Vec::new();
@@ -150,7 +150,7 @@ impl Slowlog {
         }
         text.extend_from_slice(name.as_bytes());
 
-        entries.push_front(Entry {
+        entries.push_front(SlowCommand {
             id: self.count.fetch_add(1, Relaxed),
             seconds: (calendar().0 / 1_000_000) as i64,
             took,
@@ -174,7 +174,7 @@ impl Slowlog {
             (b"GET", [count]) => usize::try_from(integer(count)?).unwrap_or(usize::MAX),
             _ => return Err(Error::subcommand("slowlog", &args[0])),
         };
-        Ok(entries.iter().take(count).map(Entry::reply).collect())
+        Ok(entries.iter().take(count).map(SlowCommand::reply).collect())
     }
 }
 

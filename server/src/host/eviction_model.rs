@@ -20,7 +20,7 @@ use tokio::sync::mpsc;
 use tracing::warn;
 
 #[derive(Serialize, Deserialize)]
-struct Question {
+struct ScoringRequest {
     samples: Vec<Sample>,
     candidates: Vec<Candidate>,
 }
@@ -31,7 +31,7 @@ struct Answer {
 }
 
 /// Learns from the samples, then scores the candidates.
-fn answer(model: &mut Model, question: &Question) -> Answer {
+fn answer(model: &mut Model, question: &ScoringRequest) -> Answer {
     question
         .samples
         .iter()
@@ -75,7 +75,7 @@ async fn work(url: Option<ModelUrl>, mut requests: mpsc::Receiver<ModelRequest>,
         candidates,
     }) = requests.recv().await
     {
-        let question = Question {
+        let question = ScoringRequest {
             samples,
             candidates,
         };

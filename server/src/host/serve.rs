@@ -8,9 +8,9 @@ use super::eviction_model::ModelThread;
 use super::instrumented_replica::InstrumentedReplica;
 use super::ports::Port;
 use crate::clients::budget::Budget;
+use crate::clients::connected_client::ConnectedClient;
 use crate::clients::listener::{self, Listener};
 use crate::clients::registry::{ClientPort, Registry};
-use crate::clients::session::Session;
 use crate::cluster::announce::SentinelReport;
 use crate::cluster::heartbeat_relay::HeartbeatRelay;
 use crate::cluster::network::Network;
@@ -457,7 +457,7 @@ pub(crate) fn start_as(
     }
 }
 
-fn connections(settings: &ServerSettings) -> Connections<Session> {
+fn connections(settings: &ServerSettings) -> Connections<ConnectedClient> {
     let servers = settings.servers.len() as u32;
     let limits = settings.core.cache.clone();
     let mut config = ConnectionsConfig::new(settings.node, servers, limits);

@@ -12,15 +12,15 @@ impl Host {
         // The flight recorder, if it is on, notes what clients send.
         if let Some(notes) = self.core.client_notes() {
             match (&event, self.connections.host_mut(id)) {
-                (FromSocket::Commands(commands), Some(session)) => {
-                    notes.on_commands(&session.client, commands)
+                (FromSocket::Commands(commands), Some(connected)) => {
+                    notes.on_commands(&connected.client, commands)
                 }
                 (FromSocket::Closed, _) => notes.on_closed(id),
                 _ => {}
             }
         }
         match event {
-            FromSocket::Opened(session) => self.connections.open(id, *session),
+            FromSocket::Opened(connected) => self.connections.open(id, *connected),
             FromSocket::Commands(commands) => self.connections.receive(id, commands),
             FromSocket::Invalid(error) => self.connections.receive_invalid(id, error),
             FromSocket::InputEnded => self.connections.end_input(id),
@@ -43,9 +43,9 @@ impl Host {
             self.clients.backlogs.add_permits(1);
         }
         for id in self.connections.take_sockets_to_read() {
-            if let Some(session) = self.connections.host_mut(id) {
+            if let Some(connected) = self.connections.host_mut(id) {
                 // Sending fails only if the connection has ended already.
-                let _ = session.client.socket.send(ToSocket::ReadAhead);
+                let _ = connected.client.socket.send(ToSocket::ReadAhead);
             }
         }
     }
@@ -80,25 +80,25 @@ impl Host {
         let outputs = self.connections.take_output();
         if let Some(notes) = self.core.client_notes() {
             for output in &outputs {
-                if let Some(session) = self.connections.host_mut(output.connection) {
-                    notes.on_output(&session.client, &output.sent);
+                if let Some(connected) = self.connections.host_mut(output.connection) {
+                    notes.on_output(&connected.client, &output.sent);
                 }
             }
         }
         self.core.write_steps();
 
         for output in outputs {
-            let Some(session) = self.connections.host_mut(output.connection) else {
+            let Some(connected) = self.connections.host_mut(output.connection) else {
                 continue;
             };
             if let Some(Closing::CutOff(why)) = output.closing {
                 *cut_off.entry(why).or_insert(0) += 1;
             }
             late_writes += usize::from(output.late_write.is_some());
-            session.publish(output.state);
-            let needs_auth = session.needs_auth();
+            connected.publish(output.state);
+            let needs_auth = connected.needs_auth();
             // Sending fails only if the connection has ended already.
-            let _ = session
+            let _ = connected
                 .client
                 .socket
                 .send(ToSocket::Output { output, needs_auth });

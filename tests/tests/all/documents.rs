@@ -11,7 +11,7 @@ use flotilla_core::replica::monitoring::AlertKind;
 use flotilla_core::sim::{Action, FieldKind, RunMode, Scenario, editing};
 use flotilla_core::storage::cases::{self, Outcome, Row};
 use flotilla_core::trace;
-use flotilla_core::types::{KnownBug, Level, RuleKind, Setting, SettingKind, Settings, units};
+use flotilla_core::types::{InjectedBug, Level, RuleKind, Setting, SettingKind, Settings, units};
 use generated::check;
 
 /// Formats a Markdown table. `head` and each row have their cells between ` | `.
@@ -243,7 +243,7 @@ fn every_field_of_a_scenario_is_documented() {
 }
 
 #[test]
-fn every_check_known_bug_and_mode_is_documented() {
+fn every_check_injected_bug_and_mode_is_documented() {
     let page = "reference/checks.md";
     let checks = Check::ALL.map(|invariant| {
         format!(
@@ -255,7 +255,7 @@ fn every_check_known_bug_and_mode_is_documented() {
     });
     check(page, "the checks", &table("invariant | definition", checks));
 
-    let bug = |bug: &KnownBug| {
+    let bug = |bug: &InjectedBug| {
         format!(
             "`{}` | {}{}",
             bug.name(),
@@ -265,7 +265,7 @@ fn every_check_known_bug_and_mode_is_documented() {
     };
     let bugs = table(
         "injected bug | what goes wrong",
-        KnownBug::ALL.iter().map(bug),
+        InjectedBug::ALL.iter().map(bug),
     );
     check(page, "the bugs", &bugs);
 

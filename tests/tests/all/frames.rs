@@ -7,7 +7,7 @@
 use expect_test::expect_file;
 use flotilla::peer::{Frame, Hello, Traffic, decode, encode};
 use flotilla_core::cache::{
-    Answer, Apply, Command, Condition, Configure, EntryId, Expiry, Found, Operation, PolicyKind,
+    Answer, Apply, Command, Condition, Configure, Expiry, Found, KeyId, Operation, PolicyKind,
     Query, ReadCount, RedisCommand, Refusal, Restarted, Scope, Seen, Sequence, SessionId,
     StampedCommand, SubscriptionChange, TimeToLive, VersionedValue, Victim,
 };
@@ -194,7 +194,7 @@ fn of_redis_commands() -> [Frame; 2] {
     let key = || "k".into();
     command.database = 3;
     command.resp3 = true;
-    let seen = vec![Seen::Version(17), Seen::Absent(EntryId(22))];
+    let seen = vec![Seen::Version(17), Seen::Absent(KeyId(22))];
     let operation = Operation::Batch(vec![
         Operation::Unchanged {
             database: 3,
@@ -264,7 +264,7 @@ fn messages() -> Vec<Message> {
     let stamped = StampedCommand {
         time: LogTime(23),
         reads: vec![ReadCount {
-            entry: EntryId(22),
+            entry: KeyId(22),
             times: 26,
         }],
         command: Command::Advance,
@@ -414,7 +414,7 @@ fn bodies() -> Vec<RequestBody> {
         Command::CloseSession(session),
         Command::Advance,
         Command::Evict(vec![Victim {
-            entry: EntryId(22),
+            entry: KeyId(22),
             version: 17,
         }]),
         Command::Configure(Configure {
@@ -437,7 +437,7 @@ fn bodies() -> Vec<RequestBody> {
         },
         Query::Count,
         Query::Scan {
-            after: EntryId(22),
+            after: KeyId(22),
             limit: 21,
         },
     ];

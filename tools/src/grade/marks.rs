@@ -216,7 +216,7 @@ impl Teacher {
             ("seed", submitted.seed != original.seed),
             ("settings", settings != *original),
             (
-                "known bugs",
+                "injected bugs",
                 !submitted.mutants.bugs().eq(original.mutants.bugs()),
             ),
             (

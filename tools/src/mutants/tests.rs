@@ -8,7 +8,7 @@ use anyhow::Result;
 use expect_test::expect_file;
 use flotilla_core::check::failure_search::{CheckedRun, Failure};
 use flotilla_core::sim::Scenario;
-use flotilla_core::types::{KnownBug, Level, Mutants};
+use flotilla_core::types::{InjectedBug, Level, Mutants};
 use indicatif::ProgressBar;
 use std::fmt::Write;
 use std::{env, fs};
@@ -17,11 +17,14 @@ const SEEDS_FOLDER: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../tests/seeds"
 
 /// In each line an injected bug, and the mode and seed of a run at the newest level that catches
 /// it.
-const STORED: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../tests/seeds/known-bugs.txt");
+const STORED: &str = concat!(
+    env!("CARGO_MANIFEST_DIR"),
+    "/../tests/seeds/injected-bugs.txt"
+);
 
 /// Returns the bug's stored scenario, if it has one. A run that takes too long to find again is
 /// kept as its shrunk scenario, with the behavior of a release.
-fn stored_scenario(bug: KnownBug) -> Result<Option<Scenario>> {
+fn stored_scenario(bug: InjectedBug) -> Result<Option<Scenario>> {
     let Ok(text) = fs::read_to_string(format!("{SEEDS_FOLDER}/{}.toml", bug.name())) else {
         return Ok(None);
     };
@@ -35,14 +38,14 @@ fn replay(scenario: Scenario) -> CheckedRun {
 }
 
 /// Returns the bug's run from the text of [`STORED`], if it has one.
-fn stored_job(bug: KnownBug, stored: &str) -> Result<Option<Job>> {
+fn stored_job(bug: InjectedBug, stored: &str) -> Result<Option<Job>> {
     let mut lines = stored.lines();
     let run = lines.find_map(|line| line.strip_prefix(bug.name())?.strip_prefix(' '));
     run.map(str::parse).transpose()
 }
 
 /// Tells whether the bug has a stored scenario that catches it.
-fn is_caught_by_scenario(bug: KnownBug) -> Result<bool> {
+fn is_caught_by_scenario(bug: InjectedBug) -> Result<bool> {
     let Some(scenario) = stored_scenario(bug)? else {
         return Ok(false);
     };
@@ -73,7 +76,7 @@ fn is_violation(problem: Option<&Problem>) -> bool {
 }
 
 /// The first of these runs that fails, and that counts for the bug.
-fn catching(bug: KnownBug, mut jobs: &[Job]) -> Result<Option<Job>> {
+fn catching(bug: InjectedBug, mut jobs: &[Job]) -> Result<Option<Job>> {
     while let Some(caught) = search(bug, jobs, None, &ProgressBar::hidden())? {
         if caught.bug_event.is_some() {
             return Ok(Some(caught.job));
@@ -90,12 +93,12 @@ fn catching(bug: KnownBug, mut jobs: &[Job]) -> Result<Option<Job>> {
 /// A seed gives another run when the simulation changes, so `cargo xtask bless` searches for new
 /// ones.
 #[test]
-fn every_known_bug_is_caught_by_its_stored_seed() -> Result<()> {
+fn every_injected_bug_is_caught_by_its_stored_seed() -> Result<()> {
     let stored = fs::read_to_string(STORED)?;
     let mut lines = String::new();
     let mut missed = Vec::new();
 
-    for &bug in KnownBug::ALL {
+    for &bug in InjectedBug::ALL {
         if is_caught_by_scenario(bug)? {
             continue;
         }

@@ -153,7 +153,7 @@ fn a_student_changes_nothing_but_the_answer() {
         limit.toml    limit    pass        fail   1 of 2  not met: at most 4 actions added (found: 5)
         nodes.toml    nodes    pass        fail   1 of 2  changes ignored: settings; node is 5, but must be a server, 1 to 3
         removed.toml  removed  fail        fail   0 of 2  changes ignored: given actions; not met: 1 read that found nothing (found: 0)
-        seed.toml     seed     pass        pass   2 of 2  changes ignored: seed, known bugs
+        seed.toml     seed     pass        pass   2 of 2  changes ignored: seed, injected bugs
 
         Graded: 8 of 8. Full marks: 2.
     "#]].assert_eq(&text);

@@ -3,7 +3,7 @@
 //! Its clock ticks once for each use of the cache, so it is the same on all servers. Keys that left
 //! are remembered for a while by their hash (ghosts), and continue their history when they return.
 
-use crate::EntryId;
+use crate::KeyId;
 use flotilla_types::{Map, NumberMap, Set};
 use serde::{Deserialize, Serialize};
 
@@ -46,11 +46,11 @@ pub(super) struct History {
     live: NumberMap<Usage>,
     /// All live entries by consecutive numbers, for random choices; each knows its slot.
     #[serde(skip)]
-    slots: NumberMap<EntryId>,
+    slots: NumberMap<KeyId>,
     /// Live entries by class and latest use, so the first of a class is its least recently used
     /// one.
     #[serde(skip)]
-    classes: Set<(u8, u64, EntryId)>,
+    classes: Set<(u8, u64, KeyId)>,
     #[serde(skip)]
     ghosts: Map<u64, Past>,
     /// The latest use and the key's hash of each ghost.
@@ -103,7 +103,7 @@ impl Usage {
     /// Returns the entry's key in `History::classes`. Entries of a class differ in little but
     /// recency. The class is the binary logarithm of the size and the number of uses (one, two,
     /// three to seven, more).
-    fn class_key(&self, entry: EntryId) -> (u8, u64, EntryId) {
+    fn class_key(&self, entry: KeyId) -> (u8, u64, KeyId) {
         let octave = self.size.max(1).ilog2() as u8;
         let uses = match self.past.frequency {
             0..=1 => 0,
@@ -116,7 +116,7 @@ impl Usage {
 }
 
 impl History {
-    pub(super) fn insert(&mut self, entry: EntryId, key_hash: u64, size: u64) {
+    pub(super) fn insert(&mut self, entry: KeyId, key_hash: u64, size: u64) {
         self.tick += 1;
         let tick = self.tick;
         let burst = self.burst();
@@ -148,7 +148,7 @@ impl History {
         self.live.insert(entry.0, usage);
     }
 
-    pub(super) fn access(&mut self, entry: EntryId) {
+    pub(super) fn access(&mut self, entry: KeyId) {
         let burst = self.burst();
         if let Some(usage) = self.live.get_mut(entry.0) {
             self.tick += 1;
@@ -158,7 +158,7 @@ impl History {
         }
     }
 
-    pub(super) fn resize(&mut self, entry: EntryId, size: u64) {
+    pub(super) fn resize(&mut self, entry: KeyId, size: u64) {
         if let Some(usage) = self.live.get_mut(entry.0)
             && usage.size != size
         {
@@ -168,7 +168,7 @@ impl History {
         }
     }
 
-    pub(super) fn remove(&mut self, entry: EntryId) {
+    pub(super) fn remove(&mut self, entry: KeyId) {
         let Some(usage) = self.live.remove(entry.0) else {
             return;
         };
@@ -216,11 +216,11 @@ impl History {
         self.tick
     }
 
-    pub(super) fn last_used(&self, entry: EntryId) -> Option<u64> {
+    pub(super) fn last_used(&self, entry: KeyId) -> Option<u64> {
         Some(self.live.get(entry.0)?.past.last)
     }
 
-    pub(super) fn features(&self, entry: EntryId, time_to_expiry: Option<u64>) -> Option<Features> {
+    pub(super) fn features(&self, entry: KeyId, time_to_expiry: Option<u64>) -> Option<Features> {
         let usage = self.live.get(entry.0)?;
         Some(Features {
             recency: self.tick - usage.past.last,
@@ -236,15 +236,15 @@ impl History {
     /// Returns the least recently used entry of each class, which is the best victim of its class.
     /// The list starts at another class at each tick, so that a short list covers all classes in
     /// turn.
-    pub(super) fn oldest_of_classes(&self) -> Vec<EntryId> {
+    pub(super) fn oldest_of_classes(&self) -> Vec<KeyId> {
         let mut found = Vec::new();
-        let mut from = (0, 0, EntryId(0));
+        let mut from = (0, 0, KeyId(0));
         while let Some((class, _, entry)) = self.classes.range(from..).next() {
             found.push(*entry);
             let Some(next) = class.checked_add(1) else {
                 break;
             };
-            from = (next, 0, EntryId(0));
+            from = (next, 0, KeyId(0));
         }
         if !found.is_empty() {
             let first = self.tick % found.len() as u64;
@@ -254,7 +254,7 @@ impl History {
     }
 
     /// Draws live entries at random, seeded by the tick. The same one may occur twice.
-    pub(super) fn random_entries(&self) -> impl Iterator<Item = EntryId> {
+    pub(super) fn random_entries(&self) -> impl Iterator<Item = KeyId> {
         let slots = self.slots.len() as u64;
         let draws = (0..slots).map(move |draw| {
             let bits = mix(mix(self.tick).wrapping_add(draw));
@@ -274,7 +274,7 @@ pub(super) fn mix(bits: u64) -> u64 {
 
 /// Snapshots.
 impl History {
-    pub(super) fn usage(&self, entry: EntryId) -> Option<Usage> {
+    pub(super) fn usage(&self, entry: KeyId) -> Option<Usage> {
         self.live.get(entry.0).copied()
     }
 
@@ -284,13 +284,7 @@ impl History {
     }
 
     /// Restores a live entry; false if that is impossible.
-    pub(super) fn restore(
-        &mut self,
-        entry: EntryId,
-        key_hash: u64,
-        size: u64,
-        usage: Usage,
-    ) -> bool {
+    pub(super) fn restore(&mut self, entry: KeyId, key_hash: u64, size: u64, usage: Usage) -> bool {
         let usage = Usage {
             key_hash,
             size,

@@ -2,7 +2,7 @@
 //! every key, whatever the policy.
 
 use super::history::{History, Usage};
-use super::{ActivePolicy, Eviction, Kept, PolicyKind, Position};
+use super::{ActivePolicy, Eviction, Kept, PolicyKind, QueuePlace};
 use serde::Deserialize;
 
 #[derive(Deserialize)]
@@ -32,7 +32,7 @@ impl From<FormerEviction> for Eviction {
 
 #[derive(Deserialize)]
 pub(crate) struct FormerKept {
-    position: Position,
+    position: QueuePlace,
     usage: Usage,
 }
 

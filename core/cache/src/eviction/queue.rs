@@ -1,6 +1,6 @@
 //! A queue of entries that knows its size in bytes.
 
-use crate::EntryId;
+use crate::KeyId;
 use flotilla_types::NumberMap;
 use serde::{Deserialize, Serialize};
 
@@ -10,7 +10,7 @@ use serde::{Deserialize, Serialize};
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub(super) struct Queue {
     #[serde(skip)]
-    order: NumberMap<EntryId>,
+    order: NumberMap<KeyId>,
     next: u64,
     #[serde(skip)]
     bytes: u64,
@@ -18,7 +18,7 @@ pub(super) struct Queue {
 
 impl Queue {
     /// Appends an entry and returns its place.
-    pub(super) fn push(&mut self, entry: EntryId, size: u64) -> u64 {
+    pub(super) fn push(&mut self, entry: KeyId, size: u64) -> u64 {
         let place = self.next;
         self.next += 1;
         self.order.insert(place, entry);
@@ -32,7 +32,7 @@ impl Queue {
     }
 
     /// Restores an entry at its former place; false if that is impossible.
-    pub(super) fn restore(&mut self, place: u64, entry: EntryId, size: u64) -> bool {
+    pub(super) fn restore(&mut self, place: u64, entry: KeyId, size: u64) -> bool {
         self.bytes += size;
         self.order.insert(place, entry).is_none() && place < self.next
     }
@@ -49,11 +49,11 @@ impl Queue {
         self.bytes = self.bytes - from + to;
     }
 
-    pub(super) fn oldest(&self) -> Option<EntryId> {
+    pub(super) fn oldest(&self) -> Option<KeyId> {
         self.order.first().map(|(_, entry)| *entry)
     }
 
-    pub(super) fn iter(&self) -> impl Iterator<Item = EntryId> {
+    pub(super) fn iter(&self) -> impl Iterator<Item = KeyId> {
         self.order.values().copied()
     }
 

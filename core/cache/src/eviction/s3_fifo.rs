@@ -12,15 +12,15 @@
 
 use super::ghosts::{Ghost, Ghosts};
 use super::queue::Queue;
-use super::{Entries, Parameters, Policy, Position, Remnant};
-use crate::EntryId;
+use super::{CachedKeys, Parameters, Policy, QueuePlace, Remnant};
+use crate::KeyId;
 use crate::state::Size;
 use serde::{Deserialize, Serialize};
 
 /// Uses are counted in two bits.
 const MAX_USES: u8 = 3;
 
-/// The names of the queues in a [`Position`].
+/// The names of the queues in a [`QueuePlace`].
 const SMALL: u8 = 0;
 const MAIN: u8 = 1;
 
@@ -141,7 +141,7 @@ impl<P: Copy + Into<Option<Parameters>>> S3Fifo<P> {
     }
 
     /// Tells whether a use raises the count of the entry at this position.
-    pub(super) fn counts_use(&self, position: Position) -> bool {
+    pub(super) fn counts_use(&self, position: QueuePlace) -> bool {
         let is_ignored = self.parameters().ignores_bursts
             && position.queue == SMALL
             && self.small.is_in_newest_quarter(position.place);
@@ -157,33 +157,33 @@ impl<P: Copy + Into<Option<Parameters>>> S3Fifo<P> {
 }
 
 impl<P: Copy + Into<Option<Parameters>>> Policy for S3Fifo<P> {
-    fn insert(&mut self, entry: EntryId, key_hash: u64, size: u64) -> Position {
+    fn insert(&mut self, entry: KeyId, key_hash: u64, size: u64) -> QueuePlace {
         let was_ghost = self.ghosts.take(key_hash);
         let filling = !self.evicted && self.small.bytes() >= self.small_bound();
         let queue = if was_ghost || filling { MAIN } else { SMALL };
-        Position {
+        QueuePlace {
             queue,
             place: self.queue(queue).push(entry, size),
             uses: 0,
         }
     }
 
-    fn access(&mut self, _: EntryId, _: u64, position: Position) -> Position {
-        Position {
+    fn access(&mut self, _: KeyId, _: u64, position: QueuePlace) -> QueuePlace {
+        QueuePlace {
             uses: position.uses + u8::from(self.counts_use(position)),
             ..position
         }
     }
 
-    fn resize(&mut self, position: Position, from: u64, to: u64) {
+    fn resize(&mut self, position: QueuePlace, from: u64, to: u64) {
         self.queue(position.queue).resize(from, to);
     }
 
-    fn remove(&mut self, size: u64, position: Position) {
+    fn remove(&mut self, size: u64, position: QueuePlace) {
         self.queue(position.queue).remove(position.place, size);
     }
 
-    fn victim(&mut self, entries: &mut dyn Entries) -> Option<EntryId> {
+    fn victim(&mut self, entries: &mut dyn CachedKeys) -> Option<KeyId> {
         self.evicted = true;
         loop {
             let from_main = self.main.bytes() > self.main_bound() || self.small.is_empty();
@@ -212,7 +212,7 @@ impl<P: Copy + Into<Option<Parameters>>> Policy for S3Fifo<P> {
             self.remove(size, position);
             let place = self.main.push(entry, size);
             let queue = MAIN;
-            entries.set_position(entry, Position { queue, place, uses });
+            entries.set_position(entry, QueuePlace { queue, place, uses });
         }
     }
 
@@ -221,8 +221,8 @@ impl<P: Copy + Into<Option<Parameters>>> Policy for S3Fifo<P> {
         self.shrink_ghosts();
     }
 
-    fn restore(&mut self, entry: EntryId, size: u64, position: Position) -> bool {
-        let Position { queue, place, uses } = position;
+    fn restore(&mut self, entry: KeyId, size: u64, position: QueuePlace) -> bool {
+        let QueuePlace { queue, place, uses } = position;
         let max_uses = self.learned.into().map_or(MAX_USES, |_| MAX_SIZE_USES);
         let possible = queue <= MAIN && uses <= max_uses;
         possible && self.queue(queue).restore(place, entry, size)

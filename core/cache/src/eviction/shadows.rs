@@ -13,8 +13,8 @@ mod tests;
 
 use super::history::mix;
 use super::s3_fifo::S3Fifo;
-use super::{Entries, GHOST_MEMORY, Parameters, Policy, Position};
-use crate::{Config, EntryId};
+use super::{CachedKeys, GHOST_MEMORY, Parameters, Policy, QueuePlace};
+use crate::{Config, KeyId};
 use flotilla_types::Map;
 use scores::Scores;
 use serde::{Deserialize, Serialize};
@@ -84,7 +84,7 @@ pub struct Shadows {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 struct Key {
     size: u32,
-    positions: [Option<Position>; COUNT],
+    positions: [Option<QueuePlace>; COUNT],
 }
 
 /// The keys, as the shadow cache with this number sees them.
@@ -93,8 +93,8 @@ struct KeysOf<'a> {
     keys: &'a mut Map<u64, Key>,
 }
 
-impl Entries for KeysOf<'_> {
-    fn known(&self, entry: EntryId) -> (u64, Position) {
+impl CachedKeys for KeysOf<'_> {
+    fn known(&self, entry: KeyId) -> (u64, QueuePlace) {
         let key = &self.keys[&entry.0];
         (
             key.size.into(),
@@ -102,11 +102,11 @@ impl Entries for KeysOf<'_> {
         )
     }
 
-    fn key_hash(&self, entry: EntryId) -> u64 {
+    fn key_hash(&self, entry: KeyId) -> u64 {
         entry.0
     }
 
-    fn set_position(&mut self, entry: EntryId, position: Position) {
+    fn set_position(&mut self, entry: KeyId, position: QueuePlace) {
         self.keys
             .get_mut(&entry.0)
             .expect("it is in a queue")
@@ -210,7 +210,7 @@ impl Shadows {
     /// Uses or inserts the key in every shadow cache, and returns its former state.
     fn use_key(&mut self, key_hash: u64, size: u32) -> Key {
         let before = self.keys.get(&key_hash).copied().unwrap_or_default();
-        let entry = EntryId(key_hash);
+        let entry = KeyId(key_hash);
         let bytes = u64::from(size);
         let positions = core::array::from_fn(|shadow| {
             let policy = &mut self.policies[shadow];

@@ -2,14 +2,14 @@
 //! remembers of keys that left.
 
 use super::history::{History, Past, Usage};
-use super::{ActivePolicy, Eviction, PolicyKind, Position};
-use crate::EntryId;
+use super::{ActivePolicy, Eviction, PolicyKind, QueuePlace};
+use crate::KeyId;
 use serde::{Deserialize, Serialize};
 
 /// Everything that eviction knows about an entry.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Kept {
-    pub(crate) position: Position,
+    pub(crate) position: QueuePlace,
     /// The usage history, only if a model scores keys.
     pub(super) usage: Option<Usage>,
 }
@@ -42,7 +42,7 @@ impl Cursor {
 }
 
 impl Eviction {
-    pub(crate) fn kept(&self, entry: EntryId, position: Position) -> Kept {
+    pub(crate) fn kept(&self, entry: KeyId, position: QueuePlace) -> Kept {
         let usage = self.history.as_ref().map(|history| history.usage(entry));
         Kept {
             position,
@@ -67,7 +67,7 @@ impl Eviction {
     }
 
     /// Restores an entry, given the hash of its key and its size; false if that is impossible.
-    pub(crate) fn restore(&mut self, id: EntryId, key_hash: u64, size: u64, kept: Kept) -> bool {
+    pub(crate) fn restore(&mut self, id: KeyId, key_hash: u64, size: u64, kept: Kept) -> bool {
         let restored = self.active.policy().restore(id, size, kept.position);
         let usage = match (&mut self.history, kept.usage) {
             (Some(history), Some(usage)) => history.restore(id, key_hash, size, usage),

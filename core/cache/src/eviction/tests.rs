@@ -48,20 +48,20 @@ fn naive(kind: PolicyKind) -> Box<dyn NaivePolicy> {
 }
 
 #[derive(Clone, Copy)]
-struct Entry {
+struct CachedKey {
     key: u64,
     size: u64,
-    position: Position,
+    position: QueuePlace,
 }
 
-impl Entries for BTreeMap<EntryId, Entry> {
-    fn known(&self, entry: EntryId) -> (u64, Position) {
+impl CachedKeys for BTreeMap<KeyId, CachedKey> {
+    fn known(&self, entry: KeyId) -> (u64, QueuePlace) {
         (self[&entry].size, self[&entry].position)
     }
-    fn key_hash(&self, entry: EntryId) -> u64 {
+    fn key_hash(&self, entry: KeyId) -> u64 {
         self[&entry].key
     }
-    fn set_position(&mut self, entry: EntryId, position: Position) {
+    fn set_position(&mut self, entry: KeyId, position: QueuePlace) {
         self.get_mut(&entry).expect("it lives").position = position;
     }
 }
@@ -70,10 +70,10 @@ impl Entries for BTreeMap<EntryId, Entry> {
 struct Cache {
     eviction: Eviction,
     naive: Option<Box<dyn NaivePolicy>>,
-    live: BTreeMap<EntryId, Entry>,
+    live: BTreeMap<KeyId, CachedKey>,
     capacity: u64,
     inserted: u64,
-    victims: Vec<EntryId>,
+    victims: Vec<KeyId>,
 }
 
 impl Cache {
@@ -139,9 +139,9 @@ impl Cache {
 
     fn insert(&mut self, key: u64, size: u64) {
         self.inserted += 1;
-        let id = EntryId(self.inserted);
+        let id = KeyId(self.inserted);
         let position = self.eviction.insert(id, key, size);
-        let entry = Entry {
+        let entry = CachedKey {
             key,
             size,
             position,
@@ -150,12 +150,12 @@ impl Cache {
         self.tell(|naive| naive.insert(id, key, size));
     }
 
-    fn access(&mut self, id: EntryId) {
+    fn access(&mut self, id: KeyId) {
         let position = self.eviction.access(id, self.live.known(id));
         self.live.set_position(id, position);
     }
 
-    fn next_victims(&self, count: usize) -> Vec<EntryId> {
+    fn next_victims(&self, count: usize) -> Vec<KeyId> {
         self.eviction.next_victims(&self.live, count)
     }
 
@@ -173,7 +173,7 @@ impl Cache {
         }
     }
 
-    fn remove(&mut self, entry: EntryId) {
+    fn remove(&mut self, entry: KeyId) {
         self.eviction.remove(entry, &mut self.live);
         self.live.remove(&entry).expect("only live entries go");
         self.tell(|naive| naive.remove(entry));
@@ -185,7 +185,7 @@ impl Cache {
         }
     }
 
-    fn pick(&self, which: usize) -> Option<EntryId> {
+    fn pick(&self, which: usize) -> Option<KeyId> {
         let mut live = self.live.keys();
         live.nth(which % self.live.len().max(1)).copied()
     }
@@ -256,7 +256,7 @@ proptest! {
         let mut cache = Cache::new(PolicyKind::Learned);
         cache.run(&steps);
         let candidates = cache.eviction.candidates(&cache.live, count);
-        let distinct: BTreeSet<EntryId> = candidates.iter().copied().collect();
+        let distinct: BTreeSet<KeyId> = candidates.iter().copied().collect();
         prop_assert_eq!(distinct.len(), candidates.len());
         prop_assert!(candidates.len() <= count);
         prop_assert!(candidates.iter().all(|entry| cache.live.contains_key(entry)));
@@ -280,7 +280,7 @@ proptest! {
         prop_assert_eq!(cache.eviction.kind(), to);
         let mut upcoming = cache.next_victims(usize::MAX);
         upcoming.sort();
-        let live: Vec<EntryId> = cache.live.keys().copied().collect();
+        let live: Vec<KeyId> = cache.live.keys().copied().collect();
         prop_assert_eq!(upcoming, live);
         cache.run(&after);
     }
@@ -290,7 +290,7 @@ proptest! {
 fn a_new_policy_keeps_the_order_of_eviction() {
     let mut cache = Cache::new(PolicyKind::Lru);
     (1..=9).for_each(|key| cache.insert(key, 100));
-    cache.access(EntryId(1));
+    cache.access(KeyId(1));
     cache.eviction.switch(PolicyKind::S3Fifo, &mut cache.live);
     let order: Vec<u64> = cache.next_victims(9).iter().map(|entry| entry.0).collect();
     assert_eq!(order, [2, 3, 4, 5, 6, 7, 8, 9, 1]);
@@ -301,13 +301,13 @@ fn a_returning_key_continues_its_history() {
     let mut cache = Cache::new(PolicyKind::Learned);
     cache.insert(77, 10);
     cache.insert(78, 10);
-    cache.access(EntryId(1));
-    cache.remove(EntryId(1));
-    cache.access(EntryId(2));
-    cache.access(EntryId(2));
+    cache.access(KeyId(1));
+    cache.remove(KeyId(1));
+    cache.access(KeyId(2));
+    cache.access(KeyId(2));
     cache.insert(77, 20);
 
-    let known = cache.eviction.features(EntryId(3), Some(5));
+    let known = cache.eviction.features(KeyId(3), Some(5));
     let expected = Features {
         recency: 0,
         age: 5,
@@ -321,7 +321,7 @@ fn a_returning_key_continues_its_history() {
 
     // A key that was never cached has no history.
     cache.insert(99, 20);
-    let known = cache.eviction.features(EntryId(4), None);
+    let known = cache.eviction.features(KeyId(4), None);
     assert_eq!(known.map(|known| known.frequency), Some(1));
 }
 
@@ -331,10 +331,10 @@ fn counts_are_limited_and_the_rate_stays() {
     let mut cache = Cache::new(PolicyKind::Learned);
     (1..=10).for_each(|key| cache.insert(key, 10));
     for round in 1..1_000_u64 {
-        (1..=10).for_each(|number| cache.access(EntryId(number)));
+        (1..=10).for_each(|number| cache.access(KeyId(number)));
         let known = cache
             .eviction
-            .features(EntryId(10), None)
+            .features(KeyId(10), None)
             .expect("it is live");
         assert!(known.frequency < 64, "after {round} rounds: {known:?}");
         assert!(known.returns < known.frequency);
@@ -350,7 +350,7 @@ fn ghosts_are_bounded() {
     let mut cache = Cache::new(PolicyKind::Learned);
     for key in 0..6_000 {
         cache.insert(key, 100);
-        cache.remove(EntryId(cache.inserted));
+        cache.remove(KeyId(cache.inserted));
     }
     let mut cursor = Cursor::START;
     let mut remembered = 0;
@@ -364,8 +364,8 @@ fn ghosts_are_bounded() {
 #[test]
 fn feedback_reports_each_outcome() {
     let mut eviction = Eviction::new(PolicyKind::Learned, CAPACITY);
-    eviction.insert(EntryId(1), 77, 10);
-    let features = eviction.features(EntryId(1), None).expect("it lives");
+    eviction.insert(KeyId(1), 77, 10);
+    let features = eviction.features(KeyId(1), None).expect("it lives");
     let mut feedback = Feedback::default();
     feedback.observe(77, features, 100, 1);
     feedback.observe(78, features, 110, 1);
@@ -394,8 +394,8 @@ fn feedback_reports_each_outcome() {
 #[test]
 fn feedback_is_bounded() {
     let mut eviction = Eviction::new(PolicyKind::Learned, CAPACITY);
-    eviction.insert(EntryId(1), 77, 10);
-    let features = eviction.features(EntryId(1), None).expect("it lives");
+    eviction.insert(KeyId(1), 77, 10);
+    let features = eviction.features(KeyId(1), None).expect("it lives");
     let mut feedback = Feedback::default();
     let mut rng = Rng::new(1);
     for _ in 0..50_000 {

@@ -5,7 +5,7 @@ use super::{KeyRow, Row, encode};
 use crate::collection::Leaves;
 use crate::eviction::Kept;
 use crate::store::Content;
-use crate::{Collection, Entry, EntryId, Item};
+use crate::{CachedKey, Collection, Item, KeyId};
 use ecow::EcoVec;
 
 /// Writes the rows of one collection. It releases each leaf once written, so a key that was deleted
@@ -94,8 +94,8 @@ impl ItemWriter {
 /// A key whose items are being read.
 #[derive(Clone, Debug)]
 pub(super) struct OpenKey {
-    pub(super) id: EntryId,
-    pub(super) entry: Entry,
+    pub(super) id: KeyId,
+    pub(super) entry: CachedKey,
     pub(super) kept: Kept,
     pub(super) collection: Collection,
     /// The number of items and records to expect.
@@ -103,12 +103,12 @@ pub(super) struct OpenKey {
 }
 
 impl KeyRow<'_> {
-    pub(super) fn entry(&self, database: u8, kept: &Kept) -> Entry {
+    pub(super) fn entry(&self, database: u8, kept: &Kept) -> CachedKey {
         let content = Content {
             value: self.value,
             version: self.version,
             expires: self.expires,
         };
-        Entry::new(database, self.key, content, kept.position)
+        CachedKey::new(database, self.key, content, kept.position)
     }
 }

@@ -5,7 +5,7 @@
 //! every key, so it can reject a write.
 
 use super::{Cache, Output, RemovalReason, State};
-use crate::command::EntryId;
+use crate::command::KeyId;
 use crate::policy::EvictionPolicy;
 use crate::refusal::Refusal;
 use crate::{AddedConfig, ClusterSettings, OldRule};
@@ -136,7 +136,7 @@ impl State {
         &self,
         given: u64,
         growth: Size,
-        overwritten: Option<EntryId>,
+        overwritten: Option<KeyId>,
         when_full: WhenFull,
     ) -> Result<(), Refusal> {
         if when_full.exceeds && self.limits.refusing.is_some() {
@@ -156,7 +156,7 @@ impl State {
 
     /// Tells whether a policy that refuses can evict enough for `growth` to fit, without evicting
     /// `overwritten`.
-    fn can_make_room(&self, growth: Size, overwritten: Option<EntryId>) -> bool {
+    fn can_make_room(&self, growth: Size, overwritten: Option<KeyId>) -> bool {
         let mut freed = Size::default();
         let mut removable = self.removable(overwritten);
         while !self.fits(self.size(growth, freed))
@@ -189,7 +189,7 @@ impl State {
     }
 
     /// Lists the keys that a policy which refuses may remove, by their expiry.
-    fn removable(&self, overwritten: Option<EntryId>) -> impl Iterator<Item = EntryId> {
+    fn removable(&self, overwritten: Option<KeyId>) -> impl Iterator<Item = KeyId> {
         let evicts = self.limits.refusing != Some(EvictionPolicy::NoEviction);
         let allowed = self
             .store
@@ -201,7 +201,7 @@ impl State {
     }
 
     /// Lists the keys of `removable` in the order in which the policy evicts them.
-    pub(super) fn evictable(&self, overwritten: Option<EntryId>) -> impl Iterator<Item = EntryId> {
+    pub(super) fn evictable(&self, overwritten: Option<KeyId>) -> impl Iterator<Item = KeyId> {
         let by_use = self.eviction.expiring_by_use();
         let by_expiry = by_use.is_none().then(|| self.removable(overwritten));
         let by_use = by_use.into_iter().flatten();
@@ -215,7 +215,7 @@ impl State {
     pub(super) fn make_room(
         &mut self,
         growth: Size,
-        overwritten: Option<EntryId>,
+        overwritten: Option<KeyId>,
         out: &mut Output,
     ) -> bool {
         let before = out.removed.len();
@@ -230,8 +230,8 @@ impl State {
     fn next_to_remove(
         &mut self,
         growth: Size,
-        overwritten: Option<EntryId>,
-    ) -> Option<(EntryId, RemovalReason)> {
+        overwritten: Option<KeyId>,
+    ) -> Option<(KeyId, RemovalReason)> {
         if let Some(entry) = self.store.first_expired(self.time) {
             return Some((entry, RemovalReason::Expired));
         }

@@ -3,8 +3,8 @@
 use super::capacity::{Size, WhenFull};
 use super::{Output, RemovalReason, Removed, State};
 use crate::notification::KeyEvent;
-use crate::store::{Apart, Content, Entry, LONG_BYTES, Patch, key_hash};
-use crate::{Answer, Collection, Config, EntryId, Kind, OldRule, Query, Refusal, TimeToLive};
+use crate::store::{Apart, CachedKey, Content, LONG_BYTES, Patch, key_hash};
+use crate::{Answer, Collection, Config, KeyId, Kind, OldRule, Query, Refusal, TimeToLive};
 use bytes::Bytes;
 use flotilla_types::{CalendarTime, Duration, LogTime};
 use std::borrow::Cow;
@@ -22,8 +22,8 @@ pub(super) struct WriteTarget<'a> {
 
 enum Former {
     Absent,
-    Expired(EntryId),
-    Live { id: EntryId, size: u64 },
+    Expired(KeyId),
+    Live { id: KeyId, size: u64 },
 }
 
 /// What a write stores.
@@ -36,11 +36,11 @@ pub(super) enum NewValue<'a> {
 }
 
 impl<'a> NewValue<'a> {
-    pub(super) fn patched(before: Option<&Entry>, patch: Patch<'a>) -> NewValue<'a> {
-        if let Some(long) = before.and_then(Entry::long_string) {
+    pub(super) fn patched(before: Option<&CachedKey>, patch: Patch<'a>) -> NewValue<'a> {
+        if let Some(long) = before.and_then(CachedKey::long_string) {
             return NewValue::Patched(Arc::clone(long), patch);
         }
-        let string = patch.applied_to(before.map_or(&[], Entry::value));
+        let string = patch.applied_to(before.map_or(&[], CachedKey::value));
         if string.len() < LONG_BYTES {
             NewValue::String(string.into())
         } else {
@@ -56,7 +56,7 @@ impl<'a> NewValue<'a> {
         }
     }
 
-    /// Returns the complete value for an [`Entry`]: as a string, or as a separate allocation.
+    /// Returns the complete value for an [`CachedKey`]: as a string, or as a separate allocation.
     fn whole(self) -> (Cow<'a, [u8]>, Option<Arc<Apart>>) {
         match self {
             NewValue::String(string) => (string, None),
@@ -92,7 +92,7 @@ impl State {
         &self,
         database: u8,
         key: &'a [u8],
-    ) -> (WriteTarget<'a>, Option<&Entry>) {
+    ) -> (WriteTarget<'a>, Option<&CachedKey>) {
         let found = self.store.find(database, key);
         let live = found
             .map(|(_, entry)| entry)
@@ -116,13 +116,13 @@ impl State {
     }
 
     /// Looks up a key in database 0. Returns `None` if the key is absent or has expired.
-    pub(super) fn live(&self, key: &[u8]) -> Option<(EntryId, &Entry)> {
+    pub(super) fn live(&self, key: &[u8]) -> Option<(KeyId, &CachedKey)> {
         let found = self.store.find(0, key);
         found.filter(|(_, cached)| !cached.is_expired(self.time))
     }
 
     /// Looks up an entry by its id. Returns `None` if the entry is absent or has expired.
-    pub(super) fn live_at(&self, entry: EntryId) -> Option<&Entry> {
+    pub(super) fn live_at(&self, entry: KeyId) -> Option<&CachedKey> {
         let cached = self.store.get(entry);
         cached.filter(|cached| !cached.is_expired(self.time))
     }
@@ -197,7 +197,7 @@ impl State {
                 self.make_room(Size::of_key(entry_bytes), None, out);
             }
             self.entries_created += 1;
-            let id = EntryId(self.entries_created);
+            let id = KeyId(self.entries_created);
             let position = self.eviction.insert_by_expiry(
                 id,
                 key_hash(target.key),
@@ -210,7 +210,7 @@ impl State {
                 version,
                 expires,
             };
-            let mut entry = Entry::new(target.database, target.key, content, position);
+            let mut entry = CachedKey::new(target.database, target.key, content, position);
             entry.apart = entry.apart.or(apart);
             let is_new = self.store.insert(id, entry);
             debug_assert!(is_new, "{id} or its key was there already");
@@ -221,7 +221,7 @@ impl State {
 
     fn replace_value(
         &mut self,
-        id: EntryId,
+        id: KeyId,
         value: NewValue<'_>,
         version: u64,
         expires: Option<LogTime>,
@@ -261,7 +261,7 @@ impl State {
     /// the number of changes. Room is made afterwards, because the policy may evict this very key.
     pub(super) fn change<'e>(
         &mut self,
-        id: EntryId,
+        id: KeyId,
         version: u64,
         growth: u64,
         when_full: WhenFull,
@@ -361,12 +361,7 @@ impl State {
     }
 
     /// Removes an entry and reports it in `out`.
-    pub(super) fn remove_and_report(
-        &mut self,
-        entry: EntryId,
-        why: RemovalReason,
-        out: &mut Output,
-    ) {
+    pub(super) fn remove_and_report(&mut self, entry: KeyId, why: RemovalReason, out: &mut Output) {
         if let Some(removed) = self.remove(entry) {
             let is_expiry = why == RemovalReason::Expired;
             self.store.note_unasked_removal(entry, &removed, is_expiry);
@@ -385,7 +380,7 @@ impl State {
         }
     }
 
-    pub(super) fn remove(&mut self, entry: EntryId) -> Option<Entry> {
+    pub(super) fn remove(&mut self, entry: KeyId) -> Option<CachedKey> {
         self.eviction.remove(entry, &mut self.store.entries);
         let removed = self.store.remove(entry)?;
         if let Some(removals) = &mut self.removals {
@@ -423,7 +418,7 @@ impl State {
     }
 
     /// Tells the eviction policy that an entry was used, unless it has been removed.
-    pub(crate) fn record_use(&mut self, id: EntryId) {
+    pub(crate) fn record_use(&mut self, id: KeyId) {
         let entries = &mut self.store.entries;
         let Some(entry) = entries.get(id.0) else {
             return;

@@ -18,9 +18,9 @@ use super::operations::{Applying, Executed};
 use super::{Cache, Output, State};
 use crate::notification::KeyEvent;
 use crate::policy::EvictionPolicy;
-use crate::store::{Entry, ReadKeys};
+use crate::store::{CachedKey, ReadKeys};
 use crate::{
-    AddedConfig, Answer, Config, EntryId, KeyCount, Notice, OldRule, RedisCommand, Refusal, Scope,
+    AddedConfig, Answer, Config, KeyCount, KeyId, Notice, OldRule, RedisCommand, Refusal, Scope,
     Scripts, Subscriptions,
 };
 use bytes::Bytes;
@@ -63,7 +63,7 @@ pub struct Keyspace<'a> {
     seed: Cell<u64>,
     work_left: Cell<u64>,
     /// Entries that were read, for the eviction policy.
-    used: RefCell<Vec<EntryId>>,
+    used: RefCell<Vec<KeyId>>,
     misses: Cell<u64>,
     lookups: Cell<Lookups>,
     counts_lookups: Cell<bool>,
@@ -91,7 +91,7 @@ pub struct Replied {
     /// [`Found::Replies`](crate::Found::Replies).
     pub replies: Vec<Vec<Bytes>>,
     /// The entry of each lookup that found a key.
-    pub used: Vec<EntryId>,
+    pub used: Vec<KeyId>,
     pub misses: u64,
     /// The hits and misses as Redis counts them.
     pub lookups: Lookups,
@@ -263,7 +263,7 @@ impl<'a> Keyspace<'a> {
         self.count(bytes as u64 / BYTES_PER_WORK);
     }
 
-    fn find(&self, key: &[u8]) -> Option<(EntryId, &Entry)> {
+    fn find(&self, key: &[u8]) -> Option<(KeyId, &CachedKey)> {
         self.count(LOOKUP_WORK);
         self.count_memory_access(MISS_WORK);
         self.count_bytes(key.len());
@@ -271,13 +271,13 @@ impl<'a> Keyspace<'a> {
         found.filter(|(_, entry)| self.is_visible(entry))
     }
 
-    fn is_visible(&self, entry: &Entry) -> bool {
+    fn is_visible(&self, entry: &CachedKey) -> bool {
         entry.database() == self.database && !entry.is_expired(self.expired_by)
     }
 
     /// Looks up a key, and counts that as a use for eviction.
     #[must_use]
-    pub fn get(&self, key: &[u8]) -> Option<&Entry> {
+    pub fn get(&self, key: &[u8]) -> Option<&CachedKey> {
         let found = self.find(key);
         self.note_lookup(found.is_some());
         let Some((id, entry)) = found else {
@@ -290,7 +290,7 @@ impl<'a> Keyspace<'a> {
 
     /// Looks up a key without counting a use.
     #[must_use]
-    pub fn peek(&self, key: &[u8]) -> Option<&Entry> {
+    pub fn peek(&self, key: &[u8]) -> Option<&CachedKey> {
         let found = self.find(key);
         self.note_lookup(found.is_some());
         found.map(|(_, entry)| entry)
@@ -299,7 +299,7 @@ impl<'a> Keyspace<'a> {
     /// Looks up a key for the condition of a write. From level 4 on it counts as a use, as in
     /// Redis, so a lock that others ask for is not evicted.
     #[must_use]
-    pub fn before_write(&self, key: &[u8]) -> Option<&Entry> {
+    pub fn before_write(&self, key: &[u8]) -> Option<&CachedKey> {
         if self.follows(OldRule::ConditionsAreNoUse) {
             self.peek(key)
         } else {
@@ -308,14 +308,14 @@ impl<'a> Keyspace<'a> {
     }
 
     #[must_use]
-    pub fn expiry(&self, entry: &Entry) -> Option<CalendarTime> {
+    pub fn expiry(&self, entry: &CachedKey) -> Option<CalendarTime> {
         let calendar = self.state().calendar.unwrap_or_default();
         entry.expires.map(|expires| calendar.time(expires))
     }
 
     /// Returns what the entry counts towards `maxmemory`.
     #[must_use]
-    pub fn memory(&self, entry: &Entry) -> u64 {
+    pub fn memory(&self, entry: &CachedKey) -> u64 {
         super::capacity::Size::of_key(entry.size()).memory()
     }
 
@@ -328,16 +328,16 @@ impl<'a> Keyspace<'a> {
 
     /// Lists the entries up to this one, youngest first. `None` stands for one that has expired, or
     /// belongs to another database. A key keeps its place as long as it exists.
-    pub fn entries(&self, up_to: EntryId) -> impl Iterator<Item = (EntryId, Option<&Entry>)> {
+    pub fn entries(&self, up_to: KeyId) -> impl Iterator<Item = (KeyId, Option<&CachedKey>)> {
         let stored = self.state().store.entries.range(0..=up_to.0).rev();
         stored.map(|(id, entry)| {
             self.count(VISIT_WORK);
-            (EntryId(id), self.is_visible(entry).then_some(entry))
+            (KeyId(id), self.is_visible(entry).then_some(entry))
         })
     }
 
     #[must_use]
-    pub fn random_entry(&self) -> Option<&Entry> {
+    pub fn random_entry(&self) -> Option<&CachedKey> {
         let stored = &self.state().store.entries;
         let (oldest, _) = stored.first()?;
         let (youngest, _) = stored.last()?;
@@ -345,7 +345,7 @@ impl<'a> Keyspace<'a> {
         // Try 32 random ids, which is fair. If none names a visible key, take the nearest key below
         // a random id, although that favors keys below long gaps, and else the youngest.
         let mut drawn = (0..32).filter_map(|_| stored.get(draw()));
-        let below = |id| self.entries(EntryId(id)).find_map(|(_, entry)| entry);
+        let below = |id| self.entries(KeyId(id)).find_map(|(_, entry)| entry);
         drawn
             .find(|entry| self.is_visible(entry))
             .or_else(|| below(draw()))

@@ -6,10 +6,10 @@ use super::entries::NewValue;
 use super::keyspace::{Compiled, Interpreter, Lookups, STEP_WORK};
 use super::{Output, State};
 use crate::notification::KeyEvent;
-use crate::store::{Entry, Patch};
+use crate::store::{CachedKey, Patch};
 use crate::{Answer, Condition, Config, Expiry, OldRule, Operation, Refusal, SessionId};
 use bytes::Bytes;
-use flotilla_types::{Index, KnownBug, LogTime, Mutants};
+use flotilla_types::{Index, InjectedBug, LogTime, Mutants};
 
 /// The answer to an operation. `Err` means that it failed, and so fails its batch as a whole.
 pub(super) type Executed = Result<Answer, Answer>;
@@ -25,7 +25,7 @@ pub(super) struct Applying<'a> {
     pub(super) interpreter: Option<Interpreter<'a>>,
     pub(super) mutants: Mutants,
     /// See [`Applier::bug`](super::Applier::bug).
-    pub(super) bug: Option<KnownBug>,
+    pub(super) bug: Option<InjectedBug>,
     /// The work of the entry's Redis commands so far.
     pub(super) work: u64,
     /// The value of `work` at which the present command or transaction is stopped.
@@ -70,8 +70,8 @@ impl State {
             } => {
                 if self.is_unchanged(*database, key, *seen) {
                     Ok(Answer::AsExpected)
-                } else if applying.mutants.is_on(KnownBug::WatchIsBlind) {
-                    applying.bug = Some(KnownBug::WatchIsBlind);
+                } else if applying.mutants.is_on(InjectedBug::WatchIsBlind) {
+                    applying.bug = Some(InjectedBug::WatchIsBlind);
                     Ok(Answer::AsExpected)
                 } else {
                     Err(Answer::NotSwapped { current: None })
@@ -164,7 +164,7 @@ impl State {
 
     fn increment(&mut self, index: Index, key: &Bytes, by: i64, out: &mut Output) -> Executed {
         let (target, cached) = self.find_for_write(0, key);
-        let cached = cached.map(Entry::as_string).transpose()?;
+        let cached = cached.map(CachedKey::as_string).transpose()?;
         let expires = cached.and_then(|cached| cached.expires);
         let Some(before) = cached.map_or(Some(0), |cached| parse_number(cached.value())) else {
             return Err(Answer::Refused(Refusal::NotANumber));
@@ -189,9 +189,9 @@ impl State {
         out: &mut Output,
     ) -> Executed {
         let (target, cached) = self.find_for_write(0, key);
-        let cached = cached.map(Entry::as_string).transpose()?;
+        let cached = cached.map(CachedKey::as_string).transpose()?;
         let expires = cached.and_then(|cached| cached.expires);
-        let before = cached.map_or(&[][..], Entry::value);
+        let before = cached.map_or(&[][..], CachedKey::value);
 
         let given = (before.len() + value.len()) as u64;
         let limit = config.value_bytes;
@@ -253,10 +253,10 @@ impl State {
             {
                 Ok(answer) => answers.push(answer),
                 Err(answer) => {
-                    let rolls_back =
-                        !(has_commands && applying.mutants.is_on(KnownBug::TransactionNotUndone));
+                    let rolls_back = !(has_commands
+                        && applying.mutants.is_on(InjectedBug::TransactionNotUndone));
                     if !rolls_back && at > 0 {
-                        applying.bug = Some(KnownBug::TransactionNotUndone);
+                        applying.bug = Some(InjectedBug::TransactionNotUndone);
                     }
                     match savepoint {
                         Some(savepoint) if rolls_back => self.roll_back_changes(savepoint),

@@ -3,7 +3,7 @@
 
 use super::{Execution, Removed, State};
 use crate::notification::{KeyEvent, Notification};
-use crate::{EntryId, Notice, SessionId};
+use crate::{KeyId, Notice, SessionId};
 
 /// The most memory for the keyspace notifications of one log entry. Later ones are dropped, because
 /// a notification must never fail a write.
@@ -78,7 +78,7 @@ impl State {
     }
 
     /// Like [`State::notify`], for the key of an entry in the store.
-    pub(super) fn notify_entry(&self, event: KeyEvent, id: EntryId, out: &mut Output) {
+    pub(super) fn notify_entry(&self, event: KeyEvent, id: KeyId, out: &mut Output) {
         if self.notifies(event) {
             let entry = &self.store.entries[id.0];
             self.notify(event, entry.database(), entry.key(), out);

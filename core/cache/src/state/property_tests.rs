@@ -1,13 +1,13 @@
 //! Compares the state machine with a naive one, under random commands.
 
 use super::super::{
-    Cache, Command, Config, Configure, EntryId, Execution, Operation, PolicyKind, StampedCommand,
+    Cache, Command, Config, Configure, Execution, KeyId, Operation, PolicyKind, StampedCommand,
     Victim,
 };
 use super::Output;
 use crate::naive::{Incomparable, NaiveCache};
 use crate::{
-    Answer, Apply, Condition, Entry, Expiry, Query, ReadCount, Sequence, SessionId, TimeToLive,
+    Answer, Apply, CachedKey, Condition, Expiry, Query, ReadCount, Sequence, SessionId, TimeToLive,
     VersionedValue,
 };
 use bytes::Bytes;
@@ -127,7 +127,7 @@ fn command(batches: bool) -> impl Strategy<Value = Command> {
 /// Commands with stamps that mostly go forward, and with reads of entries that may be gone.
 fn stamped(batches: bool) -> impl Strategy<Value = Vec<StampedCommand>> {
     let reads = (1..30u64, 1..3u32).prop_map(|(entry, times)| ReadCount {
-        entry: EntryId(entry),
+        entry: KeyId(entry),
         times,
     });
     // Sometimes several keys and sessions expire at once.
@@ -175,7 +175,7 @@ fn policy() -> impl Strategy<Value = PolicyKind> {
 
 /// Checks that clients find the same keys and values in both caches.
 fn same(cache: &Cache, naive: &NaiveCache) -> Result<(), TestCaseError> {
-    let live = |key: &[u8]| cache.get(key).map(Entry::versioned);
+    let live = |key: &[u8]| cache.get(key).map(CachedKey::versioned);
     let keys = cache
         .iter()
         .filter_map(|(_, entry)| Some((Bytes::copy_from_slice(entry.key()), live(entry.key())?)));
@@ -299,7 +299,7 @@ proptest! {
                 }
                 if place == at + 3 {
                     let chosen = chosen.iter().filter_map(|entry| {
-                        let entry = EntryId(*entry);
+                        let entry = KeyId(*entry);
                         let cached = straight.get(straight.key_of(entry)?)?;
                         Some(Victim { entry, version: cached.version })
                     });

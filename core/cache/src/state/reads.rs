@@ -1,8 +1,8 @@
 //! Answers queries. They see database 0, unless they name another one.
 
 use super::State;
-use crate::store::{Entry, entries_after};
-use crate::{Config, Description, EntryId, Found, Query, Refusal};
+use crate::store::{CachedKey, entries_after};
+use crate::{Config, Description, Found, KeyId, Query, Refusal};
 use bytes::Bytes;
 use flotilla_types::{Level, LogTime};
 
@@ -18,7 +18,9 @@ impl State {
         let max_bytes = config.found_bytes;
         let value = |key: &Bytes| {
             let string = self.live(key).map(|(_, cached)| cached.as_string());
-            string.transpose().map(|entry| entry.map(Entry::versioned))
+            string
+                .transpose()
+                .map(|entry| entry.map(CachedKey::versioned))
         };
 
         match query {
@@ -78,7 +80,7 @@ impl State {
 
     /// Returns a page of keys in the order of their creation: at most `limit` keys and `max_bytes`
     /// bytes, but at least one entry. Expired keys count as well, so that a page never takes long.
-    fn scan(&self, after: EntryId, limit: u32, max_bytes: u64) -> Found {
+    fn scan(&self, after: KeyId, limit: u32, max_bytes: u64) -> Found {
         let mut keys = Vec::new();
         let mut bytes = 0;
         let mut last = after;

@@ -5,8 +5,8 @@
 //! given out after WATCH counts.
 
 use super::State;
-use crate::EntryId;
-use crate::store::Entry;
+use crate::KeyId;
+use crate::store::CachedKey;
 use flotilla_types::{NumberMap, StableHash};
 use serde::{Deserialize, Serialize};
 
@@ -20,12 +20,12 @@ pub(super) const MAX_REMOVALS: usize = 4_096;
 pub enum Seen {
     Version(u64),
     /// The key was absent, and this was the highest entry id so far.
-    Absent(EntryId),
+    Absent(KeyId),
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub(crate) struct Removals {
-    /// The digests of database and key, by [`EntryId`].
+    /// The digests of database and key, by [`KeyId`].
     pub(crate) keys: NumberMap<u64>,
     /// The highest id of a removed entry that is not in `keys`.
     pub(crate) forgotten: u64,
@@ -36,7 +36,7 @@ fn digest(database: u8, key: &[u8]) -> u64 {
 }
 
 impl Removals {
-    pub(super) fn add(&mut self, id: EntryId, entry: &Entry) {
+    pub(super) fn add(&mut self, id: KeyId, entry: &CachedKey) {
         if id.0 <= self.forgotten {
             return;
         }
@@ -51,7 +51,7 @@ impl Removals {
     }
 
     /// Tells whether the key may have been created after entry `after`, and removed again.
-    fn may_have(&self, database: u8, key: &[u8], after: EntryId) -> bool {
+    fn may_have(&self, database: u8, key: &[u8], after: KeyId) -> bool {
         let wanted = digest(database, key);
         let mut later = self.keys.range(after.0.saturating_add(1)..=u64::MAX);
         self.forgotten > after.0 || later.any(|(_, known)| *known == wanted)
@@ -69,7 +69,7 @@ impl State {
 
     /// Records that SWAPDB moved these entries into their database. Their ids are old, so each is
     /// remembered under a new one, as if it had been created there and removed.
-    pub(super) fn note_arrivals(&mut self, entries: &[EntryId]) {
+    pub(super) fn note_arrivals(&mut self, entries: &[KeyId]) {
         if entries.len() > MAX_REMOVALS {
             self.entries_created += 1;
             return self.forget_removals();
@@ -80,7 +80,7 @@ impl State {
                 && !entry.is_expired(self.time)
             {
                 self.entries_created += 1;
-                removals.add(EntryId(self.entries_created), entry);
+                removals.add(KeyId(self.entries_created), entry);
             }
         }
     }
@@ -88,7 +88,7 @@ impl State {
     pub(super) fn seen(&self, database: u8, key: &[u8]) -> Seen {
         match self.find_for_write(database, key) {
             (_, Some(entry)) => Seen::Version(entry.version),
-            (_, None) => Seen::Absent(EntryId(self.entries_created)),
+            (_, None) => Seen::Absent(KeyId(self.entries_created)),
         }
     }
 

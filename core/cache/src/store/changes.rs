@@ -4,9 +4,9 @@
 //! server, and affects no result, work or digest. A rollback removes its part of it.
 
 use super::omitted_keys::OmittedKeys;
-use super::{Entry, Store};
+use super::{CachedKey, Store};
 use crate::log_command::Command;
-use crate::{Cache, EntryId, Sequence, SessionId};
+use crate::{Cache, KeyId, Sequence, SessionId};
 use bytes::Bytes;
 use flotilla_types::{Index, LogTime};
 use std::collections::BTreeMap;
@@ -17,7 +17,7 @@ const MAX_BYTES: usize = 8 << 20;
 const KEY_BYTES: usize = 64;
 
 /// A key's place in the order of expiry.
-pub type Deadline = (LogTime, EntryId);
+pub type Deadline = (LogTime, KeyId);
 
 /// What one log entry has done with keys, in any database.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -174,7 +174,7 @@ impl Store {
         }
     }
 
-    pub(crate) fn note_change(&mut self, id: EntryId) {
+    pub(crate) fn note_change(&mut self, id: KeyId) {
         if let Some(changes) = &mut self.changes {
             changes.add(AccessKind::Change, self.entries[id.0].key());
         }
@@ -187,7 +187,7 @@ impl Store {
     }
 
     /// Notes that no operation has asked for the latest removal, which is an expiry or an eviction.
-    pub(crate) fn note_unasked_removal(&mut self, id: EntryId, removed: &Entry, is_expiry: bool) {
+    pub(crate) fn note_unasked_removal(&mut self, id: KeyId, removed: &CachedKey, is_expiry: bool) {
         if let Some(changes) = &mut self.changes
             && changes.has_all_changes()
             && let Some(removal) = changes.accesses.last_mut()

@@ -7,8 +7,8 @@
 //! A note shares a long string with the store, even while a partial write (a *patch*) changes the
 //! string in place. The note then keeps the overwritten bytes.
 
-use super::{Apart, Entry, Patch, Store};
-use crate::EntryId;
+use super::{Apart, CachedKey, Patch, Store};
+use crate::KeyId;
 use core::ops::Deref;
 use ecow::EcoBytes;
 use flotilla_types::{Map, NumberMap, Set};
@@ -18,10 +18,10 @@ use std::sync::Arc;
 /// copied once.
 const OVERWRITTEN_DIVISOR: usize = 8;
 
-/// The entries, by [`EntryId`]. All changes go through its methods, so the undo log misses none.
+/// The entries, by [`KeyId`]. All changes go through its methods, so the undo log misses none.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Entries {
-    all: NumberMap<Entry>,
+pub(crate) struct KeyTable {
+    all: NumberMap<CachedKey>,
     /// One for each open savepoint, the innermost last. Each sees every change.
     undo: Vec<Undo>,
 }
@@ -36,7 +36,7 @@ enum Undo {
 #[derive(Clone, Debug, Default)]
 struct Notes {
     /// What each entry was before its first change. `None` if it is new.
-    entries: Map<u64, Option<Entry>>,
+    entries: Map<u64, Option<CachedKey>>,
     /// The long strings of those entries, by their [`address`], because RENAME moves a string to
     /// another entry.
     strings: Map<usize, FormerString>,
@@ -77,7 +77,7 @@ impl FormerString {
 }
 
 impl Notes {
-    fn add(&mut self, id: u64, all: &NumberMap<Entry>) {
+    fn add(&mut self, id: u64, all: &NumberMap<CachedKey>) {
         self.entries.get_or_insert_with(id, || {
             let entry = all.get(id)?;
             if let Some(long) = entry.long_string() {
@@ -111,7 +111,7 @@ impl Notes {
         self.strings.insert(address(long), former);
     }
 
-    fn entry_mut(&mut self, id: u64) -> &mut Entry {
+    fn entry_mut(&mut self, id: u64) -> &mut CachedKey {
         let entry = self.entries.get_mut(&id).and_then(Option::as_mut);
         entry.expect("a former string has its entry")
     }
@@ -124,26 +124,26 @@ fn all_notes(undo: &mut [Undo]) -> impl Iterator<Item = &mut Notes> {
     })
 }
 
-impl Deref for Entries {
-    type Target = NumberMap<Entry>;
+impl Deref for KeyTable {
+    type Target = NumberMap<CachedKey>;
 
-    fn deref(&self) -> &NumberMap<Entry> {
+    fn deref(&self) -> &NumberMap<CachedKey> {
         &self.all
     }
 }
 
-impl Entries {
-    pub(crate) fn get_mut(&mut self, id: u64) -> Option<&mut Entry> {
+impl KeyTable {
+    pub(crate) fn get_mut(&mut self, id: u64) -> Option<&mut CachedKey> {
         self.note(id);
         self.all.get_mut(id)
     }
 
-    pub(super) fn insert(&mut self, id: u64, entry: Entry) -> Option<Entry> {
+    pub(super) fn insert(&mut self, id: u64, entry: CachedKey) -> Option<CachedKey> {
         self.note(id);
         self.all.insert(id, entry)
     }
 
-    pub(super) fn remove(&mut self, id: u64) -> Option<Entry> {
+    pub(super) fn remove(&mut self, id: u64) -> Option<CachedKey> {
         self.note(id);
         // An entry that was created since the savepoint needs no note once it is removed.
         for notes in all_notes(&mut self.undo).filter(|notes| notes.entries[&id].is_none()) {
@@ -171,7 +171,7 @@ impl Entries {
         len_before
     }
 
-    pub(super) fn share_with(&mut self, other: &Entries) {
+    pub(super) fn share_with(&mut self, other: &KeyTable) {
         self.all.share_with(&other.all);
     }
 
@@ -254,9 +254,9 @@ impl Store {
 
     fn restore(&mut self, Notes { entries, strings }: Notes) {
         for (id, entry) in &entries {
-            self.remove(EntryId(*id));
+            self.remove(KeyId(*id));
             if let Some(entry) = entry {
-                self.insert(EntryId(*id), entry.clone());
+                self.insert(KeyId(*id), entry.clone());
             }
         }
 
@@ -273,7 +273,7 @@ impl Store {
             let parts = overwritten.iter().rev();
             let parts = &Vec::from_iter(parts.map(|(offset, bytes)| (*offset, &bytes[..])));
             if !parts.is_empty() || self.entries[*id].value().len() != *len {
-                self.patch(EntryId(*id), Patch { len: *len, parts });
+                self.patch(KeyId(*id), Patch { len: *len, parts });
             }
         }
     }

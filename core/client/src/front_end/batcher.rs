@@ -96,13 +96,13 @@ pub struct Batcher<W> {
     held: VecDeque<Held<W>>,
     /// The queued writes, by their [`Lane`]. Without a window, all count as small. Like the other
     /// queues below, each is in the order of its questions' deadlines.
-    writes: [VecDeque<Question<Operation, W>>; Lane::ALL.len()],
+    writes: [VecDeque<Submission<Operation, W>>; Lane::ALL.len()],
     /// The limit on writes in flight. It exists only over reliable links, where latency tells the
     /// load.
     window: Option<WriteWindow>,
     /// Writes that seem to exceed a limit.
-    too_large: VecDeque<Question<Operation, W>>,
-    reads: SmallMap<ReadKind, VecDeque<Question<Query, W>>>,
+    too_large: VecDeque<Submission<Operation, W>>,
+    reads: SmallMap<ReadKind, VecDeque<Submission<Query, W>>>,
     in_flight: SmallMap<CallId, InFlight<W>>,
     /// The most operations in a series. It is lowered when the cluster has executed only a part of
     /// a series, because sending the rest twice wastes bandwidth.
@@ -135,7 +135,7 @@ pub(crate) struct Origin<W> {
 
 /// A queued question. Its other fields are those of [`Origin`].
 #[derive(Clone, Debug)]
-struct Question<T, W> {
+struct Submission<T, W> {
     parts: Vec<T>,
     since: Instant,
     after: Index,
@@ -143,9 +143,9 @@ struct Question<T, W> {
     waiter: W,
 }
 
-impl<T, W> Question<T, W> {
-    fn new(origin: Origin<W>, parts: Vec<T>) -> Question<T, W> {
-        Question {
+impl<T, W> Submission<T, W> {
+    fn new(origin: Origin<W>, parts: Vec<T>) -> Submission<T, W> {
+        Submission {
             parts,
             since: origin.since,
             after: origin.after,
@@ -155,7 +155,7 @@ impl<T, W> Question<T, W> {
     }
 
     /// Adds the question to a queue. One that has waited elsewhere goes before younger ones.
-    fn join(self, queue: &mut VecDeque<Question<T, W>>) {
+    fn join(self, queue: &mut VecDeque<Submission<T, W>>) {
         if queue.back().is_none_or(|last| last.since <= self.since) {
             return queue.push_back(self);
         }
@@ -167,9 +167,9 @@ impl<T, W> Question<T, W> {
 #[derive(Clone, Debug)]
 enum InFlight<W> {
     Writes(Writers<W>),
-    Reads(Vec<Question<Query, W>>),
+    Reads(Vec<Submission<Query, W>>),
     /// A read of the limits, for these writes.
-    Limits(Vec<Question<Operation, W>>),
+    Limits(Vec<Submission<Operation, W>>),
 }
 
 /// Who waits for a request with writes.
@@ -237,8 +237,8 @@ impl<W> Batcher<W> {
     /// Like [`Batcher::ask`], for a question that may have waited already.
     pub(crate) fn ask_for(&mut self, origin: Origin<W>, asked: Asked) {
         match asked {
-            Asked::Write(parts) => self.ask_writes(Question::new(origin, parts)),
-            Asked::Read(parts) => self.ask_reads(Question::new(origin, parts)),
+            Asked::Write(parts) => self.ask_writes(Submission::new(origin, parts)),
+            Asked::Read(parts) => self.ask_reads(Submission::new(origin, parts)),
         }
     }
 
@@ -537,7 +537,7 @@ impl<W> Batcher<W> {
 }
 
 fn take_late<T, W>(
-    waiting: &mut VecDeque<Question<T, W>>,
+    waiting: &mut VecDeque<Submission<T, W>>,
     is_late: impl Fn(Instant) -> bool,
     late: &mut Vec<W>,
 ) {

@@ -8,7 +8,7 @@
 //! sets short ones for a while: each that is on time adds to the count.
 
 use crate::{ClockJump, Event, LeaderStickiness, Output, Raft, Role, StickinessReason};
-use flotilla_types::{Duration, Instant, KnownBug};
+use flotilla_types::{Duration, InjectedBug, Instant};
 
 /// How many short timers fit into `election_timeout_min`. With each pause, the server fails to
 /// count at most one of them as running time.
@@ -18,7 +18,7 @@ impl Raft {
     /// Whether waits continue after this jump. Otherwise they begin again.
     #[must_use]
     pub fn continues_waits_after(&self, jump: ClockJump) -> bool {
-        matches!(jump, ClockJump::Forward { .. }) && !self.has_mutant(KnownBug::LateTimerRestarts)
+        matches!(jump, ClockJump::Forward { .. }) && !self.has_bug(InjectedBug::LateTimerRestarts)
     }
 
     /// Adjusts all timeouts after a jump of the clock. `before` is the time of the last input

@@ -15,7 +15,7 @@
 //! `tests/tests/all/explore` finds two leaders of one term, or one that lacks a committed entry.
 
 use crate::{Conflict, Event, Membership, Message, Output, Progress, Raft, Role};
-use flotilla_types::{Address, Incarnation, Instant, KnownBug, NodeId, Position};
+use flotilla_types::{Address, Incarnation, InjectedBug, Instant, NodeId, Position};
 use serde::{Deserialize, Serialize};
 
 /// A member whose incarnation is not its first.
@@ -258,7 +258,7 @@ impl Raft {
         };
         let matched = known.matched;
         let last = conflict.last;
-        let is_ignored = self.has_mutant(KnownBug::RecoveryClampsCommit);
+        let is_ignored = self.has_bug(InjectedBug::RecoveryClampsCommit);
         if last >= matched || round <= known.matched_round || is_ignored {
             return false;
         }

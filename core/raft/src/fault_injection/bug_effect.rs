@@ -2,7 +2,7 @@
 //! each effect.
 
 use crate::{AppendRefusal, Event, Output, ReportedEntry, VoteRefusal};
-use flotilla_types::{Index, KnownBug, NodeId, Position, Term};
+use flotilla_types::{Index, InjectedBug, NodeId, Position, Term};
 use serde::Serialize;
 
 /// What a server did wrong because of an injected bug, with the numbers.
@@ -118,7 +118,7 @@ pub enum BugEffect {
 }
 
 impl Output {
-    pub(crate) fn report_bug(&mut self, mutant: KnownBug, effect: BugEffect) {
+    pub(crate) fn report_bug(&mut self, mutant: InjectedBug, effect: BugEffect) {
         self.events.push(Event::KnownBug { mutant, effect });
     }
 }

@@ -1,4 +1,4 @@
-//! The injected bugs: mistakes that the playground and the tests can switch on (see [`KnownBug`]).
+//! The injected bugs: mistakes that the playground and the tests can switch on (see [`InjectedBug`]).
 //!
 //! No bug stands inside a rule. Those that change a rule's answer are reached through
 //! `rule_hooks.rs`. The others change what a server stores or sends, so a handler calls them at
@@ -13,7 +13,7 @@ use crate::{
     AppendOutcome, AppendRefusal, AppendResponse, BugEffect, ClockJump, Entry, Event, Membership,
     Message, Output, Progress, Raft, Role, StickinessReason, VoteRefusal,
 };
-use flotilla_types::{Duration, Index, Instant, KnownBug, Mutants, NodeId, Position, Term};
+use flotilla_types::{Duration, Index, InjectedBug, Instant, Mutants, NodeId, Position, Term};
 
 impl Raft {
     /// Switches injected bugs and custom rules on.
@@ -30,25 +30,25 @@ impl Raft {
         self.mutants = mutants;
     }
 
-    pub(crate) fn has_mutant(&self, mutant: KnownBug) -> bool {
+    pub(crate) fn has_bug(&self, mutant: InjectedBug) -> bool {
         self.mutants.is_on(mutant)
     }
 
-    fn first_on(&self, bugs: [KnownBug; 2]) -> Option<KnownBug> {
-        bugs.into_iter().find(|bug| self.has_mutant(*bug))
+    fn first_on(&self, bugs: [InjectedBug; 2]) -> Option<InjectedBug> {
+        bugs.into_iter().find(|bug| self.has_bug(*bug))
     }
 
     /// Whether the bug is on. If so, reports its effect.
     pub(super) fn acts(
         &self,
-        bug: KnownBug,
+        bug: InjectedBug,
         effect: impl FnOnce() -> BugEffect,
         out: &mut Output,
     ) -> bool {
-        if self.has_mutant(bug) {
+        if self.has_bug(bug) {
             out.report_bug(bug, effect());
         }
-        self.has_mutant(bug)
+        self.has_bug(bug)
     }
 
     /// Tells whether the server follows Raft's rules. Some invariants can be asserted only then.
@@ -64,9 +64,9 @@ impl Raft {
         mut message: Message,
         out: &mut Output,
     ) -> (NodeId, Message) {
-        let mutant = KnownBug::StaleDiskAcknowledgement;
+        let mutant = InjectedBug::StaleDiskAcknowledgement;
         // This is wrong because the acknowledged entries may differ from the present leader's.
-        if self.has_mutant(mutant)
+        if self.has_bug(mutant)
             && let Message::AppendResponse(response) = &mut message
             && let Some(leader) = self.leader()
             && leader != self.id
@@ -128,37 +128,38 @@ impl Raft {
     }
 
     /// The injected bug that makes this server vote despite `why`.
-    pub(super) fn bug_ignoring(&self, why: &VoteRefusal) -> Option<KnownBug> {
-        let bugs: &[KnownBug] = match why {
-            VoteRefusal::AlreadyVoted { .. } => &[KnownBug::VotesTwice],
-            VoteRefusal::LogBehind { .. } => &[KnownBug::VotesWithoutLogCheck],
+    pub(super) fn bug_ignoring(&self, why: &VoteRefusal) -> Option<InjectedBug> {
+        let bugs: &[InjectedBug] = match why {
+            VoteRefusal::AlreadyVoted { .. } => &[InjectedBug::VotesTwice],
+            VoteRefusal::LogBehind { .. } => &[InjectedBug::VotesWithoutLogCheck],
             VoteRefusal::SticksToLeader { why, .. } => return self.bug_ignoring_stickiness(*why),
-            VoteRefusal::Leads { .. } => &[KnownBug::VotesDespitePromise],
-            VoteRefusal::MayHaveVoted { .. } => &[KnownBug::IgnoresReportedTerm],
-            VoteRefusal::BehindReport { .. } => &[KnownBug::IgnoresReportedEntries],
+            VoteRefusal::Leads { .. } => &[InjectedBug::VotesDespitePromise],
+            VoteRefusal::MayHaveVoted { .. } => &[InjectedBug::IgnoresReportedTerm],
+            VoteRefusal::BehindReport { .. } => &[InjectedBug::IgnoresReportedEntries],
             VoteRefusal::StaleTerm { .. }
             | VoteRefusal::VoteOnHold { .. }
             | VoteRefusal::WinsTie => &[],
         };
-        bugs.iter().copied().find(|bug| self.has_mutant(*bug))
+        bugs.iter().copied().find(|bug| self.has_bug(*bug))
     }
 
     /// The injected bug that makes this server vote although it should stick to its leader.
-    pub(crate) fn bug_ignoring_stickiness(&self, why: StickinessReason) -> Option<KnownBug> {
-        let bugs: &[KnownBug] = match why {
-            StickinessReason::Restarted => {
-                &[KnownBug::NoWaitAfterRestart, KnownBug::VotesDespitePromise]
-            }
+    pub(crate) fn bug_ignoring_stickiness(&self, why: StickinessReason) -> Option<InjectedBug> {
+        let bugs: &[InjectedBug] = match why {
+            StickinessReason::Restarted => &[
+                InjectedBug::NoWaitAfterRestart,
+                InjectedBug::VotesDespitePromise,
+            ],
             StickinessReason::HeardFrom { .. } | StickinessReason::ClockJumped => {
-                &[KnownBug::VotesDespitePromise]
+                &[InjectedBug::VotesDespitePromise]
             }
         };
-        bugs.iter().copied().find(|bug| self.has_mutant(*bug))
+        bugs.iter().copied().find(|bug| self.has_bug(*bug))
     }
 
     /// Returns the removed servers that a candidate asks for their votes as well.
     pub(crate) fn bug_asking_removed(&self) -> &[NodeId] {
-        if self.has_mutant(KnownBug::RemovedServersVote) {
+        if self.has_bug(InjectedBug::RemovedServersVote) {
             &self.membership().retired
         } else {
             &[]
@@ -175,7 +176,7 @@ impl Raft {
             candidate: vote?,
             term: self.term,
         };
-        if self.acts(KnownBug::VoteNotDurable, || effect, out) {
+        if self.acts(InjectedBug::VoteNotDurable, || effect, out) {
             return None;
         }
         vote
@@ -184,14 +185,14 @@ impl Raft {
     /// Whether a server gets its vote back although it has not caught up.
     pub(crate) fn bug_restoring_vote(&self, node: NodeId, out: &mut Output) -> bool {
         let effect = || BugEffect::VoteRestoredEarly { node };
-        self.acts(KnownBug::VoteRestoredEarly, effect, out)
+        self.acts(InjectedBug::VoteRestoredEarly, effect, out)
     }
 
     /// Reports waits that begin again after this jump, although they should continue.
     pub(crate) fn report_restarted_timers(&self, jump: ClockJump, out: &mut Output) {
         if matches!(jump, ClockJump::Forward { .. }) {
             let effect = || BugEffect::TimersRestarted;
-            self.acts(KnownBug::LateTimerRestarts, effect, out);
+            self.acts(InjectedBug::LateTimerRestarts, effect, out);
         }
     }
 }
@@ -209,7 +210,7 @@ impl Raft {
     ) -> Option<AppendRefusal> {
         if term < self.term {
             let effect = || BugEffect::OlderLeaderFollowed { leader, term };
-            self.acts(KnownBug::AcceptsLowerTerm, effect, out);
+            self.acts(InjectedBug::AcceptsLowerTerm, effect, out);
         }
 
         let why = refusal?;
@@ -218,7 +219,7 @@ impl Raft {
             despite: why.clone(),
         };
         let is_ignored = matches!(why, AppendRefusal::TermConflict { .. })
-            && self.acts(KnownBug::AppendsWithoutPreviousCheck, effect, out);
+            && self.acts(InjectedBug::AppendsWithoutPreviousCheck, effect, out);
         (!is_ignored).then_some(why)
     }
 
@@ -230,7 +231,7 @@ impl Raft {
         out: &mut Output,
     ) -> bool {
         let effect = || BugEffect::OverwrittenStillExpected { first };
-        self.durable_last() < last && self.acts(KnownBug::OverwrittenCountsAsStored, effect, out)
+        self.durable_last() < last && self.acts(InjectedBug::OverwrittenCountsAsStored, effect, out)
     }
 
     /// Returns the index that a follower acknowledges: `matched`, or with the bug its whole log.
@@ -238,7 +239,7 @@ impl Raft {
         let index = self.log.last().index;
         let effect = || BugEffect::AcknowledgedUncompared { index, matched };
         let overstates =
-            index > matched && self.acts(KnownBug::AcknowledgesUncompared, effect, out);
+            index > matched && self.acts(InjectedBug::AcknowledgesUncompared, effect, out);
         if overstates { index } else { matched }
     }
 
@@ -249,7 +250,7 @@ impl Raft {
         message: &Message,
         out: &mut Output,
     ) -> bool {
-        let bug = KnownBug::AcknowledgesBeforeFsync;
+        let bug = InjectedBug::AcknowledgesBeforeFsync;
         if let Message::AppendResponse(AppendResponse { outcome, .. }) = message
             && let AppendOutcome::Accepted { matched: index } = *outcome
             && index > self.durable_last()
@@ -257,17 +258,20 @@ impl Raft {
             let effect = || BugEffect::AcknowledgedUnstored { leader, index };
             self.acts(bug, effect, out);
         }
-        self.has_mutant(bug)
+        self.has_bug(bug)
     }
 
     /// Commits with copies that don't count, or despite an older term.
     pub(crate) fn bug_committing(&mut self, correct: Commit, out: &mut Output) -> Commit {
-        let miscounts = self.first_on([KnownBug::LearnerCounted, KnownBug::LeaderCountsUnsynced]);
+        let miscounts = self.first_on([
+            InjectedBug::LearnerCounted,
+            InjectedBug::LeaderCountsUnsynced,
+        ]);
         let mut decision = miscounts.and_then(|_| self.miscounted()).unwrap_or(correct);
 
         if let Commit::OlderTerm(entry) = decision {
             let effect = || BugEffect::CommittedOlderTerm { entry };
-            if self.acts(KnownBug::CommitsOlderTerms, effect, out) {
+            if self.acts(InjectedBug::CommitsOlderTerms, effect, out) {
                 self.note_older_entry(entry);
                 decision = Commit::UpTo(entry.index);
             }
@@ -286,7 +290,7 @@ impl Raft {
     fn miscounted(&self) -> Option<Commit> {
         let me = self.leading()?;
         let stored = self.counted_copies();
-        let counts_unsynced = self.has_mutant(KnownBug::LeaderCountsUnsynced);
+        let counts_unsynced = self.has_bug(InjectedBug::LeaderCountsUnsynced);
         let counted = |node| {
             if node == self.id && counts_unsynced {
                 self.log.last().index
@@ -294,7 +298,7 @@ impl Raft {
                 stored(node)
             }
         };
-        if self.has_mutant(KnownBug::LearnerCounted) {
+        if self.has_bug(InjectedBug::LearnerCounted) {
             let index = self.membership().committed_with_learners(counted);
             return Some(rules::leader_commit(&me, |_| index));
         }
@@ -305,7 +309,7 @@ impl Raft {
     pub(crate) fn report_repeated_pieces(&self, follower: NodeId, bytes: u64, out: &mut Output) {
         if bytes > 0 {
             let effect = || BugEffect::PiecesRepeated { follower, bytes };
-            self.acts(KnownBug::SnapshotRestarts, effect, out);
+            self.acts(InjectedBug::SnapshotRestarts, effect, out);
         }
     }
 
@@ -314,7 +318,7 @@ impl Raft {
         let first = covered.next();
         let last = self.log.last().index;
         let effect = || BugEffect::SuffixKept { first, last };
-        if last > covered && self.acts(KnownBug::SnapshotKeepsSuffix, effect, out) {
+        if last > covered && self.acts(InjectedBug::SnapshotKeepsSuffix, effect, out) {
             self.log.range(covered, last).cloned().collect()
         } else {
             Vec::new()
@@ -323,11 +327,11 @@ impl Raft {
 
     /// Whether the entries up to `cut` stay, although a snapshot covers them.
     pub(crate) fn bug_keeping_log(&self, cut: Index, covers: Position, out: &mut Output) -> bool {
-        let bug = KnownBug::LogKeptForEver;
+        let bug = InjectedBug::LogKeptForEver;
         if cut > self.log.base().index {
             self.acts(bug, || BugEffect::OldEntriesKept { covers }, out);
         }
-        self.has_mutant(bug)
+        self.has_bug(bug)
     }
 }
 
@@ -337,13 +341,13 @@ impl Raft {
     pub(crate) fn bug_reading_alone(&self, out: &mut Output) -> bool {
         let effect = || BugEffect::FollowerReadAlone;
         matches!(self.role, Role::Follower(_))
-            && self.acts(KnownBug::FollowerReadsAlone, effect, out)
+            && self.acts(InjectedBug::FollowerReadsAlone, effect, out)
     }
 
     /// Returns what the leader knows, but without the fact that it has yet to commit an entry of
     /// its term. Returns `None` unless the bug is on.
     pub(crate) fn bug_reading_early(&self) -> Option<Leading<'_>> {
-        if !self.has_mutant(KnownBug::ReadsBeforeOwnTerm) {
+        if !self.has_bug(InjectedBug::ReadsBeforeOwnTerm) {
             return None;
         }
         Some(Leading {
@@ -355,28 +359,28 @@ impl Raft {
     /// Tells whether a follower uses an answer to a read from before its restart.
     pub(crate) fn bug_taking_earlier_answer(&self, out: &mut Output) -> bool {
         let effect = || BugEffect::EarlierAnswerTaken;
-        self.acts(KnownBug::AnswerToEarlierRun, effect, out)
+        self.acts(InjectedBug::AnswerToEarlierRun, effect, out)
     }
 
     /// Tells whether a leader keeps its lease although it asks `successor` to take over.
     pub(crate) fn bug_keeping_lease(&self, successor: NodeId, out: &mut Output) -> bool {
         let effect = || BugEffect::LeaseKept { successor };
-        self.acts(KnownBug::TransferKeepsLease, effect, out)
+        self.acts(InjectedBug::TransferKeepsLease, effect, out)
     }
 
     /// Reports a read for which [`Raft::bug_reading_early`] matters.
     pub(crate) fn report_early_read(&self, out: &mut Output) {
         if self.is_too_early_to_read() {
             let effect = || BugEffect::ReadBeforeOwnTerm { term: self.term };
-            self.acts(KnownBug::ReadsBeforeOwnTerm, effect, out);
+            self.acts(InjectedBug::ReadsBeforeOwnTerm, effect, out);
         }
     }
 
     /// The readers of the round in flight, if a new read joins them although that round began
     /// before it.
     pub(crate) fn bug_joining_round(&mut self, out: &mut Output) -> Option<&mut Vec<Reader>> {
-        let bug = KnownBug::ReadJoinsEarlierRound;
-        if !self.has_mutant(bug) {
+        let bug = InjectedBug::ReadJoinsEarlierRound;
+        if !self.has_bug(bug) {
             return None;
         }
         let Role::Leader(leader) = &mut self.role else {
@@ -389,12 +393,12 @@ impl Raft {
 
     /// Whether reads are answered that no majority has confirmed.
     pub(crate) fn bug_confirming(&self, reads: u64, out: &mut Output) -> bool {
-        let mutant = KnownBug::ReadsWithoutConfirming;
-        if self.has_mutant(mutant) {
+        let mutant = InjectedBug::ReadsWithoutConfirming;
+        if self.has_bug(mutant) {
             let effect = BugEffect::ReadsUnconfirmed { reads };
             out.report(|| Event::KnownBug { mutant, effect });
         }
-        self.has_mutant(mutant)
+        self.has_bug(mutant)
     }
 
     /// Returns from when a lease counts: from when its round was `sent`, or with the bug from the
@@ -405,13 +409,13 @@ impl Raft {
         former: Option<Instant>,
         out: &mut Output,
     ) -> Instant {
-        let bug = self.first_on([KnownBug::LeaseFromReceipt, KnownBug::DriftIgnored]);
+        let bug = self.first_on([InjectedBug::LeaseFromReceipt, InjectedBug::DriftIgnored]);
         if let Some(bug) = bug
             && former.is_none()
         {
             out.report_bug(bug, BugEffect::LeaseTooLong);
         }
-        if self.has_mutant(KnownBug::LeaseFromReceipt) {
+        if self.has_bug(InjectedBug::LeaseFromReceipt) {
             self.latest
         } else {
             sent
@@ -421,7 +425,7 @@ impl Raft {
     /// Returns from when one voter's promise counts: from when its round was `sent`, or with the
     /// bug from its answer.
     pub(crate) fn bug_counting_from_receipt(&self, sent: Instant, voter: &Progress) -> Instant {
-        if self.has_mutant(KnownBug::LeaseFromReceipt) {
+        if self.has_bug(InjectedBug::LeaseFromReceipt) {
             voter.heard_at
         } else {
             sent
@@ -431,7 +435,7 @@ impl Raft {
     /// Returns how long a lease `lasts`. The bug leaves no margin for clocks that drift, and takes
     /// the voters' whole `wait`.
     pub(crate) fn bug_ignoring_drift(&self, lasts: Duration, wait: Duration) -> Duration {
-        if self.has_mutant(KnownBug::DriftIgnored) {
+        if self.has_bug(InjectedBug::DriftIgnored) {
             wait
         } else {
             lasts

@@ -7,14 +7,14 @@
 
 use crate::{AppendRequest, BugEffect, EntryId, Fit, Nonce, Output, Raft, ReportedEntry};
 use core::iter;
-use flotilla_types::{Index, KnownBug, Position, Term};
+use flotilla_types::{Index, InjectedBug, Position, Term};
 
 impl Raft {
     /// Tells whether the server stops if its leader contradicts a committed entry. Custom rules
     /// leave that on.
     pub(crate) fn defends_committed(&self) -> bool {
         let has_other_bugs = self.mutants.has_bugs() && !self.mutants.keeps_guards();
-        !has_other_bugs && !self.has_mutant(KnownBug::ReplacesCommitted)
+        !has_other_bugs && !self.has_bug(InjectedBug::ReplacesCommitted)
     }
 
     /// Reports that the entries from `first` on are replaced although they are committed.
@@ -22,19 +22,19 @@ impl Raft {
         let commit = self.commit;
         if first <= commit {
             let effect = || BugEffect::CommittedReplaced { first, commit };
-            self.acts(KnownBug::ReplacesCommitted, effect, out);
+            self.acts(InjectedBug::ReplacesCommitted, effect, out);
         }
     }
 
     pub(crate) fn compares_acknowledgements(&self) -> bool {
-        self.mutants.keeps_guards() && !self.has_mutant(KnownBug::AcknowledgesWholeSnapshot)
+        self.mutants.keeps_guards() && !self.has_bug(InjectedBug::AcknowledgesWholeSnapshot)
     }
 
     /// Returns what a nonce is derived from, beside the term: the number of this `run`, or one that
     /// is the same for all runs. Then only positions tell entries apart, as in the paper.
     pub(crate) fn bug_repeating_nonce(&self, run: u64, out: &mut Output) -> u64 {
         let effect = || BugEffect::NonceRepeats { term: self.term };
-        let repeats = self.acts(KnownBug::NonceFromTerm, effect, out);
+        let repeats = self.acts(InjectedBug::NonceFromTerm, effect, out);
         if repeats || !self.mutants.keeps_guards() {
             return 0;
         }
@@ -63,7 +63,7 @@ impl Raft {
         };
         let has_guards = self.mutants.keeps_guards() && self.defends_committed();
         let previous = match last_other {
-            _ if self.acts(KnownBug::AcknowledgesWholeSnapshot, effect, out) => base,
+            _ if self.acts(InjectedBug::AcknowledgesWholeSnapshot, effect, out) => base,
             None => return,
             Some(_) if has_guards => return,
             // The base itself is still compared: see `conflict_with_snapshot`.
@@ -91,7 +91,7 @@ impl Raft {
             index: self.commit,
             matched: covers.index,
         };
-        if self.acts(KnownBug::AcknowledgesWholeSnapshot, effect, out) {
+        if self.acts(InjectedBug::AcknowledgesWholeSnapshot, effect, out) {
             return Some(self.commit);
         }
         (!self.mutants.keeps_guards()).then_some(covers.index)
@@ -105,23 +105,23 @@ impl Raft {
         };
         entry.index > self.commit
             && self.log.term_at(entry.index) == Some(entry.term)
-            && self.acts(KnownBug::ReadIndexCommitsByTerm, effect, out)
+            && self.acts(InjectedBug::ReadIndexCommitsByTerm, effect, out)
     }
 
     /// Tells whether a server skips the check after its start.
     pub(crate) fn bug_trusting_disk(&self, out: &mut Output) -> bool {
-        self.acts(KnownBug::TrustsOwnDisk, || BugEffect::DiskTrusted, out)
+        self.acts(InjectedBug::TrustsOwnDisk, || BugEffect::DiskTrusted, out)
     }
 
     /// Tells whether a server stays in its term, although a voter has `reported` a later one.
     pub(crate) fn bug_keeping_term(&self, reported: Term, out: &mut Output) -> bool {
         let effect = || BugEffect::ReportedTermIgnored { reported };
-        self.acts(KnownBug::IgnoresReportedTerm, effect, out)
+        self.acts(InjectedBug::IgnoresReportedTerm, effect, out)
     }
 
     /// Tells whether a server starts an election although its log is behind a report.
     pub(crate) fn bug_campaigning_behind(&self, reported: ReportedEntry, out: &mut Output) -> bool {
         let effect = || BugEffect::CampaignedBehind { reported };
-        self.acts(KnownBug::IgnoresReportedEntries, effect, out)
+        self.acts(InjectedBug::IgnoresReportedEntries, effect, out)
     }
 }

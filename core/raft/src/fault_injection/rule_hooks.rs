@@ -9,7 +9,7 @@ use crate::{
     AppendRefusal, AppendRequest, BugEffect, Entry, Event, LeaseRefusal, Membership, Message,
     Output, Raft, VoteRefusal,
 };
-use flotilla_types::{Duration, Index, Instant, KnownBug, NodeId};
+use flotilla_types::{Duration, Index, InjectedBug, Instant, NodeId};
 use std::sync::Arc;
 
 /// The final answer to a question of yes or no. A real server only ever gets `Yes` and `No`.
@@ -33,7 +33,7 @@ impl Raft {
     ) -> MessageTerm {
         // Raft refuses such an append, so a custom rule that differs accepts it.
         if let (MessageTerm::Stale, Message::AppendRequest(request)) = (&answer, message)
-            && (self.has_mutant(KnownBug::AcceptsLowerTerm)
+            && (self.has_bug(InjectedBug::AcceptsLowerTerm)
                 || self.readers_append(from, request).is_some())
         {
             return MessageTerm::Current;
@@ -92,7 +92,7 @@ impl Raft {
         };
         let wins = answer != Election::Won
             && votes.len() >= majority(self.membership().voters.len())
-            && self.acts(KnownBug::RemovedServersVote, effect, out);
+            && self.acts(InjectedBug::RemovedServersVote, effect, out);
         if wins { Election::Won } else { answer }
     }
 
@@ -122,8 +122,8 @@ impl Raft {
         entries: &[Entry],
         out: &mut Output,
     ) -> Merge {
-        let bug = KnownBug::TruncatesOnEveryAppend;
-        if !self.has_mutant(bug) {
+        let bug = InjectedBug::TruncatesOnEveryAppend;
+        if !self.has_bug(bug) {
             return answer;
         }
 
@@ -153,7 +153,8 @@ impl Raft {
     ) -> Follow {
         let index = leader_commit.min(self.log.last().index);
         let effect = || BugEffect::CommittedUncompared { index, matched };
-        if index > self.commit.max(matched) && self.acts(KnownBug::CommitsBeyondMatch, effect, out)
+        if index > self.commit.max(matched)
+            && self.acts(InjectedBug::CommitsBeyondMatch, effect, out)
         {
             return Follow::UpToMatch(index);
         }
@@ -210,7 +211,7 @@ impl Raft {
         let last = first.joint().as_ref().unwrap_or(&first).leave_joint();
         let effect = || BugEffect::MembersChangedAtOnce;
         match last {
-            Some(last) if self.acts(KnownBug::SingleStepChange, effect, out) => Arc::new(last),
+            Some(last) if self.acts(InjectedBug::SingleStepChange, effect, out) => Arc::new(last),
             _ => first,
         }
     }

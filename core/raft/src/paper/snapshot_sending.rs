@@ -15,7 +15,7 @@ use crate::{
     Event, Leader, Message, Output, Progress, ProgressState, Raft, Snapshot, SnapshotOutcome,
     SnapshotRequest, SnapshotResponse, SnapshotTransfer,
 };
-use flotilla_types::{Duration, Index, Instant, KnownBug, NodeId, Position};
+use flotilla_types::{Duration, Index, InjectedBug, Instant, NodeId, Position};
 
 impl Raft {
     /// Begins to send a snapshot, because the leader has dropped the entries that the follower
@@ -240,7 +240,7 @@ impl Raft {
 
     /// Tells whether a timer repeats unacknowledged pieces, which is an injected bug.
     pub(crate) fn restarts_snapshots(&self) -> bool {
-        self.has_mutant(KnownBug::SnapshotRestarts)
+        self.has_bug(InjectedBug::SnapshotRestarts)
     }
 
     /// Sends an empty piece, which keeps the follower from starting an election, and asks how much

@@ -6,7 +6,7 @@ use crate::{
     Payload, Raft, ReadId, ReadVia, Restored, Snapshot,
 };
 use bytes::Bytes;
-use flotilla_types::{Index, KnownBug, Level, NodeId, Term};
+use flotilla_types::{Index, InjectedBug, Level, NodeId, Term};
 use std::sync::Arc;
 
 /// N1 has led term 1, and N3 has its entries 1 to 4, of which it knows `commit` to be committed.
@@ -80,7 +80,7 @@ fn a_follower_whose_snapshot_has_another_history_stops_and_acknowledges_nothing(
 #[test]
 fn the_bug_that_acknowledges_a_whole_snapshot_commits_an_entry_with_one_copy() {
     for leader_compacts in [false, true] {
-        let mut cluster = first_history(4).with_mutant(KnownBug::AcknowledgesWholeSnapshot);
+        let mut cluster = first_history(4).with_bug(InjectedBug::AcknowledgesWholeSnapshot);
         compact(&mut cluster, N3);
         begin_again(&mut cluster);
         if leader_compacts {
@@ -141,10 +141,10 @@ fn uncommitted_entries_of_a_reused_term_are_replaced() {
 /// Every append is lost, and a client reads at N3.
 #[test]
 fn a_read_index_commits_no_entry_of_an_earlier_leader_of_its_term() {
-    for (bug, commit) in [(None, 0), (Some(KnownBug::ReadIndexCommitsByTerm), 3)] {
+    for (bug, commit) in [(None, 0), (Some(InjectedBug::ReadIndexCommitsByTerm), 3)] {
         let mut cluster = first_history(0);
         if let Some(bug) = bug {
-            cluster = cluster.with_mutant(bug);
+            cluster = cluster.with_bug(bug);
         }
         begin_again(&mut cluster);
 

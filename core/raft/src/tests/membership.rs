@@ -7,7 +7,7 @@ use crate::{
     ReadId, ReadVia, Restored, Role, Snapshot, Standing,
 };
 use bytes::Bytes;
-use flotilla_types::{Index, KnownBug, NodeId, Term};
+use flotilla_types::{Index, InjectedBug, NodeId, Term};
 use std::sync::Arc;
 
 pub(super) fn wanted(voters: &[NodeId], learners: &[NodeId]) -> MembershipChange {
@@ -452,9 +452,9 @@ fn the_leader_forgets_no_server_before_its_removal_is_committed() {
 }
 
 #[test]
-fn the_known_bug_that_changes_members_at_once_says_so() {
-    let mutant = KnownBug::SingleStepChange;
-    let mut cluster = with_new_server().with_mutant(mutant);
+fn the_injected_bug_that_changes_members_at_once_says_so() {
+    let mutant = InjectedBug::SingleStepChange;
+    let mut cluster = with_new_server().with_bug(mutant);
     assert_eq!(change(&mut cluster, wanted(&[N1, N4], &[])), Ok(()));
     assert!(!cluster.server(N1).membership().is_joint());
     let effect = BugEffect::MembersChangedAtOnce;

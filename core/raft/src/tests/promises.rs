@@ -4,7 +4,7 @@ use super::membership::{change, wanted, with_new_server};
 use super::rejoin::{heartbeat, leading, start_empty};
 use super::{Cluster, N1, N2, N3, N4, default_config};
 use crate::Role;
-use flotilla_types::{Duration, Incarnation, KnownBug, NodeId};
+use flotilla_types::{Duration, Incarnation, InjectedBug, NodeId};
 
 /// A promise that is longer than the leader needs, and one that is shorter.
 const LONG: Duration = Duration::secs(4);
@@ -116,14 +116,14 @@ fn the_bugs_of_leases_act_on_the_promised_lease() {
         lease(&mut cluster).map(|left| left + late_by)
     };
 
-    let with_bug = |bug| lease_after_late_answers(leading().with_mutant(bug));
+    let with_bug = |bug| lease_after_late_answers(leading().with_bug(bug));
     assert_eq!(lease_after_late_answers(leading()), Some(SHORT_LEASE));
     assert_eq!(
-        with_bug(KnownBug::LeaseFromReceipt),
+        with_bug(InjectedBug::LeaseFromReceipt),
         Some(SHORT_LEASE + late_by)
     );
     assert_eq!(
-        with_bug(KnownBug::DriftIgnored),
+        with_bug(InjectedBug::DriftIgnored),
         Some(Duration::millis(101))
     );
 }

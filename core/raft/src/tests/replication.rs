@@ -6,7 +6,7 @@ use crate::{
     Lineage, Membership, Message, Nonce, Raft, Restored, Role,
 };
 use bytes::Bytes;
-use flotilla_types::{Index, Instant, KnownBug, NodeId, Term};
+use flotilla_types::{Index, InjectedBug, Instant, NodeId, Term};
 use std::sync::Arc;
 
 #[test]
@@ -408,9 +408,9 @@ fn an_append_before_the_base_skips_entries_that_the_snapshot_covers() {
 }
 
 #[test]
-fn the_known_bug_that_commits_older_terms_names_the_entry() {
-    let mutant = KnownBug::CommitsOlderTerms;
-    let cluster = Cluster::new(&[&[1, 2], &[1, 2], &[1]]).with_mutant(mutant);
+fn the_injected_bug_that_commits_older_terms_names_the_entry() {
+    let mutant = InjectedBug::CommitsOlderTerms;
+    let cluster = Cluster::new(&[&[1, 2], &[1, 2], &[1]]).with_bug(mutant);
     let mut cluster = with_an_older_entry_on_a_majority(cluster);
     assert_eq!(cluster.server(N1).commit(), Index(2));
     let effect = BugEffect::CommittedOlderTerm { entry: at(2, 2) };
@@ -420,9 +420,9 @@ fn the_known_bug_that_commits_older_terms_names_the_entry() {
 
 /// N2's disk stores an entry of N1 only when N3 leads already.
 #[test]
-fn the_known_bug_that_answers_a_new_leader_for_an_old_one_says_so() {
-    let mutant = KnownBug::StaleDiskAcknowledgement;
-    let mut cluster = Cluster::new(&[&[], &[], &[]]).with_mutant(mutant);
+fn the_injected_bug_that_answers_a_new_leader_for_an_old_one_says_so() {
+    let mutant = InjectedBug::StaleDiskAcknowledgement;
+    let mut cluster = Cluster::new(&[&[], &[], &[]]).with_bug(mutant);
     cluster.fast_disks = false;
 
     for (leader, term, last) in [(N1, 1, 1), (N3, 2, 0)] {
@@ -526,8 +526,8 @@ fn a_snapshot_ahead_of_the_leader_is_a_conflict() {
 }
 
 #[test]
-fn the_known_bug_that_answers_before_the_disk_commits_an_unstored_entry() {
-    let mut cluster = Cluster::new(&[&[], &[], &[]]).with_mutant(KnownBug::AcknowledgesBeforeFsync);
+fn the_injected_bug_that_answers_before_the_disk_commits_an_unstored_entry() {
+    let mut cluster = Cluster::new(&[&[], &[], &[]]).with_bug(InjectedBug::AcknowledgesBeforeFsync);
     cluster.elect(N1);
     cluster.fast_disks = false;
 

@@ -6,7 +6,7 @@ use crate::{
     SnapshotRequest, SnapshotResponse, SnapshotTransfer,
 };
 use bytes::Bytes;
-use flotilla_types::{Duration, Index, Instant, KnownBug, Position, Rope, Term};
+use flotilla_types::{Duration, Index, InjectedBug, Instant, Position, Rope, Term};
 use std::sync::Arc;
 
 /// A bandwidth that is high enough that no piece waits.
@@ -590,8 +590,8 @@ fn a_follower_that_has_installed_an_older_snapshot_still_gets_the_present_one() 
 
 /// A silent follower gets only an empty piece.
 #[test]
-fn the_known_bug_that_restarts_snapshots_repeats_pieces_with_each_heartbeat() {
-    let mut cluster = sending(1_000, UNBOUNDED).with_mutant(KnownBug::SnapshotRestarts);
+fn the_injected_bug_that_restarts_snapshots_repeats_pieces_with_each_heartbeat() {
+    let mut cluster = sending(1_000, UNBOUNDED).with_bug(InjectedBug::SnapshotRestarts);
 
     let sent = [(); 3].map(|()| {
         cluster.messages.clear();

@@ -14,7 +14,7 @@ use crate::io::{Effects, ModelError, ModelRequest, ModelResponse, Scored};
 use crate::shared::Shared;
 use bytes::Bytes;
 use flotilla_cache::eviction::{Feedback, Sample};
-use flotilla_cache::{Candidate, EntryId, EvictionPolicy, Victim, key_hash};
+use flotilla_cache::{Candidate, EvictionPolicy, KeyId, Victim, key_hash};
 use flotilla_raft::Role;
 use flotilla_types::{Duration, Index, Instant, List, Position, SmallMap, Term, settings};
 use serde::{Deserialize, Serialize};
@@ -62,19 +62,19 @@ pub enum AnswerFlaw {
     },
     /// A score is NaN.
     NotANumber {
-        entry: EntryId,
+        entry: KeyId,
     },
     /// A score is not between 0 and 1.
     OutOfRange {
-        entry: EntryId,
+        entry: KeyId,
     },
     /// It scores a candidate twice.
     Repeated {
-        entry: EntryId,
+        entry: KeyId,
     },
     /// It scores a key that was not in the question.
     Unknown {
-        entry: EntryId,
+        entry: KeyId,
     },
 }
 
@@ -84,7 +84,7 @@ pub(crate) struct ModelClient {
     /// Distinguishes this run's questions from those of other runs and servers.
     run: u64,
     requests: u64,
-    question: Option<Question>,
+    question: Option<PendingRequest>,
     /// Proposed evictions that are not applied yet.
     eviction_in_flight: Option<(Term, Index)>,
     /// Unusable answers in a row.
@@ -98,14 +98,14 @@ pub(crate) struct ModelClient {
 
 /// A question that waits for its answer.
 #[derive(Clone, Debug, Serialize, Deserialize)]
-struct Question {
+struct PendingRequest {
     id: u64,
     at: Instant,
     until: Instant,
     /// The number of cache uses when it was sent. The score of a key that was used later is
     /// outdated.
     uses: u64,
-    candidates: SmallMap<EntryId, Candidate>,
+    candidates: SmallMap<KeyId, Candidate>,
 }
 
 /// The state of the leader's questions to the model service, for those who watch the server.
@@ -287,7 +287,7 @@ impl Eviction {
         let named = candidates
             .into_iter()
             .map(|candidate| (candidate.entry, candidate));
-        self.model_client.question = Some(Question {
+        self.model_client.question = Some(PendingRequest {
             id,
             at: now,
             until: now + shared.config.model.deadline,
@@ -334,8 +334,8 @@ impl Eviction {
         &mut self,
         shared: &Shared,
         now: Instant,
-        question: &Question,
-        worst_first: &[EntryId],
+        question: &PendingRequest,
+        worst_first: &[KeyId],
         out: &mut Effects,
     ) -> Vec<Victim> {
         let was_paused = self.model_client.paused_until.take().is_some();
@@ -411,10 +411,10 @@ fn max_evictions(candidates: usize) -> usize {
 
 /// Returns the candidates, worst first, if the whole answer is valid.
 fn rank_candidates(
-    candidates: &SmallMap<EntryId, Candidate>,
+    candidates: &SmallMap<KeyId, Candidate>,
     scores: &[Scored],
-) -> Result<Vec<EntryId>, AnswerFlaw> {
-    let mut ranked: SmallMap<EntryId, u64> = SmallMap::new();
+) -> Result<Vec<KeyId>, AnswerFlaw> {
+    let mut ranked: SmallMap<KeyId, u64> = SmallMap::new();
     for Scored { entry, score } in scores {
         let entry = *entry;
         if !candidates.contains_key(&entry) {
@@ -440,7 +440,7 @@ fn rank_candidates(
         return Err(AnswerFlaw::Missing { scored, asked });
     }
 
-    let mut order: Vec<(EntryId, u64)> = ranked.into_iter().collect();
+    let mut order: Vec<(KeyId, u64)> = ranked.into_iter().collect();
     order.sort_by_key(|(entry, score)| (core::cmp::Reverse(*score), *entry));
     Ok(order.into_iter().map(|(entry, _)| entry).collect())
 }

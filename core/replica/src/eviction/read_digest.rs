@@ -5,7 +5,7 @@
 //! proposes. All servers apply the same digest, so their eviction agrees. Followers send it a
 //! sample of their own. Records may get lost: this costs hits, but never agreement.
 
-use flotilla_cache::{EntryId, ReadCount};
+use flotilla_cache::{KeyId, ReadCount};
 use flotilla_types::{Index, Instant, NumberMap, settings};
 use serde::{Deserialize, Serialize};
 
@@ -67,10 +67,10 @@ impl ReadDigest {
     /// Removes and returns up to `keys` keys. Those with the oldest reads come first, so servers
     /// apply the reads in order.
     pub(super) fn take(&mut self, keys: usize) -> Vec<ReadCount> {
-        let mut order: Vec<(u64, EntryId)> = self
+        let mut order: Vec<(u64, KeyId)> = self
             .waiting
             .iter()
-            .map(|(entry, (last, _))| (*last, EntryId(entry)))
+            .map(|(entry, (last, _))| (*last, KeyId(entry)))
             .collect();
         if keys < order.len() {
             order.select_nth_unstable(keys);
@@ -89,13 +89,13 @@ impl ReadDigest {
 #[cfg(test)]
 mod tests {
     use super::{DigestConfig, ReadDigest};
-    use flotilla_cache::{EntryId, ReadCount};
+    use flotilla_cache::{KeyId, ReadCount};
 
     fn with_reads(reads: &[u64], config: &DigestConfig) -> ReadDigest {
         let mut read_digest = ReadDigest::default();
         for entry in reads {
             if read_digest.sample(config) {
-                let entry = EntryId(*entry);
+                let entry = KeyId(*entry);
                 read_digest.add(ReadCount { entry, times: 1 }, config.keys_waiting as usize);
             }
         }

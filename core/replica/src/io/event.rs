@@ -8,7 +8,9 @@ use flotilla_cache::eviction::Parameters;
 use flotilla_cache::{Command, Execution, Refusal, Removed, SessionId};
 use flotilla_raft::Event as RaftEvent;
 use flotilla_storage::{DiskError, Finding};
-use flotilla_types::{ClusterId, Duration, Incarnation, Index, KnownBug, Level, NodeId, Position};
+use flotilla_types::{
+    ClusterId, Duration, Incarnation, Index, InjectedBug, Level, NodeId, Position,
+};
 use serde::Serialize;
 
 /// What a server reports about its work, for logs and explanations.
@@ -100,7 +102,7 @@ pub enum Event {
     },
     /// An injected bug: the server starts from a snapshot without checking its owner.
     ForeignSnapshotTrusted {
-        mutant: KnownBug,
+        mutant: InjectedBug,
         /// The last entry that the snapshot covers.
         covers: Position,
         /// The cluster that the snapshot belongs to.
@@ -157,7 +159,7 @@ pub enum Event {
     },
     /// An injected bug made the server do something wrong.
     KnownBug {
-        mutant: KnownBug,
+        mutant: InjectedBug,
         effect: BugEffect,
     },
     /// A follower lacks entries that are corrupt on the leader's disk.

@@ -1,7 +1,7 @@
 //! What a leader asks the model service, which scores keys for eviction, and what that answers.
 
 use flotilla_cache::eviction::Sample;
-use flotilla_cache::{Candidate, EntryId};
+use flotilla_cache::{Candidate, KeyId};
 use serde::{Deserialize, Serialize};
 
 /// The leader's question to the model service: which of these keys should be evicted?
@@ -28,7 +28,7 @@ pub struct ModelResponse {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Scored {
-    pub entry: EntryId,
+    pub entry: KeyId,
     pub score: Score,
 }
 

@@ -10,7 +10,7 @@ use crate::io::Effects;
 use crate::io::event::{BugEffect, Event};
 use crate::server::Replica;
 use flotilla_raft::{AppendOutcome, Leader, Message, Progress, ProgressState, Role};
-use flotilla_types::{Duration, Fingerprint, Index, Instant, KnownBug, NodeId, SmallMap, Term};
+use flotilla_types::{Duration, Fingerprint, Index, InjectedBug, Instant, NodeId, SmallMap, Term};
 use serde::{Deserialize, Serialize};
 
 /// How long a leader's work may stall before it makes way. With the election that follows, it fits
@@ -523,8 +523,8 @@ impl Replica {
     }
 
     fn stays_by_injected_bug(&mut self, now: Instant, out: &mut Effects) -> bool {
-        let mutant = KnownBug::HangingLeaderStays;
-        let stays = self.shared.has_mutant(mutant) && self.longest_write(now) >= Some(STALL);
+        let mutant = InjectedBug::HangingLeaderStays;
+        let stays = self.shared.has_bug(mutant) && self.longest_write(now) >= Some(STALL);
         if stays {
             let effect = BugEffect::StalledDiskIgnored;
             out.events.push(Event::KnownBug { mutant, effect });

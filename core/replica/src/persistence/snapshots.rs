@@ -25,7 +25,7 @@ use crate::shared::Shared;
 use backpressure::{RECORD_BYTES, entries_interval, snapshot_interval, work_interval};
 use flotilla_raft::{Entry, Membership};
 use flotilla_storage::{Identity, SnapshotMark};
-use flotilla_types::{Index, Instant, KnownBug, Position};
+use flotilla_types::{Index, InjectedBug, Instant, Position};
 use queue::SnapshotJob;
 use std::sync::Arc;
 
@@ -172,8 +172,8 @@ impl Snapshots {
 
         let bytes = shared.cache.bytes();
         out.events.push(Event::SnapshotTaken { covers, bytes, why });
-        let mutant = KnownBug::SnapshotWithoutSessions;
-        if shared.has_mutant(mutant) && shared.cache.session_count() > 0 {
+        let mutant = InjectedBug::SnapshotWithoutSessions;
+        if shared.has_bug(mutant) && shared.cache.session_count() > 0 {
             let effect = BugEffect::SessionsLeftOut { covers };
             out.events.push(Event::KnownBug { mutant, effect });
         }

@@ -1,4 +1,4 @@
-//! The code of injected bugs that a person can switch on (see [`KnownBug`]).
+//! The code of injected bugs that a person can switch on (see [`InjectedBug`]).
 
 use super::Replica;
 use crate::config::{Config, Member, Setup};
@@ -15,7 +15,7 @@ use flotilla_raft::Role;
 use flotilla_storage::{
     Completeness, Disk, DiskOp, Recovered, is_snapshot_file, recover_ignoring_stop_record,
 };
-use flotilla_types::{Index, Instant, KnownBug, Rope};
+use flotilla_types::{Index, InjectedBug, Instant, Rope};
 use std::borrow::Cow;
 
 #[cfg(test)]
@@ -29,7 +29,7 @@ pub(crate) fn trusted_snapshot(
     disk: &dyn Disk,
     out: &mut Effects,
 ) -> Option<RestoredSnapshot> {
-    let mutant = KnownBug::RecoveryIgnoresIdentity;
+    let mutant = InjectedBug::RecoveryIgnoresIdentity;
     if !member.mutants.is_on(mutant) {
         return None;
     }
@@ -61,7 +61,7 @@ pub(crate) fn ignore_stop_record(
     recovered: &mut Recovered,
     out: &mut Effects,
 ) {
-    let mutant = KnownBug::StopRecordIgnored;
+    let mutant = InjectedBug::StopRecordIgnored;
     if !setup.member.mutants.is_on(mutant) || recovered.completeness == Completeness::Complete {
         return;
     }
@@ -91,7 +91,7 @@ pub(crate) fn remove_syncs(out: &mut Effects) {
         let before = write.ops.len();
         write.ops.retain(|op| !op.is_barrier());
         if write.ops.len() < before {
-            let mutant = KnownBug::SnapshotNamedBeforeData;
+            let mutant = InjectedBug::SnapshotNamedBeforeData;
             let effect = BugEffect::SnapshotNotSynced;
             out.events.push(Event::KnownBug { mutant, effect });
         }
@@ -99,9 +99,9 @@ pub(crate) fn remove_syncs(out: &mut Effects) {
 }
 
 /// Returns the event for one of the two injected bugs that are in the cache.
-pub(crate) fn of_cache(mutant: KnownBug, index: Index) -> Event {
+pub(crate) fn of_cache(mutant: InjectedBug, index: Index) -> Event {
     let effect = match mutant {
-        KnownBug::WatchIsBlind => BugEffect::WatchIgnored { index },
+        InjectedBug::WatchIsBlind => BugEffect::WatchIgnored { index },
         _ => BugEffect::TransactionKept { index },
     };
     Event::KnownBug { mutant, effect }
@@ -109,8 +109,8 @@ pub(crate) fn of_cache(mutant: KnownBug, index: Index) -> Event {
 
 /// Tells whether a follower keeps the keys that this entry has changed from its clients.
 pub(crate) fn hides_changes(shared: &Shared, index: Index, out: &mut Effects) -> bool {
-    let mutant = KnownBug::OnlyLeaderInvalidates;
-    let hides = shared.has_mutant(mutant) && shared.leads_in().is_none();
+    let mutant = InjectedBug::OnlyLeaderInvalidates;
+    let hides = shared.has_bug(mutant) && shared.leads_in().is_none();
     if hides {
         let effect = BugEffect::InvalidationSkipped { index };
         out.events.push(Event::KnownBug { mutant, effect });
@@ -120,7 +120,7 @@ pub(crate) fn hides_changes(shared: &Shared, index: Index, out: &mut Effects) ->
 
 /// The cache as the snapshot will contain it.
 pub(crate) fn cache_for_snapshot(shared: &Shared) -> Cow<'_, Cache> {
-    if !shared.has_mutant(KnownBug::SnapshotWithoutSessions) {
+    if !shared.has_bug(InjectedBug::SnapshotWithoutSessions) {
         return Cow::Borrowed(&shared.cache);
     }
     let mut cache = shared.cache.clone();
@@ -140,24 +140,24 @@ fn has_redis_commands(operation: &Operation) -> bool {
 impl Replica {
     /// Reports that a request which is in the log already was appended again. The bug is in the
     /// server that has sent the request again.
-    pub(crate) fn report_copy_if_mutant(
+    pub(crate) fn report_copy_if_buggy(
         &self,
         request: RequestOrigin,
         index: Index,
         out: &mut Effects,
     ) {
-        let mutant = KnownBug::RepeatsUnderLoad;
-        if self.shared.has_mutant(mutant) && self.proposals.has(request) {
+        let mutant = InjectedBug::RepeatsUnderLoad;
+        if self.shared.has_bug(mutant) && self.proposals.has(request) {
             let effect = BugEffect::CopyAppended { index };
             out.events.push(Event::KnownBug { mutant, effect });
         }
     }
 
     /// Returns the last entry to apply: `commit`, or the end of the log with the injected bug.
-    pub(crate) fn overshoot_if_mutant(&self, commit: Index, out: &mut Effects) -> Index {
+    pub(crate) fn overshoot_if_buggy(&self, commit: Index, out: &mut Effects) -> Index {
         let leads = matches!(self.shared.raft.role(), Role::Leader(_));
-        let mutant = KnownBug::AnswersBeforeCommit;
-        if leads && self.shared.has_mutant(mutant) {
+        let mutant = InjectedBug::AnswersBeforeCommit;
+        if leads && self.shared.has_bug(mutant) {
             let index = self.shared.raft.log().last().index;
             if index > self.shared.applied.index.max(commit) {
                 let effect = BugEffect::AppliedUncommitted { index };
@@ -176,16 +176,16 @@ impl Replica {
         mut stamped: StampedCommand,
         out: &mut Effects,
     ) -> StampedCommand {
-        let mutant = KnownBug::ExpiryOnLocalClock;
-        if self.shared.has_mutant(mutant) && self.time.own_estimate(now) > stamped.time {
+        let mutant = InjectedBug::ExpiryOnLocalClock;
+        if self.shared.has_bug(mutant) && self.time.own_estimate(now) > stamped.time {
             stamped.time = self.time.own_estimate(now);
             let effect = BugEffect::AppliedAtOwnTime { index };
             out.events.push(Event::KnownBug { mutant, effect });
         }
 
-        let mutant = KnownBug::DuplicateAppliedTwice;
+        let mutant = InjectedBug::DuplicateAppliedTwice;
         if let Command::Apply(apply) = &stamped.command
-            && self.shared.has_mutant(mutant)
+            && self.shared.has_bug(mutant)
             && self
                 .shared
                 .cache
@@ -195,9 +195,9 @@ impl Replica {
             out.events.push(Event::KnownBug { mutant, effect });
         }
 
-        let mutant = KnownBug::CommandRunsTwice;
+        let mutant = InjectedBug::CommandRunsTwice;
         if let Command::Apply(apply) = &stamped.command
-            && self.shared.has_mutant(mutant)
+            && self.shared.has_bug(mutant)
             && has_redis_commands(&apply.operation)
             && self
                 .shared
@@ -213,9 +213,9 @@ impl Replica {
     /// The next read whose entry is applied. With the injected bug, one entry may be missing.
     pub(crate) fn next_answerable(&mut self, out: &mut Effects) -> Option<(RequestOrigin, Query)> {
         let applied = self.shared.applied.index;
-        let mutant = KnownBug::ReadsBeforeApplied;
+        let mutant = InjectedBug::ReadsBeforeApplied;
         let due = self.reads.next_answerable(applied);
-        if due.is_some() || !self.shared.has_mutant(mutant) {
+        if due.is_some() || !self.shared.has_bug(mutant) {
             return due;
         }
 
@@ -227,14 +227,14 @@ impl Replica {
     }
 
     /// Forgets the answer to a request that changed nothing.
-    pub(crate) fn forget_if_mutant(
+    pub(crate) fn forget_if_buggy(
         &mut self,
         index: Index,
         command: &Command,
         applied: &Applied,
         out: &mut Effects,
     ) {
-        let mutant = KnownBug::RefusalForgotten;
+        let mutant = InjectedBug::RefusalForgotten;
         let refused = matches!(
             applied.answer,
             Answer::NotSwapped { .. } | Answer::BatchNotDone { .. } | Answer::Refused(_)
@@ -242,7 +242,7 @@ impl Replica {
         if let Command::Apply(apply) = command
             && refused
             && applied.execution == Execution::Done
-            && self.shared.has_mutant(mutant)
+            && self.shared.has_bug(mutant)
             && self
                 .shared
                 .cache
@@ -254,9 +254,9 @@ impl Replica {
     }
 
     /// Uses this server's reads for eviction without writing them to the log.
-    pub(crate) fn touch_if_mutant(&mut self, query: &Query, out: &mut Effects) {
-        let mutant = KnownBug::EvictionOnLocalState;
-        if !self.shared.has_mutant(mutant) {
+    pub(crate) fn touch_if_buggy(&mut self, query: &Query, out: &mut Effects) {
+        let mutant = InjectedBug::EvictionOnLocalState;
+        if !self.shared.has_bug(mutant) {
             return;
         }
 

@@ -9,7 +9,7 @@ use crate::io::event::Event;
 use crate::io::{Effects, Envelope};
 use crate::shared::Shared;
 use flotilla_raft::Message;
-use flotilla_types::{Address, Instant, KnownBug};
+use flotilla_types::{Address, InjectedBug, Instant};
 
 impl Replica {
     /// Handles a message from another server.
@@ -43,7 +43,7 @@ impl Replica {
         } = envelope;
 
         // The sender knows a later incarnation of this server, so this disk is outdated.
-        let checks_incarnation = !self.shared.has_mutant(KnownBug::RecoveryClampsCommit);
+        let checks_incarnation = !self.shared.has_bug(InjectedBug::RecoveryClampsCommit);
         if to_incarnation > self.shared.raft.incarnation() && checks_incarnation {
             self.shared.superseded = Some(to_incarnation);
             let by = to_incarnation;

@@ -26,7 +26,7 @@ use crate::time::Time;
 use flotilla_cache::{Cache, StampedCommand};
 use flotilla_raft::{EventLevel, Log, Membership, Output, Raft, Restored, Snapshot};
 use flotilla_storage::{Disk, Quarantine, Recovered};
-use flotilla_types::{CalendarTime, Incarnation, Instant, KnownBug, Position};
+use flotilla_types::{CalendarTime, Incarnation, InjectedBug, Instant, Position};
 use std::sync::Arc;
 
 impl Replica {
@@ -209,7 +209,7 @@ fn report_recovery(
 ) {
     let Setup { config, member, .. } = setup;
     let incarnation = &mut recovered.identity.incarnation;
-    let mutant = KnownBug::RecoveryClampsCommit;
+    let mutant = InjectedBug::RecoveryClampsCommit;
     if member.mutants.is_on(mutant) {
         if *incarnation > Incarnation::FIRST {
             let effect = BugEffect::LostDataIgnored;

@@ -27,7 +27,7 @@ impl Replica {
     /// Applies as many committed entries as one step may. The rest follows with the next step,
     /// which is due at once.
     pub(crate) fn apply_committed(&mut self, now: Instant, out: &mut Effects) {
-        let commit = self.overshoot_if_mutant(self.shared.raft.commit(), out);
+        let commit = self.overshoot_if_buggy(self.shared.raft.commit(), out);
         let mut room = self.shared.config.raft.apply_bytes;
         let first_notice = self.notices.all.len();
 
@@ -113,7 +113,7 @@ impl Replica {
 
         self.follow_command(index, level, &stamped.command, &applied, work, out);
         self.report_configuration(index, level, settings, out);
-        self.forget_if_mutant(index, &stamped.command, &applied, out);
+        self.forget_if_buggy(index, &stamped.command, &applied, out);
         let cost = operations.max((work / OPERATION_WORK) as usize) + applied.removed.len();
         if self.shared.event_level() == EventLevel::All {
             out.events.push(Event::Applied {

@@ -1,7 +1,7 @@
 //! A member's side of the exchange of statuses: it answers the leader's questions, and reports
 //! digests, reads and claims without being asked.
 
-use super::encoding::{Addition, Answer, Assurances, Question, Report, Statement};
+use super::encoding::{Addition, Answer, Assurances, Report, Statement, StatusRequest};
 use crate::io::Effects;
 use crate::legacy::FOUNDED;
 use crate::server::Replica;
@@ -17,7 +17,7 @@ impl Replica {
         now: Instant,
         leader: NodeId,
         term: Term,
-        question: &Question,
+        question: &StatusRequest,
         out: &mut Effects,
     ) {
         if let Some(verdict) = question.verdict {
@@ -106,7 +106,7 @@ impl Replica {
 impl Replica {
     /// Answers this leader's question as a member would that has its settings and no calendar.
     pub(crate) fn report_of_equal_peer(&self, status: &flotilla_raft::Status) -> Option<Message> {
-        let question = Question::decode(&status.content)?;
+        let question = StatusRequest::decode(&status.content)?;
         let answer = Answer {
             asked: question.asked,
             highest_level: question.level.unwrap_or(FOUNDED),

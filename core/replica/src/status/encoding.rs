@@ -12,7 +12,7 @@ use serde::{Deserialize, Serialize};
 /// What the leader sends a member. A later release may add fields at its end, as at that of a
 /// report.
 #[derive(Serialize, Deserialize)]
-pub(super) struct Question {
+pub(super) struct StatusRequest {
     pub(super) asked: Asked,
     /// Set once the leader knows the time: its log time, and the index at which it wants a digest.
     pub(super) state: Option<(LogTime, Index)>,
@@ -28,7 +28,7 @@ pub(super) struct Question {
     pub(super) ruling: Option<Ruling>,
 }
 
-impl Question {
+impl StatusRequest {
     pub(super) fn encode(&self, term: Term) -> Status {
         // An echo needs some level before it, which its receiver ignores.
         let level = self.level.unwrap_or(Level::THREE);
@@ -40,9 +40,9 @@ impl Question {
         }
     }
 
-    pub(super) fn decode(mut content: &[u8]) -> Option<Question> {
+    pub(super) fn decode(mut content: &[u8]) -> Option<StatusRequest> {
         let question = take(&mut content)?;
-        Some(Question {
+        Some(StatusRequest {
             level: take(&mut content),
             echo: take(&mut content),
             ruling: take(&mut content),

@@ -2,7 +2,7 @@
 //! answers to `time/`, `consistency_check/` and `eviction/`, and proposes the entries that those
 //! need.
 
-use super::encoding::{Addition, Asked, Assurances, Question, Report};
+use super::encoding::{Addition, Asked, Assurances, Report, StatusRequest};
 use super::{Heard, INTERVAL};
 use crate::consistency_check::history_proof::claims::{self, Ruling};
 use crate::consistency_check::{Judgement, Subject};
@@ -78,7 +78,7 @@ impl Replica {
                 self.monitoring.note_conflict(now, from, claim.applied);
             }
 
-            let echo = Question {
+            let echo = StatusRequest {
                 echo: addition.asked,
                 ruling,
                 ..self.question(now)
@@ -197,19 +197,19 @@ impl Replica {
     }
 
     pub(super) fn ask_status(&mut self, now: Instant, member: NodeId, verdict: Option<Judgement>) {
-        let question = Question {
+        let question = StatusRequest {
             verdict,
             ..self.question(now)
         };
         self.send_question(member, &question);
     }
 
-    fn question(&self, now: Instant) -> Question {
+    fn question(&self, now: Instant) -> StatusRequest {
         let state = (
             self.time.exact_log_time(&self.shared, now),
             self.consistency.round_index(),
         );
-        Question {
+        StatusRequest {
             asked: Asked {
                 period: self.status.period,
                 at: now,
@@ -222,7 +222,7 @@ impl Replica {
         }
     }
 
-    fn send_question(&mut self, member: NodeId, question: &Question) {
+    fn send_question(&mut self, member: NodeId, question: &StatusRequest) {
         let question = Message::StatusRequest(question.encode(self.term()));
         self.shared.output.messages.push((member, question));
     }

@@ -14,7 +14,7 @@ use crate::shared::Shared;
 use flotilla_cache::{Cache, Query};
 
 use flotilla_raft::Role;
-use flotilla_types::{Index, Instant, KnownBug, LogTime, Position, Term, earlier};
+use flotilla_types::{Index, InjectedBug, Instant, LogTime, Position, Term, earlier};
 use serde::{Deserialize, Serialize};
 
 /// Entries that advance time, and reads that wait for them.
@@ -120,8 +120,8 @@ impl Time {
             return Some(query);
         }
 
-        let mutant = KnownBug::ServesExpiredKeys;
-        if shared.has_mutant(mutant) {
+        let mutant = InjectedBug::ServesExpiredKeys;
+        if shared.has_bug(mutant) {
             let effect = BugEffect::ExpiredKeyServed;
             out.events.push(Event::KnownBug { mutant, effect });
             return Some(query);

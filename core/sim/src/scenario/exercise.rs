@@ -13,7 +13,7 @@ use super::validate::{check_text, check_totals, servers_after};
 use super::value::{self, Table, Value};
 use super::write::add_table;
 use flotilla_redis::{Run, ServerCommand, find, split_line};
-use flotilla_types::{ConfigError, Duration, Instant, KnownBug, RuleKind, check_range, similar};
+use flotilla_types::{ConfigError, Duration, InjectedBug, Instant, RuleKind, check_range, similar};
 use serde::{Deserialize, Deserializer, Serialize, Serializer, de};
 
 /// The tables of a file that belong to its exercise.
@@ -257,7 +257,7 @@ impl Task {
         for verb in &self.allow {
             check_name("allow", verb, "an action", &verbs)?;
         }
-        let bugs: Vec<&str> = KnownBug::ALL.iter().map(|bug| bug.name()).collect();
+        let bugs: Vec<&str> = InjectedBug::ALL.iter().map(|bug| bug.name()).collect();
         for bug in &self.bugs {
             check_name("bugs", bug, "an injected bug", &bugs)?;
         }

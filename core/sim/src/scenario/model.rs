@@ -13,7 +13,7 @@ use crate::network::latency::Latency;
 use crate::network::{NetworkConfig, Sites};
 use flotilla_replica::CacheOverrides;
 use flotilla_types::{
-    ConfigError, Duration, Instant, KnownBug, Mutants, NodeId, Settings, SmallMap, check_range,
+    ConfigError, Duration, InjectedBug, Instant, Mutants, NodeId, Settings, SmallMap, check_range,
     settings,
 };
 use std::sync::Arc;
@@ -214,7 +214,7 @@ impl Scenario {
     pub(crate) fn has_reliable_links(&self) -> bool {
         self.mutants
             .bugs()
-            .all(|bug| bug != KnownBug::RepeatsUnderLoad)
+            .all(|bug| bug != InjectedBug::RepeatsUnderLoad)
     }
 
     /// # Errors

@@ -7,9 +7,7 @@ use super::validate::check_text;
 use super::value::Value;
 use super::{AsCommand, TimeSpan};
 use bytes::Bytes;
-use flotilla_cache::{
-    Condition, DATABASES, EntryId, Expiry, Query, RedisCommand, Seen, TimeToLive,
-};
+use flotilla_cache::{Condition, DATABASES, Expiry, KeyId, Query, RedisCommand, Seen, TimeToLive};
 use flotilla_redis::{Command, Run, find, split_line};
 use flotilla_replica::ClientId;
 use flotilla_types::{CalendarTime, ConfigError, Duration, NodeId, check_range};
@@ -512,7 +510,7 @@ impl From<&Operation> for flotilla_cache::Operation {
             }),
             Operation::Count {} => flotilla_cache::Operation::Read(Query::Count),
             Operation::Scan { cursor, limit } => flotilla_cache::Operation::Read(Query::Scan {
-                after: EntryId(*cursor),
+                after: KeyId(*cursor),
                 limit: *limit,
             }),
             Operation::SetSetting { name, value } => {
@@ -539,7 +537,7 @@ impl From<&Operation> for flotilla_cache::Operation {
             } => flotilla_cache::Operation::Unchanged {
                 database: *database as u8,
                 key: bytes(key),
-                seen: version.map_or(Seen::Absent(EntryId(*created)), Seen::Version),
+                seen: version.map_or(Seen::Absent(KeyId(*created)), Seen::Version),
             },
         }
     }

@@ -224,7 +224,7 @@ mod tests {
     }
 
     #[test]
-    fn rules_and_known_bugs_change_apart() {
+    fn rules_and_injected_bugs_change_apart() {
         let mut session = Session::parse(FILE).expect("a scenario");
         session.set_rule("commit", "copies>1").expect("a rule");
         session.set_mutants(&["votes-twice".into()]).expect("known");

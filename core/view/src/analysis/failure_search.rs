@@ -7,27 +7,27 @@ pub(crate) mod harm;
 
 use crate::events::violation;
 use crate::model::{
-    FailureView, ModeInfo, MutantInfo, ScenarioRunReport, SearchReport, ShrinkView, ShrunkView,
-    SizeView,
+    FailureView, InjectedBugInfo, ModeInfo, ScenarioRunReport, SearchReport, ShrinkView,
+    ShrunkView, SizeView,
 };
 use flotilla_check::failure_search::{
     CheckedRun, Counts, Coverage, CoverageMark, Failure, Shrinking, Verdict,
 };
 use flotilla_check::{Checker, expect_failures};
 use flotilla_sim::{Observer, RunMode, Scenario, ScenarioError, World, bounds};
-use flotilla_types::{ConfigError, Instant, KnownBug, Mutants, Subject};
+use flotilla_types::{ConfigError, InjectedBug, Instant, Mutants, Subject};
 use std::sync::Arc;
 
 /// Lists the injected bugs that can be switched on.
 #[must_use]
-pub fn mutants() -> Vec<MutantInfo> {
-    let info = |bug: &KnownBug| MutantInfo {
+pub fn mutants() -> Vec<InjectedBugInfo> {
+    let info = |bug: &InjectedBug| InjectedBugInfo {
         name: bug.name().into(),
         subject: subject(bug.subject()).into(),
         description: bug.description().into(),
         source: bug.source().into(),
     };
-    KnownBug::ALL.iter().map(info).collect()
+    InjectedBug::ALL.iter().map(info).collect()
 }
 
 fn subject(subject: Subject) -> &'static str {
@@ -372,7 +372,7 @@ mod tests {
     }
 
     #[test]
-    fn without_a_known_bug_no_check_fails() {
+    fn without_an_injected_bug_no_check_fails() {
         let mut search = search(&[], ONLY);
         let mut runs = 0;
         let mut steps = 0;

@@ -4,7 +4,7 @@
 use crate::explain::list;
 use flotilla_replica::Replica;
 use flotilla_sim::{Node, World};
-use flotilla_types::{KnownBug, Mutants, NodeId, Position, RuleKind, SmallSet, Term};
+use flotilla_types::{InjectedBug, Mutants, NodeId, Position, RuleKind, SmallSet, Term};
 
 /// Tells whether messages pass in both directions between two servers.
 pub(crate) fn are_linked(world: &World, one: NodeId, other: NodeId) -> bool {
@@ -99,7 +99,7 @@ impl Candidacy {
         let by_raft = last <= self.last;
         match mutants.rules().get(RuleKind::Vote) {
             Some(rule) if rule.holds(&values) != by_raft => !by_raft,
-            _ => by_raft || mutants.is_on(KnownBug::VotesWithoutLogCheck),
+            _ => by_raft || mutants.is_on(InjectedBug::VotesWithoutLogCheck),
         }
     }
 }

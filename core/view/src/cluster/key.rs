@@ -2,7 +2,7 @@
 
 use crate::model::KeyName;
 use bytes::Bytes;
-use flotilla_cache::{Cache, Command, Entry, Operation};
+use flotilla_cache::{Cache, CachedKey, Command, Operation};
 use flotilla_redis::{join_line, keys_of, split_line};
 
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -49,7 +49,7 @@ impl Key {
         KeyName::new(self.database, &self.bytes)
     }
 
-    pub fn get<'a>(&self, cache: &'a Cache) -> Option<&'a Entry> {
+    pub fn get<'a>(&self, cache: &'a Cache) -> Option<&'a CachedKey> {
         cache.get_in(self.database, &self.bytes)
     }
 

@@ -9,7 +9,7 @@ use flotilla_raft::{
     InstalledLog, LeaseRefusal, Membership, Raft, ReportedEntry, Role, RuleDecision, RuleQuestion,
     VoteRefusal,
 };
-use flotilla_types::{Index, Instant, KnownBug, Mutants, NodeId, Position, Term};
+use flotilla_types::{Index, InjectedBug, Instant, Mutants, NodeId, Position, Term};
 
 const PRE_VOTE: &str = "This is about a pre-vote: a trial election by the same rules, which changes no term and binds nobody.";
 pub(super) const FOREIGN: &str = "The terms are equal, but the entries are from two histories: servers that lost their data have used that term again. Each leader marks its entries with a random number, its nonce, and the comparison includes it.";
@@ -30,7 +30,7 @@ pub(super) struct Server<'a> {
 impl Server<'_> {
     pub(super) fn decision(&self, event: &Event) -> Option<DecisionView> {
         match event {
-            Event::KnownBug { mutant, effect } => self.known_bug(*mutant, effect),
+            Event::KnownBug { mutant, effect } => self.injected_bug(*mutant, effect),
             Event::RuleDiffers(decision) => Some(self.custom_rule(decision)),
             Event::MembershipAdopted { index, membership } => self.change_begun(*index, membership),
             _ => self
@@ -154,7 +154,7 @@ impl Server<'_> {
                 Event::BecameLeader { .. }
                     | Event::BecameCandidate { .. }
                     | Event::KnownBug {
-                        mutant: KnownBug::RemovedServersVote,
+                        mutant: InjectedBug::RemovedServersVote,
                         ..
                     }
             )
@@ -271,7 +271,7 @@ impl Server<'_> {
             Event::ReadsDelayed { .. } => self.too_early(Reason::ReadTooEarly),
             Event::ReadsConfirmed { by, .. } => Reason::Confirmed.with(self.among_voters(by)),
             Event::LeaseRead { left, .. } => {
-                let bugs = [KnownBug::LeaseFromReceipt, KnownBug::DriftIgnored];
+                let bugs = [InjectedBug::LeaseFromReceipt, InjectedBug::DriftIgnored];
                 let is_too_long = bugs.iter().any(|bug| self.mutants.is_on(*bug));
                 let numbers = format!("{} are left", ms(left.0));
                 Reason::LeaseHolds
@@ -337,7 +337,7 @@ impl Server<'_> {
 
     /// Returns the rule's answer that an injected bug has ignored. `None` for a bug that is about
     /// no rule.
-    fn known_bug(&self, bug: KnownBug, effect: &BugEffect) -> Option<DecisionView> {
+    fn injected_bug(&self, bug: InjectedBug, effect: &BugEffect) -> Option<DecisionView> {
         let correct = match effect {
             BugEffect::PreVoted { candidate, despite } => self
                 .vote_refused(*candidate, despite)
@@ -355,7 +355,7 @@ impl Server<'_> {
             }
             BugEffect::CommittedOlderTerm { entry } => self.older_term(*entry),
             BugEffect::CommittedUncompared { index, matched }
-                if bug != KnownBug::ReadIndexCommitsByTerm =>
+                if bug != InjectedBug::ReadIndexCommitsByTerm =>
             {
                 Reason::UpToMatch.with(format!("the logs match to {matched}, not to {index}"))
             }

@@ -1,7 +1,7 @@
 //! The reasons of the rules of Raft and of recovery.
 
 use crate::model::DecisionView;
-use flotilla_types::KnownBug;
+use flotilla_types::InjectedBug;
 
 /// Declares the reasons of each function in the `rules.rs` of `raft` and `storage`, in order. Each
 /// has the name that its lines have in the code, and the injected bug that does without them.
@@ -16,7 +16,7 @@ macro_rules! reasons {
         pub(super) const ROWS: &[Row] = &[$($(Row {
             rule: stringify!($rule),
             name: $name,
-            bug: [$(KnownBug::$bug)?].first().copied(),
+            bug: [$(InjectedBug::$bug)?].first().copied(),
         },)+)+];
     };
 }
@@ -24,7 +24,7 @@ macro_rules! reasons {
 pub(super) struct Row {
     pub rule: &'static str,
     pub name: &'static str,
-    pub bug: Option<KnownBug>,
+    pub bug: Option<InjectedBug>,
 }
 
 reasons! {

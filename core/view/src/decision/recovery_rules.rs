@@ -9,7 +9,7 @@ use flotilla_replica::{Event, StartError};
 use flotilla_sim::{Place, SimEventKind, Step, World};
 use flotilla_storage::cases::{Case, Outcome};
 use flotilla_storage::{AsideReason, Finding, Identity, Owner, RecoveryError, file_owner};
-use flotilla_types::{ClusterId, KnownBug, Position};
+use flotilla_types::{ClusterId, InjectedBug, Position};
 
 const SET_ASIDE: &str = "No. So I set it aside.";
 
@@ -102,7 +102,7 @@ impl Start<'_> {
     }
 
     /// Explains a snapshot that an injected bug has used, if it is from another cluster.
-    fn trusted(&self, bug: KnownBug, covers: Position, cluster: ClusterId) -> Option<Compared> {
+    fn trusted(&self, bug: InjectedBug, covers: Position, cluster: ClusterId) -> Option<Compared> {
         let mut compared = self.owner(Identity { cluster, ..self.me }, Some(covers.index.0));
         compared.decision = compared.decision.ignored_by(bug);
         (cluster != self.me.cluster).then(|| compared.with_verdict(Tone::Bad, "No. But I use it."))

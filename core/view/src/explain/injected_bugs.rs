@@ -4,10 +4,10 @@
 use super::consensus::refusal;
 use super::{Explanation, count, detail, entries, size, story};
 use flotilla_raft::{AppendRefusal, BugEffect, VoteRefusal};
-use flotilla_types::{KnownBug, NodeId};
+use flotilla_types::{InjectedBug, NodeId};
 
 /// Explains a bug's effect in Raft: `n1 votes for n3 in term 2, but it has already voted for n2.`
-pub(super) fn consensus(node: NodeId, mutant: KnownBug, effect: &BugEffect) -> Explanation {
+pub(super) fn consensus(node: NodeId, mutant: InjectedBug, effect: &BugEffect) -> Explanation {
     let caption = match effect {
         BugEffect::PreVoted { candidate, despite } => {
             let (because, ..) = refusal(node, *candidate, despite);
@@ -64,7 +64,7 @@ pub(super) fn consensus(node: NodeId, mutant: KnownBug, effect: &BugEffect) -> E
             format!("{node} tells {leader} that entry {index} is stored, before it is.")
         }
         BugEffect::AcknowledgedUncompared { index, .. }
-            if mutant == KnownBug::AcknowledgesWholeSnapshot =>
+            if mutant == InjectedBug::AcknowledgesWholeSnapshot =>
         {
             format!("{node} acknowledges entry {index} without comparing it with the leader's.")
         }
@@ -82,7 +82,7 @@ pub(super) fn consensus(node: NodeId, mutant: KnownBug, effect: &BugEffect) -> E
             entry.index
         ),
         BugEffect::CommittedUncompared { index, .. }
-            if mutant == KnownBug::ReadIndexCommitsByTerm =>
+            if mutant == InjectedBug::ReadIndexCommitsByTerm =>
         {
             format!("{node} commits its entry {index} only because it has the leader's term.")
         }
@@ -172,7 +172,7 @@ pub(super) fn consensus(node: NodeId, mutant: KnownBug, effect: &BugEffect) -> E
 /// Explains a bug's effect in the parts of a replica outside Raft.
 pub(super) fn replica(
     node: NodeId,
-    mutant: KnownBug,
+    mutant: InjectedBug,
     effect: &flotilla_replica::BugEffect,
 ) -> Explanation {
     use flotilla_replica::BugEffect;
@@ -242,7 +242,7 @@ pub(super) fn replica(
 
 /// Adds the bug's description to a caption. A frequent effect is only a detail, or it would
 /// drown out the other events.
-fn explain(mutant: KnownBug, caption: String, is_frequent: bool) -> Explanation {
+fn explain(mutant: InjectedBug, caption: String, is_frequent: bool) -> Explanation {
     let reason = Some(format!(
         "This is the injected bug. {}",
         mutant.description()

@@ -7,7 +7,7 @@ use crate::model::{
     CacheEntryView, CacheRowView, CacheView, FoundKeys, HitsView, KeyName, ModelView, PolicyView,
     ServiceModeView, ServiceView, SessionView, ShadowView,
 };
-use flotilla_cache::{Cache, Entry, EntryId, EvictionPolicy, text};
+use flotilla_cache::{Cache, CachedKey, EvictionPolicy, KeyId, text};
 use flotilla_replica::Replica;
 use flotilla_sim::{Node, ServiceMode, World};
 
@@ -56,14 +56,14 @@ pub(crate) fn rows(cache: &Cache) -> Vec<CacheRowView> {
 /// Returns the first `max` keys that contain `substring`, and counts the rest.
 pub(crate) fn find(cache: &Cache, substring: &str, max: usize) -> FoundKeys {
     let victims = cache.next_victims(MAX_VICTIMS);
-    let row = |(id, held): (EntryId, &Entry)| CacheRowView {
+    let row = |(id, held): (KeyId, &CachedKey)| CacheRowView {
         id: id.0,
         database: held.database(),
         key: KeyName::new(held.database(), held.key()),
         entry: entry(cache, id, held, &victims),
         collection: held.collection().map(collection::view),
     };
-    let matches = |held: &Entry| {
+    let matches = |held: &CachedKey| {
         substring.is_empty() || String::from_utf8_lossy(held.key()).contains(substring)
     };
     let mut found = cache.iter().filter(|(_, held)| matches(held));
@@ -74,13 +74,13 @@ pub(crate) fn find(cache: &Cache, substring: &str, max: usize) -> FoundKeys {
 }
 
 /// Returns the beginning of a string, or the first members of another type.
-pub(crate) fn value_text(entry: &Entry) -> String {
+pub(crate) fn value_text(entry: &CachedKey) -> String {
     entry
         .collection()
         .map_or_else(|| text(entry.value()), collection::line)
 }
 
-fn entry(cache: &Cache, id: EntryId, entry: &Entry, victims: &[EntryId]) -> CacheEntryView {
+fn entry(cache: &Cache, id: KeyId, entry: &CachedKey, victims: &[KeyId]) -> CacheEntryView {
     let expires = entry.expires.map(|expires| expires.since(cache.time()));
     let (uses, place) = cache.usage(id).unwrap_or_default();
     CacheEntryView {

@@ -27,7 +27,7 @@ use flotilla_storage::{
     AsideReason, Config, Disk, Finding, Identity, Recovered, RecoveryError, recover,
     segment_sequence,
 };
-use flotilla_types::{ClusterId, Index, Instant, KnownBug, NodeId, Position};
+use flotilla_types::{ClusterId, Index, InjectedBug, Instant, NodeId, Position};
 use std::cmp::Reverse;
 
 /// How many differences fit into the table. The most serious come first.
@@ -216,7 +216,7 @@ impl Found {
         let case = deciding_rule(identity, &result, most_severe);
         Some(Found {
             case: match trusted {
-                Some(_) => case.ignored_by(KnownBug::RecoveryIgnoresIdentity),
+                Some(_) => case.ignored_by(InjectedBug::RecoveryIgnoresIdentity),
                 None => case,
             },
             identity,

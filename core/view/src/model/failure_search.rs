@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 
 border! {
     /// An injected bug that can be switched on.
-    pub struct MutantInfo {
+    pub struct InjectedBugInfo {
         /// Its name in scenario files.
         pub name: String,
         /// The topic that it belongs to: `Elections`.

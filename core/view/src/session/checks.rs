@@ -372,7 +372,7 @@ mod tests {
     }
 
     #[test]
-    fn known_bugs_are_switched_on_and_off_in_the_same_scenario() {
+    fn injected_bugs_are_switched_on_and_off_in_the_same_scenario() {
         let mut session = at_the_end(CORRECT);
         assert!(session.frame().violations.is_empty());
         let names = session.scenario().mutants;

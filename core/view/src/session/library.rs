@@ -7,7 +7,7 @@ use crate::frame::node_views;
 use crate::model::library::CachedKeyView;
 use crate::model::{EntryView, SettingChange};
 use bytes::Bytes;
-use flotilla_cache::{Collection, Entry, ItemRef, Kind};
+use flotilla_cache::{CachedKey, Collection, ItemRef, Kind};
 use flotilla_redis::{Value, Version, double_text};
 use flotilla_replica::{CacheOverrides, ClientId, Config};
 use flotilla_sim::SimEventKind;
@@ -95,7 +95,7 @@ impl Session {
         let Some(cache) = self.cache_of(server) else {
             return Vec::new();
         };
-        let view = |entry: &Entry| CachedKeyView {
+        let view = |entry: &CachedKey| CachedKeyView {
             database: entry.database(),
             key: encoded(&bulk(entry.key())),
             kind: entry

@@ -6,7 +6,7 @@ use crate::frame::recovery;
 use crate::model::LogsView;
 use flotilla_replica::ClientId;
 use flotilla_sim::Step;
-use flotilla_types::{ConfigError, Instant, KnownBug};
+use flotilla_types::{ConfigError, InjectedBug, Instant};
 use serde::Deserialize;
 
 /// The conditions on which playback stops early.
@@ -105,7 +105,7 @@ impl Session {
     /// # Errors
     /// This build has no injected bugs.
     pub fn trust_snapshots(&mut self, trust: bool) -> Result<String, ConfigError> {
-        let bug = KnownBug::RecoveryIgnoresIdentity;
+        let bug = InjectedBug::RecoveryIgnoresIdentity;
         let enabled = self.timeline.world().scenario().mutants.bugs();
         let bugs = enabled
             .filter(|other| *other != bug)
@@ -115,7 +115,7 @@ impl Session {
         } else {
             "Checks the snapshot"
         };
-        self.branch_with_bugs(bugs.map(KnownBug::name), name)
+        self.branch_with_bugs(bugs.map(InjectedBug::name), name)
     }
 }
 

@@ -4,23 +4,23 @@
 use super::fact::Fact;
 use crate::cluster::key::Key;
 use crate::frame::stage::caches::newest;
-use flotilla_cache::{Cache, Entry};
+use flotilla_cache::{Cache, CachedKey};
 use flotilla_replica::Replica;
 use flotilla_sim::World;
 
-fn key_of(entry: &Entry) -> Key {
+fn key_of(entry: &CachedKey) -> Key {
     Key {
         database: entry.database(),
         bytes: entry.key().to_vec().into(),
     }
 }
 
-fn have_same_value(one: &Entry, other: &Entry) -> bool {
+fn have_same_value(one: &CachedKey, other: &CachedKey) -> bool {
     one.value() == other.value() && one.collection() == other.collection()
 }
 
 /// Returns the keys of `cache` that `other` lacks, or holds with another value.
-fn unmatched<'a>(cache: &'a Cache, other: &'a Cache) -> impl Iterator<Item = &'a Entry> {
+fn unmatched<'a>(cache: &'a Cache, other: &'a Cache) -> impl Iterator<Item = &'a CachedKey> {
     let entries = cache.iter().map(|(_, entry)| entry);
     entries.filter(|entry| {
         let held = other.get_in(entry.database(), entry.key());

@@ -10,7 +10,7 @@ use super::step_list::ChosenStep;
 use crate::model::{NextExperiment, TourOffer, TourSubject};
 use flotilla_replica::Replica;
 use flotilla_sim::{Action, SimEventKind, World};
-use flotilla_types::{KnownBug, NodeId};
+use flotilla_types::{InjectedBug, NodeId};
 
 /// The maximum number of writes that an experiment sends to push entries out of the leader's log.
 const MAX_WRITES: u64 = 100;
@@ -124,7 +124,7 @@ fn catch_ups(
 
 fn trusts_snapshots(world: &World) -> bool {
     let mutants = &world.scenario().mutants;
-    mutants.is_on(KnownBug::RecoveryIgnoresIdentity)
+    mutants.is_on(InjectedBug::RecoveryIgnoresIdentity)
 }
 
 /// Returns the experiment that repeats the run's first restart with a foreign snapshot. The bug is

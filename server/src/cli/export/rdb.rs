@@ -7,7 +7,7 @@ use crate::cli::import::rdb::{CHECKSUM, code};
 use anyhow::{Result, bail};
 use clap::ValueEnum;
 use crc::{Digest, Table};
-use flotilla_cache::{Cache, Collection, Entry, Group, ItemRef, Kind, StreamId};
+use flotilla_cache::{Cache, CachedKey, Collection, Group, ItemRef, Kind, StreamId};
 use flotilla_redis::number;
 use std::io::{BufWriter, Write};
 
@@ -36,7 +36,7 @@ impl Version {
 
 /// Tells whether the value is a compact set that begins with unsorted integers. Redis would sort
 /// them if it loaded the members one by one.
-fn needs_listpack(entry: &Entry) -> bool {
+fn needs_listpack(entry: &CachedKey) -> bool {
     entry.collection().is_some_and(|set| {
         set.kind() == Kind::Set
             && set.encoding().is_compact()
@@ -76,7 +76,7 @@ impl<'a> Writer<'a> {
         Ok(writer)
     }
 
-    pub fn key(&mut self, key: &Key, entry: &Entry) -> Result<()> {
+    pub fn key(&mut self, key: &Key, entry: &CachedKey) -> Result<()> {
         if self.database != Some(key.database) {
             self.database = Some(key.database);
             self.bytes(&[code::DATABASE])?;

@@ -137,7 +137,7 @@ impl Writer {
                 let key = open.key.to_string();
                 self.stream = Some(self.begin_stream(&key, stream));
             }
-            (Found::Entry(id, fields), Some(_)) => {
+            (Found::StreamEntry(id, fields), Some(_)) => {
                 let stream = self.stream.as_mut().expect("a stream precedes its entries");
                 let additions = stream.entry(id, fields);
                 self.push(additions)?;

@@ -3,8 +3,8 @@
 use super::ClientSocket;
 use super::output::MAX_UNSENT;
 use crate::clients::budget::Budget;
+use crate::clients::connected_client::ConnectedClient;
 use crate::clients::registry::{ClientPort, Registry};
-use crate::clients::session::Session;
 use crate::inbox::{Event, Events, FromSocket, ToSocket, inbox};
 use bytes::Buf;
 use flotilla_client::{ConnectionId, Connections, ConnectionsConfig};
@@ -16,7 +16,7 @@ const ID: ConnectionId = ConnectionId(1);
 struct Client {
     connection: ClientSocket,
     events: Events,
-    connections: Connections<Session>,
+    connections: Connections<ConnectedClient>,
     replica: Replica,
     _folder: tempfile::TempDir,
 }
@@ -76,8 +76,8 @@ impl Client {
         let runtime = crate::runtime().expect("a runtime");
         for event in runtime.block_on(self.events.next()) {
             match event {
-                Event::Socket(_, FromSocket::Opened(session)) => {
-                    self.connections.open(ID, *session)
+                Event::Socket(_, FromSocket::Opened(connected)) => {
+                    self.connections.open(ID, *connected)
                 }
                 Event::Socket(_, FromSocket::Commands(all)) => self.connections.receive(ID, all),
                 other => panic!("{other:?}"),

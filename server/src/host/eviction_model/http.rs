@@ -1,6 +1,6 @@
 //! Both ends of the model service: a POST with a question, and an answer, in JSON.
 
-use super::{Answer, Question, answer};
+use super::{Answer, ScoringRequest, answer};
 use crate::settings::values::ModelUrl;
 use crate::system::accept;
 use bytes::Bytes;
@@ -44,7 +44,7 @@ impl Service {
         }
     }
 
-    pub(super) async fn ask(&mut self, question: &Question) -> Result<Answer, String> {
+    pub(super) async fn ask(&mut self, question: &ScoringRequest) -> Result<Answer, String> {
         let answer = timeout(REQUEST_TIMEOUT, self.post(question)).await;
         let answer = answer
             .unwrap_or_else(|_| Err(format!("no response within {REQUEST_TIMEOUT:?}").into()));
@@ -52,7 +52,7 @@ impl Service {
     }
 
     /// Sends a question and reads the answer. Keeps the connection only after a whole answer.
-    async fn post(&mut self, question: &Question) -> Result<Answer, Failure> {
+    async fn post(&mut self, question: &ScoringRequest) -> Result<Answer, Failure> {
         let host = self.url.host().unwrap_or_default();
         let address = format!("{host}:{}", self.url.port_u16().unwrap_or(80));
         let mut cached = self.connection.take();

@@ -4,7 +4,7 @@
 use anyhow::{Context, Result, bail};
 use bytes::Bytes;
 use flotilla_cache::{
-    Answer, Collection, Command, Entry, Found, ItemRef, Kind, Operation, Query, StampedCommand,
+    Answer, CachedKey, Collection, Command, Found, ItemRef, Kind, Operation, Query, StampedCommand,
     SubscriptionChange, TimeToLive, VersionedValue,
 };
 use flotilla_core::sim::{Recording, World};
@@ -160,7 +160,7 @@ fn keys(servers: &[ServerState<'_>]) -> Vec<String> {
     lines
 }
 
-fn key(entry: &Entry) -> String {
+fn key(entry: &CachedKey) -> String {
     let (kind, value) = match entry.collection() {
         Some(collection) => (collection.kind().name(), members(collection)),
         None => ("string", quoted(entry.value())),

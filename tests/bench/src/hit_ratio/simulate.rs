@@ -2,9 +2,9 @@
 //! misses.
 
 use super::trace::{Request, Trace};
-use flotilla_core::cache::eviction::{Entries, Eviction, Feedback, Position};
+use flotilla_core::cache::eviction::{CachedKeys, Eviction, Feedback, QueuePlace};
 use flotilla_core::cache::model::Model;
-use flotilla_core::cache::{EntryId, PolicyKind};
+use flotilla_core::cache::{KeyId, PolicyKind};
 use flotilla_core::types::{Map, Rng};
 use std::collections::HashMap;
 
@@ -58,7 +58,7 @@ struct PendingScores {
     /// The tick of the question.
     tick: u64,
     /// The candidates with their scores, best victim first.
-    scored: Vec<(u32, EntryId)>,
+    scored: Vec<(u32, KeyId)>,
 }
 
 /// Keys in one question.
@@ -75,24 +75,24 @@ const RESERVE_PERCENT: u64 = 2;
 struct Cached {
     object: u64,
     size: u64,
-    position: Position,
+    position: QueuePlace,
 }
 
 /// The cached objects. Cloning is cheap: the policy looks ahead in a copy.
 #[derive(Clone, Default)]
-struct Objects(Map<EntryId, Cached>);
+struct Objects(Map<KeyId, Cached>);
 
-impl Entries for Objects {
-    fn known(&self, entry: EntryId) -> (u64, Position) {
+impl CachedKeys for Objects {
+    fn known(&self, entry: KeyId) -> (u64, QueuePlace) {
         let cached = &self.0[&entry];
         (cached.size, cached.position)
     }
 
-    fn key_hash(&self, entry: EntryId) -> u64 {
+    fn key_hash(&self, entry: KeyId) -> u64 {
         hash(self.0[&entry].object)
     }
 
-    fn set_position(&mut self, entry: EntryId, position: Position) {
+    fn set_position(&mut self, entry: KeyId, position: QueuePlace) {
         self.0.get_mut(&entry).expect("it is held").position = position;
     }
 }
@@ -102,7 +102,7 @@ pub(super) struct Cache {
     capacity: u64,
     bytes: u64,
     eviction: Eviction,
-    cached: HashMap<u64, EntryId>,
+    cached: HashMap<u64, KeyId>,
     objects: Objects,
     inserted: u64,
     advice: Option<Advice>,
@@ -173,7 +173,7 @@ impl Cache {
             self.remove(victim.expect("bytes belong to entries"));
         }
         self.inserted += 1;
-        let entry = EntryId(self.inserted);
+        let entry = KeyId(self.inserted);
         self.bytes += request.size;
         self.cached.insert(request.object, entry);
         let Request { object, size } = request;
@@ -186,7 +186,7 @@ impl Cache {
         self.objects.0.insert(entry, cached);
     }
 
-    fn remove(&mut self, entry: EntryId) {
+    fn remove(&mut self, entry: KeyId) {
         self.eviction.remove(entry, &mut self.objects);
         let cached = self.objects.0.remove(&entry).expect("a victim is held");
         self.cached.remove(&cached.object);

@@ -7,7 +7,7 @@ use crate::pool;
 use anyhow::{Context, Result};
 use flotilla_core::check::Checker;
 use flotilla_core::sim::{Observer, Scenario, World};
-use flotilla_core::types::{Duration, HEADER, Instant, KnownBug, Mutants, Rng};
+use flotilla_core::types::{Duration, HEADER, InjectedBug, Instant, Mutants, Rng};
 use flotilla_core::view::explain;
 use std::collections::BTreeSet;
 use std::panic::{self, AssertUnwindSafe};
@@ -87,7 +87,7 @@ fn assert_covered(seen: &BTreeSet<String>) {
 fn a_run_goes_on_after_the_failure_of_every_injected_bug() -> Result<()> {
     let stored = fs::read_to_string(STORED)?;
     let mut seen = BTreeSet::new();
-    for &bug in KnownBug::ALL {
+    for &bug in InjectedBug::ALL {
         let run = match stored_scenario(bug)? {
             Some(scenario) => replay(scenario),
             None => {
@@ -122,7 +122,7 @@ fn a_run_goes_on_with_wrong_rules_and_with_several_bugs_at_once() -> Result<()> 
             // Half of the runs have only the rules, because a bug turns further safeguards off.
             let mut rng = Rng::new(seed << 8 | number);
             let mut bugs = Vec::new();
-            for bug in KnownBug::ALL {
+            for bug in InjectedBug::ALL {
                 if seed % 2 == 1 && rng.below(4) == 0 {
                     bugs.push(bug.name());
                 }

@@ -6,7 +6,7 @@ use anyhow::{Context, Result, bail};
 use flotilla_core::check::Checker;
 use flotilla_core::check::failure_search::{CheckedRun, Failure, Verdict};
 use flotilla_core::sim::{RunMode, Scenario, Timeline};
-use flotilla_core::types::{KnownBug, Mutants, with_header};
+use flotilla_core::types::{InjectedBug, Mutants, with_header};
 use flotilla_core::view::{CheckStanding, Judgment, Session, checks};
 use std::fs;
 
@@ -77,7 +77,7 @@ fn assert_is_reported(failure: &Failure, scenario: &Scenario) -> Result<()> {
 #[test]
 fn the_failure_of_every_injected_bug_is_reported_alike() -> Result<()> {
     let stored = fs::read_to_string(STORED)?;
-    for &bug in KnownBug::ALL {
+    for &bug in InjectedBug::ALL {
         println!("{}", bug.name());
         let (failure, scenario) = match stored_scenario(bug)? {
             Some(scenario) => (failure_of(&mut replay(scenario.clone()))?, scenario),

@@ -85,7 +85,7 @@ function showRequests({ time, step }: ViolationView): void {
   </div>
 {/snippet}
 
-{#snippet knownBugs()}
+{#snippet injectedBugs()}
   {#if rules.anyInRun}
     <section class="note row" aria-label="Your rule">
       <b class="grow">Your rule is on</b>
@@ -136,10 +136,10 @@ function showRequests({ time, step }: ViolationView): void {
       </details>
     </section>
     {#if place === 0}
-      {@render knownBugs()}
+      {@render injectedBugs()}
     {/if}
   {:else}
-    {@render knownBugs()}
+    {@render injectedBugs()}
   {/each}
   {#each unmet as expectation (expectation.what)}
     <section class="note failed" data-met="false">

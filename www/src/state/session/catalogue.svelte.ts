@@ -2,14 +2,14 @@
  * The core's lists of checks, injected bugs (mutants) and kinds of faults. They never change, so
  * they are read once.
  */
-import type { CheckInfo, ModeInfo, MutantInfo } from '../../engine/core';
+import type { CheckInfo, ModeInfo, InjectedBugInfo } from '../../engine/core';
 import type { SearchOptions } from '../../engine/search/protocol';
 import type { CommandQueue } from './command-queue.svelte';
 import type { Feedback } from './feedback.svelte';
 
 export class Catalogue {
   checks: readonly CheckInfo[] = $state.raw([]);
-  mutants: readonly MutantInfo[] = $state.raw([]);
+  mutants: readonly InjectedBugInfo[] = $state.raw([]);
   /** Kinds of faults of the failure search. */
   modes: readonly ModeInfo[] = $state.raw([]);
   /** Names of the situations that the failure search counts. */

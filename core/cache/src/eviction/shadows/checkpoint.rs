@@ -2,7 +2,7 @@
 //! snapshot, the queues are not stored, but rebuilt from the keys' positions.
 
 use super::{COUNT, Key, MAX_HALVINGS, Scores, Shadows};
-use crate::EntryId;
+use crate::KeyId;
 use crate::eviction::s3_fifo::S3Fifo;
 use crate::eviction::{Parameters, Policy, Remnant};
 use flotilla_types::Map;
@@ -49,7 +49,7 @@ impl TryFrom<Stored> for Shadows {
         let mut is_consistent = stored.halvings <= MAX_HALVINGS && stored.scores.chosen < COUNT;
         for (shadow, policy) in stored.policies.iter_mut().enumerate() {
             for (hash, key) in &stored.keys {
-                let restore = |position| policy.restore(EntryId(*hash), key.size.into(), position);
+                let restore = |position| policy.restore(KeyId(*hash), key.size.into(), position);
                 is_consistent &= key.positions[shadow].is_none_or(restore);
             }
             is_consistent &= stored.ghosts[shadow]

@@ -1,26 +1,26 @@
 //! The same policies again, deliberately naive: entries in vectors, oldest first, searched from one
 //! end to the other. What they say is easy to check against the papers.
 
-use crate::EntryId;
+use crate::KeyId;
 
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Item {
-    id: EntryId,
+    id: KeyId,
     key_hash: u64,
     size: u64,
     uses: u8,
 }
 
 pub(super) trait NaivePolicy {
-    fn insert(&mut self, id: EntryId, key_hash: u64, size: u64);
-    fn access(&mut self, id: EntryId);
-    fn resize(&mut self, id: EntryId, size: u64);
-    fn remove(&mut self, id: EntryId);
-    fn victim(&mut self) -> Option<EntryId>;
+    fn insert(&mut self, id: KeyId, key_hash: u64, size: u64);
+    fn access(&mut self, id: KeyId);
+    fn resize(&mut self, id: KeyId, size: u64);
+    fn remove(&mut self, id: KeyId);
+    fn victim(&mut self) -> Option<KeyId>;
     fn set_capacity(&mut self, capacity: u64);
 }
 
-fn find(items: &[Item], id: EntryId) -> Option<usize> {
+fn find(items: &[Item], id: KeyId) -> Option<usize> {
     items.iter().position(|item| item.id == id)
 }
 
@@ -28,13 +28,13 @@ fn bytes(items: &[Item]) -> u64 {
     items.iter().map(|item| item.size).sum()
 }
 
-fn resize(items: &mut [Item], id: EntryId, size: u64) {
+fn resize(items: &mut [Item], id: KeyId, size: u64) {
     for item in items.iter_mut().filter(|item| item.id == id) {
         item.size = size;
     }
 }
 
-fn item(id: EntryId, key_hash: u64, size: u64) -> Item {
+fn item(id: KeyId, key_hash: u64, size: u64) -> Item {
     Item {
         id,
         key_hash,
@@ -47,22 +47,22 @@ fn item(id: EntryId, key_hash: u64, size: u64) -> Item {
 pub(super) struct Lru(Vec<Item>);
 
 impl NaivePolicy for Lru {
-    fn insert(&mut self, id: EntryId, key_hash: u64, size: u64) {
+    fn insert(&mut self, id: KeyId, key_hash: u64, size: u64) {
         self.0.push(item(id, key_hash, size));
     }
-    fn access(&mut self, id: EntryId) {
+    fn access(&mut self, id: KeyId) {
         if let Some(at) = find(&self.0, id) {
             let used = self.0.remove(at);
             self.0.push(used);
         }
     }
-    fn resize(&mut self, id: EntryId, size: u64) {
+    fn resize(&mut self, id: KeyId, size: u64) {
         resize(&mut self.0, id, size);
     }
-    fn remove(&mut self, id: EntryId) {
+    fn remove(&mut self, id: KeyId) {
         self.0.retain(|item| item.id != id);
     }
-    fn victim(&mut self) -> Option<EntryId> {
+    fn victim(&mut self) -> Option<KeyId> {
         Some(self.0.first()?.id)
     }
     fn set_capacity(&mut self, _: u64) {}
@@ -97,7 +97,7 @@ impl S3Fifo {
 }
 
 impl NaivePolicy for S3Fifo {
-    fn insert(&mut self, id: EntryId, key_hash: u64, size: u64) {
+    fn insert(&mut self, id: KeyId, key_hash: u64, size: u64) {
         let ghosts = self.ghosts.len();
         self.ghosts.retain(|ghost| ghost.key_hash != key_hash);
         let known = self.ghosts.len() < ghosts;
@@ -108,20 +108,20 @@ impl NaivePolicy for S3Fifo {
             self.small.push(item(id, key_hash, size));
         }
     }
-    fn access(&mut self, id: EntryId) {
+    fn access(&mut self, id: KeyId) {
         for item in self.all().filter(|item| item.id == id) {
             item.uses = 3.min(item.uses + 1);
         }
     }
-    fn resize(&mut self, id: EntryId, size: u64) {
+    fn resize(&mut self, id: KeyId, size: u64) {
         resize(&mut self.small, id, size);
         resize(&mut self.main, id, size);
     }
-    fn remove(&mut self, id: EntryId) {
+    fn remove(&mut self, id: KeyId) {
         self.small.retain(|item| item.id != id);
         self.main.retain(|item| item.id != id);
     }
-    fn victim(&mut self) -> Option<EntryId> {
+    fn victim(&mut self) -> Option<KeyId> {
         self.evicted = true;
         loop {
             let main_bound = self.capacity - self.capacity / 10;

@@ -6,7 +6,7 @@ use crate::collection::{EMPTY, Encoding};
 use crate::notification::KeyEvent;
 use crate::state::entries::NewValue;
 use crate::store::Apart;
-use crate::{Collection, Entry, Kind, Notice, OldRule, Refusal};
+use crate::{CachedKey, Collection, Kind, Notice, OldRule, Refusal};
 use flotilla_types::CalendarTime;
 
 /// The work for an item that is added, changed or removed.
@@ -18,8 +18,8 @@ const FREED_PER_CHANGE: u64 = 8;
 
 impl Keyspace<'_> {
     /// Looks up a string. Counts as a use of the key.
-    pub fn string(&self, key: &[u8]) -> Result<Option<&Entry>, Refusal> {
-        self.get(key).map(Entry::as_string).transpose()
+    pub fn string(&self, key: &[u8]) -> Result<Option<&CachedKey>, Refusal> {
+        self.get(key).map(CachedKey::as_string).transpose()
     }
 
     /// Returns a key's collection, which is empty if the key is absent. Counts as a use of the key.

@@ -4,7 +4,7 @@ use super::{Keyspace, LOOKUP_WORK, VISIT_WORK};
 use crate::notification::KeyEvent;
 use crate::state::capacity::Size;
 use crate::state::watch::MAX_REMOVALS;
-use crate::{EntryId, Notice, Refusal};
+use crate::{KeyId, Notice, Refusal};
 
 impl Keyspace<'_> {
     /// Deletes all keys of one database, or of all.
@@ -39,7 +39,7 @@ impl Keyspace<'_> {
             let entries = state.store.entries.iter();
             let entries = entries
                 .filter(|(_, entry)| database.is_none_or(|flushed| flushed == entry.database()));
-            for id in Vec::from_iter(entries.map(|(id, _)| EntryId(id))) {
+            for id in Vec::from_iter(entries.map(|(id, _)| KeyId(id))) {
                 state.remove(id);
             }
         }

@@ -5,7 +5,7 @@
 
 use super::Keyspace;
 use crate::notification::KeyEvent;
-use crate::{Collection, EntryId, Kind, Refusal};
+use crate::{Collection, KeyId, Kind, Refusal};
 use flotilla_types::CalendarTime;
 
 impl Keyspace<'_> {
@@ -18,7 +18,7 @@ impl Keyspace<'_> {
 
     /// Looks up a key's id without counting work or a use, to decide which events a write has.
     #[must_use]
-    pub fn entry_id(&self, key: &[u8]) -> Option<EntryId> {
+    pub fn entry_id(&self, key: &[u8]) -> Option<KeyId> {
         let (id, entry) = self.state().store.find(self.database, key)?;
         self.is_visible(entry).then_some(id)
     }

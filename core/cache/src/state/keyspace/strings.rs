@@ -4,7 +4,7 @@
 use super::{Keyspace, WRITE_WORK};
 use crate::state::entries::NewValue;
 use crate::store::Patch;
-use crate::{Entry, OldRule, Refusal};
+use crate::{CachedKey, OldRule, Refusal};
 use flotilla_types::CalendarTime;
 
 impl Keyspace<'_> {
@@ -44,7 +44,7 @@ impl Keyspace<'_> {
     pub fn set_moved(
         &mut self,
         key: &[u8],
-        from: &Entry,
+        from: &CachedKey,
         expires: Option<CalendarTime>,
     ) -> Result<(), Refusal> {
         let at = self.log_time(expires);

@@ -2,7 +2,7 @@
 
 use super::harness::{Harness, add, delete, put, put_for, refused, written};
 use crate::state::{RemovalReason, Removed};
-use crate::{Answer, Command, Config, Configure, EntryId, Refusal, Victim};
+use crate::{Answer, Command, Config, Configure, KeyId, Refusal, Victim};
 use bytes::Bytes;
 
 fn keys(removed: &[Removed]) -> Vec<&[u8]> {
@@ -134,7 +134,7 @@ fn only_entries_unchanged_since_the_choice_are_evicted() {
     harness.execute(put_for(Some(5), "mortal", "v"));
 
     let chosen = |entry, version| Victim {
-        entry: EntryId(entry),
+        entry: KeyId(entry),
         version,
     };
     // In order: as chosen; written again since then; named twice; absent; with a version that never
@@ -160,7 +160,7 @@ fn a_chosen_entry_that_has_expired_is_reported_as_expired() {
     let mut harness = Harness::new(config);
     harness.at(10).execute(put_for(Some(5), "a", "v"));
     harness.execute(put_for(Some(5), "b", "v"));
-    let entry = EntryId(2);
+    let entry = KeyId(2);
     let version = harness.version();
 
     let late = harness

@@ -1,7 +1,7 @@
 //! Expiry in log time, and the limit on removals for each log entry.
 
 use super::harness::{Harness, SESSION, bytes, get, put, put_for, refused, touch};
-use crate::{Answer, Command, Config, EntryId, Found, Query, Refusal, SessionId, TimeToLive};
+use crate::{Answer, Command, Config, Found, KeyId, Query, Refusal, SessionId, TimeToLive};
 use flotilla_types::{Duration, LogTime};
 
 fn removing(expired_per_entry: u64) -> Config {
@@ -144,8 +144,8 @@ fn a_key_written_after_its_expiry_starts_empty() {
     harness.execute(put_for(Some(6), "k", "old"));
     let applied = harness.at(20).apply(put("k", "new"));
     assert_eq!(applied.removed.len(), 2);
-    assert_eq!(harness.cache.entry_of(b"k"), Some(EntryId(3)));
-    assert_eq!(harness.cache.key_of(EntryId(2)), None);
+    assert_eq!(harness.cache.entry_of(b"k"), Some(KeyId(3)));
+    assert_eq!(harness.cache.key_of(KeyId(2)), None);
     assert_eq!(harness.cache.next_expiry(), None);
 }
 

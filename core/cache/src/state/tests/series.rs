@@ -2,7 +2,7 @@
 
 use super::harness::{Harness, add, bytes, delete, get, put, put_for, refused, touch, written};
 use crate::{
-    Answer, Condition, Config, Description, EntryId, Expiry, Found, Operation, Query, Refusal,
+    Answer, Condition, Config, Description, Expiry, Found, KeyId, Operation, Query, Refusal,
 };
 use flotilla_types::{Duration, LogTime};
 
@@ -153,7 +153,7 @@ fn a_scan_finds_each_key_that_stays_once() {
     }
     harness.execute(put_for(Some(1), "gone", "x"));
 
-    let mut after = Some(EntryId(0));
+    let mut after = Some(KeyId(0));
     let mut found = Vec::new();
     while let Some(from) = after {
         let query = Query::Scan {

@@ -78,7 +78,7 @@ fn a_wrong_reply_and_an_outdated_one_are_noticed() {
 }
 
 #[test]
-fn a_known_bug_of_transactions_is_told_with_the_commands_that_contradict_each_other() {
+fn an_injected_bug_of_transactions_is_told_with_the_commands_that_contradict_each_other() {
     let cases = [
         (
             "transaction-not-undone",

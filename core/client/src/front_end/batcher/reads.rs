@@ -1,7 +1,7 @@
 //! Combines the queued reads of a server's connections into one read of many keys, and divides its
 //! result among them. A *question* is what one connection, its *waiter*, asks for at once.
 
-use super::{Batcher, InFlight, Question, answers};
+use super::{Batcher, InFlight, Submission, answers};
 use crate::{Call, CallError, CallResult, Reply};
 use flotilla_cache::{Answer, Found, Query};
 use flotilla_replica::{ClientId, Consistency};
@@ -37,7 +37,7 @@ impl ReadKind {
 
 impl<W> Batcher<W> {
     /// Queues as many of a connection's reads as fit into one request.
-    pub(super) fn ask_reads(&mut self, mut question: Question<Query, W>) {
+    pub(super) fn ask_reads(&mut self, mut question: Submission<Query, W>) {
         let parts = &mut question.parts;
         let kind = match self.limits.query_refusal(&parts[0]) {
             Some(_) => ReadKind::Other,
@@ -57,7 +57,7 @@ impl<W> Batcher<W> {
 
     /// Returns a read's consistency, and its server if it needs a certain one. This server answers
     /// a stale read, unless it lacks a write of that connection.
-    fn path(&self, question: &Question<Query, W>) -> (Consistency, Option<NodeId>) {
+    fn path(&self, question: &Submission<Query, W>) -> (Consistency, Option<NodeId>) {
         match (self.consistency, self.local_replica) {
             _ if matches!(question.parts[0], Query::Copies(_)) => (Consistency::Quorum, None),
             (Consistency::Stale, Some((local, applied))) if applied >= question.after => {
@@ -110,7 +110,7 @@ impl<W> Batcher<W> {
     /// Divides the result of a combined read among its questions.
     pub(super) fn on_read_result(
         &mut self,
-        mut questions: Vec<Question<Query, W>>,
+        mut questions: Vec<Submission<Query, W>>,
         result: CallResult,
     ) {
         let parts: usize = questions.iter().map(|question| question.parts.len()).sum();
@@ -144,7 +144,7 @@ impl<W> Batcher<W> {
                     1 => Answer::Reply(pieces.remove(0)),
                     _ => Answer::Found(Found::Replies(vec![pieces])),
                 });
-                for Question { parts, waiter, .. } in questions {
+                for Submission { parts, waiter, .. } in questions {
                     let answers = parts.iter().map_while(|query| match query {
                         Query::Redis(commands) if commands.len() > 1 => {
                             let answers = Vec::from_iter(results.by_ref().take(commands.len()));
@@ -197,11 +197,11 @@ impl<W> Batcher<W> {
     /// Gives each question its part of what was found.
     fn share(
         &mut self,
-        questions: Vec<Question<Query, W>>,
+        questions: Vec<Submission<Query, W>>,
         index: Index,
         mut next: impl FnMut(&Query) -> Found,
     ) {
-        for Question { parts, waiter, .. } in questions {
+        for Submission { parts, waiter, .. } in questions {
             let answers = parts.iter().map(|query| Answer::Found(next(query)));
             self.answer(waiter, Ok(answers.collect()), index);
         }
@@ -209,7 +209,7 @@ impl<W> Batcher<W> {
 }
 
 /// Combines the queries of all questions into one.
-fn joined<W>(questions: &[Question<Query, W>]) -> Query {
+fn joined<W>(questions: &[Submission<Query, W>]) -> Query {
     let mut queries = questions.iter().flat_map(|question| &question.parts);
     if let (Some(only), None) = (queries.next(), queries.next()) {
         return only.clone();

@@ -8,7 +8,7 @@ use super::cost::{Costs, Flow};
 use super::lane::SMALL_BYTES;
 use super::{
     ACKNOWLEDGE_AFTER, Answered, Batcher, InFlight, LARGE_ANSWER_BYTES, Lane, MAX_COMBINED,
-    NOT_SENT, Question, Writers, answers,
+    NOT_SENT, Submission, Writers, answers,
 };
 use crate::{Answers, Asked, Call, CallError, CallResult, Event, Reply};
 use flotilla_cache::{Answer, Found, Operation, Query, RedisCommand, Refusal, Sequence, SessionId};
@@ -30,7 +30,7 @@ pub(super) fn are_subscriptions(operations: &[Operation]) -> bool {
     matches!(operations, [Operation::Subscriptions(_), ..])
 }
 
-impl<W> Question<Operation, W> {
+impl<W> Submission<Operation, W> {
     /// Returns the flow of each operation, or `None` for a plain one.
     pub(super) fn flows(&self, costs: &Costs) -> impl Iterator<Item = Option<Flow>> {
         self.parts
@@ -42,7 +42,7 @@ impl<W> Question<Operation, W> {
 impl<W> Batcher<W> {
     /// Queues a question's first writes, up to one that exceeds a limit of the cache. The cache
     /// checks its limits again, but only once the request is in the log of every server.
-    pub(super) fn ask_writes(&mut self, mut question: Question<Operation, W>) {
+    pub(super) fn ask_writes(&mut self, mut question: Submission<Operation, W>) {
         let parts = &mut question.parts;
         // Changes of subscriptions stay together, and the cluster judges each. Other commands wait
         // for them, so a refused one must not cost a round trip of its own.
@@ -87,7 +87,7 @@ impl<W> Batcher<W> {
     }
 
     /// Returns the lane for the size of a question and its most costly operation.
-    fn lane_of(&self, question: &Question<Operation, W>) -> Lane {
+    fn lane_of(&self, question: &Submission<Operation, W>) -> Lane {
         let Some(window) = &self.window else {
             return Lane::Small;
         };
@@ -102,7 +102,7 @@ impl<W> Batcher<W> {
         lanes.max().unwrap_or(Lane::Small)
     }
 
-    fn queue_write(&mut self, question: Question<Operation, W>) {
+    fn queue_write(&mut self, question: Submission<Operation, W>) {
         let lane = self.lane_of(&question);
         question.join(&mut self.writes[lane as usize]);
     }
@@ -261,7 +261,7 @@ impl<W> Batcher<W> {
     }
 
     /// Refuses a question's only write if it exceeds the limits, and otherwise queues it.
-    fn refuse_or_write(&mut self, question: Question<Operation, W>) {
+    fn refuse_or_write(&mut self, question: Submission<Operation, W>) {
         match self.limits.rejection(&question.parts[0]) {
             Some(answer) => self.answer(question.waiter, Ok(vec![answer]), Index::ZERO),
             None => self.queue_write(question),
@@ -419,7 +419,7 @@ impl<W> Batcher<W> {
     /// Adopts the cluster's limits, and refuses or queues the writes that have waited for them.
     pub(super) fn on_limits_result(
         &mut self,
-        questions: Vec<Question<Operation, W>>,
+        questions: Vec<Submission<Operation, W>>,
         result: CallResult,
     ) {
         if let Ok(Reply::Found {

@@ -3,7 +3,7 @@
 //! (an *attempt*), and meanwhile *claims* its elements, so that no other wait tries for them.
 
 use bytes::Bytes;
-use flotilla_cache::{Cache, Collection, EntryId, Kind, StreamId};
+use flotilla_cache::{Cache, Collection, KeyId, Kind, StreamId};
 use std::collections::{BTreeMap, BTreeSet};
 
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -138,7 +138,7 @@ impl Queues {
     }
 
     /// Marks the key of a written cache entry as changed, along with its consumer groups.
-    pub(super) fn written(&mut self, entry: EntryId, cache: &Cache) {
+    pub(super) fn written(&mut self, entry: KeyId, cache: &Cache) {
         if !self.all.is_empty()
             && let Some(entry) = cache.entry(entry)
             && let Some(collection) = entry.collection()

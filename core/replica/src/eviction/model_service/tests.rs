@@ -8,7 +8,7 @@ use crate::{
 };
 use bytes::Bytes;
 use flotilla_cache::{
-    Apply, Candidate, Command, EntryId, Operation, PolicyKind, RemovalReason, Sequence,
+    Apply, Candidate, Command, KeyId, Operation, PolicyKind, RemovalReason, Sequence,
 };
 use flotilla_types::Duration;
 
@@ -165,7 +165,7 @@ fn writes_never_wait_for_the_model() {
 #[test]
 fn an_answer_with_one_flaw_is_not_used() {
     type Spoil = fn(&mut Vec<Scored>);
-    type Expected = fn(EntryId) -> AnswerFlaw;
+    type Expected = fn(KeyId) -> AnswerFlaw;
     let cases: [(Spoil, Expected); 7] = [
         (
             |scores| scores[3].score = Score(f64::NAN),
@@ -188,9 +188,9 @@ fn an_answer_with_one_flaw_is_not_used() {
             |entry| AnswerFlaw::Repeated { entry },
         ),
         (
-            |scores| scores[3].entry = EntryId(4_000),
+            |scores| scores[3].entry = KeyId(4_000),
             |_| AnswerFlaw::Unknown {
-                entry: EntryId(4_000),
+                entry: KeyId(4_000),
             },
         ),
         (

@@ -9,7 +9,7 @@ use crate::io::event::{BugEffect, Event};
 use crate::io::{Discarded, Effects};
 use crate::shared::Shared;
 use flotilla_raft::{HostCheck, IncomingSnapshot, Lineage, Snapshot};
-use flotilla_types::{Index, Instant, KnownBug, Position};
+use flotilla_types::{Index, InjectedBug, Instant, Position};
 
 /// How many bytes must have arrived before a snapshot's head, which lists the members, is read. No
 /// head is this long.
@@ -147,8 +147,8 @@ impl Snapshots {
     pub(crate) fn install(&mut self, shared: &mut Shared, covers: Position, out: &mut Effects) {
         let state = self.received_state.take();
         let state = state.expect("what is installed was restored before it was stored");
-        let mutant = KnownBug::InstallKeepsState;
-        if shared.has_mutant(mutant) {
+        let mutant = InjectedBug::InstallKeepsState;
+        if shared.has_bug(mutant) {
             let effect = BugEffect::OldStateKept { covers };
             out.events.push(Event::KnownBug { mutant, effect });
         } else {

@@ -6,7 +6,7 @@ use flotilla_cache::{
     Answer, Apply, Command, Found, Operation, Query, RedisCommand, Sequence, SessionId,
 };
 use flotilla_redis::split_line;
-use flotilla_types::{CalendarTime, Duration, KnownBug, Mutants};
+use flotilla_types::{CalendarTime, Duration, InjectedBug, Mutants};
 
 struct Server {
     bench: TestBench,
@@ -14,7 +14,7 @@ struct Server {
 }
 
 impl Server {
-    fn new(bug: Option<KnownBug>) -> Server {
+    fn new(bug: Option<InjectedBug>) -> Server {
         let mut bench = TestBench::new(1, |_| {});
         let names = Vec::from_iter(bug.map(|bug| bug.name().into()));
         bench.replica.shared.member.mutants = Mutants::named(&names).expect("it is known");
@@ -66,7 +66,7 @@ fn a_repeated_command_runs_twice_only_with_the_bug() {
         server.value()
     };
 
-    let bug = Some(KnownBug::CommandRunsTwice);
+    let bug = Some(InjectedBug::CommandRunsTwice);
     let transaction = Operation::Batch(vec![redis("INCR k")]);
     for operation in [
         redis("INCR k"),
@@ -96,7 +96,7 @@ fn a_failed_transaction_keeps_its_writes_only_with_the_bug() {
 
     assert_eq!(after_failure(None), "before");
     assert_eq!(
-        after_failure(Some(KnownBug::TransactionNotUndone)),
+        after_failure(Some(InjectedBug::TransactionNotUndone)),
         "during"
     );
 }
@@ -122,5 +122,5 @@ fn a_transaction_ignores_a_changed_key_only_with_the_bug() {
     };
 
     assert_eq!(after_exec(None), "theirs");
-    assert_eq!(after_exec(Some(KnownBug::WatchIsBlind)), "ours");
+    assert_eq!(after_exec(Some(InjectedBug::WatchIsBlind)), "ours");
 }

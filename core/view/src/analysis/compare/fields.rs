@@ -6,7 +6,7 @@ use super::{faults, links, load};
 use crate::model::{CompareField, SettingChange};
 use crate::scenario::settings;
 use flotilla_sim::{Scenario, bounds};
-use flotilla_types::{KnownBug, SettingKind, units};
+use flotilla_types::{InjectedBug, SettingKind, units};
 
 /// The path of the field for the number of servers. A path is the name by which a change refers to
 /// a field.
@@ -115,11 +115,11 @@ fn cluster_fields(scenario: &Scenario) -> [CompareField; 2] {
         1 => (count.to_string(), "1 server".into()),
         _ => (count.to_string(), format!("{count} servers")),
     });
-    let bugs = KnownBug::ALL
+    let bugs = InjectedBug::ALL
         .iter()
         .map(|bug| (bug.name(), format!("the bug {}", bug.name())));
     let enabled_bugs = if scenario.mutants.has_bugs() {
-        Vec::from_iter(scenario.mutants.bugs().map(KnownBug::name)).join(", ")
+        Vec::from_iter(scenario.mutants.bugs().map(InjectedBug::name)).join(", ")
     } else {
         NONE.into()
     };

@@ -5,7 +5,7 @@ use super::measure::Measure;
 use super::variant::{BOTH, Pair, Variant, change};
 use crate::model::{CompareField, CompareQuestion, SettingChange};
 
-pub(super) struct Question {
+pub(super) struct Preset {
     pub text: &'static str,
     /// The changes that both sides get.
     both: &'static str,
@@ -20,57 +20,57 @@ pub(super) struct Question {
 /// An open question has no answer in words, because the figures answer it.
 const OPEN: [&str; 3] = [""; 3];
 
-const QUESTIONS: [Question; 8] = [
-    Question {
+const QUESTIONS: [Preset; 8] = [
+    Preset {
         text: "What does a crash of the leader cost?",
         both: "fault=none",
         only_b: "fault=crash-leader",
         measures: &[Measure::LongestWait, Measure::Leaderless],
         answers: OPEN,
     },
-    Question {
+    Preset {
         text: "Are five servers slower than three?",
         both: "nodes=3",
         only_b: "nodes=5",
         measures: &[Measure::WriteWait, Measure::ReadWait, Measure::Messages],
         answers: ["No.", "Hardly.", "Yes."],
     },
-    Question {
+    Preset {
         text: "Do five servers survive two crashes?",
         both: "fault=crash-two nodes=3",
         only_b: "nodes=5",
         measures: &[Measure::LongestWait, Measure::Leaderless],
         answers: ["Yes, the other three are a majority.", "", ""],
     },
-    Question {
+    Preset {
         text: "What does a long election timeout cost?",
         both: "fault=crash-leader",
         only_b: "raft.election_timeout=1s",
         measures: &[Measure::LongestWait, Measure::Leaderless],
         answers: OPEN,
     },
-    Question {
+    Preset {
         text: "How much faster are lease reads?",
         both: "workload.reads_percent=80% reads=quorum",
         only_b: "reads=lease",
         measures: &[Measure::ReadWait],
         answers: OPEN,
     },
-    Question {
+    Preset {
         text: "What if the servers are far apart?",
         both: "",
         only_b: "network.latency=40ms",
         measures: &[Measure::WriteWait, Measure::ReadWait],
         answers: OPEN,
     },
-    Question {
+    Preset {
         text: "What if the cache is too small?",
         both: "workload.reads_percent=80%",
         only_b: "cache.capacity_bytes=2kb",
         measures: &[Measure::HitRate],
         answers: OPEN,
     },
-    Question {
+    Preset {
         text: "Does LRU find more keys than S3-FIFO?",
         both: "workload.reads_percent=80% cache.capacity_bytes=2kb cache.policy=s3-fifo",
         only_b: "cache.policy=lru",
@@ -80,7 +80,7 @@ const QUESTIONS: [Question; 8] = [
 ];
 
 /// Finds a question by its text.
-pub(super) fn named(text: &str) -> Option<&'static Question> {
+pub(super) fn named(text: &str) -> Option<&'static Preset> {
     QUESTIONS.iter().find(|question| question.text == text)
 }
 
@@ -89,7 +89,7 @@ fn changes(text: &str) -> impl Iterator<Item = SettingChange> {
     pairs.map(|(path, value)| change(path, value))
 }
 
-impl Question {
+impl Preset {
     /// Returns the changes that ask it, for a scenario with these fields.
     fn changes(&self, fields: &[CompareField]) -> Vec<SettingChange> {
         let is_new = |change: &SettingChange| {
@@ -109,7 +109,7 @@ impl Question {
 pub(super) fn asked_by(
     changes: &[SettingChange],
     fields: &[CompareField],
-) -> Option<&'static Question> {
+) -> Option<&'static Preset> {
     QUESTIONS
         .iter()
         .find(|question| question.changes(fields) == changes)

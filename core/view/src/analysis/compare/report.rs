@@ -2,7 +2,7 @@
 
 use super::fields::lower;
 use super::measure::{Measure, Unit};
-use super::presets::{self, Question};
+use super::presets::{self, Preset};
 use super::verdict::Verdict;
 use crate::model::{
     CompareReport, CompareSetup, MeasureLine, MeasureRow, Measured, RunDot, RunOutcome,
@@ -248,7 +248,7 @@ impl Comparison<'_> {
             .into()
     }
 
-    fn question(&self) -> Option<&'static Question> {
+    fn question(&self) -> Option<&'static Preset> {
         presets::named(self.setup.question.as_deref()?)
     }
 

@@ -13,12 +13,12 @@ use crate::model::{FailureView, ShrinkView};
 use crate::scenario::save_as_test::failed_checks;
 use flotilla_check::failure_search::{Counts, Failure, check_to_end, continue_to_harm, first_harm};
 use flotilla_sim::{FaultyRun, Scenario, ScenarioError};
-use flotilla_types::{Instant, KnownBug};
+use flotilla_types::{InjectedBug, Instant};
 
 /// Returns the prepared run of the injected bug with this name, if it has one.
 #[must_use]
 pub fn prepared_harm(bug: &str) -> Option<HarmView> {
-    let mut scenario = prepared::scenario(KnownBug::named(bug)?)?;
+    let mut scenario = prepared::scenario(InjectedBug::named(bug)?)?;
     let checker = check_to_end(&scenario);
     let failure = Failure::CheckFailed(first_harm(&checker)?.clone());
     scenario.expect.broken = failed_checks(&checker);

@@ -6,7 +6,7 @@ use super::faults::{Fault, Kind};
 use crate::command_log::commands::{Command, Commands};
 use crate::command_log::{Record, What};
 use crate::frame::stage::caches::newest_state;
-use flotilla_cache::{Cache, Entry, EvictionPolicy, RemovalReason};
+use flotilla_cache::{Cache, CachedKey, EvictionPolicy, RemovalReason};
 use flotilla_redis::Flag;
 use flotilla_sim::World;
 use flotilla_types::Instant;
@@ -257,7 +257,7 @@ fn writers(cache: &Cache, commands: &Commands, since: usize) -> Vec<Writer> {
 
     let mut by_sender = BTreeMap::new();
     for (id, key, bytes) in &parts {
-        let Some(held) = key.get(cache).map(Entry::size) else {
+        let Some(held) = key.get(cache).map(CachedKey::size) else {
             continue;
         };
         let writer = by_sender.entry(commands.sender_of(*id)).or_insert(Writer {

@@ -8,12 +8,12 @@ use crate::command_log::commands::Command;
 use crate::explain::list;
 use crate::model::Phrase;
 use bytes::Bytes;
-use flotilla_cache::{Entry, Operation, RedisCommand};
+use flotilla_cache::{CachedKey, Operation, RedisCommand};
 
 /// A value that has been in more keys than this is too common to follow.
 const MAX_KEYS: usize = 6;
 
-fn holds(entry: &Entry, wanted: &[u8]) -> bool {
+fn holds(entry: &CachedKey, wanted: &[u8]) -> bool {
     let is_in = |text: &[u8]| find_in(text, wanted) == Match::Whole;
     match entry.collection() {
         Some(collection) => collection

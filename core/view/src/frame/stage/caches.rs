@@ -7,7 +7,7 @@ use crate::explain::cache::removal_text;
 use crate::explain::span;
 use crate::frame::cache::value_text;
 use crate::model::{StageCache, StageValue, ValueState};
-use flotilla_cache::Entry;
+use flotilla_cache::CachedKey;
 use flotilla_replica::Replica;
 use flotilla_replica::recording::ServerState;
 use flotilla_sim::{Node, World};
@@ -98,7 +98,7 @@ impl Caches<'_> {
             changed_by > Some(advance.from.0) && self.now.since(advance.time) < NEW_FOR
         });
 
-        let contents = |entry: &Entry| (entry.version, value_text(entry));
+        let contents = |entry: &CachedKey| (entry.version, value_text(entry));
         let matches_newest = held.map(contents) == key.get(self.newest.cache).map(contents);
         let state = if has_applied_uncommitted(server) && changed_by > Some(server.commit.0) {
             ValueState::Uncommitted

@@ -2,7 +2,7 @@ use crate::events::event_id;
 use crate::{Diagnosis, Judgment, KeyName, Session, prepared_harm};
 use expect_test::{expect, expect_file};
 use flotilla_sim::Scenario;
-use flotilla_types::{Duration, KnownBug, Mutants, with_header};
+use flotilla_types::{Duration, InjectedBug, Mutants, with_header};
 
 fn played(scenario: Scenario) -> Session {
     let end = scenario.end;
@@ -51,7 +51,7 @@ fn last_replies(session: &Session, count: usize) -> Vec<Diagnosis> {
 fn the_harm_of_a_bug_leads_to_its_decision_and_without_the_bug_none_is_blamed() {
     let mut chains = String::new();
     let mut runs = 0;
-    for bug in KnownBug::ALL.iter().map(|bug| bug.name()) {
+    for bug in InjectedBug::ALL.iter().map(|bug| bug.name()) {
         let Some(harm) = prepared_harm(bug) else {
             continue;
         };

@@ -5,7 +5,7 @@ mod moves;
 use super::visitor::Visitor;
 use crate::walkthrough::{Fact, repairs};
 use flotilla_sim::{Action, Node, World};
-use flotilla_types::{HEADER, Instant, KnownBug, Rng};
+use flotilla_types::{HEADER, InjectedBug, Instant, Rng};
 
 /// The seeds of the visitors, unless `FLOTILLA_STEP_SEEDS` names another range.
 const SEEDS: &str = "0..24";
@@ -24,7 +24,7 @@ fn scenario(seed: u64, rng: &mut Rng) -> String {
     let keys = pick(rng, &[2, 60]);
     let capacity = pick(rng, &[1_024, 1 << 20, 1 << 20]);
     let check_quorum = pick(rng, &[true, true, true, false]);
-    let bug = pick(rng, KnownBug::ALL).name();
+    let bug = pick(rng, InjectedBug::ALL).name();
     let bugs = if seed.is_multiple_of(3) {
         format!("['{bug}']")
     } else {

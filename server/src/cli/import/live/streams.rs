@@ -29,7 +29,7 @@ impl Database<'_> {
                 let (id, fields) = headed(entry, id)?;
                 // Continue from the next id, because XRANGE of Redis 6.0 has no exclusive start.
                 next = id.next();
-                (self.each)(Found::Entry(id, fields))?;
+                (self.each)(Found::StreamEntry(id, fields))?;
             }
             count = next_count(count, &page);
         }

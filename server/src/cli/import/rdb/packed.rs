@@ -212,7 +212,7 @@ pub struct Node {
     fields: Vec<Bytes>,
 }
 
-pub struct Entry {
+pub struct StreamEntry {
     pub is_deleted: bool,
     pub id: StreamId,
     /// Alternating fields and values.
@@ -231,7 +231,7 @@ impl Node {
         self.packed.is_at_end()
     }
 
-    pub fn entry(&mut self) -> Option<Entry> {
+    pub fn entry(&mut self) -> Option<StreamEntry> {
         let flags = self.packed.integer()?;
         let milliseconds = self
             .id
@@ -250,7 +250,7 @@ impl Node {
 
         // Skip the entry's count of elements, which is only for reading backwards.
         self.packed.integer()?;
-        Some(Entry {
+        Some(StreamEntry {
             is_deleted: flags & DELETED != 0,
             id: StreamId {
                 milliseconds,

@@ -49,7 +49,7 @@ impl Reader<'_> {
                 };
                 if !entry.is_deleted {
                     entries += 1;
-                    (self.each)(Found::Entry(entry.id, entry.fields))?;
+                    (self.each)(Found::StreamEntry(entry.id, entry.fields))?;
                 }
             }
         }

@@ -10,7 +10,7 @@ fn found(head: &str, items: &[u8], tail: &[u8]) -> Result<String> {
         all.push(match found {
             Found::Key(key) => key.name.escape_ascii().to_string(),
             Found::Member(command, words) => format!("{command} {words:?}"),
-            Found::Entry(id, _) => id.to_string(),
+            Found::StreamEntry(id, _) => id.to_string(),
             Found::Unusable(why) => format!("left out: {why}"),
             Found::Partial(why) => format!("partial: {why}"),
             Found::Remark(what) => what,

@@ -8,7 +8,7 @@
 
 use super::broadcast::Batch;
 use crate::front_end::connections::{ConnectionHost, Connections};
-use flotilla_cache::{Cache, Deadline, EntryId};
+use flotilla_cache::{Cache, Deadline, KeyId};
 use flotilla_replica::Replica;
 use flotilla_types::{Duration, Instant, LogTime};
 
@@ -30,7 +30,7 @@ struct Sweep(Deadline);
 
 impl Sweep {
     fn past(time: LogTime) -> Sweep {
-        Sweep((time, EntryId(u64::MAX)))
+        Sweep((time, KeyId(u64::MAX)))
     }
 
     /// Moves toward `time`, and returns the keys on the way.

@@ -70,7 +70,7 @@ impl Held {
 
 /// What a connection has asked the cluster last.
 #[derive(Clone, Debug, Default)]
-pub(super) struct Question {
+pub(super) struct LatestRequest {
     /// Whether it awaits its answers. A blocking command does not count.
     pub is_open: bool,
     pub is_in_log: bool,
@@ -87,7 +87,7 @@ pub(super) struct Question {
     attempt_position: usize,
 }
 
-impl Question {
+impl LatestRequest {
     /// Returns the numbers of the tracked commands whose keys this server does not know, if their
     /// answers are from the entry `index`.
     pub fn unknown_reads(&self, index: Index) -> Vec<u64> {
@@ -153,10 +153,10 @@ impl Tracker {
         blocking: &Blocking,
         limits: &Config,
     ) {
-        self.question = Question {
+        self.question = LatestRequest {
             is_in_log: true,
             pop: (blocking.pops && blocking.group.is_none()).then_some(number),
-            ..Question::default()
+            ..LatestRequest::default()
         };
         for declared in declared_by(command, limits) {
             match declared {
@@ -239,10 +239,10 @@ impl<H: ConnectionHost> Connection<H> {
             return;
         };
         let is_in_log = self.pending.front().is_some_and(|first| first.writes);
-        tracker.question = Question {
+        tracker.question = LatestRequest {
             is_open: true,
             is_in_log,
-            ..Question::default()
+            ..LatestRequest::default()
         };
 
         for command in self.pending.iter().take(self.in_flight) {

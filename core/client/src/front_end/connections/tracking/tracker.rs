@@ -2,7 +2,7 @@
 
 use super::EVERY_ENTRY;
 use super::messages::{Invalidation, Queue};
-use super::questions::{Own, Question};
+use super::questions::{LatestRequest, Own};
 use super::readers::{Key, Readers};
 use super::unknown_reads::LateRead;
 use crate::front_end::connections::host::ConnectionId;
@@ -35,7 +35,7 @@ pub(in crate::front_end::connections) struct Tracker {
     pub(super) last_asked: u64,
     /// The number of the latest command that has added to `cached`.
     last_cached: u64,
-    pub(super) question: Question,
+    pub(super) question: LatestRequest,
     pub(super) queue: Queue,
 }
 
@@ -75,7 +75,7 @@ impl Tracker {
             late_reads: Vec::new(),
             last_asked: 0,
             last_cached: 0,
-            question: Question::default(),
+            question: LatestRequest::default(),
             queue: Queue::default(),
         }
     }

@@ -274,7 +274,7 @@ fn a_stale_read_of_an_isolated_server_is_outdated() {
 }
 
 #[test]
-fn checks_fail_only_with_the_known_bug() {
+fn checks_fail_only_with_the_injected_bug() {
     let file = include_str!("../../../../../../tests/released/0.4.0/scenarios/lost-lock.toml");
     let failed = measured(
         &experiment(file, &[("mutants", "none")]),

@@ -2,28 +2,28 @@
 //! clearer than random runs, in which some of these harms hardly ever occur.
 
 use flotilla_sim::Scenario;
-use flotilla_types::{Duration, Instant, KnownBug, Mutants};
+use flotilla_types::{Duration, InjectedBug, Instant, Mutants};
 
 /// Scenarios that were written for their bug.
-pub(super) const WRITTEN: [(KnownBug, &str); 5] = [
+pub(super) const WRITTEN: [(InjectedBug, &str); 5] = [
     (
-        KnownBug::VoteNotDurable,
+        InjectedBug::VoteNotDurable,
         include_str!("vote-not-durable.toml"),
     ),
     (
-        KnownBug::CommitsOlderTerms,
+        InjectedBug::CommitsOlderTerms,
         include_str!("commits-older-terms.toml"),
     ),
     (
-        KnownBug::SingleStepChange,
+        InjectedBug::SingleStepChange,
         include_str!("single-step-change.toml"),
     ),
     (
-        KnownBug::NoWaitAfterRestart,
+        InjectedBug::NoWaitAfterRestart,
         include_str!("no-wait-after-restart.toml"),
     ),
     (
-        KnownBug::AnswerToEarlierRun,
+        InjectedBug::AnswerToEarlierRun,
         include_str!("answer-to-earlier-run.toml"),
     ),
 ];
@@ -31,7 +31,7 @@ pub(super) const WRITTEN: [(KnownBug, &str); 5] = [
 /// A scenario of the menu in which a bug does harm. The name and description are those of the run
 /// with that bug.
 struct Borrowed {
-    bug: KnownBug,
+    bug: InjectedBug,
     text: &'static str,
     /// Where the run is cut off, some time after its harm.
     end: Duration,
@@ -47,7 +47,7 @@ macro_rules! menu_scenario {
 
 const BORROWED: [Borrowed; 11] = [
     Borrowed {
-        bug: KnownBug::RecoveryIgnoresIdentity,
+        bug: InjectedBug::RecoveryIgnoresIdentity,
         text: menu_scenario!("another-life-believed"),
         end: Duration::millis(15000),
         name: "Writes are skipped",
@@ -55,7 +55,7 @@ const BORROWED: [Borrowed; 11] = [
                 a key, reads it from n3, and finds nothing.",
     },
     Borrowed {
-        bug: KnownBug::RecoveryClampsCommit,
+        bug: InjectedBug::RecoveryClampsCommit,
         text: menu_scenario!("log-lost-believed"),
         end: Duration::millis(11000),
         name: "A vote without a log",
@@ -63,7 +63,7 @@ const BORROWED: [Borrowed; 11] = [
                 committed entries, and those writes are lost.",
     },
     Borrowed {
-        bug: KnownBug::VotesWithoutLogCheck,
+        bug: InjectedBug::VotesWithoutLogCheck,
         text: menu_scenario!("story-crash"),
         end: Duration::millis(4000),
         name: "An outdated log wins",
@@ -71,7 +71,7 @@ const BORROWED: [Borrowed; 11] = [
                 and the write is lost.",
     },
     Borrowed {
-        bug: KnownBug::AppendsWithoutPreviousCheck,
+        bug: InjectedBug::AppendsWithoutPreviousCheck,
         text: menu_scenario!("story-conflict"),
         end: Duration::millis(2500),
         name: "A wrong entry is committed",
@@ -79,7 +79,7 @@ const BORROWED: [Borrowed; 11] = [
                 where the others have Oslo.",
     },
     Borrowed {
-        bug: KnownBug::AnswersBeforeCommit,
+        bug: InjectedBug::AnswersBeforeCommit,
         text: menu_scenario!("lost-lock"),
         end: Duration::millis(4000),
         name: "Two clients hold one lock",
@@ -87,7 +87,7 @@ const BORROWED: [Borrowed; 11] = [
                 never heard of the lock, and grants it to c2.",
     },
     Borrowed {
-        bug: KnownBug::ReadsWithoutConfirming,
+        bug: InjectedBug::ReadsWithoutConfirming,
         text: menu_scenario!("story-read"),
         end: Duration::millis(4000),
         name: "A stale read",
@@ -95,7 +95,7 @@ const BORROWED: [Borrowed; 11] = [
                 written blue through the new leader.",
     },
     Borrowed {
-        bug: KnownBug::InstallKeepsState,
+        bug: InjectedBug::InstallKeepsState,
         text: menu_scenario!("story-catch-up"),
         end: Duration::millis(4000),
         name: "A cache misses a snapshot",
@@ -103,7 +103,7 @@ const BORROWED: [Borrowed; 11] = [
                 cache lacks the writes that it missed.",
     },
     Borrowed {
-        bug: KnownBug::DuplicateAppliedTwice,
+        bug: InjectedBug::DuplicateAppliedTwice,
         text: menu_scenario!("exactly-once"),
         end: Duration::millis(1000),
         name: "One visit counts twice",
@@ -111,7 +111,7 @@ const BORROWED: [Borrowed; 11] = [
                 visit too many.",
     },
     Borrowed {
-        bug: KnownBug::TrustsOwnDisk,
+        bug: InjectedBug::TrustsOwnDisk,
         text: menu_scenario!("one-old-disk"),
         end: Duration::millis(4000),
         name: "An old disk elects a leader",
@@ -119,7 +119,7 @@ const BORROWED: [Borrowed; 11] = [
                 the committed entry 4, and that write is lost.",
     },
     Borrowed {
-        bug: KnownBug::IgnoresReportedEntries,
+        bug: InjectedBug::IgnoresReportedEntries,
         text: menu_scenario!("one-old-disk"),
         end: Duration::millis(4000),
         name: "A report is ignored",
@@ -127,7 +127,7 @@ const BORROWED: [Borrowed; 11] = [
                 lost.",
     },
     Borrowed {
-        bug: KnownBug::IgnoresReportedTerm,
+        bug: InjectedBug::IgnoresReportedTerm,
         text: menu_scenario!("old-disk-old-leader"),
         end: Duration::millis(3000),
         name: "An old leader commits",
@@ -137,7 +137,7 @@ const BORROWED: [Borrowed; 11] = [
 ];
 
 /// Returns the prepared run of a bug, if it has one.
-pub(super) fn scenario(bug: KnownBug) -> Option<Scenario> {
+pub(super) fn scenario(bug: InjectedBug) -> Option<Scenario> {
     let parse = |text| Scenario::parse(text).expect("a test reads each prepared run");
     if let Some((_, text)) = WRITTEN.iter().find(|(written, _)| *written == bug) {
         return Some(parse(text));

@@ -2,7 +2,7 @@ use super::prepared::{self, WRITTEN};
 use super::{check_to_end, harm, prepared_harm, shrink_to_harm};
 use crate::{FailureSearch, FailureView, Session, Shard};
 use flotilla_sim::Scenario;
-use flotilla_types::{Instant, KnownBug, Mutants};
+use flotilla_types::{InjectedBug, Instant, Mutants};
 use std::collections::BTreeSet;
 
 /// Asserts that the playground shows the failure at its step, and that the run expects all its
@@ -42,7 +42,7 @@ fn harm_of_bug(mut scenario: Scenario) -> Option<&'static str> {
 #[test]
 fn a_prepared_run_shows_what_its_bug_breaks() {
     let mut shown = String::new();
-    for &bug in KnownBug::ALL {
+    for &bug in InjectedBug::ALL {
         let Some(scenario) = prepared::scenario(bug) else {
             continue;
         };
@@ -61,7 +61,7 @@ fn a_prepared_run_shows_what_its_bug_breaks() {
 #[test]
 fn a_run_that_was_written_for_a_bug_does_its_harm_with_any_seed() {
     // The seed decides when a message is in flight, so a run that names one needs its own seed.
-    let names_no_message = |(_, text): &(KnownBug, &str)| !text.contains("message =");
+    let names_no_message = |(_, text): &(InjectedBug, &str)| !text.contains("message =");
     for (bug, text) in WRITTEN.into_iter().filter(names_no_message) {
         let scenario = Scenario::parse(text).expect("it can be read");
         let check = harm(&scenario).map(|failure| failure.name());

@@ -23,7 +23,7 @@ const MAX_NAME_BYTES: usize = 1 << 10;
 const MAX_WRONG_PASSWORDS: u32 = 5;
 
 #[derive(Debug)]
-pub struct Session {
+pub struct ConnectedClient {
     registry: Arc<Registry>,
     pub client: Arc<Client>,
     /// What the client may do. It is `None` until the client has given a password.
@@ -35,7 +35,7 @@ pub struct Session {
     pub backup: Option<Box<Backup>>,
 }
 
-impl ConnectionHost for Session {
+impl ConnectionHost for ConnectedClient {
     fn run(
         &mut self,
         command: ServerCommand,
@@ -109,15 +109,15 @@ impl ConnectionHost for Session {
     }
 }
 
-impl Drop for Session {
+impl Drop for ConnectedClient {
     fn drop(&mut self) {
         self.registry.remove(&self.client);
     }
 }
 
-impl Session {
-    pub fn new(registry: Arc<Registry>, client: Arc<Client>) -> Session {
-        Session {
+impl ConnectedClient {
+    pub fn new(registry: Arc<Registry>, client: Arc<Client>) -> ConnectedClient {
+        ConnectedClient {
             right: registry.passwords.first_right(),
             wrong_passwords: 0,
             latest: "NULL",
