@@ -237,7 +237,6 @@ pub enum ReplayError {
 }
 
 #[derive(Debug, PartialEq, Eq, thiserror::Error)]
-#[non_exhaustive]
 pub enum ReadError {
     #[error("it is not a recording of any release")]
     NoRecording,

@@ -18,7 +18,6 @@ const OPERATIONS: &str = "batch_operations";
 const MAX_OPERATIONS_AT_LEVEL_TWO: u64 = 65_536;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct ClusterSettings {
     pub config: Config,
     /// The settings of level 3 and later, for which the stored `Config` has no fields.

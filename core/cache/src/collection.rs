@@ -51,7 +51,6 @@ const REPACKED_ITEMS: usize = Limits::NARROW.items as usize / 4;
 const FREED_AT_ONCE: usize = 256;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
-#[non_exhaustive]
 pub enum Kind {
     Hash,
     List,

@@ -20,7 +20,6 @@ pub type NamedSettings = Vec<(String, String)>;
 /// a log gives the cluster its identity, its epoch and its settings. Of a later one, only the level
 /// counts.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 #[doc(alias = "bootstrap")]
 pub struct Founding {
     /// Drawn by the leader, so that no other founding has it.
@@ -48,7 +47,6 @@ fn lowest_founded() -> Level {
 
 /// The settings with which a server was started have changed.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct Restarted {
     /// Each such server, with all its settings.
     pub servers: Vec<(NodeId, NamedSettings)>,

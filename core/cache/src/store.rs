@@ -223,7 +223,6 @@ pub const DATABASES: u8 = 16;
 
 /// The keys of one database.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct KeyCount {
     pub keys: u32,
     /// How many of the keys have an expiry.

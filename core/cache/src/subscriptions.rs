@@ -30,7 +30,6 @@ pub enum Scope {
 /// A change of one session's subscriptions. A `subscriber` is a number that a server has drawn for
 /// one of its connections.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
-#[non_exhaustive]
 pub enum SubscriptionChange {
     /// Subscribes to all names, or to none if that would exceed a limit.
     Add {

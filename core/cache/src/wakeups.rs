@@ -10,7 +10,6 @@ use bytes::Bytes;
 /// A change that may wake a client. Every server gets the same notices, in log order. Undone writes
 /// and duplicate requests cause none.
 #[derive(Clone, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 #[doc(alias = "wakeup")]
 pub enum Notice {
     /// A list, a sorted set or a stream was written.

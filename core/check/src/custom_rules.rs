@@ -46,7 +46,6 @@ pub enum RuleVerdict {
 
 /// The shortest run that was found, shrunk.
 #[derive(Clone, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Counterexample {
     pub scenario: Scenario,
     pub failure: RuleFailure,

@@ -43,7 +43,6 @@ pub enum Message {
 
 /// What the layer above consensus asks or says about a server. Raft does not look inside.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct Status {
     pub term: Term,
     pub content: Bytes,

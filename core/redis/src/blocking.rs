@@ -12,7 +12,6 @@ use flotilla_types::Duration;
 
 /// What a blocking command waits for, and for how long.
 #[derive(Clone, Debug, PartialEq)]
-#[non_exhaustive]
 pub struct Blocking {
     /// The awaited keys. An attempt may succeed when one of them gets items.
     pub keys: Vec<Bytes>,

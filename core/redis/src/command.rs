@@ -9,7 +9,6 @@ use flotilla_cache::{Keyspace, OldRule, Scope};
 use flotilla_types::Level;
 
 #[derive(Debug)]
-#[non_exhaustive]
 pub struct Command {
     /// The name, in lower case.
     pub name: &'static str,
@@ -31,7 +30,6 @@ pub struct Command {
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Family {
     String,
     Bitmap,
@@ -50,7 +48,6 @@ pub enum Family {
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Flag {
     /// Its time does not grow with the data.
     Fast,
@@ -111,7 +108,6 @@ pub(crate) enum TimeoutPlace {
 
 /// How a command runs. Each function gets the words after the name, whose number has been checked.
 #[derive(Clone, Copy, Debug)]
-#[non_exhaustive]
 pub enum Run {
     /// Needs no data.
     Alone(fn(&[Bytes]) -> Outcome),

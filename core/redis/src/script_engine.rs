@@ -24,7 +24,6 @@ pub trait ScriptEngine: Debug + Send + Sync + RefUnwindSafe {
 
 /// One run of a script.
 #[derive(Clone, Copy, Debug)]
-#[non_exhaustive]
 pub struct Script<'a> {
     /// The Lua source, with an empty line in place of any `#!` line.
     pub source: &'a [u8],
@@ -73,7 +72,6 @@ pub trait ScriptContext {
 pub struct Stopped;
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub enum ScriptError {
     /// The script does not compile; this is the compiler's message. The script is not kept.
     NotCompiled(String),

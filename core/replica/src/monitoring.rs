@@ -60,7 +60,6 @@ pub(crate) struct Monitoring {
 
 /// What has happened to keys since this server started. It never changes what the server does.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct KeyStats {
     /// The keys found by the Redis commands that this server has answered or proposed.
     pub hits: u64,

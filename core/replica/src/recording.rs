@@ -73,7 +73,6 @@ pub struct File {
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-#[non_exhaustive]
 pub enum RecordingError {
     #[error("it is not a recording from `flotilla record save`")]
     NoRecording,
@@ -195,7 +194,6 @@ pub fn message_key(envelope: &Envelope) -> u32 {
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-#[non_exhaustive]
 pub enum BeginError {
     #[error("{0}")]
     Start(StartError),

@@ -36,7 +36,6 @@ use std::sync::Arc;
 
 /// What a client has done or seen on one of its connections.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
-#[non_exhaustive]
 pub struct ConnectionEvent {
     pub client: ClientId,
     /// The connection's number, as actions give it. Applications use numbers above 100. After
@@ -57,7 +56,6 @@ impl ConnectionEvent {
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
-#[non_exhaustive]
 pub enum Traffic {
     Opened {
         server: NodeId,
@@ -88,7 +86,6 @@ pub enum Traffic {
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize)]
-#[non_exhaustive]
 pub enum ClosedBy {
     Client,
     /// The server closed the connection after its last command.

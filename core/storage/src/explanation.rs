@@ -10,7 +10,6 @@ use serde::Serialize;
 
 /// A [`Finding`] in words.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
-#[non_exhaustive]
 pub struct Explanation {
     pub caption: String,
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -20,7 +19,6 @@ pub struct Explanation {
 
 /// The case of recovery, and the source of its outcome.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
-#[non_exhaustive]
 pub struct Rule {
     pub name: &'static str,
     pub source: &'static str,

@@ -20,7 +20,6 @@ use serde::Serialize;
 /// The files of a disk, and what recovery would make of them.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "camelCase")]
-#[non_exhaustive]
 pub struct Inspection {
     /// The server that wrote the disk, if any file names it.
     pub owner: Option<Owner>,
@@ -45,7 +44,6 @@ pub struct Inspection {
 /// The server that wrote the data.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "camelCase")]
-#[non_exhaustive]
 pub struct Owner {
     pub node: u32,
     /// Sixteen hexadecimal digits.
@@ -56,7 +54,6 @@ pub struct Owner {
 /// The state in which a server would start.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "camelCase")]
-#[non_exhaustive]
 pub struct Recovery {
     pub term: u64,
     pub vote: Option<u32>,
@@ -70,7 +67,6 @@ pub struct Recovery {
 /// A segment file of the log.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "camelCase")]
-#[non_exhaustive]
 pub struct SegmentPart {
     pub file: String,
     pub bytes: u64,
@@ -85,7 +81,6 @@ pub struct SegmentPart {
 /// A snapshot file.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "camelCase")]
-#[non_exhaustive]
 pub struct SnapshotPart {
     pub file: String,
     pub bytes: u64,
@@ -98,7 +93,6 @@ pub struct SnapshotPart {
 /// A file that is neither a segment nor a snapshot.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "camelCase")]
-#[non_exhaustive]
 pub struct Part {
     pub file: String,
     pub bytes: u64,
@@ -107,7 +101,6 @@ pub struct Part {
 /// The result of checking every checksum of one file.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "camelCase")]
-#[non_exhaustive]
 pub struct FileCheck {
     pub file: String,
     pub finding: String,

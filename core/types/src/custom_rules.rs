@@ -15,7 +15,6 @@ use serde::Serialize;
 /// A rule that can be replaced.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize)]
 #[serde(rename_all = "kebab-case")]
-#[non_exhaustive]
 pub enum RuleKind {
     /// Whether a server grants a vote or a pre-vote.
     Vote,

@@ -27,7 +27,6 @@ macro_rules! injected_bugs {
     ($($bug:ident: $subject:ident, $name:literal, $description:literal, $source:literal;)+) => {
         #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize)]
         #[serde(rename_all = "kebab-case")]
-        #[non_exhaustive]
         #[doc(alias = "injected bug")]
         pub enum InjectedBug {
             $(#[doc = $description] $bug,)+

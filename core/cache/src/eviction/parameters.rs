@@ -7,7 +7,6 @@ use serde::{Deserialize, Serialize};
 
 /// The tunable values of S3-FIFO. The default is S3-FIFO as it was published.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct Parameters {
     /// The small queue's share of the cache.
     pub small_percent: u8,

@@ -85,7 +85,6 @@ enum Access<'a> {
 
 /// What Redis commands outside the log have found.
 #[derive(Clone, Debug)]
-#[non_exhaustive]
 pub struct Replied {
     /// The replies to the first commands, at least one. See
     /// [`Found::Replies`](crate::Found::Replies).

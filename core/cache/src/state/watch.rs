@@ -16,7 +16,6 @@ pub(super) const MAX_REMOVALS: usize = 4_096;
 
 /// The state of a key when WATCH read it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
-#[non_exhaustive]
 pub enum Seen {
     Version(u64),
     /// The key was absent, and this was the highest entry id so far.

@@ -41,7 +41,6 @@ impl RuleFailure {
 
 /// Where a rule decided otherwise than Raft.
 #[derive(Clone, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Decided {
     pub node: NodeId,
     pub step: u64,

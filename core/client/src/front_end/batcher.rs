@@ -50,7 +50,6 @@ const NOT_SENT: CallError = CallError::DeadlineExceeded {
 /// is in pieces. One with several gets an [`Answer::Batch`] of such answers, which are all from one
 /// entry and may end early.
 #[derive(Clone, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 #[doc(alias = "request")]
 pub enum Asked {
     Write(Vec<Operation>),
@@ -62,7 +61,6 @@ pub enum Asked {
 pub type Answers = Result<Vec<Answer>, CallError>;
 
 #[derive(Clone, Debug)]
-#[non_exhaustive]
 pub struct Answered<W> {
     pub waiter: W,
     pub answers: Answers,

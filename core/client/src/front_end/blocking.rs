@@ -105,7 +105,6 @@ enum Due {
 /// A question for [`Batcher::ask_for`](crate::Batcher::ask_for). The ticket comes back with the
 /// answer.
 #[derive(Clone, Debug)]
-#[non_exhaustive]
 pub struct WaitQuestion {
     pub asked: Asked,
     pub after: Index,

@@ -61,7 +61,6 @@ const REVIEW_INTERVAL: Duration = Duration::millis(500);
 
 /// How one server's connections ask the cluster.
 #[derive(Clone, Debug)]
-#[non_exhaustive]
 pub struct ConnectionsConfig {
     pub server: NodeId,
     /// This server's client id in requests, by which answers are routed back.

@@ -111,7 +111,6 @@ pub enum Delivery {
 
 /// What a connection has subscribed to.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Subscribed {
     /// The number of subscriptions, indexed by `Scope`.
     pub counts: [usize; 3],

@@ -12,7 +12,6 @@ use serde::Serialize;
 
 /// A custom rule decided otherwise than Raft.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
-#[non_exhaustive]
 pub struct RuleDecision {
     pub question: RuleQuestion,
     pub answer: RuleAnswer,

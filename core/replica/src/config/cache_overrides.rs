@@ -15,7 +15,6 @@ use std::slice;
 /// Changes to [`Config::cache`](crate::Config::cache). They are ignored unless the cache accepts
 /// them all.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct CacheOverrides {
     /// The changes that hold only in a cluster that was bootstrapped at level 3 or later.
     pub in_new_cluster: NamedSettings,

@@ -5,7 +5,6 @@ use flotilla_cache::Cache;
 
 /// A limit of the cache's size, and how much of it is used.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, serde::Serialize)]
-#[non_exhaustive]
 pub struct CacheBound {
     /// The name under which an operator changes it.
     pub setting: &'static str,

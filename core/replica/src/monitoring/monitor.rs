@@ -21,7 +21,6 @@ use std::ops::Range;
 
 /// What only the host knows.
 #[derive(Clone, Debug, Default)]
-#[non_exhaustive]
 pub struct HostFacts {
     pub calendar: CalendarTime,
     pub disk: Option<DiskUsage>,

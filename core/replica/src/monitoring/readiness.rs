@@ -22,7 +22,6 @@ const MAX_SLACK: usize = 240;
 
 /// Why a server is not ready. Its text is the reason that operators see, wherever they look.
 #[derive(Clone, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum NotReady {
     /// It has started, and waits for the reports of these servers: in Raft's start check, in
     /// [`Bootstrap`](crate::Bootstrap), or in a [`RollCall`](crate::RollCall).

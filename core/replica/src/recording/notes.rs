@@ -13,7 +13,6 @@ pub const NOT_RECORDED: &[u8] = b"+(not recorded)\r\n";
 
 /// Something that the host has observed. Connections have the numbers that CLIENT ID shows.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub enum Note<'a> {
     /// Describes a connection, before its first note after a checkpoint, and when its name may have
     /// changed.

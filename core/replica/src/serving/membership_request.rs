@@ -13,7 +13,6 @@ use serde::Serialize;
 
 /// The servers to add and to remove, with what the host knows about them.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-#[non_exhaustive]
 #[doc(alias = "membership request")]
 pub struct MemberOrder {
     pub add: Vec<NodeId>,
@@ -30,7 +29,6 @@ pub struct MemberOrder {
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, thiserror::Error)]
-#[non_exhaustive]
 pub enum OrderRefusal {
     #[error("this server no longer leads: try again")]
     NotLeader,

@@ -213,7 +213,6 @@ impl FaultKind {
 
 /// A set of faults.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
-#[non_exhaustive]
 pub enum RunMode {
     /// No faults.
     Calm,

@@ -16,7 +16,6 @@ use std::sync::Arc;
 /// The inputs and outcome of a server's latest start. Recovery is a pure function: given `disk` and
 /// `identity`, it returns the same report again.
 #[derive(Clone, Debug)]
-#[non_exhaustive]
 pub struct LastStart {
     pub step: u64,
     pub at: Instant,

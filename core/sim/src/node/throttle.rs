@@ -11,7 +11,6 @@ use flotilla_types::{Duration, Instant, NodeId};
 
 /// A cycle in which the process runs for `runs`, and is then paused for `stands`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Throttle {
     pub runs: Duration,
     pub stands: Duration,

@@ -41,7 +41,6 @@ pub(super) struct Notes {
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-#[non_exhaustive]
 pub enum OpenError {
     #[error("{0}")]
     Other(RecordingError),

@@ -46,7 +46,6 @@ struct Command {
 }
 
 #[derive(Clone, Debug, Default)]
-#[non_exhaustive]
 pub struct RerunResult {
     /// The latency of each timed command, until its reply or the end of its connection.
     pub waits: Vec<Duration>,

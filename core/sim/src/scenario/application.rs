@@ -11,7 +11,6 @@ use strum::{IntoStaticStr, VariantArray, VariantNames};
 #[cfg_attr(feature = "typescript", derive(tsify::Tsify))]
 #[strum(serialize_all = "snake_case")]
 #[serde(rename_all = "snake_case")]
-#[non_exhaustive]
 pub enum Application {
     /// Appends unique values to lists, alone, in transactions and in scripts, and reads the lists.
     Lists,

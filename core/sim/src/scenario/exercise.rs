@@ -26,7 +26,6 @@ described! {
     #[derive(Clone, Debug, Default, PartialEq, Eq)]
     #[cfg_attr(feature = "typescript", derive(tsify::Tsify))]
     #[cfg_attr(feature = "typescript", tsify(rename = "ExerciseTask"))]
-    #[non_exhaustive]
     pub struct Task {
         pub task: String,
         /// The moment at which the run opens. A student's actions come at or after it.
@@ -48,7 +47,6 @@ described! {
     /// A question to answer before the run plays.
     #[derive(Clone, Debug, PartialEq, Eq)]
     #[cfg_attr(feature = "typescript", derive(tsify::Tsify))]
-    #[non_exhaustive]
     pub struct Question {
         pub ask: String,
         /// Without choices, the answer is free text.
@@ -65,7 +63,6 @@ described! {
     #[derive(Clone, Debug, Default, PartialEq, Eq)]
     #[cfg_attr(feature = "typescript", derive(tsify::Tsify))]
     #[cfg_attr(feature = "typescript", tsify(rename = "StudentAnswer"))]
-    #[non_exhaustive]
     pub struct Answer {
         pub student: String = String::new(),
         /// One for each question.
@@ -86,7 +83,6 @@ described! {
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[cfg_attr(feature = "typescript", derive(tsify::Tsify))]
-#[non_exhaustive]
 pub struct Exercise {
     #[cfg_attr(feature = "typescript", tsify(type = "ExerciseTask"))]
     pub exercise: Task,

@@ -49,7 +49,6 @@ pub struct ScenarioFile {
 
 /// A part of a file that has no effect, or another one than it seems to have.
 #[derive(Clone, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Warning {
     /// The part's path, such as `expect.leader`, or `actions.0` for the first action.
     pub path: String,

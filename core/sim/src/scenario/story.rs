@@ -69,7 +69,6 @@ described! {
     /// What the stage shows during the whole story.
     #[derive(Clone, Debug, Default, PartialEq, Eq)]
     #[cfg_attr(feature = "typescript", derive(tsify::Tsify))]
-    #[non_exhaustive]
     pub struct StoryStage {
         /// The keys that the caches show, the most important first.
         pub keys: Vec<String> = Vec::new(),
@@ -85,7 +84,6 @@ described! {
 described! {
     #[derive(Clone, Debug, PartialEq, Eq)]
     #[cfg_attr(feature = "typescript", derive(tsify::Tsify))]
-    #[non_exhaustive]
     pub struct StoryStep {
         /// The heading of the step.
         pub title: String,
@@ -113,7 +111,6 @@ described! {
 
 /// A last step, in a run that differs from the story's.
 #[derive(Clone, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct WhatIf {
     pub step: StoryStep,
     /// The story's scenario with the changes.
@@ -123,7 +120,6 @@ pub struct WhatIf {
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Story {
     /// The run that the story tells.
     pub told: Scenario,

@@ -10,7 +10,6 @@ use std::path::Path;
 /// The inspection of a data directory. Its serialization is the output of `inspect --json`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "camelCase")]
-#[non_exhaustive]
 pub struct DirectoryInspection {
     pub directory: String,
     /// The process of the server that runs in the directory.
@@ -22,7 +21,6 @@ pub struct DirectoryInspection {
 }
 
 #[derive(Debug, thiserror::Error)]
-#[non_exhaustive]
 pub enum InspectError {
     #[error(transparent)]
     Directory(#[from] DirectoryError),

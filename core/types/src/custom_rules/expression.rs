@@ -39,7 +39,6 @@ pub struct Expression {
 /// Why a string is no expression.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("column {column}: {message}")]
-#[non_exhaustive]
 pub struct ExpressionError {
     /// The column in characters, counted from 1.
     pub column: usize,

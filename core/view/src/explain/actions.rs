@@ -459,7 +459,6 @@ fn work(application: Application) -> &'static str {
         Application::Scans => "adds and scans keys",
         Application::Load => "writes without a pause",
         Application::Commands => "sends random commands",
-        _ => "runs an application",
     }
 }
 

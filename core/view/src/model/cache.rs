@@ -25,7 +25,6 @@ border! {
         pub model: Option<ModelView>,
     }
 
-    #[non_exhaustive]
     pub struct PolicyView {
         pub used: EvictionPolicy,
     }
@@ -51,7 +50,6 @@ border! {
     }
 
     /// A key in the list of a server's cache.
-    #[non_exhaustive]
     pub struct CacheRowView {
         /// Tells keys apart whose names look the same.
         pub id: u64,
@@ -63,7 +61,6 @@ border! {
         pub collection: Option<CollectionView>,
     }
 
-    #[non_exhaustive]
     pub struct CollectionView {
         /// The type, as `TYPE` names it.
         #[cfg_attr(feature = "typescript", tsify(type = "'hash' | 'list' | 'set' | 'zset' | 'stream'"))]
@@ -75,7 +72,6 @@ border! {
         pub groups: Vec<ItemView>,
     }
 
-    #[non_exhaustive]
     pub struct ItemView {
         /// A hash's field, a sorted set's score, or a stream's ID.
         pub label: Option<String>,
@@ -105,7 +101,6 @@ border! {
     }
 
     /// A shadow cache, in which the learned policy tries out one set of parameters.
-    #[non_exhaustive]
     pub struct ShadowView {
         pub parameters: String,
         /// The misses, as a percentage of its recent requests.

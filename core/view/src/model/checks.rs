@@ -51,14 +51,12 @@ border! {
         pub undecided: u64,
     }
 
-    #[non_exhaustive]
     pub struct LabeledHistory {
         pub history: HistoryView,
         /// A label for each operation of `history`.
         pub labels: Vec<RequestLabel>,
     }
 
-    #[non_exhaustive]
     pub struct RequestLabel {
         /// The full label: `SET color red`, `GET color: red`.
         pub full: String,

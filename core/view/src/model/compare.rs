@@ -6,7 +6,6 @@ use serde::{Deserialize, Serialize};
 
 border! {
     /// A run or an incident, and the settings that a comparison of it can change.
-    #[non_exhaustive]
     pub struct CompareSubject {
         /// The input for `Experiment::new`. Its format may change between releases.
         pub encoded: String,
@@ -19,13 +18,11 @@ border! {
     }
 
     /// A comparison that is ready to run.
-    #[non_exhaustive]
     pub struct CompareQuestion {
         pub text: String,
         pub changes: Vec<SettingChange>,
     }
 
-    #[non_exhaustive]
     pub struct CompareField {
         /// The field's identifier: `raft.heartbeat_interval`, `link.n1-n2.delay`.
         pub path: String,
@@ -41,7 +38,6 @@ border! {
 
     /// What is known of a comparison before its runs.
     #[derive(Deserialize)]
-    #[non_exhaustive]
     pub struct CompareSetup {
         /// The settings of A and of B, in words.
         pub sides: [String; 2],
@@ -71,7 +67,6 @@ border! {
     }
 
     #[derive(Copy, Deserialize)]
-    #[non_exhaustive]
     pub struct Measured {
         /// Microseconds, a count, bytes, a share in millionths, or a rate per second in
         /// thousandths.
@@ -81,7 +76,6 @@ border! {
     }
 
     #[derive(Deserialize)]
-    #[non_exhaustive]
     pub struct RunOutcome {
         /// 0 for A, 1 for B.
         pub side: usize,
@@ -92,7 +86,6 @@ border! {
         pub remarks: Vec<String>,
     }
 
-    #[non_exhaustive]
     pub struct CompareReport {
         pub headline: String,
         pub about: String,
@@ -104,7 +97,6 @@ border! {
         pub notes: Vec<String>,
     }
 
-    #[non_exhaustive]
     pub struct MeasureRow {
         pub name: String,
         pub about: String,
@@ -121,7 +113,6 @@ border! {
         pub lines: Vec<MeasureLine>,
     }
 
-    #[non_exhaustive]
     pub struct MeasureLine {
         /// `Real`, `A` or `B`.
         pub label: String,
@@ -134,7 +125,6 @@ border! {
         pub dots: Vec<RunDot>,
     }
 
-    #[non_exhaustive]
     pub struct RunDot {
         pub seed: u32,
         pub value: u64,

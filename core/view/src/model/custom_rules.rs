@@ -46,7 +46,6 @@ border! {
     }
 
     /// A run in which the rule decides otherwise than Raft.
-    #[non_exhaustive]
     pub struct RuleDifference {
         pub toml: String,
         pub decision: RuleDecisionView,

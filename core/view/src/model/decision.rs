@@ -4,7 +4,6 @@ use super::{Tone, border};
 use serde::Serialize;
 
 border! {
-    #[non_exhaustive]
     pub struct DecisionView {
         /// A function in the `rules.rs` of `raft` or `storage`, or `recovery` for
         /// `core/storage/src/cases.rs`.
@@ -22,7 +21,6 @@ border! {
         pub remark: Option<String>,
     }
 
-    #[non_exhaustive]
     pub struct Evidence {
         /// The server that has decided.
         pub server: u32,
@@ -38,7 +36,6 @@ border! {
     }
 
     /// The entries behind a decision, for the view Logs to outline.
-    #[non_exhaustive]
     pub struct ComparedEntries {
         pub entries: Vec<ComparedEntry>,
         /// What the server found: `term 4 is not term 5`.
@@ -47,7 +44,6 @@ border! {
         pub outcome: String,
     }
 
-    #[non_exhaustive]
     pub struct ComparedEntry {
         pub server: u32,
         pub index: u64,
@@ -55,7 +51,6 @@ border! {
         pub term: Option<u64>,
     }
 
-    #[non_exhaustive]
     pub struct EvidenceRow {
         pub name: String,
         /// All rows have the same indexes, in rising order. These may have a gap.
@@ -63,7 +58,6 @@ border! {
         pub note: String,
     }
 
-    #[non_exhaustive]
     pub struct EvidenceCell {
         pub index: u64,
         pub term: u64,
@@ -71,7 +65,6 @@ border! {
     }
 
     #[derive(Copy)]
-    #[non_exhaustive]
     pub enum EvidenceLook {
         Compared,
         /// It comes before the entry that was compared.
@@ -85,7 +78,6 @@ border! {
         InSnapshot,
     }
 
-    #[non_exhaustive]
     pub struct QuotedLine {
         /// Its number in the file, from 1.
         pub number: u64,

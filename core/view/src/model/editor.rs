@@ -4,7 +4,6 @@ use super::border;
 use serde::Serialize;
 
 border! {
-    #[non_exhaustive]
     pub struct CheckedText {
         pub error: Option<MarkedText>,
         /// The parts that have no effect. They don't keep the text from opening.
@@ -16,14 +15,12 @@ border! {
 
     /// A text with a range of the scenario's source, such as a message and the part that it is
     /// about.
-    #[non_exhaustive]
     pub struct MarkedText {
         pub text: String,
         pub from: usize,
         pub to: usize,
     }
 
-    #[non_exhaustive]
     pub struct CompletionView {
         pub name: String,
         pub about: String,

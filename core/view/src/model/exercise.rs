@@ -7,7 +7,6 @@ use serde::Serialize;
 
 border! {
     /// The exercise of the open scenario.
-    #[non_exhaustive]
     pub struct ExerciseView {
         pub file: Exercise,
         /// The moment at which it opens.
@@ -17,7 +16,6 @@ border! {
     }
 
     /// Something that is true at the end of a run, and that an exercise can ask for.
-    #[non_exhaustive]
     pub struct GoalChoice {
         /// The goal's key in the scenario's `[expect]` table.
         pub name: String,
@@ -29,7 +27,6 @@ border! {
     }
 
     /// What a teacher can choose from.
-    #[non_exhaustive]
     pub struct ExerciseChoices {
         pub goals: Vec<GoalChoice>,
         /// The kinds of action that the solution uses, as a scenario names them after `do =`.
@@ -37,7 +34,6 @@ border! {
     }
 
     /// The files of a new exercise.
-    #[non_exhaustive]
     pub struct ExerciseFiles {
         /// The teacher's file, with the right answers, for grading.
         pub teachers: String,

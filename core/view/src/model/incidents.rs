@@ -4,7 +4,6 @@ use super::{Diagnosis, KeyName, Tone, border};
 use serde::{Deserialize, Serialize};
 
 border! {
-    #[non_exhaustive]
     pub struct SummaryView {
         pub title: String,
         pub about: String,
@@ -25,7 +24,6 @@ border! {
         pub failures: Vec<FailureSpan>,
     }
 
-    #[non_exhaustive]
     pub struct FindingGroup {
         /// `20 wrong replies`, `2 failed checks`.
         pub title: String,
@@ -36,7 +34,6 @@ border! {
     }
 
     /// A wrong reply, or the first failure of a check.
-    #[non_exhaustive]
     pub struct Finding {
         /// The event to ask Why? about.
         pub event: u64,
@@ -46,7 +43,6 @@ border! {
         pub diagnosis: Diagnosis,
     }
 
-    #[non_exhaustive]
     pub struct AlertRow {
         /// When it was first raised.
         pub time: u64,
@@ -54,7 +50,6 @@ border! {
         pub times: usize,
     }
 
-    #[non_exhaustive]
     pub struct FailureSpan {
         pub from: u64,
         pub until: u64,
@@ -63,7 +58,6 @@ border! {
     }
 
     #[derive(Default)]
-    #[non_exhaustive]
     pub struct SummaryBar {
         /// The longest wait of the commands that were sent in this part.
         pub slowest: u64,
@@ -75,7 +69,6 @@ border! {
         pub failed_by: Option<usize>,
     }
 
-    #[non_exhaustive]
     pub struct IncidentView {
         pub title: String,
         /// How often the incident happened. `time`, the first line and the steps describe the worst
@@ -87,7 +80,6 @@ border! {
         pub steps: Vec<IncidentStep>,
     }
 
-    #[non_exhaustive]
     pub struct Phrase {
         pub text: String,
         /// The group of the incident's commands that the phrase links to, if any.
@@ -97,7 +89,6 @@ border! {
     }
 
     #[derive(Copy, Deserialize)]
-    #[non_exhaustive]
     pub enum Affected {
         Waited,
         AppliedWithoutReply,
@@ -106,7 +97,6 @@ border! {
         Failed,
     }
 
-    #[non_exhaustive]
     pub struct IncidentStep {
         pub time: u64,
         pub title: String,
@@ -115,7 +105,6 @@ border! {
     }
 
     #[derive(Default, Deserialize)]
-    #[non_exhaustive]
     pub struct SentQuery {
         /// The search text. Each of its words must be in the arguments, the reply, a script's calls
         /// or the connection's name.
@@ -131,7 +120,6 @@ border! {
         pub limit: usize,
     }
 
-    #[non_exhaustive]
     pub struct SentList {
         pub rows: Vec<SentRow>,
         pub skipped: usize,
@@ -141,7 +129,6 @@ border! {
     }
 
     /// A command, with all that is known of it by the end of the run.
-    #[non_exhaustive]
     pub struct SentRow {
         pub id: usize,
         pub time: u64,
@@ -162,14 +149,12 @@ border! {
         pub blocks: bool,
     }
 
-    #[non_exhaustive]
     pub struct LatestWrite {
         pub row: SentRow,
         /// When the last server so far applied it.
         pub applied_at: u64,
     }
 
-    #[non_exhaustive]
     pub struct Waits {
         pub longest: u64,
         /// How many commands count as having waited.

@@ -5,7 +5,6 @@ use serde::Serialize;
 
 border! {
     /// A key with its whole value. Both are in RESP2, with one character for each byte.
-    #[non_exhaustive]
     pub struct CachedKeyView {
         pub database: u8,
         pub key: String,

@@ -4,7 +4,6 @@ use super::{RecoveryView, border};
 use serde::Serialize;
 
 border! {
-    #[non_exhaustive]
     pub struct LogsView {
         /// The short name of the cluster: `7c02`.
         pub cluster: String,
@@ -14,13 +13,11 @@ border! {
         pub key_recoveries: Vec<KeyRecovery>,
     }
 
-    #[non_exhaustive]
     pub struct KeyRecovery {
         pub server: u32,
         pub time: u64,
     }
 
-    #[non_exhaustive]
     pub struct ServerLog {
         pub id: u32,
         /// At least one row. The first has the kind `Own`.
@@ -31,7 +28,6 @@ border! {
     }
 
     #[derive(Default)]
-    #[non_exhaustive]
     pub struct LogRow {
         pub kind: LogRowKind,
         pub bars: Vec<BarView>,
@@ -47,7 +43,6 @@ border! {
     }
 
     #[derive(Copy, Default)]
-    #[non_exhaustive]
     pub enum LogRowKind {
         #[default]
         Own,
@@ -62,7 +57,6 @@ border! {
 
     /// How the playground colors a text: as normal, as a warning or as an error.
     #[derive(Copy, Default)]
-    #[non_exhaustive]
     pub enum Tone {
         #[default]
         Plain,
@@ -71,7 +65,6 @@ border! {
     }
 
     /// A snapshot, a log of another owner, or a file without entries.
-    #[non_exhaustive]
     pub struct BarView {
         /// The first and last index that it covers; both are 0 if it covers none.
         pub first: u64,
@@ -89,7 +82,6 @@ border! {
     }
 
     #[derive(Copy)]
-    #[non_exhaustive]
     pub enum BarLook {
         Intact,
         /// It belongs to another cluster or another server.
@@ -102,7 +94,6 @@ border! {
 
     /// Consecutive entries that are drawn alike.
     #[derive(Copy)]
-    #[non_exhaustive]
     pub struct EntriesView {
         pub first: u64,
         pub last: u64,
@@ -114,7 +105,6 @@ border! {
     }
 
     #[derive(Copy)]
-    #[non_exhaustive]
     pub enum EntriesLook {
         Stored,
         /// In memory only.

@@ -5,7 +5,6 @@ use super::border;
 use serde::Serialize;
 
 border! {
-    #[non_exhaustive]
     pub struct StageNetwork {
         /// The sites, sorted by their first servers.
         pub sites: Vec<StageSite>,
@@ -20,7 +19,6 @@ border! {
         pub blocked: Vec<u64>,
     }
 
-    #[non_exhaustive]
     pub struct StageSide {
         pub servers: Vec<u32>,
         /// Whether it has a leader that can commit, or will elect one.
@@ -33,7 +31,6 @@ border! {
         pub is_down: bool,
     }
 
-    #[non_exhaustive]
     pub struct StageSite {
         pub name: String,
         pub servers: Vec<u32>,
@@ -42,7 +39,6 @@ border! {
         pub labels: Vec<String>,
     }
 
-    #[non_exhaustive]
     pub struct StageLink {
         pub ends: LinkEnds,
         pub own: LinkValues,
@@ -59,7 +55,6 @@ border! {
     }
 
     #[derive(Default)]
-    #[non_exhaustive]
     pub struct LinkValues {
         /// The latency as in a scenario file, with a space before each unit: `2 ms to 8 ms`.
         pub latency: Option<String>,
@@ -70,7 +65,6 @@ border! {
         pub loss_ppm: Option<u32>,
     }
 
-    #[non_exhaustive]
     pub struct StageServer {
         pub id: u32,
         pub disk_hangs: bool,
@@ -90,7 +84,6 @@ border! {
     }
 
     /// The progress of a server that is far behind.
-    #[non_exhaustive]
     pub struct CatchUpView {
         /// What it receives: `3rd snapshot`; empty while it gets entries, and once it has caught
         /// up.
@@ -106,7 +99,6 @@ border! {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[cfg_attr(feature = "typescript", derive(tsify::Tsify))]
 #[serde(untagged)]
-#[non_exhaustive]
 pub enum LinkEnds {
     Servers { from: u32, to: u32 },
     Sites { from: String, to: String },

@@ -5,13 +5,11 @@ use flotilla_sim::Operation;
 use serde::Serialize;
 
 border! {
-    #[non_exhaustive]
     pub struct PromptView {
         /// The newest commands and replies until the moment shown, oldest first.
         pub exchanges: Vec<ExchangeView>,
     }
 
-    #[non_exhaustive]
     pub struct ExchangeView {
         /// The step of the action.
         pub step: u64,
@@ -28,7 +26,6 @@ border! {
     }
 
     /// A row of the table of Redis commands.
-    #[non_exhaustive]
     pub struct RedisCommandInfo {
         pub name: &'static str,
         pub syntax: &'static str,

@@ -33,7 +33,6 @@ border! {
         pub outcome: String,
     }
 
-    #[non_exhaustive]
     pub struct RecoveryView {
         /// The step of the run in which the server started.
         pub step: u64,
@@ -51,7 +50,6 @@ border! {
         pub decision: DecisionView,
     }
 
-    #[non_exhaustive]
     pub struct RecoveryPhase {
         /// The phase's name: `Compare`.
         pub title: String,
@@ -65,7 +63,6 @@ border! {
         pub rows: Vec<LogRow>,
     }
 
-    #[non_exhaustive]
     pub struct ComparedView {
         /// The property that is compared: `cluster`.
         pub what: String,

@@ -63,7 +63,6 @@ border! {
     }
 
     /// What relates an action to its events and marks.
-    #[non_exhaustive]
     pub struct ActionFacts {
         pub id: u32,
         /// The server or client that it is done to, as in events; else `world`.

@@ -6,14 +6,12 @@ use serde::{Deserialize, Serialize};
 
 border! {
     #[derive(Deserialize)]
-    #[non_exhaustive]
     pub struct KeyName {
         pub database: u8,
         /// The key as text. It is quoted and escaped if it is not UTF-8, or begins with a quote.
         pub name: String,
     }
 
-    #[non_exhaustive]
     pub struct StageView {
         /// The keys that are shown, in the order in which they are drawn.
         pub keys: Vec<StageKey>,
@@ -42,7 +40,6 @@ border! {
     }
 
     /// The given logs from which a run has started.
-    #[non_exhaustive]
     pub struct StageTable {
         pub text: String,
         /// Whether no action has happened yet, so that the playground's analysis of these logs
@@ -55,7 +52,6 @@ border! {
         pub altered_elections: Option<Vec<String>>,
     }
 
-    #[non_exhaustive]
     pub struct StageSnapshot {
         pub server: u32,
         /// The last index that it covers.
@@ -70,21 +66,18 @@ border! {
     }
 
     #[derive(Default)]
-    #[non_exhaustive]
     pub struct StageCommit {
         pub index: u64,
         /// The servers that had stored the entry, as far as its leader knew.
         pub servers: Vec<u32>,
     }
 
-    #[non_exhaustive]
     pub struct StageKey {
         pub key: KeyName,
         /// The key's priority, from 0. With room for fewer keys, those with the lowest ranks stay.
         pub rank: usize,
     }
 
-    #[non_exhaustive]
     pub struct StageCache {
         pub server: u32,
         /// `cache at entry 13`.
@@ -95,7 +88,6 @@ border! {
         pub keys: usize,
     }
 
-    #[non_exhaustive]
     pub struct StageValue {
         /// The value, its first members, or why there is none.
         pub text: String,
@@ -110,7 +102,6 @@ border! {
     }
 
     #[derive(Copy)]
-    #[non_exhaustive]
     pub enum ValueState {
         Current,
         /// The server has just applied it.
@@ -124,7 +115,6 @@ border! {
         Uncommitted,
     }
 
-    #[non_exhaustive]
     pub struct StageEntry {
         pub index: u64,
         pub term: u64,
@@ -140,7 +130,6 @@ border! {
     }
 
     #[derive(Default)]
-    #[non_exhaustive]
     pub struct StageClient {
         pub id: u32,
         /// The command that it waits for, or else its last one. Empty before the first.
@@ -166,7 +155,6 @@ border! {
     }
 
     /// The command of a recent event whose caption doesn't name it.
-    #[non_exhaustive]
     pub struct EventSubject {
         pub time: u64,
         pub kind: &'static str,
@@ -174,14 +162,12 @@ border! {
     }
 
     #[derive(Default)]
-    #[non_exhaustive]
     pub struct FoundKeys {
         pub rows: Vec<CacheRowView>,
         /// How many more keys match.
         pub more: usize,
     }
 
-    #[non_exhaustive]
     pub struct KeyHistory {
         /// `A string, without an expiry`.
         pub about: String,
@@ -194,7 +180,6 @@ border! {
     /// A request, or a change that no known client asked for. It tells only what has happened by
     /// the moment shown.
     #[derive(Default)]
-    #[non_exhaustive]
     pub struct KeyHistoryRow {
         pub time: u64,
         /// The event by which it began.
@@ -211,7 +196,6 @@ border! {
         pub servers: Vec<AppliedBy>,
     }
 
-    #[non_exhaustive]
     pub struct AppliedBy {
         /// `n1 applied it after 22 ms.`
         pub text: String,

@@ -6,7 +6,6 @@ use flotilla_sim::StoryStep;
 use serde::Serialize;
 
 border! {
-    #[non_exhaustive]
     pub struct StoryView {
         pub run: StoryRun,
         /// The story's steps. On the branch of the "What if", only its step.
@@ -21,13 +20,11 @@ border! {
     }
 
     /// How far a server's log is behind, up to the last step.
-    #[non_exhaustive]
     pub struct LagView {
         pub server: u32,
         pub points: Vec<LagPoint>,
     }
 
-    #[non_exhaustive]
     pub struct LagPoint {
         pub time: u64,
         /// The last entry that the cluster has committed.
@@ -37,7 +34,6 @@ border! {
     }
 
     #[derive(Copy)]
-    #[non_exhaustive]
     pub enum StoryRun {
         /// The run is as the scenario file has it.
         Told,
@@ -46,7 +42,6 @@ border! {
         Changed,
     }
 
-    #[non_exhaustive]
     pub struct StoryStepView {
         pub step: StoryStep,
         /// When the step happens; none if it never comes in this run.

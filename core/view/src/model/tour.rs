@@ -6,7 +6,6 @@ use serde::{Deserialize, Serialize};
 
 border! {
     /// What a walkthrough contributes to the tour, and how the tour can go on after it.
-    #[non_exhaustive]
     pub struct TourView {
         /// The subjects that the walkthrough's steps show.
         pub shown: Vec<TourSubject>,
@@ -17,14 +16,12 @@ border! {
     }
 
     #[derive(Copy)]
-    #[non_exhaustive]
     pub struct TourOffer {
         pub subject: TourSubject,
         pub experiment: NextExperiment,
     }
 
     #[derive(Copy, Deserialize)]
-    #[non_exhaustive]
     pub enum TourSubject {
         Replication,
         LeaderCrash,

@@ -5,7 +5,6 @@ use super::border;
 use serde::Serialize;
 
 border! {
-    #[non_exhaustive]
     pub struct ConnectionsView {
         /// Whether a client has sent a Redis command until the moment shown.
         pub has_redis_commands: bool,
@@ -16,14 +15,12 @@ border! {
 
     /// A request or an answer that a client's server exchanges with another server. The simulator
     /// addresses it as the client's, so `from` and `to` name the servers between which to draw it.
-    #[non_exhaustive]
     pub struct ForwardedMessage {
         pub id: u64,
         pub from: String,
         pub to: String,
     }
 
-    #[non_exhaustive]
     pub struct PromptState {
         pub client: u32,
         /// The prompt's text before the next input: `c1[2](TX)>`.
@@ -46,7 +43,6 @@ border! {
         pub caption: Option<String>,
     }
 
-    #[non_exhaustive]
     pub struct OpenCommand {
         pub input: String,
         pub sent: u64,
@@ -54,7 +50,6 @@ border! {
     }
 
     #[derive(Copy)]
-    #[non_exhaustive]
     pub enum Awaited {
         Reply,
         /// A blocking command has found nothing, and waits without a timeout.

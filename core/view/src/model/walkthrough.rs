@@ -6,7 +6,6 @@ use flotilla_sim::Action;
 use serde::Serialize;
 
 border! {
-    #[non_exhaustive]
     #[doc(alias = "walkthrough")]
     pub struct SequelView {
         /// Names the actions: `You crashed n1`.
@@ -32,7 +31,6 @@ border! {
     }
 
     /// The actions that end a fault.
-    #[non_exhaustive]
     pub struct RepairView {
         /// The label of its button: `Stop throttling n2`.
         pub name: String,
@@ -41,7 +39,6 @@ border! {
 
     /// What a step names, for the drawing to show.
     #[derive(Default)]
-    #[non_exhaustive]
     pub struct StepSubject {
         pub servers: Vec<u32>,
         pub clients: Vec<u32>,
@@ -60,7 +57,6 @@ border! {
     }
 
     /// Servers that have decided something together.
-    #[non_exhaustive]
     pub struct StepMajority {
         pub servers: Vec<u32>,
         pub term: u64,
@@ -69,7 +65,6 @@ border! {
     }
 
     /// A server's snapshot that a step is about.
-    #[non_exhaustive]
     pub struct StepSnapshot {
         pub server: u32,
         /// The last index that it covers.
@@ -85,7 +80,6 @@ border! {
 
     /// What becomes of a snapshot in a step.
     #[derive(Copy)]
-    #[non_exhaustive]
     pub enum SnapshotRole {
         /// The server writes its cache into it.
         Taken,
@@ -99,7 +93,6 @@ border! {
 
     /// A message of a step, with its content. It leaves after the step's moment if it waits for its
     /// sender's disk.
-    #[non_exhaustive]
     pub struct StepMessage {
         pub view: MessageView,
         pub entries: Vec<EntriesView>,
@@ -110,7 +103,6 @@ border! {
 
     /// Where a message is at the moment of its step.
     #[derive(Copy)]
-    #[non_exhaustive]
     pub enum MessageState {
         /// It waits for its sender's disk.
         Unsent,
@@ -123,7 +115,6 @@ border! {
     }
 
     /// The snapshot that a message carries, whole or in part.
-    #[non_exhaustive]
     pub struct CarriedSnapshot {
         /// The last index that it covers.
         pub last: u64,
@@ -133,21 +124,18 @@ border! {
     }
 
     /// A range of a snapshot's bytes.
-    #[non_exhaustive]
     pub struct SnapshotChunk {
         pub offset: u64,
         pub end: u64,
     }
 
     /// The entry after the end of a follower's log, which the leader's log no longer has.
-    #[non_exhaustive]
     pub struct NeededEntry {
         pub server: u32,
         pub index: u64,
     }
 
     /// The entries that a server removes from its log in a step.
-    #[non_exhaustive]
     pub struct RemovedEntries {
         pub server: u32,
         pub entries: Vec<EntriesView>,
@@ -155,7 +143,6 @@ border! {
 
     /// A stage of a server's latest recovery, as an index into
     /// [`RecoveryView::phases`](super::RecoveryView::phases).
-    #[non_exhaustive]
     pub struct RecoveryStage {
         pub server: u32,
         pub stage: usize,
@@ -166,7 +153,6 @@ border! {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 #[cfg_attr(feature = "typescript", derive(tsify::Tsify))]
 #[serde(tag = "is", rename_all = "camelCase")]
-#[non_exhaustive]
 pub enum NextExperiment {
     Write,
     CrashLeader {

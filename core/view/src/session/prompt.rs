@@ -245,7 +245,6 @@ fn conditions(answered: &Answered) -> Vec<Operation> {
             let (version, created) = match *seen {
                 Seen::Version(version) => (Some(version), 0),
                 Seen::Absent(youngest) => (None, youngest.0),
-                _ => (None, 0),
             };
             let key = key.clone();
             let database = *database;

@@ -18,7 +18,6 @@ use flotilla_types::{Duration, Index, Instant, NodeId, Position, Term};
 /// after it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[cfg_attr(test, derive(strum::IntoStaticStr, strum::VariantNames))]
-#[non_exhaustive]
 pub enum Fact {
     /// A fixed sentence that teaches a rule, and claims nothing about this run.
     Rule(&'static str),

@@ -4,7 +4,7 @@
 use super::listpack::{self, Trailers};
 use crate::cli::import::Key;
 use crate::cli::import::rdb::{CHECKSUM, code};
-use anyhow::{Result, bail};
+use anyhow::Result;
 use clap::ValueEnum;
 use crc::{Digest, Table};
 use flotilla_cache::{Cache, CachedKey, Collection, Group, ItemRef, Kind, StreamId};
@@ -97,7 +97,6 @@ impl<'a> Writer<'a> {
             Some(Kind::Hash) => 4,
             Some(Kind::SortedSet) => 5,
             Some(Kind::Stream) => 19,
-            Some(other) => bail!("the type {} can't be exported", other.name()),
         }])?;
         self.string(&key.name)?;
         match entry.collection() {

@@ -14,7 +14,6 @@ const MAX_JOINED_BYTES: usize = 32 << 20;
 
 /// The kind of a read. Reads of one kind can be combined.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-#[non_exhaustive]
 pub enum ReadKind {
     Values,
     Descriptions,

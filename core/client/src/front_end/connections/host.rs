@@ -55,7 +55,6 @@ pub trait ConnectionHost {
 
 /// The connection that has sent a command to its host.
 #[derive(Debug)]
-#[non_exhaustive]
 pub struct Caller {
     /// The command's number, for [`Connections::reply`](super::Connections::reply).
     pub command: CommandNumber,
@@ -91,7 +90,6 @@ impl CommandNumber {
 /// What is left to do for a command that the host has run. In a transaction, `Configure` gets an
 /// error.
 #[derive(Debug)]
-#[non_exhaustive]
 pub enum Handled {
     Reply(Value),
     /// The host will call [`Connections::reply`](super::Connections::reply). Later commands don't
@@ -105,7 +103,6 @@ pub enum Handled {
 }
 
 #[derive(Clone, Copy, Debug)]
-#[non_exhaustive]
 pub struct Finished<'a> {
     /// The command's row and words. `None` if the table has no such command.
     pub command: Option<(&'static Command, &'a [Bytes])>,
@@ -117,7 +114,6 @@ pub struct Finished<'a> {
 
 /// What has changed for one connection.
 #[derive(Clone, Debug)]
-#[non_exhaustive]
 pub struct ConnectionOutput {
     pub connection: ConnectionId,
     /// The bytes to send to its client, in order.
@@ -135,7 +131,6 @@ pub struct ConnectionOutput {
 
 /// Encoded bytes. A long reply is in pieces, which it shares with the cache.
 #[derive(Clone, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Sent {
     /// A piece of the next reply or message.
     Piece(Bytes),
@@ -156,7 +151,6 @@ impl Sent {
 
 /// What CLIENT LIST shows of a connection.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct ConnectionState {
     pub database: u8,
     pub version: Version,
@@ -179,7 +173,6 @@ pub struct ConnectionState {
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-#[non_exhaustive]
 pub enum Closing {
     /// Its last command is done. The host sends all replies first.
     Finished,

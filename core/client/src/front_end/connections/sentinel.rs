@@ -38,7 +38,6 @@ const CLOSES_AFTER: u32 = 10;
 
 /// What a server tells the others for their answers to SENTINEL. Its host chooses the encoding.
 #[derive(Clone, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Announcement {
     /// Where clients reach it: a name, or an IP address without brackets.
     pub host: String,
