@@ -115,7 +115,7 @@
 //! | AppendEntries, steps 3 and 4 | `merge` | `append_entries` in `paper/follower.rs` |
 //! | AppendEntries, step 5 | `follower_commit` | `commit_as_follower` in `paper/commit.rs` |
 //! | RequestVote, steps 1 and 2 | `vote` | `on_vote_request` in `paper/voting.rs` |
-//! | all servers: apply | | the host: `serving/applying.rs` in the replica |
+//! | all servers: apply | | the host: `server/applying.rs` in the replica |
 //! | all servers: a higher term | `message_term` | `on_message` in `inputs.rs` |
 //! | followers, candidates: timeout | | `campaign` in `paper/election.rs` |
 //! | candidates: start an election | | `become_candidate` in `paper/election.rs` |
@@ -123,7 +123,7 @@
 //! | candidates: a new leader | | `follow` in `paper/follower.rs` |
 //! | leaders: heartbeats | | `become_leader`, `heartbeat` in `paper/leader.rs` |
 //! | leaders: a client's command | | `propose` in `paper/leader.rs` |
-//! | leaders: respond once applied | | the host: `serving/applying.rs` in the replica |
+//! | leaders: respond once applied | | the host: `server/applying.rs` in the replica |
 //! | leaders: send from nextIndex | | `replicate` in `paper/replication.rs` |
 //! | leaders: success or failure | | `on_append_response` in `paper/replication.rs` |
 //! | leaders: commit | `leader_commit` | `advance_commit` in `paper/commit.rs` |

@@ -5,18 +5,15 @@
 //! its data. If any server has entries, this one joins as a server that has lost its data, or as a
 //! future member.
 //!
-//! All of this comes before the first entry. `bootstrap_id.rs` continues from there.
+//! All of this comes before the first entry. `log_identity/founding.rs` continues from there.
 //! `restore.rs` bootstraps from a backup instead, and `seed_log.rs` from a scenario's log.
 //! `roll_call.rs` checks a directory that an operator has prepared with `init` or `restore`.
 
-pub(crate) mod bootstrap_id;
-pub(crate) mod history_name;
 pub(crate) mod restore;
 pub(crate) mod roll_call;
 pub(crate) mod seed_log;
 
-use crate::io::peer_report::PeerReport;
-use crate::monitoring::Alert;
+use crate::monitoring::peer_report::PeerReport;
 use flotilla_storage::{is_snapshot_file, is_stop_record, segment_sequence};
 use flotilla_types::{Index, NodeId};
 use std::collections::BTreeSet;
@@ -46,18 +43,6 @@ impl Bootstrap {
             missing: listed.into_iter().filter(|node| *node != own).collect(),
             cluster_exists: false,
         }
-    }
-
-    /// Returns an alert if a server that may bootstrap lists only `listed` servers, and so lacks
-    /// some members. An empty server can't know that, so the operator must hear of it while the
-    /// data is there.
-    #[must_use]
-    pub fn unsafe_list_alert(server: NodeId, listed: u32, members: &[NodeId]) -> Option<Alert> {
-        let unlisted = Vec::from_iter(members.iter().copied().filter(|node| node.0 > listed));
-        if unlisted.is_empty() {
-            return None;
-        }
-        Some(Alert::BootstrapUnsafe { server, unlisted })
     }
 
     pub fn on_report(&mut self, from: NodeId, report: &PeerReport) {

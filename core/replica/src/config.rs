@@ -1,17 +1,19 @@
 //! The settings of one server, layer by layer.
 
+pub(crate) mod alerts;
 pub(crate) mod cache_overrides;
+pub(crate) mod eviction;
+pub(crate) mod log_time;
 pub(crate) mod replicated_settings;
 
-use crate::eviction::DigestConfig;
-use crate::eviction::ModelConfig;
-use crate::monitoring::AlertsConfig;
-use crate::time::LogTimeConfig;
+use alerts::AlertsConfig;
 use cache_overrides::CacheOverrides;
+use eviction::{DigestConfig, ModelConfig};
 use flotilla_redis::ScriptEngine;
 use flotilla_types::{
     ClusterId, ConfigError, Duration, Incarnation, Level, Mutants, NodeId, Settings, settings,
 };
+use log_time::LogTimeConfig;
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 

@@ -14,7 +14,6 @@
 //! Raft to say, with each append. `history_proof.rs` helps it with entries from before level 11,
 //! and `confirmation.rs` keeps a follower from answering until they have matched.
 
-pub(crate) mod applied_digest;
 pub(crate) mod confirmation;
 mod contents;
 pub(crate) mod history_proof;
@@ -26,8 +25,8 @@ pub(crate) use verdicts::{Digests, Verdict};
 use crate::io::Effects;
 use crate::io::error::StopError;
 use crate::io::event::Event;
+use crate::log_identity::applied_digest::AppliedDigest;
 use crate::shared::Shared;
-use applied_digest::AppliedDigest;
 use flotilla_cache::Cache;
 use flotilla_types::{Incarnation, Index, Instant, NodeId};
 use serde::{Deserialize, Serialize};

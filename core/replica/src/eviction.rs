@@ -13,8 +13,7 @@ mod read_digest;
 
 pub(crate) use flush::FlushBudget;
 pub(crate) use model_service::ModelClient;
-pub use model_service::{AnswerFlaw, ModelConfig, ModelState};
-pub use read_digest::DigestConfig;
+pub use model_service::ModelState;
 pub(crate) use read_digest::ReadDigest;
 
 use crate::shared::Shared;

@@ -3,23 +3,26 @@
 mod client;
 pub(crate) mod error;
 pub(crate) mod event;
-pub(crate) mod input_queue;
 mod model;
-pub(crate) mod peer_report;
+pub(crate) mod origin;
+pub(crate) mod progress;
 
 pub use client::{Busy, ClientId, Consistency, Outcome, Request, RequestBody, Response, Staleness};
-pub use model::{ModelError, ModelRequest, ModelResponse, Score, Scored};
+pub use model::{AnswerFlaw, ModelError, ModelRequest, ModelResponse, Score, Scored};
 
-use crate::leadership::stall_detector::PeerProgress;
-use crate::persistence::codec;
+use crate::codec;
 use core::any::Any;
 use event::Event;
 use flotilla_cache::Configure;
 use flotilla_raft::{MembershipChange, Message};
 use flotilla_storage::{Disk, DiskError, DiskOp, EntryRange, is_snapshot_file};
-use flotilla_types::{CalendarTime, ClusterId, Incarnation, Index, NodeId};
+use flotilla_types::{CalendarTime, ClusterId, Duration, Incarnation, Index, NodeId};
+use progress::PeerProgress;
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
+
+/// See [`PeerReport::LIFE`](crate::PeerReport::LIFE).
+pub(crate) const REPORT_LIFE: Duration = Duration::secs(2);
 
 /// Something that has happened to a server. The host passes it to
 /// [`Replica::step`](crate::Replica::step).

@@ -1,10 +1,8 @@
 //! When a server gives up or declines leadership, beyond the rules of Raft: its work or its disk
 //! has stalled, or a request to take over is outdated. Start with `stall_detector.rs`.
 //! `promise.rs` has the opposite: for how long a server leaves leadership to its leader.
-//! `relay.rs` keeps a busy server from being taken for a failed one.
 
 pub(crate) mod disk_stall;
 pub(crate) mod promise;
-pub(crate) mod relay;
 mod stale_timeout_now;
 pub(crate) mod stall_detector;

@@ -18,8 +18,8 @@
 //! # Where to start
 //!
 //! Read `io.rs` for the inputs and effects, and then `step_all` in `server.rs`. A write passes
-//! through `serving.rs`, `persistence/log_queue.rs`, `server/sending.rs`, a follower's
-//! `server/receiving.rs`, and `serving/applying.rs`. A *mutant* is an injected bug. In a real
+//! through `serving.rs`, `shared/log_queue.rs`, `server/sending.rs`, a follower's
+//! `server/receiving.rs`, and `server/applying.rs`. A *mutant* is an injected bug. In a real
 //! server, functions with that word in their names change nothing, so you can read past them.
 //!
 //! | modules | subject |
@@ -38,13 +38,16 @@
 //! return what they need from another part.
 
 mod bootstrap;
+mod codec;
 mod config;
 mod consistency_check;
 mod eviction;
 mod histories;
+mod host;
 mod io;
 mod leadership;
 mod legacy;
+mod log_identity;
 pub mod monitoring;
 mod persistence;
 pub mod recording;
@@ -52,6 +55,7 @@ mod server;
 mod serving;
 mod shared;
 mod status;
+mod telemetry;
 #[cfg(test)]
 mod testing;
 mod time;
@@ -60,29 +64,31 @@ pub use bootstrap::restore::restore_disk;
 pub use bootstrap::roll_call::{RollCall, RollCallResult};
 pub use bootstrap::seed_log::write_given_log;
 pub use bootstrap::{Bootstrap, Founders};
+pub use codec::entry as decode_entry;
+pub use config::alerts::AlertsConfig;
 pub use config::cache_overrides::CacheOverrides;
+pub use config::eviction::{DigestConfig, ModelConfig};
+pub use config::log_time::LogTimeConfig;
 pub use config::{Config, Member, Setup, SnapshotConfig};
-pub use consistency_check::applied_digest::AppliedDigest;
-pub use eviction::{AnswerFlaw, DigestConfig, ModelConfig, ModelState};
+pub use eviction::ModelState;
 pub use histories::{Comparison, DiskHistory, Doubt, Side, Verdict};
+pub use host::connections::{MAX_UNSENT, SLOW_MESSAGE, encoded_size, has_room_behind};
+pub use host::input_queue::Inputs;
+pub use host::relay::{LONG_STEP, MAX_BUSY, Relay, Relayed, Repeatable};
 pub use io::error::{StartError, StopError};
 pub use io::event::{
     BugEffect, ComparisonReason, Event, OperatorRefusal, ReadObstacle, SnapshotReason,
 };
-pub use io::input_queue::Inputs;
-pub use io::peer_report::PeerReport;
+pub use io::progress::{PeerProgress, Work};
 pub use io::{
-    Busy, ClientId, Consistency, Discarded, DiskQueue, Effects, EntryRead, Envelope, Input,
-    ModelError, ModelRequest, ModelResponse, OperatorCommand, Outcome, ReadError, Request,
+    AnswerFlaw, Busy, ClientId, Consistency, Discarded, DiskQueue, Effects, EntryRead, Envelope,
+    Input, ModelError, ModelRequest, ModelResponse, OperatorCommand, Outcome, ReadError, Request,
     RequestBody, Response, Score, Scored, Staleness, Write, WriteId,
 };
-pub use leadership::relay::{LONG_STEP, MAX_BUSY, Relay, Relayed, Repeatable};
-pub use leadership::stall_detector::{PATIENCE, PeerProgress, Work};
-pub use monitoring::AlertsConfig;
+pub use leadership::stall_detector::PATIENCE;
+pub use log_identity::applied_digest::AppliedDigest;
+pub use monitoring::peer_report::PeerReport;
 pub use monitoring::readiness::{NotReady, Readiness};
-pub use persistence::codec::entry as decode_entry;
 pub use persistence::snapshots::cache_in_snapshot;
 pub use server::Replica;
-pub use server::sending::{MAX_UNSENT, SLOW_MESSAGE, encoded_size, has_room_behind};
 pub use serving::membership_request::{MemberOrder, OrderRefusal};
-pub use time::LogTimeConfig;

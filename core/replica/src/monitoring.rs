@@ -1,160 +1,30 @@
-//! What a server reports about itself: metrics and alerts.
+//! What a host finds out about its server: metrics, alerts, health and readiness.
 //!
-//! This module doesn't know how a host shows them. Start with `observations.rs`, which has what is
-//! kept from step to step. `metrics.rs` and `alerts.rs` derive the present numbers and alerts, and
-//! `metric.rs` and `alert_table.rs` explain each. A host has a [`Monitor`], which adds what only
-//! the host knows, and judges progress in `health.rs`.
+//! This module only reads a replica, and doesn't know how a host shows the results. Start with
+//! [`Monitor`]. It takes the replica's own alerts (`telemetry/`), and adds what only the host knows,
+//! such as the reports of other servers (`peer_report.rs`). `health.rs` judges progress,
+//! `readiness.rs` decides whether clients can use the server, and `metric.rs` explains each number.
 
-mod alert_table;
-mod alerts;
-mod cache_bound;
-mod config;
 mod duplicate_ids;
 mod fallbacks;
 mod health;
-mod impaired_voters;
 pub mod metric;
-mod metrics;
 mod monitor;
-mod observations;
-mod planned_waits;
+pub(crate) mod peer_report;
 pub(crate) mod readiness;
 mod round_trips;
 mod stalled_writes;
 
-pub use alert_table::{Alert, AlertKey, AlertKind, DiskUsage, QuorumCount, Severity};
-pub use cache_bound::CacheBound;
-pub use config::AlertsConfig;
+pub use crate::config::alerts::AlertsConfig;
+pub use crate::telemetry::alert_causes::{LeaseObstacle, StallCause};
+pub use crate::telemetry::alert_table::{
+    Alert, AlertKey, AlertKind, DiskUsage, QuorumCount, Severity,
+};
+pub use crate::telemetry::cache_bound::CacheBound;
+pub use crate::telemetry::impaired_voters::Impaired;
+pub use crate::telemetry::metrics::{FollowerMetrics, Metrics, RoleKind, Sent};
+pub use crate::telemetry::{KeyStats, ReadCounts};
 pub use duplicate_ids::Duplicates;
-pub use fallbacks::{LeaseObstacle, ReadCounts};
-pub use health::{ClientWrites, Connectivity, Health, HealthReport, StallCause};
-pub use impaired_voters::Impaired;
-pub(crate) use metrics::Waiting;
-pub use metrics::{FollowerMetrics, Metrics, RoleKind, Sent};
+pub use health::{ClientWrites, Connectivity, Health, HealthReport};
 pub use monitor::{HostFacts, Monitor};
-pub(crate) use observations::Observations;
 pub use round_trips::{RoundTrips, Times};
-
-use crate::io::Consistency;
-use crate::shared::Shared;
-use flotilla_cache::{RemovalReason, Removed};
-use flotilla_raft::{ClockJump, Event, LeaseRefusal, Message, Raft};
-use flotilla_types::{Index, Instant, NodeId, SmallMap};
-use serde::{Deserialize, Serialize};
-
-#[derive(Clone, Debug, Default, Serialize, Deserialize)]
-pub(crate) struct Monitoring {
-    observations: Observations,
-    key_stats: KeyStats,
-    #[serde(skip)]
-    read_counts: ReadCounts,
-    /// Why a lease read last had to wait for a quorum.
-    #[serde(skip)]
-    lease_refusal: Option<LeaseRefusal>,
-    /// The servers that a conflict of histories has stopped: when, and at which entry.
-    conflicts: SmallMap<NodeId, (Instant, Index)>,
-    /// The alerts about signs of a second history, each with the time when it was last seen.
-    #[serde(skip)]
-    second_histories: SmallMap<AlertKey, (Instant, Alert)>,
-}
-
-/// What has happened to keys since this server started. It never changes what the server does.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct KeyStats {
-    /// The keys found by the Redis commands that this server has answered or proposed.
-    pub hits: u64,
-    pub misses: u64,
-    pub expired: u64,
-    pub evicted: u64,
-}
-
-impl Monitoring {
-    pub(crate) fn record_event(&mut self, now: Instant, event: &Event, raft: &Raft) {
-        self.observations.record_event(now, event, raft);
-        match event {
-            Event::LeaseRead { .. } => self.read_counts.lease += 1,
-            Event::LeaseReadRefused { why } => {
-                self.read_counts.lease_fallback += 1;
-                self.lease_refusal = Some(why.clone());
-            }
-            &Event::RivalLeader {
-                leader,
-                rival,
-                term,
-            } => {
-                let leaders = [leader.min(rival), leader.max(rival)];
-                self.note_second_history(now, Alert::TwoLeaders { leaders, term });
-            }
-            &Event::ReportContradicts { by: server, entry } => {
-                self.note_second_history(now, Alert::ContradictingReport { server, entry });
-            }
-            _ => {}
-        }
-    }
-
-    fn note_second_history(&mut self, now: Instant, alert: Alert) {
-        self.second_histories.insert(alert.key(), (now, alert));
-    }
-
-    /// Notes whether the sender of a message is in its wait after a start.
-    pub(crate) fn on_message(&mut self, now: Instant, from: NodeId, message: &Message) {
-        if let Message::ReportRequest(request) = message
-            && request.is_waiting
-        {
-            self.observations.planned.note(now, from, request.run);
-        }
-    }
-
-    pub(crate) fn note_conflict(&mut self, now: Instant, server: NodeId, index: Index) {
-        self.conflicts.insert(server, (now, index));
-    }
-
-    pub(crate) fn count_read_request(&mut self, consistency: Consistency) {
-        match consistency {
-            Consistency::Quorum => self.read_counts.quorum += 1,
-            Consistency::Stale => self.read_counts.stale += 1,
-            // The leader counts it in `record_event`, once its path is known.
-            Consistency::Lease => {}
-        }
-    }
-
-    pub(crate) fn read_counts(&self) -> ReadCounts {
-        self.read_counts
-    }
-
-    /// Updates the observations at the end of a step.
-    pub(crate) fn observe(&mut self, shared: &Shared, now: Instant) {
-        self.observations.observe(
-            now,
-            &shared.raft,
-            shared.applied.index,
-            &shared.config.alerts,
-        );
-    }
-
-    pub(crate) fn count_reads(&mut self, hits: u64, misses: u64) {
-        self.key_stats.hits += hits;
-        self.key_stats.misses += misses;
-    }
-
-    pub(crate) fn count_removals(&mut self, all: &[Removed]) {
-        for removed in all {
-            match removed.why {
-                RemovalReason::Expired => self.key_stats.expired += 1,
-                RemovalReason::Evicted(_) | RemovalReason::EvictedByModel => {
-                    self.key_stats.evicted += 1
-                }
-            }
-        }
-    }
-
-    /// Returns the latest jump of the clock, with its time. It is the only observation that changes
-    /// what the server does.
-    pub(crate) fn clock_jump(&self) -> Option<(Instant, ClockJump)> {
-        self.observations.clock_jump
-    }
-
-    pub(crate) fn key_stats(&self) -> KeyStats {
-        self.key_stats
-    }
-}

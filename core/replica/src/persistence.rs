@@ -1,7 +1,6 @@
-//! What a server writes to its disk and reads back: the write-ahead log and snapshots.
+//! What a server keeps on its disk beside the write-ahead log (`shared/log_queue.rs`), and reads
+//! back at its start. Start with `snapshots.rs`.
 
-pub(crate) mod codec;
-pub(crate) mod log_queue;
 pub(crate) mod replay_from_disk;
 pub(crate) mod reported_entry;
 pub(crate) mod snapshots;

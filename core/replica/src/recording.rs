@@ -33,6 +33,7 @@ pub use replay::Replay;
 pub use scripts::{RecordedScripts, ScriptRun};
 pub use state::{ChangeTracker, Changes, ServerState, Status};
 
+use crate::codec::take;
 use crate::monitoring::RoleKind as Role;
 use crate::{Envelope, StartError};
 use bytes::Bytes;
@@ -161,13 +162,6 @@ pub fn encode(value: &impl Serialize, out: &mut Vec<u8>) {
 pub fn decode<T: DeserializeOwned>(mut bytes: &[u8]) -> Option<T> {
     let value = take(&mut bytes)?;
     bytes.is_empty().then_some(value)
-}
-
-/// Decodes a value from the start of `bytes`, and moves past it.
-pub(crate) fn take<T: DeserializeOwned>(bytes: &mut &[u8]) -> Option<T> {
-    let (value, rest) = postcard::take_from_bytes(bytes).ok()?;
-    *bytes = rest;
-    Some(value)
 }
 
 /// Returns a hash that matches a sent message with its arrival. It leaves out the data that a host

@@ -15,7 +15,7 @@
 //!
 //! | server | input | function of `Replica` | result |
 //! |---|---|---|---|
-//! | leader | `Request` | `on_request` in `serving.rs` | a disk write, and appends |
+//! | leader | `Request` | `on_request` in `server/requests.rs` | a disk write, and appends |
 //! | follower | `Message` | `on_message` in `server/receiving.rs` | a disk write |
 //! | follower | `Durable` | `on_durable` | the acknowledgement leaves |
 //! | leader | `Durable` | `on_durable` | its own copy counts |
@@ -25,15 +25,17 @@
 //! in `consistency_check/history_proof.rs`, which has work only for entries from before level 11.
 //!
 //! The step that completes a majority commits the entry. In the same step, `apply_committed` in
-//! `serving/applying.rs` normally applies it, and adds the reply to [`Effects::answers`].
+//! `server/applying.rs` normally applies it, and adds the reply to [`Effects::answers`].
 
 mod accessors;
+mod applying;
 pub(crate) mod mutants;
 mod receiving;
-pub(crate) mod sending;
-pub(crate) mod shutdown;
+mod requests;
+mod shutdown;
 mod start;
 
+use crate::codec;
 use crate::consistency_check::ConsistencyCheck;
 use crate::consistency_check::confirmation::Confirmation;
 use crate::eviction::Eviction;
@@ -43,13 +45,12 @@ use crate::io::{DiskQueue, Effects, Input, ModelResponse, OperatorCommand, Write
 use crate::leadership::disk_stall::DiskStall;
 use crate::leadership::promise::StoredPromise;
 use crate::leadership::stall_detector::StallDetector;
-use crate::monitoring::Monitoring;
-use crate::persistence::codec;
 use crate::persistence::snapshots::Snapshots;
 use crate::serving::pending_requests::{Proposals, Reads};
 use crate::serving::wakeups::Notices;
 use crate::shared::Shared;
 use crate::status::Statuses;
+use crate::telemetry::Telemetry;
 use crate::time::Time;
 use flotilla_cache::Command;
 use flotilla_raft::{Output, ReadOutcome};
@@ -86,7 +87,7 @@ pub struct Replica {
     pub(super) consistency: ConsistencyCheck,
     pub(super) confirmation: Confirmation,
     pub(super) eviction: Eviction,
-    pub(super) monitoring: Monitoring,
+    pub(super) telemetry: Telemetry,
     pub(super) status: Statuses,
     pub(super) proposals: Proposals,
     pub(super) reads: Reads,
@@ -267,13 +268,13 @@ impl Replica {
 
         self.do_maintenance(now, out);
         self.begin_log_write(now, out);
-        self.monitoring.observe(&self.shared, now);
+        self.telemetry.observe(&self.shared, now);
     }
 
     /// Passes the events of consensus on to the metrics and to the host.
     fn report_events(&mut self, now: Instant, out: &mut Effects) {
         for event in self.shared.output.events.drain(..) {
-            self.monitoring.record_event(now, &event, &self.shared.raft);
+            self.telemetry.record_event(now, &event, &self.shared.raft);
             out.events.push(Event::Raft(event));
         }
     }

@@ -1,20 +1,24 @@
 //! What all parts of a server read: its settings, consensus, the log and the cache. It knows none
 //! of the parts.
 
-use crate::bootstrap::bootstrap_id::{BootstrapState, Foundings};
+mod founding;
+pub(crate) mod log_queue;
+pub(crate) mod proofs;
+pub(crate) mod sending;
+
 use crate::config::cache_overrides::CacheOverrides;
 use crate::config::{Config, Member};
-use crate::consistency_check::applied_digest::AppliedDigest;
-use crate::consistency_check::history_proof::log_history::LogHistory;
 use crate::io::error::StopError;
 use crate::io::event::{Event, ReadObstacle};
+use crate::io::origin::RequestOrigin;
 use crate::io::{Busy, Effects, Outcome};
-use crate::persistence::log_queue::LogQueue;
-use crate::server::shutdown::Shutdown;
-use crate::serving::pending_requests::RequestOrigin;
+use crate::log_identity::applied_digest::AppliedDigest;
+use crate::log_identity::founding::{BootstrapState, Foundings};
+use crate::log_identity::log_history::LogHistory;
 use flotilla_cache::Cache;
 use flotilla_raft::{EventLevel, Output, Raft, Role};
-use flotilla_types::{Incarnation, InjectedBug, Instant, NodeId, Position, Term};
+use flotilla_types::{Incarnation, Index, InjectedBug, Instant, Level, NodeId, Position, Term};
+use log_queue::LogQueue;
 use std::sync::Arc;
 
 #[derive(Clone, Debug)]
@@ -37,7 +41,7 @@ pub(super) struct Shared {
     pub(super) has_more_to_apply: bool,
     /// The units of work of the commands that the latest step has applied. It decides no effect.
     pub(super) step_work: u64,
-    /// The applied state of the founding (`bootstrap/bootstrap_id.rs`). `None` until it has applied
+    /// The applied state of the founding (`log_identity/founding.rs`). `None` until it has applied
     /// that entry.
     pub(super) bootstrap_state: Option<Arc<BootstrapState>>,
     pub(super) foundings: Foundings,
@@ -103,5 +107,31 @@ impl Shared {
         self.redirect(origin, out);
         let client = origin.client();
         out.events.push(Event::ReadDeclined { client, why });
+    }
+
+    /// Tells whether the applied state has a level at which clients are served. That of a new
+    /// cluster has none before its first entry.
+    pub(super) fn has_serving_level(&self) -> bool {
+        self.cache.level() >= Level::OLDEST
+    }
+
+    /// Tells whether this server has applied entries of an old level, and not the raise yet.
+    pub(super) fn awaits_first_raise(&self) -> bool {
+        !self.has_serving_level() && self.applied.index > Index::ZERO
+    }
+}
+
+/// The progress of a shutdown.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub(crate) struct Shutdown {
+    /// When a leader without a successor shuts down anyway. `None` after that time.
+    pub(crate) until: Option<Instant>,
+    /// Everything is answered and durable.
+    pub(crate) ended: bool,
+}
+
+impl Shutdown {
+    pub(crate) fn has_ended(&self) -> bool {
+        self.ended
     }
 }

@@ -11,26 +11,24 @@ mod conflicts;
 mod encoding;
 mod first_raise;
 mod level_upgrade;
+mod request_hold;
 mod rounds;
 
 use crate::config::replicated_settings::marked;
 use crate::io::event::SnapshotReason;
+use crate::io::origin::RequestOrigin;
+use crate::io::progress::Work;
 use crate::io::{Effects, Request};
-use crate::leadership::stall_detector::Work;
 use crate::server::Replica;
-use crate::serving::pending_requests::RequestOrigin;
-use crate::serving::request_hold::HeldRequests;
-use crate::time::Source;
+use crate::time::{ANSWER_LASTS, Source};
 use encoding::{Statement, StatusRequest};
 use flotilla_cache::NamedSettings;
 use flotilla_raft::Message;
 use flotilla_types::{Address, Duration, Index, Instant, Level, NodeId, SmallMap, Term};
+use request_hold::HeldRequests;
 use std::sync::Arc;
 
 const INTERVAL: Duration = Duration::secs(1);
-
-/// How long an answer is valid. It outlasts two lost rounds.
-pub(crate) const ANSWER_LASTS: Duration = Duration(3 * INTERVAL.0);
 
 /// The latest answer of a member.
 #[derive(Clone, Debug, serde::Serialize, serde::Deserialize)]

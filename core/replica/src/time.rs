@@ -17,20 +17,10 @@ pub(crate) use log_clock::LogClock;
 
 use crate::shared::Shared;
 use flotilla_cache::{Command, StampedCommand};
-use flotilla_types::{CalendarTime, Duration, Instant, LogTime, NodeId, SmallMap, settings};
+use flotilla_types::{CalendarTime, Duration, Instant, LogTime, NodeId, SmallMap};
 
-settings! {
-    /// How log time advances.
-    pub struct LogTimeConfig {
-        /// The precision of log time. Keys and sessions expire late by at most this much.
-        resolution: Duration = Duration::millis(1),
-            in Duration::micros(1)..=Duration::secs(86_400);
-        /// The minimum interval between entries that only advance log time. It does not delay a
-        /// read of an expired key.
-        advance_interval: Duration = Duration::millis(100),
-            in Duration::millis(1)..=Duration::secs(3_600);
-    }
-}
+/// How long another server's answer tells the time. It outlasts two lost rounds of statuses.
+pub(crate) const ANSWER_LASTS: Duration = Duration::secs(3);
 
 #[derive(Clone, Debug, serde::Serialize, serde::Deserialize)]
 pub(crate) struct Time {

@@ -12,7 +12,7 @@ use crate::system::files::{Unfinished, check_output, kind_of};
 use anyhow::{Context, Result, anyhow, bail, ensure};
 use flotilla_cache::Config;
 use flotilla_redis::Value;
-use flotilla_replica::Bootstrap;
+use flotilla_replica::monitoring::Monitor;
 use flotilla_types::file_kinds::{Existing, FileKind};
 use flotilla_types::{CalendarTime, ClusterId, Index, NodeId};
 use std::collections::BTreeSet;
@@ -58,7 +58,7 @@ fn warn_of_short_lists(status: &Status, add: &[u32], remove: &[u32]) {
         let node = NodeId(server.node);
         if let Some(alert) = server
             .bootstraps_with
-            .and_then(|listed| Bootstrap::unsafe_list_alert(node, listed, &members))
+            .and_then(|listed| Monitor::unsafe_list_alert(node, listed, &members))
         {
             print(&format!("Warning: {}.\n", alerts::text(&alert)));
         // The server is down.

@@ -1,13 +1,13 @@
 //! Begins a new cluster with the state of another one: from a backup, or from the one disk that is
 //! left.
 
-use super::bootstrap_id::BootstrapState;
+use crate::codec::{SnapshotEncoder, SnapshotHead};
 use crate::config::Setup;
-use crate::consistency_check::applied_digest::AppliedDigest;
 use crate::io::Effects;
 use crate::io::error::StopError;
 use crate::legacy::Rule;
-use crate::persistence::codec::{SnapshotEncoder, SnapshotHead};
+use crate::log_identity::applied_digest::AppliedDigest;
+use crate::log_identity::founding::BootstrapState;
 use crate::server::Replica;
 use flotilla_cache::Cache;
 use flotilla_raft::Membership;

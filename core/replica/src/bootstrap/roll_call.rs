@@ -9,7 +9,7 @@
 //!   longer list, each of the two lists may have a quorum of its own. The shorter one gives way.
 
 use super::Founders;
-use crate::io::peer_report::PeerReport;
+use crate::monitoring::peer_report::PeerReport;
 use crate::monitoring::readiness::NotReady;
 use crate::server::Replica;
 use flotilla_types::{Duration, Incarnation, Index, Instant, NodeId, Term};

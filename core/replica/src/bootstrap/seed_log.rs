@@ -1,9 +1,9 @@
 //! Writes a disk whose log has given terms, so that a simulation can begin in any state of Raft.
 
-use super::bootstrap_id::given_founding;
+use crate::codec;
 use crate::config::Setup;
 use crate::leadership::promise::first_marker;
-use crate::persistence::codec;
+use crate::log_identity::founding::given_founding;
 use flotilla_cache::StampedCommand;
 use flotilla_raft::{Entry, Payload, nonce_of};
 use flotilla_storage::{Disk, HardState, Identity, Record, RecoveryError, recover};

@@ -13,10 +13,10 @@
 //! new defaults are in force: see `status/level_upgrade.rs`.
 
 use super::cache_overrides::are_overridden;
-use crate::bootstrap::bootstrap_id::BootstrapState;
 use crate::io::Effects;
 use crate::io::event::Event;
 use crate::legacy::{FOUNDED, UNFOUNDED};
+use crate::log_identity::founding::BootstrapState;
 use crate::server::Replica;
 use flotilla_cache::{
     AddedConfig, Command, EvictionPolicy, NamedSettings, Operation, Restarted, StampedCommand,
@@ -287,7 +287,7 @@ impl Replica {
 #[cfg(test)]
 mod tests {
     use super::{BootstrapState, marked};
-    use crate::bootstrap::bootstrap_id::IS_FIRST;
+    use crate::log_identity::founding::IS_FIRST;
     use flotilla_cache::{ClusterSettings, Config, Founding, NamedSettings, known_at};
     use flotilla_types::{CalendarTime, Index, Level, NodeId};
 

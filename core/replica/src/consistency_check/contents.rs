@@ -7,10 +7,10 @@
 //! nor a new leader costs a round.
 
 use super::ConsistencyCheck;
-use super::applied_digest::AppliedDigest;
 use crate::io::event::{ComparisonReason, Event};
 use crate::io::{Discarded, Effects};
 use crate::legacy::Rule;
+use crate::log_identity::applied_digest::AppliedDigest;
 use crate::shared::Shared;
 use flotilla_cache::{Cache, FrozenContents};
 use flotilla_types::{Duration, Index, Instant, NodeId};

@@ -1,6 +1,6 @@
 //! The digests that a leader has collected for one index, and its verdicts on them.
 
-use super::applied_digest::AppliedDigest;
+use crate::log_identity::applied_digest::AppliedDigest;
 use flotilla_raft::quorum::Voters;
 use flotilla_types::{Index, NodeId, SmallMap};
 use serde::{Deserialize, Serialize};

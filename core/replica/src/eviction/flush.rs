@@ -8,9 +8,8 @@
 //! changes the policy's state, so a [`FlushBudget`] limits them. Flushes also stop while any
 //! server's disk is almost full, because reads alone must never stop a server.
 
-use crate::io::Effects;
 use crate::io::event::Event;
-use crate::io::peer_report::PeerReport;
+use crate::io::{Effects, REPORT_LIFE};
 use crate::server::Replica;
 use crate::shared::Shared;
 use flotilla_cache::{Command, EvictionPolicy};
@@ -70,7 +69,7 @@ impl FlushBudget {
 
     /// Keeps the bucket empty until the next reports of disk space are overdue.
     pub(super) fn suspend(&mut self, shared: &Shared, now: Instant) {
-        self.full_at = now + PeerReport::LIFE + time_to_fill(shared);
+        self.full_at = now + REPORT_LIFE + time_to_fill(shared);
     }
 
     pub(super) fn spend(&mut self, now: Instant, keys: usize) {

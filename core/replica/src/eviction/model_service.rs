@@ -9,74 +9,20 @@
 //! and stops asking for a while after several such answers in a row (a circuit breaker).
 
 use super::Eviction;
+use crate::config::eviction::ModelConfig;
 use crate::io::event::Event;
-use crate::io::{Effects, ModelError, ModelRequest, ModelResponse, Scored};
+use crate::io::{AnswerFlaw, Effects, ModelError, ModelRequest, ModelResponse, Scored};
 use crate::shared::Shared;
 use bytes::Bytes;
 use flotilla_cache::eviction::{Feedback, Sample};
 use flotilla_cache::{Candidate, EvictionPolicy, KeyId, Victim, key_hash};
 use flotilla_raft::Role;
-use flotilla_types::{Duration, Index, Instant, List, Position, SmallMap, Term, settings};
+use flotilla_types::{Index, Instant, List, Position, SmallMap, Term};
 use serde::{Deserialize, Serialize};
-
-settings! {
-    /// How the leader asks the model service which keys to evict.
-    pub struct ModelConfig {
-        /// The number of eviction candidates in each request to the model service.
-        candidates: u32 = 64, in 1..=4_096, "keys";
-        /// The number of cache accesses before the leader starts querying the model. Until then,
-        /// the model has too little training data, and the fallback policy performs better.
-        warm_up: u64 = 4_000, in 0..=1_000_000_000, "uses";
-        /// The share of the capacity that the leader tries to keep free, so that writes don't
-        /// trigger eviction by the fallback policy.
-        reserve_ppm: u32 = 20_000, in 0..=500_000, "ppm";
-        /// The timeout for a request to the model service.
-        deadline: Duration = Duration::millis(50),
-            in Duration::millis(1)..=Duration::secs(60);
-        /// The number of consecutive unusable replies after which the leader pauses its requests.
-        failures: u32 = 3, in 1..=1_000, "answers";
-        /// How long the leader pauses its requests after failures. It then sends one trial request,
-        /// and resumes if the reply is usable.
-        pause: Duration = Duration::secs(2),
-            in Duration::millis(1)..=Duration::secs(3_600);
-    }
-}
 
 /// The most training samples that wait to be sent. Older ones are dropped.
 const SAMPLES_KEPT: usize = 4_096;
 const SAMPLES_PER_REQUEST: usize = 512;
-
-/// Why the leader ignores an answer of the model service.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize)]
-pub enum AnswerFlaw {
-    /// It did not arrive in time.
-    Late {
-        waited: Duration,
-    },
-
-    Unreachable,
-    /// It has no score for some candidates.
-    Missing {
-        scored: u64,
-        asked: u64,
-    },
-    /// A score is NaN.
-    NotANumber {
-        entry: KeyId,
-    },
-    /// A score is not between 0 and 1.
-    OutOfRange {
-        entry: KeyId,
-    },
-    /// It scores a candidate twice.
-    Repeated {
-        entry: KeyId,
-    },
-    /// It scores a key that was not in the question.
-    Unknown {
-        entry: KeyId,
-    },
-}
 
 /// What a leader knows of the model service.
 #[derive(Clone, Debug, Serialize, Deserialize)]

@@ -5,28 +5,10 @@
 //! proposes. All servers apply the same digest, so their eviction agrees. Followers send it a
 //! sample of their own. Records may get lost: this costs hits, but never agreement.
 
+use crate::config::eviction::DigestConfig;
 use flotilla_cache::{KeyId, ReadCount};
-use flotilla_types::{Index, Instant, NumberMap, settings};
+use flotilla_types::{Index, Instant, NumberMap};
 use serde::{Deserialize, Serialize};
-
-settings! {
-    /// The read digest: a list of recently read keys (not a hash), which the leader replicates so
-    /// that all servers know which keys are in use.
-    pub struct DigestConfig {
-        /// The sampling rate: the leader records one in this many reads.
-        one_in: u32 = 1, in 1..=1_000_000, "reads";
-        /// The maximum number of recently read keys that are attached to a log entry. 0 disables
-        /// the read digest. The limit applies to each command in the entry once the cache is half
-        /// full. When the cache is nearly full, the leader may exceed the limit to replicate its
-        /// buffered keys sooner.
-        keys_per_entry: u32 = 32, in 0..=4_096, "keys";
-        /// The number of recently read keys that a server buffers for the next log entry. When the
-        /// buffer is full, reads of other keys are not recorded. When the cache is nearly full, a
-        /// server sends the buffered keys as soon as the buffer is half full, and the buffer may
-        /// exceed this size until they are sent.
-        keys_waiting: u32 = 512, in 0..=1_000_000, "keys";
-    }
-}
 
 /// Reads that this server has recorded and not reported yet.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]

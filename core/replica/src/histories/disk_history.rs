@@ -1,12 +1,12 @@
 //! What one disk says about its server's history.
 
-use crate::bootstrap::bootstrap_id::FoundingEntry;
-use crate::consistency_check::applied_digest::AppliedDigest;
-use crate::consistency_check::history_proof::term_history::TermHistory;
+use crate::codec;
 use crate::io::error::StartError;
 use crate::legacy::{FOUNDED, UNFOUNDED};
+use crate::log_identity::applied_digest::AppliedDigest;
+use crate::log_identity::founding::FoundingEntry;
+use crate::log_identity::term_history::TermHistory;
 use crate::monitoring::readiness::NotReady;
-use crate::persistence::codec;
 use crate::persistence::reported_entry::marked_entry;
 use crate::persistence::snapshots::read_head;
 use flotilla_cache::{Command, StampedCommand};

@@ -1,9 +1,8 @@
 //! Everything that a replica reports.
 
 use super::error::StopError;
-use super::{Busy, ClientId, ReadError, Staleness};
-use crate::eviction::AnswerFlaw;
-use crate::leadership::stall_detector::Work;
+use super::progress::Work;
+use super::{AnswerFlaw, Busy, ClientId, ReadError, Staleness};
 use flotilla_cache::eviction::Parameters;
 use flotilla_cache::{Command, Execution, Refusal, Removed, SessionId};
 use flotilla_raft::Event as RaftEvent;

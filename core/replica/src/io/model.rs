@@ -2,6 +2,7 @@
 
 use flotilla_cache::eviction::Sample;
 use flotilla_cache::{Candidate, KeyId};
+use flotilla_types::Duration;
 use serde::{Deserialize, Serialize};
 
 /// The leader's question to the model service: which of these keys should be evicted?
@@ -55,4 +56,36 @@ impl core::hash::Hash for Score {
 pub enum ModelError {
     #[error("the model service cannot be reached")]
     Unreachable,
+}
+
+/// Why the leader ignores an answer of the model service.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize)]
+pub enum AnswerFlaw {
+    /// It did not arrive in time.
+    Late {
+        waited: Duration,
+    },
+
+    Unreachable,
+    /// It has no score for some candidates.
+    Missing {
+        scored: u64,
+        asked: u64,
+    },
+    /// A score is NaN.
+    NotANumber {
+        entry: KeyId,
+    },
+    /// A score is not between 0 and 1.
+    OutOfRange {
+        entry: KeyId,
+    },
+    /// It scores a candidate twice.
+    Repeated {
+        entry: KeyId,
+    },
+    /// It scores a key that was not in the question.
+    Unknown {
+        entry: KeyId,
+    },
 }

@@ -16,7 +16,7 @@ impl Replica {
             Event::ClockJumped { jump } => Some((now, *jump)),
             _ => None,
         });
-        let jump = in_this_step.or(self.monitoring.clock_jump());
+        let jump = in_this_step.or(self.telemetry.clock_jump());
         matches!(jump, Some((at, ClockJump::Forward { .. }))
             if now.since(at) < shared.config.raft.election_timeout_min)
     }

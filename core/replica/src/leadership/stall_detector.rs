@@ -8,6 +8,7 @@
 use super::disk_stall::STALL;
 use crate::io::Effects;
 use crate::io::event::{BugEffect, Event};
+use crate::io::progress::{PeerProgress, Work};
 use crate::server::Replica;
 use flotilla_raft::{AppendOutcome, Leader, Message, Progress, ProgressState, Role};
 use flotilla_types::{Duration, Fingerprint, Index, InjectedBug, Instant, NodeId, SmallMap, Term};
@@ -30,24 +31,6 @@ pub(crate) const SLOW_WRITE: Duration = Duration::millis(500);
 /// begun just before that one ended. With [`PATIENCE`], this stays below 10 s.
 const MAX_GRACE_PERIOD: Duration = Duration::secs(5);
 
-/// A kind of work that may wait at a server.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize)]
-pub enum Work {
-    /// A write to its own log.
-    Storing,
-    /// Entries that a leader has not applied yet.
-    Committing,
-    /// A leader waits for a majority to tell it the time, and serves no request before that.
-    LearningTime,
-    /// Writes that a leader holds back for a snapshot.
-    HeldWrites,
-    Reads,
-    /// A follower lacks committed entries.
-    CatchingUp,
-    /// The writes of its own clients.
-    ClientWrites,
-}
-
 /// The kinds of work by which a leader is judged.
 const LEADER_WORK: [Work; 5] = [
     Work::Storing,
@@ -56,18 +39,6 @@ const LEADER_WORK: [Work; 5] = [
     Work::HeldWrites,
     Work::Reads,
 ];
-
-/// What the host knows of another server, beyond the messages of Raft.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
-pub struct PeerProgress {
-    /// Bytes of a large message move between the two servers, or it runs a long command.
-    pub is_working: bool,
-    /// How long its disk's present write has taken, if that is long.
-    pub slow_write: Duration,
-    /// How long its work has waited without progress, if that is long. Zero withdraws an earlier
-    /// report.
-    pub stalled_for: Duration,
-}
 
 /// How long a leader's work has waited, and how its followers are doing. The times count only while
 /// the server runs, so a jump of the clock changes none.

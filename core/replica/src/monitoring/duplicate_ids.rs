@@ -1,7 +1,7 @@
 //! Notices two running servers with the same number, by reports that alternate between two
 //! addresses. A server that has only moved never reports from its former address again.
 
-use crate::io::peer_report::PeerReport;
+use crate::monitoring::peer_report::PeerReport;
 use flotilla_types::{Instant, NodeId};
 use std::collections::BTreeMap;
 

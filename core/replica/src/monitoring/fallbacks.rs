@@ -3,52 +3,18 @@
 //! A burst of writes or a failover causes the same fallbacks for a moment. So each one is tracked
 //! as an [`Episode`], and only a long episode raises an alert. Nothing here affects readiness.
 
-use super::alert_table::Alert;
 use super::health::Connectivity;
 use crate::server::Replica;
+use crate::telemetry::ReadCounts;
+use crate::telemetry::alert_causes::LeaseObstacle;
+use crate::telemetry::alert_table::{Alert, FALLBACK_SECONDS};
 use flotilla_raft::{Config, LeaseRefusal};
 use flotilla_types::{Duration, Instant};
-use serde::Serialize;
 
-/// How long a fallback must recur before its alert is raised.
-pub(super) const FALLBACK_SECONDS: u64 = 5;
 /// The longest gap within an episode that has no alert yet. Writes are shed in waves.
 const MAX_GAP: Duration = Duration::secs(3);
 /// How long an alert outlasts its fallback, so that it doesn't flap.
 const RESOLVED_AFTER: Duration = Duration::secs(10);
-
-/// Read requests by path, since this server started. A request may be a batch of commands.
-///
-/// Only the leader knows whether its lease was valid, so it counts the lease reads of all servers.
-#[derive(Clone, Copy, Debug, Default)]
-pub struct ReadCounts {
-    pub quorum: u64,
-    pub lease: u64,
-    /// Lease reads that had to wait for a quorum.
-    pub lease_fallback: u64,
-    pub stale: u64,
-}
-
-/// Why a leader usually has no valid lease.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize)]
-pub enum LeaseObstacle {
-    /// The lease is too short for the round trip to a quorum.
-    Distance {
-        round_trip: Duration,
-        lease: Duration,
-        /// An `election_timeout_min` whose lease is long enough.
-        advised: Duration,
-    },
-    /// The lease is not renewed in time, and the measured round trips don't explain that.
-    LateRenewal,
-    /// A leadership transfer failed, after the leader had given up its lease for the term.
-    FailedTransfer,
-    CheckQuorumOff,
-    /// The settings of the other voters allow only this lease, which is shorter than the leader's.
-    ShortPromises {
-        lease: Duration,
-    },
-}
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Fallbacks {
@@ -108,7 +74,7 @@ impl Fallbacks {
         }
         let lasting = self.lease.update(now, have_most_waited(self.reads))?;
 
-        let refusal = &replica.monitoring.lease_refusal;
+        let refusal = replica.telemetry.lease_refusal();
         let cause = match (refusal, replica.raft().shortened_lease()) {
             (Some(LeaseRefusal::SwitchedOff), _) => LeaseObstacle::CheckQuorumOff,
             (Some(LeaseRefusal::GivenUp), _) => LeaseObstacle::FailedTransfer,

@@ -4,27 +4,21 @@
 //! of a leader. This adds what only a host sees: its clients' writes, bytes that move, and the
 //! reports of the others. Start with [`Health::update`].
 
-use super::alert_table::{Alert, DiskUsage};
-use super::impaired_voters::Impaired;
 use super::readiness::NotReady;
 use super::stalled_writes::StalledWrites;
 use crate::io::Input;
-use crate::io::peer_report::PeerReport;
+use crate::io::progress::{PeerProgress, Work};
 use crate::leadership::disk_stall::STALL;
-use crate::leadership::stall_detector::{PeerProgress, SLOW_WRITE, Work};
+use crate::leadership::stall_detector::SLOW_WRITE;
+use crate::monitoring::peer_report::PeerReport;
 use crate::server::Replica;
-use core::fmt;
+use crate::telemetry::alert_causes::StallCause;
+use crate::telemetry::alert_table::{Alert, BEYOND_PATIENCE, DiskUsage};
+use crate::telemetry::impaired_voters::Impaired;
 use flotilla_raft::Standing;
-use flotilla_types::words::list;
 use flotilla_types::{Duration, Fingerprint, Index, Instant, NodeId};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
-
-/// How much longer than a leader's patience work may stall without an alert. A stalled leader has a
-/// successor by then.
-const BEYOND_PATIENCE: Duration = Duration::secs(2);
-pub(super) const NO_PROGRESS_SECONDS: u64 =
-    (crate::leadership::stall_detector::PATIENCE.0 + BEYOND_PATIENCE.0) / 1_000_000;
 
 /// The age beyond which a report says nothing about progress.
 const RECENT: Duration = PeerReport::PAUSE.times(2);
@@ -77,18 +71,6 @@ pub struct HealthReport {
     pub unreachable: Vec<NodeId>,
     /// Whether its disk may lack the space for more log and the snapshot that this would cause.
     pub is_low_on_disk: bool,
-}
-
-/// The likely reason why a server makes no progress.
-#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
-pub enum StallCause {
-    OwnDisk,
-    /// The process is throttled or paused again and again.
-    Pauses,
-    Disks(Vec<NodeId>),
-    Distance,
-    LeaderUnreachable(NodeId),
-    LeaderStalled(NodeId),
 }
 
 /// Measures for how long a server's work has made no progress.
@@ -395,7 +377,7 @@ impl Health {
         let hanging = (self.reports_within(PeerReport::LIFE))
             .filter_map(|(node, report)| (report.longest_write >= STALL).then_some(node));
         let hanging = Vec::from_iter(hanging);
-        let jump = replica.monitoring.clock_jump();
+        let jump = replica.telemetry.clock_jump();
         let was_paused = jump.is_some_and(|(at, _)| self.updated_at.since(at) < RECENT);
         let leader = replica.raft().leader();
         let is_stalled = |node: &NodeId| {
@@ -459,39 +441,4 @@ fn catch_up_mark(replica: &Replica) -> u64 {
         raft.incoming().map(|snapshot| snapshot.data.len()),
         replica.snapshots.write_in_progress(),
     ))
-}
-
-impl fmt::Display for Work {
-    /// Writes the words that complete "It has waited for …".
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(match self {
-            Work::Storing => "its disk to store the log",
-            Work::Committing => "a majority to store an entry",
-            Work::LearningTime => "a majority to tell it the time",
-            Work::HeldWrites => "the snapshot that holds back its writes",
-            Work::Reads => "a majority to confirm its reads",
-            Work::CatchingUp => "the entries that it lacks",
-            Work::ClientWrites => "an answer to its clients' writes",
-        })
-    }
-}
-
-impl fmt::Display for StallCause {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            StallCause::OwnDisk => f.write_str("its disk hangs"),
-            StallCause::Pauses => f.write_str("its process is throttled or paused"),
-            StallCause::Disks(nodes) if nodes.len() == 1 => {
-                write!(f, "the disk of {} hangs", nodes[0])
-            }
-            StallCause::Disks(nodes) => write!(f, "the disks of {} hang", list(nodes)),
-            StallCause::Distance => {
-                f.write_str("the servers are too far apart for their election timeout")
-            }
-            StallCause::LeaderUnreachable(leader) => {
-                write!(f, "it can't reach the leader {leader}")
-            }
-            StallCause::LeaderStalled(leader) => write!(f, "the leader {leader} makes no progress"),
-        }
-    }
 }

@@ -1,7 +1,7 @@
 //! The name, unit and meaning of each number of a server. The playground, the comparison of
 //! servers, the charts and the documents read these tables.
 
-use super::metrics::{FollowerMetrics, Metrics, RoleKind, Sent};
+use crate::telemetry::metrics::{FollowerMetrics, Metrics, RoleKind, Sent};
 use flotilla_raft::Standing;
 use flotilla_types::Duration;
 

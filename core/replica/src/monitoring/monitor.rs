@@ -2,17 +2,16 @@
 //! one replica. This adds what came before, what the other servers report, and what only the host
 //! knows.
 
-use super::alert_table::{
+use super::fallbacks::Fallbacks;
+use super::health::{Connectivity, Health};
+use crate::legacy::Rule;
+use crate::monitoring::peer_report::PeerReport;
+use crate::server::Replica;
+use crate::telemetry::alert_table::{
     Alert, AlertKind, CERTIFICATE_DAYS, DiskUsage, EVICTION_MINUTES, NEARLY_FULL_PERCENT,
     SECOND_HISTORY_MINUTES,
 };
-use super::cache_bound::CacheBound;
-use super::fallbacks::Fallbacks;
-use super::health::{Connectivity, Health};
-use crate::bootstrap::Bootstrap;
-use crate::io::peer_report::PeerReport;
-use crate::legacy::Rule;
-use crate::server::Replica;
+use crate::telemetry::cache_bound::CacheBound;
 use flotilla_cache::EvictionPolicy;
 use flotilla_raft::{ClockJump, Progress, Role};
 use flotilla_types::{CalendarTime, Duration, Index, Instant, NodeId};
@@ -160,7 +159,7 @@ impl Monitor {
         );
         self.founding_alerts(replica, now, host, &mut alerts);
         self.conflict_alerts(replica, &mut alerts);
-        for (at, alert) in replica.monitoring.second_histories.values() {
+        for (at, alert) in replica.telemetry.second_histories() {
             if now.since(*at) < Monitor::SECOND_HISTORY_NOTICE {
                 alerts.push(alert.clone());
             }
@@ -203,6 +202,18 @@ impl Monitor {
             return Some(Alert::CertificateEndsSoon { end });
         }
         None
+    }
+
+    /// Returns an alert if a server that may bootstrap lists only `listed` servers, and so lacks
+    /// some members. An empty server can't know that, so the operator must hear of it while the
+    /// data is there.
+    #[must_use]
+    pub fn unsafe_list_alert(server: NodeId, listed: u32, members: &[NodeId]) -> Option<Alert> {
+        let unlisted = Vec::from_iter(members.iter().copied().filter(|node| node.0 > listed));
+        if unlisted.is_empty() {
+            return None;
+        }
+        Some(Alert::BootstrapUnsafe { server, unlisted })
     }
 
     /// Returns [`Replica::alerts`], corrected for starts, for pauses, and by the reports of
@@ -286,7 +297,7 @@ impl Monitor {
     /// Returns an alert if voters lack a committed entry that no electable server has, and the
     /// willing voters are no quorum without them.
     fn missing_entry(&self, replica: &Replica, now: Instant) -> Option<Alert> {
-        (replica.monitoring).no_leader_alert(&replica.shared, now)?;
+        (replica.telemetry).no_leader_alert(&replica.shared, now)?;
         let mut running = BTreeMap::from_iter(self.valid_reports(replica, now));
         running.insert(replica.id(), PeerReport::of(replica));
 
@@ -337,7 +348,7 @@ impl Monitor {
                 answered: progress.heard_at,
             };
             let known = self.contacts.entry(progress.node).or_insert(fresh);
-            let jump = replica.monitoring.observations.clock_jump;
+            let jump = replica.telemetry.clock_jump();
             // A new round proves an answer. If only a jump of the clock has changed Raft's time,
             // move the last real answer by that jump.
             let answered = match jump.filter(|(at, _)| *at == fresh.assumed) {
@@ -395,7 +406,7 @@ impl Monitor {
                 report => report.and_then(|(_, report)| report.bootstraps_with),
             };
             alerts.extend(
-                listed.and_then(|listed| Bootstrap::unsafe_list_alert(server, listed, &members)),
+                listed.and_then(|listed| Monitor::unsafe_list_alert(server, listed, &members)),
             );
         }
     }
@@ -404,7 +415,7 @@ impl Monitor {
     /// stops again at once. So the alert ends only once that server has run for a while.
     fn conflict_alerts(&mut self, replica: &Replica, alerts: &mut Vec<Alert>) {
         let members = replica.raft().membership().members();
-        for (&server, &(at, index)) in replica.monitoring.conflicts.iter() {
+        for (&server, &(at, index)) in replica.telemetry.conflicts().iter() {
             if self.health.has_run_since(server, at) || !members.contains(&server) {
                 self.resolved_conflicts.insert(server, at);
             }

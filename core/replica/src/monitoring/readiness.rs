@@ -1,8 +1,8 @@
 //! Whether a server is ready: clients can use it, and a rolling restart may go on to the next
 //! server.
 
-use crate::io::peer_report::PeerReport;
 use crate::leadership::disk_stall::STALL;
+use crate::monitoring::peer_report::PeerReport;
 use crate::server::Replica;
 use flotilla_raft::{ReportedEntry, Role, Standing};
 use flotilla_types::words::list;
@@ -221,7 +221,7 @@ impl Readiness {
 #[cfg(test)]
 mod tests {
     use super::{CATCH_UP_REPORTS, NotReady, PeerReport, Readiness};
-    use crate::bootstrap::history_name::{HistoryName, Proof};
+    use crate::log_identity::history_name::{HistoryName, Proof};
     use crate::testing::bench::{CLUSTER, TestBench};
     use crate::{Envelope, Input, OperatorCommand};
     use flotilla_cache::StampedCommand;

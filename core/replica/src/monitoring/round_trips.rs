@@ -1,7 +1,7 @@
 //! Measures the round trip to each other server, without a leader. Each report has the time at
 //! which it was sent, and echoes that of the latest report from each other server.
 
-use crate::io::peer_report::PeerReport;
+use crate::monitoring::peer_report::PeerReport;
 use flotilla_types::{Duration, Instant, NodeId};
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, VecDeque};

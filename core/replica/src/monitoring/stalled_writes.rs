@@ -3,12 +3,10 @@
 //! For leadership and readiness, bytes that move are progress, however long they take. Clients gain
 //! nothing from those bytes, so here only results count. This decides an alert, and nothing else.
 
-use super::alert_table::Alert;
 use super::health::{ClientWrites, LONGEST_GAP};
 use crate::server::Replica;
+use crate::telemetry::alert_table::{Alert, STALLED_WRITES_SECONDS};
 use flotilla_types::Duration;
-
-pub(super) const STALLED_WRITES_SECONDS: u64 = 10;
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct StalledWrites {

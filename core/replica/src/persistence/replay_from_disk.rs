@@ -1,11 +1,11 @@
 //! Starts with a log that is longer than `raft.memory_bytes`: committed entries are applied from
 //! the disk, a few at a time.
 
-use super::codec;
-use crate::bootstrap::bootstrap_id::FoundingEntry;
+use crate::codec;
 use crate::config::{Config, Member};
 use crate::io::Effects;
 use crate::io::error::StartError;
+use crate::log_identity::founding::FoundingEntry;
 use crate::server::Replica;
 use flotilla_raft::{EventLevel, Payload};
 use flotilla_storage::{Disk, DiskError, Identity, LogEntry, Recovered, RecoveryError};

@@ -17,7 +17,7 @@ pub(crate) use queue::SnapshotQueue;
 pub use restoration::cache_in_snapshot;
 pub(crate) use restoration::{RestoredSnapshot, RestoredState, read_head, restore, restore_file};
 
-use super::codec::{SnapshotEncoder, SnapshotHead};
+use crate::codec::{SnapshotEncoder, SnapshotHead};
 use crate::io::event::{BugEffect, Event, SnapshotReason};
 use crate::io::{Discarded, Effects, ReadError};
 use crate::server::mutants;

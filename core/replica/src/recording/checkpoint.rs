@@ -7,22 +7,23 @@
 //! 3. The snapshot of the cache.
 
 use super::state::ServerState;
-use super::{Role, decode, encode, legacy, take};
-use crate::bootstrap::bootstrap_id::{BootstrapState, Foundings};
+use super::{Role, decode, encode, legacy};
+use crate::codec::take;
 use crate::consistency_check::ConsistencyCheck;
 use crate::consistency_check::confirmation::Confirmation;
-use crate::consistency_check::history_proof::log_history::LogHistory;
 use crate::eviction::Eviction;
 use crate::leadership::disk_stall::DiskStall;
 use crate::leadership::promise::StoredPromise;
 use crate::leadership::stall_detector::StallDetector;
-use crate::monitoring::Monitoring;
-use crate::persistence::log_queue::LogQueue;
+use crate::log_identity::founding::{BootstrapState, Foundings};
+use crate::log_identity::log_history::LogHistory;
 use crate::persistence::snapshots::Snapshots;
 use crate::serving::pending_requests::{Proposals, Reads};
 use crate::serving::wakeups::Notices;
 use crate::shared::Shared;
+use crate::shared::log_queue::LogQueue;
 use crate::status::Statuses;
+use crate::telemetry::Telemetry;
 use crate::time::Time;
 use crate::{AppliedDigest, Config, DiskQueue, Member, Replica, WriteId};
 use bytes::Bytes;
@@ -78,7 +79,7 @@ struct Internals {
     consistency: ConsistencyCheck,
     confirmation: Confirmation,
     eviction: Eviction,
-    monitoring: Monitoring,
+    telemetry: Telemetry,
     status: Statuses,
     proposals: Proposals,
     reads: Reads,
@@ -218,7 +219,7 @@ impl Replica {
             consistency: replica.consistency,
             confirmation: replica.confirmation,
             eviction: replica.eviction,
-            monitoring: replica.monitoring,
+            telemetry: replica.telemetry,
             status: replica.status,
             proposals: replica.proposals,
             reads: replica.reads,
@@ -268,7 +269,7 @@ impl Replica {
             confirmation: stored.confirmation,
             consistency: stored.consistency,
             eviction: stored.eviction,
-            monitoring: stored.monitoring,
+            telemetry: stored.telemetry,
             status: stored.status,
             proposals: stored.proposals,
             reads: stored.reads,

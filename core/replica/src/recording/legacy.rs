@@ -6,7 +6,8 @@
 mod layout;
 
 use super::checkpoint::{Checkpoint, Head};
-use super::{Record, Role, ScriptRun, Step, take};
+use super::{Record, Role, ScriptRun, Step};
+use crate::codec::take;
 use flotilla_raft::Membership;
 use flotilla_types::{Index, NodeId};
 use std::sync::Arc;

@@ -17,8 +17,9 @@ pub use evidence::Evidence;
 
 use super::checkpoint::Checkpoint;
 use super::{Begin, Changes, Files, Role, ServerState};
+use crate::codec;
+use crate::persistence::replay_from_disk;
 use crate::persistence::snapshots::{restore, restore_file};
-use crate::persistence::{codec, replay_from_disk};
 use crate::{
     ClientId, Config, Effects, Envelope, Event, Input, Member, OperatorCommand, Request,
     RequestBody,

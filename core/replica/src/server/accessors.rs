@@ -2,15 +2,21 @@
 
 use super::Replica;
 use crate::config::Config;
-use crate::consistency_check::applied_digest::AppliedDigest;
 use crate::eviction::ModelState;
+use crate::io::Envelope;
 use crate::io::error::StopError;
 use crate::leadership::disk_stall::STALL;
-use crate::monitoring::{Alert, DiskUsage, Impaired, KeyStats, Metrics, ReadCounts, Waiting};
+use crate::log_identity::applied_digest::AppliedDigest;
+use crate::log_identity::founding::founding_of;
 use crate::persistence::snapshots;
+use crate::shared::sending::envelope;
+use crate::telemetry::alert_table::{Alert, DiskUsage};
+use crate::telemetry::impaired_voters::Impaired;
+use crate::telemetry::metrics::{Metrics, Waiting};
+use crate::telemetry::{KeyStats, ReadCounts};
 use flotilla_cache::Cache;
 use flotilla_cache::eviction::Shadows;
-use flotilla_raft::{Progress, Raft};
+use flotilla_raft::{Message, Progress, Raft};
 use flotilla_storage::{Quarantine, Wal};
 use flotilla_types::{
     CalendarTime, ClusterId, Duration, Incarnation, Index, Instant, Level, LogTime, NodeId,
@@ -193,7 +199,7 @@ impl Replica {
         impaired: &Impaired,
     ) -> Vec<Alert> {
         let mut alerts = self
-            .monitoring
+            .telemetry
             .alerts(&self.shared, now, disk, heard_at, impaired);
         if let Some(elapsed) = self.longest_write(now)
             && elapsed >= STALL
@@ -207,7 +213,7 @@ impl Replica {
     /// start. That wait ends by itself, so clients should wait too.
     #[must_use]
     pub fn is_in_planned_wait(&self, now: Instant) -> bool {
-        self.monitoring.is_in_planned_wait(&self.shared, now)
+        self.telemetry.is_in_planned_wait(&self.shared, now)
     }
 
     /// When [`Replica::alerts`] changes by itself, if nothing happens to the server until then.
@@ -221,7 +227,7 @@ impl Replica {
             }
             _ => None,
         };
-        earlier(self.monitoring.alert_deadline(&self.shared, now), stalls_at)
+        earlier(self.telemetry.alert_deadline(&self.shared, now), stalls_at)
     }
 
     /// Returns the server's metrics. Some are counted on each call, which takes time in proportion
@@ -238,17 +244,17 @@ impl Replica {
             proposals: self.proposals.len(),
             reads: unproposed_requests,
         };
-        self.monitoring.metrics(&self.shared, now, waiting)
+        self.telemetry.metrics(&self.shared, now, waiting)
     }
 
     #[must_use]
     pub fn key_stats(&self) -> KeyStats {
-        self.monitoring.key_stats()
+        self.telemetry.key_stats()
     }
 
     #[must_use]
     pub fn read_counts(&self) -> ReadCounts {
-        self.monitoring.read_counts()
+        self.telemetry.read_counts()
     }
 
     /// Corrupts a value, for simulations only: see [`Cache::flip_bit`].
@@ -266,5 +272,26 @@ impl Replica {
     /// Sets when the election timer fires, for teaching only: see [`Raft::set_election_timer`].
     pub fn set_election_timer(&mut self, fires_at: Instant) {
         self.shared.raft.set_election_timer(fires_at);
+    }
+
+    /// See [`Raft::repeatable_heartbeat`](flotilla_raft::Raft::repeatable_heartbeat).
+    #[must_use]
+    pub fn repeatable_heartbeat(&self, to: NodeId) -> Option<Envelope> {
+        let heartbeat = self.shared.raft.repeatable_heartbeat(to)?;
+        Some(envelope(
+            &self.shared,
+            to,
+            Message::AppendRequest(heartbeat),
+        ))
+    }
+
+    /// Returns the level that this server will have once it has applied its whole log. It scans the
+    /// entries that are not applied yet.
+    #[must_use]
+    pub fn level_in_log(&self) -> Level {
+        let log = self.shared.raft.log();
+        let pending = log.range(self.shared.applied.index, log.last().index);
+        let levels = pending.filter_map(|entry| Some(founding_of(entry)?.level));
+        levels.fold(self.level(), Level::max)
     }
 }

@@ -1,12 +1,13 @@
 //! The code of injected bugs that a person can switch on (see [`InjectedBug`]).
 
 use super::Replica;
+use crate::codec;
 use crate::config::{Config, Member, Setup};
 use crate::io::event::{BugEffect, Event};
+use crate::io::origin::RequestOrigin;
 use crate::io::{DiskQueue, Effects};
+use crate::persistence::replay_from_disk;
 use crate::persistence::snapshots::{RestoredSnapshot, restore};
-use crate::persistence::{codec, replay_from_disk};
-use crate::serving::pending_requests::RequestOrigin;
 use crate::shared::Shared;
 use flotilla_cache::{
     Answer, Applied, Cache, Command, Execution, Operation, Query, StampedCommand,
@@ -17,9 +18,6 @@ use flotilla_storage::{
 };
 use flotilla_types::{Index, InjectedBug, Instant, Rope};
 use std::borrow::Cow;
-
-#[cfg(test)]
-mod tests;
 
 /// The state of a server that trusts the newest snapshot on its disk without checking its owner or
 /// the log.
@@ -273,3 +271,6 @@ impl Replica {
         }
     }
 }
+
+#[cfg(test)]
+mod tests;

@@ -1,12 +1,12 @@
 //! How a message enters a server, and the checks that it passes before Raft sees it. In a healthy
 //! cluster, every message passes them all: it is for this server, from a cluster with the same
-//! founding (`bootstrap/bootstrap_id.rs`), and from a sender that knows no later incarnation of it.
+//! founding (`log_identity/founding.rs`), and from a sender that knows no later incarnation of it.
 
 use super::Replica;
-use crate::bootstrap::history_name::HistoryName;
 use crate::io::error::StopError;
 use crate::io::event::Event;
 use crate::io::{Effects, Envelope};
+use crate::log_identity::history_name::HistoryName;
 use crate::shared::Shared;
 use flotilla_raft::Message;
 use flotilla_types::{Address, InjectedBug, Instant};
@@ -56,7 +56,7 @@ impl Replica {
         }
 
         self.stalls.on_message(node, &message);
-        self.monitoring.on_message(now, node, &message);
+        self.telemetry.on_message(now, node, &message);
         let from = Address { node, incarnation };
         if message.is_status() {
             self.on_status(now, from, message, out);

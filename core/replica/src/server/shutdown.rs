@@ -4,23 +4,9 @@
 use super::Replica;
 use crate::io::Effects;
 use crate::io::event::Event;
+use crate::shared::Shutdown;
 use flotilla_raft::Role;
 use flotilla_types::Instant;
-
-/// The progress of a shutdown.
-#[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub(crate) struct Shutdown {
-    /// When a leader without a successor shuts down anyway. `None` after that time.
-    pub(crate) until: Option<Instant>,
-    /// Everything is answered and durable.
-    ended: bool,
-}
-
-impl Shutdown {
-    pub(crate) fn has_ended(&self) -> bool {
-        self.ended
-    }
-}
 
 impl Replica {
     /// Whether the shutdown is complete. The server does nothing from then on.

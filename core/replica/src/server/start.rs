@@ -1,12 +1,10 @@
 //! Starts a server from what recovery finds on its disk.
 
 use super::{Replica, mutants};
-use crate::bootstrap::bootstrap_id::{FoundingEntry, Foundings};
+use crate::codec;
 use crate::config::{Config, Member, Setup};
 use crate::consistency_check::ConsistencyCheck;
-use crate::consistency_check::applied_digest::AppliedDigest;
 use crate::consistency_check::confirmation::Confirmation;
-use crate::consistency_check::history_proof::log_history::LogHistory;
 use crate::eviction::Eviction;
 use crate::io::Effects;
 use crate::io::error::StartError;
@@ -14,14 +12,17 @@ use crate::io::event::{BugEffect, Event};
 use crate::leadership::disk_stall::DiskStall;
 use crate::leadership::promise::StoredPromise;
 use crate::leadership::stall_detector::StallDetector;
-use crate::monitoring::Monitoring;
-use crate::persistence::log_queue::LogQueue;
+use crate::log_identity::applied_digest::AppliedDigest;
+use crate::log_identity::founding::{FoundingEntry, Foundings};
+use crate::log_identity::log_history::LogHistory;
+use crate::persistence::replay_from_disk;
 use crate::persistence::snapshots::{RestoredState, Snapshots, restore_file};
-use crate::persistence::{codec, replay_from_disk};
 use crate::serving::pending_requests::{Proposals, Reads};
 use crate::serving::wakeups::Notices;
 use crate::shared::Shared;
+use crate::shared::log_queue::LogQueue;
 use crate::status::Statuses;
+use crate::telemetry::Telemetry;
 use crate::time::Time;
 use flotilla_cache::{Cache, StampedCommand};
 use flotilla_raft::{EventLevel, Log, Membership, Output, Raft, Restored, Snapshot};
@@ -128,7 +129,7 @@ impl Replica {
             consistency: base.consistency,
             confirmation: Confirmation::at_start(&shared),
             eviction: Eviction::new(setup.seed),
-            monitoring: Monitoring::default(),
+            telemetry: Telemetry::default(),
             status: Statuses::default(),
             proposals: Proposals::default(),
             reads: Reads::default(),

@@ -3,8 +3,9 @@
 //! Raft accepts every change that is safe. These rules also refuse one that would leave the cluster
 //! without a majority.
 
-use crate::monitoring::{Health, Impaired};
+use crate::monitoring::Health;
 use crate::server::Replica;
+use crate::telemetry::impaired_voters::Impaired;
 use flotilla_raft::quorum::Voters;
 use flotilla_raft::{MembershipChange, Role};
 use flotilla_types::words::list;

@@ -1,6 +1,6 @@
 //! Redis commands: the replica runs them against its cache, with the host's script engine.
 
-use super::pending_requests::RequestOrigin;
+use crate::io::origin::RequestOrigin;
 use crate::server::Replica;
 use bytes::Bytes;
 use flotilla_cache::{Found, Keyspace, Notice, Operation, RedisCommand, Replied, ScriptReads};
@@ -81,7 +81,7 @@ impl Replica {
             replied.withhold_last_reply();
         }
 
-        self.monitoring
+        self.telemetry
             .count_reads(replied.lookups.hits, replied.lookups.misses);
         self.eviction.record_uses(&self.shared, now, replied.used);
         self.eviction.record_requested_keys(&self.shared, || {

@@ -7,7 +7,7 @@ use crate::io::Effects;
 use crate::io::error::StopError;
 use crate::io::event::Event;
 use crate::server::Replica;
-use crate::server::sending::envelope;
+use crate::shared::sending::envelope;
 use flotilla_raft::Message;
 use flotilla_types::{Index, Instant, NodeId};
 use std::collections::BTreeSet;
@@ -39,7 +39,7 @@ impl Replica {
         index: Index,
         out: &mut Effects,
     ) {
-        self.monitoring.note_conflict(now, server, index);
+        self.telemetry.note_conflict(now, server, index);
         out.events.push(Event::ConflictReported { server, index });
     }
 }

@@ -1,9 +1,9 @@
 //! The leader's questions and the members' reports, as statuses carry them.
 
-use crate::consistency_check::applied_digest::AppliedDigest;
+use crate::codec::take;
 use crate::consistency_check::history_proof::claims::{Claim, Ruling};
 use crate::consistency_check::{ContentReport, Judgement};
-use crate::recording::take;
+use crate::log_identity::applied_digest::AppliedDigest;
 use flotilla_cache::{NamedSettings, ReadCount};
 use flotilla_raft::Status;
 use flotilla_types::{CalendarTime, Duration, Index, Instant, Level, LogTime, Term};

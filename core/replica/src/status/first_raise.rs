@@ -12,22 +12,8 @@
 use crate::io::Effects;
 use crate::io::event::Event;
 use crate::server::Replica;
-use crate::shared::Shared;
 use flotilla_cache::{Cache, Config, Founding};
-use flotilla_types::{CalendarTime, Index, Instant, Level};
-
-impl Shared {
-    /// Tells whether the applied state has a level at which clients are served. That of a new
-    /// cluster has none before its first entry.
-    pub(crate) fn has_serving_level(&self) -> bool {
-        self.cache.level() >= Level::OLDEST
-    }
-
-    /// Tells whether this server has applied entries of an old level, and not the raise yet.
-    pub(crate) fn awaits_first_raise(&self) -> bool {
-        !self.has_serving_level() && self.applied.index > Index::ZERO
-    }
-}
+use flotilla_types::{CalendarTime, Instant, Level};
 
 impl Replica {
     /// Proposes the raise, if the cluster needs it and this leader can.

@@ -6,11 +6,11 @@
 //! those defaults would undo waits for them too.
 
 use super::INTERVAL;
+use super::request_hold::HeldRequests;
+use crate::io::origin::RequestOrigin;
 use crate::io::{Effects, Outcome, Request, RequestBody};
 use crate::legacy::FOUNDED;
 use crate::server::Replica;
-use crate::serving::pending_requests::RequestOrigin;
-use crate::serving::request_hold::HeldRequests;
 use flotilla_cache::{Command, Raise, Refusal, StampedCommand};
 use flotilla_raft::Role;
 use flotilla_types::{Duration, Instant, Level, NodeId};

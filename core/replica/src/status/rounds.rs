@@ -75,7 +75,7 @@ impl Replica {
             let rule = |claim| claims::rule_on(&self.shared, from, claim, out);
             let ruling = assurances.claim.and_then(rule);
             if let Some(Ruling::Refuted(claim)) = ruling {
-                self.monitoring.note_conflict(now, from, claim.applied);
+                self.telemetry.note_conflict(now, from, claim.applied);
             }
 
             let echo = StatusRequest {

@@ -1,7 +1,7 @@
 //! Real replicas, for tests that reach into one of them. Messages and writes take no time.
 
 use super::bench::CLUSTER;
-use crate::bootstrap::history_name::HistoryName;
+use crate::log_identity::history_name::HistoryName;
 use crate::recording::digest;
 use crate::{
     ClientId, Config, Consistency, Effects, Envelope, Event, Input, Inputs, Member,

@@ -9,10 +9,9 @@
 use super::Time;
 use crate::io::Effects;
 use crate::io::event::{BugEffect, Event, ReadObstacle};
-use crate::serving::pending_requests::RequestOrigin;
+use crate::io::origin::RequestOrigin;
 use crate::shared::Shared;
 use flotilla_cache::{Cache, Query};
-
 use flotilla_raft::Role;
 use flotilla_types::{Index, InjectedBug, Instant, LogTime, Position, Term, earlier};
 use serde::{Deserialize, Serialize};

@@ -12,10 +12,9 @@
 //! the time that passes. If a suspension of the machine stops the monotonic clock, it counts only
 //! from the next measurement on.
 
-use super::Time;
 use super::log_clock::LogClock;
+use super::{ANSWER_LASTS, Time};
 use crate::shared::Shared;
-use crate::status::ANSWER_LASTS;
 use flotilla_types::{CalendarTime, Duration, Instant, LogTime};
 use serde::{Deserialize, Serialize};
 

@@ -1,4 +1,4 @@
-use crate::bootstrap::history_name::HistoryName;
+use crate::log_identity::history_name::HistoryName;
 use crate::testing::cluster::TestCluster;
 use crate::{Input, NotReady, PeerReport, Readiness};
 use flotilla_types::{Duration, Level};

@@ -3,9 +3,9 @@
 //!
 //! A leader with a nonce has an entry that no other history has, so this ends at level 11.
 
-use super::term_history::Mark;
 use crate::io::Effects;
 use crate::io::event::Event;
+use crate::log_identity::term_history::Mark;
 use crate::shared::Shared;
 use flotilla_types::{Index, NodeId};
 use serde::{Deserialize, Serialize};

@@ -1,6 +1,6 @@
 //! What the leader does with each kind of answer from a model service.
 
-use super::AnswerFlaw;
+use crate::AnswerFlaw;
 use crate::testing::bench::TestBench;
 use crate::{
     ClientId, Event, Input, ModelError, ModelRequest, ModelResponse, Request, RequestBody, Score,

@@ -6,8 +6,8 @@
 //! stops sending.
 
 use super::Snapshots;
+use crate::io::origin::{MAX_HELD, MAX_HELD_BYTES, RequestOrigin, command_size};
 use crate::io::{Busy, Effects};
-use crate::serving::pending_requests::{MAX_HELD, MAX_HELD_BYTES, RequestOrigin, command_size};
 use crate::shared::Shared;
 use flotilla_cache::{Cache, Command};
 use flotilla_raft::{Message, Role};

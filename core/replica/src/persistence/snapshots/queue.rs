@@ -6,9 +6,9 @@
 //! names it.
 
 use super::restoration::{Restoration, RestoredState, restore_failed};
+use crate::codec::SnapshotEncoder;
 use crate::io::error::StartError;
 use crate::io::{Discarded, DiskQueue, Effects, Write, WriteId};
-use crate::persistence::codec::SnapshotEncoder;
 use bytes::Bytes;
 use flotilla_raft::{Membership, Snapshot};
 use flotilla_storage::{DiskOp, Identity, SnapshotFileWriter, SnapshotMark};

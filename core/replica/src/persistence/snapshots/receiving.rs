@@ -3,10 +3,10 @@
 use super::queue::SnapshotJob;
 use super::restoration::{Restoration, RestoredState, restore_failed};
 use super::{Snapshots, identity};
-use crate::bootstrap::bootstrap_id::BootstrapState;
 use crate::io::error::StopError;
 use crate::io::event::{BugEffect, Event};
 use crate::io::{Discarded, Effects};
+use crate::log_identity::founding::BootstrapState;
 use crate::shared::Shared;
 use flotilla_raft::{HostCheck, IncomingSnapshot, Lineage, Snapshot};
 use flotilla_types::{Index, InjectedBug, Instant, Position};

@@ -1,11 +1,11 @@
 //! Reads the state in a snapshot: from a file at the start, or as it arrives from a leader.
 
-use crate::bootstrap::bootstrap_id::BootstrapState;
+use crate::codec::{self, CacheDecoder, SnapshotHead};
 use crate::config::{Config, Member};
-use crate::consistency_check::applied_digest::AppliedDigest;
 use crate::io::error::StartError;
 use crate::io::event::Event;
-use crate::persistence::codec::{self, CacheDecoder, SnapshotHead};
+use crate::log_identity::applied_digest::AppliedDigest;
+use crate::log_identity::founding::BootstrapState;
 use bytes::Bytes;
 use flotilla_cache::Cache;
 use flotilla_raft::{Lineage, Membership, Snapshot};

@@ -1,5 +1,5 @@
 use super::restore;
-use crate::persistence::codec::{SnapshotEncoder, SnapshotHead};
+use crate::codec::{SnapshotEncoder, SnapshotHead};
 use crate::testing::bench::TestBench;
 use crate::{AppliedDigest, Config, Event, Input};
 use flotilla_cache::Cache;

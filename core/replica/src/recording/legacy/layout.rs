@@ -2,7 +2,7 @@
 //! changes. The comments give the names that the structs and fields had in 0.10.0.
 
 use crate::Request;
-use crate::recording::take;
+use crate::codec::take;
 use Shape::{Byte, Fields, List, Number, Optional, Repeated, Stored, Text, Variants};
 use flotilla_cache::{Command, Query, StampedCommand};
 use flotilla_raft::{Membership, Message};

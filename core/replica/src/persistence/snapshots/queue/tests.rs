@@ -1,6 +1,6 @@
 use super::{SnapshotJob, SnapshotQueue, Source, Writing};
+use crate::codec::{SnapshotEncoder, SnapshotHead};
 use crate::io::{Effects, Write};
-use crate::persistence::codec::{SnapshotEncoder, SnapshotHead};
 use crate::persistence::snapshots::restoration::Restoration;
 use bytes::Bytes;
 use flotilla_cache::{

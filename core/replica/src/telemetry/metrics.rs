@@ -1,13 +1,13 @@
 //! The state of one server in numbers.
 
-use super::Monitoring;
+use super::Telemetry;
 use crate::shared::Shared;
 use flotilla_raft::{ClockRate, Progress, ProgressState, Role, Standing};
 use flotilla_types::{Duration, Index, Instant, NodeId, Term};
 use serde::Serialize;
 
-/// A server at one moment of its own clock. Counts start again with each run. `metric.rs` explains
-/// each number.
+/// A server at one moment of its own clock. Counts start again with each run.
+/// `monitoring/metric.rs` explains each number.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Metrics {
     pub term: Term,
@@ -109,7 +109,7 @@ pub(crate) struct Waiting {
     pub(crate) reads: u64,
 }
 
-impl Monitoring {
+impl Telemetry {
     /// See [`Replica::metrics`](crate::Replica::metrics).
     pub(crate) fn metrics(&self, shared: &Shared, now: Instant, waiting: Waiting) -> Metrics {
         let raft = &shared.raft;

@@ -4,9 +4,9 @@
 //!
 //! A server that awaits the first raise (`status/first_raise.rs`) redirects every request.
 
+use crate::io::origin::{MAX_HELD, MAX_HELD_BYTES, RequestOrigin, command_size};
 use crate::io::{Consistency, Effects, Request, RequestBody};
 use crate::server::Replica;
-use crate::serving::pending_requests::{MAX_HELD, MAX_HELD_BYTES, RequestOrigin, command_size};
 use flotilla_types::Instant;
 
 /// The requests that wait, oldest first.
@@ -40,7 +40,7 @@ fn size(request: &Request) -> u64 {
 
 impl Replica {
     /// Returns the request, unless it must wait or go to the leader.
-    pub(super) fn hold_back(
+    pub(crate) fn hold_back(
         &mut self,
         now: Instant,
         request: Request,

@@ -6,9 +6,9 @@ use flotilla_types::NodeId;
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Impaired {
     /// The servers that can't store, or make no progress.
-    pub(super) servers: Vec<NodeId>,
+    pub(crate) servers: Vec<NodeId>,
     /// Pairs of servers of which the first can't reach the second.
-    pub(super) cuts: Vec<(NodeId, NodeId)>,
+    pub(crate) cuts: Vec<(NodeId, NodeId)>,
 }
 
 /// The voters that count as down.

@@ -1,35 +1,11 @@
-//! How messages leave a server, and what every host knows about its connections to other servers:
-//! how large a message is, how much may wait, and which heartbeat may overtake.
+//! How messages leave a server.
 
-use super::Replica;
-use crate::bootstrap::history_name::HistoryName;
 use crate::io::{Effects, EntryRead, Envelope};
+use crate::log_identity::history_name::HistoryName;
+use crate::server::Replica;
 use crate::shared::Shared;
 use flotilla_raft::{Message, StoredEntries};
-use flotilla_types::{Duration, NodeId};
-use serde::Serialize;
-
-/// The bytes before each message, for its length and its kind.
-const FRAME_BYTES: u64 = 5;
-
-/// The most bytes that may wait for a server that does not read them. Further messages are dropped.
-pub const MAX_UNSENT: u64 = 32 << 20;
-
-/// The bytes of a message that takes longer than this count as progress while they arrive.
-pub const SLOW_MESSAGE: Duration = Duration::millis(100);
-
-/// The bytes that a message, request or response takes on a connection.
-pub fn encoded_size(message: &impl Serialize) -> u64 {
-    let size = postcard::serialized_size(message);
-    FRAME_BYTES + size.expect("every message can be encoded") as u64
-}
-
-/// Whether a further message may wait behind `unsent` bytes. Its own size doesn't count, so that
-/// the largest one fits.
-#[must_use]
-pub fn has_room_behind(unsent: u64) -> bool {
-    unsent < MAX_UNSENT
-}
+use flotilla_types::NodeId;
 
 const ON_DISK: &str = "the disk has all that memory lacks of the log";
 
@@ -81,16 +57,5 @@ impl Replica {
         self.shared
             .raft
             .read_ahead(&stretch, &mut self.shared.output);
-    }
-
-    /// See [`Raft::repeatable_heartbeat`](flotilla_raft::Raft::repeatable_heartbeat).
-    #[must_use]
-    pub fn repeatable_heartbeat(&self, to: NodeId) -> Option<Envelope> {
-        let heartbeat = self.shared.raft.repeatable_heartbeat(to)?;
-        Some(envelope(
-            &self.shared,
-            to,
-            Message::AppendRequest(heartbeat),
-        ))
     }
 }

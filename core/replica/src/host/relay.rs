@@ -12,8 +12,8 @@
 //! A step can't block, because the core does no I/O. A loop that stands outside its steps may be
 //! blocked, so it gets only the patience that any leader without progress gets.
 
-use super::stall_detector::PATIENCE;
 use crate::io::Envelope;
+use crate::leadership::stall_detector::PATIENCE;
 use crate::server::Replica;
 use flotilla_raft::{AppendOutcome, Message};
 use flotilla_types::{Duration, Instant, NodeId, SmallMap, Term};

@@ -1,6 +1,6 @@
 //! The inputs that wait for the next step of a server.
 
-use super::{Envelope, Input};
+use crate::io::{Envelope, Input};
 use crate::server::Replica;
 use flotilla_raft::Message;
 use flotilla_types::{CalendarTime, Instant};

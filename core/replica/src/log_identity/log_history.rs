@@ -8,9 +8,9 @@
 //! unapplied entries, of all terms in the log, and of the entries before a term's first command.
 
 use super::term_history::{MAX_MARKS, Mark, TermHistory};
-use crate::bootstrap::bootstrap_id::{BootstrapState, FoundingEntry};
-use crate::consistency_check::applied_digest::AppliedDigest;
 use crate::legacy::FOUNDED;
+use crate::log_identity::applied_digest::AppliedDigest;
+use crate::log_identity::founding::{BootstrapState, FoundingEntry};
 use flotilla_raft::{Entry, EntryId, Log};
 use flotilla_types::{Index, Position};
 use serde::{Deserialize, Serialize};

@@ -1,5 +1,6 @@
 //! What a server tells the others beside the messages of Raft. Its host chooses the encoding.
 
+use crate::io::REPORT_LIFE;
 use crate::server::Replica;
 use flotilla_raft::{ReportedEntry, Standing};
 use flotilla_types::{ClusterId, Duration, Index};
@@ -35,7 +36,7 @@ impl PeerReport {
     /// The pause between two reports. A server also reports first thing on a new connection.
     pub const PAUSE: Duration = Duration::millis(500);
     /// How long a report is valid. A server whose latest report is older counts as unreachable.
-    pub const LIFE: Duration = Duration::secs(2);
+    pub const LIFE: Duration = REPORT_LIFE;
 
     /// Returns what a replica reports to all servers, without the facts that only its host has.
     #[must_use]

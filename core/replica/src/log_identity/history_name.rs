@@ -6,7 +6,7 @@
 //! - `Proof` has 16 bits with which no founding of this cluster begins, then the low 32 bits of the
 //!   digest, and the low 16 of the founding.
 
-use super::bootstrap_id::{OF_CLUSTER, part_of};
+use super::founding::{OF_CLUSTER, part_of};
 use flotilla_types::ClusterId;
 
 /// The bit that is clear in every founding's identity.

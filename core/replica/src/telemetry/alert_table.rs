@@ -1,20 +1,26 @@
-//! The table of all alerts. `monitor.rs` raises them.
+//! The table of all alerts. `alerts.rs` and `monitoring/` raise them.
 
+use super::alert_causes::{LeaseObstacle, StallCause};
 use super::cache_bound::CacheBound;
-use super::fallbacks::{FALLBACK_SECONDS, LeaseObstacle};
-use super::health::{NO_PROGRESS_SECONDS, StallCause};
-use super::stalled_writes::STALLED_WRITES_SECONDS;
+use crate::io::progress::Work;
 use crate::leadership::disk_stall::STALL;
-use crate::leadership::stall_detector::Work;
+use crate::leadership::stall_detector::PATIENCE;
 use flotilla_raft::{ClockJump, ClockRate, ReportedEntry};
 use flotilla_types::{CalendarTime, Duration, Incarnation, Index, NodeId, Position, Term};
 use serde::Serialize;
 
-pub(super) const CERTIFICATE_DAYS: u64 = 30;
-pub(super) const EVICTION_MINUTES: u64 = 60;
-pub(super) const NEARLY_FULL_PERCENT: u64 = 90;
-pub(super) const SECOND_HISTORY_MINUTES: u64 = 60;
+pub(crate) const CERTIFICATE_DAYS: u64 = 30;
+pub(crate) const EVICTION_MINUTES: u64 = 60;
+pub(crate) const NEARLY_FULL_PERCENT: u64 = 90;
+pub(crate) const SECOND_HISTORY_MINUTES: u64 = 60;
 const STALL_SECONDS: u64 = STALL.0 / 1_000_000;
+/// How long a fallback must recur before its alert is raised.
+pub(crate) const FALLBACK_SECONDS: u64 = 5;
+pub(crate) const STALLED_WRITES_SECONDS: u64 = 10;
+/// How much longer than a leader's patience work may stall without an alert. A stalled leader has a
+/// successor by then.
+pub(crate) const BEYOND_PATIENCE: Duration = Duration::secs(2);
+const NO_PROGRESS_SECONDS: u64 = (PATIENCE.0 + BEYOND_PATIENCE.0) / 1_000_000;
 
 /// Declares the alerts. For each alert: its numbers, its name, its severity, its title in the page,
 /// its cause, and what an operator does about it. The last two are for `docs/reference/alerts.md`.

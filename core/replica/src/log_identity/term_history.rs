@@ -7,7 +7,7 @@
 //! so the history also has a digest after the first command of each term, which has a time of its
 //! own.
 
-use crate::consistency_check::applied_digest::AppliedDigest;
+use crate::log_identity::applied_digest::AppliedDigest;
 use flotilla_raft::{Entry, Payload};
 use flotilla_types::{Index, Position};
 use serde::{Deserialize, Serialize};
@@ -21,9 +21,9 @@ pub(crate) struct TermHistory(Vec<Mark>);
 /// An entry at the beginning of a term, with the digest of all entries up to it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Mark {
-    pub(super) position: Position,
+    pub(crate) position: Position,
     pub(super) is_command: bool,
-    pub(super) digest: u64,
+    pub(crate) digest: u64,
 }
 
 impl Mark {

@@ -1,7 +1,7 @@
 //! Counts and start times that a server keeps for metrics and alerts.
 
-use super::config::AlertsConfig;
 use super::planned_waits::PlannedWaits;
+use crate::config::alerts::AlertsConfig;
 use flotilla_raft::{ClockJump, Event, Progress, Raft, Role};
 use flotilla_types::{Index, Instant, NodeId, Term};
 use serde::{Deserialize, Serialize};

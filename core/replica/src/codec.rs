@@ -1,13 +1,14 @@
 //! Encodes consensus state as storage records and snapshots, and decodes it.
 
-use crate::bootstrap::bootstrap_id::BootstrapState;
-use crate::consistency_check::applied_digest::AppliedDigest;
-use crate::recording::take;
+use crate::config::Config;
+use crate::log_identity::applied_digest::AppliedDigest;
+use crate::log_identity::founding::BootstrapState;
 use bytes::Bytes;
 use flotilla_cache::{Cache, RestoreError, SnapshotReader, SnapshotWriter};
 use flotilla_raft::{Entry, EntryId, Lineage, Membership, Nonce, Payload, Persist};
 use flotilla_storage::{HardState, LogEntry, Record, SnapshotMark};
 use flotilla_types::{ClusterId, Index, Position, Rope};
+use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 
@@ -207,7 +208,7 @@ pub(crate) struct CacheDecoder {
 
 impl CacheDecoder {
     /// Begins to read a cache that starts at the offset `start`.
-    pub(crate) fn new(config: &crate::Config, start: u64) -> CacheDecoder {
+    pub(crate) fn new(config: &Config, start: u64) -> CacheDecoder {
         CacheDecoder {
             reader: SnapshotReader::with_secret(config.cache.clone(), config.hash_secret),
             offset: start,
@@ -232,6 +233,13 @@ impl CacheDecoder {
 
 /// How many bytes are copied at once when the rest of a snapshot is read in one go.
 const WHOLE_READ: u64 = 1 << 20;
+
+/// Decodes a value from the start of `bytes`, and moves past it.
+pub(crate) fn take<T: DeserializeOwned>(bytes: &mut &[u8]) -> Option<T> {
+    let (value, rest) = postcard::take_from_bytes(bytes).ok()?;
+    *bytes = rest;
+    Some(value)
+}
 
 #[cfg(test)]
 mod tests {

@@ -1,14 +1,14 @@
 //! Applies committed entries to the cache, and answers their clients.
 
-use super::pending_requests::RequestOrigin;
-use super::redis_commands::requested_keys;
-use crate::bootstrap::bootstrap_id::BootstrapState;
-use crate::consistency_check::applied_digest::AppliedDigest;
+use super::{Replica, mutants};
 use crate::io::error::StopError;
 use crate::io::event::Event;
+use crate::io::origin::RequestOrigin;
 use crate::io::{Effects, Outcome};
 use crate::legacy::Rule;
-use crate::server::{Replica, mutants};
+use crate::log_identity::applied_digest::AppliedDigest;
+use crate::log_identity::founding::BootstrapState;
+use crate::serving::redis_commands::requested_keys;
 use flotilla_cache::{
     Applied, Applier, Command, Keyspace, Lookups, NamedSettings, Notice, Operation, RedisCommand,
     Removed, SessionId, StampedCommand,
@@ -126,7 +126,7 @@ impl Replica {
 
         if let Some(origin) = origin {
             // Only the proposer counts, so the sum over all servers has each lookup once.
-            self.monitoring.count_reads(lookups.hits, lookups.misses);
+            self.telemetry.count_reads(lookups.hits, lookups.misses);
             let outcome = Outcome::Applied {
                 index,
                 answer: applied.answer,
@@ -167,7 +167,7 @@ impl Replica {
             self.notices.all.push(Notice::Changed(changes));
         }
         self.shared.step_work += work;
-        self.monitoring.count_removals(&applied.removed);
+        self.telemetry.count_removals(&applied.removed);
         (applied, work, lookups)
     }
 

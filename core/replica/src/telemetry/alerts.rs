@@ -1,13 +1,14 @@
-//! Problems that a server can detect itself. [`Monitoring::alerts`] derives them from its state;
+//! Problems that a server can detect itself. [`Telemetry::alerts`] derives them from its state;
 //! they never change what it does.
 
+use super::Telemetry;
 use super::alert_table::{Alert, DiskUsage, QuorumCount};
-use super::{Impaired, Monitoring};
+use super::impaired_voters::Impaired;
 use crate::shared::Shared;
 use flotilla_raft::{Leader, Membership, Progress, Role, Standing};
 use flotilla_types::{Duration, Instant, NodeId};
 
-impl Monitoring {
+impl Telemetry {
     /// Returns the alerts that hold now. `answered` says when a follower was last heard.
     pub(crate) fn alerts(
         &self,
@@ -94,7 +95,7 @@ impl Monitoring {
         best
     }
 
-    pub(super) fn no_leader_alert(&self, shared: &Shared, now: Instant) -> Option<Alert> {
+    pub(crate) fn no_leader_alert(&self, shared: &Shared, now: Instant) -> Option<Alert> {
         let since = self.leaderless_since(shared, now)?;
         (now >= self.no_leader_alert_at(shared, since)).then(|| Alert::NoLeader {
             lasting: now.since(since),
