@@ -14,7 +14,7 @@
 //! 3. `config.rs` checks the limits, and `state/operations.rs` executes the operation.
 //! 4. A Redis command runs in an [`Interpreter`], which `flotilla-redis` supplies. It reads and
 //!    writes through a [`Keyspace`] (`state/keyspace.rs`).
-//! 5. `state/capacity.rs` evicts keys if needed, and `state/entries.rs` writes the value.
+//! 5. `state/capacity.rs` evicts keys if needed, and `state/keys.rs` writes the value.
 //!
 //! Most reads bypass the log, through `Cache::find` or `Cache::read`.
 //!
@@ -42,7 +42,7 @@
 //! | Replicated settings and levels | `config/table.rs`, `cluster_settings.rs`, `level.rs` |
 //! | Snapshots, and the digest that servers compare | `snapshot.rs`, `content_digest.rs` |
 //! | Encoding of commands | `codec.rs`, `nesting_limit.rs`, `redis_command.rs` |
-//! | A reference implementation, and injected bugs | `naive.rs`, `mutants.rs` |
+//! | A reference implementation, and injected bugs | `naive.rs`, `injected_bugs.rs` |
 //! | Rules of earlier levels | `legacy/rules.rs` |
 //! | Formats of earlier releases | `legacy.rs`, `snapshot/legacy.rs`, `eviction/legacy.rs` |
 
@@ -60,7 +60,7 @@ mod level;
 mod log_command;
 #[doc(alias = "eviction model")]
 pub mod model;
-mod mutants;
+mod injected_bugs;
 #[doc(alias = "reference model")]
 pub mod naive;
 mod nesting_limit;

@@ -78,7 +78,7 @@ pub struct Applier<'a> {
     pub work: u64,
     /// The hits and misses of the entry's Redis commands. A duplicate has none.
     pub lookups: Lookups,
-    /// One of `mutants` that has changed what the entry did.
+    /// An injected bug that has changed what the entry did.
     pub bug: Option<InjectedBug>,
 }
 
@@ -665,7 +665,7 @@ impl Cache {
 }
 
 mod capacity;
-mod entries;
+mod keys;
 mod keyspace;
 mod operations;
 mod output;

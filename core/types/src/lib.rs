@@ -9,7 +9,7 @@
 //!   and `toml_hints.rs` explain bad input.
 //! - Compatibility: `level.rs` says which features a cluster may use, and `header.rs` has the first
 //!   line of a scenario at the newest level.
-//! - Teaching: `mutants.rs` switches injected bugs on, and `custom_rules.rs` replaces Raft's rules.
+//! - Teaching: `injected_bugs.rs` switches injected bugs on, and `custom_rules.rs` replaces Raft's rules.
 //! - Files: `file_kinds.rs` recognizes the kinds of files that commands read and write.
 //! - Output: `words.rs` formats parts of sentences, and `terminal.rs` escapes untrusted text.
 //!   `compact_text.rs` formats values for the transcripts of tests.
@@ -24,7 +24,7 @@ mod fingerprint;
 mod header;
 mod ids;
 mod level;
-mod mutants;
+mod injected_bugs;
 mod rng;
 mod rope;
 mod settings;
@@ -42,7 +42,7 @@ pub use fingerprint::{Fingerprint, StableHash};
 pub use header::HEADER;
 pub use ids::{Address, ClusterId, Incarnation, Index, NodeId, Position, Term};
 pub use level::Level;
-pub use mutants::{InjectedBug, Mutants, Subject};
+pub use injected_bugs::{InjectedBug, Mutants, Subject};
 pub use rng::Rng;
 pub use rope::Rope;
 pub use settings::{Setting, SettingKind, SettingValue, Settings, prose};

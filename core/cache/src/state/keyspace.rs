@@ -13,7 +13,7 @@ pub(super) use atomic::Compiled;
 pub use lookups::Lookups;
 
 use super::capacity::WhenFull;
-use super::entries::NewValue;
+use super::keys::NewValue;
 use super::operations::{Applying, Executed};
 use super::{Cache, Output, State};
 use crate::notification::KeyEvent;

@@ -2,7 +2,7 @@
 //! only share a log entry.
 
 use super::capacity::{Size, WhenFull};
-use super::entries::NewValue;
+use super::keys::NewValue;
 use super::keyspace::{Compiled, Interpreter, Lookups, STEP_WORK};
 use super::{Output, State};
 use crate::notification::KeyEvent;

@@ -4,7 +4,7 @@
 use super::{Keyspace, WRITE_WORK};
 use crate::collection::{EMPTY, Encoding};
 use crate::notification::KeyEvent;
-use crate::state::entries::NewValue;
+use crate::state::keys::NewValue;
 use crate::store::Apart;
 use crate::{CachedKey, Collection, Kind, Notice, OldRule, Refusal};
 use flotilla_types::CalendarTime;

@@ -2,7 +2,7 @@
 //! value.
 
 use super::{Keyspace, WRITE_WORK};
-use crate::state::entries::NewValue;
+use crate::state::keys::NewValue;
 use crate::store::Patch;
 use crate::{CachedKey, OldRule, Refusal};
 use flotilla_types::CalendarTime;

@@ -7,7 +7,7 @@
 //!    server has applied by then, so each later change finds the registration. The entry that the
 //!    answer names tells which of those changes the reply includes.
 //! 2. A read in the log is registered when this server applies it, in order with the changes around
-//!    it. An answer that depends on its entry waits until then (`questions.rs`). A script that
+//!    it. An answer that depends on its entry waits until then (`submissions.rs`). A script that
 //!    another server has run is repeated in the log (`unknown_reads.rs`).
 //! 3. An invalidation follows the reply that it makes stale, or that of the connection's own write,
 //!    and precedes all later replies (`messages.rs`).
@@ -23,13 +23,13 @@ mod commands;
 mod expiry;
 mod freshness;
 mod messages;
-mod questions;
+mod submissions;
 mod readers;
 mod tracker;
 mod unknown_reads;
 
 pub(super) use commands::{changes_tracking, is_tracking, waits_for_replies};
-pub(super) use questions::Arrived;
+pub(super) use submissions::Arrived;
 pub(super) use tracker::Tracker;
 
 use super::{Closing, ConnectionHost, ConnectionId, Connections, ConnectionsConfig, Waiter};
@@ -40,7 +40,7 @@ use flotilla_cache::{AccessKind, ChangedKeys, Notice, Query, RedisCommand};
 use flotilla_types::{Index, Instant};
 use freshness::Freshness;
 use messages::Invalidation;
-use questions::{Held, Own};
+use submissions::{Held, Own};
 use readers::Readers;
 use std::collections::BTreeSet;
 use tracker::Mode;

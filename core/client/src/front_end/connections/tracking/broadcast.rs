@@ -1,7 +1,7 @@
 //! BCAST: finds the prefixes of a changed key, and builds one message for all clients of a prefix.
 
 use super::messages::Invalidation;
-use super::questions::Own;
+use super::submissions::Own;
 use crate::front_end::connections::{ConnectionHost, ConnectionId, Connections};
 use bytes::Bytes;
 use std::collections::{BTreeMap, BTreeSet};

@@ -2,7 +2,7 @@
 
 use super::EVERY_ENTRY;
 use super::messages::{Invalidation, Queue};
-use super::questions::{LatestRequest, Own};
+use super::submissions::{LatestRequest, Own};
 use super::readers::{Key, Readers};
 use super::unknown_reads::LateRead;
 use crate::front_end::connections::host::ConnectionId;

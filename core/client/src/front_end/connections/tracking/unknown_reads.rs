@@ -7,7 +7,7 @@
 //! the client gets an invalidation without keys.
 
 use super::messages::Invalidation;
-use super::questions::{Arrived, Own};
+use super::submissions::{Arrived, Own};
 use super::tracker::Tracker;
 use crate::front_end::connections::connection::Connection;
 use crate::front_end::connections::host::ConnectionHost;
