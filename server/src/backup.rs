@@ -150,7 +150,7 @@ pub fn decode(
     let cache = reader.finish().context("it is corrupt")?;
     let streams = cache
         .iter()
-        .filter_map(|(_, entry)| entry.collection())
+        .filter_map(|(_, cached)| cached.collection())
         .filter(|collection| collection.kind() == Kind::Stream);
     ensure!(
         streams.flat_map(Collection::groups).all(is_consistent),

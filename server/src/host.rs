@@ -397,8 +397,8 @@ impl Host {
                 self.core.stats.count(&event);
                 self.admin.note_event(&event);
             }
-            for question in effects.questions.drain(..) {
-                self.threads.model.ask(question);
+            for request in effects.questions.drain(..) {
+                self.threads.model.ask(request);
             }
             if !effects.discarded.is_empty() {
                 // Freeing this memory may take as long as a thousand steps.

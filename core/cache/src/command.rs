@@ -42,7 +42,7 @@ impl fmt::Display for KeyId {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct TimeToLive(pub u64);
 
-/// Reads of one cache entry outside the log.
+/// Reads of one key outside the log.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct ReadCount {
     pub entry: KeyId,
@@ -50,7 +50,7 @@ pub struct ReadCount {
     pub times: u32,
 }
 
-/// An entry that a model wants to evict.
+/// A key that a model wants to evict.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Victim {
     pub entry: KeyId,
@@ -386,7 +386,7 @@ pub enum Answer {
     },
     Advanced,
     Evicted {
-        /// How many entries still had the version that the model saw.
+        /// How many keys still had the version that the model saw.
         entries: u64,
     },
     Configured,

@@ -14,7 +14,7 @@ use super::command::{KeyId, SessionId};
 use super::scripts::{Rank, Scripts};
 use super::session::SessionTable;
 use super::state::Cache;
-use super::store::{CachedKey, entries_after};
+use super::store::{CachedKey, keys_after};
 use super::subscriptions::Subscriptions;
 use core::hash::Hasher;
 use flotilla_types::{Fingerprint, NumberMap};
@@ -28,7 +28,7 @@ const ROW_WORK: u64 = 64;
 #[derive(Clone, Debug)]
 #[doc(alias = "content digest")]
 pub struct FrozenContents {
-    entries: NumberMap<CachedKey>,
+    keys: NumberMap<CachedKey>,
     sessions: SessionTable,
     scripts: Scripts,
     subscriptions: Subscriptions,
@@ -39,9 +39,9 @@ pub struct FrozenContents {
 /// The next row to read.
 #[derive(Clone, Debug)]
 enum Cursor {
-    /// The keys after this entry.
+    /// The keys after this id.
     Keys(KeyId),
-    /// The items and then the records of this entry, from this rank on.
+    /// The items and then the records of this key, from this rank on.
     Items(KeyId, usize),
     /// The sessions after this one, or all of them.
     Sessions(Option<SessionId>),
@@ -100,9 +100,9 @@ impl FrozenContents {
     pub fn of(cache: &Cache) -> FrozenContents {
         let state = &cache.state;
         let mut rows = Rows::default();
-        rows.add(b'h', &[state.time.0, state.entries_created], &[]);
+        rows.add(b'h', &[state.time.0, state.keys_created], &[]);
         FrozenContents {
-            entries: NumberMap::clone(&state.store.entries),
+            keys: NumberMap::clone(&state.store.keys),
             sessions: state.sessions.clone(),
             scripts: state.scripts.clone(),
             subscriptions: state.subscriptions.clone(),
@@ -130,7 +130,7 @@ impl FrozenContents {
         while self.rows.work < until {
             self.next_row = match std::mem::replace(&mut self.next_row, Cursor::End) {
                 Cursor::Keys(last) => self.read_keys(last, until),
-                Cursor::Items(entry, rank) => self.read_items(entry, rank, until),
+                Cursor::Items(id, rank) => self.read_items(id, rank, until),
                 Cursor::Sessions(last) => self.read_session(last),
                 Cursor::Scripts(from) => self.read_script(from),
                 Cursor::Subscriptions(from) => self.read_subscription(from),
@@ -141,13 +141,14 @@ impl FrozenContents {
     }
 
     fn read_keys(&mut self, last: KeyId, until: u64) -> Cursor {
-        for (id, entry) in entries_after(&self.entries, last) {
-            let database = entry.database().into();
-            let expires = entry.expires;
+        for (id, cached) in keys_after(&self.keys, last) {
+            let database = cached.database().into();
+            let expires = cached.expires;
             let expiry = [expires.is_some().into(), expires.unwrap_or_default().0];
-            let numbers = [id.0, database, entry.version, expiry[0], expiry[1]];
-            self.rows.add(b'k', &numbers, &[entry.key(), entry.value()]);
-            if let Some(collection) = entry.collection() {
+            let numbers = [id.0, database, cached.version, expiry[0], expiry[1]];
+            self.rows
+                .add(b'k', &numbers, &[cached.key(), cached.value()]);
+            if let Some(collection) = cached.collection() {
                 let kind = collection.kind().name();
                 let last_id = collection.last_id().name();
                 self.rows.add(b'c', &[], &[kind.as_bytes(), &last_id]);
@@ -167,7 +168,7 @@ impl FrozenContents {
     }
 
     fn read_items(&mut self, id: KeyId, first: usize, until: u64) -> Cursor {
-        let collection = self.entries[id.0].collection();
+        let collection = self.keys[id.0].collection();
         let collection = collection.expect("only a collection has items");
         for (item, rank) in collection.items(first..collection.len()).zip(first..) {
             if self.rows.work >= until {
@@ -222,7 +223,7 @@ impl FrozenContents {
 #[cfg(test)]
 mod tests {
     use super::{FrozenContents, ROW_WORK};
-    use crate::store::{Apart, Content};
+    use crate::store::{Content, SeparateValue};
     use crate::{
         Apply, Cache, Collection, Command, Config, HashSecret, KeyId, Kind, Operation, Scope,
         Sequence, SessionId, StampedCommand, SubscriptionChange,
@@ -261,15 +262,15 @@ mod tests {
             .unwrap();
     }
 
-    /// Lets entry 2 have a hash with these fields.
+    /// Lets the key with id 2 have a hash with these fields.
     fn set_hash(cache: &mut Cache, fields: impl Iterator<Item = u32>, value: &str) {
         let mut hash = Collection::new(Kind::Hash);
         for field in fields {
             hash.put(&field.to_le_bytes(), value.as_bytes());
         }
         let store = &mut cache.state.store;
-        store.update(KeyId(2), |entry| {
-            entry.apart = Some(Apart::Collection(hash).into())
+        store.update(KeyId(2), |cached| {
+            cached.separate_value = Some(SeparateValue::Collection(hash).into())
         });
     }
 
@@ -334,10 +335,10 @@ mod tests {
             |_| {},
             |cache| {
                 let store = &mut cache.state.store;
-                store.update(KeyId(3), |entry| {
-                    entry.overwrite(Content {
+                store.update(KeyId(3), |cached| {
+                    cached.overwrite(Content {
                         value: b"3",
-                        version: entry.version,
+                        version: cached.version,
                         expires: None,
                     });
                 });
@@ -346,11 +347,11 @@ mod tests {
                 cache
                     .state
                     .store
-                    .update(KeyId(1), |entry| entry.version += 1);
+                    .update(KeyId(1), |cached| cached.version += 1);
             },
             |cache| {
                 let store = &mut cache.state.store;
-                store.update(KeyId(1), |entry| entry.expires = Some(LogTime(0)));
+                store.update(KeyId(1), |cached| cached.expires = Some(LogTime(0)));
             },
             |cache| set_hash(cache, 0..1_000, "w"),
             |cache| set_hash(cache, 1..1_001, "v"),

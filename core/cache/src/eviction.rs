@@ -9,8 +9,9 @@
 //!   [`Eviction::candidates`] and evicts its choice through the log. What the model learns from
 //!   ([`Feedback`]) stays on the leader.
 //!
-//! It knows entries by id, size and key hash, and does not know keys, values or the log. What a
-//! policy notes about an entry is its [`QueuePlace`], which the cache keeps in the entry itself.
+//! It knows a key by its id, size and hash, and does not know names, values or the log. What a
+//! policy notes about a key is its [`QueuePlace`], which the cache stores with the key.
+//!
 //! Start with `lru.rs`, then the other policies, then `history.rs`.
 
 mod ghosts;
@@ -41,23 +42,23 @@ use s3_fifo::{Fixed, S3Fifo};
 use serde::{Deserialize, Serialize};
 use volatile_lru::VolatileLru;
 
-/// The place of an entry in a policy: the queue, the place in it, and the uses that count.
+/// A key's place in a policy: its queue, its serial number there, and the uses that count.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
-// Without padding, a whole entry fits into 64 bytes.
+// Without padding, a whole `CachedKey` fits into 64 bytes.
 #[repr(Rust, packed)]
 pub struct QueuePlace {
     queue: u8,
-    pub(super) place: u64,
+    pub(super) serial: u64,
     pub(super) uses: u8,
 }
 
-/// The entries of a cache, as a policy sees them.
+/// The keys of a cache, as a policy sees them.
 pub trait CachedKeys {
-    /// Returns an entry's size (the bytes of key and value) and its position.
-    fn known(&self, entry: KeyId) -> (u64, QueuePlace);
+    /// Returns the bytes of a key and its value, and the key's place.
+    fn size_and_place(&self, id: KeyId) -> (u64, QueuePlace);
     /// Returns the hash by which an evicted key is recognized when it returns.
-    fn key_hash(&self, entry: KeyId) -> u64;
-    fn set_position(&mut self, entry: KeyId, position: QueuePlace);
+    fn key_hash(&self, id: KeyId) -> u64;
+    fn set_place(&mut self, id: KeyId, place: QueuePlace);
 }
 
 /// The bytes that a remembered evicted key (a ghost) counts towards `maxmemory`.
@@ -67,21 +68,20 @@ const UNCOUNTED_HISTORY: u64 = 32 << 20;
 
 /// An eviction policy.
 trait Policy {
-    /// Adds an entry, and returns its position.
-    fn insert(&mut self, entry: KeyId, key_hash: u64, size: u64) -> QueuePlace;
-    /// Counts a use, and returns the new position.
-    fn access(&mut self, entry: KeyId, size: u64, position: QueuePlace) -> QueuePlace;
-    fn resize(&mut self, position: QueuePlace, from: u64, to: u64);
-    /// Removes an entry that was evicted or deleted, or has expired.
-    fn remove(&mut self, size: u64, position: QueuePlace);
-    /// Chooses the entry to evict. Called again before that entry is removed, it returns the same
-    /// one.
-    fn victim(&mut self, entries: &mut dyn CachedKeys) -> Option<KeyId>;
+    /// Adds a key, and returns its place.
+    fn insert(&mut self, id: KeyId, key_hash: u64, size: u64) -> QueuePlace;
+    /// Counts a use, and returns the new place.
+    fn access(&mut self, id: KeyId, size: u64, place: QueuePlace) -> QueuePlace;
+    fn resize(&mut self, place: QueuePlace, from: u64, to: u64);
+    /// Removes a key that was evicted or deleted, or has expired.
+    fn remove(&mut self, size: u64, place: QueuePlace);
+    /// Chooses the key to evict. Called again before that key is removed, it returns the same one.
+    fn victim(&mut self, keys: &mut dyn CachedKeys) -> Option<KeyId>;
     /// Sets the capacity in bytes, which may influence the choice of victims.
     fn set_capacity(&mut self, capacity: u64);
 
-    /// Restores an entry of a snapshot; false if its position is impossible.
-    fn restore(&mut self, entry: KeyId, size: u64, position: QueuePlace) -> bool;
+    /// Restores a key of a snapshot; false if its place is impossible.
+    fn restore(&mut self, id: KeyId, size: u64, place: QueuePlace) -> bool;
     /// Returns the next record of an evicted key for a snapshot, and the `from` of the following
     /// call. The first call passes 0.
     fn remnant_from(&self, _from: u64) -> Option<(u64, Remnant)> {
@@ -165,115 +165,110 @@ impl Eviction {
         self.kind
     }
 
-    /// Adds an entry, and returns its position. `size` is the bytes of key and value.
-    pub fn insert(&mut self, entry: KeyId, key_hash: u64, size: u64) -> QueuePlace {
+    /// Adds a key, and returns its place. `size` is the bytes of key and value.
+    pub fn insert(&mut self, id: KeyId, key_hash: u64, size: u64) -> QueuePlace {
         if let Some(history) = &mut self.history {
-            history.insert(entry, key_hash, size);
+            history.insert(id, key_hash, size);
         }
-        self.active.policy().insert(entry, key_hash, size)
+        self.active.policy().insert(id, key_hash, size)
     }
 
-    /// Counts a use, and returns the entry's new position.
-    pub fn access(&mut self, entry: KeyId, known: (u64, QueuePlace)) -> QueuePlace {
+    /// Counts a use, and returns the key's new place.
+    pub fn access(&mut self, id: KeyId, (size, place): (u64, QueuePlace)) -> QueuePlace {
         if let Some(history) = &mut self.history {
-            history.access(entry);
+            history.access(id);
         }
-        let (size, position) = known;
-        self.active.policy().access(entry, size, position)
+        self.active.policy().access(id, size, place)
     }
 
     /// See [`Cache::is_use_relevant`](crate::Cache::is_use_relevant).
-    pub(super) fn is_use_relevant(&self, position: QueuePlace) -> bool {
+    pub(super) fn is_use_relevant(&self, place: QueuePlace) -> bool {
         match &self.active {
             ActivePolicy::Lru(_) => true,
-            ActivePolicy::S3Fifo(active) => self.history.is_some() || active.counts_use(position),
-            ActivePolicy::Learned(active) => active.counts_use(position),
-            ActivePolicy::VolatileLru(_) => position.has_expiry(),
+            ActivePolicy::S3Fifo(active) => self.history.is_some() || active.counts_use(place),
+            ActivePolicy::Learned(active) => active.counts_use(place),
+            ActivePolicy::VolatileLru(_) => place.has_expiry(),
         }
     }
 
-    pub fn resize(&mut self, entry: KeyId, position: QueuePlace, (from, to): (u64, u64)) {
+    pub fn resize(&mut self, id: KeyId, place: QueuePlace, (from, to): (u64, u64)) {
         if let Some(history) = &mut self.history {
-            history.resize(entry, to);
+            history.resize(id, to);
         }
-        self.active.policy().resize(position, from, to);
+        self.active.policy().resize(place, from, to);
     }
 
-    /// Removes an entry from the policy. It must still be in `entries`.
-    pub fn remove(&mut self, entry: KeyId, entries: &mut dyn CachedKeys) {
+    /// Removes a key from the policy. It must still be in `keys`.
+    pub fn remove(&mut self, id: KeyId, keys: &mut dyn CachedKeys) {
         if let Some(history) = &mut self.history {
-            history.remove(entry);
-            // Look for a victim only for the side effect: S3-FIFO then moves used entries to the
-            // back of its main queue. While the model chooses all victims, nothing else does that,
-            // and each call of `next_victims` would have to repeat all those moves on its copy.
-            self.active.policy().victim(entries);
+            history.remove(id);
+            // Look for a victim only for the side effect: S3-FIFO then moves used keys to the back
+            // of its main queue. While the model chooses all victims, nothing else does that, and
+            // each call of `next_victims` would have to repeat all those moves on its copy.
+            self.active.policy().victim(keys);
         }
-        let (size, position) = entries.known(entry);
-        self.active.policy().remove(size, position);
+        let (size, place) = keys.size_and_place(id);
+        self.active.policy().remove(size, place);
     }
 
-    /// Chooses the entry to evict. The caller then removes it, and calls again if it needs more
-    /// room.
-    pub fn victim(&mut self, entries: &mut dyn CachedKeys) -> Option<KeyId> {
-        self.active.policy().victim(entries)
+    /// Chooses the key to evict. The caller then removes it, and calls again if it needs more room.
+    pub fn victim(&mut self, keys: &mut dyn CachedKeys) -> Option<KeyId> {
+        self.active.policy().victim(keys)
     }
 
     /// Returns the next victims if no client used any key, the first one first.
     #[must_use]
-    pub fn next_victims<E: CachedKeys + Clone>(&self, entries: &E, count: usize) -> Vec<KeyId> {
+    pub fn next_victims<E: CachedKeys + Clone>(&self, keys: &E, count: usize) -> Vec<KeyId> {
         let mut active = self.active.clone();
-        let mut entries = entries.clone();
+        let mut keys = keys.clone();
         let policy = active.policy();
         let next = std::iter::from_fn(|| {
-            let victim = policy.victim(&mut entries)?;
-            let (size, position) = entries.known(victim);
-            policy.remove(size, position);
+            let victim = policy.victim(&mut keys)?;
+            let (size, place) = keys.size_and_place(victim);
+            policy.remove(size, place);
             Some(victim)
         });
         next.take(count).collect()
     }
 
-    /// Returns the entries to ask the model about, each once: a quarter are the next victims, then
-    /// come the least recently used entries of each class (similar size and number of uses), then
+    /// Returns the keys to ask the model about, each once: a quarter are the next victims, then
+    /// come the least recently used keys of each class (similar size and number of uses), then
     /// random ones.
     #[must_use]
-    pub fn candidates<E: CachedKeys + Clone>(&self, entries: &E, count: usize) -> Vec<KeyId> {
+    pub fn candidates<E: CachedKeys + Clone>(&self, keys: &E, count: usize) -> Vec<KeyId> {
         let Some(history) = &self.history else {
             return Vec::new();
         };
-        let fallback = self.next_victims(entries, count.div_ceil(4));
+        let fallback = self.next_victims(keys, count.div_ceil(4));
         let oldest = history.oldest_of_classes();
         let named = fallback
             .into_iter()
             .chain(oldest.into_iter().take(count / 2));
         let mut seen = SmallSet::new();
-        let all = named.chain(history.random_entries());
-        all.filter(|entry| seen.insert(*entry))
-            .take(count)
-            .collect()
+        let all = named.chain(history.random_ids());
+        all.filter(|id| seen.insert(*id)).take(count).collect()
     }
 
-    /// Returns random entries, others at each tick: the leader observes them so that the model
-    /// learns.
+    /// Returns the ids of random keys, others at each tick: the leader observes them so that the
+    /// model learns.
     #[must_use]
-    pub fn random_entries(&self, count: usize) -> Vec<KeyId> {
-        let random = self.history.iter().flat_map(History::random_entries);
+    pub fn random_ids(&self, count: usize) -> Vec<KeyId> {
+        let random = self.history.iter().flat_map(History::random_ids);
         random.take(count).collect()
     }
 
-    /// Returns what the model learns about an entry. `time_to_expiry` is in microseconds of log
-    /// time.
+    /// Returns what the model learns about a key. `time_to_expiry` is in microseconds of log time.
     #[must_use]
-    pub fn features(&self, entry: KeyId, time_to_expiry: Option<u64>) -> Option<Features> {
-        self.history.as_ref()?.features(entry, time_to_expiry)
+    pub fn features(&self, id: KeyId, time_to_expiry: Option<u64>) -> Option<Features> {
+        self.history.as_ref()?.features(id, time_to_expiry)
     }
 
-    /// Returns the tick of the entry's latest use. A caller that asks the model notes
-    /// [`Eviction::tick`]: the model did not know about later uses, so an entry used since then
-    /// should stay.
+    /// Returns the tick of the key's latest use. A caller that asks the model notes
+    /// [`Eviction::tick`]: the model did not know about later uses, so a key used since then should
+    /// stay.
     #[must_use]
-    pub fn last_used(&self, entry: KeyId) -> Option<u64> {
-        self.history.as_ref()?.last_used(entry)
+    pub fn last_used(&self, id: KeyId) -> Option<u64> {
+        self.history.as_ref()?.last_used(id)
     }
 
     /// Returns the number of uses so far: the clock of the usage history.
@@ -297,7 +292,7 @@ impl Eviction {
                 .saturating_sub(uncounted)
     }
 
-    /// Forgets all entries.
+    /// Forgets all keys.
     pub(super) fn clear(&mut self) {
         let had_parameters = self.parameters().is_some();
         *self = if self.is_volatile_lru() {
@@ -338,24 +333,24 @@ impl Eviction {
         self.active.policy().set_capacity(capacity);
     }
 
-    /// Changes the policy. The new one receives all entries in the order in which the former one
-    /// would have evicted them.
-    pub fn switch<E: CachedKeys + Clone>(&mut self, kind: PolicyKind, entries: &mut E) {
-        // These policies ignore expiry, so the closure can say that no entry has one.
-        self.replace(Eviction::new(kind, self.capacity), entries, |_, _| false);
+    /// Changes the policy. The new one receives all keys in the order in which the former one would
+    /// have evicted them.
+    pub fn switch<E: CachedKeys + Clone>(&mut self, kind: PolicyKind, keys: &mut E) {
+        // These policies ignore expiry, so the closure can say that no key has one.
+        self.replace(Eviction::new(kind, self.capacity), keys, |_, _| false);
     }
 
     fn replace<E: CachedKeys + Clone>(
         &mut self,
         mut new: Eviction,
-        entries: &mut E,
+        keys: &mut E,
         has_expiry: impl Fn(&E, KeyId) -> bool,
     ) {
-        for entry in self.next_victims(entries, usize::MAX) {
-            let (size, _) = entries.known(entry);
-            let key_hash = entries.key_hash(entry);
-            let position = new.insert_by_expiry(entry, key_hash, size, has_expiry(entries, entry));
-            entries.set_position(entry, position);
+        for id in self.next_victims(keys, usize::MAX) {
+            let (size, _) = keys.size_and_place(id);
+            let key_hash = keys.key_hash(id);
+            let place = new.insert_by_expiry(id, key_hash, size, has_expiry(keys, id));
+            keys.set_place(id, place);
         }
         *self = new;
     }

@@ -19,13 +19,13 @@ impl Cache {
     /// Changes the last byte of a string, as failing memory might. Returns false if the key has
     /// none.
     pub fn flip_bit(&mut self, key: &[u8]) -> bool {
-        let Some((id, entry)) = self.state.store.find(0, key) else {
+        let Some((id, cached)) = self.state.store.find(0, key) else {
             return false;
         };
-        if entry.collection().is_some() {
+        if cached.collection().is_some() {
             return false;
         }
-        let mut value = entry.value().to_vec();
+        let mut value = cached.value().to_vec();
         let Some(last) = value.last_mut() else {
             return false;
         };
@@ -33,19 +33,19 @@ impl Cache {
         *last ^= 1;
         let content = Content {
             value: &value,
-            version: entry.version,
-            expires: entry.expires,
+            version: cached.version,
+            expires: cached.expires,
         };
         self.state
             .store
-            .update(id, |entry| drop(entry.overwrite(content)));
+            .update(id, |cached| drop(cached.overwrite(content)));
         true
     }
 
     /// Counts a read on this server only, so that replicas evict different keys.
     pub fn touch_unlogged(&mut self, key: &[u8]) {
-        if let Some(entry) = self.entry_of(key) {
-            self.state.record_use(entry);
+        if let Some(id) = self.id_of(key) {
+            self.state.record_use(id);
         }
     }
 }

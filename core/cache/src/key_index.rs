@@ -1,4 +1,4 @@
-//! Finds entries by the hashes of their keys.
+//! Finds the ids of keys by their hashes.
 //!
 //! The hashes stand in shards, and the index grows and shrinks by one shard at a time, so no step
 //! moves all of them (Litwin, "Linear Hashing: A New Tool for File and Table Addressing", 1980).
@@ -8,7 +8,7 @@ use ecow::EcoVec;
 use flotilla_types::{NumberMap, prefetch};
 use siphasher::sip::SipHasher13;
 
-/// The mean number of entries in a shard, at most.
+/// The mean number of keys in a shard, at most.
 const PER_SHARD: usize = 32;
 
 /// Almost always, the place of a hash is this near to its [`guess`].
@@ -31,11 +31,11 @@ impl core::fmt::Debug for HashSecret {
     }
 }
 
-/// Hashes with their entries, in the order of the hashes.
+/// Hashes with their ids, in the order of the hashes.
 type Shard = EcoVec<(u64, KeyId)>;
 
-/// A hash table from key hashes to entries. Cloning is cheap: a change copies one shard if a clone
-/// has it too.
+/// A hash table from key hashes to ids. Cloning is cheap: a change copies one shard if a clone has
+/// it too.
 #[derive(Clone, Debug, Default)]
 pub(super) struct KeyIndex {
     /// The shards, by the last bits of their hashes; numbered from 0 without gaps.
@@ -64,9 +64,9 @@ fn lower_bound(shard: &[(u64, KeyId)], hash: u64) -> usize {
     at
 }
 
-fn entries_with(shard: &[(u64, KeyId)], hash: u64) -> impl Iterator<Item = KeyId> {
+fn ids_with(shard: &[(u64, KeyId)], hash: u64) -> impl Iterator<Item = KeyId> {
     let rest = shard[lower_bound(shard, hash)..].iter();
-    rest.map_while(move |(stored, entry)| (*stored == hash).then_some(*entry))
+    rest.map_while(move |(stored, id)| (*stored == hash).then_some(*id))
 }
 
 impl KeyIndex {
@@ -88,7 +88,7 @@ impl KeyIndex {
             .map_or(&[], |shard| shard)
     }
 
-    /// Returns the first entry of each hash that has one. See [`prefetch`].
+    /// Returns the first id of each hash that has one. See [`prefetch`].
     pub(super) fn get_all(&self, hashes: &[u64]) -> impl Iterator<Item = KeyId> {
         let numbers = Vec::from_iter(hashes.iter().map(|hash| self.shard_of(*hash)));
         let shards = self.shards.get_all(&numbers).into_iter().zip(hashes);
@@ -97,28 +97,28 @@ impl KeyIndex {
             let at = guess(shard, hash);
             prefetch(&shard[at.saturating_sub(NEAR)..shard.len().min(at + NEAR)]);
         }
-        shards.filter_map(|(shard, hash)| entries_with(shard, hash).next())
+        shards.filter_map(|(shard, hash)| ids_with(shard, hash).next())
     }
 
-    /// Returns the entries with this hash: almost always one, or none.
+    /// Returns the ids with this hash: almost always one, or none.
     pub(super) fn get(&self, hash: u64) -> impl Iterator<Item = KeyId> {
-        entries_with(self.shard(hash), hash)
+        ids_with(self.shard(hash), hash)
     }
 
-    pub(super) fn insert(&mut self, hash: u64, entry: KeyId) {
+    pub(super) fn insert(&mut self, hash: u64, id: KeyId) {
         let shard = self.shard_mut(hash);
-        shard.insert(lower_bound(shard, hash), (hash, entry));
+        shard.insert(lower_bound(shard, hash), (hash, id));
         self.len += 1;
         if self.len > PER_SHARD * self.shards.len() {
             self.add_shard();
         }
     }
 
-    /// Removes an entry, which must be in the index.
-    pub(super) fn remove(&mut self, hash: u64, entry: KeyId) {
+    /// Removes an id, which must be in the index.
+    pub(super) fn remove(&mut self, hash: u64, id: KeyId) {
         let shard = self.shard_mut(hash);
-        let at = (lower_bound(shard, hash)..shard.len()).find(|at| shard[*at].1 == entry);
-        shard.remove(at.expect("every entry is in the index"));
+        let at = (lower_bound(shard, hash)..shard.len()).find(|at| shard[*at].1 == id);
+        shard.remove(at.expect("every key is in the index"));
         self.len -= 1;
         if self.len < PER_SHARD / 2 * (self.shards.len() - 1) {
             self.remove_shard();
@@ -183,19 +183,19 @@ mod tests {
     #[test]
     fn hashes_that_all_belong_to_one_shard_are_found() {
         let mut index = KeyIndex::default();
-        let hash = |entry: u64| (entry * 7 % 1_000) << 20;
-        (0..1_000).for_each(|entry| index.insert(hash(entry), KeyId(entry)));
-        assert!((0..1_000).all(|entry| index.get(hash(entry)).eq([KeyId(entry)])));
+        let hash = |id: u64| (id * 7 % 1_000) << 20;
+        (0..1_000).for_each(|id| index.insert(hash(id), KeyId(id)));
+        assert!((0..1_000).all(|id| index.get(hash(id)).eq([KeyId(id)])));
     }
 
     #[test]
-    fn entries_with_equal_hashes_are_found_and_removed_one_by_one() {
-        let hash = |entry: u64| Fingerprint::of(&(entry / 3));
+    fn keys_with_equal_hashes_are_found_and_removed_one_by_one() {
+        let hash = |id: u64| Fingerprint::of(&(id / 3));
         let mut index = KeyIndex::default();
 
-        for entry in 0..9_000 {
-            assert_eq!(index.get(hash(entry)).count() as u64, entry % 3);
-            index.insert(hash(entry), KeyId(entry));
+        for id in 0..9_000 {
+            assert_eq!(index.get(hash(id)).count() as u64, id % 3);
+            index.insert(hash(id), KeyId(id));
         }
         assert!(
             index
@@ -210,8 +210,8 @@ mod tests {
             assert!(index.get(hash(middle)).eq(left));
         }
 
-        for entry in (0..9_000).filter(|entry| entry % 3 != 1) {
-            index.remove(hash(entry), KeyId(entry));
+        for id in (0..9_000).filter(|id| id % 3 != 1) {
+            index.remove(hash(id), KeyId(id));
         }
         assert_eq!((index.len(), index.shards.len()), (0, 1));
     }

@@ -20,7 +20,9 @@
 //!
 //! # Terms
 //!
-//! - An *entry* of the cache is a key with its value. Its `KeyId` lasts until it is removed.
+//! - A [`CachedKey`] is a key with its value, version and expiry. Its [`KeyId`] lasts until it is
+//!   removed.
+//! - An *entry* is an entry of the log, except in the code of streams, where it is Redis's term.
 //! - *Log time* is the latest time that a leader has stamped on an applied log entry. Keys expire
 //!   by it, and so at the same point of the log on every server.
 //! - A *batch* is atomic, like MULTI and EXEC. A *series* only packs independent operations into
@@ -54,13 +56,13 @@ mod command;
 mod config;
 mod content_digest;
 pub mod eviction;
+mod injected_bugs;
 mod key_index;
 mod legacy;
 mod level;
 mod log_command;
 #[doc(alias = "eviction model")]
 pub mod model;
-mod injected_bugs;
 #[doc(alias = "reference model")]
 pub mod naive;
 mod nesting_limit;

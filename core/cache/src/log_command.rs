@@ -30,7 +30,7 @@ pub enum Command {
     CloseSession(SessionId),
     /// Only advances log time, which removes what has expired.
     Advance,
-    /// Evicts the entries that a model chose. An entry that was written since then stays.
+    /// Evicts the keys that a model chose. A key that was written since then stays.
     Evict(Vec<Victim>),
     Configure(Configure),
     /// Raises the cluster to [`Founding::level`]. This command and the following ones need

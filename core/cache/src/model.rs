@@ -1,13 +1,13 @@
 //! A model that learns how soon clients request a key again.
 //!
 //! From [`Features`], the model estimates the rate at which clients request a key, per tick (one
-//! use of the cache). An entry is worth its rate for each byte, and the entry of least worth is the
-//! best victim. This is the hit density of LHD (Beckmann and others, NSDI 2018), here as a
-//! regression over many features: the logarithm of the rate is the sum of one weight from each of a
-//! few tables of crossed bins.
+//! use of the cache). A key is worth its rate for each byte, and the key of least worth is the best
+//! victim. This is the hit density of LHD (Beckmann and others, NSDI 2018), here as a regression
+//! over many features: the logarithm of the rate is the sum of one weight from each of a few tables
+//! of crossed bins.
 //!
-//! A sample says how long the leader observed an entry and whether a client requested it in that
-//! time. Given the rate, that is a censored Poisson process: a key without a request counts as not
+//! A sample says how long the leader observed a key and whether a client requested it in that time.
+//! Given the rate, that is a censored Poisson process: a key without a request counts as not
 //! requested *so far*. The weights follow the gradient of the likelihood, one sample at a time, and
 //! the steps of a weight shrink the more it has moved (AdaGrad). All arithmetic uses integers, so
 //! the same samples give the same model on every target.
@@ -30,7 +30,7 @@ pub const MAX_SCORE: u32 = 1_000_000;
 
 /// The rate before anything is known: once in 2^12 ticks, as a logarithm.
 const INITIAL_RATE: i64 = -12 * ONE;
-/// Added to the age of every entry, so that a new one does not seem to be requested all the time.
+/// Added to the age of every key, so that a new one does not seem to be requested all the time.
 const ADDED_AGE: u64 = 64;
 /// The number of samples after which the initial guess has no influence. Half or twice as many work
 /// as well.
@@ -74,7 +74,7 @@ impl Default for Model {
 }
 
 impl Model {
-    /// Creates an untrained model, which prefers to keep small entries.
+    /// Creates an untrained model, which prefers to keep small keys.
     #[must_use]
     pub fn new() -> Model {
         Model::default()
@@ -111,8 +111,8 @@ impl Model {
         self.samples += 1;
     }
 
-    /// Scores an entry from 0 (keep the entry) to [`MAX_SCORE`] (evict it first): the logarithm of
-    /// the cost of keeping the entry, in bytes times ticks for each hit.
+    /// Scores a key from 0 (keep the key) to [`MAX_SCORE`] (evict it first): the logarithm of the
+    /// cost of keeping the key, in bytes times ticks for each hit.
     #[must_use]
     pub fn score(&self, features: &Features) -> u32 {
         let cost = log2(features.size) - self.rate(features) + OCTAVES_BELOW_ZERO;

@@ -36,7 +36,7 @@ pub enum Query {
     /// All keys in the order in which they came into the cache, one page at a time. A key that
     /// stays there meanwhile is on exactly one page.
     Scan {
-        /// Continues after this entry; 0 starts.
+        /// Continues after the key with this id; 0 starts.
         after: KeyId,
         /// The maximum number of keys on the page.
         limit: u32,

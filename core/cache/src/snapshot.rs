@@ -25,7 +25,7 @@ use super::scripts::Rank;
 use super::session::ClientSession;
 use super::state::{Cache, State};
 use super::state::{Limits, Removals};
-use super::store::{Apart, CachedKey, DATABASES, Store, entries_after, key_hash};
+use super::store::{CachedKey, DATABASES, SeparateValue, Store, key_hash, keys_after};
 use crate::OldRule;
 use bytes::Bytes;
 use collections::{ItemWriter, OpenKey};
@@ -60,7 +60,7 @@ enum Row<'a, E = Box<Eviction>, K = Kept, N = u64> {
     Head {
         time: LogTime,
         capacity: u64,
-        entries_created: u64,
+        keys_created: u64,
         eviction: E,
     },
     Key {
@@ -134,7 +134,7 @@ enum Row<'a, E = Box<Eviction>, K = Kept, N = u64> {
 struct KeyRow<'a> {
     #[serde(serialize_with = "as_bytes")]
     key: &'a [u8],
-    entry: KeyId,
+    id: KeyId,
     #[serde(serialize_with = "as_bytes")]
     value: &'a [u8],
     version: u64,
@@ -150,9 +150,9 @@ fn as_bytes<S: Serializer>(bytes: &[u8], to: S) -> Result<S::Ok, S::Error> {
 #[derive(Clone, Debug, PartialEq, Eq)]
 enum NextRow {
     Head,
-    /// The keys after this entry.
+    /// The keys after this id.
     Keys(KeyId),
-    /// The items of this entry.
+    /// The items of this key.
     Items(KeyId),
     Sessions(Option<SessionId>),
     Remnants(Cursor),
@@ -170,9 +170,9 @@ pub struct SnapshotWriter {
     /// The state without its store. A snapshot needs no key index, and while it shared one, each
     /// new key would copy a shard of it.
     state: State,
-    /// The entries. A collection moves from here to `items` when it is written.
-    entries: NumberMap<CachedKey>,
-    keys: u64,
+    /// The keys. A collection moves from here to `items` when it is written.
+    keys: NumberMap<CachedKey>,
+    key_count: u64,
     /// The total size of keys and values.
     bytes: usize,
     items: ItemWriter,
@@ -194,8 +194,8 @@ impl SnapshotWriter {
                 store: Store::default(),
                 ..cache.state.clone()
             },
-            entries: NumberMap::clone(&cache.state.store.entries),
-            keys: cache.len() as u64,
+            keys: NumberMap::clone(&cache.state.store.keys),
+            key_count: cache.len() as u64,
             bytes: cache.bytes() as usize,
             items: ItemWriter::default(),
             next_row: NextRow::Head,
@@ -237,7 +237,7 @@ impl SnapshotWriter {
                 let head = Row::Head {
                     time: state.time,
                     capacity: state.capacity,
-                    entries_created: state.entries_created,
+                    keys_created: state.keys_created,
                     eviction: Box::new(state.eviction.clone()),
                 };
                 encode(&head, &mut self.rest);
@@ -261,15 +261,15 @@ impl SnapshotWriter {
             }
             NextRow::Keys(last) => {
                 let mut next = NextRow::Sessions(None);
-                for (entry, cached) in entries_after(&self.entries, *last) {
+                for (id, cached) in keys_after(&self.keys, *last) {
                     let key = KeyRow {
                         key: cached.key(),
-                        entry,
+                        id,
                         value: cached.value(),
                         version: cached.version,
                         expires: cached.expires,
                     };
-                    let kept = state.eviction.kept(entry, cached.position);
+                    let kept = state.eviction.kept(id, cached.place);
                     let row = match (cached.database(), cached.collection()) {
                         (0, None) => Row::Key { key, kept },
                         (database, None) => Row::KeyIn {
@@ -290,24 +290,24 @@ impl SnapshotWriter {
 
                     if let Some(collection) = cached.collection() {
                         self.items = ItemWriter::begin(collection, &mut self.rest);
-                        next = NextRow::Items(entry);
+                        next = NextRow::Items(id);
                         break;
                     }
                     if self.rest.len() >= max_bytes {
-                        next = NextRow::Keys(entry);
+                        next = NextRow::Keys(id);
                         break;
                     }
                 }
 
-                if let NextRow::Items(entry) = next {
-                    self.entries.remove(entry.0);
+                if let NextRow::Items(id) = next {
+                    self.keys.remove(id.0);
                 }
                 self.next_row = next;
             }
-            NextRow::Items(entry) => {
+            NextRow::Items(id) => {
                 let has_encoded = self.items.encode_item(&mut self.rest);
                 if !has_encoded {
-                    self.next_row = NextRow::Keys(*entry);
+                    self.next_row = NextRow::Keys(*id);
                 }
             }
             NextRow::Sessions(last) => {
@@ -348,7 +348,7 @@ impl SnapshotWriter {
                 None => self.next_row = NextRow::End,
             },
             NextRow::End => {
-                encode(&Row::End(self.keys), &mut self.rest);
+                encode(&Row::End(self.key_count), &mut self.rest);
                 self.next_row = NextRow::Nothing;
             }
             NextRow::Nothing => {}
@@ -543,13 +543,13 @@ impl SnapshotReader {
         self.restore(row).then_some(())
     }
 
-    fn restore_key(&mut self, id: KeyId, entry: CachedKey, kept: Kept) -> bool {
+    fn restore_key(&mut self, id: KeyId, cached: CachedKey, kept: Kept) -> bool {
         let state = &mut self.cache.state;
-        let hash = key_hash(entry.key());
-        let size = entry.size();
+        let hash = key_hash(cached.key());
+        let size = cached.size();
         let is_valid =
-            (1..=state.entries_created).contains(&id.0) && entry.is_in_right_queue(&state.eviction);
-        self.keys.push((id, entry));
+            (1..=state.keys_created).contains(&id.0) && cached.is_in_right_queue(&state.eviction);
+        self.keys.push((id, cached));
         is_valid && state.eviction.restore(id, hash, size, kept)
     }
 
@@ -561,8 +561,8 @@ impl SnapshotReader {
         };
 
         let exists = open.collection.exists();
-        open.entry.apart = Some(Arc::new(Apart::Collection(open.collection)));
-        exists && self.restore_key(open.id, open.entry, open.kept)
+        open.cached.separate_value = Some(Arc::new(SeparateValue::Collection(open.collection)));
+        exists && self.restore_key(open.id, open.cached, open.kept)
     }
 
     /// Adds the row to the cache; false if the row is impossible.
@@ -572,7 +572,7 @@ impl SnapshotReader {
             Row::Head {
                 time,
                 capacity,
-                entries_created,
+                keys_created,
                 mut eviction,
             } => {
                 // From level 2 on, keep the policy's stored capacity: `maxmemory` may have made it
@@ -582,20 +582,20 @@ impl SnapshotReader {
                 }
                 state.time = time;
                 state.capacity = capacity;
-                state.entries_created = entries_created;
+                state.keys_created = keys_created;
                 self.cache.config.capacity_bytes = capacity;
                 self.cache.config.policy = eviction.kind();
                 state.eviction = *eviction;
                 true
             }
-            Row::Key { key, kept } => self.restore_key(key.entry, key.entry(0, &kept), kept),
+            Row::Key { key, kept } => self.restore_key(key.id, key.cached(0, &kept), kept),
             Row::KeyIn {
                 database,
                 key,
                 kept,
             } => {
                 (1..DATABASES).contains(&database)
-                    && self.restore_key(key.entry, key.entry(database, &kept), kept)
+                    && self.restore_key(key.id, key.cached(database, &kept), kept)
             }
             Row::Collection {
                 database,
@@ -606,8 +606,8 @@ impl SnapshotReader {
                 len,
             } => {
                 self.open = Collection::restored(kind, last_id).map(|collection| OpenKey {
-                    id: key.entry,
-                    entry: key.entry(database, &kept),
+                    id: key.id,
+                    cached: key.cached(database, &kept),
                     kept,
                     collection,
                     len,

@@ -17,7 +17,7 @@ use super::query::{Found, Query};
 use super::refusal::Refusal;
 use super::scripts::Scripts;
 use super::session::{ClientSession, Lookup, SessionTable};
-use super::store::{CachedKey, KeyCount, Store, entries_after};
+use super::store::{CachedKey, KeyCount, Store, keys_after};
 use super::subscriptions::Subscriptions;
 use super::wakeups::Notice;
 use crate::OldRule;
@@ -43,7 +43,7 @@ pub(super) struct State {
     pub(super) time: LogTime,
     pub(super) capacity: u64,
     /// How many [`KeyId`]s were given out.
-    pub(super) entries_created: u64,
+    pub(super) keys_created: u64,
     pub(super) store: Store,
     pub(super) eviction: Eviction,
     pub(super) sessions: SessionTable,
@@ -146,7 +146,7 @@ impl Cache {
         let state = State {
             time: LogTime::ZERO,
             capacity: config.capacity_bytes,
-            entries_created: 0,
+            keys_created: 0,
             store,
             eviction: Eviction::new(config.policy.tracked(), config.capacity_bytes),
             sessions: SessionTable::default(),
@@ -248,9 +248,9 @@ impl Cache {
     fn expire(&mut self, out: &mut Output) {
         let time = self.state.time;
         for _ in 0..self.config.expired_per_entry {
-            if let Some(entry) = self.state.store.first_expired(time) {
+            if let Some(id) = self.state.store.first_expired(time) {
                 self.state
-                    .remove_and_report(entry, RemovalReason::Expired, out);
+                    .remove_and_report(id, RemovalReason::Expired, out);
             } else if let Some(session) = self.state.sessions.expire_one(time, &self.config) {
                 out.sessions_expired.push(session);
             } else {
@@ -348,14 +348,14 @@ impl Cache {
     /// Evicts the keys that a model chose, except those that were written since.
     fn evict_chosen(&mut self, chosen: &[Victim], out: &mut Output) -> Answer {
         let before = out.removed.len();
-        for Victim { entry, version } in chosen {
+        for Victim { entry: id, version } in chosen {
             if self
                 .state
-                .live_at(*entry)
+                .live_at(*id)
                 .is_some_and(|cached| cached.version == *version)
             {
                 self.state
-                    .remove_and_report(*entry, RemovalReason::EvictedByModel, out);
+                    .remove_and_report(*id, RemovalReason::EvictedByModel, out);
             }
         }
 
@@ -428,8 +428,9 @@ impl Cache {
     #[must_use]
     pub fn key_expires_by(&self, database: u8, key: &[u8], until: LogTime) -> bool {
         let found = self.state.store.find(database, key);
-        found
-            .is_some_and(|(_, entry)| !entry.is_expired(self.state.time) && entry.is_expired(until))
+        found.is_some_and(|(_, cached)| {
+            !cached.is_expired(self.state.time) && cached.is_expired(until)
+        })
     }
 
     #[must_use]
@@ -459,28 +460,28 @@ impl Cache {
     /// Like [`Cache::get`], in any database.
     #[must_use]
     pub fn get_in(&self, database: u8, key: &[u8]) -> Option<&CachedKey> {
-        let (_, entry) = self.state.find_for_write(database, key);
-        entry
+        let (_, cached) = self.state.find_for_write(database, key);
+        cached
     }
 
-    /// Looks up an entry by its id. Returns `None` if it was removed or has expired.
+    /// Looks up a key by its id. Returns `None` if it was removed or has expired.
     #[must_use]
-    pub fn entry(&self, entry: KeyId) -> Option<&CachedKey> {
-        self.state.live_at(entry)
+    pub fn get_by_id(&self, id: KeyId) -> Option<&CachedKey> {
+        self.state.live_at(id)
     }
 
     /// Returns the id that a key has until it is removed, or `None` if it is absent or has expired.
     #[must_use]
-    pub fn entry_of(&self, key: &[u8]) -> Option<KeyId> {
-        self.state.live(key).map(|(entry, _)| entry)
+    pub fn id_of(&self, key: &[u8]) -> Option<KeyId> {
+        self.state.live(key).map(|(id, _)| id)
     }
 
     /// Returns the most recently written key, or the smallest of several that one log entry wrote.
     /// It scans all keys.
     #[must_use]
     pub fn last_written(&self) -> Option<&CachedKey> {
-        let all = self.state.store.entries.values();
-        all.max_by_key(|entry| (entry.version, Reverse(entry.key())))
+        let all = self.state.store.keys.values();
+        all.max_by_key(|cached| (cached.version, Reverse(cached.key())))
     }
 
     /// Lists all keys in order, including expired ones that are not removed yet.
@@ -529,57 +530,57 @@ impl Cache {
     }
 
     #[must_use]
-    pub fn key_of(&self, entry: KeyId) -> Option<&[u8]> {
-        self.state.store.get(entry).map(CachedKey::key)
+    pub fn key_of(&self, id: KeyId) -> Option<&[u8]> {
+        self.state.store.get(id).map(CachedKey::key)
     }
 
-    /// Returns what a model learns about an entry.
+    /// Returns what a model learns about a key.
     #[must_use]
-    pub fn features(&self, entry: KeyId) -> Option<Features> {
-        let cached = self.state.live_at(entry)?;
+    pub fn features(&self, id: KeyId) -> Option<Features> {
+        let cached = self.state.live_at(id)?;
         let left = cached.expires.map(|expires| expires.since(self.state.time));
         let left = left.map(Duration::as_micros);
-        self.state.eviction.features(entry, left)
+        self.state.eviction.features(id, left)
     }
 
-    /// Returns how many uses of an entry the policy has counted, and the entry's place in its
+    /// Returns how many uses of a key the policy has counted, and the key's serial number in its
     /// queue: higher ones entered it later.
     #[must_use]
-    pub fn usage(&self, entry: KeyId) -> Option<(u8, u64)> {
-        let position = self.state.store.get(entry)?.position;
-        Some((position.uses, position.place))
+    pub fn usage(&self, id: KeyId) -> Option<(u8, u64)> {
+        let place = self.state.store.get(id)?.place;
+        Some((place.uses, place.serial))
     }
 
-    /// Tells whether one more use of an entry could change which keys the policy evicts.
+    /// Tells whether one more use of a key could change which keys the policy evicts.
     #[must_use]
-    pub fn is_use_relevant(&self, entry: KeyId) -> bool {
-        let cached = self.state.store.get(entry);
-        cached.is_some_and(|cached| self.state.eviction.is_use_relevant(cached.position))
+    pub fn is_use_relevant(&self, id: KeyId) -> bool {
+        let cached = self.state.store.get(id);
+        cached.is_some_and(|cached| self.state.eviction.is_use_relevant(cached.place))
     }
 
-    /// Returns the entries that the policy would evict next if no client used any key, the first
-    /// one first.
+    /// Returns the keys that the policy would evict next if no client used any key, the first one
+    /// first.
     #[must_use]
     pub fn next_victims(&self, count: usize) -> Vec<KeyId> {
         if self.state.limits.refusing.is_some() {
             return self.state.evictable(None).take(count).collect();
         }
-        let entries = &self.state.store.entries;
-        self.state.eviction.next_victims(entries, count)
+        let keys = &self.state.store.keys;
+        self.state.eviction.next_victims(keys, count)
     }
 
-    /// Returns the entries to ask a model about.
+    /// Returns the keys to ask a model about.
     #[must_use]
     pub fn candidates(&self, count: usize) -> Vec<Candidate> {
-        let entries = &self.state.store.entries;
-        let named = self.state.eviction.candidates(entries, count).into_iter();
-        let candidates = named.filter_map(|entry| {
-            let cached = self.state.store.get(entry)?;
+        let keys = &self.state.store.keys;
+        let named = self.state.eviction.candidates(keys, count).into_iter();
+        let candidates = named.filter_map(|id| {
+            let cached = self.state.store.get(id)?;
             Some(Candidate {
-                entry,
+                entry: id,
                 version: cached.version,
                 size: cached.size(),
-                features: self.features(entry)?,
+                features: self.features(id)?,
             })
         });
         candidates.collect()
@@ -591,17 +592,17 @@ impl Cache {
         self.state.eviction.tick()
     }
 
-    /// Tells whether the entry exists and its latest use was not after use number `uses`.
+    /// Tells whether the key exists and its latest use was not after use number `uses`.
     #[must_use]
-    pub fn is_unused_since(&self, entry: KeyId, uses: u64) -> bool {
-        let last = self.state.eviction.last_used(entry);
+    pub fn is_unused_since(&self, id: KeyId, uses: u64) -> bool {
+        let last = self.state.eviction.last_used(id);
         last.is_some_and(|last| last <= uses)
     }
 
-    /// Returns a random entry, another one after each use, so that a model learns from all.
+    /// Returns the id of a random key, another one after each use, so that a model learns from all.
     #[must_use]
-    pub fn random_entry(&self) -> Option<KeyId> {
-        self.state.eviction.random_entries(1).first().copied()
+    pub fn random_id(&self) -> Option<KeyId> {
+        self.state.eviction.random_ids(1).first().copied()
     }
 
     #[must_use]
@@ -620,11 +621,9 @@ impl Cache {
 
     /// Panics if an invariant is broken. It checks every key, so it is for tests and fuzzers.
     pub fn check_invariants(&self) {
-        self.state
-            .store
-            .check_invariants(self.state.entries_created);
-        let mut entries = self.state.store.entries.values();
-        assert!(entries.all(|entry| entry.is_in_right_queue(&self.state.eviction)));
+        self.state.store.check_invariants(self.state.keys_created);
+        let mut keys = self.state.store.keys.values();
+        assert!(keys.all(|cached| cached.is_in_right_queue(&self.state.eviction)));
 
         // From level 2 on, limits may be lower than when a session was opened.
         let limits = self.follows(OldRule::LocalSettings).then_some(&self.config);
@@ -649,14 +648,14 @@ impl Cache {
     #[must_use]
     pub fn content_digest(&self) -> u64 {
         let mut digest = Fingerprint::default();
-        for (id, entry) in entries_after(&self.state.store.entries, KeyId(0)) {
-            let expires = entry.expires.map_or(0, |expires| expires.0);
-            for number in [id.0, entry.version, expires] {
+        for (id, cached) in keys_after(&self.state.store.keys, KeyId(0)) {
+            let expires = cached.expires.map_or(0, |expires| expires.0);
+            for number in [id.0, cached.version, expires] {
                 digest.write_u64(number);
             }
-            digest.write(entry.key());
-            digest.write(entry.value());
-            if let Some(collection) = entry.collection() {
+            digest.write(cached.key());
+            digest.write(cached.value());
+            if let Some(collection) = cached.collection() {
                 collection.hash(&mut digest);
             }
         }

@@ -1,4 +1,8 @@
 //! All keys with their values, their exact size in bytes and their expiry.
+//!
+//! A [`CachedKey`] holds one key. A short string shares the key's allocation, and any other value
+//! is a [`SeparateValue`]. The [`Store`] has all keys by their ids, and indexes them by hash and by
+//! expiry. It does not decide what expires or is evicted: see `state/keys.rs`.
 
 mod changes;
 mod omitted_keys;
@@ -7,7 +11,7 @@ mod value;
 
 pub(super) use changes::ReadKeys;
 pub use changes::{AccessKind, ChangedKeys, Deadline, KeyAccess, ScriptReads};
-pub(super) use value::{Apart, LONG_BYTES, Patch};
+pub(super) use value::{LONG_BYTES, Patch, SeparateValue};
 
 use super::collection::{Collection, Kind, Leaves};
 use super::command::KeyId;
@@ -37,10 +41,10 @@ pub struct CachedKey {
     pub version: u64,
     /// When the key expires, or `None` if it does not expire.
     pub expires: Option<LogTime>,
-    /// The entry's position in the eviction policy's queues.
-    pub(super) position: QueuePlace,
-    /// A long string or a collection.
-    pub(super) apart: Option<Arc<Apart>>,
+    /// Where the key is in the eviction policy's queues.
+    pub(super) place: QueuePlace,
+    /// The value, if it is a long string or a collection. A short string is in `bytes`.
+    pub(super) separate_value: Option<Arc<SeparateValue>>,
 }
 
 /// Hashes a string as key and value in one piece, however it is stored, so that digests equal those
@@ -52,7 +56,7 @@ impl Hash for CachedKey {
             None => self.bytes.hash(state),
         }
         (self.key_len, self.database).hash(state);
-        (self.version, self.expires, self.position).hash(state);
+        (self.version, self.expires, self.place).hash(state);
         if let Some(collection) = self.collection() {
             collection.hash(state);
         }
@@ -72,17 +76,17 @@ impl CachedKey {
         database: u8,
         key: &[u8],
         content: Content<'_>,
-        position: QueuePlace,
+        place: QueuePlace,
     ) -> CachedKey {
         let Content {
             value,
             version,
             expires,
         } = content;
-        let (short, apart) = if value.len() < LONG_BYTES {
+        let (short, separate_value) = if value.len() < LONG_BYTES {
             (value, None)
         } else {
-            (&[][..], Some(Apart::String(value.to_vec()).into()))
+            (&[][..], Some(SeparateValue::String(value.to_vec()).into()))
         };
 
         let mut bytes = EcoBytes::with_capacity(key.len() + short.len());
@@ -95,26 +99,26 @@ impl CachedKey {
             database,
             version,
             expires,
-            position,
-            apart,
+            place,
+            separate_value,
         }
     }
 
     /// Replaces the value with a string: in place, if it is as long as before and no clone shares
     /// it. Otherwise returns the former long string or collection, if any.
-    pub(super) fn overwrite(&mut self, content: Content<'_>) -> Option<Arc<Apart>> {
+    pub(super) fn overwrite(&mut self, content: Content<'_>) -> Option<Arc<SeparateValue>> {
         let Content {
             value,
             version,
             expires,
         } = content;
         let is_as_long = value.len() == self.value().len();
-        let string = match self.apart.as_mut().map(Arc::get_mut) {
+        let string = match self.separate_value.as_mut().map(Arc::get_mut) {
             None if is_as_long => &mut self.bytes.make_mut()[self.key_len as usize..],
-            Some(Some(Apart::String(long))) if is_as_long => long,
+            Some(Some(SeparateValue::String(long))) if is_as_long => long,
             _ => {
-                let new = CachedKey::new(self.database, self.key(), content, self.position);
-                return core::mem::replace(self, new).apart;
+                let new = CachedKey::new(self.database, self.key(), content, self.place);
+                return core::mem::replace(self, new).separate_value;
             }
         };
         string.copy_from_slice(value);
@@ -133,23 +137,26 @@ impl CachedKey {
         &self.bytes[..self.key_len as usize]
     }
 
-    /// Returns the entry's string, which is empty if it has a [collection](CachedKey::collection).
+    /// Returns the value as a string, which is empty if the key has a
+    /// [collection](CachedKey::collection).
     #[must_use]
     pub fn value(&self) -> &[u8] {
-        match &self.apart {
+        match &self.separate_value {
             None => &self.bytes[self.key_len as usize..],
-            Some(apart) => apart.string().unwrap_or_default(),
+            Some(value) => value.string().unwrap_or_default(),
         }
     }
 
-    pub(super) fn long_string(&self) -> Option<&Arc<Apart>> {
-        self.apart.as_ref().filter(|apart| apart.string().is_some())
+    pub(super) fn long_string(&self) -> Option<&Arc<SeparateValue>> {
+        self.separate_value
+            .as_ref()
+            .filter(|value| value.string().is_some())
     }
 
-    /// Returns the entry's collection, or `None` for a string.
+    /// Returns the key's collection, or `None` for a string.
     #[must_use]
     pub fn collection(&self) -> Option<&Collection> {
-        self.apart.as_ref()?.collection()
+        self.separate_value.as_ref()?.collection()
     }
 
     /// Returns the name that TYPE replies.
@@ -194,26 +201,30 @@ impl CachedKey {
         }
     }
 
-    /// Returns the bytes that the entry counts towards the capacity.
+    /// Returns the bytes that the key and its value count towards the capacity.
     #[must_use]
     pub fn size(&self) -> u64 {
-        self.bytes.len() as u64 + self.apart.as_deref().map_or(0, Apart::size)
+        self.bytes.len() as u64
+            + self
+                .separate_value
+                .as_deref()
+                .map_or(0, SeparateValue::size)
     }
 
-    /// Returns the size and the position, which are all that an eviction policy needs.
-    pub(super) fn known(&self) -> (u64, QueuePlace) {
-        (self.size(), self.position)
+    /// Returns the size and the place, which are all that an eviction policy needs.
+    pub(super) fn size_and_place(&self) -> (u64, QueuePlace) {
+        (self.size(), self.place)
     }
 
     /// Tells the policy of a use that may have changed the expiry.
     pub(super) fn count_write(&mut self, id: KeyId, eviction: &mut Eviction) {
-        let (size, position) = self.known();
-        let position = eviction.access(id, (size, position));
-        self.position = eviction.note_expiry(id, size, position, self.expires.is_some());
+        let size = self.size();
+        let place = eviction.access(id, (size, self.place));
+        self.place = eviction.note_expiry(id, size, place, self.expires.is_some());
     }
 
     pub(super) fn is_in_right_queue(&self, eviction: &Eviction) -> bool {
-        !eviction.is_volatile_lru() || self.position.has_expiry() == self.expires.is_some()
+        !eviction.is_volatile_lru() || self.place.has_expiry() == self.expires.is_some()
     }
 }
 
@@ -230,26 +241,26 @@ pub struct KeyCount {
 }
 
 impl eviction::CachedKeys for KeyTable {
-    fn known(&self, entry: KeyId) -> (u64, QueuePlace) {
-        self[entry.0].known()
+    fn size_and_place(&self, id: KeyId) -> (u64, QueuePlace) {
+        self[id.0].size_and_place()
     }
 
-    fn key_hash(&self, entry: KeyId) -> u64 {
-        key_hash(self[entry.0].key())
+    fn key_hash(&self, id: KeyId) -> u64 {
+        key_hash(self[id.0].key())
     }
 
-    fn set_position(&mut self, entry: KeyId, position: QueuePlace) {
-        self.get_mut(entry.0).expect("it is there").position = position;
+    fn set_place(&mut self, id: KeyId, place: QueuePlace) {
+        self.get_mut(id.0).expect("it is there").place = place;
     }
 }
 
 /// All keys, including expired ones that are not removed yet. Cloning is cheap.
 ///
-/// Invariants: `hashes`, `expiries` and `counts` are indexes of `entries`, and `bytes` is the sum
-/// of the lengths of all keys and values.
+/// Invariants: `hashes`, `expiries` and `counts` are indexes of `keys`, and `bytes` is the sum of
+/// the lengths of all keys and values.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Store {
-    pub(super) entries: KeyTable,
+    pub(super) keys: KeyTable,
     hashes: KeyIndex,
     pub(super) secret: HashSecret,
     expiries: Set<(LogTime, KeyId)>,
@@ -272,8 +283,7 @@ pub(super) struct Store {
 /// `changes`, which depend on the server and on how the keys came there.
 impl PartialEq for Store {
     fn eq(&self, other: &Store) -> bool {
-        (&*self.entries, &self.expiries, self.bytes)
-            == (&*other.entries, &other.expiries, other.bytes)
+        (&*self.keys, &self.expiries, self.bytes) == (&*other.keys, &other.expiries, other.bytes)
     }
 }
 
@@ -281,17 +291,17 @@ impl Eq for Store {}
 
 impl Hash for Store {
     fn hash<H: Hasher>(&self, state: &mut H) {
-        (&*self.entries, &self.expiries, self.bytes).hash(state);
+        (&*self.keys, &self.expiries, self.bytes).hash(state);
     }
 }
 
-/// Lists the entries after this one, oldest first.
-pub(super) fn entries_after(
-    entries: &NumberMap<CachedKey>,
+/// Lists the keys after this id, oldest first.
+pub(super) fn keys_after(
+    keys: &NumberMap<CachedKey>,
     last: KeyId,
 ) -> impl Iterator<Item = (KeyId, &CachedKey)> {
-    let later = entries.range(last.0..=u64::MAX);
-    later.filter_map(move |(id, entry)| (id > last.0).then_some((KeyId(id), entry)))
+    let later = keys.range(last.0..=u64::MAX);
+    later.filter_map(move |(id, cached)| (id > last.0).then_some((KeyId(id), cached)))
 }
 
 /// Identifies a key where the key itself would be too long.
@@ -307,8 +317,8 @@ impl Store {
 
     fn find_hashed(&self, hash: u64, database: u8, key: &[u8]) -> Option<(KeyId, &CachedKey)> {
         let candidates = self.hashes.get(hash);
-        let mut candidates = candidates.map(|id| (id, &self.entries[id.0]));
-        candidates.find(|(_, entry)| entry.database == database && entry.key() == key)
+        let mut candidates = candidates.map(|id| (id, &self.keys[id.0]));
+        candidates.find(|(_, cached)| cached.database == database && cached.key() == key)
     }
 
     /// Brings these keys into the processor's cache. See [`prefetch`].
@@ -316,60 +326,59 @@ impl Store {
         // A store of fewer keys stays in that cache, so a second lookup would only add work.
         const MIN_KEYS: usize = 4_096;
         let may_be_several = keys.size_hint().1 > Some(1);
-        if CAN_PREFETCH && may_be_several && self.entries.len() >= MIN_KEYS {
+        if CAN_PREFETCH && may_be_several && self.keys.len() >= MIN_KEYS {
             self.prefetch_hashed(&Vec::from_iter(keys.map(|key| self.secret.hash(key))));
         }
     }
 
     fn prefetch_hashed(&self, hashes: &[u64]) {
         let ids = Vec::from_iter(self.hashes.get_all(hashes).map(|id| id.0));
-        for entry in self.entries.get_all(&ids).into_iter().flatten() {
-            prefetch(&entry.bytes);
+        for cached in self.keys.get_all(&ids).into_iter().flatten() {
+            prefetch(&cached.bytes);
         }
     }
 
-    pub(super) fn get(&self, entry: KeyId) -> Option<&CachedKey> {
-        self.entries.get(entry.0)
+    pub(super) fn get(&self, id: KeyId) -> Option<&CachedKey> {
+        self.keys.get(id.0)
     }
 
     /// Adds a key that is not there yet. Returns whether the id is new, too.
-    pub(super) fn insert(&mut self, id: KeyId, entry: CachedKey) -> bool {
-        self.insert_hashed(self.secret.hash(entry.key()), id, entry)
+    pub(super) fn insert(&mut self, id: KeyId, cached: CachedKey) -> bool {
+        self.insert_hashed(self.secret.hash(cached.key()), id, cached)
     }
 
-    /// Takes all entries. Returns false, and stops, at a key or an id that is there already.
-    pub(super) fn insert_all(&mut self, entries: &mut Vec<(KeyId, CachedKey)>) -> bool {
+    /// Takes all keys. Returns false, and stops, at a key or an id that is there already.
+    pub(super) fn insert_all(&mut self, keys: &mut Vec<(KeyId, CachedKey)>) -> bool {
         let hashes = Vec::from_iter(
-            entries
-                .iter()
-                .map(|(_, entry)| self.secret.hash(entry.key())),
+            keys.iter()
+                .map(|(_, cached)| self.secret.hash(cached.key())),
         );
         if CAN_PREFETCH {
             self.prefetch_hashed(&hashes);
         }
-        entries.drain(..).zip(hashes).all(|((id, entry), hash)| {
-            self.find_hashed(hash, entry.database, entry.key())
+        keys.drain(..).zip(hashes).all(|((id, cached), hash)| {
+            self.find_hashed(hash, cached.database, cached.key())
                 .is_none()
-                && self.insert_hashed(hash, id, entry)
+                && self.insert_hashed(hash, id, cached)
         })
     }
 
-    fn insert_hashed(&mut self, hash: u64, id: KeyId, entry: CachedKey) -> bool {
+    fn insert_hashed(&mut self, hash: u64, id: KeyId, cached: CachedKey) -> bool {
         if let Some(changes) = &mut self.changes {
-            changes.add(AccessKind::Change, entry.key());
+            changes.add(AccessKind::Change, cached.key());
         }
         self.hashes.insert(hash, id);
-        self.bytes += entry.size();
-        let count = &mut self.counts[usize::from(entry.database)];
+        self.bytes += cached.size();
+        let count = &mut self.counts[usize::from(cached.database)];
         count.keys += 1;
-        if let Some(expires) = entry.expires {
+        if let Some(expires) = cached.expires {
             count.expiring += 1;
             self.expiries.insert((expires, id));
         }
-        self.entries.insert(id.0, entry).is_none()
+        self.keys.insert(id.0, cached).is_none()
     }
 
-    /// Changes the value of an entry that exists. Returns the entry and its former size.
+    /// Changes the value of a key that exists. Returns the key and its former size.
     pub(super) fn update(
         &mut self,
         id: KeyId,
@@ -386,15 +395,15 @@ impl Store {
         id: KeyId,
         change: impl FnOnce(&mut CachedKey),
     ) -> (&mut CachedKey, u64) {
-        let entry = self.entries.get_mut(id.0).expect("the entry exists");
-        let former = entry.expires;
-        let size = entry.size();
-        change(entry);
-        let expires = entry.expires;
-        self.bytes = self.bytes - size + entry.size();
+        let cached = self.keys.get_mut(id.0).expect("the key exists");
+        let former = cached.expires;
+        let size = cached.size();
+        change(cached);
+        let expires = cached.expires;
+        self.bytes = self.bytes - size + cached.size();
 
         if former != expires {
-            let count = &mut self.counts[usize::from(entry.database)];
+            let count = &mut self.counts[usize::from(cached.database)];
             if let Some(former) = former {
                 count.expiring -= 1;
                 self.expiries.remove(&(former, id));
@@ -404,55 +413,55 @@ impl Store {
                 self.expiries.insert((expires, id));
             }
         }
-        (entry, size)
+        (cached, size)
     }
 
-    /// Applies a partial write to an entry, which must have a long string.
+    /// Applies a partial write to a key, which must have a long string.
     pub(super) fn patch(&mut self, id: KeyId, patch: Patch<'_>) {
-        let len_before = self.entries.patch(id.0, patch);
+        let len_before = self.keys.patch(id.0, patch);
         self.bytes = self.bytes - len_before + patch.len as u64;
     }
 
     pub(super) fn remove(&mut self, id: KeyId) -> Option<CachedKey> {
-        let entry = self.entries.remove(id.0)?;
+        let cached = self.keys.remove(id.0)?;
         if let Some(changes) = &mut self.changes {
-            changes.add(AccessKind::Change, entry.key());
+            changes.add(AccessKind::Change, cached.key());
         }
         if !self.patched.is_empty() {
             self.patched.remove(&id);
         }
-        self.bytes -= entry.size();
-        if let Some(collection) = entry.collection() {
+        self.bytes -= cached.size();
+        if let Some(collection) = cached.collection() {
             collection.discard(&mut self.garbage);
         }
-        self.hashes.remove(self.secret.hash(entry.key()), id);
-        let count = &mut self.counts[usize::from(entry.database)];
+        self.hashes.remove(self.secret.hash(cached.key()), id);
+        let count = &mut self.counts[usize::from(cached.database)];
         count.keys -= 1;
-        if let Some(expires) = entry.expires {
+        if let Some(expires) = cached.expires {
             count.expiring -= 1;
             self.expiries.remove(&(expires, id));
         }
-        Some(entry)
+        Some(cached)
     }
 
     /// Moves the keys of each of the two databases to the other, with a new version. Returns them.
     pub(super) fn swap(&mut self, [one, other]: [u8; 2], version: u64) -> Vec<KeyId> {
         self.expect_many_changes();
-        let all = entries_after(&self.entries, KeyId(0));
-        let moved = all.filter(|(_, entry)| [one, other].contains(&entry.database));
+        let all = keys_after(&self.keys, KeyId(0));
+        let moved = all.filter(|(_, cached)| [one, other].contains(&cached.database));
         let moved = Vec::from_iter(moved.map(|(id, _)| id));
         for id in &moved {
             self.note_change(*id);
-            let entry = self.entries.get_mut(id.0).expect("it was just listed");
-            entry.database = if entry.database == one { other } else { one };
-            entry.version = version;
+            let cached = self.keys.get_mut(id.0).expect("it was just listed");
+            cached.database = if cached.database == one { other } else { one };
+            cached.version = version;
         }
         self.counts.swap(one.into(), other.into());
         moved
     }
 
     pub(super) fn share_with(&mut self, other: &Store) {
-        self.entries.share_with(&other.entries);
+        self.keys.share_with(&other.keys);
         if self.secret == other.secret {
             self.hashes.share_with(&other.hashes);
         }
@@ -460,17 +469,17 @@ impl Store {
 
     /// Returns the keys with a prefix, in their order. It looks at all keys.
     pub(super) fn with_prefix(&self, prefix: &[u8]) -> Vec<(KeyId, &CachedKey)> {
-        let all = entries_after(&self.entries, KeyId(0));
+        let all = keys_after(&self.keys, KeyId(0));
         let mut found: Vec<_> = all
-            .filter(|(_, entry)| entry.key().starts_with(prefix))
+            .filter(|(_, cached)| cached.key().starts_with(prefix))
             .collect();
-        found.sort_by_key(|(_, entry)| entry.key());
+        found.sort_by_key(|(_, cached)| cached.key());
         found
     }
 
     /// Counts the keys. Includes expired keys that are not removed yet.
     pub(super) fn len(&self) -> usize {
-        self.entries.len()
+        self.keys.len()
     }
 
     pub(super) fn bytes(&self) -> u64 {
@@ -497,7 +506,7 @@ impl Store {
     pub(super) fn count(&self, database: u8, time: LogTime) -> u64 {
         let expired = self
             .expired(time)
-            .filter(|id| self.entries[id.0].database == database);
+            .filter(|id| self.keys[id.0].database == database);
         u64::from(self.counts[usize::from(database)].keys) - expired.count() as u64
     }
 
@@ -514,32 +523,32 @@ impl Store {
     }
 
     pub(super) fn first_expired(&self, time: LogTime) -> Option<KeyId> {
-        let (expires, entry) = self.expiries.first()?;
-        (*expires <= time).then_some(*entry)
+        let (expires, id) = self.expiries.first()?;
+        (*expires <= time).then_some(*id)
     }
 }
 
 impl Store {
-    /// Panics if an index disagrees with the entries. `entries_created` is the newest entry id that
-    /// was given out.
-    pub(super) fn check_invariants(&self, entries_created: u64) {
-        let newest = self.entries.last();
-        assert!(newest.is_none_or(|(newest, _)| newest <= entries_created));
-        let entries = || self.entries.iter().map(|(id, entry)| (KeyId(id), entry));
-        let bytes: u64 = entries().map(|(_, entry)| entry.size()).sum();
+    /// Panics if an index disagrees with the keys. `keys_created` is the newest id that was given
+    /// out.
+    pub(super) fn check_invariants(&self, keys_created: u64) {
+        let newest = self.keys.last();
+        assert!(newest.is_none_or(|(newest, _)| newest <= keys_created));
+        let keys = || self.keys.iter().map(|(id, cached)| (KeyId(id), cached));
+        let bytes: u64 = keys().map(|(_, cached)| cached.size()).sum();
         assert_eq!(self.bytes, bytes);
         assert_eq!(self.hashes.len(), self.len());
-        assert!(entries().all(|(id, entry)| {
-            self.find(entry.database, entry.key())
+        assert!(keys().all(|(id, cached)| {
+            self.find(cached.database, cached.key())
                 .is_some_and(|found| found.0 == id)
         }));
-        let expiring = entries().filter_map(|(id, entry)| Some((entry.expires?, id)));
+        let expiring = keys().filter_map(|(id, cached)| Some((cached.expires?, id)));
         assert_eq!(self.expiries, expiring.collect());
         let mut counts = [KeyCount::default(); DATABASES as usize];
-        for (_, entry) in entries() {
-            let count = &mut counts[usize::from(entry.database)];
+        for (_, cached) in keys() {
+            let count = &mut counts[usize::from(cached.database)];
             count.keys += 1;
-            count.expiring += u32::from(entry.expires.is_some());
+            count.expiring += u32::from(cached.expires.is_some());
         }
         assert_eq!(self.counts, counts);
     }

@@ -14,7 +14,7 @@ use bytes::Bytes;
 pub enum Notice {
     /// A list, a sorted set or a stream was written.
     Written {
-        entry: KeyId,
+        id: KeyId,
         /// False if the key already had elements to take. A client that still waits for such a key
         /// is queued behind other clients, so this write does not wake it.
         may_end_waits: bool,

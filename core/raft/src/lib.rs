@@ -103,9 +103,9 @@
 //! | `fault_injection/` | injected bugs and custom rules, with which the playground breaks Raft |
 //! | `decisions.rs` | `decide_*`, which combine the rules with extensions and injected bugs |
 //!
-//! A handler calls a function `decide_*`, and acts on the answer. A few injected bugs, or
-//! **mutants**, change what a handler does, and not what it decides. Their hooks in this crate are
-//! named `bug_*`. In a real server they change nothing, so you can read past them.
+//! A handler calls a function `decide_*`, and acts on the answer. A few **injected bugs** change
+//! what a handler does, and not what it decides. Their hooks in this crate are named `bug_*`. In a
+//! real server they change nothing, so you can read past them.
 //!
 //! | in figure 2 | rule | handler |
 //! |---|---|---|

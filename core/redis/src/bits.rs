@@ -170,7 +170,7 @@ fn find_in_range(value: &[u8], bits: Range<usize>, is_set: bool) -> Option<usize
 }
 
 pub(crate) fn bitcount(keyspace: &Keyspace<'_>, args: &[Bytes]) -> Outcome {
-    let Some(entry) = keyspace.string(&args[0])? else {
+    let Some(cached) = keyspace.string(&args[0])? else {
         return Ok(Value::Integer(0));
     };
     let bits = match &args[1..] {
@@ -180,22 +180,22 @@ pub(crate) fn bitcount(keyspace: &Keyspace<'_>, args: &[Bytes]) -> Outcome {
         {
             0..0
         }
-        args => range(entry.value(), args)?,
+        args => range(cached.value(), args)?,
     };
     // Each byte of 8 bits is charged like two copied bytes, here and in `bitpos`.
     keyspace.count_bytes(bits.len() / 4);
-    Ok(count_in_range(entry.value(), bits).into())
+    Ok(count_in_range(cached.value(), bits).into())
 }
 
 pub(crate) fn bitpos(keyspace: &Keyspace<'_>, args: &[Bytes]) -> Outcome {
     let is_set = zero_or_one(&args[1])?;
-    let Some(entry) = keyspace.string(&args[0])? else {
+    let Some(cached) = keyspace.string(&args[0])? else {
         // An absent key is all zeros: a 0 is at position 0, and a 1 is not found (-1).
         return Ok(Value::Integer(-i64::from(is_set)));
     };
 
-    let bits = range(entry.value(), &args[2..])?;
-    let found = find_in_range(entry.value(), bits.clone(), is_set);
+    let bits = range(cached.value(), &args[2..])?;
+    let found = find_in_range(cached.value(), bits.clone(), is_set);
     let scanned = found.map_or(bits.len(), |found| found - bits.start);
     keyspace.count_part(scanned / 4, bits.len() / 4);
 

@@ -135,7 +135,7 @@ pub(crate) fn expire(
     let at = scale.time(keyspace, integer(&args[1])?, command)?;
     let applies = keyspace
         .before_write(key)
-        .is_some_and(|entry| match keyspace.expiry(entry) {
+        .is_some_and(|cached| match keyspace.expiry(cached) {
             None => !xx && !gt,
             Some(before) => !nx && (!gt || at > before) && (!lt || at < before),
         });
@@ -148,7 +148,7 @@ pub(crate) fn expire(
 pub(crate) fn persist(keyspace: &mut Keyspace<'_>, args: &[Bytes]) -> Outcome {
     let expires = keyspace
         .before_write(&args[0])
-        .is_some_and(|entry| keyspace.expiry(entry).is_some());
+        .is_some_and(|cached| keyspace.expiry(cached).is_some());
     if expires {
         keyspace.set_expiry(&args[0], None);
     }
@@ -158,7 +158,10 @@ pub(crate) fn persist(keyspace: &mut Keyspace<'_>, args: &[Bytes]) -> Outcome {
 pub(crate) fn ttl(keyspace: &Keyspace<'_>, args: &[Bytes], scale: Scale) -> Outcome {
     let unit = scale.unit_ms as u64 * 1_000;
     Ok(Value::Integer(
-        match keyspace.peek(&args[0]).map(|entry| keyspace.expiry(entry)) {
+        match keyspace
+            .peek(&args[0])
+            .map(|cached| keyspace.expiry(cached))
+        {
             // Redis replies -2 for an absent key, and -1 for one without an expiry.
             None => -2,
             Some(None) => -1,

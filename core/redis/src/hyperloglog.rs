@@ -120,8 +120,8 @@ fn union(keyspace: &Keyspace<'_>, keys: &[Bytes]) -> Result<(Vec<u8>, bool), Err
     let mut registers = vec![0; REGISTERS];
     let mut is_dense = false;
     for key in keys {
-        if let Some(entry) = keyspace.string(key)? {
-            let sketch = decode(keyspace, entry.value())?;
+        if let Some(cached) = keyspace.string(key)? {
+            let sketch = decode(keyspace, cached.value())?;
             keyspace.charge(REGISTERS_WORK * u64::from(sketch.is_dense()))?;
             is_dense |= sketch.is_dense();
             sketch.merge_into(&mut registers);

@@ -44,12 +44,12 @@ pub(crate) fn dbsize(keyspace: &Keyspace<'_>, _: &[Bytes]) -> Outcome {
     Ok(Value::Integer(keyspace.key_count() as i64))
 }
 
-fn name(entry: &CachedKey) -> Value {
-    Value::Bulk(Bytes::copy_from_slice(entry.key()))
+fn name(cached: &CachedKey) -> Value {
+    Value::Bulk(Bytes::copy_from_slice(cached.key()))
 }
 
 pub(crate) fn randomkey(keyspace: &Keyspace<'_>, _: &[Bytes]) -> Outcome {
-    Ok(keyspace.random_entry().map_or(Value::Nil, name))
+    Ok(keyspace.random_key().map_or(Value::Nil, name))
 }
 
 pub(crate) fn memory(keyspace: &Keyspace<'_>, args: &[Bytes]) -> Outcome {
@@ -64,15 +64,15 @@ pub(crate) fn memory(keyspace: &Keyspace<'_>, args: &[Bytes]) -> Outcome {
             return Err(Error::syntax());
         }
     }
-    Ok(keyspace.peek(key).map_or(Value::Nil, |entry| {
-        Value::Integer(keyspace.memory(entry) as i64)
+    Ok(keyspace.peek(key).map_or(Value::Nil, |cached| {
+        Value::Integer(keyspace.memory(cached) as i64)
     }))
 }
 
 pub(crate) fn object(keyspace: &Keyspace<'_>, args: &[Bytes]) -> Outcome {
     let describe: fn(&CachedKey) -> Outcome = match (&args[0].to_ascii_uppercase()[..], args.len())
     {
-        (b"ENCODING", 2) => |entry| Ok(Value::text(encoding(entry))),
+        (b"ENCODING", 2) => |cached| Ok(Value::text(encoding(cached))),
         (b"REFCOUNT", 2) => |_| Ok(Value::Integer(1)),
         (b"FREQ", 2) => |_| Err(not_tracked("not selected, access frequency")),
         (b"IDLETIME", 2) => |_| Err(not_tracked("selected, idle time")),
@@ -83,13 +83,13 @@ pub(crate) fn object(keyspace: &Keyspace<'_>, args: &[Bytes]) -> Outcome {
 
 /// Names a collection's compact encoding, or else the encoding of Redis that holds any value of
 /// this type, whatever its size.
-fn encoding(entry: &CachedKey) -> &'static str {
-    match entry.collection().map(Collection::encoding) {
+fn encoding(cached: &CachedKey) -> &'static str {
+    match cached.collection().map(Collection::encoding) {
         Some(Encoding::Listpack) => return "listpack",
         Some(Encoding::Intset) => return "intset",
         Some(Encoding::General) | None => {}
     }
-    match entry.type_name() {
+    match cached.type_name() {
         "string" => "raw",
         "hash" | "set" => "hashtable",
         "list" => "quicklist",
@@ -140,15 +140,15 @@ fn transfer(
     if from == to {
         return Err(Error::new("source and destination objects are the same"));
     }
-    let Some(entry) = keyspace.get(key) else {
+    let Some(cached) = keyspace.get(key) else {
         return Ok(false);
     };
 
-    let expires = keyspace.expiry(entry);
-    let entry = entry.clone();
+    let expires = keyspace.expiry(cached);
+    let cached = cached.clone();
     keyspace.select(to.database);
     let is_free = existing == Existing::IsReplaced || keyspace.before_write(to.key).is_none();
-    let replaced = keyspace.entry_id(to.key);
+    let replaced = keyspace.key_id(to.key);
     if !is_free {
         keyspace.select(from.database);
         return Ok(false);
@@ -161,16 +161,16 @@ fn transfer(
             keyspace.delete(key);
             keyspace.select(to.database);
         }
-        match entry.collection().cloned() {
+        match cached.collection().cloned() {
             Some(collection) => keyspace.set_collection(to.key, collection, expires),
-            None if source == Source::IsDeleted => keyspace.set_moved(to.key, &entry, expires),
-            None => keyspace.set(to.key, entry.value(), expires),
+            None if source == Source::IsDeleted => keyspace.set_moved(to.key, &cached, expires),
+            None => keyspace.set(to.key, cached.value(), expires),
         }
     });
 
     if written.is_ok() {
         // Redis deletes a destination first, so one that was overwritten here is new as well.
-        if replaced.is_some() && replaced == keyspace.entry_id(to.key) {
+        if replaced.is_some() && replaced == keyspace.key_id(to.key) {
             keyspace.notify(KeyEvent::NEW, to.key);
         }
         notify_transfer(keyspace, from, to, source);
@@ -297,12 +297,12 @@ pub(crate) fn keys(keyspace: &Keyspace<'_>, args: &[Bytes]) -> Outcome {
     let mut found = Vec::new();
     let mut bytes = 0;
 
-    for entry in keyspace
-        .entries(KeyId(u64::MAX))
-        .filter_map(|(_, entry)| entry)
+    for cached in keyspace
+        .keys_up_to(KeyId(u64::MAX))
+        .filter_map(|(_, cached)| cached)
     {
-        if is_match(keyspace, &args[0], entry.key())? {
-            bytes += (HEADER_BYTES + entry.key().len()) as u64;
+        if is_match(keyspace, &args[0], cached.key())? {
+            bytes += (HEADER_BYTES + cached.key().len()) as u64;
             if bytes > limit {
                 return Err(keyspace
                     .refuse(Refusal::FoundTooLarge {
@@ -311,18 +311,18 @@ pub(crate) fn keys(keyspace: &Keyspace<'_>, args: &[Bytes]) -> Outcome {
                     })
                     .into());
             }
-            found.push(entry.key());
+            found.push(cached.key());
         }
     }
     Ok(strings(keyspace, &found))
 }
 
-/// A cursor is this plus the entry where the next page begins. The offset tells it from a cursor of
-/// level 1, which scans in the other direction. Below level 6, such a cursor restarts the scan. The
-/// sum is still exact as a JavaScript number.
+/// A cursor is this plus the id of the key at which the next page begins. The offset tells it from
+/// a cursor of level 1, which scans in the other direction. Below level 6, such a cursor restarts
+/// the scan. The sum is still exact as a JavaScript number.
 pub(crate) const CURSOR_BASE: u64 = 1 << 52;
 
-/// How many entries a page passes at most for each that it may return.
+/// How many keys a page passes at most for each that it may return.
 const MAX_VISITS_PER_KEY: u64 = 100;
 
 /// Runs SCAN from the newest key to the oldest, so it ends however many keys are created meanwhile.
@@ -339,8 +339,8 @@ pub(crate) fn scan(keyspace: &Keyspace<'_>, args: &[Bytes]) -> Outcome {
     let mut next = 0;
     let mut visits_left = count * MAX_VISITS_PER_KEY;
     let mut bytes = 0;
-    for (id, entry) in keyspace.entries(KeyId(from.unwrap_or(u64::MAX))) {
-        bytes += entry.map_or(0, |entry| HEADER_BYTES + entry.key().len());
+    for (id, cached) in keyspace.keys_up_to(KeyId(from.unwrap_or(u64::MAX))) {
+        bytes += cached.map_or(0, |cached| HEADER_BYTES + cached.key().len());
         // Keys may take only half of the size limit, which leaves room for the cursor.
         if visits_left == 0 || (!found.is_empty() && check_reply_size(keyspace, 2 * bytes).is_err())
         {
@@ -349,13 +349,13 @@ pub(crate) fn scan(keyspace: &Keyspace<'_>, args: &[Bytes]) -> Outcome {
         }
         // A visible key uses up one of `count`. One that has expired or is in another database uses
         // only `1 / MAX_VISITS_PER_KEY` of that.
-        visits_left = visits_left.saturating_sub(entry.map_or(1, |_| MAX_VISITS_PER_KEY));
-        if let Some(entry) = entry
+        visits_left = visits_left.saturating_sub(cached.map_or(1, |_| MAX_VISITS_PER_KEY));
+        if let Some(cached) = cached
             && type_filter
-                .is_none_or(|name| name.eq_ignore_ascii_case(entry.type_name().as_bytes()))
-            && is_match(keyspace, pattern, entry.key())?
+                .is_none_or(|name| name.eq_ignore_ascii_case(cached.type_name().as_bytes()))
+            && is_match(keyspace, pattern, cached.key())?
         {
-            found.push(entry.key());
+            found.push(cached.key());
         }
     }
 

@@ -9,7 +9,7 @@ use flotilla_cache::{CachedKey, KeyEvent, Keyspace, Refusal};
 pub(crate) fn add(keyspace: &mut Keyspace<'_>, key: &[u8], by: i64) -> Outcome {
     let value = keyspace
         .string(key)?
-        .map_or(Ok(0), |entry| integer(entry.value()))?;
+        .map_or(Ok(0), |cached| integer(cached.value()))?;
     let sum = value
         .checked_add(by)
         .ok_or(Refusal::Overflow { value, by })?;

@@ -27,7 +27,7 @@ fn fill(tester: &mut Tester, keys: std::ops::Range<u32>) {
 
 fn next_victims(cache: &Cache) -> String {
     let all = cache.next_victims(9).into_iter();
-    let keys = all.map(|entry| cache.key_of(entry).unwrap());
+    let keys = all.map(|id| cache.key_of(id).unwrap());
     String::from_utf8(Vec::from_iter(keys).concat()).unwrap()
 }
 

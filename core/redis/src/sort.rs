@@ -214,7 +214,7 @@ impl<'a> Sorting<'a> {
         keyspace: &'k Keyspace<'_>,
         key: &[u8],
     ) -> Result<impl Iterator<Item = Option<&'k [u8]>>, Error> {
-        let members = match keyspace.get(key).map(|entry| entry.collection()) {
+        let members = match keyspace.get(key).map(|cached| cached.collection()) {
             None => Vec::new(),
             Some(Some(collection))
                 if matches!(collection.kind(), Kind::List | Kind::Set | Kind::SortedSet) =>

@@ -8,7 +8,7 @@ use flotilla_cache::{CachedKey, Condition, KeyEvent, Keyspace, Refusal};
 
 /// Returns a key's string. A long one is shared with the cache, and not copied.
 fn value(keyspace: &Keyspace<'_>, key: &[u8]) -> Result<Option<Bytes>, Refusal> {
-    Ok(keyspace.string(key)?.map(|entry| entry.versioned().value))
+    Ok(keyspace.string(key)?.map(|cached| cached.versioned().value))
 }
 
 /// Borrows a key's string, which is empty if the key is absent.

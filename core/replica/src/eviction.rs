@@ -49,7 +49,7 @@ impl Eviction {
     pub(crate) fn record_read(&mut self, shared: &Shared, now: Instant, query: &Query) {
         self.record_requested_keys(shared, || query.keys());
         let keys = query.keys();
-        let found = keys.iter().filter_map(|key| shared.cache.entry_of(key));
+        let found = keys.iter().filter_map(|key| shared.cache.id_of(key));
         self.record_uses(shared, now, found);
     }
 

@@ -100,14 +100,14 @@ pub fn write(
     let mut progress = Progress::new();
     let mut keys = 0_usize;
 
-    for (_, entry) in cache.iter() {
+    for (_, cached) in cache.iter() {
         let key = Key {
-            database: entry.database().into(),
-            name: Bytes::copy_from_slice(entry.key()),
-            expires: entry.expires.map(|time| calendar_ms(saved, time)),
+            database: cached.database().into(),
+            name: Bytes::copy_from_slice(cached.key()),
+            expires: cached.expires.map(|time| calendar_ms(saved, time)),
         };
-        if !entry.is_expired(cache.time()) && key.expires.is_none_or(|at| at > now_ms) {
-            writer.key(&key, entry).with_context(|| key.to_string())?;
+        if !cached.is_expired(cache.time()) && key.expires.is_none_or(|at| at > now_ms) {
+            writer.key(&key, cached).with_context(|| key.to_string())?;
             keys += 1;
             progress.show(|| format!("writing: {keys} of {} keys", cache.len()));
         }

@@ -144,7 +144,7 @@ impl ConnectedClient {
         self.client.details().right = right;
     }
 
-    /// Passes a question to the main loop, which replies later.
+    /// Passes an inquiry to the main loop, which replies later.
     fn inquire(&self, inquiry: Inquiry, caller: &Caller) -> Handled {
         let inbox = &self.registry.inbox;
         let handle = ReplyHandle {

@@ -17,7 +17,7 @@ use tokio::time::timeout;
 
 /// The time limit for each stage: the handshake, all commands together, and the refusal.
 const STAGE_TIMEOUT: Duration = Duration::from_secs(1);
-/// Enough for the passwords that `flotilla status` tries, and its question.
+/// Enough for the passwords that `flotilla status` tries, and its command.
 const MAX_COMMANDS: usize = 5;
 const MAX_INPUT_BYTES: u64 = 64 << 10;
 

@@ -220,10 +220,10 @@ impl Host {
         match inquiry {
             Inquiry::Info(sections) => {
                 // Its client may have left.
-                if let Some(session) = self.connections.host_mut(handle.command.connection()) {
+                if let Some(connected) = self.connections.host_mut(handle.command.connection()) {
                     handle.reply(info::reply(
                         &sections,
-                        (session.client.port, self.connections.describe_master()),
+                        (connected.client.port, self.connections.describe_master()),
                         self.core.now(),
                         self.core.replica(),
                         &self.core.stats,
@@ -263,7 +263,7 @@ impl Host {
     pub(super) fn begin_backups(&mut self) {
         let replica = self.core.replica();
         self.admin.backups.retain(|(entry, handle)| {
-            let Some(session) = self.connections.host_mut(handle.command.connection()) else {
+            let Some(connected) = self.connections.host_mut(handle.command.connection()) else {
                 return false;
             };
             if *entry > replica.applied().index {
@@ -276,7 +276,7 @@ impl Host {
                 replica.cache(),
             );
             handle.reply(Value::Integer(backup.bytes as i64));
-            session.backup = Some(backup.into());
+            connected.backup = Some(backup.into());
             false
         });
     }

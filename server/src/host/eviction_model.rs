@@ -31,12 +31,12 @@ struct Answer {
 }
 
 /// Learns from the samples, then scores the candidates.
-fn answer(model: &mut Model, question: &ScoringRequest) -> Answer {
-    question
+fn answer(model: &mut Model, request: &ScoringRequest) -> Answer {
+    request
         .samples
         .iter()
         .for_each(|sample| model.learn(sample));
-    let scores = question.candidates.iter().map(|candidate| Scored {
+    let scores = request.candidates.iter().map(|candidate| Scored {
         entry: candidate.entry,
         score: Score(f64::from(model.score(&candidate.features)) / f64::from(MAX_SCORE)),
     });
@@ -75,13 +75,13 @@ async fn work(url: Option<ModelUrl>, mut requests: mpsc::Receiver<ModelRequest>,
         candidates,
     }) = requests.recv().await
     {
-        let question = ScoringRequest {
+        let request = ScoringRequest {
             samples,
             candidates,
         };
         let answer = match &mut service {
-            Some(service) => service.ask(&question).await,
-            None => Ok(answer(model.get_or_insert_with(Model::new), &question)),
+            Some(service) => service.ask(&request).await,
+            None => Ok(answer(model.get_or_insert_with(Model::new), &request)),
         };
         let why = answer.as_ref().err().cloned();
         if why != logged

@@ -4,7 +4,7 @@
 use flotilla_types::{Map, NumberMap};
 use serde::{Deserialize, Serialize};
 
-/// Hashes of keys in order of eviction, limited by the bytes that their entries had.
+/// Hashes of keys in order of eviction, limited by the bytes that the keys and their values had.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub(super) struct Ghosts {
     /// The place of each key hash.
@@ -22,7 +22,7 @@ pub(super) struct Ghosts {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub(super) struct Ghost {
     pub(super) key_hash: u64,
-    /// The size that its entry had.
+    /// The bytes that the key and its value had.
     pub(super) size: u64,
 }
 

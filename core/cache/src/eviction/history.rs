@@ -1,4 +1,4 @@
-//! The usage history of entries: the model's input, and the choice of entries to ask it about.
+//! The usage history of keys: the model's input, and the choice of keys to ask it about.
 //!
 //! Its clock ticks once for each use of the cache, so it is the same on all servers. Keys that left
 //! are remembered for a while by their hash (ghosts), and continue their history when they return.
@@ -9,17 +9,16 @@ use serde::{Deserialize, Serialize};
 
 /// How many of the latest gaps between *returns* (uses after a pause) are remembered.
 pub(crate) const GAPS: usize = 3;
-/// Ghosts for each live entry, and their minimum.
-const GHOSTS_PER_ENTRY: usize = 4;
+/// Ghosts for each live key, and their minimum.
+const GHOSTS_PER_KEY: usize = 4;
 const MIN_GHOSTS: usize = 4_096;
 /// At this number of uses, the counts and the age of a key are halved. So old uses count less and
 /// less, and what a model learned about counts stays true as a cache gets older.
 const USES_TO_HALVE: u32 = 64;
-/// Uses of a key count as one return if they are at most `live entries / BURST_DIVISOR` ticks
-/// apart.
+/// Uses of a key count as one return if they are at most `live keys / BURST_DIVISOR` ticks apart.
 const BURST_DIVISOR: u64 = 64;
 
-/// What the model learns about an entry. Ticks count uses of the whole cache.
+/// What the model learns about a key. Ticks count uses of the whole cache.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Features {
     /// Ticks since its latest use.
@@ -38,17 +37,16 @@ pub struct Features {
     pub time_to_expiry: Option<u64>,
 }
 
-/// The usage of all live entries, and of keys that left recently. Cloning is cheap.
+/// The usage of all live keys, and of keys that left recently. Cloning is cheap.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub(super) struct History {
     tick: u64,
     #[serde(skip)]
     live: NumberMap<Usage>,
-    /// All live entries by consecutive numbers, for random choices; each knows its slot.
+    /// All live keys by consecutive numbers, for random choices; each knows its slot.
     #[serde(skip)]
     slots: NumberMap<KeyId>,
-    /// Live entries by class and latest use, so the first of a class is its least recently used
-    /// one.
+    /// Live keys by class and latest use, so the first of a class is its least recently used one.
     #[serde(skip)]
     classes: Set<(u8, u64, KeyId)>,
     #[serde(skip)]
@@ -68,7 +66,7 @@ pub(crate) struct Usage {
     slot: u64,
 }
 
-/// What is remembered when the entry leaves.
+/// What is remembered when the key leaves.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub(crate) struct Past {
     /// The tick of the first use, moved forward when counts are halved.
@@ -100,10 +98,10 @@ impl Past {
 }
 
 impl Usage {
-    /// Returns the entry's key in `History::classes`. Entries of a class differ in little but
+    /// Returns what `History::classes` sorts the key by. Keys of a class differ in little but
     /// recency. The class is the binary logarithm of the size and the number of uses (one, two,
     /// three to seven, more).
-    fn class_key(&self, entry: KeyId) -> (u8, u64, KeyId) {
+    fn class_key(&self, id: KeyId) -> (u8, u64, KeyId) {
         let octave = self.size.max(1).ilog2() as u8;
         let uses = match self.past.frequency {
             0..=1 => 0,
@@ -111,12 +109,12 @@ impl Usage {
             3..=7 => 2,
             8.. => 3,
         };
-        (octave * 4 + uses, self.past.last, entry)
+        (octave * 4 + uses, self.past.last, id)
     }
 }
 
 impl History {
-    pub(super) fn insert(&mut self, entry: KeyId, key_hash: u64, size: u64) {
+    pub(super) fn insert(&mut self, id: KeyId, key_hash: u64, size: u64) {
         self.tick += 1;
         let tick = self.tick;
         let burst = self.burst();
@@ -137,47 +135,47 @@ impl History {
         };
 
         let slot = self.slots.len() as u64;
-        self.slots.insert(slot, entry);
+        self.slots.insert(slot, id);
         let usage = Usage {
             key_hash,
             size,
             past,
             slot,
         };
-        self.classes.insert(usage.class_key(entry));
-        self.live.insert(entry.0, usage);
+        self.classes.insert(usage.class_key(id));
+        self.live.insert(id.0, usage);
     }
 
-    pub(super) fn access(&mut self, entry: KeyId) {
+    pub(super) fn access(&mut self, id: KeyId) {
         let burst = self.burst();
-        if let Some(usage) = self.live.get_mut(entry.0) {
+        if let Some(usage) = self.live.get_mut(id.0) {
             self.tick += 1;
-            self.classes.remove(&usage.class_key(entry));
+            self.classes.remove(&usage.class_key(id));
             usage.past.record_use(self.tick, burst);
-            self.classes.insert(usage.class_key(entry));
+            self.classes.insert(usage.class_key(id));
         }
     }
 
-    pub(super) fn resize(&mut self, entry: KeyId, size: u64) {
-        if let Some(usage) = self.live.get_mut(entry.0)
+    pub(super) fn resize(&mut self, id: KeyId, size: u64) {
+        if let Some(usage) = self.live.get_mut(id.0)
             && usage.size != size
         {
-            self.classes.remove(&usage.class_key(entry));
+            self.classes.remove(&usage.class_key(id));
             usage.size = size;
-            self.classes.insert(usage.class_key(entry));
+            self.classes.insert(usage.class_key(id));
         }
     }
 
-    pub(super) fn remove(&mut self, entry: KeyId) {
-        let Some(usage) = self.live.remove(entry.0) else {
+    pub(super) fn remove(&mut self, id: KeyId) {
+        let Some(usage) = self.live.remove(id.0) else {
             return;
         };
-        self.classes.remove(&usage.class_key(entry));
+        self.classes.remove(&usage.class_key(id));
 
-        // Keep the slots consecutive: the entry of the last slot moves into the freed one.
+        // Keep the slots consecutive: the key of the last slot moves into the freed one.
         let last = self.slots.remove(self.slots.len() as u64 - 1);
         let newest = last.expect("slots have consecutive numbers");
-        if newest != entry {
+        if newest != id {
             self.slots.insert(usage.slot, newest);
             let moved = self.live.get_mut(newest.0);
             moved.expect("what has a slot is live").slot = usage.slot;
@@ -188,7 +186,7 @@ impl History {
         }
         self.ghost_order.insert((usage.past.last, usage.key_hash));
 
-        let bound = MIN_GHOSTS.max(GHOSTS_PER_ENTRY * self.live.len());
+        let bound = MIN_GHOSTS.max(GHOSTS_PER_KEY * self.live.len());
         while self.ghosts.len() > bound {
             let oldest = *self.ghost_order.first().expect("it has every ghost");
             self.ghost_order.remove(&oldest);
@@ -202,13 +200,13 @@ impl History {
         self.live.len() as u64 / BURST_DIVISOR
     }
 
-    /// Returns the bytes that count towards `maxmemory`: a fixed estimate for each entry and ghost.
+    /// Returns the bytes that count towards `maxmemory`: a fixed estimate for each key and ghost.
     /// The first `MIN_GHOSTS` are free.
     pub(super) fn memory(&self) -> u64 {
-        const ENTRY_BYTES: u64 = 192;
+        const KEY_BYTES: u64 = 192;
         const GHOST_BYTES: u64 = 144;
 
-        ENTRY_BYTES * self.live.len() as u64
+        KEY_BYTES * self.live.len() as u64
             + GHOST_BYTES * self.ghosts.len().saturating_sub(MIN_GHOSTS) as u64
     }
 
@@ -216,12 +214,12 @@ impl History {
         self.tick
     }
 
-    pub(super) fn last_used(&self, entry: KeyId) -> Option<u64> {
-        Some(self.live.get(entry.0)?.past.last)
+    pub(super) fn last_used(&self, id: KeyId) -> Option<u64> {
+        Some(self.live.get(id.0)?.past.last)
     }
 
-    pub(super) fn features(&self, entry: KeyId, time_to_expiry: Option<u64>) -> Option<Features> {
-        let usage = self.live.get(entry.0)?;
+    pub(super) fn features(&self, id: KeyId, time_to_expiry: Option<u64>) -> Option<Features> {
+        let usage = self.live.get(id.0)?;
         Some(Features {
             recency: self.tick - usage.past.last,
             age: self.tick - usage.past.first,
@@ -233,14 +231,14 @@ impl History {
         })
     }
 
-    /// Returns the least recently used entry of each class, which is the best victim of its class.
+    /// Returns the least recently used key of each class, which is the best victim of its class.
     /// The list starts at another class at each tick, so that a short list covers all classes in
     /// turn.
     pub(super) fn oldest_of_classes(&self) -> Vec<KeyId> {
         let mut found = Vec::new();
         let mut from = (0, 0, KeyId(0));
-        while let Some((class, _, entry)) = self.classes.range(from..).next() {
-            found.push(*entry);
+        while let Some((class, _, id)) = self.classes.range(from..).next() {
+            found.push(*id);
             let Some(next) = class.checked_add(1) else {
                 break;
             };
@@ -253,8 +251,8 @@ impl History {
         found
     }
 
-    /// Draws live entries at random, seeded by the tick. The same one may occur twice.
-    pub(super) fn random_entries(&self) -> impl Iterator<Item = KeyId> {
+    /// Draws live keys at random, seeded by the tick. The same one may occur twice.
+    pub(super) fn random_ids(&self) -> impl Iterator<Item = KeyId> {
         let slots = self.slots.len() as u64;
         let draws = (0..slots).map(move |draw| {
             let bits = mix(mix(self.tick).wrapping_add(draw));
@@ -274,8 +272,8 @@ pub(super) fn mix(bits: u64) -> u64 {
 
 /// Snapshots.
 impl History {
-    pub(super) fn usage(&self, entry: KeyId) -> Option<Usage> {
-        self.live.get(entry.0).copied()
+    pub(super) fn usage(&self, id: KeyId) -> Option<Usage> {
+        self.live.get(id.0).copied()
     }
 
     pub(super) fn ghost_from(&self, key_hash: u64) -> Option<(u64, Past)> {
@@ -283,16 +281,16 @@ impl History {
         rest.next().map(|(key_hash, past)| (*key_hash, *past))
     }
 
-    /// Restores a live entry; false if that is impossible.
-    pub(super) fn restore(&mut self, entry: KeyId, key_hash: u64, size: u64, usage: Usage) -> bool {
+    /// Restores a live key; false if that is impossible.
+    pub(super) fn restore(&mut self, id: KeyId, key_hash: u64, size: u64, usage: Usage) -> bool {
         let usage = Usage {
             key_hash,
             size,
             ..usage
         };
-        self.classes.insert(usage.class_key(entry));
-        self.live.insert(entry.0, usage);
-        self.slots.insert(usage.slot, entry).is_none() && self.is_valid(usage.past)
+        self.classes.insert(usage.class_key(id));
+        self.live.insert(id.0, usage);
+        self.slots.insert(usage.slot, id).is_none() && self.is_valid(usage.past)
     }
 
     /// Restores a ghost; false if that is impossible.

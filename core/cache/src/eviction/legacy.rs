@@ -32,14 +32,14 @@ impl From<FormerEviction> for Eviction {
 
 #[derive(Deserialize)]
 pub(crate) struct FormerKept {
-    position: QueuePlace,
+    place: QueuePlace,
     usage: Usage,
 }
 
 impl From<FormerKept> for Kept {
     fn from(former: FormerKept) -> Kept {
         Kept {
-            position: former.position,
+            place: former.place,
             usage: Some(former.usage),
         }
     }

@@ -1,4 +1,4 @@
-//! LRU: evicts the least recently used entry.
+//! LRU: evicts the least recently used key.
 
 use super::queue::Queue;
 use super::{CachedKeys, Policy, QueuePlace};
@@ -11,31 +11,31 @@ pub(super) struct Lru {
     queue: Queue,
 }
 
-/// Returns the position for a place in the queue. LRU has one queue, and counts no uses.
-fn at(place: u64) -> QueuePlace {
+/// Returns the place that has this serial number. LRU has one queue, and counts no uses.
+fn at(serial: u64) -> QueuePlace {
     QueuePlace {
         queue: 0,
-        place,
+        serial,
         uses: 0,
     }
 }
 
 impl Policy for Lru {
-    fn insert(&mut self, entry: KeyId, _: u64, size: u64) -> QueuePlace {
-        at(self.queue.push(entry, size))
+    fn insert(&mut self, id: KeyId, _: u64, size: u64) -> QueuePlace {
+        at(self.queue.push(id, size))
     }
 
-    fn access(&mut self, entry: KeyId, size: u64, position: QueuePlace) -> QueuePlace {
-        self.remove(size, position);
-        at(self.queue.push(entry, size))
+    fn access(&mut self, id: KeyId, size: u64, place: QueuePlace) -> QueuePlace {
+        self.remove(size, place);
+        at(self.queue.push(id, size))
     }
 
     fn resize(&mut self, _: QueuePlace, from: u64, to: u64) {
         self.queue.resize(from, to);
     }
 
-    fn remove(&mut self, size: u64, position: QueuePlace) {
-        self.queue.remove(position.place, size);
+    fn remove(&mut self, size: u64, place: QueuePlace) {
+        self.queue.remove(place.serial, size);
     }
 
     fn victim(&mut self, _: &mut dyn CachedKeys) -> Option<KeyId> {
@@ -44,8 +44,8 @@ impl Policy for Lru {
 
     fn set_capacity(&mut self, _: u64) {}
 
-    fn restore(&mut self, entry: KeyId, size: u64, position: QueuePlace) -> bool {
-        let place = position.place;
-        self.queue.restore(place, entry, size) && position == at(place)
+    fn restore(&mut self, id: KeyId, size: u64, place: QueuePlace) -> bool {
+        let serial = place.serial;
+        self.queue.restore(serial, id, size) && place == at(serial)
     }
 }

@@ -1,12 +1,12 @@
-//! A queue of entries that knows its size in bytes.
+//! A queue of keys that knows its size in bytes.
 
 use crate::KeyId;
 use flotilla_types::NumberMap;
 use serde::{Deserialize, Serialize};
 
-/// Entries in order of arrival, the oldest first. Cloning is cheap.
+/// Keys in order of arrival, the oldest first. Cloning is cheap.
 ///
-/// Each entry gets a serial number, its *place*, so that removal from the middle needs no search.
+/// Each key gets a serial number, so that removal from the middle needs no search.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub(super) struct Queue {
     #[serde(skip)]
@@ -17,40 +17,40 @@ pub(super) struct Queue {
 }
 
 impl Queue {
-    /// Appends an entry and returns its place.
-    pub(super) fn push(&mut self, entry: KeyId, size: u64) -> u64 {
-        let place = self.next;
+    /// Appends a key and returns its serial number.
+    pub(super) fn push(&mut self, id: KeyId, size: u64) -> u64 {
+        let serial = self.next;
         self.next += 1;
-        self.order.insert(place, entry);
+        self.order.insert(serial, id);
         self.bytes += size;
-        place
+        serial
     }
 
-    /// Leaves the next place empty.
+    /// Leaves the next serial number unused.
     pub(super) fn skip_place(&mut self) {
         self.next += 1;
     }
 
-    /// Restores an entry at its former place; false if that is impossible.
-    pub(super) fn restore(&mut self, place: u64, entry: KeyId, size: u64) -> bool {
+    /// Restores a key with its former serial number; false if that is impossible.
+    pub(super) fn restore(&mut self, serial: u64, id: KeyId, size: u64) -> bool {
         self.bytes += size;
-        self.order.insert(place, entry).is_none() && place < self.next
+        self.order.insert(serial, id).is_none() && serial < self.next
     }
 
-    /// Removes the entry at `place`, which has this size.
-    pub(super) fn remove(&mut self, place: u64, size: u64) {
-        let removed = self.order.remove(place);
-        assert!(removed.is_some(), "no entry stands at place {place}");
+    /// Removes the key that has this serial number and size.
+    pub(super) fn remove(&mut self, serial: u64, size: u64) {
+        let removed = self.order.remove(serial);
+        assert!(removed.is_some(), "no key has the serial number {serial}");
         self.bytes -= size;
     }
 
-    /// Adjusts the sum of bytes when an entry changes its size.
+    /// Adjusts the sum of bytes when a key changes its size.
     pub(super) fn resize(&mut self, from: u64, to: u64) {
         self.bytes = self.bytes - from + to;
     }
 
     pub(super) fn oldest(&self) -> Option<KeyId> {
-        self.order.first().map(|(_, entry)| *entry)
+        self.order.first().map(|(_, id)| *id)
     }
 
     pub(super) fn iter(&self) -> impl Iterator<Item = KeyId> {
@@ -65,8 +65,8 @@ impl Queue {
         self.order.len() as u64
     }
 
-    pub(super) fn is_in_newest_quarter(&self, place: u64) -> bool {
-        self.next - place <= self.len() / 4
+    pub(super) fn is_in_newest_quarter(&self, serial: u64) -> bool {
+        self.next - serial <= self.len() / 4
     }
 
     pub(super) fn is_empty(&self) -> bool {

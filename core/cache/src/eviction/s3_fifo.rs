@@ -1,14 +1,14 @@
 //! S3-FIFO (Yang and others, "FIFO Queues are All You Need for Cache Eviction", SOSP 2023).
 //!
-//! New entries start in a small queue. At its end, entries with at least two uses move to the main
-//! queue. The others are evicted, and their keys are remembered as ghosts. A ghost that returns
-//! enters the main queue at once. At the end of the main queue, an entry without uses is evicted,
-//! and any other goes round again with one use less.
+//! New keys start in a small queue. At its end, keys with at least two uses move to the main queue.
+//! The others are evicted, and their hashes are remembered as ghosts. A ghost that returns enters
+//! the main queue at once. At the end of the main queue, a key without uses is evicted, and any
+//! other goes round again with one use less.
 //!
 //! The numbers are those of libCacheSim: the small queue has a tenth of the capacity, and ghosts
-//! stand for nine tenths of it. As there, new entries that do not fit into the small queue enter
-//! the main queue until the first eviction: a cache that fills for the first time says little about
-//! its keys. The learned policy chooses other [`Parameters`].
+//! stand for nine tenths of it. As there, new keys that do not fit into the small queue enter the
+//! main queue until the first eviction: a cache that fills for the first time says little about its
+//! keys. The learned policy chooses other [`Parameters`].
 
 use super::ghosts::{Ghost, Ghosts};
 use super::queue::Queue;
@@ -46,7 +46,7 @@ pub(super) struct S3Fifo<P = Fixed> {
     small: Queue,
     main: Queue,
     ghosts: Ghosts,
-    /// Whether any entry was ever evicted.
+    /// Whether any key was ever evicted.
     evicted: bool,
     #[serde(default)]
     pub(super) learned: P,
@@ -140,12 +140,12 @@ impl<P: Copy + Into<Option<Parameters>>> S3Fifo<P> {
         )
     }
 
-    /// Tells whether a use raises the count of the entry at this position.
-    pub(super) fn counts_use(&self, position: QueuePlace) -> bool {
+    /// Tells whether a use raises the count of the key at this place.
+    pub(super) fn counts_use(&self, place: QueuePlace) -> bool {
         let is_ignored = self.parameters().ignores_bursts
-            && position.queue == SMALL
-            && self.small.is_in_newest_quarter(position.place);
-        position.uses < MAX_USES && !is_ignored
+            && place.queue == SMALL
+            && self.small.is_in_newest_quarter(place.serial);
+        place.uses < MAX_USES && !is_ignored
     }
 
     fn queue(&mut self, name: u8) -> &mut Queue {
@@ -157,62 +157,69 @@ impl<P: Copy + Into<Option<Parameters>>> S3Fifo<P> {
 }
 
 impl<P: Copy + Into<Option<Parameters>>> Policy for S3Fifo<P> {
-    fn insert(&mut self, entry: KeyId, key_hash: u64, size: u64) -> QueuePlace {
+    fn insert(&mut self, id: KeyId, key_hash: u64, size: u64) -> QueuePlace {
         let was_ghost = self.ghosts.take(key_hash);
         let filling = !self.evicted && self.small.bytes() >= self.small_bound();
         let queue = if was_ghost || filling { MAIN } else { SMALL };
         QueuePlace {
             queue,
-            place: self.queue(queue).push(entry, size),
+            serial: self.queue(queue).push(id, size),
             uses: 0,
         }
     }
 
-    fn access(&mut self, _: KeyId, _: u64, position: QueuePlace) -> QueuePlace {
+    fn access(&mut self, _: KeyId, _: u64, place: QueuePlace) -> QueuePlace {
         QueuePlace {
-            uses: position.uses + u8::from(self.counts_use(position)),
-            ..position
+            uses: place.uses + u8::from(self.counts_use(place)),
+            ..place
         }
     }
 
-    fn resize(&mut self, position: QueuePlace, from: u64, to: u64) {
-        self.queue(position.queue).resize(from, to);
+    fn resize(&mut self, place: QueuePlace, from: u64, to: u64) {
+        self.queue(place.queue).resize(from, to);
     }
 
-    fn remove(&mut self, size: u64, position: QueuePlace) {
-        self.queue(position.queue).remove(position.place, size);
+    fn remove(&mut self, size: u64, place: QueuePlace) {
+        self.queue(place.queue).remove(place.serial, size);
     }
 
-    fn victim(&mut self, entries: &mut dyn CachedKeys) -> Option<KeyId> {
+    fn victim(&mut self, keys: &mut dyn CachedKeys) -> Option<KeyId> {
         self.evicted = true;
         loop {
             let from_main = self.main.bytes() > self.main_bound() || self.small.is_empty();
             let queue = if from_main { &self.main } else { &self.small };
-            let entry = queue.oldest()?;
-            let (size, position) = entries.known(entry);
+            let id = queue.oldest()?;
+            let (size, place) = keys.size_and_place(id);
             let (credited, needed) = self.uses_for(size);
 
-            // Return the entry as the victim, or compute the uses with which it goes to the back of
+            // Return the key as the victim, or compute the uses with which it goes to the back of
             // the main queue.
             let uses_to_stay = self.parameters().uses_to_stay.saturating_add(needed);
             let uses = if from_main {
-                if position.uses <= needed {
-                    return Some(entry);
+                if place.uses <= needed {
+                    return Some(id);
                 }
-                position.uses - needed - 1
-            } else if position.uses + credited >= uses_to_stay {
+                place.uses - needed - 1
+            } else if place.uses + credited >= uses_to_stay {
                 credited
             } else {
                 let bound = self.ghost_bound();
-                self.ghosts.insert(entries.key_hash(entry), size, bound);
+                self.ghosts.insert(keys.key_hash(id), size, bound);
                 self.shrink_ghosts();
-                return Some(entry);
+                return Some(id);
             };
 
-            self.remove(size, position);
-            let place = self.main.push(entry, size);
+            self.remove(size, place);
+            let serial = self.main.push(id, size);
             let queue = MAIN;
-            entries.set_position(entry, QueuePlace { queue, place, uses });
+            keys.set_place(
+                id,
+                QueuePlace {
+                    queue,
+                    serial,
+                    uses,
+                },
+            );
         }
     }
 
@@ -221,11 +228,15 @@ impl<P: Copy + Into<Option<Parameters>>> Policy for S3Fifo<P> {
         self.shrink_ghosts();
     }
 
-    fn restore(&mut self, entry: KeyId, size: u64, position: QueuePlace) -> bool {
-        let QueuePlace { queue, place, uses } = position;
+    fn restore(&mut self, id: KeyId, size: u64, place: QueuePlace) -> bool {
+        let QueuePlace {
+            queue,
+            serial,
+            uses,
+        } = place;
         let max_uses = self.learned.into().map_or(MAX_USES, |_| MAX_SIZE_USES);
         let possible = queue <= MAIN && uses <= max_uses;
-        possible && self.queue(queue).restore(place, entry, size)
+        possible && self.queue(queue).restore(serial, id, size)
     }
 
     fn remnant_from(&self, from: u64) -> Option<(u64, Remnant)> {

@@ -84,7 +84,7 @@ pub struct Shadows {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 struct Key {
     size: u32,
-    positions: [Option<QueuePlace>; COUNT],
+    places: [Option<QueuePlace>; COUNT],
 }
 
 /// The keys, as the shadow cache with this number sees them.
@@ -94,23 +94,20 @@ struct KeysOf<'a> {
 }
 
 impl CachedKeys for KeysOf<'_> {
-    fn known(&self, entry: KeyId) -> (u64, QueuePlace) {
-        let key = &self.keys[&entry.0];
+    fn size_and_place(&self, id: KeyId) -> (u64, QueuePlace) {
+        let key = &self.keys[&id.0];
         (
             key.size.into(),
-            key.positions[self.shadow].expect("it is in a queue"),
+            key.places[self.shadow].expect("it is in a queue"),
         )
     }
 
-    fn key_hash(&self, entry: KeyId) -> u64 {
-        entry.0
+    fn key_hash(&self, id: KeyId) -> u64 {
+        id.0
     }
 
-    fn set_position(&mut self, entry: KeyId, position: QueuePlace) {
-        self.keys
-            .get_mut(&entry.0)
-            .expect("it is in a queue")
-            .positions[self.shadow] = Some(position);
+    fn set_place(&mut self, id: KeyId, place: QueuePlace) {
+        self.keys.get_mut(&id.0).expect("it is in a queue").places[self.shadow] = Some(place);
     }
 }
 
@@ -166,7 +163,7 @@ impl Shadows {
         };
 
         let before = self.use_key(key_hash, size);
-        let missed = before.positions.map(|position| position.is_none());
+        let missed = before.places.map(|place| place.is_none());
         let mut is_full = false;
         for shadow in (0..COUNT).filter(|shadow| missed[*shadow] || size > before.size) {
             is_full |= self.make_room(shadow, limits);
@@ -187,9 +184,9 @@ impl Shadows {
     /// Removes a key that was deleted or has expired.
     pub fn remove(&mut self, key_hash: u64) {
         let key = self.keys.remove(&key_hash).unwrap_or_default();
-        for (policy, position) in self.policies.iter_mut().zip(key.positions) {
-            if let Some(position) = position {
-                policy.remove(key.size.into(), position);
+        for (policy, place) in self.policies.iter_mut().zip(key.places) {
+            if let Some(place) = place {
+                policy.remove(key.size.into(), place);
             }
         }
     }
@@ -210,17 +207,17 @@ impl Shadows {
     /// Uses or inserts the key in every shadow cache, and returns its former state.
     fn use_key(&mut self, key_hash: u64, size: u32) -> Key {
         let before = self.keys.get(&key_hash).copied().unwrap_or_default();
-        let entry = KeyId(key_hash);
+        let id = KeyId(key_hash);
         let bytes = u64::from(size);
-        let positions = core::array::from_fn(|shadow| {
+        let places = core::array::from_fn(|shadow| {
             let policy = &mut self.policies[shadow];
-            let Some(position) = before.positions[shadow] else {
-                return Some(policy.insert(entry, key_hash, bytes));
+            let Some(place) = before.places[shadow] else {
+                return Some(policy.insert(id, key_hash, bytes));
             };
-            policy.resize(position, before.size.into(), bytes);
-            Some(policy.access(entry, bytes, position))
+            policy.resize(place, before.size.into(), bytes);
+            Some(policy.access(id, bytes, place))
         });
-        self.keys.insert(key_hash, Key { size, positions });
+        self.keys.insert(key_hash, Key { size, places });
         before
     }
 
@@ -242,9 +239,9 @@ impl Shadows {
                 break;
             };
             let key = self.keys.get_mut(&victim.0).expect("it is in a queue");
-            let position = key.positions[shadow].take().expect("it is in this queue");
-            policy.remove(key.size.into(), position);
-            if key.positions == [None; COUNT] {
+            let place = key.places[shadow].take().expect("it is in this queue");
+            policy.remove(key.size.into(), place);
+            if key.places == [None; COUNT] {
                 self.keys.remove(&victim.0);
             }
         }

@@ -1,4 +1,4 @@
-//! The part of a snapshot that belongs to eviction: metadata of each entry, then what eviction
+//! The part of a snapshot that belongs to eviction: metadata of each key, then what eviction
 //! remembers of keys that left.
 
 use super::history::{History, Past, Usage};
@@ -6,10 +6,10 @@ use super::{ActivePolicy, Eviction, PolicyKind, QueuePlace};
 use crate::KeyId;
 use serde::{Deserialize, Serialize};
 
-/// Everything that eviction knows about an entry.
+/// Everything that eviction knows about a key.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Kept {
-    pub(crate) position: QueuePlace,
+    pub(crate) place: QueuePlace,
     /// The usage history, only if a model scores keys.
     pub(super) usage: Option<Usage>,
 }
@@ -42,10 +42,10 @@ impl Cursor {
 }
 
 impl Eviction {
-    pub(crate) fn kept(&self, entry: KeyId, position: QueuePlace) -> Kept {
-        let usage = self.history.as_ref().map(|history| history.usage(entry));
+    pub(crate) fn kept(&self, id: KeyId, place: QueuePlace) -> Kept {
+        let usage = self.history.as_ref().map(|history| history.usage(id));
         Kept {
-            position,
+            place,
             usage: usage.flatten(),
         }
     }
@@ -66,9 +66,9 @@ impl Eviction {
         Some((next, Remnant::Ghost { key_hash, past }))
     }
 
-    /// Restores an entry, given the hash of its key and its size; false if that is impossible.
+    /// Restores a key, given its hash and size; false if that is impossible.
     pub(crate) fn restore(&mut self, id: KeyId, key_hash: u64, size: u64, kept: Kept) -> bool {
-        let restored = self.active.policy().restore(id, size, kept.position);
+        let restored = self.active.policy().restore(id, size, kept.place);
         let usage = match (&mut self.history, kept.usage) {
             (Some(history), Some(usage)) => history.restore(id, key_hash, size, usage),
             (Some(_), None) => false,

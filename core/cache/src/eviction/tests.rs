@@ -9,7 +9,7 @@ use reference_policies::NaivePolicy;
 
 const CAPACITY: u64 = 1_000;
 
-/// Something that happens to a cache; numbers stand for one of the keys, or of the entries that
+/// Something that happens to a cache; numbers stand for one of all possible keys, or of those that
 /// live.
 #[derive(Clone, Copy, Debug)]
 enum Step {
@@ -51,18 +51,18 @@ fn naive(kind: PolicyKind) -> Box<dyn NaivePolicy> {
 struct CachedKey {
     key: u64,
     size: u64,
-    position: QueuePlace,
+    place: QueuePlace,
 }
 
 impl CachedKeys for BTreeMap<KeyId, CachedKey> {
-    fn known(&self, entry: KeyId) -> (u64, QueuePlace) {
-        (self[&entry].size, self[&entry].position)
+    fn size_and_place(&self, id: KeyId) -> (u64, QueuePlace) {
+        (self[&id].size, self[&id].place)
     }
-    fn key_hash(&self, entry: KeyId) -> u64 {
-        self[&entry].key
+    fn key_hash(&self, id: KeyId) -> u64 {
+        self[&id].key
     }
-    fn set_position(&mut self, entry: KeyId, position: QueuePlace) {
-        self.get_mut(&entry).expect("it lives").position = position;
+    fn set_place(&mut self, id: KeyId, place: QueuePlace) {
+        self.get_mut(&id).expect("it lives").place = place;
     }
 }
 
@@ -119,13 +119,13 @@ impl Cache {
                 if let Some(id) = self.pick(which) {
                     let known = self.live.get_mut(&id).expect("it lives");
                     let before = std::mem::replace(&mut known.size, size);
-                    self.eviction.resize(id, known.position, (before, size));
+                    self.eviction.resize(id, known.place, (before, size));
                     self.tell(|naive| naive.resize(id, size));
                 }
             }
             Step::Remove(which) => {
-                if let Some(entry) = self.pick(which) {
-                    self.remove(entry);
+                if let Some(id) = self.pick(which) {
+                    self.remove(id);
                 }
             }
             Step::Evict => self.evict(),
@@ -140,19 +140,15 @@ impl Cache {
     fn insert(&mut self, key: u64, size: u64) {
         self.inserted += 1;
         let id = KeyId(self.inserted);
-        let position = self.eviction.insert(id, key, size);
-        let entry = CachedKey {
-            key,
-            size,
-            position,
-        };
-        self.live.insert(id, entry);
+        let place = self.eviction.insert(id, key, size);
+        let cached = CachedKey { key, size, place };
+        self.live.insert(id, cached);
         self.tell(|naive| naive.insert(id, key, size));
     }
 
     fn access(&mut self, id: KeyId) {
-        let position = self.eviction.access(id, self.live.known(id));
-        self.live.set_position(id, position);
+        let place = self.eviction.access(id, self.live.size_and_place(id));
+        self.live.set_place(id, place);
     }
 
     fn next_victims(&self, count: usize) -> Vec<KeyId> {
@@ -173,10 +169,10 @@ impl Cache {
         }
     }
 
-    fn remove(&mut self, entry: KeyId) {
-        self.eviction.remove(entry, &mut self.live);
-        self.live.remove(&entry).expect("only live entries go");
-        self.tell(|naive| naive.remove(entry));
+    fn remove(&mut self, id: KeyId) {
+        self.eviction.remove(id, &mut self.live);
+        self.live.remove(&id).expect("only live keys go");
+        self.tell(|naive| naive.remove(id));
     }
 
     fn tell(&mut self, what: impl FnOnce(&mut dyn NaivePolicy)) {
@@ -191,7 +187,7 @@ impl Cache {
     }
 
     fn bytes(&self) -> u64 {
-        self.live.values().map(|entry| entry.size).sum()
+        self.live.values().map(|cached| cached.size).sum()
     }
 }
 
@@ -201,9 +197,9 @@ fn through_a_snapshot(cache: &Cache) -> Eviction {
     let head = postcard::to_vec(original).expect("integers always have an encoding");
     assert!(head.len() < 120, "the head does not grow: {}", head.len());
     let mut copy: Eviction = postcard::from_bytes(&head).expect("it was just encoded");
-    for (id, entry) in &cache.live {
-        let kept = original.kept(*id, entry.position);
-        assert!(copy.restore(*id, entry.key, entry.size, kept));
+    for (id, cached) in &cache.live {
+        let kept = original.kept(*id, cached.place);
+        assert!(copy.restore(*id, cached.key, cached.size, kept));
     }
     let mut cursor = Cursor::START;
     while let Some((next, remnant)) = original.remnant(cursor) {
@@ -259,17 +255,17 @@ proptest! {
         let distinct: BTreeSet<KeyId> = candidates.iter().copied().collect();
         prop_assert_eq!(distinct.len(), candidates.len());
         prop_assert!(candidates.len() <= count);
-        prop_assert!(candidates.iter().all(|entry| cache.live.contains_key(entry)));
+        prop_assert!(candidates.iter().all(|id| cache.live.contains_key(id)));
         let next = cache.next_victims(1);
         prop_assert!(candidates.starts_with(&next));
-        for entry in candidates {
-            let features = cache.eviction.features(entry, None);
-            prop_assert_eq!(features.map(|known| known.size), Some(cache.live[&entry].size));
+        for id in candidates {
+            let features = cache.eviction.features(id, None);
+            prop_assert_eq!(features.map(|known| known.size), Some(cache.live[&id].size));
         }
     }
 
     #[test]
-    fn a_new_policy_has_the_same_entries(
+    fn a_new_policy_has_the_same_keys(
         (from, to) in (kind(), kind()),
         before in steps(),
         after in steps(),
@@ -292,7 +288,7 @@ fn a_new_policy_keeps_the_order_of_eviction() {
     (1..=9).for_each(|key| cache.insert(key, 100));
     cache.access(KeyId(1));
     cache.eviction.switch(PolicyKind::S3Fifo, &mut cache.live);
-    let order: Vec<u64> = cache.next_victims(9).iter().map(|entry| entry.0).collect();
+    let order: Vec<u64> = cache.next_victims(9).iter().map(|id| id.0).collect();
     assert_eq!(order, [2, 3, 4, 5, 6, 7, 8, 9, 1]);
 }
 

@@ -1,9 +1,9 @@
 //! Collects training samples for the eviction model. Time is in *ticks*: one for each use of the
 //! cache.
 //!
-//! The leader notes the features of some entries, and sees whether a client requests the key again
-//! while it observes it. It does not matter whether the entry was evicted meanwhile, so the model
-//! does not learn from its own decisions. Nothing here is replicated: a new leader starts without
+//! The leader notes the features of some keys, and sees whether a client requests one again while
+//! it observes it. It does not matter whether the key was evicted meanwhile, so the model does not
+//! learn from its own decisions. Nothing here is replicated: a new leader starts without
 //! observations, and its model continues with what it knows.
 
 use super::Features;
@@ -12,13 +12,13 @@ use serde::{Deserialize, Serialize};
 
 /// The maximum number of observations. Beyond it, the one that ends first is dropped.
 const MAX_PENDING: usize = 40_000;
-/// Ticks of observation for each live entry, within the bounds below. That is longer than entries
-/// stay, because the model must learn to tell rare requests from none.
-const WATCHED_PER_ENTRY: u64 = 8;
+/// Ticks of observation for each live key, within the bounds below. That is longer than keys stay,
+/// because the model must learn to tell rare requests from none.
+const WATCHED_PER_KEY: u64 = 8;
 const MIN_WATCHED: u64 = 500;
 const MAX_WATCHED: u64 = 40_000;
 
-/// The features of an entry, and what happened next.
+/// The features of a key, and what happened next.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Sample {
     /// The features at the start of the observation.
@@ -26,7 +26,7 @@ pub struct Sample {
     pub outcome: Outcome,
 }
 
-/// What happened to an entry while it was observed.
+/// What happened to a key while it was observed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum Outcome {
     /// A client requested the key again.
@@ -59,7 +59,7 @@ struct Observation {
 }
 
 impl Feedback {
-    /// Starts to observe an entry. `tick` is now, and `live` is the number of live entries.
+    /// Starts to observe a key. `tick` is now, and `live` is the number of live keys.
     pub fn observe(&mut self, key_hash: u64, features: Features, tick: u64, live: u64) {
         if self.pending.len() >= MAX_PENDING
             && let Some(first) = self.ends.first().copied()
@@ -68,7 +68,7 @@ impl Feedback {
             let (_, dropped_hash, number) = first;
             self.pending.remove(&(dropped_hash, number));
         }
-        let watched = (live * WATCHED_PER_ENTRY).clamp(MIN_WATCHED, MAX_WATCHED);
+        let watched = (live * WATCHED_PER_KEY).clamp(MIN_WATCHED, MAX_WATCHED);
         self.last_number += 1;
         let observation = Observation {
             began: tick,

@@ -1,4 +1,4 @@
-//! Maps the features of a cache entry to the weights of the eviction model that apply to it.
+//! Maps the features of a key to the weights of the eviction model that apply to it.
 //!
 //! A feature's values are grouped into *bins*. Each table has a weight for each pair of bins of two
 //! features, because the meaning of a long wait depends on how often the key has returned. A bin is

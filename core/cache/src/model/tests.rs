@@ -1,7 +1,7 @@
 use super::*;
 use flotilla_types::Rng;
 
-fn entry(recency: u64, returns: u32, size: u64) -> Features {
+fn features(recency: u64, returns: u32, size: u64) -> Features {
     Features {
         recency,
         age: recency + 10,
@@ -29,7 +29,7 @@ fn taught() -> Model {
         let returns = rng.below(2) as u32;
         let comes = rng.chance(if returns > 0 { 900_000 } else { 50_000 });
         let after = comes.then(|| rng.between(1, 400));
-        model.learn(&sample(entry(rng.below(1_000), returns, 100), after));
+        model.learn(&sample(features(rng.below(1_000), returns, 100), after));
     }
     model
 }
@@ -38,8 +38,8 @@ fn taught() -> Model {
 fn what_comes_back_is_worth_more() {
     let model = taught();
     for recency in [10, 100, 500, 900] {
-        let comes = entry(recency, 1, 100);
-        let stays_away = entry(recency, 0, 100);
+        let comes = features(recency, 1, 100);
+        let stays_away = features(recency, 0, 100);
         // Ten times the rate is 3.3 octaves; it must have learned at least two of them.
         let difference = model.score(&stays_away) - model.score(&comes);
         assert!(
@@ -52,7 +52,7 @@ fn what_comes_back_is_worth_more() {
 #[test]
 fn the_larger_of_two_alike_goes_first() {
     let model = Model::new();
-    let twice = model.score(&entry(5, 0, 2_000)) - model.score(&entry(5, 0, 1_000));
+    let twice = model.score(&features(5, 0, 2_000)) - model.score(&features(5, 0, 1_000));
     assert!((11_900..=12_100).contains(&twice), "{twice}");
 }
 
@@ -61,9 +61,9 @@ fn the_rate_is_what_was_seen() {
     // Asked for after 100 ticks each time: a rate of 1 in 100 is 2^-6.6.
     let mut model = Model::new();
     for _ in 0..5_000 {
-        model.learn(&sample(entry(7, 1, 1), Some(100)));
+        model.learn(&sample(features(7, 1, 1), Some(100)));
     }
-    let rate = model.rate(&entry(7, 1, 1)) as f64 / ONE as f64;
+    let rate = model.rate(&features(7, 1, 1)) as f64 / ONE as f64;
     assert!((rate + 6.64).abs() < 0.1, "{rate}");
 }
 
@@ -77,7 +77,7 @@ fn a_decoded_model_goes_on_as_before() {
     let mut model = taught();
     let mut decoded = Model::decode(&model.encode()).expect("it was encoded");
     assert_eq!(decoded, model);
-    let next = sample(entry(3, 1, 64), Some(9));
+    let next = sample(features(3, 1, 64), Some(9));
     model.learn(&next);
     decoded.learn(&next);
     assert_eq!(decoded.encode(), model.encode());

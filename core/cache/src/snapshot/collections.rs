@@ -95,7 +95,7 @@ impl ItemWriter {
 #[derive(Clone, Debug)]
 pub(super) struct OpenKey {
     pub(super) id: KeyId,
-    pub(super) entry: CachedKey,
+    pub(super) cached: CachedKey,
     pub(super) kept: Kept,
     pub(super) collection: Collection,
     /// The number of items and records to expect.
@@ -103,12 +103,12 @@ pub(super) struct OpenKey {
 }
 
 impl KeyRow<'_> {
-    pub(super) fn entry(&self, database: u8, kept: &Kept) -> CachedKey {
+    pub(super) fn cached(&self, database: u8, kept: &Kept) -> CachedKey {
         let content = Content {
             value: self.value,
             version: self.version,
             expires: self.expires,
         };
-        CachedKey::new(database, self.key, content, kept.position)
+        CachedKey::new(database, self.key, content, kept.place)
     }
 }

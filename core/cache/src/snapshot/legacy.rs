@@ -16,12 +16,12 @@ pub(super) fn read(row: &[u8], keys: usize) -> Option<(Row<'_>, &[u8])> {
         Row::Head {
             time,
             capacity,
-            entries_created,
+            keys_created,
             eviction,
         } => Row::Head {
             time,
             capacity,
-            entries_created,
+            keys_created,
             eviction: Box::new(eviction.into()),
         },
         Row::Key { key, kept } => Row::Key {

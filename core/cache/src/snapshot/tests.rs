@@ -38,9 +38,7 @@ fn used(policy: PolicyKind, requests: u64) -> Cache {
             }),
         };
 
-        let touched = cache
-            .random_entry()
-            .map(|entry| ReadCount { entry, times: 1 });
+        let touched = cache.random_id().map(|entry| ReadCount { entry, times: 1 });
         let stamped = StampedCommand {
             time: LogTime(number),
             reads: touched.into_iter().collect(),

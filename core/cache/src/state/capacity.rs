@@ -12,8 +12,8 @@ use crate::{AddedConfig, ClusterSettings, OldRule};
 use core::hash::{Hash, Hasher};
 use flotilla_types::Set;
 
-/// What a key needs besides its bytes: its entry, and its places in the index, the policy and the
-/// order of expiry. The formula decides what is evicted, so it changes only with the level.
+/// What a key needs besides its bytes: its `CachedKey`, and its places in the index, the policy and
+/// the order of expiry. The formula decides what is evicted, so it changes only with the level.
 const KEY_MEMORY: u64 = 200;
 
 /// From level 3 on, some writes may [exceed](super::Keyspace::allow_excess) a limit: by an eighth
@@ -131,7 +131,7 @@ impl State {
     }
 
     /// Refuses a key of `given` bytes, which adds `growth`, unless there is room or the policy can
-    /// make it. `overwritten` is the entry that it overwrites.
+    /// make it. `overwritten` is the key that it overwrites.
     pub(super) fn check_room(
         &self,
         given: u64,
@@ -160,10 +160,10 @@ impl State {
         let mut freed = Size::default();
         let mut removable = self.removable(overwritten);
         while !self.fits(self.size(growth, freed))
-            && let Some(entry) = removable.next()
+            && let Some(id) = removable.next()
         {
             freed.keys += 1;
-            freed.bytes += self.store.entries[entry.0].size();
+            freed.bytes += self.store.keys[id.0].size();
         }
         self.fits(self.size(growth, freed))
     }
@@ -196,8 +196,8 @@ impl State {
             .expiring()
             .take_while(move |(expires, _)| evicts || *expires <= self.time);
         allowed
-            .map(|(_, entry)| entry)
-            .filter(move |entry| Some(*entry) != overwritten)
+            .map(|(_, id)| id)
+            .filter(move |id| Some(*id) != overwritten)
     }
 
     /// Lists the keys of `removable` in the order in which the policy evicts them.
@@ -206,7 +206,7 @@ impl State {
         let by_expiry = by_use.is_none().then(|| self.removable(overwritten));
         let by_use = by_use.into_iter().flatten();
         by_use
-            .filter(move |entry| Some(*entry) != overwritten)
+            .filter(move |id| Some(*id) != overwritten)
             .chain(by_expiry.into_iter().flatten())
     }
 
@@ -220,9 +220,9 @@ impl State {
     ) -> bool {
         let before = out.removed.len();
         while !self.fits(self.size(growth, Size::default()))
-            && let Some((entry, why)) = self.next_to_remove(growth, overwritten)
+            && let Some((id, why)) = self.next_to_remove(growth, overwritten)
         {
-            self.remove_and_report(entry, why, out);
+            self.remove_and_report(id, why, out);
         }
         out.removed.len() > before
     }
@@ -232,8 +232,8 @@ impl State {
         growth: Size,
         overwritten: Option<KeyId>,
     ) -> Option<(KeyId, RemovalReason)> {
-        if let Some(entry) = self.store.first_expired(self.time) {
-            return Some((entry, RemovalReason::Expired));
+        if let Some(id) = self.store.first_expired(self.time) {
+            return Some((id, RemovalReason::Expired));
         }
         if let Some(policy) = self.limits.refusing {
             return Some((
@@ -246,7 +246,7 @@ impl State {
             // fits.
             self.eviction.set_capacity(self.store.bytes());
         }
-        let victim = self.eviction.victim(&mut self.store.entries)?;
+        let victim = self.eviction.victim(&mut self.store.keys)?;
         Some((victim, RemovalReason::Evicted(self.eviction.kind().into())))
     }
 }

@@ -1,9 +1,9 @@
-//! Finds, writes and removes entries, and keeps versions, sizes, expiry and eviction in step.
+//! Finds, writes and removes keys, and keeps versions, sizes, expiry and eviction in step.
 
 use super::capacity::{Size, WhenFull};
 use super::{Output, RemovalReason, Removed, State};
 use crate::notification::KeyEvent;
-use crate::store::{Apart, CachedKey, Content, LONG_BYTES, Patch, key_hash};
+use crate::store::{CachedKey, Content, LONG_BYTES, Patch, SeparateValue, key_hash};
 use crate::{Answer, Collection, Config, KeyId, Kind, OldRule, Query, Refusal, TimeToLive};
 use bytes::Bytes;
 use flotilla_types::{CalendarTime, Duration, LogTime};
@@ -29,10 +29,10 @@ enum Former {
 /// What a write stores.
 pub(super) enum NewValue<'a> {
     String(Cow<'a, [u8]>),
-    Apart(Arc<Apart>),
+    Separate(Arc<SeparateValue>),
     /// A partial write of a long string. It holds the string in case the key itself is evicted to
     /// make room for the write.
-    Patched(Arc<Apart>, Patch<'a>),
+    Patched(Arc<SeparateValue>, Patch<'a>),
 }
 
 impl<'a> NewValue<'a> {
@@ -44,23 +44,23 @@ impl<'a> NewValue<'a> {
         if string.len() < LONG_BYTES {
             NewValue::String(string.into())
         } else {
-            NewValue::Apart(Apart::String(string).into())
+            NewValue::Separate(SeparateValue::String(string).into())
         }
     }
 
     fn size(&self) -> u64 {
         match self {
             NewValue::String(string) => string.len() as u64,
-            NewValue::Apart(apart) => apart.size(),
+            NewValue::Separate(value) => value.size(),
             NewValue::Patched(_, patch) => patch.len as u64,
         }
     }
 
-    /// Returns the complete value for an [`CachedKey`]: as a string, or as a separate allocation.
-    fn whole(self) -> (Cow<'a, [u8]>, Option<Arc<Apart>>) {
+    /// Returns the complete value for a [`CachedKey`]: as a string, or as a separate allocation.
+    fn whole(self) -> (Cow<'a, [u8]>, Option<Arc<SeparateValue>>) {
         match self {
             NewValue::String(string) => (string, None),
-            NewValue::Apart(apart) => (Cow::default(), Some(apart)),
+            NewValue::Separate(value) => (Cow::default(), Some(value)),
             NewValue::Patched(long, patch) => (
                 patch.applied_to(long.string().unwrap_or_default()).into(),
                 None,
@@ -87,7 +87,7 @@ impl State {
         }
     }
 
-    /// Looks up a key for a write. Also returns its entry, unless that has expired.
+    /// Looks up a key for a write. Also returns the key, unless it has expired.
     pub(super) fn find_for_write<'a>(
         &self,
         database: u8,
@@ -95,14 +95,14 @@ impl State {
     ) -> (WriteTarget<'a>, Option<&CachedKey>) {
         let found = self.store.find(database, key);
         let live = found
-            .map(|(_, entry)| entry)
-            .filter(|entry| !entry.is_expired(self.time));
+            .map(|(_, cached)| cached)
+            .filter(|cached| !cached.is_expired(self.time));
         let former = match (found, live) {
             (None, _) => Former::Absent,
             (Some((id, _)), None) => Former::Expired(id),
-            (Some((id, _)), Some(entry)) => Former::Live {
+            (Some((id, _)), Some(cached)) => Former::Live {
                 id,
-                size: entry.size(),
+                size: cached.size(),
             },
         };
         (
@@ -121,9 +121,9 @@ impl State {
         found.filter(|(_, cached)| !cached.is_expired(self.time))
     }
 
-    /// Looks up an entry by its id. Returns `None` if the entry is absent or has expired.
-    pub(super) fn live_at(&self, entry: KeyId) -> Option<&CachedKey> {
-        let cached = self.store.get(entry);
+    /// Looks up a key by its id. Returns `None` if the key is absent or has expired.
+    pub(super) fn live_at(&self, id: KeyId) -> Option<&CachedKey> {
+        let cached = self.store.get(id);
         cached.filter(|cached| !cached.is_expired(self.time))
     }
 
@@ -149,18 +149,18 @@ impl State {
         when_full: WhenFull,
         out: &mut Output,
     ) -> Result<(), Refusal> {
-        let entry_bytes = target.key.len() as u64 + value.size();
+        let total_bytes = target.key.len() as u64 + value.size();
         let (more, overwritten) = match target.former {
             Former::Live { id, size } => (
                 Size {
                     keys: 0,
-                    bytes: entry_bytes.saturating_sub(size),
+                    bytes: total_bytes.saturating_sub(size),
                 },
                 Some(id),
             ),
-            Former::Absent | Former::Expired(_) => (Size::of_key(entry_bytes), None),
+            Former::Absent | Former::Expired(_) => (Size::of_key(total_bytes), None),
         };
-        self.check_room(entry_bytes, more, overwritten, when_full)?;
+        self.check_room(total_bytes, more, overwritten, when_full)?;
 
         // `written` bounds the memory that a snapshot keeps alive. Only the first patch of a long
         // string copies it, so later patches count only their growth.
@@ -173,12 +173,12 @@ impl State {
             is_counted = !is_first_patch;
         }
         self.store.written +=
-            Size::of_key(if is_counted { more.bytes } else { entry_bytes }).memory();
+            Size::of_key(if is_counted { more.bytes } else { total_bytes }).memory();
 
-        // A new write to an expired key gets a new entry id.
+        // A new write to an expired key gets a new id.
         let existing = match target.former {
-            Former::Expired(entry) => {
-                self.remove_and_report(entry, RemovalReason::Expired, out);
+            Former::Expired(id) => {
+                self.remove_and_report(id, RemovalReason::Expired, out);
                 None
             }
             Former::Live { id, .. } => {
@@ -194,25 +194,25 @@ impl State {
             self.replace_value(id, value, version, expires);
         } else {
             if !when_full.defers {
-                self.make_room(Size::of_key(entry_bytes), None, out);
+                self.make_room(Size::of_key(total_bytes), None, out);
             }
-            self.entries_created += 1;
-            let id = KeyId(self.entries_created);
-            let position = self.eviction.insert_by_expiry(
+            self.keys_created += 1;
+            let id = KeyId(self.keys_created);
+            let place = self.eviction.insert_by_expiry(
                 id,
                 key_hash(target.key),
-                entry_bytes,
+                total_bytes,
                 expires.is_some(),
             );
-            let (string, apart) = value.whole();
+            let (string, separate_value) = value.whole();
             let content = Content {
                 value: &string,
                 version,
                 expires,
             };
-            let mut entry = CachedKey::new(target.database, target.key, content, position);
-            entry.apart = entry.apart.or(apart);
-            let is_new = self.store.insert(id, entry);
+            let mut cached = CachedKey::new(target.database, target.key, content, place);
+            cached.separate_value = cached.separate_value.or(separate_value);
+            let is_new = self.store.insert(id, cached);
             debug_assert!(is_new, "{id} or its key was there already");
             self.notify(KeyEvent::NEW, target.database, target.key, out);
         }
@@ -227,32 +227,32 @@ impl State {
         expires: Option<LogTime>,
     ) {
         let mut former = None;
-        let (entry, before) = if let NewValue::Patched(long, patch) = value {
+        let (cached, before) = if let NewValue::Patched(long, patch) = value {
             // Drop this reference first, or patching would copy the string.
             drop(long);
-            let before = self.store.entries[id.0].size();
+            let before = self.store.keys[id.0].size();
             self.store.patch(id, patch);
-            let (entry, _) = self.store.update(id, |entry| {
-                entry.version = version;
-                entry.expires = expires;
+            let (cached, _) = self.store.update(id, |cached| {
+                cached.version = version;
+                cached.expires = expires;
             });
-            (entry, before)
+            (cached, before)
         } else {
-            let (string, apart) = value.whole();
-            self.store.update(id, |entry| {
-                former = entry.overwrite(Content {
+            let (string, separate_value) = value.whole();
+            self.store.update(id, |cached| {
+                former = cached.overwrite(Content {
                     value: &string,
                     version,
                     expires,
                 });
-                entry.apart = entry.apart.take().or(apart);
+                cached.separate_value = cached.separate_value.take().or(separate_value);
             })
         };
 
         self.eviction
-            .resize(id, entry.position, (before, entry.size()));
-        entry.count_write(id, &mut self.eviction);
-        if let Some(former) = former.as_deref().and_then(Apart::collection) {
+            .resize(id, cached.place, (before, cached.size()));
+        cached.count_write(id, &mut self.eviction);
+        if let Some(former) = former.as_deref().and_then(SeparateValue::collection) {
             former.discard(&mut self.store.garbage);
         }
     }
@@ -268,9 +268,9 @@ impl State {
         change: &mut dyn FnMut(&mut Collection) -> &'e [&'static str],
         out: &mut Output,
     ) -> Result<u64, Refusal> {
-        let entry = &self.store.entries[id.0];
-        let size = entry.size();
-        let dense = entry
+        let cached = &self.store.keys[id.0];
+        let size = cached.size();
+        let dense = cached
             .collection()
             .filter(|collection| collection.is_dense());
         let was_dense = dense.is_some();
@@ -297,8 +297,9 @@ impl State {
         let mut changes = 0;
         let mut exists = true;
         let mut events = None;
-        let (entry, before) = self.store.try_update(id, |entry| {
-            let Some(Apart::Collection(collection)) = entry.apart.as_mut().map(Arc::make_mut)
+        let (cached, before) = self.store.try_update(id, |cached| {
+            let Some(SeparateValue::Collection(collection)) =
+                cached.separate_value.as_mut().map(Arc::make_mut)
             else {
                 unreachable!("{id} has a collection");
             };
@@ -314,17 +315,17 @@ impl State {
             changes = core::mem::take(&mut collection.changes);
             exists = collection.exists();
             if changes > 0 {
-                entry.version = version;
+                cached.version = version;
             }
         });
 
-        let after = entry.size();
+        let after = cached.size();
         debug_assert!(
             after <= before + max_growth,
             "{before} + {max_growth} < {after}"
         );
-        self.eviction.resize(id, entry.position, (before, after));
-        entry.position = self.eviction.access(id, entry.known());
+        self.eviction.resize(id, cached.place, (before, after));
+        cached.place = self.eviction.access(id, cached.size_and_place());
 
         // The first change after a snapshot copies a packed collection whole, like a long string.
         let is_large_copy = was_dense && before > COPIED_BYTES && self.store.patched.insert(id);
@@ -335,10 +336,10 @@ impl State {
             self.store.note_change(id);
         }
         for event in events.into_iter().flatten() {
-            self.notify_entry(event, id, out);
+            self.notify_by_id(event, id, out);
         }
         if !exists {
-            self.notify_entry(KeyEvent::DEL, id, out);
+            self.notify_by_id(KeyEvent::DEL, id, out);
             self.remove(id);
         } else if after > before && !when_full.defers {
             self.make_room(Size::default(), Some(id), out);
@@ -348,10 +349,10 @@ impl State {
 
     /// Deletes a key. Returns whether the key existed.
     pub(super) fn delete(&mut self, database: u8, key: &[u8], out: &mut Output) -> bool {
-        let Some((id, entry)) = self.store.find(database, key) else {
+        let Some((id, cached)) = self.store.find(database, key) else {
             return false;
         };
-        let is_expired = entry.is_expired(self.time);
+        let is_expired = cached.is_expired(self.time);
         if is_expired {
             self.remove_and_report(id, RemovalReason::Expired, out);
         } else {
@@ -360,11 +361,11 @@ impl State {
         !is_expired
     }
 
-    /// Removes an entry and reports it in `out`.
-    pub(super) fn remove_and_report(&mut self, entry: KeyId, why: RemovalReason, out: &mut Output) {
-        if let Some(removed) = self.remove(entry) {
+    /// Removes a key and reports it in `out`.
+    pub(super) fn remove_and_report(&mut self, id: KeyId, why: RemovalReason, out: &mut Output) {
+        if let Some(removed) = self.remove(id) {
             let is_expiry = why == RemovalReason::Expired;
-            self.store.note_unasked_removal(entry, &removed, is_expiry);
+            self.store.note_unasked_removal(id, &removed, is_expiry);
             let size = removed.size();
             let key = Bytes::copy_from_slice(removed.key());
             out.removed.push(Removed { key, size, why });
@@ -380,11 +381,11 @@ impl State {
         }
     }
 
-    pub(super) fn remove(&mut self, entry: KeyId) -> Option<CachedKey> {
-        self.eviction.remove(entry, &mut self.store.entries);
-        let removed = self.store.remove(entry)?;
+    pub(super) fn remove(&mut self, id: KeyId) -> Option<CachedKey> {
+        self.eviction.remove(id, &mut self.store.keys);
+        let removed = self.store.remove(id)?;
         if let Some(removals) = &mut self.removals {
-            removals.add(entry, &removed);
+            removals.add(id, &removed);
         }
         Some(removed)
     }
@@ -404,30 +405,30 @@ impl State {
             self.notify(KeyEvent::PERSIST, 0, key, out);
         }
 
-        let (entry, _) = self.store.update(id, |cached| cached.expires = expires);
-        entry.count_write(id, &mut self.eviction);
+        let (cached, _) = self.store.update(id, |cached| cached.expires = expires);
+        cached.count_write(id, &mut self.eviction);
         Answer::Touched { existed: true }
     }
 
     pub(super) fn record_uses(&mut self, query: &Query) {
         for key in query.keys() {
-            if let Some((entry, _)) = self.live(key) {
-                self.record_use(entry);
+            if let Some((id, _)) = self.live(key) {
+                self.record_use(id);
             }
         }
     }
 
-    /// Tells the eviction policy that an entry was used, unless it has been removed.
+    /// Tells the eviction policy that a key was used, unless it has been removed.
     pub(crate) fn record_use(&mut self, id: KeyId) {
-        let entries = &mut self.store.entries;
-        let Some(entry) = entries.get(id.0) else {
+        let keys = &mut self.store.keys;
+        let Some(cached) = keys.get(id.0) else {
             return;
         };
-        let position = self.eviction.access(id, entry.known());
+        let place = self.eviction.access(id, cached.size_and_place());
         // `get_mut` copies tree nodes that a clone of the cache shares, so call it only for a real
         // change.
-        if position != entry.position {
-            entries.get_mut(id.0).expect("it was just found").position = position;
+        if place != cached.place {
+            keys.get_mut(id.0).expect("it was just found").place = place;
         }
     }
 }

@@ -62,7 +62,7 @@ pub struct Keyspace<'a> {
     expired_by: LogTime,
     seed: Cell<u64>,
     work_left: Cell<u64>,
-    /// Entries that were read, for the eviction policy.
+    /// Keys that were read, for the eviction policy.
     used: RefCell<Vec<KeyId>>,
     misses: Cell<u64>,
     lookups: Cell<Lookups>,
@@ -89,7 +89,7 @@ pub struct Replied {
     /// The replies to the first commands, at least one. See
     /// [`Found::Replies`](crate::Found::Replies).
     pub replies: Vec<Vec<Bytes>>,
-    /// The entry of each lookup that found a key.
+    /// The key's id, for each lookup that found one.
     pub used: Vec<KeyId>,
     pub misses: u64,
     /// The hits and misses as Redis counts them.
@@ -267,11 +267,11 @@ impl<'a> Keyspace<'a> {
         self.count_memory_access(MISS_WORK);
         self.count_bytes(key.len());
         let found = self.state().store.find(self.database, key);
-        found.filter(|(_, entry)| self.is_visible(entry))
+        found.filter(|(_, cached)| self.is_visible(cached))
     }
 
-    fn is_visible(&self, entry: &CachedKey) -> bool {
-        entry.database() == self.database && !entry.is_expired(self.expired_by)
+    fn is_visible(&self, cached: &CachedKey) -> bool {
+        cached.database() == self.database && !cached.is_expired(self.expired_by)
     }
 
     /// Looks up a key, and counts that as a use for eviction.
@@ -279,12 +279,12 @@ impl<'a> Keyspace<'a> {
     pub fn get(&self, key: &[u8]) -> Option<&CachedKey> {
         let found = self.find(key);
         self.note_lookup(found.is_some());
-        let Some((id, entry)) = found else {
+        let Some((id, cached)) = found else {
             self.misses.set(self.misses.get() + 1);
             return None;
         };
         self.used.borrow_mut().push(id);
-        Some(entry)
+        Some(cached)
     }
 
     /// Looks up a key without counting a use.
@@ -292,7 +292,7 @@ impl<'a> Keyspace<'a> {
     pub fn peek(&self, key: &[u8]) -> Option<&CachedKey> {
         let found = self.find(key);
         self.note_lookup(found.is_some());
-        found.map(|(_, entry)| entry)
+        found.map(|(_, cached)| cached)
     }
 
     /// Looks up a key for the condition of a write. From level 4 on it counts as a use, as in
@@ -307,15 +307,15 @@ impl<'a> Keyspace<'a> {
     }
 
     #[must_use]
-    pub fn expiry(&self, entry: &CachedKey) -> Option<CalendarTime> {
+    pub fn expiry(&self, cached: &CachedKey) -> Option<CalendarTime> {
         let calendar = self.state().calendar.unwrap_or_default();
-        entry.expires.map(|expires| calendar.time(expires))
+        cached.expires.map(|expires| calendar.time(expires))
     }
 
-    /// Returns what the entry counts towards `maxmemory`.
+    /// Returns what the key counts towards `maxmemory`.
     #[must_use]
-    pub fn memory(&self, entry: &CachedKey) -> u64 {
-        super::capacity::Size::of_key(entry.size()).memory()
+    pub fn memory(&self, cached: &CachedKey) -> u64 {
+        super::capacity::Size::of_key(cached.size()).memory()
     }
 
     #[must_use]
@@ -325,28 +325,28 @@ impl<'a> Keyspace<'a> {
         store.count(self.database, self.expired_by)
     }
 
-    /// Lists the entries up to this one, youngest first. `None` stands for one that has expired, or
+    /// Lists the keys up to this id, youngest first. `None` stands for one that has expired, or
     /// belongs to another database. A key keeps its place as long as it exists.
-    pub fn entries(&self, up_to: KeyId) -> impl Iterator<Item = (KeyId, Option<&CachedKey>)> {
-        let stored = self.state().store.entries.range(0..=up_to.0).rev();
-        stored.map(|(id, entry)| {
+    pub fn keys_up_to(&self, last: KeyId) -> impl Iterator<Item = (KeyId, Option<&CachedKey>)> {
+        let stored = self.state().store.keys.range(0..=last.0).rev();
+        stored.map(|(id, cached)| {
             self.count(VISIT_WORK);
-            (KeyId(id), self.is_visible(entry).then_some(entry))
+            (KeyId(id), self.is_visible(cached).then_some(cached))
         })
     }
 
     #[must_use]
-    pub fn random_entry(&self) -> Option<&CachedKey> {
-        let stored = &self.state().store.entries;
+    pub fn random_key(&self) -> Option<&CachedKey> {
+        let stored = &self.state().store.keys;
         let (oldest, _) = stored.first()?;
         let (youngest, _) = stored.last()?;
         let draw = || oldest + self.random() % (youngest - oldest + 1);
         // Try 32 random ids, which is fair. If none names a visible key, take the nearest key below
         // a random id, although that favors keys below long gaps, and else the youngest.
         let mut drawn = (0..32).filter_map(|_| stored.get(draw()));
-        let below = |id| self.entries(KeyId(id)).find_map(|(_, entry)| entry);
+        let below = |id| self.keys_up_to(KeyId(id)).find_map(|(_, cached)| cached);
         drawn
-            .find(|entry| self.is_visible(entry))
+            .find(|cached| self.is_visible(cached))
             .or_else(|| below(draw()))
             .or_else(|| below(youngest))
     }
@@ -464,7 +464,7 @@ impl Keyspace<'_> {
         let when_full = self.when_full;
         let (state, out, index) = self.writable();
         let (target, before) = state.find_for_write(database, key);
-        let expires = expiry(before.and_then(|entry| entry.expires));
+        let expires = expiry(before.and_then(|cached| cached.expires));
         let value = NewValue::String(value.into());
         let written = state.write_value(target, value, index.0, expires, when_full, out);
         written.map_err(|refusal| self.refuse(refusal))
@@ -479,11 +479,11 @@ impl Keyspace<'_> {
         } else if let Some((id, _)) = self.find(key) {
             self.count(WRITE_WORK);
             let (state, _, index) = self.writable();
-            let (entry, _) = state.store.update(id, |entry| {
-                entry.version = index.0;
-                entry.expires = expires;
+            let (cached, _) = state.store.update(id, |cached| {
+                cached.version = index.0;
+                cached.expires = expires;
             });
-            entry.count_write(id, &mut state.eviction);
+            cached.count_write(id, &mut state.eviction);
             let event = if expires.is_some() {
                 KeyEvent::EXPIRE
             } else {
@@ -587,7 +587,7 @@ impl State {
             if self
                 .store
                 .get(id)
-                .is_some_and(|entry| entry.version != applying.index.0)
+                .is_some_and(|cached| cached.version != applying.index.0)
             {
                 self.record_use(id);
             }

@@ -77,11 +77,11 @@ impl State {
         }
     }
 
-    /// Like [`State::notify`], for the key of an entry in the store.
-    pub(super) fn notify_entry(&self, event: KeyEvent, id: KeyId, out: &mut Output) {
+    /// Like [`State::notify`], for the stored key with this id.
+    pub(super) fn notify_by_id(&self, event: KeyEvent, id: KeyId, out: &mut Output) {
         if self.notifies(event) {
-            let entry = &self.store.entries[id.0];
-            self.notify(event, entry.database(), entry.key(), out);
+            let cached = &self.store.keys[id.0];
+            self.notify(event, cached.database(), cached.key(), out);
         }
     }
 }

@@ -124,10 +124,10 @@ fn command(batches: bool) -> impl Strategy<Value = Command> {
     ]
 }
 
-/// Commands with stamps that mostly go forward, and with reads of entries that may be gone.
+/// Commands with stamps that mostly go forward, and with reads of keys that may be gone.
 fn stamped(batches: bool) -> impl Strategy<Value = Vec<StampedCommand>> {
-    let reads = (1..30u64, 1..3u32).prop_map(|(entry, times)| ReadCount {
-        entry: KeyId(entry),
+    let reads = (1..30u64, 1..3u32).prop_map(|(id, times)| ReadCount {
+        entry: KeyId(id),
         times,
     });
     // Sometimes several keys and sessions expire at once.
@@ -176,9 +176,9 @@ fn policy() -> impl Strategy<Value = PolicyKind> {
 /// Checks that clients find the same keys and values in both caches.
 fn same(cache: &Cache, naive: &NaiveCache) -> Result<(), TestCaseError> {
     let live = |key: &[u8]| cache.get(key).map(CachedKey::versioned);
-    let keys = cache
-        .iter()
-        .filter_map(|(_, entry)| Some((Bytes::copy_from_slice(entry.key()), live(entry.key())?)));
+    let keys = cache.iter().filter_map(|(_, cached)| {
+        Some((Bytes::copy_from_slice(cached.key()), live(cached.key())?))
+    });
     let keys: Vec<(Bytes, VersionedValue)> = keys.collect();
     let known: Vec<(Bytes, VersionedValue)> = naive.keys().clone().into_iter().collect();
     prop_assert_eq!(keys, known);
@@ -298,10 +298,10 @@ proptest! {
                     prop_assert_eq!(&restarted.snapshot(), &image);
                 }
                 if place == at + 3 {
-                    let chosen = chosen.iter().filter_map(|entry| {
-                        let entry = KeyId(*entry);
-                        let cached = straight.get(straight.key_of(entry)?)?;
-                        Some(Victim { entry, version: cached.version })
+                    let chosen = chosen.iter().filter_map(|id| {
+                        let id = KeyId(*id);
+                        let cached = straight.get(straight.key_of(id)?)?;
+                        Some(Victim { entry: id, version: cached.version })
                     });
                     stamped.command = Command::Evict(chosen.collect());
                 }

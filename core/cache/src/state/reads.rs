@@ -1,7 +1,7 @@
 //! Answers queries. They see database 0, unless they name another one.
 
 use super::State;
-use crate::store::{CachedKey, entries_after};
+use crate::store::{CachedKey, keys_after};
 use crate::{Config, Description, Found, KeyId, Query, Refusal};
 use bytes::Bytes;
 use flotilla_types::{Level, LogTime};
@@ -20,7 +20,7 @@ impl State {
             let string = self.live(key).map(|(_, cached)| cached.as_string());
             string
                 .transpose()
-                .map(|entry| entry.map(CachedKey::versioned))
+                .map(|cached| cached.map(CachedKey::versioned))
         };
 
         match query {
@@ -79,17 +79,17 @@ impl State {
     }
 
     /// Returns a page of keys in the order of their creation: at most `limit` keys and `max_bytes`
-    /// bytes, but at least one entry. Expired keys count as well, so that a page never takes long.
+    /// bytes, but at least one key. Expired keys count as well, so that a page never takes long.
     fn scan(&self, after: KeyId, limit: u32, max_bytes: u64) -> Found {
         let mut keys = Vec::new();
         let mut bytes = 0;
         let mut last = after;
-        for ((entry, cached), visited) in entries_after(&self.store.entries, after).zip(0..) {
+        for ((id, cached), visited) in keys_after(&self.store.keys, after).zip(0..) {
             if visited == limit || bytes >= max_bytes {
                 let next = Some(last);
                 return Found::Scanned { keys, next };
             }
-            last = entry;
+            last = id;
             bytes += cached.key().len() as u64;
             if cached.database() == 0 && !cached.is_expired(self.time) {
                 keys.push(Bytes::copy_from_slice(cached.key()));

@@ -68,16 +68,16 @@ impl Cache {
 
         let wants_parameters = self.wants_parameters();
         let eviction = &mut self.state.eviction;
-        let entries = &mut self.state.store.entries;
+        let keys = &mut self.state.store.keys;
         if wants_parameters {
             if eviction.kind() == PolicyKind::Lru {
-                eviction.switch(PolicyKind::S3Fifo, entries);
+                eviction.switch(PolicyKind::S3Fifo, keys);
             }
             eviction.learn_parameters();
         } else if is_volatile_lru {
-            eviction.switch_to_volatile_lru(entries, |entries, id| entries[id.0].expires.is_some());
+            eviction.switch_to_volatile_lru(keys, |keys, id| keys[id.0].expires.is_some());
         } else if !keeps_queues {
-            eviction.switch(nearest.tracked(), entries);
+            eviction.switch(nearest.tracked(), keys);
         }
     }
 
@@ -123,7 +123,7 @@ impl Cache {
         self.state.calendar = Some(Calendar { epoch, ahead });
         // Servers may have started with different settings, so rebuild the eviction state of an
         // unused cache from the founding's. It is then equal on all servers.
-        if self.state.entries_created == 0
+        if self.state.keys_created == 0
             && let Ok(config) = self.config.with(&founding.settings)
         {
             self.state.eviction = Cache::new(config).state.eviction;

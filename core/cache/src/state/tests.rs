@@ -1,4 +1,4 @@
-//! Sessions, entries and limits of the state machine.
+//! Sessions, keys and limits of the state machine.
 
 mod batches;
 mod bounds;
@@ -166,7 +166,7 @@ fn requests_beyond_the_window_wait_for_acknowledgements() {
 }
 
 #[test]
-fn a_key_written_after_its_expiry_gets_a_new_entry_id() {
+fn a_key_written_after_its_expiry_gets_a_new_id() {
     let config = Config {
         expired_per_entry: 1,
         ..Config::default()
@@ -188,14 +188,14 @@ fn a_key_written_after_its_expiry_gets_a_new_entry_id() {
     for (command, index) in commands.iter().zip(1..) {
         cache.apply(Index(index), &at(5, command));
     }
-    let entry = |cache: &Cache| cache.entry_of(b"b");
-    let first = entry(&cache);
+    let id = |cache: &Cache| cache.id_of(b"b");
+    let first = id(&cache);
 
     // Both have expired. One is removed because `expired_per_entry` is 1, the other because it is
     // written again. Both are reported.
     let applied = cache.apply(Index(4), &at(15, &mortal(3, "b")));
     assert_eq!((applied.removed.len(), cache.len()), (2, 1));
-    assert!(first.is_some() && entry(&cache).is_some() && entry(&cache) != first);
+    assert!(first.is_some() && id(&cache).is_some() && id(&cache) != first);
 }
 
 #[test]

@@ -176,7 +176,7 @@ impl Store {
 
     pub(crate) fn note_change(&mut self, id: KeyId) {
         if let Some(changes) = &mut self.changes {
-            changes.add(AccessKind::Change, self.entries[id.0].key());
+            changes.add(AccessKind::Change, self.keys[id.0].key());
         }
     }
 
@@ -246,6 +246,6 @@ impl Cache {
             .expiries
             .range(after..)
             .skip_while(move |next| **next == after);
-        later.map(|(expires, id)| ((*expires, *id), store.entries[id.0].key()))
+        later.map(|(expires, id)| ((*expires, *id), store.keys[id.0].key()))
     }
 }

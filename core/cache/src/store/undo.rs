@@ -1,13 +1,13 @@
 //! The undo log, which rolls back the changes of a script or a transaction.
 //!
 //! A clone of the store would serve, but then each change would copy a path through every index. So
-//! the store notes the former value of each entry that changes, and is cloned only before a change
-//! of many keys.
+//! the store notes the former value of each key that changes, and is cloned only before a change of
+//! many keys.
 //!
 //! A note shares a long string with the store, even while a partial write (a *patch*) changes the
 //! string in place. The note then keeps the overwritten bytes.
 
-use super::{Apart, CachedKey, Patch, Store};
+use super::{CachedKey, Patch, SeparateValue, Store};
 use crate::KeyId;
 use core::ops::Deref;
 use ecow::EcoBytes;
@@ -18,7 +18,7 @@ use std::sync::Arc;
 /// copied once.
 const OVERWRITTEN_DIVISOR: usize = 8;
 
-/// The entries, by [`KeyId`]. All changes go through its methods, so the undo log misses none.
+/// The keys, by [`KeyId`]. All changes go through its methods, so the undo log misses none.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct KeyTable {
     all: NumberMap<CachedKey>,
@@ -29,16 +29,16 @@ pub(crate) struct KeyTable {
 #[derive(Clone, Debug)]
 enum Undo {
     Notes(Notes),
-    /// A store with the former entries.
+    /// A store with the former keys.
     Copy(Arc<Store>),
 }
 
 #[derive(Clone, Debug, Default)]
 struct Notes {
-    /// What each entry was before its first change. `None` if it is new.
-    entries: Map<u64, Option<CachedKey>>,
-    /// The long strings of those entries, by their [`address`], because RENAME moves a string to
-    /// another entry.
+    /// What each key was before its first change. `None` if it is new.
+    keys: Map<u64, Option<CachedKey>>,
+    /// The long strings of those keys, by their [`address`], because RENAME moves a string to
+    /// another key.
     strings: Map<usize, FormerString>,
 }
 
@@ -54,7 +54,7 @@ struct FormerString {
 
 /// Returns a string's address, which identifies it while a note holds it. No result depends on the
 /// number.
-fn address(long: &Arc<Apart>) -> usize {
+fn address(long: &Arc<SeparateValue>) -> usize {
     Arc::as_ptr(long).addr()
 }
 
@@ -78,10 +78,10 @@ impl FormerString {
 
 impl Notes {
     fn add(&mut self, id: u64, all: &NumberMap<CachedKey>) {
-        self.entries.get_or_insert_with(id, || {
-            let entry = all.get(id)?;
-            if let Some(long) = entry.long_string() {
-                let len = entry.value().len();
+        self.keys.get_or_insert_with(id, || {
+            let cached = all.get(id)?;
+            if let Some(long) = cached.long_string() {
+                let len = cached.value().len();
                 let former = FormerString {
                     id,
                     len,
@@ -90,30 +90,34 @@ impl Notes {
                 };
                 self.strings.insert(address(long), former);
             }
-            Some(entry.clone())
+            Some(cached.clone())
         });
     }
 
     /// Releases the note's reference to the string, if it has one and can undo the patch. Only a
     /// string with one reference changes in place. `after_patch` takes the reference back.
-    fn before_patch(&mut self, long: &Arc<Apart>, patch: Patch<'_>) -> Option<FormerString> {
+    fn before_patch(
+        &mut self,
+        long: &Arc<SeparateValue>,
+        patch: Patch<'_>,
+    ) -> Option<FormerString> {
         let former = self.strings.get_mut(&address(long))?;
         if !former.keep(long.string()?, patch) {
             return None;
         }
         let former = self.strings.remove(&address(long))?;
-        self.entry_mut(former.id).apart = None;
+        self.key_mut(former.id).separate_value = None;
         Some(former)
     }
 
-    fn after_patch(&mut self, long: &Arc<Apart>, former: FormerString) {
-        self.entry_mut(former.id).apart = Some(Arc::clone(long));
+    fn after_patch(&mut self, long: &Arc<SeparateValue>, former: FormerString) {
+        self.key_mut(former.id).separate_value = Some(Arc::clone(long));
         self.strings.insert(address(long), former);
     }
 
-    fn entry_mut(&mut self, id: u64) -> &mut CachedKey {
-        let entry = self.entries.get_mut(&id).and_then(Option::as_mut);
-        entry.expect("a former string has its entry")
+    fn key_mut(&mut self, id: u64) -> &mut CachedKey {
+        let cached = self.keys.get_mut(&id).and_then(Option::as_mut);
+        cached.expect("a former string has its key")
     }
 }
 
@@ -138,32 +142,38 @@ impl KeyTable {
         self.all.get_mut(id)
     }
 
-    pub(super) fn insert(&mut self, id: u64, entry: CachedKey) -> Option<CachedKey> {
+    pub(super) fn insert(&mut self, id: u64, cached: CachedKey) -> Option<CachedKey> {
         self.note(id);
-        self.all.insert(id, entry)
+        self.all.insert(id, cached)
     }
 
     pub(super) fn remove(&mut self, id: u64) -> Option<CachedKey> {
         self.note(id);
-        // An entry that was created since the savepoint needs no note once it is removed.
-        for notes in all_notes(&mut self.undo).filter(|notes| notes.entries[&id].is_none()) {
-            notes.entries.remove(&id);
+        // A key that was created since the savepoint needs no note once it is removed.
+        for notes in all_notes(&mut self.undo).filter(|notes| notes.keys[&id].is_none()) {
+            notes.keys.remove(&id);
         }
         self.all.remove(id)
     }
 
-    /// Patches an entry's long string, and returns its former length.
+    /// Patches a key's long string, and returns its former length.
     pub(super) fn patch(&mut self, id: u64, patch: Patch<'_>) -> u64 {
         self.note(id);
-        let long = self.all.get_mut(id).and_then(|entry| entry.apart.as_mut());
-        let long = long.expect("the entry has a long string");
+        let long = self
+            .all
+            .get_mut(id)
+            .and_then(|cached| cached.separate_value.as_mut());
+        let long = long.expect("the key has a long string");
         let len_before = long.size();
         let all = all_notes(&mut self.undo);
         let noted =
             Vec::from_iter(all.filter_map(|notes| Some((notes.before_patch(long, patch)?, notes))));
         match Arc::get_mut(long) {
-            Some(Apart::String(string)) => patch.apply(string),
-            _ => *long = Apart::String(patch.applied_to(long.string().unwrap_or_default())).into(),
+            Some(SeparateValue::String(string)) => patch.apply(string),
+            _ => {
+                *long = SeparateValue::String(patch.applied_to(long.string().unwrap_or_default()))
+                    .into()
+            }
         }
         for (former, notes) in noted {
             notes.after_patch(long, former);
@@ -184,23 +194,23 @@ impl Store {
     /// Tells whether a savepoint of [`Store::begin_changes`] is open.
     #[cfg(test)]
     pub(crate) fn can_undo(&self) -> bool {
-        !self.entries.undo.is_empty()
+        !self.keys.undo.is_empty()
     }
 
-    /// Opens a savepoint. Returns what [`Store::roll_back_changes`] needs besides the entries.
+    /// Opens a savepoint. Returns what [`Store::roll_back_changes`] needs besides the keys.
     pub(crate) fn begin_changes(&mut self) -> Store {
-        self.entries.undo.push(Undo::Notes(Notes::default()));
+        self.keys.undo.push(Undo::Notes(Notes::default()));
         self.changes.iter_mut().for_each(|changes| changes.begin());
         self.without_keys()
     }
 
     pub(crate) fn commit_changes(&mut self) {
-        self.entries.undo.pop();
+        self.keys.undo.pop();
         self.changes.iter_mut().for_each(|changes| changes.commit());
     }
 
     pub(crate) fn roll_back_changes(&mut self, before: Store) {
-        match self.entries.undo.pop().expect("changes have begun") {
+        match self.keys.undo.pop().expect("changes have begun") {
             Undo::Notes(notes) => self.restore(notes),
             Undo::Copy(copy) => self.replace(Arc::unwrap_or_clone(copy)),
         }
@@ -214,7 +224,7 @@ impl Store {
     /// Replaces each savepoint's notes with a clone of the store, which is cheaper if many keys are
     /// about to change.
     pub(crate) fn expect_many_changes(&mut self) {
-        let mut all = core::mem::take(&mut self.entries.undo);
+        let mut all = core::mem::take(&mut self.keys.undo);
         for undo in &mut all {
             if let Undo::Notes(notes) = undo {
                 let mut copy = self.clone();
@@ -222,7 +232,7 @@ impl Store {
                 *undo = Undo::Copy(copy.into());
             }
         }
-        self.entries.undo = all;
+        self.keys.undo = all;
     }
 
     /// Removes all keys at once.
@@ -236,7 +246,7 @@ impl Store {
     /// Replaces the store, but keeps the changed keys and the open savepoints. Each of those has a
     /// copy by now, and needs no notes.
     fn replace(&mut self, mut other: Store) {
-        other.entries.undo = core::mem::take(&mut self.entries.undo);
+        other.keys.undo = core::mem::take(&mut self.keys.undo);
         other.changes = self.changes.take();
         *self = other;
     }
@@ -252,17 +262,17 @@ impl Store {
         }
     }
 
-    fn restore(&mut self, Notes { entries, strings }: Notes) {
-        for (id, entry) in &entries {
+    fn restore(&mut self, Notes { keys, strings }: Notes) {
+        for (id, cached) in &keys {
             self.remove(KeyId(*id));
-            if let Some(entry) = entry {
-                self.insert(KeyId(*id), entry.clone());
+            if let Some(cached) = cached {
+                self.insert(KeyId(*id), cached.clone());
             }
         }
 
         // Drop the notes' references to the long strings first, or patching them back would copy
         // them.
-        drop(entries);
+        drop(keys);
         for FormerString {
             id,
             len,
@@ -272,7 +282,7 @@ impl Store {
         {
             let parts = overwritten.iter().rev();
             let parts = &Vec::from_iter(parts.map(|(offset, bytes)| (*offset, &bytes[..])));
-            if !parts.is_empty() || self.entries[*id].value().len() != *len {
+            if !parts.is_empty() || self.keys[*id].value().len() != *len {
                 self.patch(KeyId(*id), Patch { len: *len, parts });
             }
         }

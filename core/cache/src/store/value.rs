@@ -1,8 +1,8 @@
 //! Values that have an allocation of their own, and partial writes of strings.
 //!
 //! A short string is stored right after its key, which saves each lookup a cache miss, and a
-//! partial write copies it. A *long* one is stored *apart*, as a collection is. So it can move to
-//! another key, and it changes in place unless a snapshot or a reply still shares it.
+//! partial write copies it. A *long* one is a [`SeparateValue`], as a collection is. So it can move
+//! to another key, and it changes in place unless a snapshot or a reply still shares it.
 
 use crate::Collection;
 use std::sync::Arc;
@@ -15,37 +15,38 @@ pub(crate) const LONG_BYTES: usize = 4_096;
 /// the memory budget.
 const SPARE_DIVISOR: usize = 8;
 
+/// A value that is stored apart from its key: a long string, or a collection.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) enum Apart {
+pub(crate) enum SeparateValue {
     String(Vec<u8>),
     Collection(Collection),
 }
 
-impl Apart {
+impl SeparateValue {
     pub(crate) fn string(&self) -> Option<&[u8]> {
         match self {
-            Apart::String(string) => Some(string),
-            Apart::Collection(_) => None,
+            SeparateValue::String(string) => Some(string),
+            SeparateValue::Collection(_) => None,
         }
     }
 
     pub(crate) fn collection(&self) -> Option<&Collection> {
         match self {
-            Apart::String(_) => None,
-            Apart::Collection(collection) => Some(collection),
+            SeparateValue::String(_) => None,
+            SeparateValue::Collection(collection) => Some(collection),
         }
     }
 
     pub(crate) fn size(&self) -> u64 {
         match self {
-            Apart::String(string) => string.len() as u64,
-            Apart::Collection(collection) => collection.size(),
+            SeparateValue::String(string) => string.len() as u64,
+            SeparateValue::Collection(collection) => collection.size(),
         }
     }
 }
 
 /// Keeps a long string for a reply.
-pub(super) struct SharedString(pub(super) Arc<Apart>);
+pub(super) struct SharedString(pub(super) Arc<SeparateValue>);
 
 impl AsRef<[u8]> for SharedString {
     fn as_ref(&self) -> &[u8] {

@@ -1,7 +1,7 @@
 //! Batches the reads and writes of one server's connections into requests to the cluster.
-//! A *question* is what one connection asks at a time.
+//! A *submission* is a group of reads or writes from one connection.
 //!
-//! One [`Client`] serves them all, with one session. Questions that arrive together become one
+//! One [`Client`] serves them all, with one session. Submissions that arrive together become one
 //! request: writes form a series in one entry of the log, and reads of values one read of many
 //! keys. So a thousand connections cost the cluster little more than one. If they write more than
 //! it can commit, they wait here: see `admission.rs`.
@@ -72,7 +72,7 @@ pub struct Answered<W> {
     pub(crate) position: usize,
 }
 
-/// The queued questions and the requests in flight. `W` identifies who waits for an answer.
+/// The queued submissions and the requests in flight. `W` identifies who waits for an answer.
 #[derive(Clone, Debug)]
 #[doc(alias = "request batcher")]
 pub struct Batcher<W> {
@@ -90,10 +90,10 @@ pub struct Batcher<W> {
     leader: Option<NodeId>,
     /// This server, and the last entry that it has applied.
     local_replica: Option<(NodeId, Index)>,
-    /// The questions that wait for subscriptions, in the order in which they were asked.
+    /// The submissions that wait for subscriptions, in the order of their arrival.
     held: VecDeque<Held<W>>,
     /// The queued writes, by their [`Lane`]. Without a window, all count as small. Like the other
-    /// queues below, each is in the order of its questions' deadlines.
+    /// queues below, each is in the order of its submissions' deadlines.
     writes: [VecDeque<Submission<Operation, W>>; Lane::ALL.len()],
     /// The limit on writes in flight. It exists only over reliable links, where latency tells the
     /// load.
@@ -119,7 +119,7 @@ pub struct Batcher<W> {
     answers: Vec<Answered<W>>,
 }
 
-/// Who asks a question.
+/// Where a submission comes from.
 #[derive(Clone, Debug)]
 pub(crate) struct Origin<W> {
     pub(crate) waiter: W,
@@ -131,7 +131,7 @@ pub(crate) struct Origin<W> {
     pub(crate) since: Instant,
 }
 
-/// A queued question. Its other fields are those of [`Origin`].
+/// A queued submission. Its other fields are those of [`Origin`].
 #[derive(Clone, Debug)]
 struct Submission<T, W> {
     parts: Vec<T>,
@@ -152,7 +152,7 @@ impl<T, W> Submission<T, W> {
         }
     }
 
-    /// Adds the question to a queue. One that has waited elsewhere goes before younger ones.
+    /// Adds the submission to a queue. One that has waited elsewhere goes before younger ones.
     fn join(self, queue: &mut VecDeque<Submission<T, W>>) {
         if queue.back().is_none_or(|last| last.since <= self.since) {
             return queue.push_back(self);
@@ -179,7 +179,7 @@ struct Writers<W> {
 }
 
 impl<W> Batcher<W> {
-    /// Wraps `client`, whose deadline also limits how long a question stays queued.
+    /// Wraps `client`, whose deadline also limits how long a submission stays queued.
     #[must_use]
     pub fn new(client: Client, limits: Config, consistency: Consistency) -> Batcher<W> {
         Batcher {
@@ -221,7 +221,7 @@ impl<W> Batcher<W> {
         self
     }
 
-    /// Queues a question.
+    /// Queues a submission.
     pub fn ask(&mut self, now: Instant, asked: Asked, waiter: W) {
         let origin = Origin {
             waiter,
@@ -232,7 +232,7 @@ impl<W> Batcher<W> {
         self.ask_for(origin, asked);
     }
 
-    /// Like [`Batcher::ask`], for a question that may have waited already.
+    /// Like [`Batcher::ask`], for a submission that may have waited already.
     pub(crate) fn ask_for(&mut self, origin: Origin<W>, asked: Asked) {
         match asked {
             Asked::Write(parts) => self.ask_writes(Submission::new(origin, parts)),
@@ -319,22 +319,22 @@ impl<W> Batcher<W> {
         MAX_COMBINED.min(self.limits.batch_operations as usize)
     }
 
-    /// Tells whether this server's data is still below [`Level::OLDEST`]. No question is sent
+    /// Tells whether this server's data is still below [`Level::OLDEST`]. No submission is sent
     /// meanwhile, because the rules of that level would answer it.
     pub(crate) fn awaits_raise(&self) -> bool {
         self.awaits_raise
     }
 
-    /// Sends the questions that have arrived, as far as the client's window allows.
+    /// Sends the submissions that have arrived, as far as the client's window allows.
     pub fn send(&mut self, now: Instant) {
         self.reply_budget.held_at = None;
         if let Some(window) = &mut self.window {
             window.advance(now);
         }
         self.change_lanes();
-        // A question may have used up its time before it was queued.
+        // A submission may have used up its time before it was queued.
         if self.gives_up_at().is_some_and(|at| at <= now) {
-            self.refuse_late_questions(now);
+            self.refuse_late_submissions(now);
         }
 
         while self.client.has_room() && !self.awaits_raise {
@@ -346,7 +346,7 @@ impl<W> Batcher<W> {
         }
     }
 
-    /// Sends one request, for the kind of question that has waited longest, so that none starves.
+    /// Sends one request, for the kind of submission that has waited longest, so that none starves.
     /// Returns false if none can be sent.
     fn send_oldest(&mut self, now: Instant) -> bool {
         let fronts = self.reads.iter();
@@ -415,19 +415,19 @@ impl<W> Batcher<W> {
         self.take_client_events(now);
     }
 
-    /// Tells whether no question is queued or in flight.
+    /// Tells whether no submission is queued or in flight.
     #[must_use]
     pub fn are_idle(&self) -> bool {
         self.in_flight.is_empty() && self.gives_up_at().is_none()
     }
 
-    /// Returns when the first queued question times out.
+    /// Returns when the first queued submission times out.
     fn gives_up_at(&self) -> Option<Instant> {
         let reads = self
             .reads
             .values()
             .filter_map(|waiting| Some(waiting.front()?.since));
-        let others = reads.chain(self.too_large.front().map(|question| question.since));
+        let others = reads.chain(self.too_large.front().map(|submission| submission.since));
         let oldest = others.chain(self.oldest_held()).min();
         let others = oldest.map(|since| self.client.deadlines.reply_by(since));
         let writes = Lane::ALL.into_iter().filter_map(|lane| {
@@ -450,10 +450,10 @@ impl<W> Batcher<W> {
             self.send_acknowledgment(now);
         }
         self.take_client_events(now);
-        self.refuse_late_questions(now);
+        self.refuse_late_submissions(now);
     }
 
-    fn refuse_late_questions(&mut self, now: Instant) {
+    fn refuse_late_submissions(&mut self, now: Instant) {
         self.refuse_late_writes(now);
         self.refuse_late_held(now);
 
@@ -526,8 +526,8 @@ impl<W> Batcher<W> {
             };
             match self.in_flight.remove(&call) {
                 Some(InFlight::Writes(writers)) => self.on_write_result(now, writers, result),
-                Some(InFlight::Reads(questions)) => self.on_read_result(questions, result),
-                Some(InFlight::Limits(questions)) => self.on_limits_result(questions, result),
+                Some(InFlight::Reads(submissions)) => self.on_read_result(submissions, result),
+                Some(InFlight::Limits(submissions)) => self.on_limits_result(submissions, result),
                 None => {}
             }
         }
@@ -541,9 +541,9 @@ fn take_late<T, W>(
 ) {
     while waiting
         .front()
-        .is_some_and(|question| is_late(question.since))
+        .is_some_and(|submission| is_late(submission.since))
     {
-        late.extend(waiting.pop_front().map(|question| question.waiter));
+        late.extend(waiting.pop_front().map(|submission| submission.waiter));
     }
 }
 

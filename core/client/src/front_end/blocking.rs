@@ -47,7 +47,7 @@ pub struct Waits<W> {
     timeouts: BTreeSet<(Instant, u64)>,
     /// The actions that are deferred until this server has applied an index.
     due: BTreeMap<Index, Vec<Due>>,
-    questions: Vec<WaitQuestion>,
+    submissions: Vec<WaitSubmission>,
     ended: Vec<(W, Answers, Index)>,
 }
 
@@ -79,7 +79,7 @@ enum Phase {
     Paused,
     /// It is in the queues of its keys.
     Queued,
-    /// It waits for the answer to an attempt, or to the question what `$` stands for.
+    /// It waits for the answer to an attempt, or to a read of the id that `$` stands for.
     Trying,
 }
 
@@ -102,10 +102,10 @@ enum Due {
     Served(Key, Instant),
 }
 
-/// A question for [`Batcher::ask_for`](crate::Batcher::ask_for). The ticket comes back with the
+/// A submission for [`Batcher::ask_for`](crate::Batcher::ask_for). The ticket comes back with the
 /// answer.
 #[derive(Clone, Debug)]
-pub struct WaitQuestion {
+pub struct WaitSubmission {
     pub asked: Asked,
     pub after: Index,
     pub ticket: WaitTicket,
@@ -144,7 +144,7 @@ impl<W> Default for Waits<W> {
             review: GroupReview::default(),
             timeouts: BTreeSet::new(),
             due: BTreeMap::new(),
-            questions: Vec::new(),
+            submissions: Vec::new(),
             ended: Vec::new(),
         }
     }
@@ -268,13 +268,13 @@ impl<W> Waits<W> {
     /// later ones.
     pub(crate) fn on_notice(&mut self, notice: &Notice, cache: &Cache) {
         match notice {
-            Notice::Written { entry, .. } => self.queues.written(*entry, cache),
+            Notice::Written { id, .. } => self.queues.written(*id, cache),
             Notice::Skipped | Notice::Swapped => self.queues.all_written(),
             _ => {}
         }
     }
 
-    /// Handles the cluster's answer to a question. `index` is that of
+    /// Handles the cluster's answer to a submission. `index` is that of
     /// [`Answered`](crate::Answered).
     pub fn on_answer(&mut self, ticket: WaitTicket, answers: Answers, index: Index) {
         let WaitTicket { number, purpose } = ticket;
@@ -286,7 +286,7 @@ impl<W> Waits<W> {
             return;
         };
 
-        // The cluster may answer only the first questions of a request.
+        // The cluster may answer only the first parts of a submission.
         let is_skipped = answers.as_ref().is_ok_and(Vec::is_empty);
         let reply = answers.as_ref().ok().and_then(|all| all.first());
         match (purpose, reply.and_then(short_reply)) {
@@ -415,8 +415,8 @@ impl<W> Waits<W> {
         self.all.is_empty() && self.due.is_empty() && !self.queues.is_empty()
     }
 
-    pub(crate) fn take_questions(&mut self) -> Vec<WaitQuestion> {
-        std::mem::take(&mut self.questions)
+    pub(crate) fn take_submissions(&mut self) -> Vec<WaitSubmission> {
+        std::mem::take(&mut self.submissions)
     }
 
     /// Takes the waits that have ended, as in [`Answered`](crate::Answered).
@@ -434,7 +434,7 @@ impl<W> Waits<W> {
 
     fn ask(&mut self, number: u64, purpose: Purpose, asked: Asked, after: Index) {
         let ticket = WaitTicket { number, purpose };
-        self.questions.push(WaitQuestion {
+        self.submissions.push(WaitSubmission {
             asked,
             after,
             ticket,

@@ -1,9 +1,9 @@
 //! The connections of Redis clients to one server: commands in; replies, requests and closings out.
 //!
 //! A client may send many commands before it reads a reply. They take effect in their order,
-//! whatever happens to the cluster meanwhile: a connection asks the cluster one *question* (a group
-//! of reads or writes) at a time, and the commands that arrive before its answer form the next one.
-//! [`Batcher`] combines the questions of all connections into requests.
+//! whatever happens to the cluster meanwhile: a connection sends the cluster one *submission* (a
+//! group of reads or writes) at a time, and the commands that arrive before its answer form the
+//! next one. [`Batcher`] combines the submissions of all connections into requests.
 //!
 //! It knows nothing of sockets, passwords or statistics: those belong to a [`ConnectionHost`].
 //! Start with `connection.rs` (the order of commands and replies), then `commands.rs` and
@@ -53,7 +53,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use tracking::{Arrived, Tracking};
 use waiting::may_subscribe;
 
-/// How many requests may be in flight. Questions that come meanwhile form the next ones.
+/// How many requests may be in flight. Submissions that come meanwhile form the next ones.
 const WINDOW: u64 = 16;
 
 /// How often to check whether this server still follows the log.
@@ -165,7 +165,7 @@ struct Shared {
     has_stopped: bool,
 }
 
-/// Who gets the answer to a question.
+/// Who gets the answer to a submission.
 #[derive(Clone, Debug)]
 enum Waiter {
     Connection(ConnectionId),
@@ -192,7 +192,7 @@ impl Shared {
         error.into()
     }
 
-    /// Queues a question whose deadline counts from `since`. Even a stale read sees the entry
+    /// Queues a submission whose deadline counts from `since`. Even a stale read sees the entry
     /// `after`.
     fn ask(&mut self, since: Instant, after: Index, asked: Asked, waiter: Waiter) {
         let (connection, is_for_command) = match waiter {
@@ -478,7 +478,7 @@ impl<H: ConnectionHost> Connections<H> {
             self.advance_tracking();
             self.advance_waiting(replica);
             if self.touched.is_empty() {
-                // Send only when no connection can advance, so that all questions share requests.
+                // Send only when no connection can advance, so that all submissions share requests.
                 self.shared.batcher.send(now);
                 if !self.shared.batcher.has_answers() {
                     debug_assert!(
@@ -542,7 +542,7 @@ impl<H: ConnectionHost> Connections<H> {
         self.shared.batcher.take_events()
     }
 
-    /// Tells whether the cluster has answered all questions.
+    /// Tells whether the cluster has answered all submissions.
     #[must_use]
     pub fn are_idle(&self) -> bool {
         self.shared.batcher.are_idle()
@@ -659,7 +659,7 @@ impl<H: ConnectionHost> Connections<H> {
         }
     }
 
-    /// Advances blocking commands and subscriptions, and forwards their results and questions.
+    /// Advances blocking commands and subscriptions, and forwards their results and submissions.
     fn advance_waiting(&mut self, replica: &Replica) {
         let shared = &mut self.shared;
         if !shared.unread.holds_waits() {
@@ -684,13 +684,13 @@ impl<H: ConnectionHost> Connections<H> {
         let shared = &mut self.shared;
         let first_uncommitted = shared.subscribers.first_uncommitted();
         shared.batcher.release(first_uncommitted);
-        for question in shared.waits.take_questions() {
+        for submission in shared.waits.take_submissions() {
             if !self.is_shutting_down {
-                let waiter = Waiter::Wait(question.ticket.into());
-                shared.ask(shared.now, question.after, question.asked, waiter);
+                let waiter = Waiter::Wait(submission.ticket.into());
+                shared.ask(shared.now, submission.after, submission.asked, waiter);
             }
         }
-        for mut ticket in shared.subscribers.take_questions() {
+        for mut ticket in shared.subscribers.take_submissions() {
             let since = *ticket.since.get_or_insert(shared.now);
             let asked = ticket.asked();
             shared.ask(since, Index::ZERO, asked, Waiter::Subscriber(ticket.into()));

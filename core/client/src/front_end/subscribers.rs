@@ -47,7 +47,7 @@ pub struct Subscribers<W> {
     uncommitted: BTreeSet<u64>,
     unapplied: BTreeSet<Unapplied>,
     cleanups: Cleanups,
-    questions: Vec<SubscriberTicket>,
+    submissions: Vec<SubscriberTicket>,
     deliveries: Vec<(W, Delivery)>,
     /// The work for keyspace notifications since the deliveries were last taken.
     notification_work: u64,
@@ -68,7 +68,7 @@ struct Subscriber<W> {
     /// How many of `wanted`, from the front, the cluster has answered before this server has
     /// applied them.
     answered: usize,
-    /// The question about the changes after those.
+    /// The submission of the changes after those.
     pending: Option<Pending>,
 }
 
@@ -81,7 +81,7 @@ struct Wanted {
     refusal: Option<Error>,
 }
 
-/// The question that a subscriber waits for.
+/// The submission that a subscriber waits for.
 #[derive(Clone, Copy, Debug)]
 struct Pending {
     number: u64,
@@ -117,7 +117,7 @@ pub struct Subscribed {
     pub bytes: usize,
 }
 
-/// A question for the cluster. It comes back with the answer.
+/// The changes that are submitted to the cluster. The ticket comes back with the answer.
 #[derive(Clone, Debug)]
 pub struct SubscriberTicket {
     /// One or more changes.
@@ -171,8 +171,8 @@ impl<W> Subscriber<W> {
         self.answered == 0 && self.pending.is_none()
     }
 
-    /// Begins a question about the queued changes, unless there is none or one is pending.
-    fn next_question(&mut self, server: NodeId, subscriber: u64) -> Option<SubscriberTicket> {
+    /// Begins a submission of the queued changes, unless there is none or one is pending.
+    fn next_submission(&mut self, server: NodeId, subscriber: u64) -> Option<SubscriberTicket> {
         if self.pending.is_some() {
             return None;
         }
@@ -241,7 +241,7 @@ impl<W: Clone> Subscribers<W> {
             uncommitted: BTreeSet::new(),
             unapplied: BTreeSet::new(),
             cleanups: Cleanups::default(),
-            questions: Vec::new(),
+            submissions: Vec::new(),
             deliveries: Vec::new(),
             notification_work: 0,
         }
@@ -379,7 +379,7 @@ impl<W: Clone> Subscribers<W> {
 
         match answers.as_deref() {
             // No answers mean that the cluster has not executed the change, so ask again.
-            Ok([]) => self.questions.push(ticket),
+            Ok([]) => self.submissions.push(ticket),
             Ok(answers) => {
                 // This server may have applied the first changes already.
                 for answer in answers.iter().skip(ticket.changes.len() - left) {
@@ -389,7 +389,7 @@ impl<W: Clone> Subscribers<W> {
                     }
                     state.settle(1, &mut self.uncommitted);
                 }
-                // The changes without an answer join the next question.
+                // The changes without an answer join the next submission.
                 state.pending = None;
                 self.note_unapplied(id, ticket.since);
             }
@@ -401,11 +401,11 @@ impl<W: Clone> Subscribers<W> {
         self.ask_next(id);
     }
 
-    /// Closes all connections, and ends their subscriptions with one question.
+    /// Closes all connections, and ends their subscriptions with one submission.
     pub fn shut_down(&mut self, session: Option<SessionId>) {
         if !self.all.is_empty() {
             self.close_where(&|_| true, "this server shuts down");
-            self.questions.clear();
+            self.submissions.clear();
             if let Some(session) = session {
                 self.queue_cleanup(Change::End(session));
             }
@@ -416,8 +416,8 @@ impl<W: Clone> Subscribers<W> {
         self.all.is_empty()
     }
 
-    pub(crate) fn take_questions(&mut self) -> Vec<SubscriberTicket> {
-        std::mem::take(&mut self.questions)
+    pub(crate) fn take_submissions(&mut self) -> Vec<SubscriberTicket> {
+        std::mem::take(&mut self.submissions)
     }
 
     pub(crate) fn take_deliveries(&mut self) -> Vec<(W, Delivery)> {
@@ -555,8 +555,8 @@ impl<W: Clone> Subscribers<W> {
                 let Subscribing { adds, scope, names } = first.change.clone();
                 self.apply(subscriber, adds, scope, &names);
             } else {
-                let ticket = state.next_question(self.server, subscriber);
-                return self.questions.extend(ticket);
+                let ticket = state.next_submission(self.server, subscriber);
+                return self.submissions.extend(ticket);
             }
         }
     }

@@ -33,8 +33,8 @@ fn only_collections_created_at_level_8_count_less() {
 
 /// Tells whether a list counts the smaller size.
 fn is_dense(tester: &Tester, key: &str) -> bool {
-    let entry = tester.cache.get_in(0, key.as_bytes()).expect("it exists");
-    let list = entry.collection().expect("it is a list");
+    let cached = tester.cache.get_in(0, key.as_bytes()).expect("it exists");
+    let list = cached.collection().expect("it is a list");
     let bytes: usize = list.iter().map(|item| item.name().len()).sum();
     list.size() == (80 + bytes + 8 * list.len()) as u64
 }

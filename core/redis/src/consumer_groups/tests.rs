@@ -207,7 +207,7 @@ fn no_command_panics_on_the_groups_of_a_damaged_snapshot() {
     let stream = |cache: &Cache| {
         cache
             .get_in(0, b"s")
-            .and_then(|entry| entry.collection().cloned())
+            .and_then(|cached| cached.collection().cloned())
     };
     let original = stream(&tester.cache);
 

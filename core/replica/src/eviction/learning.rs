@@ -27,7 +27,7 @@ impl Eviction {
     /// Passes reads outside the log, on this server or on a follower, to the shadow caches.
     pub(super) fn learn_from_read(&mut self, shared: &Shared, read: ReadCount) {
         if let Some(shadows) = &mut self.shadows
-            && let Some(entry) = shared.cache.entry(read.entry)
+            && let Some(entry) = shared.cache.get_by_id(read.entry)
         {
             for _ in 0..read.times.min(MAX_READS) {
                 shadows.request(key_hash(entry.key()), entry.size(), shared.cache.config());

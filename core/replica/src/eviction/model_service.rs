@@ -190,7 +190,7 @@ impl Eviction {
 
         // Begin to observe one more key, drawn at random.
         let live = shared.cache.len() as u64;
-        let Some(entry) = shared.cache.random_entry() else {
+        let Some(entry) = shared.cache.random_id() else {
             return;
         };
         let observation = shared

@@ -26,7 +26,7 @@ pub enum Version {
 impl Version {
     /// Returns the lowest version that preserves the order of all collections.
     pub fn needed_for(cache: &Cache) -> Version {
-        if cache.iter().any(|(_, entry)| needs_listpack(entry)) {
+        if cache.iter().any(|(_, cached)| needs_listpack(cached)) {
             Version::Eleven
         } else {
             Version::Ten
@@ -36,8 +36,8 @@ impl Version {
 
 /// Tells whether the value is a compact set that begins with unsorted integers. Redis would sort
 /// them if it loaded the members one by one.
-fn needs_listpack(entry: &CachedKey) -> bool {
-    entry.collection().is_some_and(|set| {
+fn needs_listpack(cached: &CachedKey) -> bool {
+    cached.collection().is_some_and(|set| {
         set.kind() == Kind::Set
             && set.encoding().is_compact()
             && !set
@@ -76,7 +76,7 @@ impl<'a> Writer<'a> {
         Ok(writer)
     }
 
-    pub fn key(&mut self, key: &Key, entry: &CachedKey) -> Result<()> {
+    pub fn key(&mut self, key: &Key, cached: &CachedKey) -> Result<()> {
         if self.database != Some(key.database) {
             self.database = Some(key.database);
             self.bytes(&[code::DATABASE])?;
@@ -87,9 +87,9 @@ impl<'a> Writer<'a> {
             self.bytes(&at.to_le_bytes())?;
         }
 
-        let is_packed = self.version == Version::Eleven && needs_listpack(entry);
+        let is_packed = self.version == Version::Eleven && needs_listpack(cached);
         // The numbers are the `RDB_TYPE_*` constants in Redis's `rdb.h`.
-        self.bytes(&[match entry.collection().map(Collection::kind) {
+        self.bytes(&[match cached.collection().map(Collection::kind) {
             None => 0,
             Some(Kind::List) => 1,
             Some(Kind::Set) if is_packed => 20,
@@ -99,8 +99,8 @@ impl<'a> Writer<'a> {
             Some(Kind::Stream) => 19,
         }])?;
         self.string(&key.name)?;
-        match entry.collection() {
-            None => self.string(entry.value()),
+        match cached.collection() {
+            None => self.string(cached.value()),
             Some(set) if is_packed => self.string(&listpack::set(set)?),
             Some(stream) if stream.kind() == Kind::Stream => self.stream(stream),
             Some(collection) => self.counted(collection.iter(), |writer, item| {

@@ -41,12 +41,12 @@ pub(super) struct Differences {
 
 impl Contents {
     pub(super) fn of(cache: &Cache) -> Contents {
-        let keys = cache.iter().map(|(_, entry)| {
+        let keys = cache.iter().map(|(_, cached)| {
             let value = Value {
-                digest: entry.value_digest(),
-                expires: entry.expires,
+                digest: cached.value_digest(),
+                expires: cached.expires,
             };
-            ((entry.database(), entry.key().into()), value)
+            ((cached.database(), cached.key().into()), value)
         });
         Contents {
             keys: keys.collect(),

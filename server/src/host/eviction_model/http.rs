@@ -1,4 +1,4 @@
-//! Both ends of the model service: a POST with a question, and an answer, in JSON.
+//! Both ends of the model service: a POST with a [`ScoringRequest`], and an answer, in JSON.
 
 use super::{Answer, ScoringRequest, answer};
 use crate::settings::values::ModelUrl;
@@ -20,7 +20,7 @@ use std::time::Duration;
 use tokio::net::{TcpListener, TcpStream};
 use tokio::time::timeout;
 
-/// The size limit of a question or an answer. 4,096 candidates take a quarter of it.
+/// The size limit of a request or an answer. 4,096 candidates take a quarter of it.
 const MAX_BYTES: usize = 4 << 20;
 
 /// How long to wait for an answer before the connection is replaced. The core gives up far sooner.
@@ -44,15 +44,15 @@ impl Service {
         }
     }
 
-    pub(super) async fn ask(&mut self, question: &ScoringRequest) -> Result<Answer, String> {
-        let answer = timeout(REQUEST_TIMEOUT, self.post(question)).await;
+    pub(super) async fn ask(&mut self, request: &ScoringRequest) -> Result<Answer, String> {
+        let answer = timeout(REQUEST_TIMEOUT, self.post(request)).await;
         let answer = answer
             .unwrap_or_else(|_| Err(format!("no response within {REQUEST_TIMEOUT:?}").into()));
         answer.map_err(|why| format!("can't use the model service at {}: {why}", self.url))
     }
 
-    /// Sends a question and reads the answer. Keeps the connection only after a whole answer.
-    async fn post(&mut self, question: &ScoringRequest) -> Result<Answer, Failure> {
+    /// Sends a request and reads the answer. Keeps the connection only after a whole answer.
+    async fn post(&mut self, request: &ScoringRequest) -> Result<Answer, Failure> {
         let host = self.url.host().unwrap_or_default();
         let address = format!("{host}:{}", self.url.port_u16().unwrap_or(80));
         let mut cached = self.connection.take();
@@ -69,12 +69,12 @@ impl Service {
             }
         };
         let path = self.url.path_and_query().map_or("/", |path| path.as_str());
-        let request = Request::post(path)
+        let post = Request::post(path)
             .header(HOST, address)
             .header(CONTENT_TYPE, JSON);
-        let request = request.body(serde_json::to_vec(question)?.into())?;
+        let post = post.body(serde_json::to_vec(request)?.into())?;
 
-        let response = connection.send_request(request).await?;
+        let response = connection.send_request(post).await?;
         if !response.status().is_success() {
             return Err(format!("it responded with {}", response.status()).into());
         }
@@ -97,7 +97,7 @@ async fn read<T: DeserializeOwned>(body: Incoming) -> Result<T, Failure> {
     Ok(serde_json::from_slice(&bytes).map_err(|error| format!("invalid JSON: {error}"))?)
 }
 
-/// Answers the questions of all servers with one model, for ever.
+/// Answers the requests of all servers with one model, for ever.
 pub async fn serve(listener: TcpListener) {
     let model = Arc::new(Mutex::new(Model::new()));
     loop {
@@ -112,18 +112,18 @@ pub async fn serve(listener: TcpListener) {
 
 async fn respond(
     model: Arc<Mutex<Model>>,
-    request: Request<Incoming>,
+    incoming: Request<Incoming>,
 ) -> Result<Response<Full<Bytes>>, Failure> {
-    let question = match *request.method() {
-        Method::POST => read(request.into_body()).await,
+    let request = match *incoming.method() {
+        Method::POST => read(incoming.into_body()).await,
         _ => Err("the method is not POST".into()),
     };
-    let (status, body) = match question {
-        Ok(question) => {
+    let (status, body) = match request {
+        Ok(request) => {
             let mut model = model.lock().map_err(|error| error.to_string())?;
             (
                 StatusCode::OK,
-                serde_json::to_value(answer(&mut model, &question))?,
+                serde_json::to_value(answer(&mut model, &request))?,
             )
         }
         Err(why) => {

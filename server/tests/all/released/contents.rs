@@ -151,8 +151,8 @@ fn keys(servers: &[ServerState<'_>]) -> Vec<String> {
     for state in servers {
         let server = format!("n{}", state.id.0);
         lines.push(format!("applied {server} {}", state.applied.index.0));
-        for (_, entry) in state.cache.iter() {
-            holders.entry(key(entry)).or_default().push(server.clone());
+        for (_, cached) in state.cache.iter() {
+            holders.entry(key(cached)).or_default().push(server.clone());
         }
     }
     let line = |(key, servers): (&String, &Vec<String>)| format!("key {} {key}", servers.join(","));
@@ -160,15 +160,15 @@ fn keys(servers: &[ServerState<'_>]) -> Vec<String> {
     lines
 }
 
-fn key(entry: &CachedKey) -> String {
-    let (kind, value) = match entry.collection() {
+fn key(cached: &CachedKey) -> String {
+    let (kind, value) = match cached.collection() {
         Some(collection) => (collection.kind().name(), members(collection)),
-        None => ("string", quoted(entry.value())),
+        None => ("string", quoted(cached.value())),
     };
-    let name = cut(&quoted(entry.key()));
-    let database = entry.database();
-    let written = entry.version;
-    let expires = entry
+    let name = cut(&quoted(cached.key()));
+    let database = cached.database();
+    let written = cached.version;
+    let expires = cached
         .expires
         .map_or(String::new(), |at| format!(" expires={}", at.0));
     format!(

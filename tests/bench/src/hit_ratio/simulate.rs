@@ -75,7 +75,7 @@ const RESERVE_PERCENT: u64 = 2;
 struct Cached {
     object: u64,
     size: u64,
-    position: QueuePlace,
+    place: QueuePlace,
 }
 
 /// The cached objects. Cloning is cheap: the policy looks ahead in a copy.
@@ -83,17 +83,17 @@ struct Cached {
 struct Objects(Map<KeyId, Cached>);
 
 impl CachedKeys for Objects {
-    fn known(&self, entry: KeyId) -> (u64, QueuePlace) {
-        let cached = &self.0[&entry];
-        (cached.size, cached.position)
+    fn size_and_place(&self, id: KeyId) -> (u64, QueuePlace) {
+        let cached = &self.0[&id];
+        (cached.size, cached.place)
     }
 
-    fn key_hash(&self, entry: KeyId) -> u64 {
-        hash(self.0[&entry].object)
+    fn key_hash(&self, id: KeyId) -> u64 {
+        hash(self.0[&id].object)
     }
 
-    fn set_position(&mut self, entry: KeyId, position: QueuePlace) {
-        self.0.get_mut(&entry).expect("it is held").position = position;
+    fn set_place(&mut self, id: KeyId, place: QueuePlace) {
+        self.0.get_mut(&id).expect("it is held").place = place;
     }
 }
 
@@ -148,20 +148,20 @@ impl Cache {
     fn request(&mut self, request: Request, reported: u64) -> bool {
         self.requests += 1;
         self.learn(request.object);
-        let entry = self.cached.get(&request.object).copied();
-        match entry {
-            Some(entry) => {
+        let id = self.cached.get(&request.object).copied();
+        match id {
+            Some(id) => {
                 if reported > 0 && self.rng.below(reported) == 0 {
-                    let known = self.objects.known(entry);
-                    let position = self.eviction.access(entry, known);
-                    self.objects.set_position(entry, position);
+                    let size_and_place = self.objects.size_and_place(id);
+                    let place = self.eviction.access(id, size_and_place);
+                    self.objects.set_place(id, place);
                 }
             }
             None => self.insert(request),
         }
         self.observe();
         self.take_advice();
-        entry.is_some()
+        id.is_some()
     }
 
     fn insert(&mut self, request: Request) {
@@ -173,22 +173,22 @@ impl Cache {
             self.remove(victim.expect("bytes belong to entries"));
         }
         self.inserted += 1;
-        let entry = KeyId(self.inserted);
+        let id = KeyId(self.inserted);
         self.bytes += request.size;
-        self.cached.insert(request.object, entry);
+        self.cached.insert(request.object, id);
         let Request { object, size } = request;
-        let position = self.eviction.insert(entry, hash(object), size);
+        let place = self.eviction.insert(id, hash(object), size);
         let cached = Cached {
             object,
             size,
-            position,
+            place,
         };
-        self.objects.0.insert(entry, cached);
+        self.objects.0.insert(id, cached);
     }
 
-    fn remove(&mut self, entry: KeyId) {
-        self.eviction.remove(entry, &mut self.objects);
-        let cached = self.objects.0.remove(&entry).expect("a victim is held");
+    fn remove(&mut self, id: KeyId) {
+        self.eviction.remove(id, &mut self.objects);
+        let cached = self.objects.0.remove(&id).expect("a victim is held");
         self.cached.remove(&cached.object);
         self.bytes -= cached.size;
     }
@@ -210,11 +210,11 @@ impl Cache {
         };
         let tick = self.eviction.tick();
         let live = self.cached.len() as u64;
-        for entry in self.eviction.random_entries(1) {
-            if let Some(features) = self.eviction.features(entry, None) {
+        for id in self.eviction.random_ids(1) {
+            if let Some(features) = self.eviction.features(id, None) {
                 advice
                     .feedback
-                    .observe(self.objects.key_hash(entry), features, tick, live);
+                    .observe(self.objects.key_hash(id), features, tick, live);
             }
         }
     }
@@ -227,12 +227,12 @@ impl Cache {
         let warm = self.eviction.tick() >= WARM_UP;
         if warm && advice.pending.is_none() && self.bytes + reserve > self.capacity {
             let candidates = self.eviction.candidates(&self.objects, CANDIDATES);
-            let scored = candidates.into_iter().filter_map(|entry| {
-                let features = self.eviction.features(entry, None)?;
-                Some((advice.model.score(&features), entry))
+            let scored = candidates.into_iter().filter_map(|id| {
+                let features = self.eviction.features(id, None)?;
+                Some((advice.model.score(&features), id))
             });
             let mut scored: Vec<_> = scored.collect();
-            scored.sort_by_key(|(score, entry)| (std::cmp::Reverse(*score), *entry));
+            scored.sort_by_key(|(score, id)| (std::cmp::Reverse(*score), *id));
             advice.pending = Some(PendingScores {
                 due: self.requests + advice.delay,
                 tick: self.eviction.tick(),
@@ -246,16 +246,13 @@ impl Cache {
         let Some(PendingScores { tick, scored, .. }) = answer else {
             return;
         };
-        for (_, entry) in scored.into_iter().take(MAX_EVICTED) {
+        for (_, id) in scored.into_iter().take(MAX_EVICTED) {
             if self.bytes + reserve <= self.capacity {
                 break;
             }
-            let unused = self
-                .eviction
-                .last_used(entry)
-                .is_some_and(|last| last <= tick);
+            let unused = self.eviction.last_used(id).is_some_and(|last| last <= tick);
             if unused {
-                self.remove(entry);
+                self.remove(id);
             }
         }
     }

@@ -1,5 +1,5 @@
 //! Serializes the leader's shadow caches, for the checkpoints of a recording at level 3. As in a
-//! snapshot, the queues are not stored, but rebuilt from the keys' positions.
+//! snapshot, the queues are not stored, but rebuilt from the keys' places.
 
 use super::{COUNT, Key, MAX_HALVINGS, Scores, Shadows};
 use crate::KeyId;
@@ -49,8 +49,8 @@ impl TryFrom<Stored> for Shadows {
         let mut is_consistent = stored.halvings <= MAX_HALVINGS && stored.scores.chosen < COUNT;
         for (shadow, policy) in stored.policies.iter_mut().enumerate() {
             for (hash, key) in &stored.keys {
-                let restore = |position| policy.restore(KeyId(*hash), key.size.into(), position);
-                is_consistent &= key.positions[shadow].is_none_or(restore);
+                let restore = |place| policy.restore(KeyId(*hash), key.size.into(), place);
+                is_consistent &= key.places[shadow].is_none_or(restore);
             }
             is_consistent &= stored.ghosts[shadow]
                 .iter()

@@ -1,4 +1,4 @@
-//! The same policies again, deliberately naive: entries in vectors, oldest first, searched from one
+//! The same policies again, deliberately naive: keys in vectors, oldest first, searched from one
 //! end to the other. What they say is easy to check against the papers.
 
 use crate::KeyId;

@@ -149,14 +149,14 @@ mod tests {
     fn change_long_string(keyspace: &mut Keyspace<'_>, rng: &mut Rng) {
         let [key, other] = [(); 2].map(|()| [b'l', rng.below(2) as u8]);
         if rng.chance(200_000)
-            && let Some(entry) = keyspace.peek(&key).cloned()
+            && let Some(cached) = keyspace.peek(&key).cloned()
         {
             keyspace.delete(&key);
-            return keyspace.set_moved(&other, &entry, None).unwrap();
+            return keyspace.set_moved(&other, &cached, None).unwrap();
         }
         let offset = 4_000 + rng.below(300) as usize;
         let part = vec![rng.below(256) as u8; 1 << rng.below(10)];
-        let len = keyspace.peek(&key).map_or(0, |entry| entry.value().len());
+        let len = keyspace.peek(&key).map_or(0, |cached| cached.value().len());
         keyspace
             .set_parts(&key, len.max(offset + part.len()), &[(offset, &part)])
             .unwrap();
@@ -176,9 +176,12 @@ mod tests {
             let mut expected = cache.clone();
             // Strings that the clone shares would not change in place.
             if index % 4 > 0 {
-                for (id, entry) in cache.iter() {
-                    let own = entry.apart.as_deref().cloned().map(Into::into);
-                    expected.state.store.update(id, |copy| copy.apart = own);
+                for (id, cached) in cache.iter() {
+                    let own = cached.separate_value.as_deref().cloned().map(Into::into);
+                    expected
+                        .state
+                        .store
+                        .update(id, |copy| copy.separate_value = own);
                 }
             }
 

@@ -5,7 +5,7 @@ use super::{Keyspace, WRITE_WORK};
 use crate::collection::{EMPTY, Encoding};
 use crate::notification::KeyEvent;
 use crate::state::keys::NewValue;
-use crate::store::Apart;
+use crate::store::SeparateValue;
 use crate::{CachedKey, Collection, Kind, Notice, OldRule, Refusal};
 use flotilla_types::CalendarTime;
 
@@ -25,7 +25,7 @@ impl Keyspace<'_> {
     /// Returns a key's collection, which is empty if the key is absent. Counts as a use of the key.
     pub fn collection(&self, key: &[u8], kind: Kind) -> Result<&Collection, Refusal> {
         self.get(key)
-            .map_or(Ok(&EMPTY), |entry| entry.as_collection(kind))
+            .map_or(Ok(&EMPTY), |cached| cached.as_collection(kind))
     }
 
     /// Creates an empty collection, which is compact from level 7 on.
@@ -63,7 +63,7 @@ impl Keyspace<'_> {
         growth: u64,
         change: &mut dyn FnMut(&mut Collection) -> &'e [&'static str],
     ) -> Result<(), Refusal> {
-        let Some((id, entry)) = self.find(key) else {
+        let Some((id, cached)) = self.find(key) else {
             let mut new = self.new_collection(kind);
             let events = change(&mut new);
             let exists = new.exists();
@@ -76,7 +76,7 @@ impl Keyspace<'_> {
             return Ok(());
         };
 
-        entry.as_collection(kind)?;
+        cached.as_collection(kind)?;
         let level = self.level();
         let mut unpacked_items = 0;
         let mut change = |collection: &mut Collection| {
@@ -102,7 +102,7 @@ impl Keyspace<'_> {
             // An existing list or sorted set already had items to pop. Only a stream's readers wait
             // for new entries in a key that is not empty.
             self.push_notice(Notice::Written {
-                entry: id,
+                id,
                 may_end_waits: kind == Kind::Stream,
             });
         }
@@ -143,15 +143,15 @@ impl Keyspace<'_> {
         let kind = collection.kind();
         let (state, out, index) = self.writable();
         let (target, _) = state.find_for_write(database, key);
-        let value = NewValue::Apart(Apart::Collection(collection).into());
+        let value = NewValue::Separate(SeparateValue::Collection(collection).into());
         let written = state.write_value(target, value, index.0, expires, when_full, out);
         written.map_err(|refusal| self.refuse(refusal))?;
 
         if is_awaited(kind)
-            && let Some((entry, _)) = self.state().store.find(database, key)
+            && let Some((id, _)) = self.state().store.find(database, key)
         {
             self.push_notice(Notice::Written {
-                entry,
+                id,
                 may_end_waits: true,
             });
         }

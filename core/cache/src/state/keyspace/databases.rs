@@ -36,10 +36,10 @@ impl Keyspace<'_> {
             self.notify_expired(database);
             let (state, ..) = self.writable();
             state.store.expect_many_changes();
-            let entries = state.store.entries.iter();
-            let entries = entries
-                .filter(|(_, entry)| database.is_none_or(|flushed| flushed == entry.database()));
-            for id in Vec::from_iter(entries.map(|(id, _)| KeyId(id))) {
+            let keys = state.store.keys.iter();
+            let keys = keys
+                .filter(|(_, cached)| database.is_none_or(|flushed| flushed == cached.database()));
+            for id in Vec::from_iter(keys.map(|(id, _)| KeyId(id))) {
                 state.remove(id);
             }
         }
@@ -54,8 +54,8 @@ impl Keyspace<'_> {
             return;
         }
         for id in state.store.expired(state.time) {
-            if database.is_none_or(|flushed| flushed == state.store.entries[id.0].database()) {
-                state.notify_entry(KeyEvent::EXPIRED, id, out);
+            if database.is_none_or(|flushed| flushed == state.store.keys[id.0].database()) {
+                state.notify_by_id(KeyEvent::EXPIRED, id, out);
             }
         }
     }

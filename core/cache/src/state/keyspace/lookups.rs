@@ -26,7 +26,7 @@ impl Keyspace<'_> {
 
     /// Counts a hit if the key exists, and a miss otherwise.
     pub fn count_lookup(&self, key: &[u8]) {
-        self.add_lookup(self.entry_id(key).is_some());
+        self.add_lookup(self.key_id(key).is_some());
     }
 
     /// Counts the result of `get` or `peek`, if the present command has asked for that.

@@ -18,9 +18,9 @@ impl Keyspace<'_> {
 
     /// Looks up a key's id without counting work or a use, to decide which events a write has.
     #[must_use]
-    pub fn entry_id(&self, key: &[u8]) -> Option<KeyId> {
-        let (id, entry) = self.state().store.find(self.database, key)?;
-        self.is_visible(entry).then_some(id)
+    pub fn key_id(&self, key: &[u8]) -> Option<KeyId> {
+        let (id, cached) = self.state().store.find(self.database, key)?;
+        self.is_visible(cached).then_some(id)
     }
 
     /// Like [`Keyspace::set`], with the events of SET. A key whose expiry is in the past is never
@@ -32,7 +32,7 @@ impl Keyspace<'_> {
         expires: Option<CalendarTime>,
     ) -> Result<(), Refusal> {
         let has_expired = self.log_time(expires).is_some_and(|at| at <= self.now);
-        let lacks_new = has_expired && self.entry_id(key).is_none();
+        let lacks_new = has_expired && self.key_id(key).is_none();
         self.set(key, value, expires)?;
 
         if lacks_new {
@@ -68,7 +68,7 @@ impl Keyspace<'_> {
         let event = if result.exists() {
             Some(KeyEvent::of(result.kind(), event))
         } else {
-            self.entry_id(key).and(Some(KeyEvent::DEL))
+            self.key_id(key).and(Some(KeyEvent::DEL))
         };
         self.create_collection(key, result)?;
         if let Some(event) = event {

@@ -29,9 +29,9 @@ impl Keyspace<'_> {
         let patch = Patch { len, parts };
         let when_full = self.when_full;
         let (target, before) = self.state().find_for_write(self.database, key);
-        let expires = before.and_then(|entry| entry.expires);
-        let long = before.filter(|entry| entry.long_string().is_some());
-        let touched = long.map_or(len, |entry| patch.bytes(entry.value().len()));
+        let expires = before.and_then(|cached| cached.expires);
+        let long = before.filter(|cached| cached.long_string().is_some());
+        let touched = long.map_or(len, |cached| patch.bytes(cached.value().len()));
         self.count(WRITE_WORK);
         self.count_part(key.len() + touched, key.len() + len);
         let value = NewValue::patched(before, patch);
@@ -40,7 +40,7 @@ impl Keyspace<'_> {
         written.map_err(|refusal| self.refuse(refusal))
     }
 
-    /// Like [`Keyspace::set`], with the string of an entry that was just deleted.
+    /// Like [`Keyspace::set`], with the string of a key that was just deleted.
     pub fn set_moved(
         &mut self,
         key: &[u8],
@@ -63,7 +63,7 @@ impl Keyspace<'_> {
         let (state, out, index) = self.writable();
         let written = state.write_value(
             target,
-            NewValue::Apart(long.clone()),
+            NewValue::Separate(long.clone()),
             index.0,
             at,
             when_full,

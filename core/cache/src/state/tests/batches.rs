@@ -43,7 +43,7 @@ fn one_refused_operation_undoes_the_batch() {
     harness.execute(put("text", "x"));
     let before = (
         harness.cache.state.store.clone(),
-        harness.cache.state.entries_created,
+        harness.cache.state.keys_created,
     );
 
     let current = None;
@@ -73,7 +73,7 @@ fn one_refused_operation_undoes_the_batch() {
         assert_eq!(harness.execute(batch), not_done(3, answer));
         let after = (
             harness.cache.state.store.clone(),
-            harness.cache.state.entries_created,
+            harness.cache.state.keys_created,
         );
         assert_eq!(after, before);
     }

@@ -37,13 +37,13 @@ fn a_key_may_be_evicted_for_its_own_new_value() {
     let mut harness = Harness::of_capacity(12);
     harness.execute(put("a", "12345"));
     harness.execute(put("b", "12345"));
-    let first = harness.cache.entry_of(b"a");
+    let first = harness.cache.id_of(b"a");
     // The key itself is the least recently used one, and another key must go as well.
     let applied = harness.apply(put("a", "12345678901"));
     assert_eq!(keys(&applied.removed), [b"a", b"b"]);
     assert_eq!(applied.answer, written(harness.version()));
     assert_eq!((harness.cache.len(), harness.cache.bytes()), (1, 12));
-    assert_ne!(harness.cache.entry_of(b"a"), first, "it is another entry");
+    assert_ne!(harness.cache.id_of(b"a"), first, "it has another id");
 }
 
 #[test]
@@ -125,7 +125,7 @@ fn a_smaller_capacity_evicts_at_once() {
 }
 
 #[test]
-fn only_entries_unchanged_since_the_choice_are_evicted() {
+fn only_keys_unchanged_since_the_choice_are_evicted() {
     let mut harness = Harness::new(Config::default());
     for key in ["a", "b", "c"] {
         harness.at(10).execute(put(key, "v"));
@@ -133,16 +133,14 @@ fn only_entries_unchanged_since_the_choice_are_evicted() {
     harness.execute(put("b", "again"));
     harness.execute(put_for(Some(5), "mortal", "v"));
 
-    let chosen = |entry, version| Victim {
-        entry: KeyId(entry),
+    let chosen = |id, version| Victim {
+        entry: KeyId(id),
         version,
     };
     // In order: as chosen; written again since then; named twice; absent; with a version that never
     // existed.
     let choice = [(1, 2), (2, 3), (1, 2), (77, 2), (3, 5)];
-    let choice = choice
-        .map(|(entry, version)| chosen(entry, version))
-        .to_vec();
+    let choice = choice.map(|(id, version)| chosen(id, version)).to_vec();
 
     let applied = harness.command(Command::Evict(choice));
     assert_eq!(applied.answer, Answer::Evicted { entries: 1 });
@@ -152,7 +150,7 @@ fn only_entries_unchanged_since_the_choice_are_evicted() {
 }
 
 #[test]
-fn a_chosen_entry_that_has_expired_is_reported_as_expired() {
+fn a_chosen_key_that_has_expired_is_reported_as_expired() {
     let config = Config {
         expired_per_entry: 1,
         ..Config::default()
@@ -171,7 +169,7 @@ fn a_chosen_entry_that_has_expired_is_reported_as_expired() {
     assert_eq!(keys(&harness.command(Command::Advance).removed), [b"b"]);
 }
 
-/// Each entry that was created is in the cache, was deleted by a client, or was reported once.
+/// Each key that was created is in the cache, was deleted by a client, or was reported once.
 #[test]
 fn every_removal_is_reported() {
     let config = Config {
@@ -196,7 +194,7 @@ fn every_removal_is_reported() {
         deleted += usize::from(applied.answer == Answer::Deleted { existed: true });
     }
 
-    let named = harness.cache.state.entries_created as usize;
+    let named = harness.cache.state.keys_created as usize;
     assert!(reported > 50 && deleted > 3, "{reported} and {deleted}");
     assert_eq!(named, reported + deleted + harness.cache.len());
 }

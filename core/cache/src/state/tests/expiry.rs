@@ -133,7 +133,11 @@ fn touch_and_put_set_the_expiry() {
     );
 
     harness.at(60).command(Command::Advance);
-    let left: Vec<_> = harness.cache.iter().map(|(_, entry)| entry.key()).collect();
+    let left: Vec<_> = harness
+        .cache
+        .iter()
+        .map(|(_, cached)| cached.key())
+        .collect();
     assert_eq!(left, [b"mortal"]);
 }
 
@@ -144,7 +148,7 @@ fn a_key_written_after_its_expiry_starts_empty() {
     harness.execute(put_for(Some(6), "k", "old"));
     let applied = harness.at(20).apply(put("k", "new"));
     assert_eq!(applied.removed.len(), 2);
-    assert_eq!(harness.cache.entry_of(b"k"), Some(KeyId(3)));
+    assert_eq!(harness.cache.id_of(b"k"), Some(KeyId(3)));
     assert_eq!(harness.cache.key_of(KeyId(2)), None);
     assert_eq!(harness.cache.next_expiry(), None);
 }

@@ -23,11 +23,11 @@ fn the_version_of_a_key_is_the_log_index_of_its_write() {
         );
     }
 
-    let before = harness.cache.get(b"k").map(|entry| entry.versioned());
+    let before = harness.cache.get(b"k").map(|cached| cached.versioned());
     harness.execute(get("k"));
     harness.execute(put("other", "x"));
     assert_eq!(
-        harness.cache.get(b"k").map(|entry| entry.versioned()),
+        harness.cache.get(b"k").map(|cached| cached.versioned()),
         before,
         "reads and others change nothing"
     );
@@ -131,7 +131,7 @@ fn touch_changes_only_the_expiry() {
     let before = harness
         .cache
         .get(b"k")
-        .map(|entry| entry.versioned())
+        .map(|cached| cached.versioned())
         .expect("just written");
 
     for (ttl, expires) in [(Some(7), Some(LogTime(27))), (None, None)] {
@@ -140,7 +140,7 @@ fn touch_changes_only_the_expiry() {
         let mut expected = before.clone();
         expected.expires = expires;
         assert_eq!(
-            harness.cache.get(b"k").map(|entry| entry.versioned()),
+            harness.cache.get(b"k").map(|cached| cached.versioned()),
             Some(expected)
         );
     }

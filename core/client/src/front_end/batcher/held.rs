@@ -1,4 +1,4 @@
-//! Holds back the questions that wait for their server's earlier subscriptions to be committed.
+//! Holds back the submissions that wait for their server's earlier subscriptions to be committed.
 //! `subscribers.rs` says why. Their time counts meanwhile.
 
 use super::{Asked, Batcher, NOT_SENT, Origin};
@@ -13,7 +13,7 @@ pub(super) struct Held<W> {
 }
 
 impl<W> Batcher<W> {
-    /// Holds a question until the subscriptions up to the number `change` are committed.
+    /// Holds a submission until the subscriptions up to the number `change` are committed.
     pub(crate) fn hold(&mut self, change: u64, origin: Origin<W>, asked: Asked) {
         self.held.push_back(Held {
             change,
@@ -22,7 +22,7 @@ impl<W> Batcher<W> {
         });
     }
 
-    /// Queues the questions that wait only for changes before `first_uncommitted`.
+    /// Queues the submissions that wait only for changes before `first_uncommitted`.
     pub(crate) fn release(&mut self, first_uncommitted: u64) {
         let is_free = |held: &mut Held<W>| held.change < first_uncommitted;
         while let Some(held) = self.held.pop_front_if(is_free) {
@@ -30,7 +30,7 @@ impl<W> Batcher<W> {
         }
     }
 
-    /// Returns since when the oldest held question has waited.
+    /// Returns since when the oldest held submission has waited.
     pub(super) fn oldest_held(&self) -> Option<Instant> {
         self.held.iter().map(|held| held.origin.since).min()
     }

@@ -1,5 +1,5 @@
 //! Combines the queued reads of a server's connections into one read of many keys, and divides its
-//! result among them. A *question* is what one connection, its *waiter*, asks for at once.
+//! result among them. A *submission* is what one connection, its *waiter*, asks for at once.
 
 use super::{Batcher, InFlight, Submission, answers};
 use crate::{Call, CallError, CallResult, Reply};
@@ -36,8 +36,8 @@ impl ReadKind {
 
 impl<W> Batcher<W> {
     /// Queues as many of a connection's reads as fit into one request.
-    pub(super) fn ask_reads(&mut self, mut question: Submission<Query, W>) {
-        let parts = &mut question.parts;
+    pub(super) fn ask_reads(&mut self, mut submission: Submission<Query, W>) {
+        let parts = &mut submission.parts;
         let kind = match self.limits.query_refusal(&parts[0]) {
             Some(_) => ReadKind::Other,
             None => ReadKind::of(&parts[0]),
@@ -51,15 +51,15 @@ impl<W> Batcher<W> {
         });
         let fitting = fitting.count().max(1);
         parts.truncate(fitting);
-        question.join(self.reads.get_or_default(kind));
+        submission.join(self.reads.get_or_default(kind));
     }
 
     /// Returns a read's consistency, and its server if it needs a certain one. This server answers
     /// a stale read, unless it lacks a write of that connection.
-    fn path(&self, question: &Submission<Query, W>) -> (Consistency, Option<NodeId>) {
+    fn path(&self, submission: &Submission<Query, W>) -> (Consistency, Option<NodeId>) {
         match (self.consistency, self.local_replica) {
-            _ if matches!(question.parts[0], Query::Copies(_)) => (Consistency::Quorum, None),
-            (Consistency::Stale, Some((local, applied))) if applied >= question.after => {
+            _ if matches!(submission.parts[0], Query::Copies(_)) => (Consistency::Quorum, None),
+            (Consistency::Stale, Some((local, applied))) if applied >= submission.after => {
                 (Consistency::Stale, Some(local))
             }
             (Consistency::Stale, Some(_)) => (Consistency::Quorum, None),
@@ -106,31 +106,36 @@ impl<W> Batcher<W> {
         true
     }
 
-    /// Divides the result of a combined read among its questions.
+    /// Divides the result of a combined read among its submissions.
     pub(super) fn on_read_result(
         &mut self,
-        mut questions: Vec<Submission<Query, W>>,
+        mut submissions: Vec<Submission<Query, W>>,
         result: CallResult,
     ) {
-        let parts: usize = questions.iter().map(|question| question.parts.len()).sum();
+        let parts: usize = submissions
+            .iter()
+            .map(|submission| submission.parts.len())
+            .sum();
         let (found, index) = match result {
             Ok(Reply::Found { found, index, .. }) => (found, index),
             Err(CallError::Refused(_)) if parts > 1 => {
-                // The combined read may have exceeded a limit. Send each question again by itself,
-                // with the first half of its queries. Its waiter asks for the rest later.
-                for question in &mut questions {
-                    question.parts.truncate(question.parts.len().div_ceil(2));
+                // The combined read may have exceeded a limit. Send each submission again by
+                // itself, with the first half of its queries. Its waiter asks for the rest later.
+                for submission in &mut submissions {
+                    submission
+                        .parts
+                        .truncate(submission.parts.len().div_ceil(2));
                 }
                 let alone = self.reads.get_or_default(ReadKind::Other);
-                alone.extend(questions);
+                alone.extend(submissions);
                 return alone
                     .make_contiguous()
-                    .sort_by_key(|question| question.since);
+                    .sort_by_key(|submission| submission.since);
             }
             other => {
                 let (answers, index) = answers(other);
-                for question in questions {
-                    self.answer(question.waiter, answers.clone(), index);
+                for submission in submissions {
+                    self.answer(submission.waiter, answers.clone(), index);
                 }
                 return;
             }
@@ -143,7 +148,7 @@ impl<W> Batcher<W> {
                     1 => Answer::Reply(pieces.remove(0)),
                     _ => Answer::Found(Found::Replies(vec![pieces])),
                 });
-                for Submission { parts, waiter, .. } in questions {
+                for Submission { parts, waiter, .. } in submissions {
                     let answers = parts.iter().map_while(|query| match query {
                         Query::Redis(commands) if commands.len() > 1 => {
                             let answers = Vec::from_iter(results.by_ref().take(commands.len()));
@@ -156,18 +161,18 @@ impl<W> Batcher<W> {
             }
             Found::Values(results) if parts > 1 => {
                 let mut results = results.into_iter();
-                self.share(questions, index, |query| match query {
+                self.share(submissions, index, |query| match query {
                     Query::Get { .. } => Found::Value(results.next().flatten()),
                     _ => Found::Values(results.by_ref().take(query.keys().len()).collect()),
                 });
             }
             Found::Described(results) if parts > 1 => {
                 let mut results = results.into_iter();
-                self.share(questions, index, |query| {
+                self.share(submissions, index, |query| {
                     Found::Described(results.by_ref().take(query.keys().len()).collect())
                 });
             }
-            one => self.share(questions, index, |_| one.clone()),
+            one => self.share(submissions, index, |_| one.clone()),
         }
     }
 
@@ -178,50 +183,54 @@ impl<W> Batcher<W> {
         request: u64,
     ) -> impl Iterator<Item = (Range<usize>, &W)> {
         let call = self.client.call_of_request(client, request);
-        let questions = match call.and_then(|call| self.in_flight.get(&call)) {
-            Some(InFlight::Reads(questions)) => &questions[..],
+        let submissions = match call.and_then(|call| self.in_flight.get(&call)) {
+            Some(InFlight::Reads(submissions)) => &submissions[..],
             _ => &[],
         };
         let commands = |query: &Query| match query {
             Query::Redis(commands) => commands.len(),
             _ => 0,
         };
-        questions.iter().scan(0, move |end, question| {
+        submissions.iter().scan(0, move |end, submission| {
             let first = *end;
-            *end += question.parts.iter().map(commands).sum::<usize>();
-            Some((first..*end, &question.waiter))
+            *end += submission.parts.iter().map(commands).sum::<usize>();
+            Some((first..*end, &submission.waiter))
         })
     }
 
-    /// Gives each question its part of what was found.
+    /// Gives each submission its part of what was found.
     fn share(
         &mut self,
-        questions: Vec<Submission<Query, W>>,
+        submissions: Vec<Submission<Query, W>>,
         index: Index,
         mut next: impl FnMut(&Query) -> Found,
     ) {
-        for Submission { parts, waiter, .. } in questions {
+        for Submission { parts, waiter, .. } in submissions {
             let answers = parts.iter().map(|query| Answer::Found(next(query)));
             self.answer(waiter, Ok(answers.collect()), index);
         }
     }
 }
 
-/// Combines the queries of all questions into one.
-fn joined<W>(questions: &[Submission<Query, W>]) -> Query {
-    let mut queries = questions.iter().flat_map(|question| &question.parts);
+/// Combines the queries of all submissions into one.
+fn joined<W>(submissions: &[Submission<Query, W>]) -> Query {
+    let mut queries = submissions.iter().flat_map(|submission| &submission.parts);
     if let (Some(only), None) = (queries.next(), queries.next()) {
         return only.clone();
     }
-    let queries = questions.iter().flat_map(|question| &question.parts);
+    let queries = submissions.iter().flat_map(|submission| &submission.parts);
     let kind = queries.clone().next().map(ReadKind::of);
     if kind == Some(ReadKind::Commands) {
         let commands = queries.flat_map(|query| match query {
             Query::Redis(commands) => &commands[..],
             _ => &[],
         });
-        let mut joined =
-            Vec::with_capacity(questions.iter().map(|question| question.parts.len()).sum());
+        let mut joined = Vec::with_capacity(
+            submissions
+                .iter()
+                .map(|submission| submission.parts.len())
+                .sum(),
+        );
         joined.extend(commands.cloned());
         return Query::Redis(joined);
     }

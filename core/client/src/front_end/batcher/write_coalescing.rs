@@ -14,7 +14,7 @@ struct Series<W> {
     /// The flow of each operation. It stays empty in the lane of small writes, which are all plain.
     flows: Vec<Option<Flow>>,
     waiters: Vec<(usize, W)>,
-    /// When its oldest question was asked.
+    /// When its oldest submission was made.
     since: Instant,
     /// The number of operations, including those inside transactions.
     count: usize,
@@ -54,7 +54,7 @@ impl<W> Batcher<W> {
         true
     }
 
-    /// Takes questions from the front of a lane's queue, until a series is full.
+    /// Takes submissions from the front of a lane's queue, until a series is full.
     fn take_series(&mut self, now: Instant, lane: Lane) -> Series<W> {
         let queue = lane as usize;
         let unlimited = Load {
@@ -84,7 +84,7 @@ impl<W> Batcher<W> {
                 keep_bytes(&mut self.writes[queue][0].parts, share);
             }
 
-            // A question that doesn't fit waits for the next series, unless it is the first.
+            // A submission that doesn't fit waits for the next series, unless it is the first.
             let parts = &self.writes[queue][0].parts;
             let length = self.admitted(lane, parts, free - series.load.operations);
             let fits = self.fitting(&parts[..length], series.count, series.load.bytes) == length
@@ -147,7 +147,7 @@ impl<W> Batcher<W> {
         }
     }
 
-    /// Returns how many bytes of the first question in this queue may be sent, or `None` for all.
+    /// Returns how many bytes of the first submission in this queue may be sent, or `None` for all.
     /// Pipelines that don't fit into the window get equal shares, so all of them slow down before
     /// one of them fails. `queued` keeps the bytes of the queue once they are counted, because it
     /// may hold thousands of pipelines.
@@ -163,12 +163,17 @@ impl<W> Batcher<W> {
         if bytes_of(&first.parts) <= share {
             return None;
         }
-        let count_bytes = || queue.iter().map(|question| bytes_of(&question.parts)).sum();
+        let count_bytes = || {
+            queue
+                .iter()
+                .map(|submission| bytes_of(&submission.parts))
+                .sum()
+        };
         let is_window_full = *queued.get_or_insert_with(count_bytes) > limit;
         is_window_full.then_some(share)
     }
 
-    /// How many of a question's first operations may be sent, if `room` more scripts or pops fit.
+    /// How many of a submission's first operations may be sent, if `room` more scripts or pops fit.
     /// Under overload, pipelines get equal shares of those too.
     fn admitted(&self, lane: Lane, parts: &[Operation], mut room: u64) -> usize {
         if let Some(window) = &self.window

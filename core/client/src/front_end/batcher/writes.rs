@@ -1,6 +1,6 @@
 //! Queues the writes of a server's connections in their lanes, and hands out the answers.
 //!
-//! A *question* is what one connection, its *waiter*, asks for at once. Queued questions are
+//! A *submission* is what one connection, its *waiter*, asks for at once. Queued submissions are
 //! combined into a *series*: one entry of the log, whose operations run one after the other. A
 //! waiter asks again for the operations that got no answer.
 
@@ -25,7 +25,7 @@ pub(super) fn bytes_of(operations: &[Operation]) -> u64 {
     operations.iter().map(Operation::size).sum()
 }
 
-/// Tells whether these are the operations of a subscriber's question.
+/// Tells whether these are the operations of a subscriber's submission.
 pub(super) fn are_subscriptions(operations: &[Operation]) -> bool {
     matches!(operations, [Operation::Subscriptions(_), ..])
 }
@@ -40,17 +40,17 @@ impl<W> Submission<Operation, W> {
 }
 
 impl<W> Batcher<W> {
-    /// Queues a question's first writes, up to one that exceeds a limit of the cache. The cache
+    /// Queues a submission's first writes, up to one that exceeds a limit of the cache. The cache
     /// checks its limits again, but only once the request is in the log of every server.
-    pub(super) fn ask_writes(&mut self, mut question: Submission<Operation, W>) {
-        let parts = &mut question.parts;
+    pub(super) fn ask_writes(&mut self, mut submission: Submission<Operation, W>) {
+        let parts = &mut submission.parts;
         // Changes of subscriptions stay together, and the cluster judges each. Other commands wait
         // for them, so a refused one must not cost a round trip of its own.
         if are_subscriptions(parts)
             && let fitting @ 1.. = self.fitting(parts, 0, 0)
         {
             parts.truncate(fitting);
-            return self.queue_write(question);
+            return self.queue_write(submission);
         }
 
         // The cluster may have higher limits than this server knows. So a write that seems to
@@ -59,16 +59,16 @@ impl<W> Batcher<W> {
         let first_rejected = parts.iter().position(is_rejected);
         if first_rejected == Some(0) {
             parts.truncate(1);
-            return question.join(&mut self.too_large);
+            return submission.join(&mut self.too_large);
         }
 
         parts.truncate(first_rejected.unwrap_or(parts.len()));
         parts.truncate(self.fitting(parts, 0, 0).max(1));
-        if question.parts.len() > self.series_length {
-            let length = self.series_length_in(self.lane_of(&question));
-            question.parts.truncate(length);
+        if submission.parts.len() > self.series_length {
+            let length = self.series_length_in(self.lane_of(&submission));
+            submission.parts.truncate(length);
         }
-        self.queue_write(question);
+        self.queue_write(submission);
     }
 
     /// The most operations in a series. Costly operations don't shorten the series of cheap ones.
@@ -86,28 +86,28 @@ impl<W> Batcher<W> {
             .is_some_and(|window| window.costs.flow(operation, None).is_some())
     }
 
-    /// Returns the lane for the size of a question and its most costly operation.
-    fn lane_of(&self, question: &Submission<Operation, W>) -> Lane {
+    /// Returns the lane for the size of a submission and its most costly operation.
+    fn lane_of(&self, submission: &Submission<Operation, W>) -> Lane {
         let Some(window) = &self.window else {
             return Lane::Small;
         };
-        if bytes_of(&question.parts) > SMALL_BYTES {
+        if bytes_of(&submission.parts) > SMALL_BYTES {
             return Lane::Large;
         }
 
-        let lanes = question
+        let lanes = submission
             .flows(&window.costs)
             .flatten()
             .map(|flow| window.costs.lane(flow));
         lanes.max().unwrap_or(Lane::Small)
     }
 
-    fn queue_write(&mut self, question: Submission<Operation, W>) {
-        let lane = self.lane_of(&question);
-        question.join(&mut self.writes[lane as usize]);
+    fn queue_write(&mut self, submission: Submission<Operation, W>) {
+        let lane = self.lane_of(&submission);
+        submission.join(&mut self.writes[lane as usize]);
     }
 
-    /// Moves the queued questions to their lanes, if a reply has changed an expected cost.
+    /// Moves the queued submissions to their lanes, if a reply has changed an expected cost.
     pub(super) fn change_lanes(&mut self) {
         let window = self.window.as_mut();
         let have_costs_changed = window.is_some_and(|window| window.costs.take_change());
@@ -119,9 +119,9 @@ impl<W> Batcher<W> {
         for lane in Lane::BY_COST {
             queued.extend(self.writes[lane as usize].drain(..));
         }
-        queued.sort_by_key(|question| question.since);
-        for question in queued {
-            self.queue_write(question);
+        queued.sort_by_key(|submission| submission.since);
+        for submission in queued {
+            self.queue_write(submission);
         }
     }
 
@@ -132,7 +132,7 @@ impl<W> Batcher<W> {
         firsts.min_by_key(|(since, _)| *since)
     }
 
-    /// Tells whether the lane has a queued question, and the window has room for it.
+    /// Tells whether the lane has a queued submission, and the window has room for it.
     fn may_send(&self, lane: Lane) -> bool {
         let queue = &self.writes[lane as usize];
         let Some(first) = queue.front() else {
@@ -188,9 +188,9 @@ impl<W> Batcher<W> {
         self.change_lanes();
         for lane in Lane::ALL {
             let late = self.writes[lane as usize]
-                .partition_point(|question| self.send_by(lane, question.since) <= now);
-            for question in Vec::from_iter(self.writes[lane as usize].drain(..late)) {
-                self.refuse(now, question.waiter, question.parts.len());
+                .partition_point(|submission| self.send_by(lane, submission.since) <= now);
+            for submission in Vec::from_iter(self.writes[lane as usize].drain(..late)) {
+                self.refuse(now, submission.waiter, submission.parts.len());
             }
         }
 
@@ -218,11 +218,11 @@ impl<W> Batcher<W> {
             }
         }
         for queue in Lane::ALL.map(|lane| lane as usize) {
-            for question in std::mem::take(&mut self.writes[queue]) {
-                if is_selected(&question.waiter) {
-                    self.answer(question.waiter, answers.clone(), Index::ZERO)
+            for submission in std::mem::take(&mut self.writes[queue]) {
+                if is_selected(&submission.waiter) {
+                    self.answer(submission.waiter, answers.clone(), Index::ZERO)
                 } else {
-                    self.writes[queue].push_back(question)
+                    self.writes[queue].push_back(submission)
                 }
             }
         }
@@ -260,11 +260,11 @@ impl<W> Batcher<W> {
         }
     }
 
-    /// Refuses a question's only write if it exceeds the limits, and otherwise queues it.
-    fn refuse_or_write(&mut self, question: Submission<Operation, W>) {
-        match self.limits.rejection(&question.parts[0]) {
-            Some(answer) => self.answer(question.waiter, Ok(vec![answer]), Index::ZERO),
-            None => self.queue_write(question),
+    /// Refuses a submission's only write if it exceeds the limits, and otherwise queues it.
+    fn refuse_or_write(&mut self, submission: Submission<Operation, W>) {
+        match self.limits.rejection(&submission.parts[0]) {
+            Some(answer) => self.answer(submission.waiter, Ok(vec![answer]), Index::ZERO),
+            None => self.queue_write(submission),
         }
     }
 
@@ -364,9 +364,9 @@ impl<W> Batcher<W> {
                 parts.fill(ping.clone());
             }
         }
-        for question in self.writes.iter_mut().flatten().chain(&mut self.too_large) {
-            if is_withdrawn(&question.waiter) {
-                question.parts.fill(ping.clone());
+        for submission in self.writes.iter_mut().flatten().chain(&mut self.too_large) {
+            if is_withdrawn(&submission.waiter) {
+                submission.parts.fill(ping.clone());
             }
         }
         for (call, in_flight) in self.in_flight.iter() {
@@ -400,7 +400,7 @@ impl<W> Batcher<W> {
 
     /// Asks for the present limits. Returns false if no write needs them.
     pub(super) fn send_limits(&mut self, now: Instant) -> bool {
-        let Some(oldest) = self.too_large.front().map(|question| question.since) else {
+        let Some(oldest) = self.too_large.front().map(|submission| submission.since) else {
             return false;
         };
         let call = Call::Read {
@@ -419,7 +419,7 @@ impl<W> Batcher<W> {
     /// Adopts the cluster's limits, and refuses or queues the writes that have waited for them.
     pub(super) fn on_limits_result(
         &mut self,
-        questions: Vec<Submission<Operation, W>>,
+        submissions: Vec<Submission<Operation, W>>,
         result: CallResult,
     ) {
         if let Ok(Reply::Found {
@@ -430,12 +430,12 @@ impl<W> Batcher<W> {
         {
             self.limits = limits;
         }
-        for question in questions {
+        for submission in submissions {
             match &result {
                 Err(error @ CallError::DeadlineExceeded { .. }) => {
-                    self.answer(question.waiter, Err(error.clone()), Index::ZERO);
+                    self.answer(submission.waiter, Err(error.clone()), Index::ZERO);
                 }
-                _ => self.refuse_or_write(question),
+                _ => self.refuse_or_write(submission),
             }
         }
     }

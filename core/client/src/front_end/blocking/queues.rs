@@ -137,13 +137,13 @@ impl Queues {
         }
     }
 
-    /// Marks the key of a written cache entry as changed, along with its consumer groups.
-    pub(super) fn written(&mut self, entry: KeyId, cache: &Cache) {
+    /// Marks a written key as changed, along with its consumer groups.
+    pub(super) fn written(&mut self, id: KeyId, cache: &Cache) {
         if !self.all.is_empty()
-            && let Some(entry) = cache.entry(entry)
-            && let Some(collection) = entry.collection()
+            && let Some(cached) = cache.get_by_id(id)
+            && let Some(collection) = cached.collection()
         {
-            let key = Key::new(entry.database(), collection.kind(), entry.key(), None);
+            let key = Key::new(cached.database(), collection.kind(), cached.key(), None);
             // A key without a group sorts directly before the same key with its groups.
             let groups = self.groups.range(&key..).take_while(|other| {
                 (other.database, other.kind, &other.name) == (key.database, key.kind, &key.name)
@@ -184,11 +184,11 @@ impl Queues {
     }
 
     pub(super) fn unclaimed(&self, key: &Key, cache: &Cache) -> Option<Unclaimed> {
-        let entry = cache.get_in(key.database, &key.name)?;
+        let cached = cache.get_in(key.database, &key.name)?;
         let claimed = self.all.get(key)?.claimed;
         Some(Unclaimed {
             count: key.elements(cache)?.checked_sub(claimed)? as usize,
-            version: entry.version,
+            version: cached.version,
         })
     }
 

@@ -1,4 +1,4 @@
-use super::{WaitQuestion, Waits};
+use super::{WaitSubmission, Waits};
 use crate::testing::{Cluster, command, text};
 use crate::{Asked, CallError};
 use flotilla_cache::{Notice, Operation};
@@ -11,7 +11,7 @@ struct Server {
     applied: Cluster,
     now: Instant,
     connections: i64,
-    questions: Vec<WaitQuestion>,
+    submissions: Vec<WaitSubmission>,
 }
 
 impl Server {
@@ -22,14 +22,14 @@ impl Server {
             applied: Cluster::new(),
             now: Instant::ZERO,
             connections: 0,
-            questions: Vec::new(),
+            submissions: Vec::new(),
         }
     }
 
     fn advance(&mut self) -> &mut Server {
         let Cluster { cache, index, .. } = &self.applied;
         self.waits.advance(self.now, cache, *index);
-        self.questions.extend(self.waits.take_questions());
+        self.submissions.extend(self.waits.take_submissions());
         self
     }
 
@@ -62,18 +62,18 @@ impl Server {
         self.advance()
     }
 
-    /// The cluster answers the questions so far.
+    /// The cluster answers the submissions so far.
     fn answer(&mut self) -> &mut Server {
-        for question in std::mem::take(&mut self.questions) {
-            let answers = self.cluster.answer(question.asked);
+        for submission in std::mem::take(&mut self.submissions) {
+            let answers = self.cluster.answer(submission.asked);
             self.waits
-                .on_answer(question.ticket, answers, self.cluster.index);
+                .on_answer(submission.ticket, answers, self.cluster.index);
         }
         self.advance()
     }
 
     fn attempts(&self) -> usize {
-        let asked = self.questions.iter().map(|question| &question.asked);
+        let asked = self.submissions.iter().map(|submission| &submission.asked);
         asked
             .filter(|asked| matches!(asked, Asked::Write(_)))
             .count()
@@ -213,7 +213,7 @@ fn an_entry_touches_only_the_waits_that_it_ends() {
     }
 
     assert_eq!(server.waits.queues.sizes(), (1_002, 2));
-    assert_eq!(server.catch_up().questions.len(), 2);
+    assert_eq!(server.catch_up().submissions.len(), 2);
 }
 
 #[test]
@@ -241,8 +241,8 @@ fn a_client_that_has_left_takes_nothing() {
         (None, "1: ".into())
     );
     let wait = server.write("RPUSH a 1").waits.leave(2).expect("it tries");
-    assert!(server.questions[0].ticket.is_of(wait));
-    server.questions[0].asked = Asked::Write(vec![Operation::Redis(command("PING"))]);
+    assert!(server.submissions[0].ticket.is_of(wait));
+    server.submissions[0].asked = Asked::Write(vec![Operation::Redis(command("PING"))]);
     assert_eq!(
         server.answer().catch_up().answer().ended(),
         r#"2: , 3: ["a" "1"]"#
@@ -254,7 +254,7 @@ fn a_client_that_has_left_takes_nothing() {
 fn a_failed_attempt_ends_its_wait_and_lets_the_next_one_try() {
     let mut server = Server::new();
     server.begin("BLPOP a 0").begin("BLPOP a 0").answer();
-    let ticket = server.write("RPUSH a 1").questions.remove(0).ticket;
+    let ticket = server.write("RPUSH a 1").submissions.remove(0).ticket;
     assert!(
         !server.waits.unblock(1, None),
         "it may have taken something"

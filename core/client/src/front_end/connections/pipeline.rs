@@ -67,7 +67,7 @@ impl<H: ConnectionHost> Connection<H> {
             }
         };
 
-        self.track_question(shared);
+        self.track_submission(shared);
         let waiter = Waiter::Connection(self.id);
         shared.ask(self.waits_since, self.last_write, asked, waiter);
     }

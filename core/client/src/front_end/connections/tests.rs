@@ -1,4 +1,4 @@
-//! One connection without a cluster: commands go in, questions and replies come out. Random runs
+//! One connection without a cluster: commands go in, submissions and replies come out. Random runs
 //! test the rest.
 
 mod raise;
@@ -108,13 +108,14 @@ fn not_done(at: u32, answer: Answer) -> Answers {
     }])
 }
 
-/// Whatever happens to the cluster between two questions, the second takes effect after the first.
+/// Whatever happens to the cluster between two submissions, the second takes effect after the
+/// first.
 #[test]
-fn commands_that_arrive_before_an_answer_form_the_next_question() {
+fn commands_that_arrive_before_an_answer_form_the_next_submission() {
     let mut client = Client::new();
     client.send("GET a\nTTL b\nSET a 1\nGET a\nSELECT 1\nSET a 2\nPING\nGET a\n");
     assert_eq!(client.asks(), "read GET a, TTL b");
-    assert_eq!(client.asks(), "nothing", "one question at a time");
+    assert_eq!(client.asks(), "nothing", "one submission at a time");
     client.send("GET b\n").answer(Ok(replies(":1, :2")));
     // A read between writes goes through the log with them.
     assert_eq!(client.asks(), "write SET a 1, GET a, SET a 2 in database 1");

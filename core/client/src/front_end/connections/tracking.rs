@@ -23,8 +23,8 @@ mod commands;
 mod expiry;
 mod freshness;
 mod messages;
-mod submissions;
 mod readers;
+mod submissions;
 mod tracker;
 mod unknown_reads;
 
@@ -40,9 +40,9 @@ use flotilla_cache::{AccessKind, ChangedKeys, Notice, Query, RedisCommand};
 use flotilla_types::{Index, Instant};
 use freshness::Freshness;
 use messages::Invalidation;
-use submissions::{Held, Own};
 use readers::Readers;
 use std::collections::BTreeSet;
+use submissions::{Held, Own};
 use tracker::Mode;
 
 const CHANGES_MISSED: &str =

@@ -78,7 +78,7 @@ impl<W: Clone> Subscribers<W> {
         // Each attempt has a deadline of its own.
         ticket.since = None;
         self.cleanups.in_flight += 1;
-        self.questions.push(ticket);
+        self.submissions.push(ticket);
     }
 
     /// Handles the outcome of a cleanup, and repeats failed ones.

@@ -43,11 +43,11 @@ impl Server {
                 self.subscribers
                     .on_notice(&notice, session, &self.cluster.cache);
             }
-            let questions = self.subscribers.take_questions();
-            if questions.is_empty() {
+            let submissions = self.subscribers.take_submissions();
+            if submissions.is_empty() {
                 return self;
             }
-            for ticket in questions {
+            for ticket in submissions {
                 let answers = self.cluster.answer(ticket.asked());
                 self.subscribers.on_answer(ticket, &answers);
             }
@@ -123,7 +123,7 @@ fn a_committed_change_must_be_applied_here_by_its_deadline() {
     let deadline = Instant::ZERO + timeout;
     for (is_applied, expected) in [(true, "1: [[subscribe a 1]]"), (false, "1: closed")] {
         let mut server = Server::new();
-        for mut ticket in server.ask(1, "SUBSCRIBE a").subscribers.take_questions() {
+        for mut ticket in server.ask(1, "SUBSCRIBE a").subscribers.take_submissions() {
             ticket.since = Some(Instant::ZERO);
             let answers = server.cluster.answer(ticket.asked());
             server.subscribers.on_answer(ticket, &answers);
@@ -171,7 +171,7 @@ fn a_lagging_server_asks_for_each_change_once_the_one_before_it_is_answered() {
     let mut server = Server::new();
     let too_long = format!("SUBSCRIBE {}", "x".repeat(257));
     for line in ["SUBSCRIBE a", "UNSUBSCRIBE a", &too_long, "SUBSCRIBE b"] {
-        let ticket = server.ask(1, line).subscribers.take_questions().remove(0);
+        let ticket = server.ask(1, line).subscribers.take_submissions().remove(0);
         let is_awaited = server.subscribers.first_uncommitted() < u64::MAX;
         assert_eq!(is_awaited, !line.starts_with("UN"));
 
@@ -263,7 +263,7 @@ fn subscriptions_of_a_former_run_and_of_a_removed_server_are_ended() {
 fn a_server_that_was_cut_off_removes_the_subscriptions_that_it_closed_meanwhile() {
     let mut server = Server::new();
     server.ask(1, "SUBSCRIBE a").settle().subscribers.cut_off();
-    let removal = server.subscribers.take_questions().remove(0);
+    let removal = server.subscribers.take_submissions().remove(0);
     let error = CallError::DeadlineExceeded {
         may_have_been_applied: false,
     };
@@ -290,8 +290,8 @@ fn failed_removals_are_repeated_one_at_a_time_and_faster_once_they_succeed() {
     });
 
     let rounds = [true, true, false, false, false, false].map(|fails| {
-        let questions = server.subscribers.take_questions();
-        for ticket in questions.clone() {
+        let submissions = server.subscribers.take_submissions();
+        for ticket in submissions.clone() {
             let answers = if fails {
                 timeout.clone()
             } else {
@@ -299,7 +299,7 @@ fn failed_removals_are_repeated_one_at_a_time_and_faster_once_they_succeed() {
             };
             server.subscribers.on_answer(ticket, &answers);
         }
-        questions.len()
+        submissions.len()
     });
 
     assert_eq!(rounds, [7, 1, 1, 2, 4, 0]);
@@ -312,7 +312,7 @@ fn a_subscription_that_is_applied_after_its_client_has_left_is_removed() {
     let late = server
         .ask(1, "SUBSCRIBE a")
         .subscribers
-        .take_questions()
+        .take_submissions()
         .remove(0);
     let error = CallError::DeadlineExceeded {
         may_have_been_applied: true,

@@ -5,7 +5,7 @@ use super::Subscribers;
 use crate::deadlines::Deadlines;
 use flotilla_types::Instant;
 
-/// The answered changes of one question. The order of the fields sorts them by deadline.
+/// The answered changes of one submission. The order of the fields sorts them by deadline.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct Unapplied {
     since: Instant,

@@ -188,7 +188,7 @@ fn a_follower_redirects_reads_of_expired_keys() {
 #[test]
 fn the_next_entry_carries_the_digest_of_reads() {
     let mut bench = TestBench::with_key(Duration::secs(60));
-    let entry = bench.replica.cache().entry_of(&key());
+    let entry = bench.replica.cache().id_of(&key());
 
     bench.read(1, Consistency::Lease);
     bench.read(2, Consistency::Quorum);

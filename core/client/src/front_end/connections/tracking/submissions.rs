@@ -1,4 +1,5 @@
-//! Follows a tracking connection's question to the cluster, from its declared keys to its answers.
+//! Follows a tracking connection's submission to the cluster, from its declared keys to its
+//! answers.
 //!
 //! What commands in the log have read and changed is known only once this server has applied their
 //! entry. If the leader's answer comes first, it is *held* until then. If the entry takes an
@@ -23,7 +24,7 @@ use flotilla_types::{Duration, Index, Instant};
 use std::collections::BTreeMap;
 use std::ops::Range;
 
-/// The most words in one question of several commands. The cluster may answer only the first
+/// The most words in one submission of several commands. The cluster may answer only the first
 /// commands, and the keys of the others are then registered again.
 const MAX_WORDS: usize = 500;
 
@@ -35,7 +36,7 @@ pub(super) struct Own {
     pub is_tracked: bool,
 }
 
-/// The answers to a connection's question, or to its blocking command.
+/// The answers to a connection's submission, or to its blocking command.
 #[derive(Clone, Debug)]
 pub(in crate::front_end::connections) struct Arrived {
     pub answers: Answers,
@@ -70,7 +71,7 @@ impl Held {
 
 /// What a connection has asked the cluster last.
 #[derive(Clone, Debug, Default)]
-pub(super) struct LatestRequest {
+pub(super) struct LatestSubmission {
     /// Whether it awaits its answers. A blocking command does not count.
     pub is_open: bool,
     pub is_in_log: bool,
@@ -87,7 +88,7 @@ pub(super) struct LatestRequest {
     attempt_position: usize,
 }
 
-impl LatestRequest {
+impl LatestSubmission {
     /// Returns the numbers of the tracked commands whose keys this server does not know, if their
     /// answers are from the entry `index`.
     pub fn unknown_reads(&self, index: Index) -> Vec<u64> {
@@ -153,10 +154,10 @@ impl Tracker {
         blocking: &Blocking,
         limits: &Config,
     ) {
-        self.question = LatestRequest {
+        self.submission = LatestSubmission {
             is_in_log: true,
             pop: (blocking.pops && blocking.group.is_none()).then_some(number),
-            ..LatestRequest::default()
+            ..LatestSubmission::default()
         };
         for declared in declared_by(command, limits) {
             match declared {
@@ -166,7 +167,7 @@ impl Tracker {
                     self.queue.push(number, Invalidation::of(&[&key]));
                 }
                 Declared::Read(_) | Declared::ReadAny => {}
-                write => self.question.declared.push((number, write)),
+                write => self.submission.declared.push((number, write)),
             }
         }
     }
@@ -177,26 +178,26 @@ impl Tracker {
             Declared::Write(key) => self.tracks(key),
             Declared::Read(_) | Declared::ReadAny | Declared::WriteAll | Declared::Script => true,
         };
-        self.question.is_in_log && self.question.declared.iter().any(needs_it)
+        self.submission.is_in_log && self.submission.declared.iter().any(needs_it)
     }
 
-    /// Ends the question. The commands before number `end` were answered from the entry `index`.
+    /// Ends the submission. The commands before number `end` were answered from the entry `index`.
     fn on_answered(&mut self, end: u64, index: Index, applied: Index, readers: &mut Readers) {
-        let question = std::mem::take(&mut self.question);
-        if question.is_followed {
+        let submission = std::mem::take(&mut self.submission);
+        if submission.is_followed {
             return;
         }
 
-        let is_ahead = question.is_in_log && index > applied;
+        let is_ahead = submission.is_in_log && index > applied;
         // Once a blocking command's entry is applied, its changes are named ahead of its reply.
-        let may_be_unnamed = is_ahead || question.is_in_log && question.is_open;
-        let observed = question.observed.filter(|(seen, _)| *seen == index);
-        for (number, declared) in observed.map_or(question.declared, |(_, reads)| reads) {
+        let may_be_unnamed = is_ahead || submission.is_in_log && submission.is_open;
+        let observed = submission.observed.filter(|(seen, _)| *seen == index);
+        for (number, declared) in observed.map_or(submission.declared, |(_, reads)| reads) {
             match declared {
                 _ if number >= end => break,
                 // The entry's own changes will invalidate this read, as their order is unknown.
                 Declared::Read(key) if is_ahead => self.add(&key, number, applied, readers),
-                Declared::Read(key) if question.is_in_log => {
+                Declared::Read(key) if submission.is_in_log => {
                     self.invalidate_after(number, &key, readers);
                 }
                 Declared::Read(key) => self.on_read(&key, number, index, readers),
@@ -219,7 +220,7 @@ impl<H: ConnectionHost> Connection<H> {
         }
     }
 
-    /// Returns how many of the next `max` commands may form a question, which is at least one.
+    /// Returns how many of the next `max` commands may form a submission, which is at least one.
     pub(in crate::front_end::connections) fn trackable(&self, max: usize) -> usize {
         if self.tracker.is_none() {
             return max;
@@ -234,15 +235,15 @@ impl<H: ConnectionHost> Connection<H> {
     }
 
     /// Notes the keys of the commands in flight, as they are asked.
-    pub(in crate::front_end::connections) fn track_question(&mut self, shared: &mut Shared) {
+    pub(in crate::front_end::connections) fn track_submission(&mut self, shared: &mut Shared) {
         let Some(tracker) = &mut self.tracker else {
             return;
         };
         let is_in_log = self.pending.front().is_some_and(|first| first.writes);
-        tracker.question = LatestRequest {
+        tracker.submission = LatestSubmission {
             is_open: true,
             is_in_log,
-            ..LatestRequest::default()
+            ..LatestSubmission::default()
         };
 
         for command in self.pending.iter().take(self.in_flight) {
@@ -256,7 +257,7 @@ impl<H: ConnectionHost> Connection<H> {
                     }
                     _ => {}
                 }
-                tracker.question.declared.push((command.number, declared));
+                tracker.submission.declared.push((command.number, declared));
             }
         }
     }
@@ -285,7 +286,7 @@ impl<H: ConnectionHost> Connection<H> {
             held.needs_probe = true;
             return;
         }
-        self.finish_question(arrived, shared);
+        self.finish_submission(arrived, shared);
     }
 
     /// Like [`Connection::on_arrived`], for the end of a blocking command.
@@ -296,7 +297,7 @@ impl<H: ConnectionHost> Connection<H> {
         shared: &mut Shared,
     ) {
         if matches!(self.pause, Pause::Blocked(_)) {
-            let position = (self.tracker.as_ref()).map_or(0, |own| own.question.attempt_position);
+            let position = (self.tracker.as_ref()).map_or(0, |own| own.submission.attempt_position);
             self.on_arrived(
                 Arrived {
                     answers,
@@ -308,7 +309,7 @@ impl<H: ConnectionHost> Connection<H> {
         }
     }
 
-    fn finish_question(&mut self, arrived: Arrived, shared: &mut Shared) {
+    fn finish_submission(&mut self, arrived: Arrived, shared: &mut Shared) {
         self.track_unknown_reads(&arrived, shared);
         let Arrived { answers, index, .. } = arrived;
         // A command that has failed leaves nothing to cache. If it is applied later, its changes
@@ -330,7 +331,7 @@ impl<H: ConnectionHost> Connection<H> {
 
 impl<H: ConnectionHost> Connections<H> {
     /// Returns the commands of tracking connections in an entry, by their positions in its series.
-    /// Their questions count as followed from now on.
+    /// Their submissions count as followed from now on.
     pub(super) fn own_commands(&mut self, changes: &ChangedKeys) -> BTreeMap<usize, Own> {
         let mut commands = BTreeMap::new();
         let Some(request) = changes.executed() else {
@@ -351,10 +352,10 @@ impl<H: ConnectionHost> Connections<H> {
             if let Some(connection) = self.by_id.get_mut(&id)
                 && let Some(tracker) = &mut connection.tracker
             {
-                tracker.question.is_followed = changes.has_all_reads();
+                tracker.submission.is_followed = changes.has_all_reads();
                 let pending = connection.pending.iter();
                 let asked = pending.map(|command| (command.number, command.is_tracked));
-                let pop = tracker.question.pop.map(|number| (number, false));
+                let pop = tracker.submission.pop.map(|number| (number, false));
                 let own = asked.chain(pop).map(|(number, is_tracked)| Own {
                     connection: id,
                     number,
@@ -399,7 +400,7 @@ impl<H: ConnectionHost> Connections<H> {
                         observed.push((pending.number, access));
                     }
                 }
-                tracker.question.observed = Some((reads.index, observed));
+                tracker.submission.observed = Some((reads.index, observed));
             }
         }
     }
@@ -413,7 +414,7 @@ impl<H: ConnectionHost> Connections<H> {
         if let Some(id) = self.shared.waits.waiter_of(ticket)
             && let Some(tracker) = self.by_id.get_mut(id).and_then(|own| own.tracker.as_mut())
         {
-            tracker.question.attempt_position = position;
+            tracker.submission.attempt_position = position;
         }
     }
 
@@ -438,7 +439,7 @@ impl<H: ConnectionHost> Connections<H> {
         }
         for (id, (arrived, _)) in due {
             self.change(id, |connection, shared| {
-                connection.finish_question(arrived, shared)
+                connection.finish_submission(arrived, shared)
             });
         }
     }

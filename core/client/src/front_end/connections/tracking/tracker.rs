@@ -2,8 +2,8 @@
 
 use super::EVERY_ENTRY;
 use super::messages::{Invalidation, Queue};
-use super::submissions::{LatestRequest, Own};
 use super::readers::{Key, Readers};
+use super::submissions::{LatestSubmission, Own};
 use super::unknown_reads::LateRead;
 use crate::front_end::connections::host::ConnectionId;
 use bytes::Bytes;
@@ -35,7 +35,7 @@ pub(in crate::front_end::connections) struct Tracker {
     pub(super) last_asked: u64,
     /// The number of the latest command that has added to `cached`.
     last_cached: u64,
-    pub(super) question: LatestRequest,
+    pub(super) submission: LatestSubmission,
     pub(super) queue: Queue,
 }
 
@@ -75,7 +75,7 @@ impl Tracker {
             late_reads: Vec::new(),
             last_asked: 0,
             last_cached: 0,
-            question: LatestRequest::default(),
+            submission: LatestSubmission::default(),
             queue: Queue::default(),
         }
     }
@@ -203,7 +203,7 @@ impl Tracker {
         // A server that is cut off gives its outstanding replies only after a timeout. So one
         // message precedes them, and another one follows them.
         if self.mode == Mode::Broadcast {
-            if self.question.is_open {
+            if self.submission.is_open {
                 self.queue.push(0, Invalidation::All);
             }
             self.queue.push(self.last_asked, Invalidation::All);

@@ -46,7 +46,7 @@ impl<H: ConnectionHost> Connection<H> {
         let (Some(tracker), Ok(answers)) = (&mut self.tracker, &arrived.answers) else {
             return;
         };
-        let unknown = tracker.question.unknown_reads(arrived.index);
+        let unknown = tracker.submission.unknown_reads(arrived.index);
         let entry = arrived.index;
 
         let commands = self.pending.iter_mut().zip(answers);
@@ -55,7 +55,7 @@ impl<H: ConnectionHost> Connection<H> {
             if !unknown.contains(&number) || has_failed(answer) {
                 continue;
             }
-            if !tracker.question.is_in_log {
+            if !tracker.submission.is_in_log {
                 command.has_unknown_reads = true;
             } else if entry > shared.applied {
                 tracker.late_reads.push(LateRead {
