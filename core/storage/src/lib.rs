@@ -33,6 +33,8 @@ mod disk;
 mod entry_range;
 mod explanation;
 pub mod inspection;
+#[cfg(test)]
+mod memory_disk;
 pub mod promise_marker;
 mod quarantine;
 mod record;

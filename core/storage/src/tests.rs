@@ -6,7 +6,6 @@ mod cases;
 mod combinations;
 mod corruption;
 mod crashes;
-mod disk;
 mod entry_range;
 mod log;
 mod recycled_segments;

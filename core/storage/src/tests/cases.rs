@@ -1,11 +1,11 @@
 //! Each case of recovery: a disk image that reaches it, and its outcome.
 
-use super::disk::MemoryDisk;
 use super::server::{
     Acknowledged, IDENTITY, RESTARTED, Server, at, check_idempotent, check_one_history, commit,
     config, entry, recovered, snapshot, term,
 };
 use crate::cases::{self, Case, Outcome};
+use crate::memory_disk::MemoryDisk;
 use crate::{
     AsideReason, Completeness, Disk, DiskOp, FORMAT, Finding, Identity, Quarantined, Record,
     Recovered, WriteMark, list_quarantine, note_divergence, recover, segment_file,

@@ -1,10 +1,10 @@
 //! Changes every byte of a small data directory, and cuts every file at every length.
 
-use super::disk::MemoryDisk;
 use super::server::{
     IDENTITY, RESTARTED, Server, at, check_idempotent, check_one_history, commit, config, entry,
     term, term_of,
 };
+use crate::memory_disk::MemoryDisk;
 use crate::{Completeness, Config, LogEntry, Record, Recovered, recover};
 use flotilla_types::Index;
 use proptest::prelude::*;

@@ -1,11 +1,11 @@
 //! Crashes after any operation, with anything that they may leave of unsynced data.
 
-use super::disk::{MemoryDisk, Survives};
 use super::server::{
     Acknowledged, IDENTITY, RESTARTED, Server, at, check_idempotent, check_one_history, commit,
     entry, indexes, recovered, snapshot, term, term_of,
 };
 use crate::cases::Case;
+use crate::memory_disk::{MemoryDisk, Survives};
 use crate::{Completeness, DiskOp, Finding, Identity, Record, SnapshotMark};
 use flotilla_types::{Incarnation, Position};
 

@@ -1,11 +1,11 @@
 //! The limits of the log: its first and last entry, and the end of each segment.
 
-use super::disk::MemoryDisk;
 use super::server::{
     IDENTITY, RESTARTED, Server, at, check_idempotent, commit, entry, indexes, recovered, span,
     term,
 };
 use crate::cases::Case;
+use crate::memory_disk::MemoryDisk;
 use crate::{Completeness, Finding, Record, Recovered, segment_file, supersede};
 use flotilla_types::{Incarnation, Index, Term};
 

@@ -1,8 +1,8 @@
 //! The survey describes every file without a recovery, and agrees with it.
 
 use super::corruption::directory;
-use super::disk::MemoryDisk;
 use super::server::{IDENTITY, RESTARTED, Server, entry, span};
+use crate::memory_disk::MemoryDisk;
 use crate::{
     Config, Ending, Fault, FileInfo, Finding, Record, RecordError, Survey, recover, survey,
 };

@@ -1,6 +1,6 @@
 //! A server's storage, driven as a replica drives it. It remembers what it has acknowledged.
 
-use super::disk::MemoryDisk;
+use crate::memory_disk::MemoryDisk;
 use crate::wal::NEW_HEADER;
 use crate::{
     Completeness, Config, DiskOp, Finding, HardState, Identity, LogEntry, Record, Recovered,

@@ -1,9 +1,9 @@
 //! The record of a graceful stop: what it exposes, when it is void, and crashes around it.
 
 use super::cases::mistyped;
-use super::disk::{MemoryDisk, Survives};
 use super::server::{IDENTITY, RESTARTED, Server, check_idempotent, config, entry, recovered};
 use crate::inspection::inspect;
+use crate::memory_disk::{MemoryDisk, Survives};
 use crate::{Completeness, DiskOp, is_stop_record, recover_ignoring_stop_record};
 
 fn stop(server: &mut Server) {
