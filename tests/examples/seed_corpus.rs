@@ -14,7 +14,7 @@ use flotilla_core::replica::Envelope;
 use flotilla_core::sim::{Payload, Scenario, World};
 use flotilla_core::storage::{Disk, Record, is_snapshot_file, open_snapshot, segment_sequence};
 use flotilla_tests::FILES;
-use flotilla_tests::fuzz::{DiskImage, cache_in};
+use flotilla_tests::fuzz::{cache_in, describe_disk};
 
 /// The longest seed: small ones are changed in more telling ways.
 const MOST_BYTES: usize = 4 << 10;
@@ -113,7 +113,7 @@ fn keep_disk(seeds: &mut Seeds, id: &str, disk: &dyn Disk, shapes: &mut BTreeSet
     }
     if snapshots > 0 && shapes.insert((segments, snapshots)) {
         let name = format!("{id}-{segments}-{snapshots}");
-        keep(seeds, "recovery", name, DiskImage::describe(disk));
+        keep(seeds, "recovery", name, describe_disk(disk));
     }
 }
 

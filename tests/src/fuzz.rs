@@ -2,7 +2,7 @@
 //! panics if a property fails. `fuzz/` calls them with a fuzzer's bytes, `tests/all/corpus.rs` with
 //! `fuzz/corpus/`.
 
-use crate::image::{IDENTITY, Image};
+use crate::image::IDENTITY;
 use bytes::Bytes;
 use flotilla_core::cache::{self, Cache, StampedCommand};
 use flotilla_core::replica::Envelope;
@@ -14,7 +14,7 @@ use flotilla_core::storage::{
 use flotilla_core::types::{Incarnation, Index};
 use flotilla_core::view;
 
-pub use crate::image::Image as DiskImage;
+pub use crate::image::{describe_disk, described_disk};
 pub use trace::trace;
 #[cfg(not(target_arch = "wasm32"))]
 pub use {
@@ -194,7 +194,7 @@ pub fn logs(bytes: &[u8]) {
 /// Checks that, on any disk, recovery either refuses to start or ends in a log without gaps. It
 /// removes no data, and the next recovery finds the same state.
 pub fn recovery(bytes: &[u8]) {
-    let mut disk = Image::described(bytes);
+    let mut disk = described_disk(bytes);
     let surveyed = survey(&disk).expect("this disk can be read");
     let files = disk.list().len();
     let found = surveyed.segments.len() + surveyed.snapshots.len();

@@ -4,16 +4,10 @@
 
 use bytes::{Buf, Bytes};
 use flotilla_core::storage::{
-    Disk, DiskError, DiskOp, FileInfo, Identity, Record, save_snapshot, segment_file,
+    Disk, DiskOp, Identity, MemoryDisk, Record, save_snapshot, segment_file,
 };
 use flotilla_core::types::{ClusterId, Incarnation, Index, NodeId, Position, Term};
 use std::collections::BTreeMap;
-
-/// A disk in memory: files by name.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Image {
-    files: BTreeMap<String, Vec<u8>>,
-}
 
 /// The tag bytes of a description. Each of the first four begins a file, and each of the others
 /// adds a piece to the current file.
@@ -39,74 +33,70 @@ mod tag {
 /// The largest size of a file. Longer ones test nothing new.
 const FILE_BYTES: usize = 1 << 16;
 
-impl Image {
-    /// Builds the disk that the bytes describe. Any bytes are a valid description.
-    #[must_use]
-    pub fn described(mut bytes: &[u8]) -> Image {
-        let mut image = Image::default();
-        let mut file = segment_file(1);
-        while bytes.has_remaining() {
-            match bytes.get_u8() % tag::COUNT {
-                tag::SEGMENT => file = segment_file(number(&mut bytes)),
-                tag::SNAPSHOT => file = snapshot_file(position(&mut bytes)),
-                tag::UNFINISHED => file = format!("{}.tmp", snapshot_file(position(&mut bytes))),
-                tag::QUARANTINED => {
-                    file = format!("{}.quarantine", segment_file(number(&mut bytes)))
-                }
-                tag::BYTES => {
-                    let piece = piece(&mut bytes);
-                    image.push(&file, piece);
-                }
-                tag::RECORD => {
-                    let body = piece(&mut bytes);
-                    image.push(&file, &record(body));
-                }
-                tag::STATE => {
-                    let node = NodeId(number(&mut bytes) as u32);
-                    let covers = position(&mut bytes);
-                    let state = Bytes::copy_from_slice(piece(&mut bytes));
-                    image.push(&file, &snapshot(node, covers, &state));
-                }
-                _ => unreachable!("a remainder is less"),
+/// Builds the disk that the bytes describe. Any bytes are a valid description.
+#[must_use]
+pub fn described_disk(mut bytes: &[u8]) -> MemoryDisk {
+    let mut files = BTreeMap::new();
+    let mut file = segment_file(1);
+    while bytes.has_remaining() {
+        match bytes.get_u8() % tag::COUNT {
+            tag::SEGMENT => file = segment_file(number(&mut bytes)),
+            tag::SNAPSHOT => file = snapshot_file(position(&mut bytes)),
+            tag::UNFINISHED => file = format!("{}.tmp", snapshot_file(position(&mut bytes))),
+            tag::QUARANTINED => file = format!("{}.quarantine", segment_file(number(&mut bytes))),
+            tag::BYTES => {
+                let piece = piece(&mut bytes);
+                push(&mut files, &file, piece);
             }
-        }
-        image
-    }
-
-    /// Returns a description of the disk's segments and snapshots. Other files are left out.
-    #[must_use]
-    pub fn describe(disk: &dyn Disk) -> Vec<u8> {
-        let mut described = Vec::new();
-        for info in disk.list() {
-            let Ok(content) = disk.read(&info.name) else {
-                continue;
-            };
-            let numbers = numbers_in(&info.name);
-            match numbers[..] {
-                [sequence] => {
-                    described.extend([tag::SEGMENT, sequence]);
-                    describe_records(&content, &mut described);
-                }
-                [index, term] => {
-                    described.extend([tag::SNAPSHOT, index, term]);
-                    describe_bytes(tag::BYTES, &content, &mut described);
-                }
-                _ => {}
+            tag::RECORD => {
+                let body = piece(&mut bytes);
+                push(&mut files, &file, &record(body));
             }
+            tag::STATE => {
+                let node = NodeId(number(&mut bytes) as u32);
+                let covers = position(&mut bytes);
+                let state = Bytes::copy_from_slice(piece(&mut bytes));
+                push(&mut files, &file, &snapshot(node, covers, &state));
+            }
+            _ => unreachable!("a remainder is less"),
         }
-        described
     }
 
-    fn push(&mut self, file: &str, bytes: &[u8]) {
-        let content = self.files.entry(file.into()).or_default();
-        let room = FILE_BYTES.saturating_sub(content.len());
-        content.extend_from_slice(&bytes[..bytes.len().min(room)]);
+    let mut disk = MemoryDisk::default();
+    for (name, content) in files {
+        disk.put(&name, content);
     }
+    disk
+}
 
-    fn take(&mut self, file: &str) -> Result<Vec<u8>, DiskError> {
-        let found = self.files.remove(file);
-        found.ok_or_else(|| DiskError::NotFound { file: file.into() })
+/// Returns a description of the disk's segments and snapshots. Other files are left out.
+#[must_use]
+pub fn describe_disk(disk: &dyn Disk) -> Vec<u8> {
+    let mut described = Vec::new();
+    for info in disk.list() {
+        let Ok(content) = disk.read(&info.name) else {
+            continue;
+        };
+        let numbers = numbers_in(&info.name);
+        match numbers[..] {
+            [sequence] => {
+                described.extend([tag::SEGMENT, sequence]);
+                describe_records(&content, &mut described);
+            }
+            [index, term] => {
+                described.extend([tag::SNAPSHOT, index, term]);
+                describe_bytes(tag::BYTES, &content, &mut described);
+            }
+            _ => {}
+        }
     }
+    described
+}
+
+fn push(files: &mut BTreeMap<String, Vec<u8>>, file: &str, bytes: &[u8]) {
+    let content = files.entry(file.into()).or_default();
+    let room = FILE_BYTES.saturating_sub(content.len());
+    content.extend_from_slice(&bytes[..bytes.len().min(room)]);
 }
 
 fn number(bytes: &mut &[u8]) -> u64 {
@@ -183,59 +173,16 @@ fn describe_bytes(tag: u8, content: &[u8], described: &mut Vec<u8>) {
     }
 }
 
-impl Disk for Image {
-    fn append(&mut self, file: &str, bytes: &[u8]) -> Result<(), DiskError> {
-        let content = self.files.entry(file.into()).or_default();
-        content.extend_from_slice(bytes);
-        Ok(())
-    }
-
-    fn sync(&mut self, file: &str) -> Result<(), DiskError> {
-        self.read(file).map(|_| ())
-    }
-
-    fn sync_dir(&mut self) -> Result<(), DiskError> {
-        Ok(())
-    }
-
-    fn read(&self, file: &str) -> Result<Bytes, DiskError> {
-        let found = self.files.get(file);
-        let found = found.map(|content| Bytes::copy_from_slice(content));
-        found.ok_or_else(|| DiskError::NotFound { file: file.into() })
-    }
-
-    fn list(&self) -> Vec<FileInfo> {
-        let info = |(name, content): (&String, &Vec<u8>)| FileInfo {
-            name: name.clone(),
-            len: content.len() as u64,
-        };
-        self.files.iter().map(info).collect()
-    }
-
-    fn rename(&mut self, from: &str, to: &str) -> Result<(), DiskError> {
-        let content = self.take(from)?;
-        self.files.insert(to.into(), content);
-        Ok(())
-    }
-
-    fn remove(&mut self, file: &str) -> Result<(), DiskError> {
-        match self.take(file) {
-            Ok(_) | Err(DiskError::NotFound { .. }) => Ok(()),
-            Err(error) => Err(error),
-        }
-    }
-}
-
 #[cfg(test)]
 mod tests {
-    use super::{IDENTITY, Image, record, snapshot};
+    use super::{IDENTITY, describe_disk, described_disk, record, snapshot};
     use bytes::Bytes;
-    use flotilla_core::storage::{Config, Disk, recover};
+    use flotilla_core::storage::{Config, Disk, MemoryDisk, recover};
     use flotilla_core::types::{Index, NodeId, Position, Term};
 
     #[test]
     fn a_described_disk_is_the_disk() {
-        let mut disk = Image::default();
+        let mut disk = MemoryDisk::default();
         let fresh = recover(&disk, IDENTITY, &Config::default()).expect("nothing is refused");
         let mut wal = fresh.wal;
         let commit = flotilla_core::storage::Record::Commit(Index::ZERO);
@@ -247,7 +194,12 @@ mod tests {
         disk.append(&super::snapshot_file(covers), &state)
             .expect("it never fails");
         assert!(disk.list().len() > 1);
-        assert_eq!(Image::described(&Image::describe(&disk)), disk);
+
+        let files = |disk: &MemoryDisk| {
+            let listed = disk.list().into_iter();
+            Vec::from_iter(listed.map(|file| (disk.read(&file.name), file)))
+        };
+        assert_eq!(files(&described_disk(&describe_disk(&disk))), files(&disk));
     }
 
     #[test]

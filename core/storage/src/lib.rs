@@ -22,7 +22,7 @@
 //!   `replay.rs` applies their records, and `recover/` combines them with a snapshot.
 //!   `cases.rs` lists all that recovery can find, with the outcome of each case.
 //! - **Reconciling a snapshot with the log** is three short, pure functions in `rules.rs`.
-//! - **The real disk** is `directory.rs`, behind the feature `directory`.
+//! - **The real disk** is `directory.rs`, behind the feature `directory`. Tests use [`MemoryDisk`].
 //! - **For tools,** `scan.rs` describes every file, and [`inspection`] judges a disk.
 
 pub mod cases;
@@ -33,7 +33,6 @@ mod disk;
 mod entry_range;
 mod explanation;
 pub mod inspection;
-#[cfg(test)]
 mod memory_disk;
 pub mod promise_marker;
 mod quarantine;
@@ -60,6 +59,7 @@ pub use directory::{Directory, DirectoryError, DirectoryReader, Holder};
 pub use disk::{Disk, DiskError, DiskOp, FileInfo};
 pub use entry_range::EntryRange;
 pub use explanation::{Explanation, Rule};
+pub use memory_disk::MemoryDisk;
 pub use quarantine::{Quarantine, Quarantined, list as list_quarantine};
 pub use record::{
     FORMAT, HardState, Identity, LogEntry, Record, RecordError, SegmentHeader, SegmentLen,

@@ -1,219 +1,145 @@
-//! A disk in memory whose crashes leave whatever file systems may leave: any part of unsynced
-//! bytes, and any subset of unsynced names.
+//! A disk in memory, for the tests of every crate.
+//!
+//! This crate's own tests also make it fail in many ways: see `memory_disk/faults.rs`.
+
+#[cfg(test)]
+pub(crate) mod faults;
 
 use crate::{Disk, DiskError, DiskOp, FileInfo};
 use bytes::Bytes;
-use std::cell::RefCell;
 use std::collections::BTreeMap;
+use std::sync::Arc;
 
+/// A directory in memory that knows which of its names and bytes are durable. It is never full.
+/// Clones share the contents of a file until one of them changes it.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(super) struct MemoryDisk {
+pub struct MemoryDisk {
     /// The directory as a running program sees it.
-    names: BTreeMap<String, usize>,
+    names: BTreeMap<String, FileId>,
     /// The directory that a crash leaves at least.
-    durable: BTreeMap<String, usize>,
+    durable: BTreeMap<String, FileId>,
+    /// The changes from `durable` to `names`, oldest first.
     pending: Vec<Change>,
-    files: Vec<Content>,
-    /// This file fails every read.
-    pub(super) broken: Option<String>,
-    /// This file fails the next read.
-    pub(super) fails_once: RefCell<Option<String>>,
+    files: BTreeMap<FileId, Content>,
+    #[cfg(test)]
+    pub(crate) read_faults: faults::ReadFaults,
 }
+
+/// Identifies a file, whatever its name is.
+type FileId = usize;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 struct Content {
-    bytes: Vec<u8>,
+    bytes: Arc<Vec<u8>>,
+    /// How many of the bytes are durable.
     synced: usize,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 enum Change {
-    Add(String, usize),
+    Add(String, FileId),
     Remove(String),
-    Rename(String, String, usize),
-}
-
-/// What a crash leaves of a file's unsynced bytes.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Survives {
-    Nothing,
-    Everything,
-    /// The first quarters.
-    Quarters(usize),
-    /// The length, and only the second half of the bytes.
-    SecondHalf,
-    /// The length, and only the first half of the bytes.
-    FirstHalf,
-}
-
-impl Survives {
-    pub(super) const ALL: [Survives; 7] = [
-        Survives::Nothing,
-        Survives::Everything,
-        Survives::Quarters(1),
-        Survives::Quarters(2),
-        Survives::Quarters(3),
-        Survives::SecondHalf,
-        Survives::FirstHalf,
-    ];
-
-    fn cut(self, content: &Content) -> Vec<u8> {
-        let mut bytes = content.bytes.clone();
-        let synced = content.synced;
-        let unsynced = bytes.len() - content.synced;
-        match self {
-            Survives::Nothing => bytes.truncate(synced),
-            Survives::Everything => {}
-            Survives::Quarters(quarters) => bytes.truncate(synced + unsynced * quarters / 4),
-            Survives::SecondHalf => bytes[synced..synced + unsynced / 2].fill(0),
-            Survives::FirstHalf => bytes[synced + unsynced / 2..].fill(0),
-        }
-        bytes
-    }
+    Rename(String, String, FileId),
 }
 
 impl MemoryDisk {
-    pub(super) fn execute(&mut self, ops: &[DiskOp]) {
+    /// Executes the operations in order.
+    ///
+    /// # Panics
+    /// An operation syncs or renames a file that does not exist.
+    pub fn execute(&mut self, ops: &[DiskOp]) {
         for op in ops {
-            op.execute(self).expect("this disk does not fail");
+            op.execute(self).expect("the disk has the file");
         }
     }
 
-    /// Only durable data is left.
-    pub(super) fn crashed(&self) -> MemoryDisk {
-        self.crash(0, Survives::Nothing)
+    /// Adds a durable file, or replaces the one with this name.
+    pub fn put(&mut self, file: &str, bytes: Vec<u8>) {
+        let synced = bytes.len();
+        let bytes = Arc::new(bytes);
+        let id = self.add_file(file, Content { bytes, synced });
+        self.durable.insert(file.into(), id);
     }
 
-    /// The number of name changes that a crash may lose.
-    pub(super) fn pending(&self) -> usize {
-        self.pending.len()
-    }
-
-    /// Keeps the pending name changes whose bit is set, as far as they are possible without the
-    /// others.
-    pub(super) fn crash(&self, changes: u32, survives: Survives) -> MemoryDisk {
-        let mut names = self.durable.clone();
-        for (place, change) in self.pending.iter().enumerate() {
-            if changes & 1 << place.min(31) != 0 {
-                change.apply(&mut names);
-            }
-        }
+    /// Returns what is left after a crash that loses everything unsynced.
+    #[must_use]
+    pub fn crashed(&self) -> MemoryDisk {
         let mut left = MemoryDisk::default();
-        for (name, file) in names {
-            let bytes = survives.cut(&self.files[file]);
-            left.put(&name, bytes);
+        for (name, id) in &self.durable {
+            let content = &self.files[id];
+            left.put(name, content.bytes[..content.synced].to_vec());
         }
         left
     }
 
-    pub(super) fn names(&self) -> Vec<String> {
-        self.names.keys().cloned().collect()
+    fn add_file(&mut self, name: &str, content: Content) -> FileId {
+        let id = self.files.last_key_value().map_or(0, |(last, _)| last + 1);
+        self.files.insert(id, content);
+        self.names.insert(name.into(), id);
+        id
     }
 
-    pub(super) fn named(&self, suffix: &str) -> Vec<String> {
-        let mut names = self.names();
-        names.retain(|name| name.ends_with(suffix));
-        names
+    fn id_of(&self, name: &str) -> Result<FileId, DiskError> {
+        let id = self.names.get(name).copied();
+        id.ok_or_else(|| DiskError::NotFound { file: name.into() })
     }
 
-    pub(super) fn bytes(&self, file: &str) -> &[u8] {
-        &self.files[self.names[file]].bytes
-    }
-
-    /// Changes a file without the server's knowledge.
-    pub(super) fn edit(&mut self, file: &str, edit: impl FnOnce(&mut Vec<u8>)) {
-        let content = &mut self.files[self.names[file]];
-        edit(&mut content.bytes);
-        content.synced = content.bytes.len();
-    }
-
-    /// Adds a durable file, or replaces the one with this name.
-    pub(super) fn put(&mut self, file: &str, bytes: Vec<u8>) {
-        let synced = bytes.len();
-        self.files.push(Content { bytes, synced });
-        self.names.insert(file.into(), self.files.len() - 1);
-        self.durable.insert(file.into(), self.files.len() - 1);
-    }
-
-    pub(super) fn delete(&mut self, file: &str) {
-        self.names.remove(file);
-        self.durable.remove(file);
-    }
-
-    fn file(&self, name: &str) -> Result<usize, DiskError> {
-        let file = self.names.get(name).copied();
-        file.ok_or_else(|| DiskError::NotFound { file: name.into() })
-    }
-}
-
-impl Change {
-    fn apply(&self, names: &mut BTreeMap<String, usize>) {
-        match self {
-            Change::Add(name, file) => {
-                names.insert(name.clone(), *file);
-            }
-            Change::Remove(name) => {
-                names.remove(name);
-            }
-            Change::Rename(from, to, file) => {
-                names.remove(from);
-                names.insert(to.clone(), *file);
-            }
-        }
+    fn content_mut(&mut self, name: &str) -> Result<&mut Content, DiskError> {
+        let id = self.id_of(name)?;
+        Ok(self.files.get_mut(&id).expect("each name has a file"))
     }
 }
 
 impl Disk for MemoryDisk {
     fn append(&mut self, file: &str, bytes: &[u8]) -> Result<(), DiskError> {
         if !self.names.contains_key(file) {
-            self.files.push(Content::default());
-            let id = self.files.len() - 1;
-            self.names.insert(file.into(), id);
+            let id = self.add_file(file, Content::default());
             self.pending.push(Change::Add(file.into(), id));
         }
-        let id = self.file(file)?;
-        self.files[id].bytes.extend_from_slice(bytes);
+        Arc::make_mut(&mut self.content_mut(file)?.bytes).extend_from_slice(bytes);
         Ok(())
     }
 
     fn sync(&mut self, file: &str) -> Result<(), DiskError> {
-        let id = self.file(file)?;
-        self.files[id].synced = self.files[id].bytes.len();
+        let content = self.content_mut(file)?;
+        content.synced = content.bytes.len();
         Ok(())
     }
 
     fn sync_dir(&mut self) -> Result<(), DiskError> {
         self.durable = self.names.clone();
         self.pending.clear();
+
+        // No crash can bring a removed file back any more.
+        self.files
+            .retain(|id, _| self.names.values().any(|named| named == id));
         Ok(())
     }
 
     fn read(&self, file: &str) -> Result<Bytes, DiskError> {
-        let fails_once = self
-            .fails_once
-            .borrow_mut()
-            .take_if(|failing| failing == file);
-        if fails_once.is_some() || self.broken.as_deref() == Some(file) {
-            let reason = "it does not answer".into();
-            return Err(DiskError::Failed {
-                file: file.into(),
-                reason,
-            });
-        }
-        let id = self.file(file)?;
-        Ok(Bytes::copy_from_slice(&self.files[id].bytes))
+        self.read_part(file, 0, u64::MAX)
+    }
+
+    fn read_part(&self, file: &str, offset: u64, len: u64) -> Result<Bytes, DiskError> {
+        #[cfg(test)]
+        self.read_faults.check(file)?;
+
+        let whole = &self.files[&self.id_of(file)?].bytes;
+        let end = offset.saturating_add(len).min(whole.len() as u64);
+        let part = &whole[offset.min(end) as usize..end as usize];
+        Ok(Bytes::copy_from_slice(part))
     }
 
     fn list(&self) -> Vec<FileInfo> {
-        let info = |(name, file): (&String, &usize)| FileInfo {
+        let info = |(name, id): (&String, &FileId)| FileInfo {
             name: name.clone(),
-            len: self.files[*file].bytes.len() as u64,
+            len: self.files[id].bytes.len() as u64,
         };
         self.names.iter().map(info).collect()
     }
 
     fn rename(&mut self, from: &str, to: &str) -> Result<(), DiskError> {
-        let id = self.file(from)?;
+        let id = self.id_of(from)?;
         self.names.remove(from);
         self.names.insert(to.into(), id);
         self.pending

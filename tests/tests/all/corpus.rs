@@ -9,7 +9,7 @@ use flotilla_core::replica::recording::{Record, Timed, decode, encode, frame, fr
 use flotilla_core::storage::Disk;
 use flotilla_core::types::{Fingerprint, Term};
 use flotilla_lua::Lua;
-use flotilla_tests::fuzz::{DiskImage, TARGETS, generated_script};
+use flotilla_tests::fuzz::{TARGETS, described_disk, generated_script};
 use std::collections::BTreeSet;
 use std::path::Path;
 
@@ -66,7 +66,7 @@ fn what_is_cut_or_changed_is_read_as_promised() {
 #[test]
 fn the_disks_of_the_corpus_hold_something() {
     for (name, bytes) in inputs("recovery") {
-        assert!(!DiskImage::described(&bytes).list().is_empty(), "{name}");
+        assert!(!described_disk(&bytes).list().is_empty(), "{name}");
     }
 }
 

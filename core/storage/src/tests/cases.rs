@@ -5,10 +5,9 @@ use super::server::{
     config, entry, recovered, snapshot, term,
 };
 use crate::cases::{self, Case, Outcome};
-use crate::memory_disk::MemoryDisk;
 use crate::{
-    AsideReason, Completeness, Disk, DiskOp, FORMAT, Finding, Identity, Quarantined, Record,
-    Recovered, WriteMark, list_quarantine, note_divergence, recover, segment_file,
+    AsideReason, Completeness, Disk, DiskOp, FORMAT, Finding, Identity, MemoryDisk, Quarantined,
+    Record, Recovered, WriteMark, list_quarantine, note_divergence, recover, segment_file,
     segment_sequence, supersede,
 };
 use flotilla_types::{ClusterId, Incarnation, Index, NodeId};
@@ -79,9 +78,9 @@ fn identities() -> Vec<Image> {
     never_ran.given = IDENTITY;
 
     let mut unreadable = history();
-    unreadable.disk.broken = Some(segment_file(2));
+    unreadable.disk.read_faults.broken = Some(segment_file(2));
     let mut snapshot_unreadable = history();
-    snapshot_unreadable.disk.broken = snapshot_unreadable.disk.named(".snap").pop();
+    snapshot_unreadable.disk.read_faults.broken = snapshot_unreadable.disk.named(".snap").pop();
 
     let mut newer = history();
     newer.disk.edit(&segment_file(1), newer_format);
@@ -655,7 +654,7 @@ fn all_segments_before_a_new_incarnation_are_set_aside() {
 fn a_snapshot_that_fails_one_read_is_not_missing() {
     let server = history();
     let newest = server.disk.named(".snap").pop();
-    *server.disk.fails_once.borrow_mut() = newest;
+    *server.disk.read_faults.fails_once.borrow_mut() = newest;
     let error = recover(&server.disk, RESTARTED, &config()).expect_err("a read failed");
     assert_eq!(error.case(), Case::DiskUnreadable);
     recover(&server.disk, RESTARTED, &config()).expect("the next read does not fail");

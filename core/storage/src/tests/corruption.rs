@@ -4,8 +4,7 @@ use super::server::{
     IDENTITY, RESTARTED, Server, at, check_idempotent, check_one_history, commit, config, entry,
     term, term_of,
 };
-use crate::memory_disk::MemoryDisk;
-use crate::{Completeness, Config, LogEntry, Record, Recovered, recover};
+use crate::{Completeness, Config, LogEntry, MemoryDisk, Record, Recovered, recover};
 use flotilla_types::Index;
 use proptest::prelude::*;
 use std::collections::BTreeMap;

@@ -5,8 +5,8 @@ use super::server::{
     entry, indexes, recovered, snapshot, term, term_of,
 };
 use crate::cases::Case;
-use crate::memory_disk::{MemoryDisk, Survives};
-use crate::{Completeness, DiskOp, Finding, Identity, Record, SnapshotMark};
+use crate::memory_disk::faults::Survives;
+use crate::{Completeness, DiskOp, Finding, Identity, MemoryDisk, Record, SnapshotMark};
 use flotilla_types::{Incarnation, Position};
 
 /// A server that executes operations one by one, and tries all crashes after each.

@@ -5,8 +5,7 @@ use super::server::{
     term,
 };
 use crate::cases::Case;
-use crate::memory_disk::MemoryDisk;
-use crate::{Completeness, Finding, Record, Recovered, segment_file, supersede};
+use crate::{Completeness, Finding, MemoryDisk, Record, Recovered, segment_file, supersede};
 use flotilla_types::{Incarnation, Index, Term};
 
 fn history() -> Server {

@@ -2,9 +2,9 @@
 
 use super::corruption::directory;
 use super::server::{IDENTITY, RESTARTED, Server, entry, span};
-use crate::memory_disk::MemoryDisk;
 use crate::{
-    Config, Ending, Fault, FileInfo, Finding, Record, RecordError, Survey, recover, survey,
+    Config, Ending, Fault, FileInfo, Finding, MemoryDisk, Record, RecordError, Survey, recover,
+    survey,
 };
 
 fn surveyed(disk: &MemoryDisk) -> Survey {

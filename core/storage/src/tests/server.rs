@@ -1,10 +1,9 @@
 //! A server's storage, driven as a replica drives it. It remembers what it has acknowledged.
 
-use crate::memory_disk::MemoryDisk;
 use crate::wal::NEW_HEADER;
 use crate::{
-    Completeness, Config, DiskOp, Finding, HardState, Identity, LogEntry, Record, Recovered,
-    Segment, SnapshotMark, Wal, is_stop_record, recover, save_snapshot,
+    Completeness, Config, DiskOp, Finding, HardState, Identity, LogEntry, MemoryDisk, Record,
+    Recovered, Segment, SnapshotMark, Wal, is_stop_record, recover, save_snapshot,
 };
 use bytes::Bytes;
 use flotilla_types::{ClusterId, Incarnation, Index, NodeId, Position, Term};

@@ -3,8 +3,8 @@
 use super::cases::mistyped;
 use super::server::{IDENTITY, RESTARTED, Server, check_idempotent, config, entry, recovered};
 use crate::inspection::inspect;
-use crate::memory_disk::{MemoryDisk, Survives};
-use crate::{Completeness, DiskOp, is_stop_record, recover_ignoring_stop_record};
+use crate::memory_disk::faults::Survives;
+use crate::{Completeness, DiskOp, MemoryDisk, is_stop_record, recover_ignoring_stop_record};
 
 fn stop(server: &mut Server) {
     server.write(&[]);

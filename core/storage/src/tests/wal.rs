@@ -1,8 +1,10 @@
 //! The log while it is written: what it reports, and which files it removes.
 
 use super::server::{IDENTITY, RESTARTED, Server, at, entry, indexes, recovered, term};
-use crate::memory_disk::MemoryDisk;
-use crate::{Completeness, Config, HardState, Quarantine, Segment, segment_file, segment_sequence};
+use crate::{
+    Completeness, Config, HardState, MemoryDisk, Quarantine, Segment, segment_file,
+    segment_sequence,
+};
 use flotilla_types::{Index, Instant, NodeId, Term};
 use std::collections::BTreeSet;
 

@@ -8,7 +8,6 @@
 //! because they have no calendar clocks.
 
 use super::digest::{self, Clocks};
-use super::disk::MemoryDisk;
 use super::rules::{self, CoverageMark, Flags, History, Rule, Rules};
 use super::server::{Asked, Disks, Server, StepOutput};
 use super::steps::{Step, Steps};
@@ -19,6 +18,7 @@ use flotilla_core::replica::{
     ClientId, Config, Consistency, DiskQueue, Envelope, Input, OperatorCommand, Request,
     RequestBody,
 };
+use flotilla_core::storage::MemoryDisk;
 use flotilla_core::types::{Fingerprint, Incarnation, Instant, NodeId, Term};
 use stateright::{Model, Property};
 use std::fmt;

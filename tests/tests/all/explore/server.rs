@@ -1,13 +1,12 @@
 //! One real server with its clock and its disk.
 
-use super::disk::MemoryDisk;
 use super::rules::{Rule, Rules};
 use flotilla_core::raft::{AppendOutcome, Message};
 use flotilla_core::replica::{
     CacheOverrides, Config, DiskQueue, Effects, Envelope, Event, Input, Member, Outcome, Replica,
     Response, Setup, Write,
 };
-use flotilla_core::storage::{self, HardState, Identity, LogEntry, promise_marker};
+use flotilla_core::storage::{self, HardState, Identity, LogEntry, MemoryDisk, promise_marker};
 use flotilla_core::types::{ClusterId, Incarnation, Index, Instant, Mutants, NodeId, Position};
 use std::sync::Arc;
 
@@ -78,7 +77,8 @@ pub struct Server {
     pub durable: Arc<Durable>,
     pub writes: Vec<Pending>,
     pub asked: Vec<Asked>,
-    disk: MemoryDisk,
+    /// The executed writes. A crash keeps all of these, and loses those in `writes`.
+    disk: Arc<MemoryDisk>,
 }
 
 impl Server {
@@ -92,9 +92,7 @@ impl Server {
     ) -> Server {
         // The disk has the server's promise for leases already, so no state differs only in that.
         if promise_marker::find(&disk).is_none() {
-            for op in promise_marker::replace(None, config.raft.promise()) {
-                op.execute(&mut disk).expect("this disk never fails");
-            }
+            disk.execute(&promise_marker::replace(None, config.raft.promise()));
         }
 
         let seed = u64::from(member.node.0);
@@ -112,7 +110,7 @@ impl Server {
             durable: Arc::new(Durable::default()),
             writes: Vec::new(),
             asked: Vec::new(),
-            disk,
+            disk: Arc::new(disk),
         };
         server.read_disk();
         server.take(effects, output);
@@ -136,7 +134,7 @@ impl Server {
         let config = Arc::new(self.replica.config().clone());
         let incarnation = self.replica.raft().incarnation();
         let member = Server::member(self.replica.id(), incarnation, voters);
-        let disk = self.disk.clone();
+        let disk = MemoryDisk::clone(&self.disk);
         Server::start(&config, member, disk, self.clock, disks, output)
     }
 
@@ -184,8 +182,8 @@ impl Server {
             .writes
             .iter()
             .find(|pending| pending.write.id.queue == lane);
-        for op in oldest.iter().flat_map(|pending| &pending.write.ops) {
-            op.execute(&mut self.disk).expect("this disk never fails");
+        if let Some(pending) = oldest {
+            Arc::make_mut(&mut self.disk).execute(&pending.write.ops);
         }
         self.read_disk();
     }
@@ -209,7 +207,7 @@ impl Server {
             node: self.replica.id(),
             incarnation: self.replica.raft().incarnation(),
         };
-        let found = storage::recover(&self.disk, identity, &self.replica.config().storage)
+        let found = storage::recover(&*self.disk, identity, &self.replica.config().storage)
             .expect("no write leaves what a start refuses");
         let covers = found
             .snapshot
