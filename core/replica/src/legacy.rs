@@ -41,3 +41,6 @@ pub(crate) const UNFOUNDED: Level = Level::ONE;
 /// The level that a server's messages have once its log has a founding, whichever level that names.
 /// Every server can use it, so a request for it changes nothing, and statuses leave it out.
 pub(crate) const FOUNDED: Level = Rule::Founded.since();
+
+#[cfg(test)]
+mod tests;

@@ -222,7 +222,8 @@ impl Readiness {
 mod tests {
     use super::{CATCH_UP_REPORTS, NotReady, PeerReport, Readiness};
     use crate::log_identity::history_name::{HistoryName, Proof};
-    use crate::testing::bench::{CLUSTER, TestBench};
+    use crate::testing::bench::TestBench;
+    use crate::testing::host::CLUSTER;
     use crate::{Envelope, Input, OperatorCommand};
     use flotilla_cache::StampedCommand;
     use flotilla_raft::{AppendRequest, Entry, Message, Payload};

@@ -285,7 +285,7 @@ impl Replica {
 #[cfg(test)]
 mod tests {
     use crate::testing::bench::TestBench;
-    use crate::{Event, Input, Replica};
+    use crate::{Event, Input};
     use flotilla_types::Duration;
 
     #[test]
@@ -298,13 +298,11 @@ mod tests {
         bench.now = bench.now + Duration::millis(100);
         bench.step(Input::Deadline);
 
-        let shared = bench.replica.shared.clone();
+        let raft = bench.replica.raft().clone();
         let deadline = bench.replica.deadline();
-        let bytes = bench.replica.checkpoint().expect("it writes no snapshot");
-        let restored = Replica::from_checkpoint(shared.config, shared.member, &bytes);
-        bench.replica = restored.expect("it was just written");
+        bench.replica = bench.through_checkpoint().expect("it writes no snapshot");
         assert_eq!(bench.replica.deadline(), deadline);
-        assert_eq!(bench.replica.raft(), &shared.raft);
+        assert_eq!(bench.replica.raft(), &raft);
         let makes_way = |event: &Event| matches!(event, Event::MakesWay { .. });
         bench.wait(Duration::millis(1_800));
         assert!(bench.output.events.iter().any(makes_way));

@@ -1,6 +1,7 @@
 //! How much one step does, and what a server does with commands that it can't apply.
 
-use crate::testing::bench::{CLUSTER, TestBench};
+use crate::testing::bench::TestBench;
+use crate::testing::host::CLUSTER;
 use crate::{
     ClientId, Consistency, Effects, Envelope, Event, Input, Outcome, Request, RequestBody,
     StopError,
@@ -29,10 +30,10 @@ fn leader(change: impl FnOnce(&mut crate::Config)) -> TestBench {
     bench
 }
 
+/// Takes one step, and returns its effects instead of executing them.
 fn step(bench: &mut TestBench, inputs: impl IntoIterator<Item = Input>) -> Effects {
-    let mut effects = Effects::default();
-    bench.replica.step_all(bench.now, inputs, &mut effects);
-    effects
+    bench.step_all(inputs.into_iter().collect());
+    std::mem::take(&mut bench.output)
 }
 
 #[test]
@@ -46,7 +47,8 @@ fn requests_of_one_step_share_a_write_and_a_message_to_each_follower() {
     });
     assert_eq!(entries.collect::<Vec<_>>(), [100, 100]);
     for write in effects.writes {
-        bench.step(Input::Durable(write.id));
+        let durable = bench.persist(&write);
+        bench.step(durable);
     }
     bench.wait(Duration::secs(1));
     assert_eq!(bench.output.answers.len(), 100);
@@ -74,7 +76,8 @@ fn a_step_applies_a_limited_part_and_asks_for_the_next_one_at_once() {
     let effects = step(&mut bench, requests(95));
     let appends: Vec<_> = effects.messages.into_iter().collect();
     for write in effects.writes {
-        step(&mut bench, [Input::Durable(write.id)]);
+        let durable = bench.persist(&write);
+        step(&mut bench, [durable]);
     }
 
     bench.only_these_respond(&[2, 3]);

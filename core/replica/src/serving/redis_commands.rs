@@ -137,13 +137,13 @@ mod tests {
     fn reporting_changed_keys_changes_neither_the_state_nor_when_followers_apply() {
         let [without, with] = [false, true].map(|is_reported| {
             let mut cluster = TestCluster::new(3);
-            let leader = cluster.server(1).replica.as_mut().expect("it runs");
+            let leader = cluster.replica_mut(1);
             leader.take_notices();
             leader.report_changed_keys(is_reported);
             cluster.write(&["MSET", "a", "1", "b", "2"]);
             cluster.wait(Duration::millis(1));
 
-            let leader = cluster.server(1).replica.as_mut().expect("it runs");
+            let leader = cluster.replica_mut(1);
             assert_eq!(leader.take_notices().len(), usize::from(is_reported));
             [1, 2].map(|id| cluster.replica(id).cache().digest())
         });

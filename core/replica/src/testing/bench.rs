@@ -1,48 +1,17 @@
-//! A test bench for one server. Its disk stores writes at once, and simulated peers answer its
-//! messages.
+//! One host among scripted peers. Its writes and the peers' answers take no time.
 
-use crate::{
-    ClientId, Config, DiskQueue, Effects, Envelope, Input, Member, Replica, Request, RequestBody,
-    Setup, WriteId,
-};
-use bytes::Bytes;
+use super::host::{TestHost, setup};
+use crate::{ClientId, Config, DiskQueue, Envelope, Input, Request, RequestBody, WriteId};
 use flotilla_cache::Command;
 use flotilla_raft::{AppendOutcome, AppendResponse, Message, PreVoteResponse, VoteResponse};
-use flotilla_storage::{Disk, DiskError, FileInfo};
-use flotilla_types::{ClusterId, Duration, Incarnation, Index, Instant, Mutants, NodeId};
-use std::sync::Arc;
+use flotilla_storage::MemoryDisk;
+use flotilla_types::{Duration, Incarnation, Index, Instant, NodeId};
+use std::mem::take;
+use std::ops::{Deref, DerefMut};
 
-/// An empty disk. It ignores writes, because the bench reports them as durable at once.
-pub(crate) struct EmptyDisk;
-
-impl Disk for EmptyDisk {
-    fn append(&mut self, _: &str, _: &[u8]) -> Result<(), DiskError> {
-        Ok(())
-    }
-    fn sync(&mut self, _: &str) -> Result<(), DiskError> {
-        Ok(())
-    }
-    fn sync_dir(&mut self) -> Result<(), DiskError> {
-        Ok(())
-    }
-    fn read(&self, file: &str) -> Result<Bytes, DiskError> {
-        Err(DiskError::NotFound { file: file.into() })
-    }
-    fn list(&self) -> Vec<FileInfo> {
-        Vec::new()
-    }
-    fn rename(&mut self, _: &str, _: &str) -> Result<(), DiskError> {
-        Ok(())
-    }
-    fn remove(&mut self, _: &str) -> Result<(), DiskError> {
-        Ok(())
-    }
-}
-
-/// Server 1, and peers that accept everything or don't answer.
+/// The host of n1, to which it dereferences, and peers that accept everything or don't answer.
 pub(crate) struct TestBench {
-    pub(crate) replica: Replica,
-    pub(crate) now: Instant,
+    host: TestHost,
     /// The peers that answer.
     pub(crate) responding: Vec<NodeId>,
     /// How much faster than true time the clocks of the peers run.
@@ -51,13 +20,23 @@ pub(crate) struct TestBench {
     pub(crate) with_lost_data: Vec<NodeId>,
     /// Whether the peers answer the leader's questions about their time and settings.
     pub(crate) peers_report: bool,
-    /// While this is set, writes to the log don't become durable, and are collected here.
+    /// While this is set, writes to the log are collected here, and not reported as durable.
     pub(crate) stalled_log: Option<Vec<WriteId>>,
-    /// Answers, events and questions since a test last took them.
-    pub(crate) output: Effects,
 }
 
-pub(crate) const CLUSTER: ClusterId = ClusterId(7);
+impl Deref for TestBench {
+    type Target = TestHost;
+
+    fn deref(&self) -> &TestHost {
+        &self.host
+    }
+}
+
+impl DerefMut for TestBench {
+    fn deref_mut(&mut self) -> &mut TestHost {
+        &mut self.host
+    }
+}
 
 impl TestBench {
     pub(crate) fn new(voters: u32, change: impl FnOnce(&mut Config)) -> TestBench {
@@ -65,35 +44,14 @@ impl TestBench {
         change(&mut config);
         config.validate().expect("can work");
 
-        let voters: Vec<NodeId> = (1..=voters).map(NodeId).collect();
-        let cluster = CLUSTER;
-        let node = NodeId(1);
-        let member = Member {
-            cluster,
-            node,
-            incarnation: Incarnation::FIRST,
-            voters: voters.clone(),
-            mutants: Mutants::default(),
-            snapshots_in_files: false,
-        };
-
-        let mut effects = Effects::default();
-        let replica = Replica::start_from(
-            Setup::new(Arc::new(config), member, 1),
-            &EmptyDisk,
-            Instant::ZERO,
-            &mut effects,
-        );
-
+        let setup = setup(voters, config);
         TestBench {
-            replica: replica.expect("an empty disk is a fine start"),
-            now: Instant::ZERO,
-            responding: voters,
+            responding: setup.member.voters.clone(),
+            host: TestHost::start(setup, MemoryDisk::default(), Instant::ZERO),
             peers_fast_percent: 0,
             with_lost_data: Vec::new(),
             peers_report: true,
             stalled_log: None,
-            output: Effects::default(),
         }
     }
 
@@ -101,22 +59,21 @@ impl TestBench {
         self.responding = responding.iter().map(|id| NodeId(*id)).collect();
     }
 
+    /// Handles an input, and all that follows from it without any time passing.
     pub(crate) fn step(&mut self, input: Input) {
         let mut inputs = vec![input];
         while let Some(input) = inputs.pop() {
-            let mut effects = Effects::default();
-            self.replica.step_all(self.now, [input], &mut effects);
-            self.output.answers.extend(effects.answers);
-            self.output.events.extend(effects.events);
-            self.output.questions.extend(effects.questions);
-            for write in effects.writes {
+            self.host.step_all(vec![input]);
+            for write in take(&mut self.host.output.writes) {
+                let durable = self.host.persist(&write);
                 match &mut self.stalled_log {
                     Some(stalled) if write.id.queue == DiskQueue::Log => stalled.push(write.id),
-                    _ => inputs.push(Input::Durable(write.id)),
+                    _ => inputs.push(durable),
                 }
             }
-            let answers = effects.messages.into_iter();
-            inputs.extend(answers.filter_map(|sent| self.answer(sent)));
+
+            let messages = take(&mut self.host.output.messages).into_iter();
+            inputs.extend(messages.filter_map(|sent| self.answer(sent)));
         }
     }
 

@@ -1,68 +1,28 @@
-//! Real replicas, for tests that reach into one of them. Messages and writes take no time.
+//! Several hosts and their network. Messages and writes take no time.
+//!
+//! [`TestCluster::wait`] lets each server handle all its inputs in one step, as a real host does.
+//! [`TestCluster::step`] handles one input, so that a test can kill servers after any.
+//! `cluster/requests.rs` has what clients and operators send.
 
-use super::bench::CLUSTER;
+mod requests;
+
+use super::host::{CLUSTER, TestHost, setup};
 use crate::log_identity::history_name::HistoryName;
-use crate::recording::digest;
-use crate::{
-    ClientId, Config, Consistency, Effects, Envelope, Event, Input, Inputs, Member,
-    OperatorCommand, Outcome, Replica, Request, RequestBody, Setup,
-};
-use bytes::Bytes;
-use flotilla_cache::{Answer, Apply, Command, Operation, Query, RedisCommand, Sequence, SessionId};
-use flotilla_raft::Message;
-use flotilla_storage::{Disk, DiskError, FileInfo, read_snapshot_piece, supersede};
-use flotilla_types::{CalendarTime, Duration, Incarnation, Instant, Level, Mutants, NodeId};
-use std::collections::BTreeMap;
+use crate::{Config, Envelope, Event, Input, Inputs, Replica, Response, Setup, Write};
+use flotilla_cache::SessionId;
+use flotilla_raft::{Message, Role};
+use flotilla_storage::{MemoryDisk, supersede};
+use flotilla_types::{CalendarTime, Duration, Index, Instant, Level, NodeId};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::mem::take;
 use std::sync::Arc;
 
-#[derive(Default)]
-struct MemoryDisk(BTreeMap<String, Vec<u8>>);
-
-impl Disk for MemoryDisk {
-    fn append(&mut self, file: &str, bytes: &[u8]) -> Result<(), DiskError> {
-        let content = self.0.entry(file.into()).or_default();
-        content.extend_from_slice(bytes);
-        Ok(())
-    }
-    fn sync(&mut self, _: &str) -> Result<(), DiskError> {
-        Ok(())
-    }
-    fn sync_dir(&mut self) -> Result<(), DiskError> {
-        Ok(())
-    }
-    fn read(&self, file: &str) -> Result<Bytes, DiskError> {
-        self.read_part(file, 0, u64::MAX)
-    }
-    fn read_part(&self, file: &str, offset: u64, len: u64) -> Result<Bytes, DiskError> {
-        let absent = || DiskError::NotFound { file: file.into() };
-        let whole = self.0.get(file).ok_or_else(absent)?;
-        let end = offset.saturating_add(len).min(whole.len() as u64);
-        Ok(whole[offset.min(end) as usize..end as usize]
-            .to_vec()
-            .into())
-    }
-    fn list(&self) -> Vec<FileInfo> {
-        let info = |(name, bytes): (&String, &Vec<u8>)| FileInfo {
-            name: name.clone(),
-            len: bytes.len() as u64,
-        };
-        self.0.iter().map(info).collect()
-    }
-    fn rename(&mut self, from: &str, to: &str) -> Result<(), DiskError> {
-        let absent = || DiskError::NotFound { file: from.into() };
-        let content = self.0.remove(from).ok_or_else(absent)?;
-        self.0.insert(to.into(), content);
-        Ok(())
-    }
-    fn remove(&mut self, file: &str) -> Result<(), DiskError> {
-        self.0.remove(file);
-        Ok(())
-    }
-}
-
-#[derive(Default)]
+#[derive(Clone, Default)]
 pub(crate) struct Server {
-    pub(crate) replica: Option<Replica>,
+    /// `None` while it is down.
+    host: Option<TestHost>,
+    /// The disk from which it starts next. Its host has that while it runs.
+    idle_disk: MemoryDisk,
     /// It takes no step, and its inputs wait.
     pub(crate) is_paused: bool,
     /// Messages to it are lost.
@@ -76,18 +36,30 @@ pub(crate) struct Server {
     /// The events of all its runs.
     pub(crate) events: Vec<Event>,
     pub(crate) inputs: Inputs,
-    disk: MemoryDisk,
-    /// A copy that repeats its steps, from its newest checkpoint.
-    replay: Option<Replica>,
 }
 
+/// What is under way to a server.
+#[derive(Clone)]
+enum Task {
+    Deliver(Envelope),
+    Persist(Write),
+}
+
+#[derive(Clone)]
 pub(crate) struct TestCluster {
     pub(crate) now: Instant,
+    /// What the calendar clocks show at [`Instant::ZERO`].
+    pub(crate) epoch: CalendarTime,
     /// Whether each step is repeated from a checkpoint, and must have the same effects there.
     pub(crate) replays: bool,
+    /// The last entry of each snapshot that a leader has sent to a running server.
+    pub(crate) snapshots_sent: BTreeSet<Index>,
+    /// What all servers start with, apart from their IDs and seeds.
+    setup: Setup,
+    starts: u64,
     servers: BTreeMap<u32, Server>,
-    config: Arc<Config>,
-    answers: Vec<Outcome>,
+    tasks: VecDeque<(u32, Task)>,
+    answers: Vec<Response>,
     session: SessionId,
     requests: u64,
 }
@@ -108,156 +80,125 @@ impl TestCluster {
         config.cache.batch_bytes = 32 << 20;
         config.cache.session_timeout = Duration::secs(86_400);
 
-        let mut cluster = TestCluster {
+        let mut setup = setup(servers, config);
+        setup.member.snapshots_in_files = true;
+
+        let mut cluster = TestCluster::stopped(setup);
+        cluster.start_all();
+        cluster.wait(Duration::secs(1));
+        cluster.let_lead(1);
+        cluster.session = cluster.open_session();
+        cluster.settle();
+        cluster
+    }
+
+    /// Makes a cluster of the voters in `setup`. Their disks are empty, and none runs yet.
+    pub(crate) fn stopped(setup: Setup) -> TestCluster {
+        let voters = setup.member.voters.iter();
+        TestCluster {
             now: Instant::ZERO,
+            epoch: CalendarTime(0),
             replays: false,
-            servers: (1..=servers).map(|id| (id, Server::default())).collect(),
-            config: Arc::new(config),
+            snapshots_sent: BTreeSet::new(),
+            servers: voters.map(|node| (node.0, Server::default())).collect(),
+            setup,
+            starts: 0,
+            tasks: VecDeque::new(),
             answers: Vec::new(),
             session: SessionId(0),
             requests: 0,
-        };
+        }
+    }
 
-        (1..=servers).for_each(|id| cluster.start(id));
-        cluster.wait(Duration::secs(1));
-        cluster.let_lead(1);
+    /// The settings with which servers start from now on.
+    pub(crate) fn config_mut(&mut self) -> &mut Config {
+        Arc::make_mut(&mut self.setup.config)
+    }
 
-        let opened = cluster.request(1, RequestBody::Command(Command::OpenSession));
-        let Outcome::Applied {
-            answer: Answer::SessionOpened(session),
-            ..
-        } = opened
-        else {
-            panic!("{opened:?}");
-        };
-        TestCluster { session, ..cluster }
+    pub(crate) fn setup_of(&self, id: u32) -> Setup {
+        let mut setup = self.setup.clone();
+        setup.member.node = NodeId(id);
+        setup.seed = self.starts;
+        setup
     }
 
     pub(crate) fn server(&mut self, id: u32) -> &mut Server {
         self.servers.get_mut(&id).expect("the cluster has it")
     }
 
+    fn host(&mut self, id: u32) -> &mut TestHost {
+        self.server(id).host.as_mut().expect("it runs")
+    }
+
     pub(crate) fn replica(&self, id: u32) -> &Replica {
-        self.servers[&id].replica.as_ref().expect("it runs")
+        &self.servers[&id].host.as_ref().expect("it runs").replica
+    }
+
+    pub(crate) fn replica_mut(&mut self, id: u32) -> &mut Replica {
+        &mut self.host(id).replica
+    }
+
+    pub(crate) fn running(&self) -> impl Iterator<Item = &Replica> {
+        let servers = self.servers.values();
+        servers.filter_map(|server| Some(&server.host.as_ref()?.replica))
+    }
+
+    /// The events of all runs, server by server.
+    pub(crate) fn events(&self) -> impl Iterator<Item = &Event> {
+        self.servers.values().flat_map(|server| &server.events)
+    }
+
+    pub(crate) fn disk(&self, id: u32) -> &MemoryDisk {
+        let server = &self.servers[&id];
+        match &server.host {
+            Some(host) => &host.disk,
+            None => &server.idle_disk,
+        }
+    }
+
+    /// Returns the running leader with the highest term.
+    pub(crate) fn find_leader(&self) -> Option<u32> {
+        let leads = |replica: &&Replica| matches!(replica.raft().role(), Role::Leader(_));
+        let leaders = self.running().filter(leads);
+        Some(leaders.max_by_key(|leader| leader.term())?.id().0)
     }
 
     pub(crate) fn leader(&self) -> u32 {
-        let leads = |server: &Server| server.replica.as_ref()?.shared.leads_in();
-        let newest = self.servers.iter().max_by_key(|(_, server)| leads(server));
-        *newest.expect("the cluster has servers").0
-    }
-
-    pub(crate) fn let_lead(&mut self, id: u32) {
-        let to = Some(NodeId(id));
-        self.operate(self.leader(), OperatorCommand::TransferLeadership { to });
-        self.wait(Duration::millis(200));
-        assert_eq!(self.leader(), id);
-    }
-
-    pub(crate) fn operate(&mut self, id: u32, command: OperatorCommand) {
-        self.server(id).inputs.push(Input::Operator(command));
-        self.settle();
+        self.find_leader().expect("a server leads")
     }
 
     /// Starts a server from its disk. A replica that runs is killed first.
     pub(crate) fn start(&mut self, id: u32) {
-        let member = Member {
-            cluster: CLUSTER,
-            node: NodeId(id),
-            incarnation: Incarnation::FIRST,
-            voters: self.servers.keys().copied().map(NodeId).collect(),
-            mutants: Mutants::default(),
-            snapshots_in_files: true,
-        };
+        self.kill(id);
+        self.starts += 1;
 
-        let config = self.config.clone();
-        let now = self.clock(id);
-        let mut out = Effects::default();
-        let server = self.server(id);
-        let replica = Replica::start_from(
-            Setup::new(config, member, id.into()),
-            &server.disk,
-            now,
-            &mut out,
-        );
-
-        server.replica = Some(replica.expect("its disk is whole"));
-        server.inputs = Default::default();
-        server.replay = None;
-        self.carry_out(id, out);
+        let disk = take(&mut self.server(id).idle_disk);
+        let host = TestHost::start(self.setup_of(id), disk, self.clock(id));
+        self.server(id).host = Some(host);
+        self.take_output(id);
     }
 
-    fn clock(&self, id: u32) -> Instant {
-        Instant(self.now.0 - self.servers[&id].suspended.0)
-    }
-
-    pub(crate) fn request(&mut self, id: u32, body: RequestBody) -> Outcome {
-        self.requests += 1;
-        let request = Request {
-            client: ClientId(1),
-            id: self.requests,
-            body,
-        };
-        self.server(id).inputs.push(Input::Request(request));
-        self.settle();
-        self.answers.pop().expect("it answers at once")
-    }
-
-    /// Applies an operation through the leader.
-    fn apply(&mut self, operation: Operation) -> Outcome {
-        let apply = Command::Apply(Apply {
-            session: self.session,
-            sequence: Sequence(self.requests),
-            acknowledged: Sequence(self.requests),
-            operation,
-        });
-        self.request(self.leader(), RequestBody::Command(apply))
-    }
-
-    pub(crate) fn configure(&mut self, settings: &[(&str, &str)]) {
-        let named = settings
-            .iter()
-            .map(|&(name, value)| (name.into(), value.into()));
-        let outcome = self.apply(Operation::Configure(named.collect()));
-        assert!(
-            matches!(
-                outcome,
-                Outcome::Applied {
-                    answer: Answer::Configured,
-                    ..
-                }
-            ),
-            "{outcome:?}"
-        );
-    }
-
-    pub(crate) fn write(&mut self, words: &[&str]) {
-        let outcome = self.apply(Operation::Redis(command(words)));
-        assert!(
-            matches!(&outcome, Outcome::Applied { answer: Answer::Reply(reply), .. } if reply[0] != b'-'),
-            "{outcome:?}"
-        );
-    }
-
-    /// Sends a command through the log, and then repeats it with the same sequence number.
-    pub(crate) fn write_twice(&mut self, words: &[&str]) {
-        self.write(words);
-        self.requests -= 1;
-        self.write(words);
-    }
-
-    /// The reply, or `None` if the server passes the read on.
-    pub(crate) fn read(&mut self, id: u32, via: Consistency, words: &[&str]) -> Option<String> {
-        let query = Query::Redis(vec![command(words)]);
-        let consistency = via;
-        match self.request(id, RequestBody::Read { query, consistency }) {
-            Outcome::Read {
-                found: flotilla_cache::Found::Replies(replies),
-                ..
-            } => Some(String::from_utf8_lossy(&replies[0].concat()).trim().into()),
-            Outcome::NotLeader { .. } => None,
-            other => panic!("{other:?}"),
+    /// Starts the servers that are down.
+    pub(crate) fn start_all(&mut self) {
+        for NodeId(id) in self.setup.member.voters.clone() {
+            if self.server(id).host.is_none() {
+                self.start(id);
+            }
         }
+    }
+
+    /// Kills a server. It loses its unfinished writes, but the messages that it has sent arrive.
+    pub(crate) fn kill(&mut self, id: u32) {
+        self.replace_disk(id, self.disk(id).clone());
+    }
+
+    /// Kills a server, and gives it another disk.
+    pub(crate) fn replace_disk(&mut self, id: u32, disk: MemoryDisk) {
+        self.tasks.retain(|(owner, _)| *owner != id);
+        let server = self.server(id);
+        server.host = None;
+        server.idle_disk = disk;
+        server.inputs = Inputs::default();
     }
 
     pub(crate) fn wait(&mut self, span: Duration) {
@@ -280,100 +221,153 @@ impl TestCluster {
         }
     }
 
-    fn next_deadline(&self) -> Option<(Instant, u32)> {
-        let running = self.servers.iter().filter(|(_, server)| !server.is_paused);
-        let deadlines = running.filter_map(|(id, server)| {
-            Some((server.replica.as_ref()?.deadline()? + server.suspended, *id))
+    /// Lets one server handle one input, and returns that server. Time passes only if nothing is
+    /// under way. Fails if the server stops, or finds that servers differ.
+    pub(crate) fn step(&mut self) -> u32 {
+        let id = loop {
+            if let Some(id) = self.next_with_inputs() {
+                break id;
+            }
+            if let Some((id, task)) = self.tasks.pop_front() {
+                self.finish(id, task);
+            } else {
+                let (due, id) = self.next_deadline().expect("a server runs");
+                self.now = self.now.max(due);
+                self.server(id).inputs.push(Input::Deadline);
+            }
+        };
+        self.handle_inputs(id);
+
+        let TestHost {
+            replica, output, ..
+        } = self.host(id);
+        assert_eq!((replica.failure(), replica.superseded()), (None, None));
+        let differs = |event: &&Event| {
+            matches!(
+                event,
+                Event::ServerDiffers { .. } | Event::ContentsDiffer { .. }
+            )
+        };
+        assert_eq!(output.events.iter().find(differs), None);
+
+        self.take_output(id);
+        id
+    }
+
+    /// Takes single steps until the condition is met. Fails if that takes more than 20 seconds.
+    pub(crate) fn step_until(&mut self, is_met: impl Fn(&TestCluster) -> bool) {
+        let limit = self.now + Duration::secs(20);
+        while !is_met(self) {
+            assert!(self.now < limit, "it never happens");
+            self.step();
+        }
+    }
+
+    /// Takes single steps for at least `span`, and until nothing is under way.
+    pub(crate) fn step_for(&mut self, span: Duration) {
+        let until = self.now + span;
+        self.step_until(|cluster| {
+            cluster.now >= until && cluster.tasks.is_empty() && cluster.next_with_inputs().is_none()
         });
+    }
+
+    fn clock(&self, id: u32) -> Instant {
+        Instant(self.now.0 - self.servers[&id].suspended.0)
+    }
+
+    fn unpaused(&self) -> impl Iterator<Item = (u32, &Server, &Replica)> {
+        let servers = self.servers.iter().filter(|(_, server)| !server.is_paused);
+        servers.filter_map(|(id, server)| Some((*id, server, &server.host.as_ref()?.replica)))
+    }
+
+    fn next_deadline(&self) -> Option<(Instant, u32)> {
+        let deadlines = self
+            .unpaused()
+            .filter_map(|(id, server, replica)| Some((replica.deadline()? + server.suspended, id)));
         deadlines.min()
     }
 
+    fn next_with_inputs(&self) -> Option<u32> {
+        self.unpaused()
+            .find_map(|(id, server, replica)| (!server.inputs.is_empty(replica)).then_some(id))
+    }
+
+    /// Runs until nothing is under way. A server that is superseded starts again.
     fn settle(&mut self) {
-        let has_inputs = |server: &Server| {
-            let replica = server.replica.as_ref();
-            !server.is_paused && replica.is_some_and(|replica| !server.inputs.is_empty(replica))
-        };
-        while let Some((id, _)) = self.servers.iter().find(|(_, server)| has_inputs(server)) {
-            self.step(*id);
+        self.finish_tasks();
+        while let Some(id) = self.next_with_inputs() {
+            self.handle_inputs(id);
+            self.take_output(id);
+            self.finish_tasks();
+
+            if let Some(by) = self.replica(id).superseded() {
+                self.host(id).disk.execute(&supersede(by));
+                self.start(id);
+                self.finish_tasks();
+            }
         }
     }
 
-    fn step(&mut self, id: u32) {
+    fn finish_tasks(&mut self) {
+        while let Some((id, task)) = self.tasks.pop_front() {
+            self.finish(id, task);
+        }
+    }
+
+    fn finish(&mut self, id: u32, task: Task) {
+        let input = match task {
+            Task::Deliver(envelope) => Input::Message(envelope),
+            Task::Persist(write) => self.host(id).persist(&write),
+        };
+        self.server(id).inputs.push(input);
+    }
+
+    /// Lets a server take one step with all its inputs.
+    fn handle_inputs(&mut self, id: u32) {
         let now = self.clock(id);
-        let calendar = CalendarTime(self.now.0);
+        let calendar = self.epoch + self.now.since(Instant::ZERO);
         let replays = self.replays;
         let server = self.server(id);
-        let replica = server.replica.as_mut().expect("it has inputs");
+        let host = server.host.as_mut().expect("it has inputs");
 
-        if replays && let Some(checkpoint) = replica.checkpoint() {
-            let config = replica.shared.config.clone();
-            let member = replica.shared.member.clone();
-            let replay = Replica::from_checkpoint(config, member, &checkpoint);
-            server.replay = Some(replay.expect("it was just written"));
+        if replays {
+            host.replay_from_here();
         }
+        host.now = now;
+        host.step_all(server.inputs.take(&host.replica, now, calendar));
+    }
 
-        let inputs = server.inputs.take(replica, now, calendar);
-        let mut out = Effects::default();
-        let mut again = Effects::default();
-        replica.step_all(now, inputs.clone(), &mut out);
-        if let Some(replay) = &mut server.replay {
-            replay.step_all(now, inputs, &mut again);
-            assert_eq!(digest(&again), digest(&out), "{again:?}\n{out:?}");
-            assert_eq!(replay.deadline(), replica.deadline());
+    /// Sends a server's messages, begins its writes, and keeps its answers and events.
+    fn take_output(&mut self, id: u32) {
+        let output = take(&mut self.host(id).output);
+        self.answers.extend(output.answers);
+        self.server(id).events.extend(output.events);
+        for envelope in output.messages {
+            self.transmit(envelope);
         }
-
-        let superseded = replica.superseded();
-        self.carry_out(id, out);
-        if let Some(by) = superseded {
-            for op in supersede(by) {
-                op.execute(&mut self.server(id).disk).unwrap();
-            }
-            self.start(id);
+        for write in output.writes {
+            self.tasks.push_back((id, Task::Persist(write)));
         }
     }
 
-    fn carry_out(&mut self, id: u32, mut out: Effects) {
-        self.answers
-            .extend(out.answers.into_iter().map(|response| response.outcome));
-        let server = self.server(id);
-        server.events.extend(out.events);
-
-        for write in out.writes {
-            for op in &write.ops {
-                op.execute(&mut server.disk).unwrap();
-            }
-            server.inputs.push(Input::Durable(write.id));
+    fn transmit(&mut self, mut envelope: Envelope) {
+        let id = envelope.to.0;
+        let to = self.server(id);
+        if to.host.is_none() || to.is_deaf {
+            return;
         }
-        for read in out.reads {
-            out.messages.push(read.complete(&server.disk).unwrap());
+        if let Some(name) = to.hears_name {
+            envelope.cluster = name.encode(CLUSTER);
+        }
+        if let (Some(late), Message::StatusRequest(_)) = (&mut to.late_questions, &envelope.message)
+        {
+            late.push(envelope);
+            return;
         }
 
-        for mut envelope in out.messages {
-            if let Message::SnapshotRequest(piece) = &mut envelope.message
-                && piece.to_read > 0
-            {
-                let whole = (piece.covers, piece.total);
-                let part = (piece.offset, piece.to_read);
-                let data = read_snapshot_piece(&self.server(id).disk, whole, part);
-                piece.data = data.unwrap();
-                piece.to_read = 0;
-            }
-
-            if let Some(name) = self.server(envelope.to.0).hears_name {
-                envelope.cluster = name.encode(CLUSTER);
-            }
-
-            let to = self.server(envelope.to.0);
-            match (&mut to.late_questions, &envelope.message) {
-                _ if to.is_deaf => {}
-                (Some(late), Message::StatusRequest(_)) => late.push(envelope),
-                _ => to.inputs.push(Input::Message(envelope)),
-            }
+        if let Message::SnapshotRequest(piece) = &envelope.message {
+            self.snapshots_sent.insert(piece.covers.index);
         }
+        self.tasks.push_back((id, Task::Deliver(envelope)));
     }
-}
-
-fn command(words: &[&str]) -> RedisCommand {
-    let words = words.iter().map(|word| word.as_bytes().to_vec().into());
-    RedisCommand::new(words.collect())
 }

@@ -24,7 +24,7 @@ fn fill(cluster: &mut TestCluster, values: u32) {
 
 /// Changes the value of the key in one cache, and nothing else.
 fn spoil(cluster: &mut TestCluster, id: u32, wrong: &[u8; 5]) {
-    let replica = cluster.server(id).replica.as_mut().unwrap();
+    let replica = cluster.replica_mut(id);
     let mut bytes = replica.shared.cache.snapshot().to_vec();
     let at = bytes
         .windows(5)
@@ -127,7 +127,7 @@ fn without_an_agreeing_majority_the_servers_stop_and_set_nothing_aside() {
 #[test]
 fn an_unfinished_round_gives_no_verdict_until_the_deciding_server_returns() {
     let mut cluster = cluster(3);
-    cluster.server(2).replica = None;
+    cluster.kill(2);
     restore_wrongly(&mut cluster, 3, b"wrong");
     cluster.wait(Duration::secs(200));
     let [one, other] = [1, 3].map(|id| cluster.replica(id).consistency.contents.own.unwrap());

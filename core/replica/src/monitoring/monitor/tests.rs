@@ -2,7 +2,8 @@
 
 use super::{HostFacts, Monitor};
 use crate::monitoring::{Alert, DiskUsage, HealthReport};
-use crate::testing::bench::{CLUSTER, TestBench};
+use crate::testing::bench::TestBench;
+use crate::testing::host::CLUSTER;
 use crate::{Envelope, Input};
 use flotilla_raft::{AppendRequest, Message, Nonce};
 use flotilla_types::{CalendarTime, Duration, Incarnation, Index, NodeId, Position};

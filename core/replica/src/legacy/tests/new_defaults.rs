@@ -1,29 +1,29 @@
 //! A setting that a client changes during the raise to level 11 outlasts that level's defaults.
 
-use crate::cluster::{Cluster, NODES};
-use crate::{in_session, open_session, stored};
+use super::{NODES, in_session, stored};
+use crate::testing::cluster::TestCluster;
+use crate::{Outcome, RequestBody};
 use flotilla_cache::{Answer, Operation, Raise, Refusal, SessionId};
-use flotilla_replica::{Outcome, RequestBody};
-use flotilla_types::{Duration, Level, NodeId};
+use flotilla_types::{Duration, Level};
 
 /// Returns a cluster whose leader has just applied the raise, that leader, and an unused session.
-fn just_raised() -> (Cluster, NodeId, SessionId) {
+fn just_raised() -> (TestCluster, u32, SessionId) {
     let mut cluster = stored(Level::TEN);
     cluster.start_all();
-    cluster.run_until(|cluster| cluster.leader().is_some());
-    cluster.run_for(Duration::secs(2));
-    let leader = cluster.leader().unwrap();
-    let [operator, client] = [(); 2].map(|()| open_session(&mut cluster));
+    cluster.step_until(|cluster| cluster.find_leader().is_some());
+    cluster.step_for(Duration::secs(2));
+    let leader = cluster.leader();
+    let [operator, client] = [(); 2].map(|()| cluster.open_session());
 
     let raise = in_session(operator, 1, Raise(Level::ELEVEN).into());
     cluster.send(leader, RequestBody::Command(raise));
-    cluster.run_until(|cluster| cluster.running[&leader].level() == Level::ELEVEN);
+    cluster.step_until(|cluster| cluster.replica(leader).level() == Level::ELEVEN);
     (cluster, leader, client)
 }
 
-fn set_policy(cluster: &mut Cluster, leader: NodeId, session: SessionId, policy: &str) -> Outcome {
+fn set_policy(cluster: &mut TestCluster, leader: u32, session: SessionId, policy: &str) -> Outcome {
     let change = Operation::Configure(vec![("policy".into(), policy.into())]);
-    cluster.request(leader, RequestBody::Command(in_session(session, 1, change)))
+    cluster.request_in_steps(leader, RequestBody::Command(in_session(session, 1, change)))
 }
 
 fn is_configured(outcome: &Outcome) -> bool {
@@ -31,13 +31,13 @@ fn is_configured(outcome: &Outcome) -> bool {
 }
 
 /// Waits until the defaults of level 11 are in force, and returns the policy then.
-fn final_policy(cluster: &mut Cluster, leader: NodeId) -> String {
-    cluster.run_until(|cluster| has_new_defaults(cluster, leader));
-    cluster.running[&leader].cache().policy().to_string()
+fn final_policy(cluster: &mut TestCluster, leader: u32) -> String {
+    cluster.step_until(|cluster| has_new_defaults(cluster, leader));
+    cluster.replica(leader).cache().policy().to_string()
 }
 
-fn has_new_defaults(cluster: &Cluster, leader: NodeId) -> bool {
-    cluster.running[&leader].cache().config().batch_operations == 1_000_000
+fn has_new_defaults(cluster: &TestCluster, leader: u32) -> bool {
+    cluster.replica(leader).cache().config().batch_operations == 1_000_000
 }
 
 #[test]
@@ -64,7 +64,7 @@ fn while_a_voter_is_down_only_a_change_that_its_return_would_undo_is_refused() {
 
         match set_policy(&mut cluster, leader, session, policy) {
             Outcome::Refused(Refusal::Setting(why)) if policy != expected => {
-                assert!(why.contains(&format!("start or remove {down}")), "{why}");
+                assert!(why.contains(&format!("start or remove n{down}")), "{why}");
             }
             outcome => assert!(is_configured(&outcome) && policy == expected, "{outcome:?}"),
         }
