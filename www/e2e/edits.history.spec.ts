@@ -9,10 +9,10 @@ import {
   type Direction,
   type Edit,
   type EditHistory,
-  isIntact,
   MAX_EDITS,
   MAX_SAVED_BYTES,
   NO_EDITS,
+  parseEditHistory,
   toSaved,
   type Version,
   versionIds,
@@ -127,7 +127,7 @@ class Run {
     this.core = new Playground(toml);
     this.core.restoreByHand(Uint32Array.from(byHand));
     this.history = JSON.parse(JSON.stringify(toSaved(this.history)));
-    expect(isIntact(this.history)).toBe(true);
+    expect(parseEditHistory(this.history)).toEqual(this.history);
   }
 }
 

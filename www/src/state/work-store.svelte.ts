@@ -10,6 +10,7 @@
  */
 import { untrack } from 'svelte';
 import { on } from 'svelte/events';
+import { parseNumber, parseObject, parseOptional, parseString, unlessDamaged } from './parse';
 import { isEmbedded } from './url-parameters';
 
 const KINDS = [
@@ -58,6 +59,22 @@ const belongsTo = (work: Work, key: WorkKey): boolean =>
 const isSame = (one: Work | undefined, other: Work | undefined): boolean =>
   JSON.stringify(one?.value) === JSON.stringify(other?.value);
 
+function parseWork(stored: unknown, item: string): StoredWork {
+  const { kind, id, origin, title, detail, value, at } = parseObject(stored);
+  const knownKind = KINDS.find((known) => known === kind);
+  if (knownKind === undefined) throw new TypeError('not a kind of work');
+  return {
+    kind: knownKind,
+    id: parseOptional(id, parseString),
+    origin: parseOptional(origin, parseString),
+    title: parseString(title),
+    detail: parseString(detail),
+    value,
+    at: parseNumber(at),
+    item,
+  };
+}
+
 export class WorkStore {
   /** Pages under other paths of the same origin have their own work. */
   readonly #prefix = `flotilla.work ${location.pathname.replace(/[^/]*$/, '')} `;
@@ -83,11 +100,7 @@ export class WorkStore {
     if (work === undefined) return undefined;
 
     this.#known.set(nameOf(key), work);
-    try {
-      return parse(work.value);
-    } catch {
-      return undefined;
-    }
+    return unlessDamaged(() => parse(work.value));
   }
 
   /** Tells whether this tab has changed a piece of work, perhaps before a reload. */
@@ -192,15 +205,7 @@ export class WorkStore {
   /** Reads an item. It is undefined if it is missing or damaged, or the storage is turned off. */
   #load(area: Area, item: string): StoredWork | undefined {
     if (this.#isEmbedded) return undefined;
-    try {
-      const work: StoredWork = JSON.parse(window[area].getItem(item) ?? '{}');
-      const { id = '', origin = '', title, detail } = work;
-      const hasTexts = [id, origin, title, detail].every((text) => typeof text === 'string');
-      const isWork = hasTexts && KINDS.includes(work.kind) && Number.isFinite(work.at);
-      return isWork ? { ...work, item } : undefined;
-    } catch {
-      return undefined;
-    }
+    return unlessDamaged(() => parseWork(JSON.parse(window[area].getItem(item) ?? '{}'), item));
   }
 
   /** Writes an item. Returns false if the browser refuses, and then the earlier item stays. */

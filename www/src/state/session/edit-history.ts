@@ -4,6 +4,7 @@
  * version with the present one. Saved runs keep this history. Scenarios and links don't.
  */
 import type { TourSubject } from '../../engine/core';
+import { parseList, parseNumber, parseObject, parseOptional, parseString } from '../parse';
 
 /** How many edits can be undone. */
 export const MAX_EDITS = 50;
@@ -120,21 +121,47 @@ export function toSaved(history: EditHistory): EditHistory {
   return { undo: fitting(history.undo), redo };
 }
 
-/** Tells whether a value from the browser's storage has all parts that Undo and Redo read. */
-export function isIntact(stored: Partial<EditHistory> | null): stored is EditHistory {
-  return [stored?.undo, stored?.redo].every((edits) => Array.isArray(edits) && edits.every(isEdit));
+/** Parses a history from the browser's storage, and throws if it is damaged. */
+export function parseEditHistory(value: unknown): EditHistory {
+  const { undo, redo } = parseObject(value);
+  return { undo: parseList(undo, parseEdit), redo: parseList(redo, parseEdit) };
 }
 
-function isEdit(stored: Partial<Edit> | null): boolean {
-  const { toml, byHand, time, step, tour = [] }: Partial<Version> = stored?.version ?? {};
-  const hasTexts = typeof stored?.name === 'string' && typeof toml === 'string';
-  const hasLists = Array.isArray(byHand) && Array.isArray(tour);
-  return hasTexts && hasLists && Number.isFinite(time) && isIntactStep(step);
+function parseEdit(value: unknown): Edit {
+  const { name, added, version } = parseObject(value);
+  const { toml, byHand, time, step, tour } = parseObject(version);
+  return {
+    name: parseString(name),
+    added: parseNumber(added),
+    version: {
+      toml: parseString(toml),
+      byHand: parseList(byHand, parseNumber),
+      time: parseNumber(time),
+      step: parseOptional(step, parseStep),
+      tour: parseOptional(tour, (list) => parseList(list, parseProgress)),
+    },
+  };
 }
 
-/** Like `isIntact`, for a step. It may be absent. */
-export const isIntactStep = (step: StepBookmark | undefined): boolean =>
-  !step || (Number.isFinite(step.time) && (!step.followed || Array.isArray(step.followed.ids)));
+function parseProgress(value: unknown): TourProgress {
+  const { subject, time, ...optional } = parseObject(value);
+  return { ...optional, subject: parseString(subject), time: parseNumber(time) };
+}
+
+export function parseStep(value: unknown): StepBookmark {
+  const { time, position, followed, ...optional } = parseObject(value);
+  return {
+    ...optional,
+    time: parseNumber(time),
+    position: parseNumber(position),
+    followed: parseOptional(followed, parseFollowed),
+  };
+}
+
+function parseFollowed(value: unknown): Followed {
+  const { ids, areOwn, ...optional } = parseObject(value);
+  return { ...optional, ids: parseList(ids, parseNumber), areOwn: areOwn === true };
+}
 
 /** Converts a step's references to actions, such as from ids to numbers. */
 export function renumbered(

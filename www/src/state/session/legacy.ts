@@ -2,14 +2,15 @@
  * Converts the saved runs of earlier releases: their undo groups, and their outdated expectations.
  */
 import type { ActionView } from '../../engine/core';
+import { parseList, parseNumber, parseObject, parseOptional, parseString, unlessDamaged } from '../parse';
 import type { CommandQueue } from './command-queue.svelte';
 import {
   EDITING_TEXT,
   type Edit,
   type EditHistory,
-  isIntact,
-  isIntactStep,
   MAX_EDITS,
+  parseEditHistory,
+  parseStep,
   renumbered,
   type StepBookmark,
   SWITCHING_BUG,
@@ -35,13 +36,15 @@ interface GroupedRun {
   time: number;
 }
 
-/** Tells whether a value from the browser's storage is a list of groups. */
-export const areIntactGroups = (stored: unknown): boolean =>
-  Array.isArray(stored) &&
-  stored.every(
-    (group: Partial<UndoGroup> | null) =>
-      [group?.ids, group?.formerBugs ?? []].every(Array.isArray) && isIntactStep(group?.formerStep),
-  );
+/** Parses a group from the browser's storage, and throws if it is damaged. */
+export function parseGroup(value: unknown): UndoGroup {
+  const { ids, formerBugs, formerStep } = parseObject(value);
+  return {
+    ids: parseList(ids, parseNumber),
+    formerBugs: parseOptional(formerBugs, (list) => parseList(list, parseString)),
+    formerStep: parseOptional(formerStep, parseStep),
+  };
+}
 
 /** Makes an edit of each group, and of each action by hand that is in no group. */
 export async function editsOfGroups(run: GroupedRun, queue: CommandQueue): Promise<EditHistory> {
@@ -94,11 +97,12 @@ function withoutExpect(toml: string): string {
  * left it. It stays if it has an exercise's goals, or if the visitor may have typed it.
  */
 export function withoutOutdatedExpect<Run extends SavedFile>(run: Run): Run {
-  const { toml: storedText, changed, edits } = run;
+  const { toml: storedText, changed } = run;
   if (!changed || storedText.includes('\n[exercise]')) return run;
   const toml = withoutExpect(storedText);
   if (toml === storedText) return run;
-  if (!edits || !isIntact(edits)) return { ...run, toml, storedText };
+  const edits = unlessDamaged(() => parseEditHistory(run.edits));
+  if (edits === undefined) return { ...run, toml, storedText };
   if (edits.undo.some(({ name }) => name === EDITING_TEXT)) return run;
 
   const updated = (edit: Edit): Edit => {

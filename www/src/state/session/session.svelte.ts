@@ -11,6 +11,7 @@ import { formatTime, settingName } from '../../drawing/format';
 import type { KeyName, SettingChange, SettingRefusal } from '../../engine/core';
 import type { CoreStopped } from '../../engine/engine';
 import type { Args, RunSource, Update } from '../../engine/protocol';
+import { parseList, unlessDamaged } from '../parse';
 import { Actions } from './actions.svelte';
 import { Branches } from './branches.svelte';
 import { Catalogue } from './catalogue.svelte';
@@ -18,14 +19,14 @@ import { CommandQueue, withoutProxies } from './command-queue.svelte';
 import {
   EDITING_TEXT,
   type EditHistory,
-  isIntact,
   NO_EDITS,
+  parseEditHistory,
   SWITCHING_BUG,
   type TourProgress,
 } from './edit-history';
 import { Edits } from './edits.svelte';
 import { Feedback, type Problem } from './feedback.svelte';
-import { areIntactGroups, editsOfGroups, type UndoGroup, withoutOutdatedExpect } from './legacy';
+import { editsOfGroups, parseGroup, type UndoGroup, withoutOutdatedExpect } from './legacy';
 import { Playback, STARTED_AT } from './playback.svelte';
 import { Provenance, type SavedProvenance } from './provenance.svelte';
 import { type OrReplaced, REPLACED } from './replaced';
@@ -231,7 +232,11 @@ export class Session {
     // If it fails, the command below handles that: until then, the error must not count as
     // unhandled.
     loading.catch(() => undefined);
-    const isUndoIntact = at?.edits ? isIntact(at.edits) : areIntactGroups(at?.groups ?? []);
+    const undo = unlessDamaged(() =>
+      at?.edits
+        ? { edits: parseEditHistory(at.edits) }
+        : { groups: parseList(at?.groups ?? [], parseGroup) },
+    );
     const opened = await this.queue.runInTurn(title, async () => {
       const content = await this.queue.whileSlow(() => loading);
       // `servers: 0` leaves out the servers' details, which `#showNewRun` fetches once they have
@@ -239,8 +244,8 @@ export class Session {
       const first = await this.queue.engine.open(content, { servers: 0 });
       if (at?.byHand?.length)
         await this.queue.engine.ask('restoreByHand', Uint32Array.from(at.byHand));
-      const opening = isUndoIntact ? at : { ...at, edits: undefined, groups: [] };
-      const edits = opening?.edits ?? (await this.#editsOfGroups(first, opening));
+      const edits =
+        undo?.edits ?? (await this.#editsOfGroups(first, { ...at, groups: undo?.groups }));
 
       // Nothing is awaited until the run counts as new. Otherwise effects would save a mixture of
       // both runs, or ask about the old one.
@@ -277,13 +282,13 @@ export class Session {
     const { feedback } = this;
     if (this.isOfOtherRelease) void this.#showOriginNotice(aboutFile);
     else feedback.notice = aboutFile || (former ? RUN_CLOSED : '');
-    if (!isUndoIntact) feedback.notice = UNDO_DAMAGED;
+    if (undo === undefined) feedback.notice = UNDO_DAMAGED;
     return true;
   }
 
   /** Makes a history for a run that opens without one, given its `first` update. */
-  async #editsOfGroups({ scenarioFile }: Update, at: Opening | undefined): Promise<EditHistory> {
-    const { byHand = [], groups = [], tour, time = STARTED_AT } = at ?? {};
+  async #editsOfGroups({ scenarioFile }: Update, at: Opening): Promise<EditHistory> {
+    const { byHand = [], groups = [], tour, time = STARTED_AT } = at;
     if (scenarioFile === undefined || byHand.length + groups.length === 0) return NO_EDITS;
     const { toml, scenario } = scenarioFile;
     return editsOfGroups(
