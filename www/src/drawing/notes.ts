@@ -94,7 +94,7 @@ export function placeMajorities(
   });
 }
 
-function middleOf(places: readonly Point[]): Point {
+export function middleOf(places: readonly Point[]): Point {
   const mean = (axis: 'x' | 'y'): number =>
     places.reduce((sum, place) => sum + place[axis], 0) / places.length;
   return { x: mean('x'), y: mean('y') };

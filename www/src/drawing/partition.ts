@@ -12,7 +12,7 @@ import {
   type Route,
   type StageLayout,
 } from './geometry';
-import { noteBoxes } from './notes';
+import { middleOf, noteBoxes } from './notes';
 
 /**
  * The label of one side. Its `box` extends that side's colored area if the label does not fit
@@ -45,6 +45,19 @@ const LINE_OVERHANG = 0.9;
 
 export type Line = readonly [Point, Point];
 
+/** What a group's label must keep clear of, or stay inside. */
+interface Surroundings {
+  stage: StageLayout;
+  obstacles: readonly Box[];
+  divider: Line | undefined;
+  /** The links between servers, with the penalty for crossing each, the highest first. */
+  links: readonly { line: Line; cost: number }[];
+  /** The middle of the group's servers. */
+  middle: Point;
+  isInOwnArea: (point: Point) => boolean;
+  isInOtherArea: (point: Point) => boolean;
+}
+
 /**
  * Tries a grid of places for each group's label, and takes the cheapest. Each label adjoins the
  * area of its group, beside the routes of messages. A label is undefined if it would cover a server
@@ -57,117 +70,142 @@ export function placeGroupLabels(
   room: Box,
   narrow: boolean,
 ): (GroupLabel | undefined)[] {
-  const { nodes, clients, radius } = stage;
-  const { side, above, below } = stage.clientRoom;
-  const divider = dividingLine(groups, stage);
+  const { nodes, radius } = stage;
   /** The estimated width of a letter. */
   const letterWidth = narrow ? 6.2 : 7;
   const crown = radius + (narrow ? CROWN_BOX.aboveIfNarrow : CROWN_BOX.above);
+  const obstacles = obstaclesOn(stage, crown);
+  const divider = dividingLine(groups, stage);
 
-  const obstacles: Box[] = [
+  const areas = groups.map(({ servers }) => servers.flatMap((id) => nodes[id - 1] ?? []));
+  const areaTests = areas.map((places) => areaTest(places, radius + AREA_MARGIN));
+  const links = linksBetween(nodes, areas);
+
+  return groups.map(({ share, can, isDown }, group) => {
+    if (isDown) return undefined;
+    const middle = middleOf(areas[group] ?? []);
+
+    // The forms of the label as lists of lines, from the widest to the narrowest.
+    const forms = [[`${share}: ${can}`], [`${share}:`, can], [can], can.split(/ (?=a )/)];
+    const aboveCrown = { x: middle.x, y: middle.y - crown - 1 };
+
+    const label = cheapest(forms, (lines) => boxesFor(lines, letterWidth, room, aboveCrown), {
+      stage,
+      obstacles,
+      divider,
+      links,
+      middle,
+      isInOwnArea: (point) => areaTests[group]?.(point) === true,
+      isInOtherArea: (point) => areaTests.some((isIn, other) => other !== group && isIn(point)),
+    });
+    if (label) obstacles.push(label.box);
+    return label;
+  });
+}
+
+/** Lists the boxes that no label may cover. `crown` is how far a crown reaches above its server. */
+function obstaclesOn(stage: StageLayout, crown: number): Box[] {
+  const { side, above, below } = stage.clientRoom;
+  return [
     // Crowns and badges.
-    ...nodes.map((at) => around(at, CROWN_BOX.side, crown, radius + CROWN_BOX.below)),
+    ...stage.nodes.map((at) => around(at, CROWN_BOX.side, crown, stage.radius + CROWN_BOX.below)),
     ...noteBoxes(stage),
     ...stage.caches,
     // Closer to a client, a label would read as what that client can do.
-    ...clients.map((at) =>
+    ...stage.clients.map((at) =>
       stage.clientSize === 'card'
         ? around(at, side, above, below + PADDING)
         : around(at, CLIENT_CLEARANCE.side, CLIENT_CLEARANCE.above, CLIENT_CLEARANCE.below),
     ),
   ];
+}
 
-  const placesOf = ({ servers }: StageSide): Point[] =>
-    servers.flatMap((id) => nodes[id - 1] ?? []);
-  const areas = groups.map(placesOf);
-  const links = nodes.flatMap((node, at) =>
-    nodes.slice(at + 1).map((other) => ({
-      line: [node, other] as const,
-      cost: areas.some((area) => area.includes(node) && area.includes(other))
-        ? COSTS.link
-        : COSTS.cutLink,
-    })),
-  );
-  // Of the links that a label crosses, the one that costs most counts.
-  links.sort((one, other) => other.cost - one.cost);
-  const areaTests = areas.map((places) => areaTest(places, radius + AREA_MARGIN));
+function linksBetween(nodes: readonly Point[], areas: readonly Point[][]): Surroundings['links'] {
+  const lines = nodes.flatMap((node, at) => nodes.slice(at + 1).map((to): Line => [node, to]));
+  const isCut = (line: Line): boolean =>
+    !areas.some((area) => line.every((end) => area.includes(end)));
+  return lines
+    .map((line) => ({ line, cost: isCut(line) ? COSTS.cutLink : COSTS.link }))
+    .sort((one, other) => other.cost - one.cost);
+}
 
-  return groups.map(({ share, can, isDown }, group) => {
-    if (isDown) return undefined;
-    const places = areas[group] ?? [];
-    const others = areaTests.filter((_, other) => other !== group);
-    // The forms of the label as lists of lines, from the widest to the narrowest. Later forms cost
-    // more.
-    const texts = [[`${share}: ${can}`], [`${share}:`, can], [can], can.split(/ (?=a )/)];
-    const middle = {
-      x: places.reduce((sum, at) => sum + at.x, 0) / Math.max(1, places.length),
-      y: places.reduce((sum, at) => sum + at.y, 0) / Math.max(1, places.length),
-    };
+/**
+ * Lists the boxes of a label on a grid that fills the room. The grid gets a column and a row for
+ * the label that stands on `aboveCrown`, which suits a group of one server.
+ */
+function* boxesFor(
+  lines: string[],
+  letterWidth: number,
+  room: Box,
+  aboveCrown: Point,
+): Iterable<Box> {
+  const halfWidth = (Math.max(...lines.map(({ length }) => length)) * letterWidth) / 2 + PADDING;
+  const height = lines.length * LINE_HEIGHT;
+  const minX = room.left + halfWidth;
+  const maxX = room.right - halfWidth;
+  const minY = room.top + height;
 
-    let best: GroupLabel | undefined;
-    /** The lowest cost so far: the distance to the middle, plus the penalties. */
-    let lowestCost = Number.POSITIVE_INFINITY;
-    for (const [formIndex, lines] of texts.entries()) {
-      const halfWidth =
-        (Math.max(...lines.map(({ length }) => length)) * letterWidth) / 2 + PADDING;
-      const height = lines.length * LINE_HEIGHT;
-      const minX = room.left + halfWidth;
-      const maxX = room.right - halfWidth;
-      const minY = room.top + height;
+  const columns = [...steps(minX, maxX), maxX, aboveCrown.x].filter((x) => minX <= x && x <= maxX);
+  const rows = [...steps(minY, room.bottom), Math.max(minY, aboveCrown.y)];
+  for (const x of columns) for (const y of rows) yield around({ x, y }, halfWidth, height, 0);
+}
 
-      // Besides the grid's rows, try the one just above the crown, which suits a group of one
-      // server.
-      const rows = [...steps(minY, room.bottom), Math.max(minY, middle.y - crown - 1)];
-      for (const x of [...steps(minX, maxX), maxX, middle.x]) {
-        if (x < minX || x > maxX) continue;
-        for (const y of rows) {
-          const center = { x, y: y - height / 2 };
-          const baseCost =
-            Math.hypot(center.x - middle.x, center.y - middle.y) +
-            formIndex ** 2 * COSTS.shortened +
-            // Prefer the right side, because the clients stand at the left.
-            (x < middle.x ? PITCH : 0);
-          // Even without penalties, this place would not be better.
-          if (baseCost >= lowestCost) continue;
-          const box = { left: x - halfWidth, right: x + halfWidth, top: y - height, bottom: y };
-          if (
-            nodes.some((at) => distanceToBox(at, box) < radius + AROUND_SERVER) ||
-            obstacles.some((obstacle) => overlap(obstacle, box)) ||
-            (divider && sideOf(divider, center) !== sideOf(divider, middle))
-          )
-            continue;
+const centerOf = ({ left, right, top, bottom }: Box): Point => ({
+  x: (left + right) / 2,
+  y: (top + bottom) / 2,
+});
 
-          const edge = [
-            { x: box.left, y: box.top },
-            { x: box.left, y: box.bottom },
-            { x, y: box.top },
-            { x, y: box.bottom },
-            { x: box.right, y: box.top },
-            { x: box.right, y: box.bottom },
-          ];
-          const pointsInside = edge.filter((point) => areaTests[group]?.(point)).length;
-          const outsideCost = pointsInside === edge.length ? 0 : COSTS.outside;
-          if (pointsInside === 0 || baseCost + outsideCost >= lowestCost) continue;
+function distanceCost(box: Box, middle: Point): number {
+  const { x, y } = centerOf(box);
+  // Prefer the right side, because the clients stand at the left. Half a pixel is no side.
+  return Math.hypot(x - middle.x, y - middle.y) + (x < middle.x - 0.5 ? PITCH : 0);
+}
 
-          const pointsInOthers = edge.filter((point) => others.some((isIn) => isIn(point))).length;
-          const padded = grow(box, HALF_MESSAGE);
-          const crossed = links.find(({ line }) => crosses(line, padded));
-          const cost =
-            baseCost +
-            outsideCost +
-            pointsInOthers * COSTS.foreign +
-            (divider && crosses(divider, grow(box, -PADDING)) ? COSTS.line : 0) +
-            (crossed?.cost ?? 0);
-          if (cost < lowestCost) {
-            best = { lines, box };
-            lowestCost = cost;
-          }
-        }
+/** Chooses a form and a box for a label. Later forms cost more. */
+function cheapest(
+  forms: readonly string[][],
+  boxesOf: (lines: string[]) => Iterable<Box>,
+  surroundings: Surroundings,
+): GroupLabel | undefined {
+  let best: GroupLabel | undefined;
+  let lowestCost = Number.POSITIVE_INFINITY;
+  for (const [form, lines] of forms.entries()) {
+    for (const box of boxesOf(lines)) {
+      const baseCost = distanceCost(box, surroundings.middle) + form ** 2 * COSTS.shortened;
+      // Penalties are slow to work out, and only add to the cost.
+      if (baseCost >= lowestCost) continue;
+      const cost = baseCost + penaltyOf(box, surroundings);
+      if (cost < lowestCost) {
+        best = { lines, box };
+        lowestCost = cost;
       }
     }
-    if (best) obstacles.push(best.box);
-    return best;
-  });
+  }
+  return best;
+}
+
+/** Adds up the flaws of a place. The result is infinite if no label may stand there. */
+function penaltyOf(box: Box, surroundings: Surroundings): number {
+  const { stage, obstacles, divider, links, middle, isInOwnArea, isInOtherArea } = surroundings;
+  const center = centerOf(box);
+  const isBlocked =
+    stage.nodes.some((at) => distanceToBox(at, box) < stage.radius + AROUND_SERVER) ||
+    obstacles.some((obstacle) => overlap(obstacle, box)) ||
+    (divider && sideOf(divider, center) !== sideOf(divider, middle));
+  if (isBlocked) return Number.POSITIVE_INFINITY;
+
+  const columns = [box.left, center.x, box.right];
+  const pointsAt = (y: number): Point[] => columns.map((x) => ({ x, y }));
+  const edge = [...pointsAt(box.top), ...pointsAt(box.bottom)];
+  if (!edge.some(isInOwnArea)) return Number.POSITIVE_INFINITY;
+
+  const padded = grow(box, HALF_MESSAGE);
+  return (
+    (edge.every(isInOwnArea) ? 0 : COSTS.outside) +
+    edge.filter(isInOtherArea).length * COSTS.foreign +
+    (divider && crosses(divider, grow(box, -PADDING)) ? COSTS.line : 0) +
+    (links.find(({ line }) => crosses(line, padded))?.cost ?? 0)
+  );
 }
 
 const steps = (from: number, to: number): number[] =>

@@ -13,12 +13,18 @@ interface Props {
 }
 let { axis, hasSafe, marked }: Props = $props();
 
+const range = (first: number, last: number): number[] =>
+  Array.from({ length: last - first + 1 }, (_, offset) => first + offset);
+
+/** The indexes that have a cell: those before each gap, and those after the last. */
 const indexes = $derived.by(() => {
-  const folds = [...(axis.gaps ?? []), [axis.lastCell + 1, 0] as const];
-  return folds.flatMap(([foldStart], at) => {
-    const after = folds[at - 1]?.[1] ?? axis.lastFolded;
-    return Array.from({ length: foldStart - 1 - after }, (_, offset) => after + offset + 1);
-  });
+  const withCell: number[] = [];
+  let next = axis.lastFolded + 1;
+  for (const [first, last] of axis.gaps ?? []) {
+    withCell.push(...range(next, first - 1));
+    next = last + 1;
+  }
+  return [...withCell, ...range(next, axis.lastCell)];
 });
 const hasNames = $derived(axis.left > (hasSafe ? 120 : 80));
 const size = $derived(axis.fontSize ?? 12);
