@@ -97,4 +97,27 @@ isolatedTest.describe('with a doubled font size', () => {
       }
     }).toPass();
   });
+
+  isolatedTest("no message's label touches the hint", async ({ page }) => {
+    const browser = await page.context().newCDPSession(page);
+    await browser.send('Page.setFontSizes', { fontSizes: { standard: 32 } });
+    // The hint stays until an interval ends it.
+    await page.addInitScript(() => Object.assign(window, { setInterval: () => 0 }));
+    await open(page);
+    await expect(page.getByText('election timer')).toBeVisible();
+    const touching = await page.evaluate(async () => {
+      const found = new Set<string | null>();
+      for (let frame = 0; frame < 240; frame += 1) {
+        await new Promise(requestAnimationFrame);
+        const hint = document.querySelector('text.explains')?.getBoundingClientRect();
+        for (const label of document.querySelectorAll('[data-message] text')) {
+          const { left, right, top, bottom } = label.getBoundingClientRect();
+          const isBeside = !hint || right < hint.left || left > hint.right;
+          if (!isBeside && bottom > hint.top && top < hint.bottom) found.add(label.textContent);
+        }
+      }
+      return [...found];
+    });
+    expect(touching).toEqual([]);
+  });
 });

@@ -96,6 +96,8 @@ const MAX_CLIENTS = 64;
 /** The height of a notice above the caption. */
 const NOTICE_HEIGHT = 34;
 const KEY_LINE_HEIGHT = 12;
+/** The size of an election timer's name, with its pointer. */
+const EXPLANATION = { width: 98, height: 30 };
 
 let width = $state(0);
 let height = $state(0);
@@ -313,7 +315,9 @@ const explanation = $derived.by(() => {
   if (rightmost === undefined) return undefined;
   const x = rightmost.x + stage.radius * 0.45;
   const y = rightmost.y - stage.radius * 0.98;
-  return { x: Math.min(x + 4, width - 98), y: y - 15, pointer: `M${x} ${y}l6-10` };
+  const left = Math.min(x + 4, width - EXPLANATION.width);
+  const box = { left, right: left + EXPLANATION.width, top: y - EXPLANATION.height, bottom: y };
+  return { x: left, y: y - 15, pointer: `M${x} ${y}l6-10`, box };
 });
 const cutNames = $derived(shown.cuts.map(({ from, to }) => `n${from}>n${to}`).join());
 const cutLinks = $derived(new Set(cutNames.split(',')));
@@ -359,6 +363,7 @@ const placedMessages = $derived(manyMessages ? placeMessages(messages, routeOf, 
 const textBoxes: readonly Box[] = $derived([
   ...viewSwitchOf(area),
   { left: 0, right: width, top: linesTop, bottom: height },
+  ...(explanation ? [explanation.box] : []),
   ...(hasModel ? [modelBox(stage.model, narrow)] : []),
   ...(fitted.place && (figure.evidence || figure.lag) ? [fitted.place.box] : []),
   ...[...groupLabels, ...majorities].flatMap((label) => label?.box ?? []),
