@@ -3,6 +3,7 @@ import { readFile } from 'node:fs/promises';
 import type { Page } from '@playwright/test';
 import { EDITING_TEXT } from '../src/state/session/edit-history';
 import { withoutOutdatedExpect } from '../src/state/session/legacy';
+import { toFragment } from '../src/state/share/link';
 import { command, drop, expect, open, panel, SMALL, server, test } from './cluster';
 
 declare const flotilla: { toml: () => string };
@@ -64,4 +65,19 @@ test('a changed run of an earlier release loses its expectations, unless they we
     { ...saved, edits: { undo: [edit(EDITING_TEXT, [])], redo: [] } },
   ])
     expect(withoutOutdatedExpect(kept)).toEqual(kept);
+});
+
+test("an old link from the first screen doesn't blame its sender's crash", async ({ page }) => {
+  const path = new URL('../../tests/released/0.10.0/tours.json', import.meta.url);
+  const [stored = ''] = (await readFile(path, 'utf8')).match(/(?<="flotilla.left": )".*"/) ?? [];
+  const { toml }: { toml: string } = JSON.parse(JSON.parse(stored));
+  const changed = toml
+    .replace('end = "30s"', 'end = "1s"')
+    .replace('actions = [\n', '$&  { at = "300ms", do = "crash", node = 1 },\n');
+  expect(changed).toContain('[expect]');
+
+  await open(page, toFragment({ toml: changed, time: 1_000_000 }));
+  await expect(server(page, 1)).toHaveAttribute('data-state', 'down');
+  expect(await file(page)).not.toContain('[expect]');
+  await expect(status(page)).not.toContainText('Expectation');
 });

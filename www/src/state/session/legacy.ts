@@ -1,8 +1,17 @@
 /**
- * Converts the saved runs of earlier releases: their undo groups, and their outdated expectations.
+ * Converts the saved runs and links of earlier releases: their undo groups, and their outdated
+ * expectations.
  */
 import type { ActionView } from '../../engine/core';
-import { parseList, parseNumber, parseObject, parseOptional, parseString, unlessDamaged } from '../parse';
+import {
+  parseList,
+  parseNumber,
+  parseObject,
+  parseOptional,
+  parseString,
+  unlessDamaged,
+} from '../parse';
+import { HEADER } from '../share/newest-level';
 import type { CommandQueue } from './command-queue.svelte';
 import {
   EDITING_TEXT,
@@ -112,4 +121,17 @@ export function withoutOutdatedExpect<Run extends SavedFile>(run: Run): Run {
   };
   const history = { undo: edits.undo.map(updated), redo: edits.redo.map(updated) };
   return { ...run, toml, storedText, edits: history };
+}
+
+/** The first screen's name, and the expectation that only it has. */
+const FIRST_SCREEN_LINES = ['\nname = "A client writes"\n', '\nvalues = { visits = "42" }\n'];
+
+/**
+ * Removes the first screen's `[expect]` from the scenario of an old link. Its sender has never seen
+ * it judged. A link doesn't say whether its run was changed, so any other `[expect]` stays.
+ */
+export function withoutFirstScreenExpect(toml: string): string {
+  const isInherited = FIRST_SCREEN_LINES.every((lines) => toml.includes(lines));
+  const isKept = !isInherited || toml.includes(HEADER) || toml.includes('\n[exercise]');
+  return isKept ? toml : withoutExpect(toml);
 }

@@ -8,6 +8,7 @@ import type { RunSource } from '../../engine/protocol';
 import { isExercise } from '../exercises/catalogue';
 import { exerciseText } from '../exercises/exercise-text';
 import { storyOfLesson } from '../lessons/legacy';
+import { withoutFirstScreenExpect } from '../session/legacy';
 import type { Session } from '../session/session.svelte';
 import { queryOfAddress } from '../url-parameters';
 import { Autosave } from './autosave.svelte';
@@ -236,7 +237,9 @@ count = 2
       isContinued = work !== undefined && (await this.#continue(work));
       if (isContinued) return;
 
-      opened = await this.#locator.open(linked);
+      opened = await this.#locator.open(
+        lesson ? linked : { ...linked, toml: withoutFirstScreenExpect(toml) },
+      );
       if (opened && lesson)
         this.#linkedLesson = { id: lesson.id, opened: this.#session.shown.opened };
       if (opened) this.linkedChanges = linked.changes ?? [];
