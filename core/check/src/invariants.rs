@@ -310,6 +310,13 @@ impl Checker {
         SmallSet::from_iter(failed).into_iter().collect()
     }
 
+    /// Lists the names of the checks that have failed, as a scenario's `[expect]` has them.
+    #[must_use]
+    pub fn failed_check_names(&self) -> Vec<String> {
+        let failed = self.failed_checks().into_iter();
+        failed.map(|check| check.name().into()).collect()
+    }
+
     /// Whether the checker has found so many violations that it keeps no further ones.
     #[must_use]
     pub fn is_full(&self) -> bool {

@@ -1,5 +1,5 @@
-//! Answers questions about a whole run (causes, incidents, the sequence diagram), about many runs
-//! (comparisons, the failure search, tests of custom rules), and about a table of logs.
+//! Answers questions about a whole run (causes, incidents, the sequence diagram), and about many
+//! runs (comparisons, the failure search, tests of custom rules).
 
 pub(crate) mod causes;
 pub(crate) mod compare;
@@ -7,4 +7,3 @@ pub(crate) mod custom_rules;
 pub(crate) mod diagram;
 pub(crate) mod failure_search;
 pub(crate) mod incidents;
-pub(crate) mod log_analysis;

@@ -1,6 +1,7 @@
 //! Queries about a cluster's state that several views share, such as which servers reach each
 //! other and how long they take to catch up.
 
+pub(crate) mod cache_limit;
 pub(crate) mod catch_up;
 pub(crate) mod connectivity;
 pub(crate) mod key;

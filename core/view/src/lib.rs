@@ -26,10 +26,12 @@ mod decision;
 mod events;
 mod explain;
 mod frame;
+mod log_table;
 mod model;
 mod observer;
 mod scenario;
 mod session;
+mod settings;
 mod trace;
 mod walkthrough;
 
@@ -40,12 +42,9 @@ pub use analysis::failure_search::harm::{prepared_harm, shrink_to_harm};
 pub use analysis::failure_search::{
     FailureSearch, ScenarioRun, Shard, coverage, modes, mutants, shrink,
 };
-pub use analysis::log_analysis::{log_answers, table_answers};
 pub use decision::quote_rule;
 pub use explain::{CAPTION_WORDS, Explanation, explain};
-pub use model::failure_search::HarmView;
-pub use model::library::CachedKeyView;
-pub use model::log_analysis::{LargerTable, LogAnswerRow, LogAnswers, LogClaim, LogLoss};
+pub use log_table::{log_answers, table_answers};
 pub use model::*;
 pub use scenario::editor::{check_text, complete_text, text_with_step};
 pub use session::checks::checks;

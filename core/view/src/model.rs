@@ -19,10 +19,10 @@ mod disk;
 mod editor;
 mod event;
 mod exercise;
-pub(crate) mod failure_search;
+mod failure_search;
 mod incidents;
-pub(crate) mod library;
-pub(crate) mod log_analysis;
+mod library;
+mod log_analysis;
 mod logs;
 mod message;
 mod network;
@@ -35,7 +35,7 @@ mod stage;
 mod story;
 mod time;
 mod tour;
-pub(crate) mod trace;
+mod trace;
 mod transcript;
 mod walkthrough;
 
@@ -71,7 +71,7 @@ pub use editor::{CheckedText, CompletionView, MarkedText};
 pub use event::{EventView, Facts, Marker, MarkerKind, Rule, ViolationView, Weight};
 pub use exercise::{ExerciseChoices, ExerciseFiles, ExerciseView, GoalChoice};
 pub use failure_search::{
-    FailureView, InjectedBugInfo, ModeInfo, ScenarioRunReport, SearchReport, ShrinkView,
+    FailureView, HarmView, InjectedBugInfo, ModeInfo, ScenarioRunReport, SearchReport, ShrinkView,
     ShrunkView, SizeView,
 };
 pub use flotilla_sim::MessageKind;
@@ -79,6 +79,8 @@ pub use incidents::{
     Affected, AlertRow, FailureSpan, Finding, FindingGroup, IncidentStep, IncidentView,
     LatestWrite, Phrase, SentList, SentQuery, SentRow, SummaryBar, SummaryView, Waits,
 };
+pub use library::CachedKeyView;
+pub use log_analysis::{LargerTable, LogAnswerRow, LogAnswers, LogClaim, LogLoss};
 pub use logs::{
     BarLook, BarView, EntriesLook, EntriesView, KeyRecovery, LogRow, LogRowKind, LogsView,
     ServerLog, Tone,
@@ -109,6 +111,10 @@ pub use time::{
     BranchComparison, BranchView, OwnAction, SearchResult, ServerDifference, ServerState, SideView,
 };
 pub use tour::{TourOffer, TourSubject, TourView};
+pub use trace::{
+    PrintedView, TraceCheck, TraceFailure, TraceFrame, TraceMessage, TraceMessageDetail,
+    TraceNodeDetail, TraceStory, TraceStoryStep, TraceStoryText, TraceUpdate, TraceView,
+};
 pub use transcript::{
     Awaited, ConnectionsView, ForwardedMessage, OpenCommand, PromptState, TranscriptLine,
 };

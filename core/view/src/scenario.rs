@@ -1,5 +1,4 @@
-//! Changes scenarios: edits their text and their settings, and saves a run as a test.
+//! Changes scenarios: edits their text, and saves a run as a test.
 
 pub(crate) mod editor;
 pub(crate) mod save_as_test;
-pub(crate) mod settings;

@@ -29,7 +29,8 @@ use crate::model::{
     ScenarioView, SeriesView, SettingChange, SettingsTable, WhyView, WindowView,
 };
 use crate::observer::RunObserver;
-use crate::scenario::{save_as_test, settings};
+use crate::scenario::save_as_test;
+use crate::settings;
 use crate::walkthrough::Walkthrough;
 use flotilla_sim::editing::Comments;
 use flotilla_sim::{

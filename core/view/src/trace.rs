@@ -19,11 +19,9 @@ mod verdict;
 use crate::analysis::diagram::slice::Slice;
 use crate::analysis::diagram::{self, WindowQuery};
 use crate::events::event_step;
-use crate::model::trace::{
-    PrintedView, TraceFrame, TraceMessageDetail, TraceStory, TraceUpdate, TraceView,
-};
 use crate::model::{
-    EventView, LogsView, ScenarioView, SearchResult, StageView, Weight, WhyView, WindowView,
+    EventView, LogsView, PrintedView, ScenarioView, SearchResult, StageView, TraceFrame,
+    TraceMessageDetail, TraceStory, TraceUpdate, TraceView, Weight, WhyView, WindowView,
 };
 use crate::session::{EventFilter, Look, Stops};
 use flotilla_trace::{ReadError, Trace};

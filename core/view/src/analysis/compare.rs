@@ -29,7 +29,7 @@ pub(crate) use meter::{Measures, of_commands};
 pub use report::compare_report;
 
 use crate::model::{CompareSetup, CompareSubject, Measured, RunOutcome, SettingChange};
-use crate::scenario::settings::ELECTION_TIMEOUT;
+use crate::settings::ELECTION_TIMEOUT;
 use flotilla_sim::{Action, Rerun, Scenario, TimedAction, World};
 use flotilla_types::{ConfigError, Instant, NodeId};
 use meter::Meter;
@@ -144,7 +144,7 @@ pub(crate) fn subject(
 /// whole text of `to` under `name`.
 pub(crate) fn changes_to(from: &Scenario, to: &Scenario, name: &str) -> Vec<SettingChange> {
     let settings = differences(from, to);
-    if crate::scenario::settings::changed(from, &settings).is_ok_and(|result| result == *to) {
+    if crate::settings::changed(from, &settings).is_ok_and(|result| result == *to) {
         return settings;
     }
     let named = Scenario {
@@ -162,7 +162,7 @@ pub(crate) fn decoded_run(encoded: &str) -> Result<Scenario, ConfigError> {
 impl Experiment {
     /// Prepares the variants A and B. `subject` is [`CompareSubject::encoded`]. B has all
     /// `changes`, and A those whose path begins with `both.`. A path is that of a
-    /// [`CompareField`](crate::CompareField), or `scenario` with the text of another file for B.
+    /// [`CompareField`](crate::model::CompareField), or `scenario` with the text of another file for B.
     /// Each scenario is simulated once for this.
     ///
     /// # Errors
@@ -243,8 +243,7 @@ impl Experiment {
         }
     }
 
-    /// Encodes the scenario of one run for
-    /// [`Session::open_compared_run`](crate::Session::open_compared_run).
+    /// Encodes the scenario of one run for `Session::open_compared_run`.
     #[must_use]
     pub fn encoded_run(&self, side: usize, seed: u32) -> String {
         let (world, _) = self.play(side, seed);

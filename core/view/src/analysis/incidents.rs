@@ -46,7 +46,6 @@ use flotilla_replica::recording::Note;
 use flotilla_sim::{Place, SimEventKind, Step, World};
 use flotilla_types::{Duration, Instant};
 use full_cache::FullCaches;
-pub(crate) use full_cache::nearest_limit;
 use incident::Incident;
 pub(crate) use incident::has_failed;
 

@@ -24,7 +24,7 @@ pub(crate) fn as_test(scenario: &Scenario, shown: Instant) -> Result<SavedTest, 
     scenario.end = scenario.end.max(whole_millisecond(shown.max(last)));
 
     let (world, checker) = run(&scenario)?;
-    let broken = failed_checks(&checker);
+    let broken = checker.failed_check_names();
     scenario.expect = observed_expectations(&world);
     // With an injected bug, the failed invariants are the expected result.
     let has_bugs = scenario.mutants.any();
@@ -56,11 +56,6 @@ pub(crate) fn with_current_origin(scenario: &Scenario) -> Scenario {
     } else {
         scenario.clone()
     }
-}
-
-pub(crate) fn failed_checks(checker: &Checker) -> Vec<String> {
-    let failed = checker.failed_checks().into_iter();
-    failed.map(|check| check.name().into()).collect()
 }
 
 pub(crate) fn run(scenario: &Scenario) -> Result<(World, Checker), ConfigError> {

@@ -9,7 +9,7 @@ use crate::model::{
     BranchComparison, EventView, OwnAction, ServerDifference, ServerState, SideView, Weight,
 };
 use crate::observer::RunObserver;
-use crate::scenario::settings;
+use crate::settings;
 use flotilla_check::Checker;
 use flotilla_sim::{Branch, Observer, Replay, Step, Timeline, World, branch_point};
 use flotilla_types::{ConfigError, Instant, SmallMap};

@@ -329,7 +329,7 @@ impl Session {
     fn achieved(&self) -> Result<Expect, ConfigError> {
         let (world, checker) = save_as_test::run(self.timeline.world().scenario())?;
         let mut observed = observed_expectations(&world);
-        observed.broken = save_as_test::failed_checks(&checker);
+        observed.broken = checker.failed_check_names();
 
         let sum = |count: fn(&Client) -> u64| world.clients().iter().map(count).sum::<u64>();
         let hits = sum(Client::hits);

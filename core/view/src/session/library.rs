@@ -4,8 +4,7 @@
 use super::Session;
 use crate::events::RecordedKind;
 use crate::frame::node_views;
-use crate::model::library::CachedKeyView;
-use crate::model::{EntryView, SettingChange};
+use crate::model::{CachedKeyView, EntryView, SettingChange};
 use bytes::Bytes;
 use flotilla_cache::{CachedKey, Collection, ItemRef, Kind};
 use flotilla_redis::{Value, Version, double_text};

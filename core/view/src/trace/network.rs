@@ -3,8 +3,7 @@
 
 use super::run::{Run, address};
 use crate::analysis::diagram::slice::Fate;
-use crate::model::trace::{TraceMessage, TraceMessageDetail};
-use crate::model::{CutView, Field};
+use crate::model::{CutView, Field, TraceMessage, TraceMessageDetail};
 use flotilla_trace::{Fault, FaultKind, Message, shorten, time};
 use flotilla_types::Instant;
 use std::collections::BTreeMap;

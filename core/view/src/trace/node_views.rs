@@ -5,11 +5,10 @@ use super::run::Run;
 use crate::frame::logs::entries::{push, range_text};
 use crate::frame::node_views::empty_node;
 use crate::frame::stage::partition;
-use crate::model::trace::TraceNodeDetail;
 use crate::model::{
     BarView, CutView, EntriesLook, EntriesView, EntryView, LinkValues, LogRow, LogsView,
     MembershipView, NodeStatus, NodeView, PositionView, ProgressView, ServerLog, StageEntry,
-    StageNetwork, StageServer, StageView, Tone,
+    StageNetwork, StageServer, StageView, Tone, TraceNodeDetail,
 };
 use flotilla_raft::Standing;
 use flotilla_replica::monitoring::RoleKind;

@@ -2,8 +2,7 @@
 //! and the playground's steps from 1.
 
 use crate::events::event_id;
-use crate::model::trace::PrintedView;
-use crate::model::{EventView, Marker, MarkerKind, Rule, Weight};
+use crate::model::{EventView, Marker, MarkerKind, PrintedView, Rule, Weight};
 use crate::session::EventFilter;
 use flotilla_trace::{Event, Failure, FaultKind, Input, Server, Step, Trace, shorten};
 

@@ -2,10 +2,10 @@
 //! and the steps that lead to its failure.
 
 use super::run::{Run, address};
-use crate::model::trace::{
-    TraceCheck, TraceFailure, TraceStory, TraceStoryStep, TraceStoryText, TraceView,
+use crate::model::{
+    ScenarioView, StoryRun, TraceCheck, TraceFailure, TraceStory, TraceStoryStep, TraceStoryText,
+    TraceView, ViolationView,
 };
-use crate::model::{ScenarioView, StoryRun, ViolationView};
 use flotilla_trace::{Check, Field, Trace, shorten};
 use flotilla_types::words;
 

@@ -8,7 +8,7 @@ use super::Moment;
 use super::fact::Fact;
 use super::requests::Request;
 use super::step_draft::{Rank, StepDraft};
-use crate::analysis::incidents::nearest_limit;
+use crate::cluster::cache_limit::nearest_limit;
 use crate::cluster::key::Key;
 use crate::frame::stage::caches::newest;
 use crate::model::KeyName;
@@ -84,13 +84,14 @@ impl WatchedKeys {
         };
 
         let named = watched.iter().chain(&others).take(NAMED_KEYS);
+        let limit = nearest_limit(cache);
         let draft = StepDraft::new(Fact::RemovesKeys {
             server,
             index,
             keys: named.map(|removal| KeyName::new(0, &removal.key)).collect(),
             count: removed.len(),
             why,
-            limit: nearest_limit(cache),
+            limit: (limit.name, limit.bytes),
         });
         let draft = draft.ranked(rank).alone();
 

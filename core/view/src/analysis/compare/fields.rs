@@ -4,7 +4,7 @@
 use super::plan::Plan;
 use super::{faults, links, load};
 use crate::model::{CompareField, SettingChange};
-use crate::scenario::settings;
+use crate::settings;
 use flotilla_sim::{Scenario, bounds};
 use flotilla_types::{InjectedBug, SettingKind, units};
 

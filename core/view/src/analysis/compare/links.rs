@@ -3,7 +3,7 @@
 
 use super::plan::Plan;
 use crate::model::CompareField;
-use crate::scenario::settings;
+use crate::settings;
 use flotilla_sim::{Action, Bandwidth, LinkLimits, Route, Scenario, Sites, World};
 use flotilla_types::{ConfigError, NodeId, SettingKind, SmallMap, SmallSet, units};
 

@@ -8,7 +8,7 @@ use super::plan::{Plan, is_of_client};
 use super::{cluster_size, links};
 use crate::explain::{actions, list, span};
 use crate::model::{CompareField, SettingChange};
-use crate::scenario::settings;
+use crate::settings;
 use flotilla_sim::{Expect, ReadPath, Scenario, bounds};
 use flotilla_types::{ConfigError, Mutants, SettingValue, check_range};
 

@@ -8,9 +8,7 @@ mod tests;
 
 use super::{failure_view, parse_mode, shrink, shrink_with, size};
 use crate::explain::harm::protects;
-use crate::model::failure_search::HarmView;
-use crate::model::{FailureView, ShrinkView};
-use crate::scenario::save_as_test::failed_checks;
+use crate::model::{FailureView, HarmView, ShrinkView};
 use flotilla_check::failure_search::{Counts, Failure, check_to_end, continue_to_harm, first_harm};
 use flotilla_sim::{FaultyRun, Scenario, ScenarioError};
 use flotilla_types::{InjectedBug, Instant};
@@ -21,7 +19,7 @@ pub fn prepared_harm(bug: &str) -> Option<HarmView> {
     let mut scenario = prepared::scenario(InjectedBug::named(bug)?)?;
     let checker = check_to_end(&scenario);
     let failure = Failure::CheckFailed(first_harm(&checker)?.clone());
-    scenario.expect.broken = failed_checks(&checker);
+    scenario.expect.broken = checker.failed_check_names();
 
     let found = FailureView {
         mode: String::new(),

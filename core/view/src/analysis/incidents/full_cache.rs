@@ -3,6 +3,7 @@
 
 use super::cards::rounded_size;
 use super::faults::{Fault, Kind};
+use crate::cluster::cache_limit::nearest_limit;
 use crate::command_log::commands::{Command, Commands};
 use crate::command_log::{Record, What};
 use crate::frame::stage::caches::newest_state;
@@ -89,31 +90,12 @@ pub(super) struct FullCaches {
     has_expired: bool,
 }
 
-/// Returns the name and the size of the limit that a cache is closer to.
-pub(crate) fn nearest_limit(cache: &Cache) -> (&'static str, u64) {
-    let (limit, _used) = Limits::of(cache).nearest(cache);
-    limit
-}
-
 impl Limits {
     fn of(cache: &Cache) -> Limits {
         Limits {
             maxmemory: cache.settings().config.maxmemory,
             capacity: cache.capacity(),
             policy: cache.policy(),
-        }
-    }
-
-    /// Returns the name and the size of the limit that the cache is closer to, and the bytes used
-    /// of it.
-    fn nearest(self, cache: &Cache) -> ((&'static str, u64), u64) {
-        let left = |limit: u64, used: u64| limit.saturating_sub(used);
-        if self.maxmemory > 0
-            && left(self.maxmemory, cache.memory()) <= left(self.capacity, cache.bytes())
-        {
-            (("maxmemory", self.maxmemory), cache.memory())
-        } else {
-            (("capacity_bytes", self.capacity), cache.bytes())
         }
     }
 
@@ -192,16 +174,15 @@ impl FullCaches {
     }
 
     fn begin(&mut self, now: Instant, cache: &Cache, commands: &Commands, evicted: u64) {
-        let limits = Limits::of(cache);
-        let ((limit_name, limit_bytes), used) = limits.nearest(cache);
+        let limit = nearest_limit(cache);
         let writers = writers(cache, commands, self.filling_begins);
         let filling = Filling {
-            limit_name,
-            limit_bytes,
-            policy: limits.policy,
+            limit_name: limit.name,
+            limit_bytes: limit.bytes,
+            policy: cache.policy(),
             limit_set: self.limit_set,
             held: cache.bytes(),
-            had_room: evicted == 0 && 2 * used < limit_bytes,
+            had_room: evicted == 0 && 2 * limit.used < limit.bytes,
             explained: writers.iter().map(|writer| writer.bytes).sum(),
             writer: writers.into_iter().max_by_key(|writer| writer.bytes),
             evicted: 0,

@@ -7,7 +7,7 @@ use super::faults::Kind;
 use crate::analysis::compare::{self, Incident, Measures};
 use crate::model::{CompareSubject, Measured};
 use crate::observer::RunObserver;
-use crate::scenario::settings::ELECTION_TIMEOUT;
+use crate::settings::ELECTION_TIMEOUT;
 use flotilla_cache::Cache;
 use flotilla_redis::join_line;
 use flotilla_sim::{Rerun, Scenario, Timeline, World};

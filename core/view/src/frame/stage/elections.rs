@@ -4,8 +4,8 @@
 //! The answers about such a table hold only before any action. In a run, a vote may be on its way
 //! or an entry not yet stored, so less is claimed here.
 
-use crate::analysis::log_analysis::elections;
 use crate::cluster::connectivity::Candidacy;
+use crate::log_table::elections;
 use crate::model::StageTable;
 use flotilla_raft::rules::{Election, election};
 use flotilla_sim::{Node, World};

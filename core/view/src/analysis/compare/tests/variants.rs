@@ -2,7 +2,7 @@ use super::{LOAD, actions_of, crash, experiment, file, runs};
 use crate::Session;
 use crate::analysis::compare::measure::Measure;
 use crate::analysis::compare::{Experiment, compare_report, decoded_run};
-use crate::scenario::settings;
+use crate::settings;
 use flotilla_sim::{Action, Scenario};
 use flotilla_types::{Instant, NodeId, SmallSet};
 

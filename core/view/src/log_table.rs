@@ -6,7 +6,7 @@
 mod tests;
 
 use crate::cluster::connectivity::Candidacy;
-use crate::model::log_analysis::{LargerTable, LogAnswerRow, LogAnswers, LogClaim, LogLoss};
+use crate::model::{LargerTable, LogAnswerRow, LogAnswers, LogClaim, LogLoss};
 use flotilla_sim::log_table::{
     Assumption, Fate, Leadership, LogTable, TableEntry, TableRow, TypedTable, Unplayable,
 };
