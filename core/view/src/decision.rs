@@ -25,7 +25,7 @@ use flotilla_types::{InjectedBug, NodeId};
 use reasons::Reason;
 
 /// The rule's name for a finding that is shown as its row in the table of recovery's cases.
-const RECOVERY: &str = "recovery";
+pub(crate) const RECOVERY: &str = "recovery";
 
 /// Returns the decision behind event `at` of a step. `world` is the state after that step.
 pub(crate) fn of(world: &World, step: &Step, at: usize) -> Option<DecisionView> {

@@ -32,6 +32,10 @@ mod observer;
 mod scenario;
 mod session;
 mod settings;
+#[cfg(test)]
+mod testing;
+#[cfg(test)]
+mod tests;
 mod trace;
 mod walkthrough;
 

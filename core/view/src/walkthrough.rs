@@ -19,19 +19,17 @@ mod caches;
 mod consequences;
 mod ending;
 mod events;
-mod fact;
+pub(crate) mod fact;
 mod keys;
 mod messages;
 mod moment;
 mod narration;
 mod next_experiments;
-mod repairs;
+pub(crate) mod repairs;
 mod requests;
 mod step_draft;
 mod step_list;
 mod subject;
-#[cfg(test)]
-mod tests;
 mod tour;
 
 pub(crate) use consequences::Walkthrough;

@@ -200,7 +200,7 @@ fn parse_mode(name: &str) -> Result<RunMode, ConfigError> {
 }
 
 /// Describes a failed run.
-fn failure_view(
+pub(crate) fn failure_view(
     mode: RunMode,
     seed: u64,
     failure: &Failure,
@@ -347,11 +347,10 @@ impl ScenarioRun {
 
 #[cfg(test)]
 mod tests {
-    use super::{FailureSearch, ScenarioRun, Shard, failure_view, shrink};
-    use crate::{FailureView, Session};
-    use flotilla_check::failure_search::{CheckedRun, Failure};
-    use flotilla_sim::{RunMode, Scenario};
-    use flotilla_types::{Instant, Mutants, with_header};
+    use super::{FailureSearch, ScenarioRun, Shard, shrink};
+    use crate::model::FailureView;
+    use flotilla_sim::Scenario;
+    use flotilla_types::with_header;
 
     const ONLY: Shard = Shard { index: 0, count: 1 };
 
@@ -438,37 +437,6 @@ mod tests {
             (small.found.check, small.found.step)
         );
         assert!(report.over);
-    }
-
-    #[test]
-    fn a_wrong_reply_is_told_with_its_check_and_its_run_opens() {
-        for mode in [RunMode::Shipped, RunMode::ShippedCalm] {
-            let run = CheckedRun::new(mode, 1, Mutants::default());
-            let scenario = Scenario::clone(run.world().scenario());
-            let failure = Failure::Wrong {
-                name: "Jobs",
-                at: Instant(2_000_000),
-                step: 9,
-                seen: "two workers got job 7".into(),
-            };
-            let found = failure_view(mode, 1, &failure, scenario.clone());
-            assert!(
-                found
-                    .description
-                    .starts_with("The check \"Jobs\" fails at 2")
-            );
-            assert_eq!((found.time, found.step), (Some(2_000_000), 9));
-
-            let mut session = Session::parse(&found.toml).expect("it can be read");
-            session.run_until(Instant(2_000_000), u64::MAX);
-            let mut searched = Session::new(scenario);
-            searched.run_until(Instant(2_000_000), u64::MAX);
-            assert_eq!(session.fingerprint(), searched.fingerprint());
-            assert!(session.has_applications());
-            let actions = session.scenario().actions.into_iter();
-            let mut texts = actions.flat_map(|action| [action.label, action.sentence]);
-            assert_eq!(texts.find(|text| text.contains('{')), None);
-        }
     }
 
     #[test]

@@ -7,8 +7,6 @@
 pub(crate) mod entries;
 pub(crate) mod files;
 mod running;
-#[cfg(test)]
-pub(crate) mod tests;
 
 use super::recovery::Recovery;
 use crate::cluster::short_name;

@@ -376,7 +376,7 @@ pub(crate) fn log(world: &World, node: &Node) -> Option<(Vec<EntryView>, u64)> {
 
 #[cfg(test)]
 mod tests {
-    use crate::{NodeStatus, NodeView, Session};
+    use crate::model::{NodeStatus, NodeView};
     use flotilla_sim::{Scenario, World};
     use flotilla_types::{Instant, with_header};
     use std::sync::Arc;
@@ -414,24 +414,6 @@ mod tests {
         let log = [term, first, last, last_term, durable, commit];
         let terms = view.recent_terms.clone();
         (view, log, terms)
-    }
-
-    #[test]
-    fn a_server_waits_to_vote_only_if_it_would_refuse() {
-        for (more, waits) in [
-            ("", false),
-            ("[raft]\nas_in_paper = false", true),
-            (
-                "mutants = ['no-wait-after-restart']\n[raft]\nas_in_paper = false",
-                false,
-            ),
-        ] {
-            let head = with_header!("name = 'x'\nend = '1s'\nlogs = '1 down / 1 / 1 / 1 / 1'");
-            let mut session = Session::parse(&format!("{head}\n{more}")).expect("a scenario");
-            session.seek(Instant(1_000), u64::MAX);
-            let fourth = &session.frame().nodes[3];
-            assert_eq!(fourth.stickiness.is_some(), waits, "{more}");
-        }
     }
 
     #[test]

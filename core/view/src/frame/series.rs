@@ -5,8 +5,6 @@
 
 mod charts;
 mod server_table;
-#[cfg(test)]
-mod tests;
 mod waits;
 
 pub(crate) use server_table::compare;
@@ -20,9 +18,9 @@ use std::sync::Arc;
 use waits::Waits;
 
 /// A run that ends with its scenario has this many spans; a longer one at most twice as many.
-const SPANS: usize = 240;
+pub(crate) const SPANS: usize = 240;
 /// The shortest span. In less time, a server handles at most about one event.
-const MIN_SPAN: Duration = Duration::millis(10);
+pub(crate) const MIN_SPAN: Duration = Duration::millis(10);
 
 /// What each server did in spans of equal length, and its state at the end of each. Cloning is
 /// cheap.

@@ -85,7 +85,7 @@ enum Stop {
 
 /// All steps of a walkthrough, before they are put into words.
 #[derive(Debug)]
-pub(super) struct Outline {
+pub(crate) struct Outline {
     pub steps: Vec<ChosenStep>,
     /// The facts about the final state that the last step adds to its own.
     pub ending: Vec<Fact>,
@@ -271,7 +271,7 @@ impl Walkthrough {
 
     /// Returns the steps with their ending, or `None` until looking ahead is done. They are told as
     /// the answer to `question`, if they are one.
-    pub(super) fn outline(&self, question: Option<TourSubject>) -> Option<Outline> {
+    pub(crate) fn outline(&self, question: Option<TourSubject>) -> Option<Outline> {
         let stop = self.stop?;
         let mut steps = self.selector.steps.all().to_vec();
         tour::summarize_missed_write(&mut steps);

@@ -1,8 +1,8 @@
 //! The typed claims from which every generated step is built.
 //!
 //! A [`Fact`] is true of the run at one moment. `narration/` renders it, `subject.rs` says what it
-//! is about, and `tests/oracle.rs` checks it against the simulator. No other code writes a number,
-//! a server or a state into a step.
+//! is about, and an oracle in the tests of `flotilla-view` checks it against the simulator. No
+//! other code writes a number, a server or a state into a step.
 
 use crate::cluster::connectivity::NoWinner;
 use crate::model::{KeyName, RecoveryPhase, TourSubject};
@@ -467,7 +467,7 @@ pub struct SkippingServer {
 
 /// A fact with the moment at which it is true.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) struct Claim {
+pub(crate) struct Claim {
     pub time: Instant,
     pub fact: Fact,
 }

@@ -34,9 +34,9 @@ pub(crate) struct StepId {
 
 /// A step of a walkthrough.
 #[derive(Clone, Debug)]
-pub(super) struct ChosenStep {
+pub(crate) struct ChosenStep {
     pub id: StepId,
-    pub draft: StepDraft,
+    pub(super) draft: StepDraft,
     /// The tour's question that it serves, if any. It then has the tour's words.
     pub question: Option<TourSubject>,
     /// Whether its experiment is about a refused pre-vote, for which the tour has its own words.
@@ -391,7 +391,7 @@ impl ChosenStep {
         }
     }
 
-    pub fn without_event(draft: StepDraft, id: StepId) -> ChosenStep {
+    pub(super) fn without_event(draft: StepDraft, id: StepId) -> ChosenStep {
         ChosenStep {
             id,
             draft,

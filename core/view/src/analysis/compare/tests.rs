@@ -2,10 +2,9 @@ mod variants;
 
 use super::measure::Unit;
 use super::verdict::Verdict;
-use super::{Experiment, SEEDS, compare_report, decoded_run};
-use crate::model::{CompareSetup, Measured, RunOutcome};
-use crate::{Session, SettingChange};
-use flotilla_sim::{Action, Cause, SimEventKind, World};
+use super::{Experiment, OFFERED, SEEDS, compare_report, decoded_run, subject};
+use crate::model::{CompareSetup, CompareSubject, Measured, RunOutcome, SettingChange};
+use flotilla_sim::{Action, Cause, Scenario, SimEventKind, World};
 use flotilla_types::{HEADER, Instant, NodeId};
 use std::cmp::Ordering;
 use std::sync::Arc;
@@ -20,14 +19,24 @@ fn file(nodes: u32, actions: &str) -> String {
     )
 }
 
+fn subject_of(file: &str) -> CompareSubject {
+    subject(&Scenario::parse(file).expect("a scenario"), None, &OFFERED)
+}
+
+fn world_at(file: &str, time: Instant) -> World {
+    let mut world = World::new(Arc::new(Scenario::parse(file).expect("a scenario")));
+    while world.next_time().is_some_and(|next| next <= time) {
+        world.step();
+    }
+    world
+}
+
 fn try_experiment(file: &str, changes: &[(&str, &str)]) -> Result<Experiment, String> {
-    let subject = Session::parse(file).expect("a scenario").compare_subject(0);
     let changes = Vec::from_iter(changes.iter().map(|(path, value)| SettingChange {
         path: (*path).into(),
         value: (*value).into(),
     }));
-    Experiment::new(&subject.expect("no exercise").encoded, &changes)
-        .map_err(|error| error.to_string())
+    Experiment::new(&subject_of(file).encoded, &changes).map_err(|error| error.to_string())
 }
 
 fn experiment(file: &str, changes: &[(&str, &str)]) -> Experiment {
@@ -141,9 +150,8 @@ fn a_difference_needs_enough_seeds_and_a_large_one_a_tenth() {
 #[test]
 fn a_crash_of_the_leader_hits_the_leader_of_each_run() {
     let own = format!("{LOAD}, {{ at = \"900ms\", do = \"crash\", node = 1 }}");
-    let mut session = Session::parse(&file(3, &own)).expect("a scenario");
-    session.run_until(Instant(1_500_000), u64::MAX);
-    let second = session.timeline().world().leader().expect("a new one").0;
+    let world = world_at(&file(3, &own), Instant(1_500_000));
+    let second = world.leader().expect("a new one").0;
 
     let faults = format!(
         r#"{own}, {{ at = "1s", do = "restart", node = 1 }}, {{ at = "1500ms", do = "pause", node = {second} }},
@@ -231,19 +239,6 @@ fn what_is_not_carried_over_is_named() {
             "The scenario has no requests, so c1 sends 50 a second in each run, half of them writes."
         ]
     );
-}
-
-#[test]
-fn a_dot_opens_the_run_that_was_measured() {
-    let experiment = experiment(&crash(), &[LONGER]);
-    let longest = experiment.run(1, 7).measured[0].expect("it has commands");
-    let mut session = Session::parse(&crash()).expect("a scenario");
-    let opened = session.open_compared_run(&experiment.encoded_run(1, 7), "B, seed 7");
-    assert_eq!(opened.as_deref(), Ok("Original"));
-    let end = session.timeline().world().scenario().end;
-    session.run_until(end, u64::MAX);
-    let slowest = session.summary().bars.iter().map(|bar| bar.slowest).max();
-    assert_eq!(slowest, Some(longest.value));
 }
 
 #[test]

@@ -4,8 +4,9 @@
 mod disks;
 
 use super::Found;
-use crate::frame::logs::tests::drawn;
-use crate::{CAPTION_WORDS, RecoveryPhase};
+use crate::explain::CAPTION_WORDS;
+use crate::model::RecoveryPhase;
+use crate::testing::drawn;
 use disks::{IDENTITY, RESTARTED, Server};
 use expect_test::{expect, expect_file};
 use flotilla_storage::cases::{self, Outcome};

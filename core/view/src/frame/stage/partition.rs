@@ -4,9 +4,6 @@
 //! Raft. Each server counts a majority by the members in its own log, and during a change these
 //! differ from server to server. The server whose members are used is called the `viewpoint`.
 
-#[cfg(test)]
-mod tests;
-
 use crate::cluster::connectivity;
 use crate::explain::list;
 use crate::frame::node_views;

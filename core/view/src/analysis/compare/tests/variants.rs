@@ -1,5 +1,4 @@
-use super::{LOAD, actions_of, crash, experiment, file, runs};
-use crate::Session;
+use super::{LOAD, actions_of, crash, experiment, file, runs, subject_of, world_at};
 use crate::analysis::compare::measure::Measure;
 use crate::analysis::compare::{Experiment, compare_report, decoded_run};
 use crate::settings;
@@ -30,9 +29,7 @@ fn scenario_of_b(experiment: &Experiment) -> Scenario {
 
 #[test]
 fn each_question_is_answered_from_a_run_without_reads_or_faults() {
-    let session =
-        Session::parse(&(file(3, ONE_WRITE) + "[clients]\ncount = 2")).expect("a scenario");
-    let subject = session.compare_subject(0).expect("no exercise");
+    let subject = subject_of(&(file(3, ONE_WRITE) + "[clients]\ncount = 2"));
     let answers = subject.questions.iter().map(|question| {
         let experiment = Experiment::new(&subject.encoded, &question.changes).expect("offered");
         assert_eq!(experiment.setup().warnings, [""; 0]);
@@ -123,21 +120,6 @@ fn a_late_action_without_an_effect_changes_no_measure() {
         let experiment = experiment(&texts[a], &[("scenario", &texts[b])]);
         assert_eq!(experiment.run(0, 1).measured, experiment.run(1, 1).measured);
     }
-}
-
-#[test]
-fn a_branch_with_other_actions_can_be_b() {
-    let mut session = Session::parse(&crash()).expect("a scenario");
-    session
-        .open_as_branch(&file(3, LOAD), "Edited")
-        .expect("a scenario");
-    let changes = session
-        .changes_to_branch(session.branches()[0].id)
-        .expect("it is kept");
-    let subject = session.compare_subject(0).expect("no exercise");
-    let experiment = Experiment::new(&subject.encoded, &changes).expect("possible");
-    assert!(experiment.setup().sides[1].starts_with("\"Original\""));
-    assert_eq!(measured(&experiment, Measure::Elections), [0, 1]);
 }
 
 #[test]
@@ -320,10 +302,7 @@ fn a_change_that_is_given_twice_or_has_no_effect_is_named() {
 #[test]
 fn each_field_has_its_own_name_and_accepts_its_own_value() {
     let file = file(3, LOAD) + SITES;
-    let subject = Session::parse(&file)
-        .expect("a scenario")
-        .compare_subject(0)
-        .expect("no exercise");
+    let subject = subject_of(&file);
 
     assert_eq!(
         SmallSet::from_iter(subject.fields.iter().map(|field| &field.name)).len(),
@@ -359,9 +338,8 @@ fn later_settings_of_the_cache_can_be_compared_and_edited() {
         let edit = |(path, value): (&str, &str)| format!("{{ at = '1ms', do = 'edit_setting', node = {node}, name = '{}', value = '{value}' }},", &path[6..]);
         changes.map(edit).concat() + &format!("{{ at = '20ms', do = 'kill', node = {node} }}, {{ at = '30ms', do = 'restart', node = {node} }},")
     });
-    let mut session = Session::parse(&file(3, &String::from_iter(edits))).expect("a scenario");
-    session.run_until(Instant(2_000_000), u64::MAX);
-    let server = session.timeline().world().node(NodeId(1)).replica();
+    let world = world_at(&file(3, &String::from_iter(edits)), Instant(2_000_000));
+    let server = world.node(NodeId(1)).replica();
     let settings = server.expect("it runs").cache().settings();
     assert_eq!(
         (settings.policy().name(), settings.added.model_scores),

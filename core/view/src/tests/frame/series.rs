@@ -1,4 +1,6 @@
-use super::{MIN_SPAN, SPANS};
+//! The charts over time, and the table that compares the servers.
+
+use crate::frame::series::{MIN_SPAN, SPANS};
 use crate::{ComparisonView, SeriesView, Session};
 use flotilla_sim::{Action, Scenario};
 use flotilla_types::{Instant, NodeId, with_header};

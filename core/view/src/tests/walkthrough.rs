@@ -3,6 +3,7 @@
 mod cases;
 mod oracle;
 mod random;
+mod repairs;
 mod tour;
 mod visitor;
 

@@ -29,7 +29,7 @@ struct Traffic {
 
 /// Returns a line for each message that is drawn wrongly, and for each snapshot that is left out.
 /// It checks the `steps`, and the stage at the moment that the session shows.
-pub(in crate::walkthrough::tests) fn errors(
+pub(in crate::tests::walkthrough) fn errors(
     session: &Session,
     steps: &[StoryStepView],
 ) -> Vec<String> {
