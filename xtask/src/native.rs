@@ -160,6 +160,9 @@ mod tests {
             "flotilla-sim",
             "flotilla-check",
             "flotilla-trace",
+            "flotilla-frame",
+            "flotilla-walkthrough",
+            "flotilla-analysis",
             "flotilla-view",
         ];
         let singles = MAIN_PACKAGES.chunks(1).chain(others.chunks(1));

@@ -1,55 +1,38 @@
-//! What the playground shows of a simulated cluster: plain data, and the texts for events.
+//! What the playground shows of a simulated cluster, behind one entry point for each kind of run.
 //!
-//! This crate knows nothing of browsers; `web/` only passes its data on. Start with [`Session`], a
-//! run that can be played, stepped and changed. A run is a simulation, or the replay of a real
-//! cluster's recording. The "moment shown" is the reader's position in it, and the "stage" is the
-//! playground's drawing of the cluster.
+//! Start with [`Session`], a run that can be played, stepped and changed. A run is a simulation, or
+//! the replay of a real cluster's recording. The "moment shown" is the reader's position in it, and
+//! the "stage" is the playground's drawing of the cluster. [`TraceSession`] does the same for the
+//! trace of a user's own Raft, and `scenario` edits and saves the text of a run.
 //!
-//! The modules form layers. Each imports only from those listed before it:
+//! This crate knows nothing of browsers; `web/` only passes its data on. It owns the timeline and
+//! its branches, and leaves the rest to three crates in its subdirectories. It re-exports what
+//! other programs need of them.
 //!
-//! 1. Data and text: `model` (all that the playground receives), `explain`, `events` and `record`.
-//! 2. Queries: `cluster`, `command_log`, `decision` (the rule behind an event) and `scenario`.
-//! 3. The moment shown: `frame` draws it, and `observer` keeps the history that it needs.
-//! 4. Whole runs: `analysis` (causes, incidents, comparisons, failure search) and `walkthrough`.
-//! 5. Entry points: `session`, and `trace` for a user's own Raft.
-//!
-//! There is one exception: `scenario/editor.rs` opens a [`Session`], because only playing a story
-//! gives the times of its steps.
+//! | crate | contents | depends on |
+//! |---|---|---|
+//! | [`flotilla_frame`] | The playground's data, the texts for events, and the moment shown | |
+//! | [`flotilla_walkthrough`] | The steps that explain a run | `frame` |
+//! | [`flotilla_analysis`] | Causes, incidents, comparisons and the failure search | `frame` |
 
-#[doc(alias = "transcript format")]
-pub mod record;
-
-mod analysis;
-mod cluster;
-mod command_log;
-mod decision;
-mod events;
-mod explain;
-mod frame;
-mod log_table;
-mod model;
-mod observer;
 mod scenario;
 mod session;
-mod settings;
-#[cfg(test)]
-mod testing;
 #[cfg(test)]
 mod tests;
 mod trace;
-mod walkthrough;
 
-pub use analysis::compare::{Experiment, compare_report};
-pub use analysis::custom_rules::{RuleSearch, rule_error, rule_infos};
-pub use analysis::diagram::WindowQuery;
-pub use analysis::failure_search::harm::{prepared_harm, shrink_to_harm};
-pub use analysis::failure_search::{
+pub use flotilla_analysis::compare::{Experiment, compare_report};
+pub use flotilla_analysis::custom_rules::{RuleSearch, rule_error, rule_infos};
+pub use flotilla_analysis::diagram::WindowQuery;
+pub use flotilla_analysis::failure_search::harm::{prepared_harm, shrink_to_harm};
+pub use flotilla_analysis::failure_search::{
     FailureSearch, ScenarioRun, Shard, coverage, modes, mutants, shrink,
 };
-pub use decision::quote_rule;
-pub use explain::{CAPTION_WORDS, Explanation, explain};
-pub use log_table::{log_answers, table_answers};
-pub use model::*;
+pub use flotilla_frame::decision::quote_rule;
+pub use flotilla_frame::explain::{CAPTION_WORDS, Explanation, explain};
+pub use flotilla_frame::log_table::{log_answers, table_answers};
+pub use flotilla_frame::model::*;
+pub use flotilla_frame::record;
 pub use scenario::editor::{check_text, complete_text, text_with_step};
 pub use session::checks::checks;
 pub use session::exercise::goals;
@@ -58,4 +41,3 @@ pub use session::prompt::{command_words, redis_commands};
 pub use session::transcript::{can_send, real_server_commands};
 pub use session::{EventFilter, Look, Session, StepQuery, Stops};
 pub use trace::TraceSession;
-pub use walkthrough::Fact;

@@ -18,25 +18,25 @@
 //! - `origin.rs` tells what no longer applies in a scenario of another release.
 //! - `library.rs` has what only the npm package needs.
 
-use crate::analysis::causes;
-use crate::analysis::diagram::{Diagram, WindowQuery};
-use crate::events::{Recorded, split_event_id, views};
-use crate::explain::question::question;
-use crate::frame::logs::Logs;
-use crate::frame::{cache, messages, series};
-use crate::model::{
+use crate::scenario::save_as_test;
+use flotilla_analysis::causes;
+use flotilla_analysis::diagram::{Diagram, WindowQuery};
+use flotilla_frame::events::{Recorded, split_event_id, views};
+use flotilla_frame::explain::question::question;
+use flotilla_frame::frame::logs::Logs;
+use flotilla_frame::frame::{cache, messages, series};
+use flotilla_frame::model::{
     CacheRowView, ComparisonView, EventView, ExportView, MessageDetail, PolicyView, SavedTest,
     ScenarioView, SeriesView, SettingChange, SettingsTable, WhyView, WindowView,
 };
-use crate::observer::RunObserver;
-use crate::scenario::save_as_test;
-use crate::settings;
-use crate::walkthrough::Walkthrough;
+use flotilla_frame::observer::RunObserver;
+use flotilla_frame::settings;
 use flotilla_sim::editing::Comments;
 use flotilla_sim::{
     Action, MessageId, Scenario, ScenarioError, ScenarioFile, Step, Timeline, World,
 };
 use flotilla_types::{ConfigError, Index, Instant};
+use flotilla_walkthrough::Walkthrough;
 use std::sync::Arc;
 
 mod actions;

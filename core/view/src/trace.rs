@@ -16,14 +16,14 @@ mod sequence_diagram;
 mod tests;
 mod verdict;
 
-use crate::analysis::diagram::slice::Slice;
-use crate::analysis::diagram::{self, WindowQuery};
-use crate::events::event_step;
-use crate::model::{
+use crate::session::{EventFilter, Look, Stops};
+use flotilla_analysis::diagram::slice::Slice;
+use flotilla_analysis::diagram::{self, WindowQuery};
+use flotilla_frame::events::event_step;
+use flotilla_frame::model::{
     EventView, LogsView, PrintedView, ScenarioView, SearchResult, StageView, TraceFrame,
     TraceMessageDetail, TraceStory, TraceUpdate, TraceView, Weight, WhyView, WindowView,
 };
-use crate::session::{EventFilter, Look, Stops};
 use flotilla_trace::{ReadError, Trace};
 use flotilla_types::Instant;
 use network::Network;

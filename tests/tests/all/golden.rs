@@ -505,7 +505,10 @@ fn rare() -> Vec<SimEvent> {
 
 /// Every kind of event that the source of the captions names.
 fn kinds() -> BTreeSet<String> {
-    let folder = concat!(env!("CARGO_MANIFEST_DIR"), "/../core/view/src/explain");
+    let folder = concat!(
+        env!("CARGO_MANIFEST_DIR"),
+        "/../core/view/frame/src/explain"
+    );
     let files = std::fs::read_dir(folder).expect("the folder is part of the repository");
     let mut kinds = BTreeSet::new();
     for file in files {

@@ -1,8 +1,8 @@
 //! Checks and completes the text of a scenario while it is typed.
 
 use crate::Session;
-use crate::model::{CheckedText, CompletionView, MarkedText};
 use core::ops::Range;
+use flotilla_frame::model::{CheckedText, CompletionView, MarkedText};
 use flotilla_sim::{Scenario, ScenarioError, ScenarioFile, StoryStep, Warning, editing};
 use flotilla_types::Duration;
 

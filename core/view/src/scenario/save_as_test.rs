@@ -1,7 +1,7 @@
 //! Saves a run as a test: the same scenario, which expects what is true at its end.
 
-use crate::model::SavedTest;
 use flotilla_check::Checker;
+use flotilla_frame::model::SavedTest;
 use flotilla_sim::{Observer, Origin, Scenario, ScenarioFile, World, observed_expectations};
 use flotilla_types::{ConfigError, Instant};
 use std::sync::Arc;

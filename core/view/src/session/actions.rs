@@ -1,8 +1,8 @@
 //! The actions of a run as marks on the timeline: each can be removed, or moved to another time.
 
 use super::Session;
-use crate::explain::actions;
-use crate::model::{ActionFacts, ActionView};
+use flotilla_frame::explain::actions;
+use flotilla_frame::model::{ActionFacts, ActionView};
 use flotilla_sim::{Branch, TimedAction};
 use flotilla_types::{ConfigError, Instant};
 

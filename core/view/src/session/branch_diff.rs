@@ -2,15 +2,15 @@
 
 use super::Session;
 use super::branches::Label;
-use crate::events::{views, violation};
-use crate::explain::actions;
-use crate::frame::node_views;
-use crate::model::{
+use flotilla_check::Checker;
+use flotilla_frame::events::{views, violation};
+use flotilla_frame::explain::actions;
+use flotilla_frame::frame::node_views;
+use flotilla_frame::model::{
     BranchComparison, EventView, OwnAction, ServerDifference, ServerState, SideView, Weight,
 };
-use crate::observer::RunObserver;
-use crate::settings;
-use flotilla_check::Checker;
+use flotilla_frame::observer::RunObserver;
+use flotilla_frame::settings;
 use flotilla_sim::{Branch, Observer, Replay, Step, Timeline, World, branch_point};
 use flotilla_types::{ConfigError, Instant, SmallMap};
 use std::sync::Arc;

@@ -8,8 +8,8 @@ mod versions;
 
 use super::Session;
 use super::story::OpenStory;
-use crate::explain::ms;
-use crate::model::BranchView;
+use flotilla_frame::explain::ms;
+use flotilla_frame::model::BranchView;
 use flotilla_sim::editing::Comments;
 use flotilla_sim::{Branch, Cause, Place, Recording, Scenario, ScenarioError, Step, Story, World};
 use flotilla_types::{ConfigError, Instant};

@@ -3,8 +3,8 @@
 //! Only new steps are checked, so seeking runs no checks and takes half the time. If the whole
 //! checker of a past moment is needed, a replay rebuilds it from a checkpoint.
 
-use crate::observer::RunObserver;
 use flotilla_check::{Check, Checker, Violation};
+use flotilla_frame::observer::RunObserver;
 use flotilla_sim::{
     Checkpoints, ClientEvent, Node, Observer, SimEventKind, Step, StepTimes, Timeline, World,
 };

@@ -4,14 +4,14 @@
 use super::branches::name_for_bug;
 use super::commands::redis_keys;
 use super::{CheckedRun, Session};
-use crate::explain::harm::protects;
-use crate::explain::requests;
-use crate::explain::world::result_text;
-use crate::model::{
+use flotilla_check::{Call, Check, Checker, Contradiction, OperationStatus, Recorded};
+use flotilla_frame::explain::harm::protects;
+use flotilla_frame::explain::requests;
+use flotilla_frame::explain::world::result_text;
+use flotilla_frame::model::{
     CheckInfo, CheckStanding, CheckState, ContradictionView, FateView, HistoryQuery, HistoryView,
     KeyView, LabeledHistory, OperationView,
 };
-use flotilla_check::{Call, Check, Checker, Contradiction, OperationStatus, Recorded};
 use flotilla_sim::{OperationResult, ReadPath, Scenario, World};
 use flotilla_types::{ConfigError, Mutants, RuleKind, SmallMap, SmallSet};
 
@@ -90,7 +90,8 @@ impl Session {
     pub fn set_rule(&mut self, name: &str, text: &str) -> Result<(), ConfigError> {
         self.check_own_rule(name)?;
         let mut scenario = Scenario::clone(self.timeline.world().scenario());
-        scenario.mutants = crate::analysis::custom_rules::with_rule(scenario.mutants, name, text)?;
+        scenario.mutants =
+            flotilla_analysis::custom_rules::with_rule(scenario.mutants, name, text)?;
         let owner = if text.is_empty() { "Raft's" } else { "Your" };
         self.branch_with_settings(scenario, &format!("{owner} {name} rule"));
         Ok(())

@@ -1,8 +1,8 @@
 //! What the playground draws of the clients' connections.
 
 use super::Session;
-use crate::frame::messages::forwarded;
-use crate::model::ConnectionsView;
+use flotilla_frame::frame::messages::forwarded;
+use flotilla_frame::model::ConnectionsView;
 use flotilla_sim::Action;
 
 impl Session {

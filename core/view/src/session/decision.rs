@@ -3,9 +3,9 @@
 
 use super::Session;
 use super::branches::name_for_bug;
-use crate::decision;
-use crate::events::{split_event_id, views};
-use crate::model::{DecisionView, EventView, Evidence};
+use flotilla_frame::decision;
+use flotilla_frame::events::{split_event_id, views};
+use flotilla_frame::model::{DecisionView, EventView, Evidence};
 use flotilla_replica::{BugEffect, Event};
 use flotilla_sim::SimEventKind;
 use flotilla_types::{ConfigError, Instant, Mutants};

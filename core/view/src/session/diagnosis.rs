@@ -5,13 +5,13 @@ mod tests;
 
 use super::Session;
 use super::checks::contradictions;
-use crate::analysis::causes::data::{Reply, Run, Verdict};
-use crate::analysis::incidents::counted;
-use crate::cluster::key::Key;
-use crate::command_log::{Record, What};
-use crate::events::{event_id, event_step};
-use crate::model::{Diagnosis, Finding, FindingGroup, KeyName};
+use flotilla_analysis::causes::data::{Reply, Run, Verdict};
+use flotilla_analysis::command_log::{Record, What};
+use flotilla_analysis::incidents::counted;
 use flotilla_check::{Contradiction, Outcome, Violation};
+use flotilla_frame::cluster::key::Key;
+use flotilla_frame::events::{event_id, event_step};
+use flotilla_frame::model::{Diagnosis, Finding, FindingGroup, KeyName};
 use flotilla_types::SmallSet;
 
 /// The most wrong replies that a summary explains.

@@ -3,10 +3,10 @@
 //! The limits here only guide a student, who can edit the file. Grading applies them again.
 
 use super::Session;
-use crate::analysis::custom_rules::{is_solution, with_rule};
-use crate::model::{ExerciseChoices, ExerciseFiles, ExerciseView, GoalChoice};
 use crate::scenario::save_as_test;
+use flotilla_analysis::custom_rules::{is_solution, with_rule};
 use flotilla_check::Checker;
+use flotilla_frame::model::{ExerciseChoices, ExerciseFiles, ExerciseView, GoalChoice};
 use flotilla_sim::{
     Action, Client, Exercise, Expect, Expectation, Scenario, Task, TimedAction, World,
     check_expect, observed_expectations, own_actions,

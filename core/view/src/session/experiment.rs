@@ -2,8 +2,8 @@
 //! supplies the subject to compare, and opens a compared run as a branch.
 
 use super::Session;
-use crate::analysis::compare;
-use crate::model::{CompareSubject, SettingChange};
+use flotilla_analysis::compare;
+use flotilla_frame::model::{CompareSubject, SettingChange};
 use flotilla_types::ConfigError;
 
 impl Session {

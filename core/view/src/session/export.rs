@@ -1,10 +1,10 @@
 //! The event log for other programs: a line of JSON for each event.
 
-use crate::analysis::causes;
-use crate::events::views;
-use crate::model::{ExportView, MessageKind, Rule, Weight};
-use crate::observer::RunObserver;
-use crate::observer::causal_link::SentMessage;
+use flotilla_analysis::causes;
+use flotilla_frame::events::views;
+use flotilla_frame::model::{ExportView, MessageKind, Rule, Weight};
+use flotilla_frame::observer::RunObserver;
+use flotilla_frame::observer::causal_link::SentMessage;
 use flotilla_sim::{MessageId, SimEventKind, Timeline};
 use flotilla_types::SmallSet;
 use serde::Serialize;
@@ -128,7 +128,7 @@ fn message_of(what: &SimEventKind) -> Option<MessageId> {
 #[cfg(test)]
 mod tests {
     use super::{MAX_EVENTS, json_lines};
-    use crate::observer::RunObserver;
+    use flotilla_frame::observer::RunObserver;
     use flotilla_sim::{Scenario, SimEvent, SimEventKind, Timeline};
     use flotilla_types::{Instant, with_header};
     use std::collections::BTreeSet;

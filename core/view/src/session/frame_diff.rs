@@ -2,11 +2,11 @@
 //! difference.
 
 use super::{Session, checks};
-use crate::events::{Recorded, views, violation};
-use crate::frame::recovery::card;
-use crate::frame::{cache, messages, node_views};
-use crate::model::{EventView, Frame, LogsView, MessageView, NodeDetail, PageUpdate};
-use crate::observer::open_causes::OpenCauses;
+use flotilla_frame::events::{Recorded, views, violation};
+use flotilla_frame::frame::recovery::card;
+use flotilla_frame::frame::{cache, messages, node_views};
+use flotilla_frame::model::{EventView, Frame, LogsView, MessageView, NodeDetail, PageUpdate};
+use flotilla_frame::observer::open_causes::OpenCauses;
 use flotilla_sim::{Step, World};
 use flotilla_types::{Fingerprint, SmallMap};
 use serde::Serialize;

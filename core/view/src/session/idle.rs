@@ -1,6 +1,6 @@
 //! Finds the reasons why a cluster is not idle yet, for `Session::run_until_idle`.
 
-use crate::model::MessageKind;
+use flotilla_frame::model::MessageKind;
 use flotilla_raft::Role;
 use flotilla_replica::{ClientId, Replica};
 use flotilla_sim::World;

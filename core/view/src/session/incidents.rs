@@ -2,8 +2,8 @@
 //! recording is summarized while it is replayed, and a simulation only on request.
 
 use super::Session;
-use crate::frame::stage::caches::newest_state;
-use crate::model::{LatestWrite, SentList, SentQuery, SettingChange, SummaryView, Waits};
+use flotilla_frame::frame::stage::caches::newest_state;
+use flotilla_frame::model::{LatestWrite, SentList, SentQuery, SettingChange, SummaryView, Waits};
 use flotilla_sim::World;
 use flotilla_types::ConfigError;
 

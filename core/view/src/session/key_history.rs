@@ -5,15 +5,15 @@ mod recorded;
 mod tests;
 
 use super::Session;
-use crate::analysis::incidents::rounded_size;
-use crate::cluster::key::Key;
-use crate::command_log::commands::{Command, Commands};
-use crate::command_log::{AppliedEntry, Record, What};
-use crate::explain::cache::{removal_text, told};
-use crate::explain::span;
-use crate::frame::stage::caches::{log_time, newest_state};
-use crate::model::{AppliedBy, KeyHistory, KeyHistoryRow, KeyName, Tone};
+use flotilla_analysis::command_log::commands::{Command, Commands};
+use flotilla_analysis::command_log::{AppliedEntry, Record, What};
+use flotilla_analysis::incidents::rounded_size;
 use flotilla_cache::Operation;
+use flotilla_frame::cluster::key::Key;
+use flotilla_frame::explain::cache::{removal_text, told};
+use flotilla_frame::explain::span;
+use flotilla_frame::frame::stage::caches::{log_time, newest_state};
+use flotilla_frame::model::{AppliedBy, KeyHistory, KeyHistoryRow, KeyName, Tone};
 use flotilla_sim::{Answered, Node};
 use flotilla_types::Instant;
 

@@ -2,11 +2,11 @@
 //! several clients at once, a server's log and whole values, and the limits of a real server.
 
 use super::Session;
-use crate::events::RecordedKind;
-use crate::frame::node_views;
-use crate::model::{CachedKeyView, EntryView, SettingChange};
 use bytes::Bytes;
 use flotilla_cache::{CachedKey, Collection, ItemRef, Kind};
+use flotilla_frame::events::RecordedKind;
+use flotilla_frame::frame::node_views;
+use flotilla_frame::model::{CachedKeyView, EntryView, SettingChange};
 use flotilla_redis::{Value, Version, double_text};
 use flotilla_replica::{CacheOverrides, ClientId, Config};
 use flotilla_sim::SimEventKind;

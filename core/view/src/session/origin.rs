@@ -172,7 +172,7 @@ mod tests {
             "tests/scenarios",
             "www/src/state/lessons/scenarios",
             "www/src/state/exercises/files",
-            "core/view/src/analysis/failure_search/harm",
+            "core/view/analysis/src/failure_search/harm",
         ] {
             let folder = format!("{}/../../{folder}", env!("CARGO_MANIFEST_DIR"));
             let files = fs::read_dir(folder).expect("it is in the repository");

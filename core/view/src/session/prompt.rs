@@ -4,10 +4,10 @@
 //! `transcript.rs` shows them in the client's prompt, between those on its connection.
 
 use super::Session;
-use crate::events::event_id;
-use crate::model::{ExchangeView, PromptView, RedisCommandInfo};
 use flotilla_cache::{Answer, Found, Seen};
 use flotilla_client::transaction_undone;
+use flotilla_frame::events::event_id;
+use flotilla_frame::model::{ExchangeView, PromptView, RedisCommandInfo};
 use flotilla_redis::{COMMANDS, Error, Flag, Run, Value, Version, find, split_line};
 use flotilla_replica::ClientId;
 use flotilla_sim::{

@@ -1,8 +1,8 @@
 //! Opens the recording of a real cluster as a session, and extends it while it is live.
 
 use super::Session;
-use crate::model::RecordingView;
 use bytes::Bytes;
+use flotilla_frame::model::RecordingView;
 use flotilla_sim::{OpenError, Recording, World};
 use std::sync::Arc;
 

@@ -2,8 +2,8 @@
 //! message or a reply.
 
 use super::Session;
-use crate::frame::recovery;
-use crate::model::LogsView;
+use flotilla_frame::frame::recovery;
+use flotilla_frame::model::LogsView;
 use flotilla_replica::ClientId;
 use flotilla_sim::Step;
 use flotilla_types::{ConfigError, InjectedBug, Instant};

@@ -8,10 +8,10 @@ mod words;
 
 use super::idle;
 use super::{CheckedRun, Session};
-use crate::explain::explain;
-use crate::frame::recovery;
-use crate::model::SearchResult;
-use crate::observer::RunObserver;
+use flotilla_frame::explain::explain;
+use flotilla_frame::frame::recovery;
+use flotilla_frame::model::SearchResult;
+use flotilla_frame::observer::RunObserver;
 use flotilla_raft::Event as RaftEvent;
 use flotilla_sim::{Cause, Place, Replay, SimEventKind, Step};
 use flotilla_types::{Duration, Instant, NodeId};

@@ -2,11 +2,11 @@
 //! for keys to show on it.
 
 use super::Session;
-use crate::cluster::command_of;
-use crate::cluster::key::{Key, requests};
-use crate::frame::stage::caches::{Caches, newest_state};
-use crate::frame::{cache, stage};
-use crate::model::{FoundKeys, KeyName, StageClient, StageKey, StageServer, StageView};
+use flotilla_frame::cluster::command_of;
+use flotilla_frame::cluster::key::{Key, requests};
+use flotilla_frame::frame::stage::caches::{Caches, newest_state};
+use flotilla_frame::frame::{cache, stage};
+use flotilla_frame::model::{FoundKeys, KeyName, StageClient, StageKey, StageServer, StageView};
 use flotilla_sim::{Client, Node};
 use flotilla_types::Index;
 
@@ -86,7 +86,7 @@ impl Session {
             clients: clients.map(|client| self.stage_client(client)).collect(),
             subjects: recent.subjects(world),
             inherited: recent.inherited.clone(),
-            shadows: crate::frame::cache::shadows(world).unwrap_or_default(),
+            shadows: flotilla_frame::frame::cache::shadows(world).unwrap_or_default(),
             snapshots: if self.story.is_some() || !rows.is_empty() {
                 recent.snapshots(keys.iter().map(|(key, _)| key))
             } else {
@@ -113,7 +113,7 @@ impl Session {
                 .device()
                 .hanging_parts()
                 .iter()
-                .map(|part| crate::explain::disk_part(*part).into())
+                .map(|part| flotilla_frame::explain::disk_part(*part).into())
                 .collect(),
             message_limit: world.network().message_limit_at(node.id()),
             is_throttled: node.throttle().is_some(),

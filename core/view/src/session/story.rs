@@ -5,12 +5,12 @@ mod lag;
 
 use super::Session;
 use super::branches::{name_for, needs_restart};
-use crate::decision::evidence::evidence_at;
-use crate::events::views;
-use crate::model::{EventView, StepSubject, StoryRun, StoryStepView, StoryView};
-use crate::walkthrough::Scene;
+use flotilla_frame::decision::evidence::evidence_at;
+use flotilla_frame::events::views;
+use flotilla_frame::model::{EventView, StoryRun, StoryStepView, StoryView};
 use flotilla_sim::{Action, Scenario, Step, Story, StoryStep, World, branch_point};
 use flotilla_types::{ConfigError, Duration, Instant, NodeId};
+use flotilla_walkthrough::Scene;
 use std::sync::Arc;
 
 /// The limit of simulator steps for finding a story's moments, because the playground waits
@@ -83,7 +83,7 @@ impl Session {
                     earlier: &start,
                     keys: &open.file.stage.keys,
                 };
-                StepSubject::of_written(step, &scene)
+                scene.subject(step)
             });
             let evidence = match &event {
                 Some(event) if !self.hides_rules() => evidence_at(start, event),

@@ -2,9 +2,9 @@ use flotilla_types::with_header;
 use std::collections::BTreeMap;
 
 use super::{Look, Session, frame_diff};
-use crate::explain::{explain, weight};
 use crate::{MarkerKind, SettingChange, Weight};
 use flotilla_client::OVERLOADED;
+use flotilla_frame::explain::{explain, weight};
 use flotilla_replica::ClientId;
 use flotilla_sim::{
     Action, ConnectionEvent, Operation, Place, ReadPath, SimEvent, SimEventKind, Traffic,

@@ -10,12 +10,12 @@ mod stage;
 mod tests;
 
 use super::Session;
-use crate::events::event_id;
-use crate::explain::prompt as words;
-use crate::model::{Awaited, OpenCommand, PromptState, TranscriptLine};
-use crate::observer::caption_context::PROMPT;
 use bytes::Bytes;
 use flotilla_client::ConnectionState;
+use flotilla_frame::events::event_id;
+use flotilla_frame::explain::prompt as words;
+use flotilla_frame::model::{Awaited, OpenCommand, PromptState, TranscriptLine};
+use flotilla_frame::observer::caption_context::PROMPT;
 use flotilla_redis::{COMMANDS, Run, ServerCommand, blocking, split_line};
 use flotilla_replica::{ClientId, Event as ReplicaEvent};
 use flotilla_sim::{

@@ -5,10 +5,10 @@
 //! several calls, so that the playground can draw in between.
 
 use super::Session;
-use crate::model::{SequelView, StoryStepView, TourSubject};
-use crate::walkthrough::{Followed, StepId, StepSelector, Walkthrough, reaction_time};
+use flotilla_frame::model::{SequelView, StoryStepView, TourSubject};
 use flotilla_sim::World;
 use flotilla_types::Instant;
+use flotilla_walkthrough::{Followed, StepId, StepSelector, Walkthrough, reaction_time};
 use serde::Deserialize;
 
 /// The maximum number of simulator steps that are read as context. To know what repeats and what is

@@ -7,10 +7,10 @@ mod repairs;
 mod tour;
 mod visitor;
 
-use crate::model::StoryStepView;
 use crate::session::{Session, StepQuery};
 use cases::idle;
 use expect_test::expect;
+use flotilla_frame::model::StoryStepView;
 use flotilla_sim::Recording;
 use flotilla_types::Instant;
 

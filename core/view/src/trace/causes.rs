@@ -2,7 +2,7 @@
 //! the program acted on them is not known.
 
 use super::run::Run;
-use crate::model::{CauseView, ReasonKind, ReasonView, WhyView};
+use flotilla_frame::model::{CauseView, ReasonKind, ReasonView, WhyView};
 use flotilla_trace::{Event, Input, time};
 use flotilla_types::Instant;
 use std::collections::BTreeMap;

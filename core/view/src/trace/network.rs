@@ -2,8 +2,8 @@
 //! which links are cut.
 
 use super::run::{Run, address};
-use crate::analysis::diagram::slice::Fate;
-use crate::model::{CutView, Field, TraceMessage, TraceMessageDetail};
+use flotilla_analysis::diagram::slice::Fate;
+use flotilla_frame::model::{CutView, Field, TraceMessage, TraceMessageDetail};
 use flotilla_trace::{Fault, FaultKind, Message, shorten, time};
 use flotilla_types::Instant;
 use std::collections::BTreeMap;

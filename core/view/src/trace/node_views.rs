@@ -2,10 +2,10 @@
 //! `step` is the number of the trace's lines that have happened.
 
 use super::run::Run;
-use crate::frame::logs::entries::{push, range_text};
-use crate::frame::node_views::empty_node;
-use crate::frame::stage::partition;
-use crate::model::{
+use flotilla_frame::frame::logs::entries::{push, range_text};
+use flotilla_frame::frame::node_views::empty_node;
+use flotilla_frame::frame::stage::partition;
+use flotilla_frame::model::{
     BarView, CutView, EntriesLook, EntriesView, EntryView, LinkValues, LogRow, LogsView,
     MembershipView, NodeStatus, NodeView, PositionView, ProgressView, ServerLog, StageEntry,
     StageNetwork, StageServer, StageView, Tone, TraceNodeDetail,

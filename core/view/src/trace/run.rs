@@ -1,9 +1,9 @@
 //! Gives each line in a trace of a user's own Raft a moment and an event. Lines are counted from 0,
 //! and the playground's steps from 1.
 
-use crate::events::event_id;
-use crate::model::{EventView, Marker, MarkerKind, PrintedView, Rule, Weight};
 use crate::session::EventFilter;
+use flotilla_frame::events::event_id;
+use flotilla_frame::model::{EventView, Marker, MarkerKind, PrintedView, Rule, Weight};
 use flotilla_trace::{Event, Failure, FaultKind, Input, Server, Step, Trace, shorten};
 
 /// A trace that begins after this many microseconds is taken to have calendar times. The playground

@@ -3,9 +3,9 @@
 
 use super::network::Network;
 use super::run::Run;
-use crate::analysis::diagram::slice::{Arrow, LaneState, LinkChange, Mark, RoleChange, Slice};
-use crate::events::event_id;
-use crate::model::{BandRole, MessageKind};
+use flotilla_analysis::diagram::slice::{Arrow, LaneState, LinkChange, Mark, RoleChange, Slice};
+use flotilla_frame::events::event_id;
+use flotilla_frame::model::{BandRole, MessageKind};
 use flotilla_trace::{Field, Role, Server};
 use flotilla_types::{Index, Instant, SmallSet};
 use std::collections::BTreeMap;

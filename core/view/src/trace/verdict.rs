@@ -2,7 +2,7 @@
 //! and the steps that lead to its failure.
 
 use super::run::{Run, address};
-use crate::model::{
+use flotilla_frame::model::{
     ScenarioView, StoryRun, TraceCheck, TraceFailure, TraceStory, TraceStoryStep, TraceStoryText,
     TraceView, ViolationView,
 };

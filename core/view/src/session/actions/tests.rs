@@ -31,7 +31,7 @@ fn faults(session: &Session) -> Vec<(u64, String)> {
                 SimEventKind::Crashed { .. } | SimEventKind::ActionRefused { .. }
             )
         });
-        let texts = faulty.map(|event| crate::explain::explain(event).caption);
+        let texts = faulty.map(|event| flotilla_frame::explain::explain(event).caption);
         faults.extend(texts.map(|text| (step.time.0 / 1_000_000, text)));
     });
     faults

@@ -1,6 +1,6 @@
-use crate::events::event_id;
 use crate::{Diagnosis, Judgment, KeyName, Session, prepared_harm};
 use expect_test::{expect, expect_file};
+use flotilla_frame::events::event_id;
 use flotilla_sim::Scenario;
 use flotilla_types::{Duration, InjectedBug, Mutants, with_header};
 

@@ -1,11 +1,11 @@
 //! The history of a key in a recording that has the commands of its clients.
 
 use super::ROWS;
-use crate::cluster::key::Key;
-use crate::events::event_id;
-use crate::explain::cache::removal_text;
-use crate::model::{KeyHistory, KeyHistoryRow};
 use crate::session::Session;
+use flotilla_frame::cluster::key::Key;
+use flotilla_frame::events::event_id;
+use flotilla_frame::explain::cache::removal_text;
+use flotilla_frame::model::{KeyHistory, KeyHistoryRow};
 use flotilla_types::{Index, Instant};
 
 /// Returns the items before the moment shown and after it, with one more than is shown on each

@@ -1,8 +1,8 @@
 //! Does every kind of damage to the disk of n3, and checks what its card and the steps of its
 //! recovery claim against the disk and the server that has started from it.
 
-use crate::explain::entries;
 use crate::{FileKind, Session, StartView};
+use flotilla_frame::explain::entries;
 use flotilla_sim::{Node, SimDisk};
 use flotilla_storage::{Disk, is_snapshot_file, segment_sequence};
 use flotilla_types::{HEADER, Instant, NodeId};

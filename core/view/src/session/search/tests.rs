@@ -48,7 +48,7 @@ fn has_kind(kinds: &[&str], step: &Step) -> bool {
     let mut kinds_of_step = step
         .events
         .iter()
-        .map(|event| crate::explain::explain(event).kind);
+        .map(|event| flotilla_frame::explain::explain(event).kind);
     kinds_of_step.any(|kind| kinds.contains(&kind))
 }
 

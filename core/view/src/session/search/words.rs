@@ -1,10 +1,10 @@
 //! Sentences for the results of searching the timeline for an event, and of running until the
 //! cluster is idle.
 
-use crate::explain::{count, list, number, sentence, span};
 use crate::session::EventFilter;
 use crate::session::idle::Busy;
 use flotilla_check::Check;
+use flotilla_frame::explain::{count, list, number, sentence, span};
 use flotilla_types::{Duration, Instant, NodeId};
 
 pub(crate) const END: &str = "This is the end of the run.";

@@ -1,5 +1,5 @@
-use crate::events::views;
 use crate::{KeyName, Look, Session, ValueState, Weight, WindowQuery};
+use flotilla_frame::events::views;
 use flotilla_types::{Instant, with_header};
 
 /// Opens a test run. With this seed, n1 leads first. Each action is a time in milliseconds, and a

@@ -1,8 +1,8 @@
 //! Measures how far one server's log lags behind the commit index over time, for a story's chart.
 
 use super::MAX_STEPS;
-use crate::frame::node_views::stored_last;
-use crate::model::{LagPoint, LagView};
+use flotilla_frame::frame::node_views::stored_last;
+use flotilla_frame::model::{LagPoint, LagView};
 use flotilla_sim::{Node, World};
 use flotilla_types::{Instant, NodeId};
 

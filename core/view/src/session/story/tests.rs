@@ -1,8 +1,8 @@
-use crate::events::views;
-use crate::frame::messages::labeled;
 use crate::session::stage::tests::{at, caches, network};
 use crate::{EventView, Evidence, EvidenceLook, Session, StepSubject, StoryRun};
 use core::fmt::Write;
+use flotilla_frame::events::views;
+use flotilla_frame::frame::messages::labeled;
 use flotilla_sim::{Action, World};
 use flotilla_types::{Instant, NodeId};
 use std::sync::Arc;

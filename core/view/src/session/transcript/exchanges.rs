@@ -2,7 +2,7 @@
 //! without a connection, as the prompt of release 0.2.0 did.
 
 use super::label;
-use crate::model::{ExchangeView, TranscriptLine};
+use flotilla_frame::model::{ExchangeView, TranscriptLine};
 use flotilla_redis::join_line;
 use flotilla_replica::ClientId;
 use flotilla_sim::Operation;

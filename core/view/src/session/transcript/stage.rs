@@ -3,10 +3,10 @@
 
 use super::{LineKind, commands, waiting};
 use crate::Session;
-use crate::cluster::key::Key;
-use crate::explain::cache::{OK_REPLY, told_reply};
-use crate::model::{Awaited, StageClient, Tone};
 use flotilla_cache::{Operation, RedisCommand};
+use flotilla_frame::cluster::key::Key;
+use flotilla_frame::explain::cache::{OK_REPLY, told_reply};
+use flotilla_frame::model::{Awaited, StageClient, Tone};
 use flotilla_redis::split_line;
 use flotilla_sim::Client;
 

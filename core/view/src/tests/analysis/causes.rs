@@ -32,7 +32,7 @@ fn a_reply_at_a_prompt_is_explained_by_its_own_write() {
         let session = first_screen_with_command(millis);
         let line = session.transcript(2).pop().unwrap();
         let why = session.why(line.event.unwrap(), 400).unwrap();
-        let took = crate::explain::span(Duration(line.took.unwrap()));
+        let took = flotilla_frame::explain::span(Duration(line.took.unwrap()));
         assert_eq!(
             why.event.caption,
             format!("c2 gets its answer after {took}: OK.")

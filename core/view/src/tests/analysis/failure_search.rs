@@ -1,7 +1,7 @@
 //! A failure that was found or prepared opens in a session, and fails there in the same way.
 
-use crate::analysis::failure_search::failure_view;
 use crate::{FailureSearch, FailureView, Session, Shard, prepared_harm, shrink_to_harm};
+use flotilla_analysis::failure_search::failure_view;
 use flotilla_check::failure_search::{CheckedRun, Failure};
 use flotilla_sim::{RunMode, Scenario};
 use flotilla_types::{InjectedBug, Instant, Mutants};

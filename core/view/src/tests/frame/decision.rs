@@ -1,10 +1,10 @@
 //! The rule behind each event of a run, with its reason and its evidence.
 
 use crate::Session;
-use crate::decision::{self, RECOVERY};
-use crate::events::views;
-use crate::model::{DecisionView, EventView, Tone};
 use expect_test::expect;
+use flotilla_frame::decision::{self, RECOVERY};
+use flotilla_frame::events::views;
+use flotilla_frame::model::{DecisionView, EventView, Tone};
 use flotilla_types::{Instant, with_header};
 use std::collections::BTreeMap;
 

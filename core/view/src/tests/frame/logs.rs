@@ -1,8 +1,8 @@
 //! The rows of servers in a run, and the recoveries that come with them.
 
-use crate::testing::drawn;
 use crate::{EventFilter, RecoveryView, Session, Stops};
 use expect_test::expect;
+use flotilla_frame::testing::drawn;
 use flotilla_types::{HEADER, Instant};
 
 fn rows(session: &mut Session, server: usize) -> String {

@@ -1,7 +1,7 @@
 //! The charts over time, and the table that compares the servers.
 
-use crate::frame::series::{MIN_SPAN, SPANS};
 use crate::{ComparisonView, SeriesView, Session};
+use flotilla_frame::frame::series::{MIN_SPAN, SPANS};
 use flotilla_sim::{Action, Scenario};
 use flotilla_types::{Instant, NodeId, with_header};
 

@@ -2,13 +2,13 @@
 //! their words. Together they contain every kind of fact.
 
 use super::visitor::Visitor;
-use crate::model::{MessageState, NextExperiment, SequelView, StepSubject};
-use crate::walkthrough::Fact;
 use expect_test::expect_file;
+use flotilla_frame::model::{MessageState, NextExperiment, SequelView, StepSubject};
 use flotilla_raft::Message;
 use flotilla_sim::{Address, InFlight, MessageKind, Payload};
 use flotilla_storage::segment_file;
 use flotilla_types::{HEADER, Instant, NodeId};
+use flotilla_walkthrough::Fact;
 use std::collections::BTreeSet;
 use strum::VariantNames;
 

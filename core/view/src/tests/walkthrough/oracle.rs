@@ -8,7 +8,6 @@ mod faults;
 pub(super) mod picture;
 mod scene;
 
-use crate::walkthrough::fact::*;
 use flotilla_cache::{Execution, RemovalReason};
 use flotilla_check::Checker;
 use flotilla_raft::{AppendRefusal, CampaignReason, Event as RaftEvent, FollowReason, Role};
@@ -19,6 +18,7 @@ use flotilla_sim::{
 };
 use flotilla_storage::cases::Outcome as DiskOutcome;
 use flotilla_types::{Duration, Index, Instant, NodeId, Position};
+use flotilla_walkthrough::fact::*;
 use scene::{Past, Scene, contents, value};
 use std::sync::Arc;
 
@@ -736,7 +736,7 @@ fn is_true(fact: &Fact, scene: &Scene) -> Option<bool> {
                     _ => None,
                 })?;
             let removed = Vec::from_iter(removed.iter().filter(|removal| removal.why == *why));
-            let is_gone = |key: &crate::model::KeyName| {
+            let is_gone = |key: &flotilla_frame::model::KeyName| {
                 // A later entry of the same moment, or this one, may write the key again.
                 removed
                     .iter()

@@ -3,9 +3,9 @@
 mod moves;
 
 use super::visitor::Visitor;
-use crate::walkthrough::{Fact, repairs};
 use flotilla_sim::{Action, Node, World};
 use flotilla_types::{HEADER, InjectedBug, Instant, Rng};
+use flotilla_walkthrough::{Fact, repairs};
 
 /// The seeds of the visitors, unless `FLOTILLA_STEP_SEEDS` names another range.
 const SEEDS: &str = "0..24";

@@ -1,9 +1,9 @@
 //! The repairs that a walkthrough offers.
 
 use crate::Session;
-use crate::walkthrough::repairs;
 use expect_test::expect;
 use flotilla_types::{HEADER, Instant};
+use flotilla_walkthrough::repairs;
 
 #[test]
 fn the_repair_of_a_link_keeps_its_harmless_limits() {
@@ -19,7 +19,7 @@ fn the_repair_of_a_link_keeps_its_harmless_limits() {
     let mut lines = Vec::new();
     for repair in repairs::all(session.timeline().world()) {
         for action in repair.actions {
-            let sentence = crate::explain::actions::sentence(&action);
+            let sentence = flotilla_frame::explain::actions::sentence(&action);
             lines.push(format!("{}: {sentence}\n", repair.name));
             session.act(action).expect("a valid action");
         }

@@ -2,8 +2,8 @@
 
 use super::cases::{idle, transcript};
 use super::visitor::{QUESTIONS, Visitor};
-use crate::model::{NextExperiment, TourSubject};
 use expect_test::expect_file;
+use flotilla_frame::model::{NextExperiment, TourSubject};
 use flotilla_types::Instant;
 
 const FIRST_SCREEN: &str =

@@ -2,11 +2,11 @@
 //! the visitor opens.
 
 use super::oracle;
-use crate::model::{RepairView, SequelView, TourSubject};
 use crate::session::Session;
-use crate::walkthrough::fact::Claim;
+use flotilla_frame::model::{RepairView, SequelView, TourSubject};
 use flotilla_sim::{Action, InFlight, Scenario, World};
 use flotilla_types::{Duration, HEADER, Instant};
+use flotilla_walkthrough::fact::Claim;
 use std::sync::Arc;
 
 pub(super) const QUESTIONS: [TourSubject; 6] = [

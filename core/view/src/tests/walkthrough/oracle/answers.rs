@@ -1,14 +1,14 @@
 //! Checks the answers to the tour's questions.
 
 use super::scene::{Scene, value};
-use crate::model::TourSubject;
-use crate::walkthrough::fact::TourAnswer;
 use flotilla_cache::text;
+use flotilla_frame::model::TourSubject;
 use flotilla_raft::Event as RaftEvent;
 use flotilla_replica::Event;
 use flotilla_sim::SimEventKind;
 use flotilla_storage::{AsideReason, Finding};
 use flotilla_types::NodeId;
+use flotilla_walkthrough::fact::TourAnswer;
 
 pub(super) fn is_true(answer: &TourAnswer, scene: &Scene) -> Option<bool> {
     let TourAnswer { server, write, .. } = answer;

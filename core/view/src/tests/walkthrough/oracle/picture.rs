@@ -3,8 +3,8 @@
 //! To learn whether a message is blocked, the oracle reads neither cuts nor the fault model's
 //! verdict. It looks at what becomes of the message.
 
-use crate::model::{MessageState, StepMessage, StoryStepView};
 use crate::session::Session;
+use flotilla_frame::model::{MessageState, StepMessage, StoryStepView};
 use flotilla_raft::{Event as RaftEvent, Message};
 use flotilla_replica::Event;
 use flotilla_sim::{

@@ -1,12 +1,11 @@
 //! What the oracle knows at one step of the simulator: the state before and after it, and all
 //! earlier messages, entries and events.
 
-use crate::model::KeyName;
-use crate::walkthrough::fact::{Asked, Content, Entries, Message};
 use flotilla_cache::{
     Answer, Collection, Command, Execution, Operation, Sequence, SessionId, StampedCommand,
 };
 use flotilla_check::Checker;
+use flotilla_frame::model::KeyName;
 use flotilla_raft::{AppendRequest, Event as RaftEvent, Message as RaftMessage, Raft, Role};
 use flotilla_replica::{ClientId, Event, Outcome, Replica, RequestBody};
 use flotilla_sim::{
@@ -14,6 +13,7 @@ use flotilla_sim::{
     OperationResult, Payload, Place, SimEvent, SimEventKind, Step, Traffic, World,
 };
 use flotilla_types::{Duration, Index, Instant, NodeId, Position, Term};
+use flotilla_walkthrough::fact::{Asked, Content, Entries, Message};
 use std::collections::{BTreeMap, BTreeSet};
 
 pub(super) struct Scene<'a> {
@@ -624,13 +624,13 @@ impl<'a> Scene<'a> {
             matches!(event, ClientEvent::Answered(answered)
                 if is_command(&answered.operation.to_string(), request)
                     && (was_given || answered.invoked_at == since)
-                    && crate::explain::cache::told(&answered.result).0 == reply)
+                    && flotilla_frame::explain::cache::told(&answered.result).0 == reply)
         });
         let on_connection = self.step.traffic().any(|event| {
             matches!(&event.traffic, Traffic::Reply(real)
                 if event.client == request.client
                     && was_given
-                    && crate::explain::cache::reply_text(real) == reply)
+                    && flotilla_frame::explain::cache::reply_text(real) == reply)
         });
         at_client || on_connection
     }
