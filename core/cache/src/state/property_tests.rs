@@ -43,7 +43,9 @@ fn ttl() -> impl Strategy<Value = Option<TimeToLive>> {
     proptest::option::of((1..12u64).prop_map(TimeToLive))
 }
 
-fn single() -> impl Strategy<Value = Operation> {
+/// It is boxed, because the strategies that nest it would otherwise overflow the stack of a test in
+/// an unoptimized build.
+fn single() -> BoxedStrategy<Operation> {
     prop_oneof![
         4 => (key(), value(), ttl()).prop_map(|(key, value, ttl)| Operation::Put { key, value, ttl }),
         1 => key().prop_map(|key| Operation::Delete { key }),
@@ -58,6 +60,7 @@ fn single() -> impl Strategy<Value = Operation> {
             Operation::PutWhen { key, value, when, expiry }
         }),
     ]
+    .boxed()
 }
 
 fn condition() -> impl Strategy<Value = Condition> {
@@ -100,7 +103,7 @@ fn operation(batches: bool) -> BoxedStrategy<Operation> {
     if batches {
         prop_oneof![8 => single(), 2 => batch, 1 => series].boxed()
     } else {
-        single().boxed()
+        single()
     }
 }
 
