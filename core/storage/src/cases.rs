@@ -289,7 +289,7 @@ cases! {
         "The server starts.",
         "docs/reference/recovery.md";
 
-    // Since level 2.
+    // A wrong cluster ID that was corrected, and results that differ.
     TakenBack, "taken-back", Repaired,
         "A start with another cluster's id quarantined this server's files, and it has stored \
          nothing in its own cluster since.",

@@ -20,7 +20,8 @@
 //!   returns the operations of `disk.rs`. `snapshot.rs` does the same for snapshots.
 //! - **A restart:** start at [`recover`] in `recover.rs`. `segments.rs` reads the log's files,
 //!   `replay.rs` applies their records, and `recover/` combines them with a snapshot.
-//!   `cases.rs` lists all that recovery can find, with the outcome of each case.
+//!   `cases.rs` lists all that recovery can find, with the outcome of each case. `legacy.rs`
+//!   recognizes what only earlier releases wrote.
 //! - **Reconciling a snapshot with the log** is three short, pure functions in `rules.rs`.
 //! - **The real disk** is `directory.rs`, behind the feature `directory`. Tests use [`MemoryDisk`].
 //! - **For tools,** `scan.rs` describes every file, and [`inspection`] judges a disk.
@@ -33,6 +34,7 @@ mod disk;
 mod entry_range;
 mod explanation;
 pub mod inspection;
+mod legacy;
 mod memory_disk;
 pub mod promise_marker;
 mod quarantine;

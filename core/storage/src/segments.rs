@@ -3,17 +3,14 @@
 //! A bad record is corruption if something proves that it was durable: a mark of a later write in
 //! the same segment, the header of a later segment, or the record of a graceful stop. Otherwise it
 //! belongs to the write that the crash interrupted, and the server never acknowledged that one.
-//!
-//! A host may reuse the file of a removed segment. Release 0.1.0 sometimes left its records in it,
-//! with valid checksums. Behind the last write, they count as torn bytes.
 
 use super::disk::Disk;
 use super::disk::DiskError;
+use super::legacy::is_left_over;
 use super::record;
 use super::record::{
     FORMAT, Identity, Record, RecordError, SegmentHeader, SegmentLen, WriteMark, is_unused,
 };
-use super::replay::SNAPSHOTS_KEPT;
 use super::replay::{LogPart, term_of};
 use super::report::{AsideReason, Fault, Finding, RecoveryError};
 use super::rules::{Owner, file_owner};
@@ -405,7 +402,8 @@ impl Reading {
                 Ok(decoded) => decoded,
                 Err(error) => return (records, Some(Fault::Record(error))),
             };
-            if is_open && self.is_left_over(segment.sequence, &record, &bytes[offset..]) {
+            let log = self.current.as_ref();
+            if is_open && is_left_over(log, segment.sequence, &record, &bytes[offset..]) {
                 return (records, Some(Fault::Record(RecordError::CutShort)));
             }
 
@@ -421,50 +419,6 @@ impl Reading {
             records += 1;
         }
         (records, None)
-    }
-
-    /// Tells whether `record`, with which `rest` begins, is left over from a removed segment whose
-    /// file was reused. Only segments that a snapshot covers are removed.
-    fn is_left_over(&self, sequence: u64, record: &Record, mut rest: &[u8]) -> bool {
-        // A record that the log could continue with is left over only if it is the write mark of
-        // an older segment.
-        let is_past = |part: &LogPart| part.is_past(record);
-        let goes_back = self.current.as_ref().is_some_and(is_past);
-        if !goes_back {
-            return matches!(record, Record::Write(mark) if mark.sequence < sequence);
-        }
-
-        // The record goes back in the log. It is left over if it or a later one is provably old.
-        while let Ok((later, len)) = Record::decode(rest) {
-            if self.is_provably_old(sequence, &later) {
-                return true;
-            }
-            rest = &rest[len..];
-        }
-
-        // There is no proof. But a removed segment may have ended with a term or the name of a
-        // snapshot, so such a record counts as left over if any segment may have been removed.
-        let is_entry = matches!(record, Record::Entry(_));
-        !is_entry && self.has_removed_segments()
-    }
-
-    /// Tells whether `record` is the write mark of a segment before `sequence`, or an entry that
-    /// the newest snapshot covers.
-    fn is_provably_old(&self, sequence: u64, record: &Record) -> bool {
-        match (record, &self.current) {
-            (Record::Write(mark), _) => mark.sequence < sequence,
-            (Record::Entry(entry), Some(part)) => {
-                (Index(1)..=part.covered()).contains(&entry.position.index)
-            }
-            _ => false,
-        }
-    }
-
-    /// Tells whether segments may have been removed, which begins with the second snapshot.
-    fn has_removed_segments(&self) -> bool {
-        self.current
-            .as_ref()
-            .is_some_and(|part| part.snapshots.len() == SNAPSHOTS_KEPT)
     }
 
     fn apply(&mut self, segment: &mut Segment, record: Record, offset: usize) -> Result<(), Fault> {

@@ -5,8 +5,8 @@
 //! would vote without entries that it has acknowledged.
 //!
 //! The record is a lower bound for one segment of one log, and is written only once those bytes are
-//! durable. So it can't become wrong, even if a release that ignores it has run since: the header
-//! of a later segment takes its place, and another cluster or incarnation has another log.
+//! durable. So it can't become wrong, even if it stays on the disk after a start: the header of a
+//! later segment takes its place, and another cluster or incarnation has another log.
 
 use super::disk::{Disk, DiskOp};
 use super::record::{Identity, SegmentLen};

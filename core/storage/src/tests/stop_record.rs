@@ -1,10 +1,10 @@
 //! The record of a graceful stop: what it exposes, when it is void, and crashes around it.
 
 use super::cases::mistyped;
-use super::server::{IDENTITY, RESTARTED, Server, check_idempotent, config, entry, recovered};
+use super::server::{IDENTITY, RESTARTED, Server, check_idempotent, entry, recovered};
 use crate::inspection::inspect;
 use crate::memory_disk::faults::Survives;
-use crate::{Completeness, DiskOp, MemoryDisk, is_stop_record, recover_ignoring_stop_record};
+use crate::{Completeness, DiskOp, MemoryDisk, is_stop_record};
 
 fn stop(server: &mut Server) {
     server.write(&[]);
@@ -12,7 +12,7 @@ fn stop(server: &mut Server) {
 }
 
 /// Returns a stopped server whose last segment has an entry, and the name of that segment.
-fn stopped() -> (Server, String) {
+pub(super) fn stopped() -> (Server, String) {
     let mut server = Server::with_history(IDENTITY).restarted();
     server.write(&[entry(2, 13)]);
     stop(&mut server);
@@ -20,7 +20,7 @@ fn stopped() -> (Server, String) {
     (server, last)
 }
 
-fn is_complete(disk: &MemoryDisk) -> bool {
+pub(super) fn is_complete(disk: &MemoryDisk) -> bool {
     recovered(disk, RESTARTED).completeness == Completeness::Complete
 }
 
@@ -83,34 +83,6 @@ fn a_crash_during_the_repairs_does_not_hide_the_damage() {
     for disk in crashes_during(&mut server.disk, &repairs) {
         assert_ne!(recovered(&disk, RESTARTED).identity, IDENTITY);
     }
-    assert!(is_complete(&server.disk));
-}
-
-/// Starts the server as release 0.10.0 does, which neither reads nor removes the record.
-fn start_earlier_release(server: &mut Server) {
-    let state = recover_ignoring_stop_record(&server.disk, RESTARTED, &config());
-    let mut state = state.expect("it starts");
-    let removes_record =
-        |op: &DiskOp| matches!(op, DiskOp::Remove { file } if is_stop_record(file));
-    state.repairs.retain(|op| !removes_record(op));
-    server.disk.execute(&state.repairs);
-    server.wal = state.wal;
-}
-
-#[test]
-fn a_record_that_an_earlier_release_has_left_behind_is_void() {
-    // That release has taken a lost end for a torn write, and has gone on.
-    let (mut server, last) = stopped();
-    let (_, offset) = server.find(13);
-    server.disk.edit(&last, |bytes| bytes.truncate(offset));
-    start_earlier_release(&mut server);
-    server.write(&[entry(2, 13)]);
-    assert!(is_complete(&server.disk));
-
-    // It has lost the log, and has begun again with segment 1.
-    let (mut server, _) = stopped();
-    server.lose_log();
-    start_earlier_release(&mut server);
     assert!(is_complete(&server.disk));
 }
 

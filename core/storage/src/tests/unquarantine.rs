@@ -1,9 +1,9 @@
 //! A start with the right cluster id restores what one with a wrong id has quarantined.
 
 use super::cases::mistyped;
-use super::server::{IDENTITY, RESTARTED, Server, config, indexes, recovered, term};
-use crate::{Completeness, Disk, Identity, Recovered, Wal, segment_file};
-use flotilla_types::{ClusterId, Incarnation};
+use super::server::{IDENTITY, RESTARTED, Server, indexes, recovered};
+use crate::{Completeness, Identity, Recovered};
+use flotilla_types::ClusterId;
 
 const WRONG: Identity = Identity {
     cluster: ClusterId(8),
@@ -65,31 +65,4 @@ fn a_server_that_never_stored_anything_is_new_again() {
         (state.completeness, state.identity),
         (Completeness::Complete, IDENTITY)
     );
-}
-
-/// Release 0.1.0 began an empty log when it got the right id again.
-#[test]
-fn files_come_back_unless_a_later_log_has_stored_something() {
-    for (records, comes_back) in [(vec![], true), (vec![term(3)], false)] {
-        let mut server = mistyped(Server::with_history(IDENTITY));
-        let foreign = server
-            .disk
-            .named(".log")
-            .pop()
-            .expect("the wrong start began a log");
-        server
-            .disk
-            .rename(&foreign, &format!("{foreign}.quarantine"))
-            .expect("it is there");
-        let later = Identity {
-            incarnation: Incarnation(5),
-            ..IDENTITY
-        };
-        let (_, ops) = Wal::rewrite(later, &config(), 99, Default::default(), &records);
-        server.disk.execute(&ops);
-        assert!(server.disk.read(&segment_file(99)).is_ok());
-        let state = recovered(&server.disk, RESTARTED);
-        assert_eq!(state.identity, if comes_back { IDENTITY } else { later });
-        assert_eq!(state.entries.is_empty(), !comes_back);
-    }
 }
