@@ -31,8 +31,8 @@ use bytes::Bytes;
 use directory::{Folder, Head};
 use flotilla_redis::ScriptEngine;
 use flotilla_replica::recording::{
-    Begin, ChangeTracker, File as KeptFile, MAX_PAGE_BYTES, Note, Record, Step, digest, encode,
-    frame, sent,
+    Begin, ChangeTracker, File as KeptFile, MAX_PAGE_BYTES, Note, Record, Step, checkpoint_pieces,
+    digest, encode, frame, sent,
 };
 use flotilla_replica::{CacheOverrides, Effects, Input, Replica};
 use flotilla_storage::{Directory, Disk as _, FileInfo};
@@ -122,10 +122,10 @@ impl State {
     /// Encodes the replica twice, first only for the length. That costs less than buffering all of
     /// it.
     fn of(replica: &Replica) -> Option<State> {
-        let lengths = replica.checkpoint_pieces()?.map(|piece| piece.len() as u64);
+        let lengths = checkpoint_pieces(replica)?.map(|piece| piece.len() as u64);
         Some(State {
             len: lengths.sum(),
-            pieces: Box::new(replica.checkpoint_pieces()?),
+            pieces: Box::new(checkpoint_pieces(replica)?),
         })
     }
 }

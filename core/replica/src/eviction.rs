@@ -90,7 +90,12 @@ impl Eviction {
         flush::is_enabled(shared) && self.flush_budget.has_tokens(shared, now)
     }
 
-    fn is_flush_due(&self, shared: &Shared, now: Instant) -> bool {
+    /// Counts the keys whose reads wait for an entry or a report.
+    pub(crate) fn buffered_reads(&self) -> usize {
+        self.read_digest.len()
+    }
+
+    pub(crate) fn is_flush_due(&self, shared: &Shared, now: Instant) -> bool {
         let full = MAX_FLUSH_KEYS.min(shared.config.digest.keys_waiting as usize);
         2 * self.read_digest.len() >= full
             && self.can_afford_flush(shared, now)

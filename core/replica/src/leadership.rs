@@ -4,5 +4,5 @@
 
 pub(crate) mod disk_stall;
 pub(crate) mod promise;
-mod stale_timeout_now;
+pub(crate) mod stale_timeout_now;
 pub(crate) mod stall_detector;

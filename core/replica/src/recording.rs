@@ -24,6 +24,9 @@ mod replay;
 mod scripts;
 mod state;
 
+pub use crate::server::state::ServerState;
+pub(crate) use checkpoint::decode_checkpoint;
+pub use checkpoint::{checkpoint_pieces, encode_checkpoint};
 pub use files::Files;
 pub use named_setup::NamedSetup;
 pub use notes::{NOT_RECORDED, Note, words_digest};
@@ -31,7 +34,7 @@ pub use observed::{Evidence, Missing, Observation, ObservedServer, Unknown};
 pub use records::{Begin, Record, Step, Timed, digest, sent};
 pub use replay::Replay;
 pub use scripts::{RecordedScripts, ScriptRun};
-pub use state::{ChangeTracker, Changes, ServerState, Status};
+pub use state::{ChangeTracker, Changes, Status};
 
 use crate::codec::take;
 use crate::monitoring::RoleKind as Role;

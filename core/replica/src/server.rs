@@ -29,33 +29,43 @@
 
 mod accessors;
 mod applying;
-pub(crate) mod mutants;
+pub(crate) mod checkpoint;
+mod membership;
+mod mutants;
+mod parts;
 mod receiving;
 mod requests;
 mod shutdown;
 mod start;
+pub(crate) mod state;
+mod status_leader;
+mod status_member;
+mod statuses;
 
 use crate::codec;
 use crate::consistency_check::ConsistencyCheck;
 use crate::consistency_check::confirmation::Confirmation;
 use crate::eviction::Eviction;
 use crate::io::error::StopError;
-use crate::io::event::{Event, OperatorRefusal, ReadObstacle, SnapshotReason};
+use crate::io::event::{Event, OperatorRefusal, SnapshotReason};
 use crate::io::{DiskQueue, Effects, Input, ModelResponse, OperatorCommand, WriteId};
 use crate::leadership::disk_stall::DiskStall;
 use crate::leadership::promise::StoredPromise;
-use crate::leadership::stall_detector::StallDetector;
+use crate::leadership::stall_detector::{Backlog, StallDetector};
+use crate::persistence::quarantine;
+use crate::persistence::reported_entry::LackedCommit;
 use crate::persistence::snapshots::Snapshots;
 use crate::serving::pending_requests::{Proposals, Reads};
 use crate::serving::wakeups::Notices;
 use crate::shared::Shared;
 use crate::status::Statuses;
+use crate::status::conflicts::announce_conflict;
 use crate::telemetry::Telemetry;
 use crate::time::Time;
 use flotilla_cache::Command;
-use flotilla_raft::{Output, ReadOutcome};
+use flotilla_raft::Output;
 use flotilla_redis::ScriptEngine;
-use flotilla_storage::{DiskError, Quarantine, Record, ReportedMarker};
+use flotilla_storage::{DiskError, Quarantine, Record};
 use flotilla_types::{CalendarTime, InjectedBug, Instant, earlier};
 use std::iter::Peekable;
 use std::sync::Arc;
@@ -76,25 +86,24 @@ use std::sync::Arc;
 /// Cloning is cheap: logs and caches share structure.
 #[derive(Clone, Debug)]
 pub struct Replica {
-    pub(super) shared: Shared,
-    pub(super) time: Time,
-    pub(super) snapshots: Snapshots,
-    pub(super) disk_stall: DiskStall,
-    pub(super) stalls: StallDetector,
-    pub(super) promise: StoredPromise,
-    /// The marker on the disk, or on its way there: see `persistence/reported_entry.rs`.
-    pub(super) reported: Option<ReportedMarker>,
-    pub(super) consistency: ConsistencyCheck,
-    pub(super) confirmation: Confirmation,
-    pub(super) eviction: Eviction,
-    pub(super) telemetry: Telemetry,
-    pub(super) status: Statuses,
-    pub(super) proposals: Proposals,
-    pub(super) reads: Reads,
-    pub(super) notices: Notices,
-    pub(super) scripts: Option<Arc<dyn ScriptEngine>>,
+    shared: Shared,
+    time: Time,
+    snapshots: Snapshots,
+    disk_stall: DiskStall,
+    stalls: StallDetector,
+    promise: StoredPromise,
+    reported: LackedCommit,
+    consistency: ConsistencyCheck,
+    confirmation: Confirmation,
+    eviction: Eviction,
+    telemetry: Telemetry,
+    status: Statuses,
+    proposals: Proposals,
+    reads: Reads,
+    notices: Notices,
+    scripts: Option<Arc<dyn ScriptEngine>>,
     /// Files that recovery quarantined, in this run and before.
-    pub(super) quarantine: Quarantine,
+    quarantine: Quarantine,
 }
 
 impl Replica {
@@ -112,7 +121,7 @@ impl Replica {
         out: &mut Effects,
     ) {
         self.confirmation.note_silence(&self.shared, now);
-        self.reads.answered_bytes = 0;
+        self.reads.begin_step();
         self.shared.step_work = 0;
 
         // The calendar comes first, because it tells how long a jump of the clock really was.
@@ -135,7 +144,7 @@ impl Replica {
 
             self.on_batch(now, first, &mut inputs, out);
             self.finish_batch(now, out);
-            self.announce_conflict(out);
+            announce_conflict(&self.shared, out);
         }
     }
 
@@ -185,7 +194,9 @@ impl Replica {
             }
             Input::ReadFailed(failed) => self.snapshots.on_read_failed(shared, now, failed, out),
             Input::Calendar(time) => self.on_calendar(now, time),
-            Input::PeerProgress { from, progress } => self.on_peer_progress(from, progress),
+            Input::PeerProgress { from, progress } => {
+                self.stalls.on_peer_progress(shared, from, progress)
+            }
             Input::PeerBusy { from } => shared.raft.on_busy_peer(now, from, &mut shared.output),
             Input::LowDiskSpace => self.eviction.suspend_flushes(shared, now),
         }
@@ -227,7 +238,10 @@ impl Replica {
     /// Begins the work that no input has asked for. It may give consensus more to do, so it comes
     /// before `process_output`.
     fn begin_due_work(&mut self, now: Instant, out: &mut Effects) {
-        self.make_way_if_stalled(now, out);
+        let backlog = self.backlog(now);
+        self.stalls
+            .make_way_if_stalled(&mut self.shared, backlog, now, out);
+
         self.release_writes(now, out);
         self.advance_time_if_due(now);
         if self.shared.has_serving_level() {
@@ -236,6 +250,15 @@ impl Replica {
         let needs_entry = self.snapshots.replace_refused(&mut self.shared, out);
         if needs_entry {
             self.propose_own(now, Command::Advance);
+        }
+    }
+
+    fn backlog(&self, now: Instant) -> Backlog {
+        Backlog {
+            lacks_time: self.time.lacks_time(&self.shared),
+            held_writes: self.snapshots.held_writes_progress(),
+            reads: self.reads.progress(),
+            longest_write: self.longest_write(now),
         }
     }
 
@@ -252,12 +275,12 @@ impl Replica {
     fn process_output(&mut self, now: Instant, out: &mut Effects) {
         self.report_events(now, out);
         self.queue_records(now, out);
-        self.send(out);
+        self.shared.send(out);
 
         // Bring the cache up to date, and reply to clients.
         self.receive_snapshot(out);
-        self.settle_reads(out);
-        self.abandon_proposals(out);
+        self.reads.settle(&mut self.shared, out);
+        self.proposals.abandon(&self.shared, out);
         self.shared.raft.unload_log(self.shared.applied.index);
         self.apply_committed(now, out);
         if self.shared.failed.is_some() {
@@ -312,42 +335,34 @@ impl Replica {
         self.consistency.on_install(&self.shared, out);
         self.time.set_clock_rate(&self.shared);
         self.status.forget_own_settings();
-        self.note_skipped();
-    }
-
-    /// Notes the index that each confirmed read waits for, and declines the reads that have failed.
-    fn settle_reads(&mut self, out: &mut Effects) {
-        for (read, outcome) in std::mem::take(&mut self.shared.output.reads) {
-            match outcome {
-                ReadOutcome::At(index) => self.reads.ready_at(read, index),
-                ReadOutcome::Failed => {
-                    if let Some(origin) = self.reads.failed(read) {
-                        let why = ReadObstacle::NoReadIndex;
-                        self.shared.decline_read(origin, why, out);
-                    }
-                }
-            }
-        }
+        self.notices.note_skipped();
     }
 
     /// Does the work that no client waits for: snapshots, old files, markers, shutdown.
     fn do_maintenance(&mut self, now: Instant, out: &mut Effects) {
         self.snapshots.take_if_due(&mut self.shared, out);
-        self.trim_quarantine(now, out);
-        self.advance_promise();
-        self.store_lacked_commit();
+        quarantine::trim(&mut self.quarantine, &mut self.shared, now, out);
+        self.promise.advance(&mut self.shared);
+        self.reported.store(&mut self.shared);
         self.advance_shutdown(now, out);
     }
 
     /// Asks the host to write the queued records, unless a write is in progress. The host reports
     /// its end as [`Input::Durable`].
     fn begin_log_write(&mut self, now: Instant, out: &mut Effects) {
-        self.record_commit_if_idle(now);
         let issued = self.shared.raft.records_issued();
         let commit = self.shared.raft.commit();
+        self.shared.log_queue.record_commit_if_idle(commit, now);
         if !self.snapshots.delays_log(&self.shared) {
             self.shared.log_queue.flush(issued, commit, out);
         }
+    }
+
+    /// Measures how long the writes in progress have taken, at the end of a step.
+    fn measure_writes(&mut self, now: Instant) {
+        let snapshot_write = self.snapshots.write_in_progress();
+        self.disk_stall
+            .measure(&mut self.shared, snapshot_write, now);
     }
 
     /// Runs the exchange of statuses (`status/`), which may depend on the entries that were just
@@ -359,12 +374,12 @@ impl Replica {
         }
 
         self.advance_status(now, out);
-        self.read_ahead();
+        self.shared.read_ahead();
         if self.shared.failed.is_some() {
             // A leader that stops still tells the others why.
             let messages = &mut self.shared.output.messages;
             messages.retain(|(_, message)| message.is_status());
-            self.send(out);
+            self.shared.send(out);
             return false;
         }
 

@@ -16,7 +16,7 @@ use crate::log_identity::applied_digest::AppliedDigest;
 use crate::log_identity::founding::{BootstrapState, Foundings};
 use crate::log_identity::log_history::LogHistory;
 use flotilla_cache::Cache;
-use flotilla_raft::{EventLevel, Output, Raft, Role};
+use flotilla_raft::{Entry, EventLevel, Output, Raft, Role};
 use flotilla_types::{Incarnation, Index, InjectedBug, Instant, Level, NodeId, Position, Term};
 use log_queue::LogQueue;
 use std::sync::Arc;
@@ -118,6 +118,12 @@ impl Shared {
     /// Tells whether this server has applied entries of an old level, and not the raise yet.
     pub(super) fn awaits_first_raise(&self) -> bool {
         !self.has_serving_level() && self.applied.index > Index::ZERO
+    }
+
+    /// Returns the entry after the applied ones, if it is at or before `commit`.
+    pub(super) fn next_to_apply(&self, commit: Index) -> Option<Entry> {
+        let log = self.raft.log();
+        log.range(self.applied.index, commit).next().cloned()
     }
 }
 

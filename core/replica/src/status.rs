@@ -2,29 +2,28 @@
 //! its digest. It also asks before it raises the level: at an operator's request in
 //! `level_upgrade.rs`, and by itself in `first_raise.rs`.
 //!
-//! Statuses connect the parts of different servers, so these files implement [`Replica`]. Start
-//! with [`Replica::advance_status`]. `encoding.rs` has the messages, `rounds.rs` the leader's side
-//! and `answering.rs` a member's. In `conflicts.rs`, a server tells the others why it stops.
+//! Statuses carry what other parts of different servers tell each other, and `server/statuses.rs`
+//! hands that to them. Start with `encoding.rs`, which has the messages, and `rounds.rs`, the
+//! leader's side. `request_hold.rs` keeps requests waiting until the answers have told the time. In
+//! `conflicts.rs`, a server tells the others why it stops.
 
-mod answering;
-mod conflicts;
-mod encoding;
+pub(crate) mod conflicts;
+pub(crate) mod encoding;
 mod first_raise;
 mod level_upgrade;
 mod request_hold;
 mod rounds;
 
-use crate::config::replicated_settings::marked;
-use crate::io::event::SnapshotReason;
+use crate::config::replicated_settings::{marked, report_own_settings, started_with};
+use crate::consistency_check::ConsistencyCheck;
 use crate::io::origin::RequestOrigin;
-use crate::io::progress::Work;
 use crate::io::{Effects, Request};
-use crate::server::Replica;
-use crate::time::{ANSWER_LASTS, Source};
-use encoding::{Statement, StatusRequest};
+use crate::legacy::FOUNDED;
+use crate::shared::Shared;
+use crate::time::{ANSWER_LASTS, Time};
+use encoding::{Answer, StatusRequest};
 use flotilla_cache::NamedSettings;
-use flotilla_raft::Message;
-use flotilla_types::{Address, Duration, Index, Instant, Level, NodeId, SmallMap, Term};
+use flotilla_types::{CalendarTime, Duration, Index, Instant, Level, NodeId, SmallMap, Term};
 use request_hold::HeldRequests;
 use std::sync::Arc;
 
@@ -32,12 +31,12 @@ const INTERVAL: Duration = Duration::secs(1);
 
 /// The latest answer of a member.
 #[derive(Clone, Debug, serde::Serialize, serde::Deserialize)]
-pub(crate) struct Heard {
-    pub(crate) at: Instant,
+struct Heard {
+    at: Instant,
     /// Whether the answer took too long to tell the time.
-    pub(crate) was_slow: bool,
-    pub(crate) highest_level: Level,
-    pub(crate) settings: Arc<NamedSettings>,
+    was_slow: bool,
+    highest_level: Level,
+    settings: Arc<NamedSettings>,
 }
 
 impl Heard {
@@ -51,25 +50,95 @@ impl Heard {
 pub(crate) struct Statuses {
     /// The settings that this server reports. They are made when first needed, and again at a new
     /// level.
-    pub(crate) own_settings: Option<Arc<NamedSettings>>,
+    own_settings: Option<Arc<NamedSettings>>,
     /// When this is applied, the server compares its settings with the cluster's.
-    pub(crate) report_settings_at: Option<Index>,
+    report_settings_at: Option<Index>,
     /// The term that this server leads. The rest is only for a leader.
-    pub(crate) leads: Option<Term>,
+    leads: Option<Term>,
     /// Counts the times that earlier answers became void.
-    pub(crate) period: u64,
-    pub(crate) next_round: Instant,
-    pub(crate) heard: SmallMap<NodeId, Heard>,
+    period: u64,
+    next_round: Instant,
+    heard: SmallMap<NodeId, Heard>,
     /// Whether answers came that the leader has not compared with the log yet.
-    pub(crate) has_news: bool,
-    /// The newest entry that the leader has proposed on its own behalf.
-    pub(crate) proposed: Index,
-    pub(crate) held: HeldRequests,
+    has_news: bool,
+    proposed: Index,
+    held: HeldRequests,
     /// Requests to raise the level, and when they fail.
-    pub(crate) raising: Option<(Instant, Vec<Request>)>,
+    raising: Option<(Instant, Vec<Request>)>,
+}
+
+/// Does the leader's work in the exchange of statuses, with the parts that it borrows for that.
+pub(crate) struct StatusHandler<'a> {
+    pub(crate) status: &'a mut Statuses,
+    pub(crate) shared: &'a mut Shared,
+    pub(crate) time: &'a mut Time,
+    pub(crate) consistency: &'a mut ConsistencyCheck,
 }
 
 impl Statuses {
+    /// The term that this server leads, as of the last [`Statuses::follow_leadership`].
+    pub(crate) fn leads(&self) -> Option<Term> {
+        self.leads
+    }
+
+    /// Returns whether this server has begun or ceased to lead since the last call.
+    pub(crate) fn follow_leadership(&mut self, shared: &Shared) -> bool {
+        let leads = shared.leads_in();
+        let has_changed = std::mem::replace(&mut self.leads, leads) != leads;
+        if has_changed {
+            self.proposed = Index::ZERO;
+        }
+        has_changed
+    }
+
+    /// The newest entry that the leader has proposed on its own behalf.
+    pub(crate) fn proposed(&self) -> Index {
+        self.proposed
+    }
+
+    pub(crate) fn note_proposed(&mut self, index: Index) {
+        self.proposed = index;
+    }
+
+    /// Tells whether an entry that the leader has proposed on its own behalf is not applied yet.
+    pub(crate) fn awaits_own_entry(&self, shared: &Shared) -> bool {
+        self.proposed > shared.applied.index
+    }
+
+    /// Answers the leader's request. `calendar` is what this server's calendar clock shows.
+    pub(crate) fn answer(
+        &mut self,
+        shared: &Shared,
+        request: &StatusRequest,
+        calendar: Option<CalendarTime>,
+    ) -> Answer {
+        Answer {
+            asked: request.asked,
+            highest_level: request.level.unwrap_or(FOUNDED).min(Level::NEWEST),
+            calendar,
+            settings: self.own_settings(shared).clone(),
+        }
+    }
+
+    fn own_settings(&mut self, shared: &Shared) -> &NamedSettings {
+        let make = || Arc::new(marked(shared.level(), started_with(shared)));
+        self.own_settings.get_or_insert_with(make)
+    }
+
+    /// Lets the server compare its settings with the cluster's once it has applied `index`.
+    pub(crate) fn report_settings_at(&mut self, index: Index) {
+        self.report_settings_at = Some(index);
+    }
+
+    pub(crate) fn report_settings_if_due(&mut self, shared: &Shared, out: &mut Effects) {
+        let due = self
+            .report_settings_at
+            .take_if(|at| *at <= shared.applied.index);
+        if due.is_some() {
+            report_own_settings(shared, out);
+        }
+    }
+
     /// Drops the settings that this server reports, because the level or the founding has changed.
     pub(crate) fn forget_own_settings(&mut self) {
         self.own_settings = None;
@@ -92,115 +161,20 @@ impl Statuses {
         (self.held.len() + raising) as u64
     }
 
+    /// Takes the requests that have waited for the time, oldest first.
+    pub(crate) fn take_held(&mut self) -> Vec<Request> {
+        std::mem::take(&mut self.held).into_requests()
+    }
+
+    pub(crate) fn redirect_waiting(&mut self, shared: &Shared, out: &mut Effects) {
+        for request in self.take_waiting() {
+            shared.redirect(RequestOrigin::of(&request), out);
+        }
+    }
+
     fn take_waiting(&mut self) -> Vec<Request> {
-        let mut waiting = std::mem::take(&mut self.held).into_requests();
+        let mut waiting = self.take_held();
         waiting.extend(self.raising.take().into_iter().flat_map(|(_, all)| all));
         waiting
-    }
-}
-
-impl Replica {
-    /// Voids all answers and measured times, after a pause or a change of leadership.
-    pub(crate) fn forget_time(&mut self) {
-        self.status.period += 1;
-        self.status.heard.clear();
-        self.status.next_round = Instant::ZERO;
-        self.time.forget();
-    }
-
-    fn own_settings(&mut self) -> &NamedSettings {
-        let known = self.status.own_settings.take();
-        let own = known.unwrap_or_else(|| Arc::new(marked(self.level(), self.started_with())));
-        self.status.own_settings.insert(own)
-    }
-
-    /// Resets the leader's state if this server has begun or ceased to lead.
-    pub(crate) fn note_leadership(&mut self) {
-        let leads = self.shared.leads_in();
-        if std::mem::replace(&mut self.status.leads, leads) != leads {
-            self.forget_time();
-            self.status.proposed = Index::ZERO;
-            self.consistency.forget_collected();
-            self.eviction.forget_shadows();
-        }
-    }
-
-    pub(crate) fn on_status(
-        &mut self,
-        now: Instant,
-        from: Address,
-        message: Message,
-        out: &mut Effects,
-    ) {
-        self.note_leadership();
-        if from.incarnation < self.shared.raft.incarnation_of(from.node) {
-            return;
-        }
-
-        match message {
-            Message::StatusRequest(status) if status.term >= self.term() => {
-                if let (Some(question), None) =
-                    (StatusRequest::decode(&status.content), self.status.leads)
-                {
-                    self.on_question(now, from.node, status.term, &question, out);
-                }
-            }
-            Message::StatusResponse(status) => match Statement::decode(&status.content) {
-                Some(Statement::Report(report, added))
-                    if Some(status.term) == self.status.leads =>
-                {
-                    self.on_report(now, from.node, report);
-                    if let Some((addition, assurances)) = added {
-                        self.on_addition(now, from.node, &addition, &assurances, out);
-                    }
-                }
-                Some(Statement::Conflict(index)) => self.on_conflict(now, from.node, index, out),
-                Some(Statement::Report(..)) | None => {}
-            },
-            _ => {}
-        }
-    }
-
-    /// Notes that this server now knows the time. `commit` is the leader's commit index.
-    fn learn_time(&mut self, source: Source, commit: Index) {
-        if !self.time.was_known() {
-            self.status.report_settings_at = Some(commit);
-        }
-        self.time.learn(source);
-        self.stalls.on_progress(Work::LearningTime);
-    }
-
-    /// Asks, reports and proposes what is due, at the end of a step. It needs no deadline of its
-    /// own, because heartbeats cause steps more often.
-    pub(crate) fn advance_status(&mut self, now: Instant, out: &mut Effects) {
-        self.note_leadership();
-        let is_leading = self.status.leads.is_some() && self.shared.shutdown.is_none();
-        if !is_leading || self.shared.awaits_first_raise() {
-            for request in self.status.take_waiting() {
-                self.shared.redirect(RequestOrigin::of(&request), out);
-            }
-        }
-        if is_leading {
-            self.lead_status(now, out);
-            self.flush_reads_if_due(now, out);
-        }
-        if let (None, Some(leader)) = (self.status.leads, self.shared.raft.leader()) {
-            self.report(now, leader, self.term(), None);
-        }
-
-        let applied = self.shared.applied.index;
-        if self
-            .status
-            .report_settings_at
-            .take_if(|at| *at <= applied)
-            .is_some()
-        {
-            self.report_own_settings(out);
-        }
-
-        if self.consistency.prepare_repair(&mut self.shared, now) {
-            self.snapshots
-                .take(&mut self.shared, SnapshotReason::ServerDiffers, out);
-        }
     }
 }

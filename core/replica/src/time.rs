@@ -168,6 +168,11 @@ impl Time {
         self.told_by = None;
         self.follower.forget_measurement();
     }
+
+    /// Tells whether the server still has to learn the cluster's time.
+    pub(crate) fn lacks_time(&self, shared: &Shared) -> bool {
+        shared.bootstrap_state.is_some() && self.has_calendar() && !self.is_known()
+    }
 }
 
 fn rounded(shared: &Shared, LogTime(exact): LogTime) -> LogTime {

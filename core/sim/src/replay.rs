@@ -407,7 +407,7 @@ impl World {
 
         let mut effects = Effects::default();
         if let Status::Up(replica) = &mut node.status {
-            if Arc::make_mut(replica).repeat_step(step, &scripts, &mut effects) {
+            if step.repeat(Arc::make_mut(replica), &scripts, &mut effects) {
                 node.alerts.mark_stale();
                 node.note_change();
                 self.show_effects(timed, step, effects);

@@ -138,7 +138,7 @@ impl Host {
             &nodes(add),
             &nodes(remove),
             highest_level,
-            &self.admin.monitor.health,
+            self.admin.monitor.health.impaired(self.core.replica()),
         );
         let planned = self.core.replica().plan_change(now, &request);
 

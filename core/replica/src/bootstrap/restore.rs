@@ -3,12 +3,9 @@
 
 use crate::codec::{SnapshotEncoder, SnapshotHead};
 use crate::config::Setup;
-use crate::io::Effects;
-use crate::io::error::StopError;
 use crate::legacy::Rule;
 use crate::log_identity::applied_digest::AppliedDigest;
 use crate::log_identity::founding::BootstrapState;
-use crate::server::Replica;
 use flotilla_cache::Cache;
 use flotilla_raft::Membership;
 use flotilla_storage::{
@@ -78,26 +75,4 @@ pub fn restore_disk(
     ]));
     ops.extend(wal.append(&[]));
     ops.iter().try_for_each(execute)
-}
-
-impl Replica {
-    /// Applies all entries of the log, and returns the cache and the last index. That includes
-    /// entries which this server does not know to be committed, because they may have been
-    /// acknowledged.
-    ///
-    /// # Errors
-    /// An entry has a command that this release does not know.
-    pub fn into_whole_state(mut self) -> Result<(Cache, Index), StopError> {
-        let log = self.shared.raft.log().clone();
-        let mut effects = Effects::default();
-        for entry in log.range(self.shared.applied.index, log.last().index) {
-            if self.shared.failed.is_none() {
-                self.apply(self.shared.called_at, entry, &mut effects);
-                effects.clear();
-            }
-        }
-        self.shared
-            .failed
-            .map_or(Ok((self.shared.cache, self.shared.applied.index)), Err)
-    }
 }

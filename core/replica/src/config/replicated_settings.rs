@@ -17,13 +17,14 @@ use crate::io::Effects;
 use crate::io::event::Event;
 use crate::legacy::{FOUNDED, UNFOUNDED};
 use crate::log_identity::founding::BootstrapState;
-use crate::server::Replica;
+use crate::shared::Shared;
+use crate::status::Statuses;
 use flotilla_cache::{
     AddedConfig, Command, EvictionPolicy, NamedSettings, Operation, Restarted, StampedCommand,
     known_at, level_of_list, level_of_table, with_policy_of,
 };
 use flotilla_raft::Payload;
-use flotilla_types::{Instant, Level, NodeId};
+use flotilla_types::{Level, NodeId};
 
 /// The name of the pair with which a server's list of settings begins from level 4 on. Its value is
 /// the latest level that changed what such a list says. Below level 4, a server reports the policy
@@ -171,117 +172,107 @@ impl BootstrapState {
     }
 }
 
-impl Replica {
-    /// The leader writes to the log which servers have other settings than at their last start.
-    pub(crate) fn record_restarts(&mut self, now: Instant) {
-        let voters = self.shared.raft.membership().all_voters();
-        let bootstrap_state = self.shared.bootstrap_state.as_ref();
+/// Returns the command with which the leader writes to the log which servers have other
+/// settings than at their last start.
+pub(crate) fn restarts_to_record(shared: &Shared, status: &Statuses) -> Option<Restarted> {
+    let voters = shared.raft.membership().all_voters();
+    let bootstrap_state = shared.bootstrap_state.as_ref();
 
-        // Leave out the lists that were made for a lower level than the cluster's: they lack the
-        // overrides, the mark or later settings, so their values would look like edits.
-        let has_overrides = self.shared.overrides.apply_at(self.level());
-        let reported = self.status.settings(self.shared.member.node);
-        let table = has_overrides.then(|| level_of_table(self.level()));
-        let reported = reported.filter(|(_, list)| {
-            are_overridden(list).then(|| level_of_list(list)) == table
-                && mark_of(list) == mark_at(self.level(), list)
-        });
+    // Leave out the lists that were made for a lower level than the cluster's: they lack the
+    // overrides, the mark or later settings, so their values would look like edits.
+    let has_overrides = shared.overrides.apply_at(shared.level());
+    let reported = status.settings(shared.member.node);
+    let table = has_overrides.then(|| level_of_table(shared.level()));
+    let reported = reported.filter(|(_, list)| {
+        are_overridden(list).then(|| level_of_list(list)) == table
+            && mark_of(list) == mark_at(shared.level(), list)
+    });
 
-        let used = self.shared.cache.settings().named();
-        let changes = bootstrap_state.and_then(|state| state.changes(reported, &voters, &used));
-        // `used` lacks a client's change that is still on its way, so wait for the next round.
-        if let Some(restarted) = changes
-            && (restarted.agreed.is_empty() || !self.has_unapplied_setting())
-        {
-            self.propose_own(now, Command::Restarted(Box::new(restarted)));
+    let used = shared.cache.settings().named();
+    let changes = bootstrap_state.and_then(|state| state.changes(reported, &voters, &used));
+    // `used` lacks a client's change that is still on its way, so wait for the next round.
+    changes.filter(|restarted| restarted.agreed.is_empty() || !has_unapplied_setting(shared))
+}
+
+fn has_unapplied_setting(shared: &Shared) -> bool {
+    let log = shared.raft.log();
+    let mut unapplied = log.range(shared.applied.index, log.last().index);
+    unapplied.any(|entry| match &entry.payload {
+        Payload::Command(bytes) => StampedCommand::decode(bytes)
+            .is_ok_and(|stamped| changed_settings(&stamped.command).is_some()),
+        Payload::Noop | Payload::Membership(_) => false,
+    })
+}
+
+/// Returns a voter whose outstanding report for level 11 would undo `command`, because that
+/// sets a former default.
+pub(crate) fn voter_that_would_undo(shared: &Shared, command: &Command) -> Option<NodeId> {
+    let changes = changed_settings(command)?;
+    let state = shared.bootstrap_state.as_ref()?;
+    let after = shared.cache.settings().with(shared.level(), changes);
+    let mut at_risk = after.ok()?.named();
+    at_risk.retain(|(name, _)| changes.iter().any(|(changed, _)| changed == name));
+
+    // A new default takes effect only if all voters have it, and so this one too.
+    let own = started_with(shared);
+    at_risk.retain(|setting| !own.contains(setting));
+
+    let mut voters = voters_with_former_defaults(shared).into_iter();
+    voters.find(|voter| {
+        let former = with_added_defaults(state.settings_of(*voter).clone());
+        at_risk.iter().any(|setting| former.contains(setting))
+    })
+}
+
+/// Returns the voters whose settings the log lacks for level 11, once the cluster has that
+/// level. Its defaults take effect when none is left.
+pub(crate) fn voters_with_former_defaults(shared: &Shared) -> Vec<NodeId> {
+    let has_new_defaults =
+        shared.level() >= Level::ELEVEN && shared.overrides.apply_at(shared.level());
+    let Some(state) = shared.bootstrap_state.as_ref().filter(|_| has_new_defaults) else {
+        return Vec::new();
+    };
+    let mut voters = shared.raft.membership().all_voters();
+    voters.retain(|voter| !has_defaults_of_level_eleven(state.settings_of(*voter)));
+    voters
+}
+
+/// Reports each setting of this server that differs from the cluster's. It is called once in
+/// each run, when the server has applied all that its leader had committed.
+pub(crate) fn report_own_settings(shared: &Shared, out: &mut Effects) {
+    let used = shared.cache.settings().named();
+    // A restored cluster counts as an upgraded one, but its backup may have a new cluster's
+    // higher defaults. The operator did not cause that difference, so it is not reported.
+    let as_new = shared
+        .overrides
+        .of_new_cluster_at(shared.level(), &shared.config.cache)
+        .named();
+
+    for (own, used) in started_with(shared).into_iter().zip(used) {
+        let is_expected = shared.overrides.apply_at(shared.level()) && as_new.contains(&used);
+        if own != used && !is_expected {
+            let (name, own) = own;
+            let (_, used) = used;
+            out.events.push(Event::SettingDiffers { name, own, used });
         }
     }
+}
 
-    fn has_unapplied_setting(&self) -> bool {
-        let log = self.shared.raft.log();
-        let mut unapplied = log.range(self.shared.applied.index, log.last().index);
-        unapplied.any(|entry| match &entry.payload {
-            Payload::Command(bytes) => StampedCommand::decode(bytes)
-                .is_ok_and(|stamped| changed_settings(&stamped.command).is_some()),
-            Payload::Noop | Payload::Membership(_) => false,
-        })
-    }
-
-    /// Returns a voter whose outstanding report for level 11 would undo `command`, because that
-    /// sets a former default.
-    pub(crate) fn voter_that_would_undo(&self, command: &Command) -> Option<NodeId> {
-        let changes = changed_settings(command)?;
-        let state = self.shared.bootstrap_state.as_ref()?;
-        let after = self.shared.cache.settings().with(self.level(), changes);
-        let mut at_risk = after.ok()?.named();
-        at_risk.retain(|(name, _)| changes.iter().any(|(changed, _)| changed == name));
-
-        // A new default takes effect only if all voters have it, and so this one too.
-        let own = self.started_with();
-        at_risk.retain(|setting| !own.contains(setting));
-
-        let mut voters = self.voters_with_former_defaults().into_iter();
-        voters.find(|voter| {
-            let former = with_added_defaults(state.settings_of(*voter).clone());
-            at_risk.iter().any(|setting| former.contains(setting))
-        })
-    }
-
-    /// Returns the voters whose settings the log lacks for level 11, once the cluster has that
-    /// level. Its defaults take effect when none is left.
-    pub(crate) fn voters_with_former_defaults(&self) -> Vec<NodeId> {
-        let has_new_defaults =
-            self.level() >= Level::ELEVEN && self.shared.overrides.apply_at(self.level());
-        let Some(state) = self
-            .shared
-            .bootstrap_state
-            .as_ref()
-            .filter(|_| has_new_defaults)
-        else {
-            return Vec::new();
-        };
-        let mut voters = self.shared.raft.membership().all_voters();
-        voters.retain(|voter| !has_defaults_of_level_eleven(state.settings_of(*voter)));
-        voters
-    }
-
-    /// Reports each setting of this server that differs from the cluster's. It is called once in
-    /// each run, when the server has applied all that its leader had committed.
-    pub(crate) fn report_own_settings(&self, out: &mut Effects) {
-        let used = self.shared.cache.settings().named();
-        // A restored cluster counts as an upgraded one, but its backup may have a new cluster's
-        // higher defaults. The operator did not cause that difference, so it is not reported.
-        let as_new = self
-            .shared
-            .overrides
-            .of_new_cluster_at(self.level(), &self.shared.config.cache)
-            .named();
-
-        for (own, used) in self.started_with().into_iter().zip(used) {
-            let is_expected =
-                self.shared.overrides.apply_at(self.level()) && as_new.contains(&used);
-            if own != used && !is_expected {
-                let (name, own) = own;
-                let (_, used) = used;
-                out.events.push(Event::SettingDiffers { name, own, used });
-            }
+/// This server's own settings, as they count in its cluster.
+pub(crate) fn started_with(shared: &Shared) -> NamedSettings {
+    let overrides = &shared.overrides;
+    let config = &shared.config.cache;
+    let settings = match &shared.bootstrap_state {
+        _ if !overrides.apply_at(shared.level()) => config.named(),
+        // The founding settings have overrides, so the cluster began at level 3 or later.
+        Some(state) if are_overridden(&state.settings) => {
+            overrides.of_new_cluster_at(shared.level(), config).named()
         }
-    }
-
-    /// This server's own settings, as they count in its cluster.
-    pub(crate) fn started_with(&self) -> NamedSettings {
-        let overrides = &self.shared.overrides;
-        let config = &self.shared.config.cache;
-        let settings = match &self.shared.bootstrap_state {
-            _ if !overrides.apply_at(self.level()) => config.named(),
-            // The founding settings have overrides, so the cluster began at level 3 or later.
-            Some(state) if are_overridden(&state.settings) => {
-                overrides.of_new_cluster_at(self.level(), config).named()
-            }
-            _ => overrides.of_older_cluster_at(self.level(), config).named(),
-        };
-        known_at(self.level(), settings)
-    }
+        _ => overrides
+            .of_older_cluster_at(shared.level(), config)
+            .named(),
+    };
+    known_at(shared.level(), settings)
 }
 
 #[cfg(test)]

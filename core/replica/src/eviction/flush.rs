@@ -8,12 +8,9 @@
 //! changes the policy's state, so a [`FlushBudget`] limits them. Flushes also stop while any
 //! server's disk is almost full, because reads alone must never stop a server.
 
-use crate::io::event::Event;
-use crate::io::{Effects, REPORT_LIFE};
-use crate::server::Replica;
+use crate::io::REPORT_LIFE;
 use crate::shared::Shared;
-use flotilla_cache::{Command, EvictionPolicy};
-use flotilla_raft::EventLevel;
+use flotilla_cache::EvictionPolicy;
 use flotilla_types::{Duration, Instant};
 use serde::{Deserialize, Serialize};
 
@@ -75,33 +72,6 @@ impl FlushBudget {
     pub(super) fn spend(&mut self, now: Instant, keys: usize) {
         self.full_at = self.full_at.max(now) + REFILL_TIME.times(keys as u64);
         self.not_before = now + PAUSE_PER_KEY.times(keys as u64);
-    }
-}
-
-impl Replica {
-    /// Proposes an entry for the leader's buffered reads, if a flush is due. Only one is in flight
-    /// at a time, and it waits whenever a client's write would.
-    pub(crate) fn flush_reads_if_due(&mut self, now: Instant, out: &mut Effects) {
-        let shared = &self.shared;
-        let is_due = self.eviction.is_flush_due(shared, now)
-            && !shared.has_stopped()
-            && !self.consistency.has_diverged()
-            && shared.raft.handing_over_to().is_none()
-            && self.status.proposed <= shared.applied.index
-            && self.time.is_known()
-            && !self.snapshots.holds_back_writes(shared);
-        if !is_due {
-            return;
-        }
-
-        let buffered = self.eviction.read_digest.len();
-        let is_proposed = self.propose_own(now, Command::Advance);
-        if is_proposed && self.shared.event_level() == EventLevel::All {
-            out.events.push(Event::ReadsFlushed {
-                index: self.status.proposed,
-                keys: (buffered - self.eviction.read_digest.len()) as u64,
-            });
-        }
     }
 }
 

@@ -1,6 +1,6 @@
 //! A disk that hangs reports no error, so a server measures how long its writes take.
 
-use crate::server::Replica;
+use crate::shared::Shared;
 use flotilla_types::{Duration, Instant};
 use serde::{Deserialize, Serialize};
 
@@ -10,17 +10,17 @@ pub(crate) const STALL: Duration = Duration::secs(2);
 /// How long the present writes of the log and of a snapshot have taken.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub(crate) struct DiskStall {
-    pub(crate) log: WriteTime,
+    log: WriteTime,
     snapshot: WriteTime,
 }
 
 /// A stopwatch for the writes of one disk queue.
 #[derive(Clone, Copy, Debug, Default, Serialize, Deserialize)]
-pub(crate) struct WriteTime {
+struct WriteTime {
     /// The number of the write in progress.
-    pub(crate) number: Option<u64>,
+    number: Option<u64>,
     /// The time since that write began, or since the last one ended.
-    pub(crate) lasting: Duration,
+    lasting: Duration,
 }
 
 impl WriteTime {
@@ -34,49 +34,49 @@ impl WriteTime {
         self.number = number;
     }
 
-    pub(crate) fn in_progress(self) -> Option<Duration> {
+    fn in_progress(self) -> Option<Duration> {
         self.number.map(|_| self.lasting)
     }
 }
 
 impl DiskStall {
-    /// How long the oldest write in progress had taken at the last step.
-    fn longest(&self) -> Option<Duration> {
-        self.log.in_progress().max(self.snapshot.in_progress())
-    }
-}
-
-impl Replica {
     /// Adds the time since the last step to the writes in progress. A server with a timer takes a
     /// step in each election timeout, so a longer span was a pause, and does not count in full.
-    pub(crate) fn measure_writes(&mut self, now: Instant) {
-        let shared = &self.shared;
-        let stall = &mut self.disk_stall;
+    /// `snapshot_write` is the number of the write in progress to a snapshot file.
+    pub(crate) fn measure(
+        &mut self,
+        shared: &mut Shared,
+        snapshot_write: Option<u64>,
+        now: Instant,
+    ) {
         let span = now.since(shared.called_at);
         let span = match shared.raft.deadline() {
             Some(_) => span.min(shared.config.raft.election_timeout_max),
             None => span,
         };
 
-        stall
-            .snapshot
-            .advance(span, self.snapshots.write_in_progress());
-        stall.log.advance(span, shared.log_queue.in_progress());
+        self.snapshot.advance(span, snapshot_write);
+        self.log.advance(span, shared.log_queue.in_progress());
 
-        let is_stalled = stall.log.in_progress() >= Some(STALL);
-        self.shared.raft.set_disk_stalled(is_stalled);
+        let is_stalled = self.log.in_progress() >= Some(STALL);
+        shared.raft.set_disk_stalled(is_stalled);
     }
 
     /// Returns how long the oldest write in progress has taken. A server without a timer takes no
     /// step while it waits, so the time since its last step is added.
-    pub(crate) fn longest_write(&self, now: Instant) -> Option<Duration> {
-        if self.shared.has_stopped() {
+    pub(crate) fn longest_write(&self, shared: &Shared, now: Instant) -> Option<Duration> {
+        if shared.has_stopped() {
             return None;
         }
-        let longest = self.disk_stall.longest()?;
-        Some(match self.shared.raft.deadline() {
+        let longest = self.log.in_progress().max(self.snapshot.in_progress())?;
+        Some(match shared.raft.deadline() {
             Some(_) => longest,
-            None => Duration(longest.0.saturating_add(now.since(self.shared.called_at).0)),
+            None => Duration(longest.0.saturating_add(now.since(shared.called_at).0)),
         })
+    }
+
+    /// Returns how long the write in progress to the log had taken at the last step.
+    pub(crate) fn log_write(&self) -> Option<Duration> {
+        self.log.in_progress()
     }
 }

@@ -4,12 +4,11 @@
 //! Invariant: the disk never names a shorter promise than one that a leader may still count on.
 
 use crate::legacy::Rule;
-use crate::server::Replica;
 use crate::shared::Shared;
 use flotilla_cache::{Command, Raise, StampedCommand};
 use flotilla_raft::{Config, Entry, Payload};
 use flotilla_storage::{Disk, DiskOp, promise_marker};
-use flotilla_types::{Duration, Index, NodeId, Term};
+use flotilla_types::{Duration, Index, Term};
 use serde::{Deserialize, Serialize};
 
 /// What a disk names if it has no marker: the promise of 150 ms with 1% of drift. So a
@@ -38,6 +37,45 @@ impl StoredPromise {
             self.marker = Some(promise);
         }
     }
+
+    /// Makes a server that starts keep what its earlier runs may have promised.
+    pub(crate) fn restore(&mut self, shared: &mut Shared, disk: &dyn Disk) {
+        self.marker = promise_marker::find(disk);
+
+        if has_promises_at(shared, shared.raft.log().last().index) {
+            shared.raft.keep_promise(self.durable());
+        }
+    }
+
+    /// Switches promises on with their level, and brings the marker in line with the settings.
+    pub(crate) fn advance(&mut self, shared: &mut Shared) {
+        // A new cluster has its first lease before the founding is applied.
+
+        let needed = shared.applied.index.max(shared.founding_index());
+        let has_promises = has_promises_at(shared, needed);
+        shared.raft.count_promises(has_promises);
+
+        self.is_level_durable |= shared.raft.durable_last() >= needed;
+        self.is_level_durable &= has_promises;
+
+        let promise = shared.config.raft.promise();
+        let may_replace = has_promises
+            && Rule::Promises.holds_at(shared.level())
+            && self.storing.is_none()
+            && shared.raft.earlier_promise().is_none();
+        if may_replace && promise != self.durable() {
+            let ops = promise_marker::replace(self.marker, promise);
+            shared.log_queue.add_ops(ops);
+            self.storing = Some((shared.log_queue.next_write(), promise));
+        }
+    }
+
+    /// Returns what this server promises the leader of `term`, if it can promise anything yet.
+    pub(crate) fn promise_for(&self, shared: &Shared, term: Term) -> Option<Duration> {
+        let may_promise = self.is_level_durable && shared.raft.may_promise_for(term);
+        let promise = shared.config.raft.promise();
+        may_promise.then(|| promise.min(self.durable()))
+    }
 }
 
 /// Returns the operations that prepare a new disk for a server with these settings.
@@ -48,60 +86,11 @@ pub(crate) fn first_marker(config: &Config) -> Vec<DiskOp> {
     }
 }
 
-impl Replica {
-    /// Makes a server that starts keep what its earlier runs may have promised.
-    pub(crate) fn restore_promise(&mut self, disk: &dyn Disk) {
-        self.promise.marker = promise_marker::find(disk);
-        let shared = &mut self.shared;
-        if shared.has_promises_at(shared.raft.log().last().index) {
-            shared.raft.keep_promise(self.promise.durable());
-        }
-    }
-
-    /// Switches promises on with their level, and brings the marker in line with the settings.
-    pub(crate) fn advance_promise(&mut self) {
-        // A new cluster has its first lease before the founding is applied.
-        let shared = &mut self.shared;
-        let needed = shared.applied.index.max(shared.founding_index());
-        let has_promises = shared.has_promises_at(needed);
-        shared.raft.count_promises(has_promises);
-
-        let stored = &mut self.promise;
-        stored.is_level_durable |= shared.raft.durable_last() >= needed;
-        stored.is_level_durable &= has_promises;
-
-        let promise = shared.config.raft.promise();
-        let may_replace = has_promises
-            && Rule::Promises.holds_at(shared.level())
-            && stored.storing.is_none()
-            && shared.raft.earlier_promise().is_none();
-        if may_replace && promise != stored.durable() {
-            let ops = promise_marker::replace(stored.marker, promise);
-            shared.log_queue.add_ops(ops);
-            stored.storing = Some((shared.log_queue.next_write(), promise));
-        }
-    }
-
-    /// Records what a voter has promised this leader, as its status does.
-    pub fn record_promise(&mut self, voter: NodeId, promise: Duration) {
-        self.shared.raft.record_promise(voter, promise);
-    }
-
-    /// Returns what this server promises the leader of `term`, if it can promise anything yet.
-    pub(crate) fn promise_for(&self, term: Term) -> Option<Duration> {
-        let may_promise = self.promise.is_level_durable && self.shared.raft.may_promise_for(term);
-        let promise = self.shared.config.raft.promise();
-        may_promise.then(|| promise.min(self.promise.durable()))
-    }
-}
-
-impl Shared {
-    /// Tells whether the cluster has promises once the entries up to `index` are applied.
-    fn has_promises_at(&self, index: Index) -> bool {
-        let applied = self.applied.index;
-        let mut pending = self.raft.log().range(applied, index.max(applied));
-        Rule::Promises.holds_at(self.level()) || pending.any(begins_promises)
-    }
+/// Tells whether the cluster has promises once the entries up to `index` are applied.
+fn has_promises_at(shared: &Shared, index: Index) -> bool {
+    let applied = shared.applied.index;
+    let mut pending = shared.raft.log().range(applied, index.max(applied));
+    Rule::Promises.holds_at(shared.level()) || pending.any(begins_promises)
 }
 
 fn begins_promises(entry: &Entry) -> bool {

@@ -4,20 +4,22 @@
 //! given up since. An election would then depose it for nothing. A leader that still transfers
 //! leadership repeats its request with each heartbeat.
 
-use crate::server::Replica;
+use crate::shared::Shared;
 use flotilla_raft::{ClockJump, Event};
 use flotilla_types::Instant;
 
-impl Replica {
-    /// Whether the messages that arrive now may have waited during a standstill.
-    pub(crate) fn may_transfer_be_late(&self, now: Instant) -> bool {
-        let shared = &self.shared;
-        let in_this_step = shared.output.events.iter().find_map(|event| match event {
-            Event::ClockJumped { jump } => Some((now, *jump)),
-            _ => None,
-        });
-        let jump = in_this_step.or(self.telemetry.clock_jump());
-        matches!(jump, Some((at, ClockJump::Forward { .. }))
+/// Whether the messages that arrive now may have waited during a standstill. `earlier_jump` is
+/// the latest jump of the clock before this step, with its time.
+pub(crate) fn may_transfer_be_late(
+    shared: &Shared,
+    earlier_jump: Option<(Instant, ClockJump)>,
+    now: Instant,
+) -> bool {
+    let in_this_step = shared.output.events.iter().find_map(|event| match event {
+        Event::ClockJumped { jump } => Some((now, *jump)),
+        _ => None,
+    });
+    let jump = in_this_step.or(earlier_jump);
+    matches!(jump, Some((at, ClockJump::Forward { .. }))
             if now.since(at) < shared.config.raft.election_timeout_min)
-    }
 }

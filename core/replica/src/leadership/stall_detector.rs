@@ -3,13 +3,14 @@
 //!
 //! Heartbeats only show that a leader runs. So it looks at each kind of [`Work`] ten times a
 //! second. A wait counts against the leader only while the other voters could do better: they
-//! answer, their disks work, and they are a majority. Start with [`Replica::make_way_if_stalled`].
+//! answer, their disks work, and they are a majority. Start with
+//! [`StallDetector::make_way_if_stalled`].
 
 use super::disk_stall::STALL;
 use crate::io::Effects;
 use crate::io::event::{BugEffect, Event};
 use crate::io::progress::{PeerProgress, Work};
-use crate::server::Replica;
+use crate::shared::Shared;
 use flotilla_raft::{AppendOutcome, Leader, Message, Progress, ProgressState, Role};
 use flotilla_types::{Duration, Fingerprint, Index, InjectedBug, Instant, NodeId, SmallMap, Term};
 use serde::{Deserialize, Serialize};
@@ -39,6 +40,17 @@ const LEADER_WORK: [Work; 5] = [
     Work::HeldWrites,
     Work::Reads,
 ];
+
+/// What waits in the other parts of the server. Each number changes when its work makes progress,
+/// and is `None` if no such work waits.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Backlog {
+    pub(crate) lacks_time: bool,
+    pub(crate) held_writes: Option<u64>,
+    pub(crate) reads: Option<u64>,
+    /// How long the oldest write to the disk has taken.
+    pub(crate) longest_write: Option<Duration>,
+}
 
 /// How long a leader's work has waited, and how its followers are doing. The times count only while
 /// the server runs, so a jump of the clock changes none.
@@ -202,29 +214,26 @@ impl StallDetector {
             _ => COOLDOWN,
         };
     }
-}
 
-impl Replica {
-    /// Returns how long work may stall. It grows with the election timeout, because long timeouts
-    /// mean long round trips, and those are no stall.
-    pub(crate) fn patience(&self) -> Duration {
-        PATIENCE.max(self.shared.config.raft.election_timeout_max.times(3))
-    }
-
-    pub(crate) fn on_peer_progress(&mut self, from: NodeId, progress: PeerProgress) {
-        let raft = &self.shared.raft;
-        let is_needed = |follower: &Progress| follower.node == from && self.is_needed(follower);
-        if matches!(raft.role(), Role::Leader(leader) if leader.progress.iter().any(is_needed))
+    pub(crate) fn on_peer_progress(
+        &mut self,
+        shared: &Shared,
+        from: NodeId,
+        progress: PeerProgress,
+    ) {
+        let raft = &shared.raft;
+        let is_awaited = |follower: &Progress| follower.node == from && is_needed(shared, follower);
+        if matches!(raft.role(), Role::Leader(leader) if leader.progress.iter().any(is_awaited))
             && progress.is_working
         {
             // The follower's answers wait behind a large message, or for a long command. That is no
             // stall, so it counts as progress of all work that needs those answers.
             for work in [Work::Committing, Work::LearningTime, Work::Reads] {
-                self.stalls.on_progress(work);
+                self.on_progress(work);
             }
         }
 
-        let peer = self.stalls.peers.get_or_default(from);
+        let peer = self.peers.get_or_default(from);
         peer.on_slow_write(progress.slow_write);
         if progress.stalled_for > Duration::ZERO {
             // The first report after a link was fixed may tell of a stall that is just ending. So
@@ -236,10 +245,10 @@ impl Replica {
             stall.lasting = progress.stalled_for.min(peer.eligible_for).min(heard);
             stall.reported_ago = Duration::ZERO;
             if raft.leader() == Some(from) {
-                self.note_stalled_leader();
+                self.note_stalled_leader(shared);
             }
         } else if self.awaits_end_of_stall(from)
-            && let Some(stall) = &mut self.stalls.peers.get_or_default(from).stall
+            && let Some(stall) = &mut self.peers.get_or_default(from).stall
         {
             // The record stays, because it ranks successors and keeps a transfer from repeating.
             stall.lasting = Duration::ZERO;
@@ -248,97 +257,91 @@ impl Replica {
 
     /// Tells whether this server has a report of a stall at `node` that a newer one can withdraw.
     pub(crate) fn awaits_end_of_stall(&self, node: NodeId) -> bool {
-        let stall = self.stalls.peers.get(&node).and_then(Peer::present_stall);
+        let stall = self.peers.get(&node).and_then(Peer::present_stall);
         stall.is_some_and(|stall| stall.lasting > Duration::ZERO)
     }
 
     /// Remembers that a leader has stalled, for longer than that leader abstains from elections.
-    fn note_stalled_leader(&mut self) {
-        self.stalls.stall_seen_for = self.patience().times(2);
-    }
-
-    /// Whether a voter lacks the first entry that is not committed.
-    fn is_needed(&self, follower: &Progress) -> bool {
-        let raft = &self.shared.raft;
-        follower.matched <= raft.commit() && raft.membership().is_voter(follower.node)
+    fn note_stalled_leader(&mut self, shared: &Shared) {
+        self.stall_seen_for = patience(shared).times(2);
     }
 
     /// Measures the waits, and transfers leadership if one is too long. It runs in each step.
-    pub(crate) fn make_way_if_stalled(&mut self, now: Instant, out: &mut Effects) {
-        let leads = self.shared.leads_in().is_some() && self.shared.shutdown.is_none();
-        self.stalls.follow_role(self.term(), leads);
-        let is_handing_over = self.shared.raft.handing_over_to().is_some();
+    pub(crate) fn make_way_if_stalled(
+        &mut self,
+        shared: &mut Shared,
+        backlog: Backlog,
+        now: Instant,
+        out: &mut Effects,
+    ) {
+        let leads = shared.leads_in().is_some() && shared.shutdown.is_none();
+        self.follow_role(shared.raft.term(), leads);
+        let is_handing_over = shared.raft.handing_over_to().is_some();
 
         // A leader whose transfer has failed steps down.
-        if self.stalls.is_leaving && !is_handing_over {
-            self.shared.raft.step_down(now, &mut self.shared.output);
-            return self.stalls.follow_role(self.term(), false);
+        if self.is_leaving && !is_handing_over {
+            shared.raft.step_down(now, &mut shared.output);
+            return self.follow_role(shared.raft.term(), false);
         }
-        if leads && is_handing_over && !self.stalls.is_leaving {
-            self.prolong_transfer_unless_stalled(now);
+        if leads && is_handing_over && !self.is_leaving {
+            self.prolong_transfer_unless_stalled(shared, now);
         }
 
-        let span = now.since(self.stalls.checked_at);
-        if span < CHECK_INTERVAL && self.stalls.checked_at <= now {
+        let span = now.since(self.checked_at);
+        if span < CHECK_INTERVAL && self.checked_at <= now {
             return;
         }
-        self.stalls.checked_at = now;
+        self.checked_at = now;
 
         // Cap the span, so that a pause or a long command does not count as a stall.
-        let span = span.min(CHECK_INTERVAL + self.shared.config.raft.election_timeout_max);
-        let stalls = &mut self.stalls;
-        stalls
-            .peers
-            .values_mut()
-            .for_each(|peer| peer.advance(span));
-        stalls.stall_seen_for = count_down(stalls.stall_seen_for, span);
-        stalls.cooldown = count_down(stalls.cooldown, span);
+        let span = span.min(CHECK_INTERVAL + shared.config.raft.election_timeout_max);
+
+        self.peers.values_mut().for_each(|peer| peer.advance(span));
+        self.stall_seen_for = count_down(self.stall_seen_for, span);
+        self.cooldown = count_down(self.cooldown, span);
         if !leads {
             return;
         }
 
         // A wait counts against the leader only while a majority could do without it.
-        let eligible = self.eligible_successors(now);
-        for node in self.shared.raft.membership().all_voters() {
-            let peer = self.stalls.peers.get_or_default(node);
+        let eligible = self.eligible_successors(shared, now);
+        for node in shared.raft.membership().all_voters() {
+            let peer = self.peers.get_or_default(node);
             peer.eligible_for = if eligible.contains(&node) {
                 peer.eligible_for + span
             } else {
                 Duration::ZERO
             };
         }
-        let quorum = self.shared.raft.membership().quorum();
+        let quorum = shared.raft.membership().quorum();
         let are_majority = quorum.is_quorum(|node| eligible.contains(&node));
-        self.measure_waits(span, are_majority);
-        if are_majority && !is_handing_over && self.stalls.cooldown == Duration::ZERO {
-            self.judge_waits(now, &eligible, out);
+        self.measure_waits(shared, backlog, span, are_majority);
+        if are_majority && !is_handing_over && self.cooldown == Duration::ZERO {
+            self.judge_waits(shared, backlog, now, &eligible, out);
         }
     }
 
     /// Gives a transfer time for the writes before it. Under overload they take longer than
     /// `transfer_timeout`, but they come to an end, because the leader accepts no others.
-    fn prolong_transfer_unless_stalled(&mut self, now: Instant) {
-        let is_stalled = self
-            .stalls
-            .stall()
-            .is_some_and(|(_, lasting)| lasting >= STALL);
+    fn prolong_transfer_unless_stalled(&self, shared: &mut Shared, now: Instant) {
+        let is_stalled = self.stall().is_some_and(|(_, lasting)| lasting >= STALL);
         if !is_stalled {
-            self.shared.raft.prolong_transfer(now);
+            shared.raft.prolong_transfer(now);
         }
     }
 
     /// Returns the voters that answer and store, and whose votes are not on hold. The best
     /// successor is the last.
-    fn eligible_successors(&self, now: Instant) -> Vec<NodeId> {
-        let raft = &self.shared.raft;
+    fn eligible_successors(&self, shared: &Shared, now: Instant) -> Vec<NodeId> {
+        let raft = &shared.raft;
         let Role::Leader(leader) = raft.role() else {
             return Vec::new();
         };
 
-        let peer = |node| self.stalls.peers.get(&node).copied().unwrap_or_default();
-        let silence = self.shared.config.raft.election_timeout_max.times(4);
+        let peer = |node| self.peers.get(&node).copied().unwrap_or_default();
+        let silence = shared.config.raft.election_timeout_max.times(4);
         let on_hold = raft.votes_on_hold();
-        let own_write = self.stalls.all[Work::Storing as usize].unwrap_or_default();
+        let own_write = self.all[Work::Storing as usize].unwrap_or_default();
         let own_write = own_write.lasting;
         let mut eligible = Vec::from_iter(leader.progress.iter().filter(|follower| {
             now.since(follower.heard_at) < silence
@@ -357,62 +360,32 @@ impl Replica {
         eligible.into_iter().map(|follower| follower.node).collect()
     }
 
-    /// Returns a number that changes when this work makes progress, or `None` if no such work
-    /// waits.
-    fn mark(&self, leader: &Leader, work: Work) -> Option<u64> {
-        let shared = &self.shared;
-        let raft = &self.shared.raft;
-        match work {
-            Work::Storing => shared.log_queue.in_progress(),
-            Work::Committing => {
-                if shared.applied.index >= raft.log().last().index {
-                    return None;
-                }
-                let needed = leader
-                    .progress
-                    .iter()
-                    .filter(|follower| self.is_needed(follower));
-                let sent = Vec::from_iter(needed.map(|follower| match &follower.state {
-                    ProgressState::Snapshot(transfer) => (follower.matched, transfer.acknowledged),
-                    ProgressState::Probe { .. } | ProgressState::Replicate { .. } => {
-                        (follower.matched, 0)
-                    }
-                }));
-                Some(Fingerprint::of(&(shared.applied.index, sent)))
-            }
-            Work::LearningTime => self.lacks_time().then_some(0),
-            Work::HeldWrites if self.snapshots.held_writes() == 0 => None,
-            Work::HeldWrites => Some(self.snapshots.write_in_progress().unwrap_or(0)),
-            Work::Reads => (self.reads.len() > 0).then(|| self.reads.finished()),
-            Work::CatchingUp | Work::ClientWrites => None,
-        }
-    }
-
-    /// Tells whether the server still has to learn the cluster's time.
-    pub(crate) fn lacks_time(&self) -> bool {
-        self.shared.bootstrap_state.is_some() && self.time.has_calendar() && !self.time.is_known()
-    }
-
     /// Adds `span` to each wait that has made no progress. `is_counted` says whether that time
     /// counts against the leader.
-    fn measure_waits(&mut self, span: Duration, is_counted: bool) {
-        let Role::Leader(leader) = self.shared.raft.role() else {
+    fn measure_waits(
+        &mut self,
+        shared: &Shared,
+        backlog: Backlog,
+        span: Duration,
+        is_counted: bool,
+    ) {
+        let Role::Leader(leader) = shared.raft.role() else {
             return;
         };
 
-        let last = self.shared.raft.log().last().index;
-        let applied = self.shared.applied.index;
-        let done = applied.min(self.shared.raft.durable_last());
-        if done >= leader.first_of_term && !self.lacks_time() {
-            self.stalls.cooldown = Duration::ZERO;
+        let last = shared.raft.log().last().index;
+        let applied = shared.applied.index;
+        let done = applied.min(shared.raft.durable_last());
+        if done >= leader.first_of_term && !backlog.lacks_time {
+            self.cooldown = Duration::ZERO;
         }
 
         for work in LEADER_WORK {
-            let Some(mark) = self.mark(leader, work) else {
-                self.stalls.all[work as usize] = None;
+            let Some(mark) = progress_mark(shared, backlog, leader, work) else {
+                self.all[work as usize] = None;
                 continue;
             };
-            let slot = &mut self.stalls.all[work as usize];
+            let slot = &mut self.all[work as usize];
             slot.take_if(|wait| work == Work::Committing && applied >= wait.behind);
             let Some(wait) = slot else {
                 *slot = Some(Wait {
@@ -444,45 +417,52 @@ impl Replica {
 
     /// Begins a transfer if the leader or a follower has stalled for too long. `eligible` are the
     /// possible successors, and a majority.
-    fn judge_waits(&mut self, now: Instant, eligible: &[NodeId], out: &mut Effects) {
-        let patience = self.patience();
-        let own = self.stalls.longest(|wait| wait.counted);
+    fn judge_waits(
+        &mut self,
+        shared: &mut Shared,
+        backlog: Backlog,
+        now: Instant,
+        eligible: &[NodeId],
+        out: &mut Effects,
+    ) {
+        let patience = patience(shared);
+        let own = self.longest(|wait| wait.counted);
         let own = own.filter(|(_, waited)| *waited >= patience);
         let event = match own {
             Some((work, waited)) => Event::MakesWay { work, waited },
-            None => match self.take_stalled_follower(eligible) {
+            None => match self.take_stalled_follower(patience, eligible) {
                 Some((follower, waited)) => Event::MakesWayFor { follower, waited },
                 None => return,
             },
         };
 
-        if self.stays_by_injected_bug(now, out) {
+        if self.stays_by_injected_bug(shared, backlog, out) {
             return;
         }
         out.events.push(event);
         // A follower's stall may be its own fault, so a transfer that fails then ends no
         // leadership.
         if own.is_some() {
-            self.stalls.is_leaving = true;
-            self.note_stalled_leader();
+            self.is_leaving = true;
+            self.note_stalled_leader(shared);
         }
 
-        let voters = &self.shared.raft.membership().voters;
+        let voters = &shared.raft.membership().voters;
         let to = eligible.iter().copied().rfind(|node| voters.contains(node));
         // A refusal needs no handling: with `is_leaving`, the leader steps down in the next step.
-        let _ = self
-            .shared
-            .raft
-            .transfer_leadership(now, to, &mut self.shared.output);
+        let _ = shared.raft.transfer_leadership(now, to, &mut shared.output);
     }
 
     /// Returns a follower whose reported stall is worth trying another leader. Its cooldown starts.
     /// Only such a report shows requests that never reach the leader, or entries that never reach a
     /// follower.
-    fn take_stalled_follower(&mut self, eligible: &[NodeId]) -> Option<(NodeId, Duration)> {
-        let patience = self.patience();
+    fn take_stalled_follower(
+        &mut self,
+        patience: Duration,
+        eligible: &[NodeId],
+    ) -> Option<(NodeId, Duration)> {
         eligible.iter().find_map(|node| {
-            let peer = self.stalls.peers.get_mut(node)?;
+            let peer = self.peers.get_mut(node)?;
             let stall = peer.present_stall()?;
             let may_try = !stall.was_tried && stall.cooldown == Duration::ZERO;
             if stall.lasting < patience || !may_try {
@@ -493,17 +473,63 @@ impl Replica {
         })
     }
 
-    fn stays_by_injected_bug(&mut self, now: Instant, out: &mut Effects) -> bool {
+    fn stays_by_injected_bug(
+        &mut self,
+        shared: &Shared,
+        backlog: Backlog,
+        out: &mut Effects,
+    ) -> bool {
         let mutant = InjectedBug::HangingLeaderStays;
-        let stays = self.shared.has_bug(mutant) && self.longest_write(now) >= Some(STALL);
+        let stays = shared.has_bug(mutant) && backlog.longest_write >= Some(STALL);
         if stays {
             let effect = BugEffect::StalledDiskIgnored;
             out.events.push(Event::KnownBug { mutant, effect });
             // Reset the waits, or the next check would report the bug again.
-            for wait in self.stalls.all.iter_mut().flatten() {
+            for wait in self.all.iter_mut().flatten() {
                 wait.counted = Duration::ZERO;
             }
         }
         stays
+    }
+}
+
+/// Returns how long work may stall. It grows with the election timeout, because long timeouts
+/// mean long round trips, and those are no stall.
+pub(crate) fn patience(shared: &Shared) -> Duration {
+    PATIENCE.max(shared.config.raft.election_timeout_max.times(3))
+}
+
+/// Whether a voter lacks the first entry that is not committed.
+fn is_needed(shared: &Shared, follower: &Progress) -> bool {
+    let raft = &shared.raft;
+    follower.matched <= raft.commit() && raft.membership().is_voter(follower.node)
+}
+
+/// Returns a number that changes when this work makes progress, or `None` if no such work
+/// waits.
+fn progress_mark(shared: &Shared, backlog: Backlog, leader: &Leader, work: Work) -> Option<u64> {
+    let raft = &shared.raft;
+    match work {
+        Work::Storing => shared.log_queue.in_progress(),
+        Work::Committing => {
+            if shared.applied.index >= raft.log().last().index {
+                return None;
+            }
+            let needed = leader
+                .progress
+                .iter()
+                .filter(|follower| is_needed(shared, follower));
+            let sent = Vec::from_iter(needed.map(|follower| match &follower.state {
+                ProgressState::Snapshot(transfer) => (follower.matched, transfer.acknowledged),
+                ProgressState::Probe { .. } | ProgressState::Replicate { .. } => {
+                    (follower.matched, 0)
+                }
+            }));
+            Some(Fingerprint::of(&(shared.applied.index, sent)))
+        }
+        Work::LearningTime => backlog.lacks_time.then_some(0),
+        Work::HeldWrites => backlog.held_writes,
+        Work::Reads => backlog.reads,
+        Work::CatchingUp | Work::ClientWrites => None,
     }
 }

@@ -41,9 +41,9 @@ impl Fallbacks {
         let shedding = self.shedding.update(now, has_shed);
         let mut alerts = Vec::from_iter(shedding.map(|lasting| Alert::WritesShed { lasting }));
 
-        if replica.shared.leads_in().is_some() {
+        if replica.shared().leads_in().is_some() {
             alerts.extend(self.lease_alert(replica, now, seen));
-            let lacks_model = replica.eviction.lacks_model(&replica.shared, now);
+            let lacks_model = replica.eviction().lacks_model(replica.shared(), now);
             let outage = self.model.update(now, lacks_model);
             alerts.extend(outage.map(|lasting| Alert::ModelUnavailable { lasting }));
         } else {
@@ -74,7 +74,7 @@ impl Fallbacks {
         }
         let lasting = self.lease.update(now, have_most_waited(self.reads))?;
 
-        let refusal = replica.telemetry.lease_refusal();
+        let refusal = replica.telemetry().lease_refusal();
         let cause = match (refusal, replica.raft().shortened_lease()) {
             (Some(LeaseRefusal::SwitchedOff), _) => LeaseObstacle::CheckQuorumOff,
             (Some(LeaseRefusal::GivenUp), _) => LeaseObstacle::FailedTransfer,

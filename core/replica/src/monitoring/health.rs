@@ -9,7 +9,7 @@ use super::stalled_writes::StalledWrites;
 use crate::io::Input;
 use crate::io::progress::{PeerProgress, Work};
 use crate::leadership::disk_stall::STALL;
-use crate::leadership::stall_detector::SLOW_WRITE;
+use crate::leadership::stall_detector::{SLOW_WRITE, patience};
 use crate::monitoring::peer_report::PeerReport;
 use crate::server::Replica;
 use crate::telemetry::alert_causes::StallCause;
@@ -208,12 +208,12 @@ impl Health {
 
         let id = replica.id();
         let raft = replica.raft();
-        let leads = replica.shared.leads_in().is_some();
+        let leads = replica.shared().leads_in().is_some();
         let applied = replica.applied().index;
         self.any_work.advance(
             span,
             span,
-            seen.writes.are_waiting || replica.stalls.stall().is_some(),
+            seen.writes.are_waiting || replica.stalls().stall().is_some(),
             Fingerprint::of(&(applied, applied < raft.log().last().index)),
         );
 
@@ -222,10 +222,10 @@ impl Health {
         let is_leader_working = leader.is_some_and(|leader| seen.working.contains(&leader));
         let is_sending = leader.is_some_and(|leader| self.may_receive(leader, id));
         let is_leader_busy =
-            replica.stalls.is_busy() || of_leader.is_some_and(|report| report.is_busy);
+            replica.stalls().is_busy() || of_leader.is_some_and(|report| report.is_busy);
 
         let commit = self.commit_to_reach(replica);
-        let is_member = raft.standing() != Standing::NonMember && !replica.shared.has_stopped();
+        let is_member = raft.standing() != Standing::NonMember && !replica.shared().has_stopped();
         let is_behind = is_member && !leads && commit > Some(applied);
         self.catching_up
             .advance(span, span, is_behind, catch_up_mark(replica));
@@ -251,7 +251,7 @@ impl Health {
         }
 
         let storing = if is_member {
-            replica.disk_stall.log.in_progress()
+            replica.disk_stall().log_write()
         } else {
             None
         };
@@ -259,19 +259,19 @@ impl Health {
             Some((Work::ClientWrites, self.writes.lasting)),
             Some((Work::CatchingUp, self.catching_up.lasting)),
             storing.map(|lasting| (Work::Storing, lasting)),
-            replica.stalls.stall(),
+            replica.stalls().stall(),
         ];
         let longest = waits
             .into_iter()
             .flatten()
             .max_by_key(|(_, lasting)| *lasting);
-        self.limit = replica.patience() + BEYOND_PATIENCE;
+        self.limit = patience(replica.shared()) + BEYOND_PATIENCE;
         self.stall = longest.filter(|(_, lasting)| *lasting >= self.limit);
         self.applies_nothing = self.catching_up.lasting >= self.limit;
 
         self.own = HealthReport {
             stalled_for: longest.map_or(Duration::ZERO, |(_, lasting)| lasting),
-            is_busy: replica.stalls.is_busy(),
+            is_busy: replica.stalls().is_busy(),
             longest_write: replica.longest_write(now).unwrap_or_default(),
             working: seen.working.clone(),
             unreachable: seen.unreachable.clone(),
@@ -295,7 +295,7 @@ impl Health {
         let at_least = |least, time: Option<Duration>| time.filter(|time| *time >= least);
         let receives = self.may_receive(from, replica.id());
         let progress = PeerProgress {
-            is_working: replica.shared.leads_in().is_some()
+            is_working: replica.shared().leads_in().is_some()
                 && (receives || self.own.working.contains(&from)),
             slow_write: at_least(SLOW_WRITE, report.map(|report| report.longest_write))
                 .unwrap_or_default(),
@@ -303,7 +303,7 @@ impl Health {
                 .unwrap_or_default(),
         };
 
-        let may_end_stall = report.is_some() && replica.awaits_end_of_stall(from);
+        let may_end_stall = report.is_some() && replica.stalls().awaits_end_of_stall(from);
         if progress == PeerProgress::default() && !may_end_stall {
             return None;
         }
@@ -377,7 +377,7 @@ impl Health {
         let hanging = (self.reports_within(PeerReport::LIFE))
             .filter_map(|(node, report)| (report.longest_write >= STALL).then_some(node));
         let hanging = Vec::from_iter(hanging);
-        let jump = replica.telemetry.clock_jump();
+        let jump = replica.telemetry().clock_jump();
         let was_paused = jump.is_some_and(|(at, _)| self.updated_at.since(at) < RECENT);
         let leader = replica.raft().leader();
         let is_stalled = |node: &NodeId| {
@@ -439,6 +439,6 @@ fn catch_up_mark(replica: &Replica) -> u64 {
         raft.log().last(),
         raft.durable_last(),
         raft.incoming().map(|snapshot| snapshot.data.len()),
-        replica.snapshots.write_in_progress(),
+        replica.snapshots().write_in_progress(),
     ))
 }

@@ -89,8 +89,8 @@ impl Monitor {
     pub fn new(replica: &Replica, now: Instant) -> Monitor {
         Monitor {
             started: now,
-            replay: replica.shared.applied.index..replica.shared.raft.commit(),
-            evicted_queues: replica.shared.cache.evicted_queues(),
+            replay: replica.shared().applied.index..replica.shared().raft.commit(),
+            evicted_queues: replica.shared().cache.evicted_queues(),
             ..Monitor::default()
         }
     }
@@ -114,9 +114,9 @@ impl Monitor {
     pub fn update(&mut self, replica: &Replica, now: Instant, host: &HostFacts) {
         // After a pause, all others seem silent until the replica has handled the inputs that wait.
         // So skip this update, but never two in a row.
-        let late = replica.shared.raft.deadline().map(|due| now.since(due));
+        let late = replica.shared().raft.deadline().map(|due| now.since(due));
         self.has_skipped_update =
-            !self.has_skipped_update && late > Some(replica.shared.config.raft.clock_jump_bound);
+            !self.has_skipped_update && late > Some(replica.shared().config.raft.clock_jump_bound);
         if self.has_skipped_update {
             return;
         }
@@ -159,7 +159,7 @@ impl Monitor {
         );
         self.founding_alerts(replica, now, host, &mut alerts);
         self.conflict_alerts(replica, &mut alerts);
-        for (at, alert) in replica.telemetry.second_histories() {
+        for (at, alert) in replica.telemetry().second_histories() {
             if now.since(*at) < Monitor::SECOND_HISTORY_NOTICE {
                 alerts.push(alert.clone());
             }
@@ -171,10 +171,10 @@ impl Monitor {
             by,
             is_ahead,
         };
-        match replica.time.differing_calendars(&replica.shared, now) {
+        match replica.time().differing_calendars(replica.shared(), now) {
             Some(differing) => alerts.extend(differing.into_iter().map(alert)),
             // The leader is asking for the clocks again, so the alerts so far stay.
-            None if replica.shared.leads_in().is_some() => {
+            None if replica.shared().leads_in().is_some() => {
                 alerts.extend(self.of_kind(AlertKind::WallClockDiffers).cloned());
             }
             None => {}
@@ -224,9 +224,9 @@ impl Monitor {
         now: Instant,
         disk: Option<DiskUsage>,
     ) -> Vec<Alert> {
-        if !self.replay.is_empty() && replica.shared.applied.index > self.replay.start {
+        if !self.replay.is_empty() && replica.shared().applied.index > self.replay.start {
             self.started = now;
-            self.replay.start = replica.shared.applied.index;
+            self.replay.start = replica.shared().applied.index;
         }
 
         self.update_contacts(replica);
@@ -250,9 +250,9 @@ impl Monitor {
         };
         alerts.retain(|alert| {
             alert.kind() != AlertKind::TooManyVotesOnHold
-                || replica.shared.leads_in().is_some()
+                || replica.shared().leads_in().is_some()
                 || replica
-                    .shared
+                    .shared()
                     .raft
                     .too_many_votes_on_hold_besides(&has_vote)
         });
@@ -297,7 +297,7 @@ impl Monitor {
     /// Returns an alert if voters lack a committed entry that no electable server has, and the
     /// willing voters are no quorum without them.
     fn missing_entry(&self, replica: &Replica, now: Instant) -> Option<Alert> {
-        (replica.telemetry).no_leader_alert(&replica.shared, now)?;
+        (replica.telemetry()).no_leader_alert(replica.shared(), now)?;
         let mut running = BTreeMap::from_iter(self.valid_reports(replica, now));
         running.insert(replica.id(), PeerReport::of(replica));
 
@@ -337,7 +337,7 @@ impl Monitor {
 
     /// Updates when each follower last answered.
     fn update_contacts(&mut self, replica: &Replica) {
-        let Role::Leader(leader) = replica.shared.raft.role() else {
+        let Role::Leader(leader) = replica.shared().raft.role() else {
             return self.contacts.clear();
         };
 
@@ -348,7 +348,7 @@ impl Monitor {
                 answered: progress.heard_at,
             };
             let known = self.contacts.entry(progress.node).or_insert(fresh);
-            let jump = replica.telemetry.clock_jump();
+            let jump = replica.telemetry().clock_jump();
             // A new round proves an answer. If only a jump of the clock has changed Raft's time,
             // move the last real answer by that jump.
             let answered = match jump.filter(|(at, _)| *at == fresh.assumed) {
@@ -366,7 +366,7 @@ impl Monitor {
     /// follower.
     fn is_caused_by_start(&self, alert: &Alert, replica: &Replica, now: Instant) -> bool {
         let running = now.since(self.started);
-        let config = &replica.shared.config;
+        let config = &replica.shared().config;
         match alert {
             Alert::NoLeader { limit, .. } => running < *limit,
             Alert::ApplyStalled { .. } => running < config.alerts.apply_stall,
@@ -399,7 +399,7 @@ impl Monitor {
             }
         }
 
-        let members = replica.shared.raft.membership().members();
+        let members = replica.shared().raft.membership().members();
         for &server in &members {
             let listed = match self.reports.get(&server) {
                 _ if server == replica.id() => host.bootstraps_with,
@@ -415,7 +415,7 @@ impl Monitor {
     /// stops again at once. So the alert ends only once that server has run for a while.
     fn conflict_alerts(&mut self, replica: &Replica, alerts: &mut Vec<Alert>) {
         let members = replica.raft().membership().members();
-        for (&server, &(at, index)) in replica.telemetry.conflicts().iter() {
+        for (&server, &(at, index)) in replica.telemetry().conflicts().iter() {
             if self.health.has_run_since(server, at) || !members.contains(&server) {
                 self.resolved_conflicts.insert(server, at);
             }
@@ -426,7 +426,7 @@ impl Monitor {
     }
 
     fn cache_alerts(&mut self, replica: &Replica, now: Instant, alerts: &mut Vec<Alert>) {
-        let cache = &replica.shared.cache;
+        let cache = &replica.shared().cache;
         let before = std::mem::replace(&mut self.evicted_queues, cache.evicted_queues());
         let recent = &mut self.recently_evicted;
         recent.take_if(|(at, _)| now.since(*at) >= Monitor::EVICTION_NOTICE);

@@ -167,7 +167,7 @@ impl Readiness {
                 .longest_write(now)
                 .is_some_and(|elapsed| elapsed >= limit);
 
-        replica.stalls.has_slowest_disk() || is_stalled_follower
+        replica.stalls().has_slowest_disk() || is_stalled_follower
     }
 
     /// Returns why the server is not ready, or `None` if it is.
@@ -205,14 +205,14 @@ impl Readiness {
             Some(NotReady::LacksEntry(reported))
         } else if lacks_leader {
             Some(NotReady::NoLeader)
-        } else if replica.shared.awaits_first_raise() {
+        } else if replica.shared().awaits_first_raise() {
             Some(NotReady::LevelTooOld)
         } else if metrics.standing != Standing::Voter || !has_caught_up {
             Some(NotReady::CatchesUp)
         } else {
             let busy_until = self.long_step.map_or(Instant::ZERO, |step| step.ended);
-            let confirmation = &replica.confirmation;
-            let is_overdue = confirmation.is_overdue(&replica.shared, now, busy_until);
+            let confirmation = replica.confirmation();
+            let is_overdue = confirmation.is_overdue(replica.shared(), now, busy_until);
             is_overdue.then_some(NotReady::Unconfirmed)
         }
     }
@@ -236,7 +236,7 @@ mod tests {
         let mut bench = TestBench::new(3, |_| {});
         bench.only_these_respond(&[]);
 
-        let shared = &bench.replica.shared;
+        let shared = bench.replica.shared();
         let founding = shared.draw_founding(Level::NEWEST, CalendarTime(0), &shared.config.cache);
         let id = founding.id;
         let position = Position::new(Term(1), Index(1));
@@ -320,11 +320,11 @@ mod tests {
     fn a_leader_is_not_ready_while_it_applies_entries_of_earlier_terms() {
         let mut bench = follower();
         let readiness = Readiness::default();
-        let earlier = bench.replica.shared.applied;
+        let earlier = bench.replica.shared().applied;
         bench.only_these_respond(&[2, 3]);
         bench.wait(Duration::secs(1));
         assert_eq!(readiness.not_ready(&bench.replica, bench.now), None);
-        bench.replica.shared.applied = earlier;
+        bench.replica.shared_mut().applied = earlier;
         assert_eq!(
             readiness.not_ready(&bench.replica, bench.now),
             Some(NotReady::CatchesUp)

@@ -34,7 +34,7 @@ impl StalledWrites {
             writes.are_waiting,
             writes.answered,
         );
-        let has_proposals = replica.proposals.len() > 0;
+        let has_proposals = replica.proposals().len() > 0;
         advance(
             &mut self.in_log,
             span,

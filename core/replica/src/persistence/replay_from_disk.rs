@@ -3,13 +3,12 @@
 
 use crate::codec;
 use crate::config::{Config, Member};
-use crate::io::Effects;
 use crate::io::error::StartError;
 use crate::log_identity::founding::FoundingEntry;
-use crate::server::Replica;
-use flotilla_raft::{EventLevel, Payload};
-use flotilla_storage::{Disk, DiskError, Identity, LogEntry, Recovered, RecoveryError};
-use flotilla_types::{Index, Instant};
+use crate::shared::Shared;
+use flotilla_raft::Payload;
+use flotilla_storage::{Disk, DiskError, Identity, LogEntry, Recovered};
+use flotilla_types::Index;
 
 pub(crate) fn identity(member: &Member) -> Identity {
     Identity {
@@ -45,41 +44,14 @@ pub(crate) fn recover(
         .map_err(StartError::Recovery)
 }
 
-impl Replica {
-    /// Reads the entries up to `last` from the disk, and applies them. It reports no event for
-    /// each, because the events would keep the commands in memory.
-    pub(crate) fn apply_from_disk(
-        &mut self,
-        disk: &dyn Disk,
-        last: Index,
-        now: Instant,
-        out: &mut Effects,
-    ) -> Result<(), StartError> {
-        let level = std::mem::replace(&mut self.shared.output.level, EventLevel::Rare);
-        while self.shared.applied.index < last && self.shared.failed.is_none() {
-            let entries = self
-                .read_next(disk, last)
-                .map_err(|error| StartError::Recovery(RecoveryError::Disk(error)))?;
-            for stored in entries {
-                let position = stored.position;
-                let entry = codec::entry(stored).ok_or(StartError::UnknownEntry { position })?;
-                if self.shared.failed.is_none() {
-                    self.apply(now, &entry, out);
-                    self.note_applied(&entry);
-                    self.notices.all.clear();
-                }
-            }
-        }
-
-        self.shared.output.level = level;
-        self.shared.raft.unload_applied(last);
-        Ok(())
-    }
-
-    fn read_next(&self, disk: &dyn Disk, last: Index) -> Result<Vec<LogEntry>, DiskError> {
-        let range = self.wal().find(self.shared.applied.index.next());
-        range
-            .expect("recovery has read the entry")
-            .read(disk, last.since(self.shared.applied.index))
-    }
+/// Reads some of the entries after the applied ones, up to `last`.
+pub(crate) fn read_next(
+    shared: &Shared,
+    disk: &dyn Disk,
+    last: Index,
+) -> Result<Vec<LogEntry>, DiskError> {
+    let range = shared.log_queue.wal().find(shared.applied.index.next());
+    range
+        .expect("recovery has read the entry")
+        .read(disk, last.since(shared.applied.index))
 }

@@ -20,13 +20,14 @@ pub(crate) use restoration::{RestoredSnapshot, RestoredState, read_head, restore
 use crate::codec::{SnapshotEncoder, SnapshotHead};
 use crate::io::event::{BugEffect, Event, SnapshotReason};
 use crate::io::{Discarded, Effects, ReadError};
-use crate::server::mutants;
 use crate::shared::Shared;
 use backpressure::{RECORD_BYTES, entries_interval, snapshot_interval, work_interval};
+use flotilla_cache::Cache;
 use flotilla_raft::{Entry, Membership};
 use flotilla_storage::{Identity, SnapshotMark};
 use flotilla_types::{Index, InjectedBug, Instant, Position};
 use queue::SnapshotJob;
+use std::borrow::Cow;
 use std::sync::Arc;
 
 #[derive(Clone, Debug, Default, serde::Serialize, serde::Deserialize)]
@@ -178,7 +179,7 @@ impl Snapshots {
             out.events.push(Event::KnownBug { mutant, effect });
         }
 
-        let encoder = SnapshotEncoder::new(&head, &mutants::cache_for_snapshot(shared));
+        let encoder = SnapshotEncoder::new(&head, &cache_for_snapshot(shared));
         SnapshotJob::own(identity(shared), covers, membership, encoder)
     }
 
@@ -260,6 +261,16 @@ fn identity(shared: &Shared) -> Identity {
         node: shared.member.node,
         incarnation: shared.raft.incarnation(),
     }
+}
+
+/// Returns the cache as the snapshot will contain it. Only an injected bug changes it.
+fn cache_for_snapshot(shared: &Shared) -> Cow<'_, Cache> {
+    if !shared.has_bug(InjectedBug::SnapshotWithoutSessions) {
+        return Cow::Borrowed(&shared.cache);
+    }
+    let mut cache = shared.cache.clone();
+    cache.forget_sessions();
+    Cow::Owned(cache)
 }
 
 #[cfg(test)]

@@ -2,35 +2,19 @@
 //! replica, in three parts:
 //!
 //! 1. The [`Head`]: term, role and log. Every later release reads it.
-//! 2. The [`Internals`], behind their length: progress, timers, random generator, and all that
-//!    waits. These are the working structs, so only the release that wrote them reads them.
+//! 2. The [`Internals`](crate::server::checkpoint::Internals), behind their length: progress,
+//!    timers, random generator, and all that waits. Only the release that wrote them reads them.
 //! 3. The snapshot of the cache.
 
-use super::state::ServerState;
 use super::{Role, decode, encode, legacy};
+use crate::Replica;
 use crate::codec::take;
-use crate::consistency_check::ConsistencyCheck;
-use crate::consistency_check::confirmation::Confirmation;
-use crate::eviction::Eviction;
-use crate::leadership::disk_stall::DiskStall;
-use crate::leadership::promise::StoredPromise;
-use crate::leadership::stall_detector::StallDetector;
-use crate::log_identity::founding::{BootstrapState, Foundings};
-use crate::log_identity::log_history::LogHistory;
-use crate::persistence::snapshots::Snapshots;
-use crate::serving::pending_requests::{Proposals, Reads};
-use crate::serving::wakeups::Notices;
-use crate::shared::Shared;
-use crate::shared::log_queue::LogQueue;
-use crate::status::Statuses;
-use crate::telemetry::Telemetry;
-use crate::time::Time;
-use crate::{AppliedDigest, Config, DiskQueue, Member, Replica, WriteId};
+use crate::config::Setup;
+use crate::server::state::ServerState;
 use bytes::Bytes;
 use flotilla_cache::{Cache, SnapshotWriter};
-use flotilla_raft::{Entry, EntryId, Log, Membership, Output, Raft};
-use flotilla_storage::{Quarantine, ReportedMarker};
-use flotilla_types::{Index, Instant, Mutants, NodeId, Position, Term};
+use flotilla_raft::{Entry, Log, Membership};
+use flotilla_types::{Index, NodeId, Position, Term};
 use serde::{Deserialize, Serialize};
 use std::iter;
 use std::sync::Arc;
@@ -58,38 +42,10 @@ pub(super) struct Head {
     pub entries: Vec<Entry>,
 }
 
-#[derive(Serialize, Deserialize)]
-struct Internals {
-    raft: Raft,
-    /// The starts of the log's lineage.
-    lineage: Vec<EntryId>,
-    log_queue: LogQueue,
-    digest: AppliedDigest,
-    has_more_to_apply: bool,
-    bootstrap_state: Option<Arc<BootstrapState>>,
-    foundings: Foundings,
-    history: LogHistory,
-    called_at: Instant,
-    time: Time,
-    snapshots: Snapshots,
-    disk_stall: DiskStall,
-    stalls: StallDetector,
-    promise: StoredPromise,
-    reported: Option<ReportedMarker>,
-    consistency: ConsistencyCheck,
-    confirmation: Confirmation,
-    eviction: Eviction,
-    telemetry: Telemetry,
-    status: Statuses,
-    proposals: Proposals,
-    reads: Reads,
-    quarantine: Quarantine,
-}
-
 /// A checkpoint of any release, split into its parts.
 pub(super) struct Checkpoint<'a> {
     pub head: Head,
-    /// The encoded [`Internals`]. Empty in the legacy layout.
+    /// The encoded [`Internals`](crate::server::checkpoint::Internals). Empty in the legacy layout.
     pub internals: &'a [u8],
     pub cache: &'a [u8],
 }
@@ -134,152 +90,41 @@ impl Head {
     }
 }
 
-impl Replica {
-    /// The bytes of [`Replica::checkpoint`], for a host that keeps no whole copy of them.
-    #[must_use]
-    pub fn checkpoint_pieces(&self) -> Option<impl Iterator<Item = Bytes> + use<>> {
-        if !self.has_checkpoint() {
-            return None;
-        }
-
-        let mut internals = Vec::new();
-        encode(&self.internals(), &mut internals);
-        let mut head = FORMAT.to_vec();
-        encode(&(Head::of(&self.state()), internals.len()), &mut head);
-
-        let mut writer = SnapshotWriter::new(&self.shared.cache);
-        let cache = iter::from_fn(move || writer.next_piece(PIECE_BYTES));
-        Some([head, internals].map(Bytes::from).into_iter().chain(cache))
+/// The bytes of [`encode_checkpoint`], for a host that keeps no whole copy of them.
+#[must_use]
+pub fn checkpoint_pieces(replica: &Replica) -> Option<impl Iterator<Item = Bytes> + use<>> {
+    if !replica.has_checkpoint() {
+        return None;
     }
 
-    /// Encodes the whole state. Returns `None` unless [`Replica::has_checkpoint`]. It takes as long
-    /// as a snapshot, so encode a clone in another thread.
-    #[must_use]
-    pub fn checkpoint(&self) -> Option<Vec<u8>> {
-        let mut bytes = Vec::new();
-        self.checkpoint_pieces()?
-            .for_each(|piece| bytes.extend_from_slice(&piece));
-        Some(bytes)
-    }
+    let mut internals = Vec::new();
+    encode(&replica.internals(), &mut internals);
+    let mut head = FORMAT.to_vec();
+    encode(&(Head::of(&replica.state()), internals.len()), &mut head);
 
-    /// Tells whether a checkpoint can be made now. It can't while the server writes or installs a
-    /// snapshot, while it reads its contents for a comparison, and once it stops.
-    #[must_use]
-    pub fn has_checkpoint(&self) -> bool {
-        self.snapshots.is_idle()
-            && !self.consistency.is_reading_contents()
-            && self.shared.shutdown.is_none()
-            && !self.shared.has_stopped()
-    }
+    let mut writer = SnapshotWriter::new(replica.cache());
+    let cache = iter::from_fn(move || writer.next_piece(PIECE_BYTES));
+    Some([head, internals].map(Bytes::from).into_iter().chain(cache))
+}
 
-    /// Returns the write to the log that is in progress.
-    #[must_use]
-    pub fn log_write(&self) -> Option<WriteId> {
-        let queue = DiskQueue::Log;
-        self.shared
-            .log_queue
-            .in_progress()
-            .map(|number| WriteId { queue, number })
-    }
+/// Encodes the whole state. Returns `None` unless [`Replica::has_checkpoint`]. It takes as long
+/// as a snapshot, so encode a clone in another thread.
+#[must_use]
+pub fn encode_checkpoint(replica: &Replica) -> Option<Vec<u8>> {
+    let mut bytes = Vec::new();
+    checkpoint_pieces(replica)?.for_each(|piece| bytes.extend_from_slice(&piece));
+    Some(bytes)
+}
 
-    /// Replaces the settings and the injected bugs, for a simulation that takes over a recorded
-    /// server. The cache and the log's files keep their settings.
-    pub fn configure(&mut self, config: Arc<Config>, mutants: Mutants) {
-        self.shared
-            .raft
-            .configure(Arc::new(config.raft.clone()), mutants);
-        self.shared.config = config;
-
-        // With an injected bug, a server doesn't keep the history of its log.
-        if !self.shared.has_guards() {
-            self.shared.reset_history();
-        }
-        self.shared.member.mutants = mutants;
-    }
-
-    fn internals(&self) -> Internals {
-        let replica = self.clone();
-        let shared = replica.shared;
-        Internals {
-            lineage: shared.raft.log().lineage().starts().into(),
-            raft: shared.raft,
-            log_queue: shared.log_queue,
-            digest: shared.digest,
-            has_more_to_apply: shared.has_more_to_apply,
-            bootstrap_state: shared.bootstrap_state,
-            foundings: shared.foundings,
-            history: shared.history,
-            called_at: shared.called_at,
-            time: replica.time,
-            snapshots: replica.snapshots,
-            disk_stall: replica.disk_stall,
-            stalls: replica.stalls,
-            promise: replica.promise,
-            reported: replica.reported,
-            consistency: replica.consistency,
-            confirmation: replica.confirmation,
-            eviction: replica.eviction,
-            telemetry: replica.telemetry,
-            status: replica.status,
-            proposals: replica.proposals,
-            reads: replica.reads,
-            quarantine: replica.quarantine,
-        }
-    }
-
-    /// Decodes a checkpoint that this release has written. Returns `None` if it is corrupt.
-    pub(crate) fn from_checkpoint(
-        config: Arc<Config>,
-        member: Member,
-        bytes: &[u8],
-    ) -> Option<Replica> {
-        let checkpoint = Checkpoint::read(bytes)?;
-        let stored: Internals = decode(checkpoint.internals)?;
-
-        let mut replica = Replica {
-            shared: Shared {
-                config: Arc::clone(&config),
-                overrides: Arc::default(),
-                member,
-                raft: stored
-                    .raft
-                    .with_log(checkpoint.head.log()?.with_lineage(stored.lineage)?),
-                output: Output::default(),
-                log_queue: stored.log_queue,
-                cache: Cache::restore(config.cache.clone(), checkpoint.cache).ok()?,
-                applied: checkpoint.head.applied,
-                digest: stored.digest,
-                has_more_to_apply: stored.has_more_to_apply,
-                step_work: 0,
-                bootstrap_state: stored.bootstrap_state,
-                foundings: stored.foundings,
-                history: stored.history,
-                last_sender: None,
-                called_at: stored.called_at,
-                failed: None,
-                superseded: None,
-                shutdown: None,
-            },
-            time: stored.time,
-            snapshots: stored.snapshots,
-            disk_stall: stored.disk_stall,
-            stalls: stored.stalls,
-            promise: stored.promise,
-            reported: stored.reported,
-            confirmation: stored.confirmation,
-            consistency: stored.consistency,
-            eviction: stored.eviction,
-            telemetry: stored.telemetry,
-            status: stored.status,
-            proposals: stored.proposals,
-            reads: stored.reads,
-            notices: Notices::default(),
-            scripts: None,
-            quarantine: stored.quarantine,
-        };
-        replica.configure(config, Mutants::default());
-        Some(replica)
-    }
+/// Decodes a checkpoint that this release has written. Returns `None` if it is corrupt.
+pub(crate) fn decode_checkpoint(setup: Setup, bytes: &[u8]) -> Option<Replica> {
+    let Checkpoint {
+        head,
+        internals,
+        cache,
+    } = Checkpoint::read(bytes)?;
+    let cache = Cache::restore(setup.config.cache.clone(), cache).ok()?;
+    Replica::from_internals(setup, decode(internals)?, head.log()?, cache, head.applied)
 }
 
 #[cfg(test)]

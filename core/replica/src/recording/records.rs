@@ -1,7 +1,8 @@
 //! The records of a recording, and how a replica repeats them.
 
 use super::{
-    BeginError, Changes, File, NamedSetup, RecordedScripts, ScriptRun, encode, message_key,
+    BeginError, Changes, File, NamedSetup, RecordedScripts, ScriptRun, decode_checkpoint, encode,
+    message_key,
 };
 use crate::{Config, Effects, Input, Member, Replica, Setup};
 use bytes::Bytes;
@@ -72,7 +73,8 @@ pub struct Begin {
     pub incarnation: Incarnation,
     pub voters: Vec<NodeId>,
     pub seed: u64,
-    /// See [`Replica::checkpoint`]. `None` if the server starts from its files.
+    /// See [`encode_checkpoint`](super::encode_checkpoint). `None` if the server starts from its
+    /// files.
     pub checkpoint: Option<Bytes>,
     /// The start itself, without inputs. Of a checkpoint, only the time counts.
     pub step: Step,
@@ -186,56 +188,37 @@ impl Begin {
             overrides,
             listed,
         } = self.all_settings().ok_or(BeginError::Unreadable)?;
-        let config = Arc::new(config);
-        let member = self.member();
-
-        let mut replica = match &self.checkpoint {
-            Some(_) if self.release != env!("CARGO_PKG_VERSION") => {
-                return Err(BeginError::Unreadable);
-            }
-            Some(checkpoint) => {
-                let mut replica = Replica::from_checkpoint(config, member, checkpoint)
-                    .ok_or(BeginError::Unreadable)?;
-                replica.shared.overrides = overrides.into();
-                replica
-            }
-            None => {
-                let setup = Setup {
-                    scripts: scripts.engine(),
-                    overrides,
-                    listed,
-                    ..Setup::new(config, member, self.seed)
-                };
-                Replica::start_from(setup, disk, self.step.at, out).map_err(BeginError::Start)?
-            }
+        let setup = Setup {
+            scripts: scripts.engine(),
+            overrides,
+            listed,
+            ..Setup::new(Arc::new(config), self.member(), self.seed)
         };
-        replica.use_scripts(scripts);
-        Ok(replica)
-    }
-}
 
-impl Replica {
-    /// Does again what a recorded server did. `scripts` has those of the step. Returns whether the
-    /// effects are the recorded ones.
-    pub fn repeat_step(
-        &mut self,
-        step: &Step,
-        scripts: &RecordedScripts,
-        out: &mut Effects,
-    ) -> bool {
-        if !step.scripts.is_empty() {
-            self.use_scripts(scripts);
+        match &self.checkpoint {
+            Some(_) if self.release != env!("CARGO_PKG_VERSION") => Err(BeginError::Unreadable),
+            Some(checkpoint) => decode_checkpoint(setup, checkpoint).ok_or(BeginError::Unreadable),
+            None => Replica::start_from(setup, disk, self.step.at, out).map_err(BeginError::Start),
         }
-        self.step_all(step.at, step.inputs.clone(), out);
-        digest(out) == step.digest
-    }
-
-    pub fn use_scripts(&mut self, scripts: &RecordedScripts) {
-        self.scripts = scripts.engine();
     }
 }
 
 impl Step {
+    /// Does again what a recorded server did. `scripts` has those of the step. Returns whether the
+    /// effects are the recorded ones.
+    pub fn repeat(
+        &self,
+        replica: &mut Replica,
+        scripts: &RecordedScripts,
+        out: &mut Effects,
+    ) -> bool {
+        if !self.scripts.is_empty() {
+            replica.set_script_engine(scripts.engine());
+        }
+        replica.step_all(self.at, self.inputs.clone(), out);
+        digest(out) == self.digest
+    }
+
     /// Its inputs in a few words, like `a message from n2, and 3 more inputs`.
     #[must_use]
     pub fn inputs_in_words(&self) -> String {

@@ -20,7 +20,7 @@ impl Replay {
         match (&timed.record, self.replicas.get_mut(&timed.node)) {
             (Record::Step(step), Some(replica)) => {
                 self.scripts.add(&step.scripts);
-                replica.repeat_step(step, &self.scripts, &mut Effects::default())
+                step.repeat(replica, &self.scripts, &mut Effects::default())
             }
             (Record::Begin(begin), _) => {
                 self.scripts.add(&begin.step.scripts);

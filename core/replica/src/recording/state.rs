@@ -1,28 +1,10 @@
-//! The state of a server that a recording shows with or without a replay, and its changes in a
-//! step.
+//! The changes of a server's state in a step, which a recording shows with or without a replay.
 
 use crate::Replica;
 use crate::monitoring::RoleKind as Role;
-use flotilla_cache::Cache;
-use flotilla_raft::{Entry, Log, Membership};
-use flotilla_types::{Index, NodeId, Position, Term};
+use flotilla_raft::Entry;
+use flotilla_types::{Index, Term};
 use serde::{Deserialize, Serialize};
-use std::sync::Arc;
-
-/// What a [`Replica`] and an [`ObservedServer`](super::ObservedServer) have in common.
-#[derive(Clone, Copy, Debug)]
-pub struct ServerState<'a> {
-    pub id: NodeId,
-    pub term: Term,
-    pub role: Role,
-    pub leader: Option<NodeId>,
-    pub membership: &'a Arc<Membership>,
-    pub log: &'a Log,
-    pub commit: Index,
-    /// The last entry that `cache` contains.
-    pub applied: Position,
-    pub cache: &'a Cache,
-}
 
 /// A server's term, role and indexes. It is a stored format.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -79,24 +61,6 @@ impl ChangeTracker {
         Changes {
             status: is_status_due.then_some(status),
             appended: appended.cloned().collect(),
-        }
-    }
-}
-
-impl Replica {
-    #[must_use]
-    pub fn state(&self) -> ServerState<'_> {
-        let raft = self.raft();
-        ServerState {
-            id: raft.id(),
-            term: raft.term(),
-            role: Role::of(raft.role()),
-            leader: raft.leader(),
-            membership: raft.membership(),
-            log: raft.log(),
-            commit: raft.commit(),
-            applied: self.applied(),
-            cache: self.cache(),
         }
     }
 }

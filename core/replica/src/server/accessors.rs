@@ -9,13 +9,12 @@ use crate::leadership::disk_stall::STALL;
 use crate::log_identity::applied_digest::AppliedDigest;
 use crate::log_identity::founding::founding_of;
 use crate::persistence::snapshots;
-use crate::shared::sending::envelope;
 use crate::telemetry::alert_table::{Alert, DiskUsage};
 use crate::telemetry::impaired_voters::Impaired;
 use crate::telemetry::metrics::{Metrics, Waiting};
 use crate::telemetry::{KeyStats, ReadCounts};
-use flotilla_cache::Cache;
 use flotilla_cache::eviction::Shadows;
+use flotilla_cache::{Cache, Notice};
 use flotilla_raft::{Message, Progress, Raft};
 use flotilla_storage::{Quarantine, Wal};
 use flotilla_types::{
@@ -209,6 +208,11 @@ impl Replica {
         alerts
     }
 
+    /// Returns how long the oldest write in progress has taken.
+    pub(crate) fn longest_write(&self, now: Instant) -> Option<Duration> {
+        self.disk_stall.longest_write(&self.shared, now)
+    }
+
     /// Tells whether this server has no leader while it, or a voter, waits for reports after a
     /// start. That wait ends by itself, so clients should wait too.
     #[must_use]
@@ -278,11 +282,7 @@ impl Replica {
     #[must_use]
     pub fn repeatable_heartbeat(&self, to: NodeId) -> Option<Envelope> {
         let heartbeat = self.shared.raft.repeatable_heartbeat(to)?;
-        Some(envelope(
-            &self.shared,
-            to,
-            Message::AppendRequest(heartbeat),
-        ))
+        Some(self.shared.envelope(to, Message::AppendRequest(heartbeat)))
     }
 
     /// Returns the level that this server will have once it has applied its whole log. It scans the
@@ -293,5 +293,26 @@ impl Replica {
         let pending = log.range(self.shared.applied.index, log.last().index);
         let levels = pending.filter_map(|entry| Some(founding_of(entry)?.level));
         levels.fold(self.level(), Level::max)
+    }
+
+    /// Records what a voter has promised this leader, as its status does.
+    pub fn record_promise(&mut self, voter: NodeId, promise: Duration) {
+        self.shared.raft.record_promise(voter, promise);
+    }
+
+    /// Takes the notices since the last call. A replica keeps none before the first call, and
+    /// behaves the same with or without them.
+    pub fn take_notices(&mut self) -> Vec<Notice> {
+        self.notices.take()
+    }
+
+    /// Sets whether the notices include the keys that each entry changes and reads.
+    pub fn report_changed_keys(&mut self, are_wanted: bool) {
+        self.notices.want_changes(are_wanted);
+    }
+
+    #[must_use]
+    pub fn reports_changed_keys(&self) -> bool {
+        self.notices.are_changes_wanted()
     }
 }

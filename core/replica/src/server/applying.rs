@@ -1,6 +1,6 @@
 //! Applies committed entries to the cache, and answers their clients.
 
-use super::{Replica, mutants};
+use super::Replica;
 use crate::io::error::StopError;
 use crate::io::event::Event;
 use crate::io::origin::RequestOrigin;
@@ -8,10 +8,10 @@ use crate::io::{Effects, Outcome};
 use crate::legacy::Rule;
 use crate::log_identity::applied_digest::AppliedDigest;
 use crate::log_identity::founding::BootstrapState;
+use crate::serving::mutants;
 use crate::serving::redis_commands::requested_keys;
 use flotilla_cache::{
-    Applied, Applier, Command, Keyspace, Lookups, NamedSettings, Notice, Operation, RedisCommand,
-    Removed, SessionId, StampedCommand,
+    Applied, Cache, Command, NamedSettings, Operation, Removed, SessionId, StampedCommand,
 };
 use flotilla_raft::{Entry, EventLevel, Payload};
 use flotilla_types::{Index, Instant, Level, Position};
@@ -26,14 +26,14 @@ const OPERATION_WORK: u64 = 100;
 impl Replica {
     /// Applies as many committed entries as one step may. The rest follows with the next step,
     /// which is due at once.
-    pub(crate) fn apply_committed(&mut self, now: Instant, out: &mut Effects) {
-        let commit = self.overshoot_if_buggy(self.shared.raft.commit(), out);
+    pub(super) fn apply_committed(&mut self, now: Instant, out: &mut Effects) {
+        let commit = mutants::overshoot_if_buggy(&self.shared, self.shared.raft.commit(), out);
         let mut room = self.shared.config.raft.apply_bytes;
-        let first_notice = self.notices.all.len();
+        let first_notice = self.notices.len();
 
         while room > 0
             && self.shared.failed.is_none()
-            && let Some(entry) = self.next_to_apply(commit)
+            && let Some(entry) = self.shared.next_to_apply(commit)
         {
             let operations = self.apply(now, &entry, out) as u64;
             self.note_applied(&entry);
@@ -42,17 +42,12 @@ impl Replica {
         }
 
         self.shared.has_more_to_apply = room == 0 && self.shared.applied.index < commit;
-        self.finish_notices(first_notice, out);
-    }
-
-    fn next_to_apply(&self, commit: Index) -> Option<Entry> {
-        let log = self.shared.raft.log();
-        log.range(self.shared.applied.index, commit).next().cloned()
+        self.notices.finish(&mut self.shared, first_notice, out);
     }
 
     /// Applies one entry, and answers its client if that waits here. Returns the entry's cost, as a
     /// number of operations and removed keys.
-    pub(crate) fn apply(&mut self, now: Instant, entry: &Entry, out: &mut Effects) -> usize {
+    pub(super) fn apply(&mut self, now: Instant, entry: &Entry, out: &mut Effects) -> usize {
         let Position { term, index } = entry.position;
         assert!(
             index == self.shared.applied.index.next() || self.shared.member.mutants.any(),
@@ -104,16 +99,17 @@ impl Replica {
             _ => 1,
         };
         self.observe_command(now, &stamped);
-        let stamped = self.with_mutants(now, index, stamped, out);
+        let stamped = mutants::with_mutants(&mut self.shared, &self.time, now, index, stamped, out);
         let level = self.shared.cache.level();
         let settings = changes_settings(&stamped.command)
             .then(|| self.shared.cache.settings().in_force(level));
 
-        let (applied, work, lookups) = self.apply_to_cache(index, &stamped, out);
+        let (applied, work, lookups) = self.command_runner().apply(index, &stamped, out);
 
+        self.telemetry.count_removals(&applied.removed);
         self.follow_command(index, level, &stamped.command, &applied, work, out);
         self.report_configuration(index, level, settings, out);
-        self.forget_if_buggy(index, &stamped.command, &applied, out);
+        mutants::forget_if_buggy(&mut self.shared, index, &stamped.command, &applied, out);
         let cost = operations.max((work / OPERATION_WORK) as usize) + applied.removed.len();
         if self.shared.event_level() == EventLevel::All {
             out.events.push(Event::Applied {
@@ -121,7 +117,7 @@ impl Replica {
                 command: stamped.command,
                 taken: applied.execution,
             });
-            self.report_removals(index, applied.removed, applied.sessions_expired, out);
+            report_removals(index, applied.removed, applied.sessions_expired, out);
         }
 
         if let Some(origin) = origin {
@@ -134,41 +130,6 @@ impl Replica {
             out.answers.push(origin.response(outcome));
         }
         cost
-    }
-
-    /// Applies a command to the cache. Returns the result, and the work and the lookups of its
-    /// Redis commands.
-    fn apply_to_cache(
-        &mut self,
-        index: Index,
-        stamped: &StampedCommand,
-        out: &mut Effects,
-    ) -> (Applied, u64, Lookups) {
-        let engine = self.scripts.as_deref();
-        let interpreter = |keyspace: &mut Keyspace<'_>, command: &RedisCommand| {
-            flotilla_redis::execute(keyspace, command, engine)
-        };
-        let mut applier = Applier {
-            mutants: self.shared.member.mutants,
-            ..Applier::new(Some(&interpreter), &mut self.notices.all)
-        };
-
-        if self.notices.are_changes_wanted {
-            self.shared.cache.collect_changes(index, &stamped.command);
-        }
-        let applied = self.shared.cache.apply_with(index, stamped, &mut applier);
-
-        out.events
-            .extend(applier.bug.map(|bug| mutants::of_cache(bug, index)));
-        let Applier { work, lookups, .. } = applier;
-        if let Some(changes) = self.shared.cache.take_changes()
-            && !(changes.has_changes() && mutants::hides_changes(&self.shared, index, out))
-        {
-            self.notices.all.push(Notice::Changed(changes));
-        }
-        self.shared.step_work += work;
-        self.telemetry.count_removals(&applied.removed);
-        (applied, work, lookups)
     }
 
     /// Shows a command's time and keys to the clock and the eviction model, before it runs.
@@ -238,26 +199,31 @@ impl Replica {
     }
 
     /// Records an applied entry in the history of terms, and for the comparison of digests.
-    pub(crate) fn note_applied(&mut self, entry: &Entry) {
+    pub(super) fn note_applied(&mut self, entry: &Entry) {
         if self.shared.failed.is_none() && self.shared.bootstrap_state.is_some() {
             self.shared.mark_applied(entry);
             self.consistency.note_applied(&self.shared);
         }
     }
 
-    fn report_removals(
-        &self,
-        index: Index,
-        removed: Vec<Removed>,
-        sessions: Vec<SessionId>,
-        out: &mut Effects,
-    ) {
-        if !removed.is_empty() {
-            out.events.push(Event::KeysRemoved { index, removed });
+    /// Applies all entries of the log, and returns the cache and the last index. That includes
+    /// entries which this server does not know to be committed, because they may have been
+    /// acknowledged.
+    ///
+    /// # Errors
+    /// An entry has a command that this release does not know.
+    pub fn into_whole_state(mut self) -> Result<(Cache, Index), StopError> {
+        let log = self.shared.raft.log().clone();
+        let mut effects = Effects::default();
+        for entry in log.range(self.shared.applied.index, log.last().index) {
+            if self.shared.failed.is_none() {
+                self.apply(self.shared.called_at, entry, &mut effects);
+                effects.clear();
+            }
         }
-        if !sessions.is_empty() {
-            out.events.push(Event::SessionsExpired { sessions });
-        }
+        self.shared
+            .failed
+            .map_or(Ok((self.shared.cache, self.shared.applied.index)), Err)
     }
 }
 
@@ -265,5 +231,19 @@ fn changes_settings(command: &Command) -> bool {
     match command {
         Command::Apply(apply) => matches!(apply.operation, Operation::Configure(_)),
         command => matches!(command, Command::Restarted(_)),
+    }
+}
+
+fn report_removals(
+    index: Index,
+    removed: Vec<Removed>,
+    sessions: Vec<SessionId>,
+    out: &mut Effects,
+) {
+    if !removed.is_empty() {
+        out.events.push(Event::KeysRemoved { index, removed });
+    }
+    if !sessions.is_empty() {
+        out.events.push(Event::SessionsExpired { sessions });
     }
 }

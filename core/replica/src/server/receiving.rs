@@ -3,9 +3,11 @@
 //! founding (`log_identity/founding.rs`), and from a sender that knows no later incarnation of it.
 
 use super::Replica;
+use crate::consistency_check::history_proof::compare_then_pass;
 use crate::io::error::StopError;
 use crate::io::event::Event;
 use crate::io::{Effects, Envelope};
+use crate::leadership::stale_timeout_now::may_transfer_be_late;
 use crate::log_identity::history_name::HistoryName;
 use crate::shared::Shared;
 use flotilla_raft::Message;
@@ -51,7 +53,9 @@ impl Replica {
             return;
         }
 
-        if matches!(message, Message::TimeoutNow(_)) && self.may_transfer_be_late(now) {
+        if matches!(message, Message::TimeoutNow(_))
+            && may_transfer_be_late(&self.shared, self.telemetry.clock_jump(), now)
+        {
             return out.events.push(Event::LateTransferIgnored { leader: node });
         }
 
@@ -62,7 +66,15 @@ impl Replica {
             self.on_status(now, from, message, out);
         } else {
             self.shared.raft.set_addressed_as(Some(to_incarnation));
-            self.compare_then_pass(now, from, name, message, out);
+            compare_then_pass(
+                &mut self.shared,
+                &mut self.confirmation,
+                now,
+                from,
+                name,
+                message,
+                out,
+            );
             self.shared.raft.set_addressed_as(None);
         }
     }

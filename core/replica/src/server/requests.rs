@@ -1,22 +1,22 @@
-//! Client requests, from arrival to answer. This file proposes writes and serves reads, and
-//! `applying.rs` answers writes once they are committed.
+//! Leads a client's request through the parts, from its arrival on. This file proposes writes and
+//! serves reads, and `applying.rs` answers writes once they are committed.
 
 use super::Replica;
-use crate::io::event::{Event, OperatorRefusal, ReadObstacle};
+use crate::io::event::{OperatorRefusal, ReadObstacle};
 use crate::io::origin::RequestOrigin;
 use crate::io::progress::Work;
-use crate::io::{Busy, Consistency, Effects, Outcome, Request, RequestBody, Staleness};
-use flotilla_cache::{Command, Configure, Found, Query, Refusal, StampedCommand};
-use flotilla_raft::{EventLevel, ProposeRefusal, ReadVia, Role};
-use flotilla_types::{Index, Instant, Level, LogTime, Position};
-
-/// After so many bytes of replies, confirmed reads wait for the next step. The host counts and
-/// sends the replies first.
-const STEP_REPLY_BYTES: u64 = 8 << 20;
+use crate::io::{Consistency, Effects, Outcome, Request, RequestBody, Staleness};
+use crate::serving;
+use crate::serving::mutants;
+use crate::serving::redis_commands::CommandRunner;
+use flotilla_cache::{Command, Configure, Found, Query, RedisCommand, Refusal, StampedCommand};
+use flotilla_raft::{ProposeRefusal, ReadVia};
+use flotilla_redis::keys_of;
+use flotilla_types::{Instant, Level, LogTime, Position};
 
 impl Replica {
     /// Handles a client's request: proposes a command, or begins a read.
-    pub(crate) fn on_request(&mut self, now: Instant, request: Request, out: &mut Effects) {
+    pub(super) fn on_request(&mut self, now: Instant, request: Request, out: &mut Effects) {
         let origin = RequestOrigin::of(&request);
         if self.shared.shutdown.is_some() {
             return self.shared.redirect(origin, out);
@@ -24,11 +24,12 @@ impl Replica {
 
         // A request normally passes here. It waits while a new leader doesn't know the time yet.
         self.shared.update_log_founding();
-        let Some(request) = self.hold_back(now, request, out) else {
+        self.note_leadership();
+        let Some(request) = self.status_handler().hold_back(now, request, out) else {
             return;
         };
         if let Some(needed) = request.body.level_above(self.level()) {
-            return self.refuse_for_level(&request, needed, out);
+            return serving::refuse_for_level(&self.shared, &request, needed, out);
         }
 
         match request.body {
@@ -46,7 +47,7 @@ impl Replica {
                     Consistency::Quorum => ReadVia::Quorum,
                     Consistency::Lease => ReadVia::Lease,
                     Consistency::Stale => {
-                        let staleness = self.staleness(now);
+                        let staleness = serving::staleness(&self.shared, now);
                         return self.answer_read(now, origin, query, Some(staleness), out);
                     }
                 };
@@ -58,28 +59,9 @@ impl Replica {
         }
     }
 
-    /// Answers a request that needs a higher level. A follower redirects it, because its log may
-    /// not have reached the cluster's level yet. But a stale read can't go to the leader.
-    fn refuse_for_level(&mut self, request: &Request, needed: Level, out: &mut Effects) {
-        let origin = RequestOrigin::of(request);
-        let is_stale = matches!(
-            request.body,
-            RequestBody::Read {
-                consistency: Consistency::Stale,
-                ..
-            }
-        );
-        if self.shared.leads_in().is_some() || is_stale {
-            let refused = Outcome::Refused(Refusal::Level { needed });
-            out.answers.push(origin.response(refused));
-        } else {
-            self.shared.redirect(origin, out);
-        }
-    }
-
     /// Appends a client's command to the log. The client gets its answer when the entry is applied,
     /// or at once if consensus refuses.
-    pub(crate) fn propose(
+    pub(super) fn propose(
         &mut self,
         now: Instant,
         origin: RequestOrigin,
@@ -96,38 +78,20 @@ impl Replica {
         }
 
         let stamped = self.stamped(now, command);
-        match self
-            .shared
-            .raft
-            .propose(now, &[stamped.encode()], &mut self.shared.output)
-        {
-            Ok(at) => {
-                self.report_copy_if_buggy(origin, at.index, out);
-                self.proposals.insert(at.term, at.index, origin, stamped);
-            }
-            Err(ProposeRefusal::NotLeader) => self.shared.redirect(origin, out),
-            Err(ProposeRefusal::HandingOver { to }) => {
-                self.shared
-                    .answer_busy(origin, Busy::HandingOver { to }, out);
-            }
-            Err(ProposeRefusal::Busy { uncommitted, limit }) => {
-                let bytes = uncommitted;
-                self.shared
-                    .answer_busy(origin, Busy::Uncommitted { bytes, limit }, out);
-            }
-        }
+        self.proposals
+            .propose(&mut self.shared, now, origin, stamped, out);
     }
 
     /// Tells whether writes that were held back may continue. After a pause, they also wait until
     /// the leader knows the time again. Otherwise a key would expire early.
-    pub(crate) fn may_release_writes(&self) -> bool {
+    pub(super) fn may_release_writes(&self) -> bool {
         let shared = &self.shared;
         let needs_time = shared.leads_in().is_some() && shared.shutdown.is_none();
-        self.snapshots.may_release(shared) && !(needs_time && self.lacks_time())
+        self.snapshots.may_release(shared) && !(needs_time && self.time.lacks_time(shared))
     }
 
     /// Proposes the commands that had to wait and may continue, oldest first.
-    pub(crate) fn release_writes(&mut self, now: Instant, out: &mut Effects) {
+    pub(super) fn release_writes(&mut self, now: Instant, out: &mut Effects) {
         let mut room = self.shared.raft.usual_append_bytes();
         while self.may_release_writes()
             && let Some((origin, command)) = self.snapshots.release(&self.shared, &mut room)
@@ -141,7 +105,7 @@ impl Replica {
     }
 
     /// Adds the log time and the digest of reads, which only the leader knows.
-    pub(crate) fn stamped(&mut self, now: Instant, command: Command) -> StampedCommand {
+    pub(super) fn stamped(&mut self, now: Instant, command: Command) -> StampedCommand {
         StampedCommand {
             time: self.time.stamp_time(&self.shared, now),
             reads: self.eviction.take_reads_for(&self.shared, now, &command),
@@ -150,7 +114,7 @@ impl Replica {
     }
 
     /// Proposes an entry that no client waits for.
-    pub(crate) fn propose_entry(
+    pub(super) fn propose_entry(
         &mut self,
         now: Instant,
         command: Command,
@@ -161,7 +125,7 @@ impl Replica {
     }
 
     /// Proposes a new configuration of the cache. It takes effect once the entry is applied.
-    pub(crate) fn configure_cache(
+    pub(super) fn configure_cache(
         &mut self,
         now: Instant,
         change: Configure,
@@ -176,33 +140,11 @@ impl Replica {
         proposed.map(|_| ()).map_err(OperatorRefusal::Propose)
     }
 
-    /// Tells waiting clients that their outcome is unknown, if this server no longer leads: it
-    /// cannot know whether its proposals will be committed.
-    pub(crate) fn abandon_proposals(&mut self, out: &mut Effects) {
-        let abandoned = self.proposals.abandon_unless(self.shared.leads_in());
-        if !abandoned.is_empty() {
-            let requests = abandoned.len() as u64;
-            out.events.push(Event::RequestsAbandoned { requests });
-        }
-
-        let answers = abandoned.into_iter();
-        out.answers
-            .extend(answers.map(|origin| origin.response(Outcome::Unknown)));
-    }
-
-    /// How outdated this server's state may be.
-    fn staleness(&self, now: Instant) -> Staleness {
-        Staleness {
-            entries: self.shared.raft.commit().since(self.shared.applied.index),
-            contact: self.shared.raft.last_contact(now),
-        }
-    }
-
     /// Answers the reads that can be answered now, as far as this step has room for replies.
-    pub(crate) fn serve_reads(&mut self, now: Instant, out: &mut Effects) {
+    pub(super) fn serve_reads(&mut self, now: Instant, out: &mut Effects) {
         // These reads have waited for log time to advance.
         for (origin, query) in self.time.take_reads_due(&self.shared, out) {
-            if self.has_room_for_replies() {
+            if self.reads.has_room_for_replies() {
                 self.answer_read(now, origin, query, None, out);
             } else {
                 let read = self.reads.insert(origin, query);
@@ -211,8 +153,9 @@ impl Replica {
         }
 
         // These are confirmed, and their index is applied.
-        while self.has_room_for_replies()
-            && let Some((origin, query)) = self.next_answerable(out)
+        while self.reads.has_room_for_replies()
+            && let Some((origin, query)) =
+                mutants::next_answerable(&self.shared, &mut self.reads, out)
         {
             let shared = &self.shared;
             match self.time.delay_if_expired(shared, now, origin, query, out) {
@@ -225,23 +168,6 @@ impl Replica {
         }
     }
 
-    fn has_room_for_replies(&self) -> bool {
-        self.reads.answered_bytes < STEP_REPLY_BYTES
-    }
-
-    /// How many servers have the entry on their disks. `None` unless this one leads.
-    fn copies(&self, entry: Index) -> Option<u64> {
-        let Role::Leader(leader) = self.shared.raft.role() else {
-            return None;
-        };
-        let stored = leader
-            .progress
-            .iter()
-            .map(|follower| follower.matched)
-            .chain([self.shared.raft.durable_last()]);
-        Some(stored.filter(|last| *last >= entry).count() as u64)
-    }
-
     /// Answers a read from the cache. Only a stale read has `staleness`.
     fn answer_read(
         &mut self,
@@ -251,7 +177,6 @@ impl Replica {
         staleness: Option<Staleness>,
         out: &mut Effects,
     ) {
-        let index = self.shared.applied.index;
         let time = self.log_time(now);
         // A stale read can't wait for the log to expire keys, so it hides those that have expired
         // by this server's time. `LogTime::ZERO` hides none.
@@ -262,9 +187,10 @@ impl Replica {
                 now,
                 origin,
                 commands,
+                time,
                 if is_stale { time } else { LogTime::ZERO },
             )),
-            (None, Query::Copies(entry)) => match self.copies(*entry) {
+            (None, Query::Copies(entry)) => match serving::copies(&self.shared, *entry) {
                 Some(copies) => Ok(Found::Copies(copies)),
                 None => return self.shared.redirect(origin, out),
             },
@@ -279,26 +205,49 @@ impl Replica {
             }
         };
 
-        self.reads.answered_bytes += found.size();
         if !matches!(
             query,
             Query::Redis(_) | Query::Watch { .. } | Query::Copies(_)
         ) {
-            self.touch_if_buggy(&query, out);
+            mutants::touch_if_buggy(&mut self.shared, &query, out);
             self.eviction.record_read(&self.shared, now, &query);
         }
 
-        if self.shared.event_level() == EventLevel::All {
-            out.events.push(Event::ReadServed {
-                client: origin.client(),
-                index,
-                staleness,
-            });
+        self.reads
+            .answer(&self.shared, origin, found, staleness, out);
+    }
+
+    /// Runs read-only Redis commands: see [`CommandRunner::read`]. It records the keys that were
+    /// found, so that a later entry reports them to all servers.
+    fn read_commands(
+        &mut self,
+        now: Instant,
+        origin: RequestOrigin,
+        commands: &[RedisCommand],
+        time: LogTime,
+        expired_by: LogTime,
+    ) -> Found {
+        let replied = self
+            .command_runner()
+            .read(now, origin, commands, time, expired_by);
+
+        self.telemetry
+            .count_reads(replied.lookups.hits, replied.lookups.misses);
+        self.eviction.record_uses(&self.shared, now, replied.used);
+        self.eviction.record_requested_keys(&self.shared, || {
+            let answered = commands[..replied.replies.len()]
+                .iter()
+                .filter(|command| command.touches());
+            Vec::from_iter(answered.flat_map(keys_of).cloned())
+        });
+        Found::Replies(replied.replies)
+    }
+
+    pub(super) fn command_runner(&mut self) -> CommandRunner<'_> {
+        CommandRunner {
+            shared: &mut self.shared,
+            scripts: self.scripts.as_deref(),
+            notices: &mut self.notices,
         }
-        out.answers.push(origin.response(Outcome::Read {
-            index,
-            found,
-            staleness,
-        }));
     }
 }

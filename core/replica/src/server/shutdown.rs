@@ -24,7 +24,7 @@ impl Replica {
         self.shared.shutdown.is_some()
     }
 
-    pub(crate) fn begin_shutdown(&mut self, now: Instant, out: &mut Effects) {
+    pub(super) fn begin_shutdown(&mut self, now: Instant, out: &mut Effects) {
         // A leader without another voter cannot transfer leadership.
         let transfer = self
             .shared
@@ -40,7 +40,7 @@ impl Replica {
 
     /// Completes the shutdown once another server leads or the time limit is over, and the data is
     /// durable.
-    pub(crate) fn advance_shutdown(&mut self, now: Instant, out: &mut Effects) {
+    pub(super) fn advance_shutdown(&mut self, now: Instant, out: &mut Effects) {
         let Some(shutdown) = &mut self.shared.shutdown else {
             return;
         };

@@ -16,6 +16,7 @@ use crate::log_identity::applied_digest::AppliedDigest;
 use crate::log_identity::founding::{FoundingEntry, Foundings};
 use crate::log_identity::log_history::LogHistory;
 use crate::persistence::replay_from_disk;
+use crate::persistence::reported_entry::LackedCommit;
 use crate::persistence::snapshots::{RestoredState, Snapshots, restore_file};
 use crate::serving::pending_requests::{Proposals, Reads};
 use crate::serving::wakeups::Notices;
@@ -26,8 +27,8 @@ use crate::telemetry::Telemetry;
 use crate::time::Time;
 use flotilla_cache::{Cache, StampedCommand};
 use flotilla_raft::{EventLevel, Log, Membership, Output, Raft, Restored, Snapshot};
-use flotilla_storage::{Disk, Quarantine, Recovered};
-use flotilla_types::{CalendarTime, Incarnation, InjectedBug, Instant, Position};
+use flotilla_storage::{Disk, Quarantine, Recovered, RecoveryError};
+use flotilla_types::{CalendarTime, Incarnation, Index, InjectedBug, Instant, Position};
 use std::sync::Arc;
 
 impl Replica {
@@ -75,8 +76,10 @@ impl Replica {
 
         // Apply the committed entries, and begin to write the repairs.
         replica.apply_from_disk(disk, unloaded, now, out)?;
-        replica.restore_promise(disk);
-        replica.begin_start_check(disk, &listed, now);
+        replica.promise.restore(&mut replica.shared, disk);
+        replica
+            .reported
+            .begin_start_check(&mut replica.shared, disk, &listed, now);
         replica.process_output(now, out);
         replica.measure_writes(now);
         Ok(replica)
@@ -125,7 +128,7 @@ impl Replica {
             disk_stall: DiskStall::default(),
             stalls: StallDetector::default(),
             promise: StoredPromise::default(),
-            reported: None,
+            reported: LackedCommit::default(),
             consistency: base.consistency,
             confirmation: Confirmation::at_start(&shared),
             eviction: Eviction::new(setup.seed),
@@ -151,6 +154,35 @@ impl Replica {
             let command = StampedCommand::from(founding).encode();
             shared.raft.set_founding_command(command, level);
         }
+    }
+
+    /// Reads the entries up to `last` from the disk, and applies them. It reports no event for
+    /// each, because the events would keep the commands in memory.
+    fn apply_from_disk(
+        &mut self,
+        disk: &dyn Disk,
+        last: Index,
+        now: Instant,
+        out: &mut Effects,
+    ) -> Result<(), StartError> {
+        let level = std::mem::replace(&mut self.shared.output.level, EventLevel::Rare);
+        while self.shared.applied.index < last && self.shared.failed.is_none() {
+            let entries = replay_from_disk::read_next(&self.shared, disk, last)
+                .map_err(|error| StartError::Recovery(RecoveryError::Disk(error)))?;
+            for stored in entries {
+                let position = stored.position;
+                let entry = codec::entry(stored).ok_or(StartError::UnknownEntry { position })?;
+                if self.shared.failed.is_none() {
+                    self.apply(now, &entry, out);
+                    self.note_applied(&entry);
+                    self.notices.clear();
+                }
+            }
+        }
+
+        self.shared.output.level = level;
+        self.shared.raft.unload_applied(last);
+        Ok(())
     }
 
     /// Builds only the events that the host wants.

@@ -3,8 +3,7 @@
 //! Raft accepts every change that is safe. These rules also refuse one that would leave the cluster
 //! without a majority.
 
-use crate::monitoring::Health;
-use crate::server::Replica;
+use crate::shared::Shared;
 use crate::telemetry::impaired_voters::Impaired;
 use flotilla_raft::quorum::Voters;
 use flotilla_raft::{MembershipChange, Role};
@@ -62,79 +61,37 @@ pub enum OrderRefusal {
     Unfinished { waiting: Vec<NodeId> },
 }
 
-impl Replica {
-    /// Returns the servers whose removal is committed.
-    #[must_use]
-    pub fn removed_members(&self) -> &[NodeId] {
-        &self
-            .shared
-            .raft
-            .membership_at(self.shared.raft.commit())
-            .retired
-    }
-
-    /// Completes an operator's order with what the host knows. `highest_level` is what a server's
-    /// release can use, if this one has a recent report from it.
-    #[must_use]
-    pub fn member_order(
+impl MemberOrder {
+    /// See [`Replica::plan_change`](crate::Replica::plan_change).
+    pub(crate) fn plan(
         &self,
-        add: &[NodeId],
-        remove: &[NodeId],
-        highest_level: impl Fn(NodeId) -> Option<u8>,
-        health: &Health,
-    ) -> MemberOrder {
-        let is_connected = |node: &NodeId| highest_level(*node).is_some();
-        let is_too_old = |node: &NodeId| {
-            highest_level(*node).is_some_and(|highest| highest < self.level().number())
-        };
-        let mut unreachable = self.shared.raft.membership().members();
-        unreachable.retain(|node| !is_connected(node));
-
-        MemberOrder {
-            add: add.to_vec(),
-            remove: remove.to_vec(),
-            connected: add.iter().copied().filter(is_connected).collect(),
-            unreachable,
-            too_old: add.iter().copied().filter(is_too_old).collect(),
-            impaired: health.impaired(self),
-        }
-    }
-
-    /// Checks an order, and returns the change to pass to
-    /// [`OperatorCommand::ChangeMembership`](crate::OperatorCommand::ChangeMembership), which Raft
-    /// may still refuse.
-    ///
-    /// # Errors
-    /// Why the change would be wrong.
-    pub fn plan_change(
-        &self,
+        shared: &Shared,
         now: Instant,
-        order: &MemberOrder,
     ) -> Result<MembershipChange, OrderRefusal> {
-        let Role::Leader(leader) = self.shared.raft.role() else {
+        let Role::Leader(leader) = shared.raft.role() else {
             return Err(OrderRefusal::NotLeader);
         };
-        if self.shared.awaits_first_raise() {
+        if shared.awaits_first_raise() {
             return Err(OrderRefusal::LevelTooOld);
         }
-        let voters = self.voters_after(order)?;
+        let voters = self.voters_after(shared)?;
 
-        let on_hold = self.shared.raft.votes_on_hold();
-        let silence = self.shared.config.alerts.follower_silence;
+        let on_hold = shared.raft.votes_on_hold();
+        let silence = shared.config.alerts.follower_silence;
         let answers = |node: NodeId| {
             let mut followers = leader.progress.iter();
             followers
                 .any(|follower| follower.node == node && now.since(follower.heard_at) < silence)
         };
         let is_silent = |node: NodeId| {
-            node != self.id()
-                && (on_hold.contains(&node) || order.unreachable.contains(&node) || !answers(node))
+            node != shared.member.node
+                && (on_hold.contains(&node) || self.unreachable.contains(&node) || !answers(node))
         };
 
         // Only present voters can count as missing: a new one gets its vote once it has caught up.
         let mut staying = voters.clone();
-        staying.retain(|node| self.shared.raft.membership().is_voter(*node));
-        let missing = order.impaired.missing(&staying, is_silent).all;
+        staying.retain(|node| shared.raft.membership().is_voter(*node));
+        let missing = self.impaired.missing(&staying, is_silent).all;
         let quorum = Voters {
             incoming: &voters,
             outgoing: &[],
@@ -151,16 +108,16 @@ impl Replica {
     }
 
     /// Returns the voters that the cluster would have after the order.
-    fn voters_after(&self, order: &MemberOrder) -> Result<Vec<NodeId>, OrderRefusal> {
-        let membership = self.shared.raft.membership();
+    fn voters_after(&self, shared: &Shared) -> Result<Vec<NodeId>, OrderRefusal> {
+        let membership = shared.raft.membership();
         let wanted = membership.wanted.as_ref().map(|wanted| &wanted.voters);
         let waiting = Vec::from_iter(membership.learners_to_promote());
         if !waiting.is_empty() {
             // While an earlier order waits for its learners, the only order allowed is to remove
             // exactly those. That cancels the whole earlier order, including its removals.
-            let cancels = order.add.is_empty()
-                && waiting.iter().all(|node| order.remove.contains(node))
-                && order.remove.iter().all(|node| waiting.contains(node));
+            let cancels = self.add.is_empty()
+                && waiting.iter().all(|node| self.remove.contains(node))
+                && self.remove.iter().all(|node| waiting.contains(node));
             return if cancels {
                 Ok(membership.voters.clone())
             } else {
@@ -169,7 +126,7 @@ impl Replica {
         }
 
         let mut voters = wanted.unwrap_or(&membership.voters).clone();
-        for &node in &order.remove {
+        for &node in &self.remove {
             let Some(index) = voters.iter().position(|voter| *voter == node) else {
                 let members = membership.members();
                 return Err(OrderRefusal::NoMember { node, members });
@@ -177,16 +134,16 @@ impl Replica {
             voters.remove(index);
         }
 
-        for &node in &order.add {
+        for &node in &self.add {
             if voters.contains(&node) {
                 return Err(OrderRefusal::AlreadyMember { node });
             }
             // Raft refuses a former member, with the better reason.
-            if !membership.retired.contains(&node) && !order.connected.contains(&node) {
+            if !membership.retired.contains(&node) && !self.connected.contains(&node) {
                 return Err(OrderRefusal::NotConnected { node });
             }
-            if order.too_old.contains(&node) {
-                let level = self.level();
+            if self.too_old.contains(&node) {
+                let level = shared.level();
                 return Err(OrderRefusal::TooOld { node, level });
             }
             voters.push(node);

@@ -1,11 +1,17 @@
 //! Redis commands: the replica runs them against its cache, with the host's script engine.
 
+use super::mutants;
+use super::wakeups::Notices;
+use crate::io::Effects;
 use crate::io::origin::RequestOrigin;
-use crate::server::Replica;
+use crate::shared::Shared;
 use bytes::Bytes;
-use flotilla_cache::{Found, Keyspace, Notice, Operation, RedisCommand, Replied, ScriptReads};
-use flotilla_redis::{Run, find, keys_of, read_with_scripts};
-use flotilla_types::{Instant, LogTime, StableHash};
+use flotilla_cache::{
+    Applied, Applier, Keyspace, Lookups, Notice, Operation, RedisCommand, Replied, ScriptReads,
+    StampedCommand,
+};
+use flotilla_redis::{Run, ScriptEngine, find, keys_of, read_with_scripts};
+use flotilla_types::{Index, Instant, LogTime, StableHash};
 use std::cell::{Cell, RefCell};
 use std::collections::BTreeMap;
 
@@ -36,17 +42,59 @@ fn may_hide_too_much_work(replied: &Replied) -> bool {
     replied.exceeds_work && matches!(&replied.replies[..], [_, .., last] if !is_error(last))
 }
 
-impl Replica {
-    /// Runs read-only Redis commands, for which keys that expire by `expired_by` are absent. It
-    /// records the keys that were found, so that a later entry reports them to all servers.
-    pub(crate) fn read_commands(
+/// Runs commands against the cache, with what it borrows for that.
+pub(crate) struct CommandRunner<'a> {
+    pub(crate) shared: &'a mut Shared,
+    pub(crate) scripts: Option<&'a dyn ScriptEngine>,
+    pub(crate) notices: &'a mut Notices,
+}
+
+impl CommandRunner<'_> {
+    /// Applies a command to the cache. Returns the result, and the work and the lookups of its
+    /// Redis commands.
+    pub(crate) fn apply(
+        &mut self,
+        index: Index,
+        stamped: &StampedCommand,
+        out: &mut Effects,
+    ) -> (Applied, u64, Lookups) {
+        let engine = self.scripts;
+        let interpreter = |keyspace: &mut Keyspace<'_>, command: &RedisCommand| {
+            flotilla_redis::execute(keyspace, command, engine)
+        };
+        let mut applier = Applier {
+            mutants: self.shared.member.mutants,
+            ..Applier::new(Some(&interpreter), &mut self.notices.all)
+        };
+
+        if self.notices.are_changes_wanted {
+            self.shared.cache.collect_changes(index, &stamped.command);
+        }
+        let applied = self.shared.cache.apply_with(index, stamped, &mut applier);
+
+        out.events
+            .extend(applier.bug.map(|bug| mutants::of_cache(bug, index)));
+        let Applier { work, lookups, .. } = applier;
+        if let Some(changes) = self.shared.cache.take_changes()
+            && !(changes.has_changes() && mutants::hides_changes(self.shared, index, out))
+        {
+            self.notices.all.push(Notice::Changed(changes));
+        }
+        self.shared.step_work += work;
+
+        (applied, work, lookups)
+    }
+
+    /// Runs read-only Redis commands at `time`. Keys that expire by `expired_by` are absent.
+    pub(crate) fn read(
         &mut self,
         now: Instant,
         origin: RequestOrigin,
         commands: &[RedisCommand],
+        time: LogTime,
         expired_by: LogTime,
-    ) -> Found {
-        let engine = self.scripts.as_deref();
+    ) -> Replied {
+        let engine = self.scripts;
         // A recording tells the runs of a script apart by their seeds, so the seed also depends on
         // the server and on how far it has applied.
         let seed = StableHash::of(now.0)
@@ -68,29 +116,17 @@ impl Replica {
             reply
         };
 
-        let mut replied = self.shared.cache.read_with_scripts(
-            commands,
-            self.log_time(now),
-            expired_by,
-            seed,
-            interpreter,
-        );
+        let mut replied =
+            self.shared
+                .cache
+                .read_with_scripts(commands, time, expired_by, seed, interpreter);
         self.report_script_reads(origin, script_keys.into_inner());
 
         if may_hide_too_much_work(&replied) {
             replied.withhold_last_reply();
         }
 
-        self.telemetry
-            .count_reads(replied.lookups.hits, replied.lookups.misses);
-        self.eviction.record_uses(&self.shared, now, replied.used);
-        self.eviction.record_requested_keys(&self.shared, || {
-            let answered = commands[..replied.replies.len()]
-                .iter()
-                .filter(|command| command.touches());
-            Vec::from_iter(answered.flat_map(keys_of).cloned())
-        });
-        Found::Replies(replied.replies)
+        replied
     }
 
     /// Tells the host which keys the scripts of a read have read, if it had any.

@@ -7,10 +7,7 @@
 //! waited for 750 ms gets a write of its own: after a restart, a server refuses to give up only the
 //! entries that its disk calls committed.
 
-use crate::io::event::Event;
 use crate::io::{DiskQueue, Effects, Write, WriteId};
-use crate::server::Replica;
-use flotilla_raft::Standing;
 use flotilla_storage::{DiskOp, Quarantine, Record, SnapshotMark, Wal};
 use flotilla_types::{Duration, Index, Instant, Position};
 use serde::{Deserialize, Serialize};
@@ -218,6 +215,22 @@ impl LogQueue {
         }
     }
 
+    /// Gives the commit index a write of its own if no other write has taken it along in time.
+    /// After a restart, a server defends only the entries that its disk calls committed. Without
+    /// this, it would give up the last write before an idle time to a majority that has lost it.
+    pub(crate) fn record_commit_if_idle(&mut self, commit: Index, now: Instant) {
+        if commit <= self.commit_recorded {
+            return;
+        }
+
+        // Start the wait. If the clock has jumped back, move its start back to now.
+        self.commit_waits_since = Some(self.commit_waits_since.map_or(now, |since| since.min(now)));
+        if self.commit_due().is_some_and(|due| due <= now) {
+            self.record_commit(commit);
+            self.ending = Ending::Open;
+        }
+    }
+
     /// When the commit index gets a write of its own. `None` while the log has another write.
     pub(crate) fn commit_due(&self) -> Option<Instant> {
         if self.pending() > 0 {
@@ -262,43 +275,5 @@ impl LogQueue {
             last_record: write.last_record,
             snapshot: snapshot_record.map(|record| record.covers),
         })
-    }
-}
-
-impl Replica {
-    /// Gives the commit index a write of its own if no other write has taken it along in time.
-    /// After a restart, a server defends only the entries that its disk calls committed. Without
-    /// this, it would give up the last write before an idle time to a majority that has lost it.
-    pub(crate) fn record_commit_if_idle(&mut self, now: Instant) {
-        let commit = self.shared.raft.commit();
-        if commit <= self.shared.log_queue.commit_recorded {
-            return;
-        }
-
-        let queue = &mut self.shared.log_queue;
-        // Start the wait. If the clock has jumped back, move its start back to now.
-        queue.commit_waits_since =
-            Some(queue.commit_waits_since.map_or(now, |since| since.min(now)));
-        if queue.commit_due().is_some_and(|due| due <= now) {
-            queue.record_commit(commit);
-            queue.ending = Ending::Open;
-        }
-    }
-
-    /// Removes old files that recovery quarantined, if this server is a voter: the cluster then has
-    /// everything that it could contribute.
-    pub(crate) fn trim_quarantine(&mut self, now: Instant, out: &mut Effects) {
-        if self.shared.raft.standing() != Standing::Voter {
-            return;
-        }
-
-        let before = self.quarantine.bytes();
-        let ops = self.quarantine.trim(now, &self.shared.config.storage);
-        if !ops.is_empty() {
-            let bytes = before - self.quarantine.bytes();
-            let files = ops.iter().filter(|op| !op.is_barrier()).count() as u64;
-            out.events.push(Event::QuarantineTrimmed { files, bytes });
-            self.shared.log_queue.add_ops(ops);
-        }
     }
 }

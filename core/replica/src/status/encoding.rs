@@ -1,4 +1,4 @@
-//! The leader's questions and the members' reports, as statuses carry them.
+//! The leader's requests and the members' reports, as statuses carry them.
 
 use crate::codec::take;
 use crate::consistency_check::history_proof::claims::{Claim, Ruling};
@@ -9,44 +9,72 @@ use flotilla_raft::Status;
 use flotilla_types::{CalendarTime, Duration, Index, Instant, Level, LogTime, Term};
 use serde::{Deserialize, Serialize};
 
-/// What the leader sends a member. A later release may add fields at its end, as at that of a
-/// report.
-#[derive(Serialize, Deserialize)]
-pub(super) struct StatusRequest {
-    pub(super) asked: Asked,
+/// What the leader sends a member.
+pub(crate) struct StatusRequest {
+    pub(crate) asked: Asked,
     /// Set once the leader knows the time: its log time, and the index at which it wants a digest.
-    pub(super) state: Option<(LogTime, Index)>,
-    pub(super) verdict: Option<Judgement>,
-    /// The level to which the leader wants to rise. It follows the other fields, if it is set.
-    #[serde(skip)]
-    pub(super) level: Option<Level>,
-    /// The echo of [`Addition::asked`]. It follows the level, and such a question needs no answer.
-    #[serde(skip)]
-    pub(super) echo: Option<Instant>,
-    /// The answer to [`Assurances::claim`]. It follows the echo.
-    #[serde(skip)]
-    pub(super) ruling: Option<Ruling>,
+    pub(crate) state: Option<(LogTime, Index)>,
+    /// The level to which the leader wants to rise. Only the receiver of a poll needs it.
+    pub(crate) level: Option<Level>,
+    pub(crate) purpose: Purpose,
 }
 
+#[derive(Clone, Copy)]
+pub(crate) enum Purpose {
+    /// Asks for an [`Answer`].
+    Poll,
+    /// Tells the member what the leader has concluded from its digest.
+    Verdict(Judgement),
+    /// Returns [`Addition::asked`], with the answer to [`Assurances::claim`].
+    Echo {
+        asked: Instant,
+        ruling: Option<Ruling>,
+    },
+}
+
+/// A request is encoded as `asked`, `state` and an optional verdict. The level, the echo and the
+/// ruling follow in this order, as far as they are set. A later release may add fields at the end,
+/// as at that of a report.
 impl StatusRequest {
-    pub(super) fn encode(&self, term: Term) -> Status {
-        // An echo needs some level before it, which its receiver ignores.
-        let level = self.level.unwrap_or(Level::THREE);
-        match (self.level, self.echo, self.ruling) {
-            (None, None, _) => encode(term, self),
-            (Some(_), None, _) => encode(term, &(self, level)),
-            (_, Some(echo), None) => encode(term, &(self, level, echo)),
-            (_, Some(echo), Some(ruling)) => encode(term, &(self, level, echo, ruling)),
+    /// The byte that fills the place of a missing level before an echo. It must decode as a level.
+    const NO_LEVEL: u8 = 3;
+
+    pub(crate) fn encode(&self, term: Term) -> Status {
+        let verdict = match self.purpose {
+            Purpose::Verdict(verdict) => Some(verdict),
+            Purpose::Poll | Purpose::Echo { .. } => None,
+        };
+        let head = (self.asked, self.state, verdict);
+
+        let Purpose::Echo { asked, ruling } = self.purpose else {
+            return match self.level {
+                None => encode(term, &head),
+                Some(level) => encode(term, &(head, level)),
+            };
+        };
+        let level = self.level.map_or(StatusRequest::NO_LEVEL, Level::number);
+        match ruling {
+            None => encode(term, &(head, level, asked)),
+            Some(ruling) => encode(term, &(head, level, asked, ruling)),
         }
     }
 
-    pub(super) fn decode(mut content: &[u8]) -> Option<StatusRequest> {
-        let question = take(&mut content)?;
+    pub(crate) fn decode(mut content: &[u8]) -> Option<StatusRequest> {
+        let (asked, state, verdict) = take(&mut content)?;
+        let level: Option<Level> = take(&mut content);
+        let echo: Option<Instant> = take(&mut content);
+        let ruling = take(&mut content);
+
+        let purpose = match (verdict, echo) {
+            (Some(verdict), _) => Purpose::Verdict(verdict),
+            (None, Some(asked)) => Purpose::Echo { asked, ruling },
+            (None, None) => Purpose::Poll,
+        };
         Some(StatusRequest {
-            level: take(&mut content),
-            echo: take(&mut content),
-            ruling: take(&mut content),
-            ..question
+            asked,
+            state,
+            level: level.filter(|_| echo.is_none()),
+            purpose,
         })
     }
 }
@@ -56,7 +84,7 @@ impl StatusRequest {
     clippy::large_enum_variant,
     reason = "nearly all are reports, and none is stored"
 )]
-pub(super) enum Statement {
+pub(crate) enum Statement {
     /// A report for the leader, with the parts that may follow it.
     Report(Report, Option<(Addition, Assurances)>),
     /// The member stops, because its leader lacks this committed entry.
@@ -67,7 +95,7 @@ impl Statement {
     /// The first byte of a conflict. A report begins with 0 or 1, and Raft's codec uses 3.
     const CONFLICT: u8 = 2;
 
-    pub(super) fn encode(&self, term: Term) -> Status {
+    pub(crate) fn encode(&self, term: Term) -> Status {
         match self {
             Statement::Report(report, None) => encode(term, report),
             Statement::Report(report, Some((addition, assurances))) => {
@@ -81,7 +109,7 @@ impl Statement {
         }
     }
 
-    pub(super) fn decode(mut content: &[u8]) -> Option<Statement> {
+    pub(crate) fn decode(mut content: &[u8]) -> Option<Statement> {
         if let Some(mut index) = content.strip_prefix(&[Statement::CONFLICT]) {
             return take(&mut index).map(Statement::Conflict);
         }
@@ -96,49 +124,84 @@ impl Statement {
 
 /// What a member sends the leader.
 #[derive(Serialize, Deserialize)]
-pub(super) struct Report {
-    pub(super) digest: Option<(Index, AppliedDigest)>,
-    /// The answer to a question. `None` if this only adds to an earlier report.
-    pub(super) answer: Option<Answer>,
+pub(crate) struct Report {
+    pub(crate) digest: Option<(Index, AppliedDigest)>,
+    /// The answer to a request. `None` if this only adds to an earlier report.
+    pub(crate) answer: Option<Answer>,
     /// A sample of the reads that it has answered.
-    pub(super) reads: Vec<ReadCount>,
+    pub(crate) reads: Vec<ReadCount>,
 }
 
 /// What follows each report that has an answer or [`Assurances`].
 #[derive(Serialize, Deserialize)]
-pub(super) struct Addition {
+pub(crate) struct Addition {
     /// A reading of the member's monotonic clock, for the leader to echo. See `time/follower.rs`.
-    pub(super) asked: Option<Instant>,
-    pub(super) contents: ContentReport,
+    pub(crate) asked: Option<Instant>,
+    pub(crate) contents: ContentReport,
 }
 
 /// What follows the [`Addition`], unless it is empty.
 #[derive(Default, PartialEq, Serialize, Deserialize)]
-pub(super) struct Assurances {
+pub(crate) struct Assurances {
     /// See `leadership/promise.rs`.
-    pub(super) promise: Option<Duration>,
+    pub(crate) promise: Option<Duration>,
     /// See `consistency_check/history_proof/claims.rs`.
-    pub(super) claim: Option<Claim>,
+    pub(crate) claim: Option<Claim>,
 }
 
 #[derive(Serialize, Deserialize)]
-pub(super) struct Answer {
-    pub(super) asked: Asked,
-    /// The highest level that the member can use, up to the one in the question, or else up to 2.
-    pub(super) highest_level: Level,
-    pub(super) calendar: Option<CalendarTime>,
-    pub(super) settings: NamedSettings,
+pub(crate) struct Answer {
+    pub(crate) asked: Asked,
+    /// The highest level that the member can use, up to the one in the request. Without one, it is
+    /// a level that every server can use.
+    pub(crate) highest_level: Level,
+    pub(crate) calendar: Option<CalendarTime>,
+    pub(crate) settings: NamedSettings,
 }
 
 /// When the leader asked.
 #[derive(Clone, Copy, Serialize, Deserialize)]
-pub(super) struct Asked {
+pub(crate) struct Asked {
     /// See [`Statuses::period`](super::Statuses::period).
-    pub(super) period: u64,
-    pub(super) at: Instant,
+    pub(crate) period: u64,
+    pub(crate) at: Instant,
 }
 
 fn encode(term: Term, content: &impl Serialize) -> Status {
     let content = postcard::to_vec(content).expect("every status can be encoded");
     Status::new(term, content.into())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{Asked, Purpose, StatusRequest};
+    use flotilla_types::{Index, Instant, LogTime, Term};
+
+    #[test]
+    fn an_echo_keeps_its_released_bytes_and_names_no_level() {
+        let echo = StatusRequest {
+            asked: Asked {
+                period: 7,
+                at: Instant(8),
+            },
+            state: Some((LogTime(9), Index(10))),
+            level: None,
+            purpose: Purpose::Echo {
+                asked: Instant(11),
+                ruling: None,
+            },
+        };
+        let content = echo.encode(Term(1)).content;
+        assert_eq!(content[..], [7, 8, 1, 9, 10, 0, 3, 11]);
+
+        let decoded = StatusRequest::decode(&content).expect("it was just encoded");
+        assert_eq!(decoded.level, None);
+        assert!(matches!(
+            decoded.purpose,
+            Purpose::Echo {
+                asked: Instant(11),
+                ruling: None
+            }
+        ));
+    }
 }

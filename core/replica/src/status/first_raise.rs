@@ -9,17 +9,20 @@
 //! Nothing but the log records the progress. After a crash, the next leader either has the entry
 //! and applies it in step 2, or lacks it and proposes its own, which replaces it.
 
+use super::StatusHandler;
 use crate::io::Effects;
 use crate::io::event::Event;
-use crate::server::Replica;
 use flotilla_cache::{Cache, Config, Founding};
 use flotilla_types::{CalendarTime, Instant, Level};
 
-impl Replica {
+impl StatusHandler<'_> {
     /// Proposes the raise, if the cluster needs it and this leader can.
     pub(super) fn advance_first_raise(&mut self, now: Instant, out: &mut Effects) {
-        let is_proposed = self.status.proposed > self.shared.applied.index;
-        if !self.shared.awaits_first_raise() || is_proposed || !self.is_established(now) {
+        let is_proposed = self.status.awaits_own_entry(self.shared);
+        if !self.shared.awaits_first_raise()
+            || is_proposed
+            || !self.status.is_established(self.shared, now)
+        {
             return;
         }
 
@@ -39,12 +42,12 @@ impl Replica {
     pub(super) fn leave_level_one(&self, now: Instant, level: Level) -> Founding {
         let calendar = self
             .time
-            .majority_calendar(&self.shared, now)
-            .or(self.own_calendar(now));
+            .majority_calendar(self.shared, now)
+            .or(self.time.own_calendar(now));
         let epoch = calendar
             .unwrap_or_default()
             .0
-            .saturating_sub(self.time.exact_log_time(&self.shared, now).0);
+            .saturating_sub(self.time.exact_log_time(self.shared, now).0);
 
         let settings = settings_that_fit(&self.shared.cache);
         self.shared

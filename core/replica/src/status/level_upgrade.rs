@@ -5,12 +5,13 @@
 //! goes through the log as a request for level 2, which changes nothing. A change of a setting that
 //! those defaults would undo waits for them too.
 
-use super::INTERVAL;
+use super::encoding::Purpose;
 use super::request_hold::HeldRequests;
+use super::{INTERVAL, StatusHandler};
+use crate::config::replicated_settings::{voter_that_would_undo, voters_with_former_defaults};
 use crate::io::origin::RequestOrigin;
 use crate::io::{Effects, Outcome, Request, RequestBody};
 use crate::legacy::FOUNDED;
-use crate::server::Replica;
 use flotilla_cache::{Command, Raise, Refusal, StampedCommand};
 use flotilla_raft::Role;
 use flotilla_types::{Duration, Instant, Level, NodeId};
@@ -39,7 +40,7 @@ fn would_be_undone(voter: NodeId) -> Refusal {
     ))
 }
 
-impl Replica {
+impl StatusHandler<'_> {
     /// How long members have to answer.
     fn raise_timeout(&self) -> Duration {
         Duration(2 * self.shared.config.raft.election_timeout_max.0)
@@ -54,7 +55,7 @@ impl Replica {
     /// Returns a voter whose new defaults a request must wait for, because they would undo it.
     fn awaited_voter(&self, request: &Request) -> Option<NodeId> {
         match &request.body {
-            RequestBody::Command(command) => self.voter_that_would_undo(command),
+            RequestBody::Command(command) => voter_that_would_undo(self.shared, command),
             RequestBody::Read { .. } => None,
         }
     }
@@ -68,7 +69,7 @@ impl Replica {
     }
 
     /// Returns the request, unless this server leads and must begin or finish a raise first.
-    pub(crate) fn hold_raise(&mut self, now: Instant, mut request: Request) -> Option<Request> {
+    pub(super) fn hold_raise(&mut self, now: Instant, mut request: Request) -> Option<Request> {
         if self.status.leads.is_none() {
             return Some(request);
         }
@@ -80,8 +81,8 @@ impl Replica {
             return None;
         };
         let awaits_defaults =
-            level >= Level::ELEVEN && !self.voters_with_former_defaults().is_empty();
-        if level <= self.level() && !awaits_defaults {
+            level >= Level::ELEVEN && !voters_with_former_defaults(self.shared).is_empty();
+        if level <= self.shared.level() && !awaits_defaults {
             make_harmless(&mut request);
             return Some(request);
         }
@@ -89,7 +90,7 @@ impl Replica {
         let until = self.await_raise(now, request);
         // Ask now, because the next round of statuses may be a second away.
         for member in self.members_below(level, until) {
-            self.ask_status(now, member, None);
+            self.send_request(now, member, Purpose::Poll);
         }
         None
     }
@@ -116,12 +117,12 @@ impl Replica {
         };
         let until = *until;
         let lowest = waiting.iter().filter_map(wanted).min();
-        let Some(level) = lowest.filter(|level| *level > self.level()) else {
+        let Some(level) = lowest.filter(|level| *level > self.shared.level()) else {
             return self.finish_raise(now, until, out);
         };
 
         // An entry that the leader has proposed, and not applied yet, may raise the level already.
-        if self.status.proposed > self.shared.applied.index {
+        if self.status.awaits_own_entry(self.shared) {
             return;
         }
         match self.members_below(level, until).first() {
@@ -135,7 +136,7 @@ impl Replica {
     /// overwrite a setting that the client changes next. A silent voter delays them by a round of
     /// statuses beyond `until`. Then the raise succeeds, and a change that it would undo fails.
     fn finish_raise(&mut self, now: Instant, until: Instant, out: &mut Effects) {
-        if !self.voters_with_former_defaults().is_empty() && now < until + INTERVAL {
+        if !voters_with_former_defaults(self.shared).is_empty() && now < until + INTERVAL {
             let soon = now + self.shared.config.raft.heartbeat_interval;
             self.status.next_round = self.status.next_round.min(soon);
             return;
@@ -143,7 +144,7 @@ impl Replica {
 
         let mut released = Vec::new();
         for mut request in self.status.take_waiting() {
-            if wanted(&request).is_some_and(|level| level <= self.level()) {
+            if wanted(&request).is_some_and(|level| level <= self.shared.level()) {
                 // Otherwise it could begin to wait again.
                 make_harmless(&mut request);
             } else if let Some(voter) = self.awaited_voter(&request) {
@@ -184,7 +185,7 @@ impl Replica {
         };
 
         let commands = [StampedCommand::from(founding).encode()];
-        let shared = &mut self.shared;
+        let shared = &mut *self.shared;
         let Ok(position) = shared.raft.propose(now, &commands, &mut shared.output) else {
             return false;
         };

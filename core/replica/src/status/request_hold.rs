@@ -4,29 +4,29 @@
 //!
 //! A server that awaits the first raise (`status/first_raise.rs`) redirects every request.
 
+use super::StatusHandler;
 use crate::io::origin::{MAX_HELD, MAX_HELD_BYTES, RequestOrigin, command_size};
 use crate::io::{Consistency, Effects, Request, RequestBody};
-use crate::server::Replica;
 use flotilla_types::Instant;
 
 /// The requests that wait, oldest first.
 #[derive(Clone, Debug, Default, serde::Serialize, serde::Deserialize)]
-pub(crate) struct HeldRequests {
+pub(super) struct HeldRequests {
     requests: Vec<Request>,
     bytes: u64,
 }
 
 impl HeldRequests {
-    pub(crate) fn of(requests: Vec<Request>) -> HeldRequests {
+    pub(super) fn of(requests: Vec<Request>) -> HeldRequests {
         let bytes = requests.iter().map(size).sum();
         HeldRequests { requests, bytes }
     }
 
-    pub(crate) fn len(&self) -> usize {
+    pub(super) fn len(&self) -> usize {
         self.requests.len()
     }
 
-    pub(crate) fn into_requests(self) -> Vec<Request> {
+    pub(super) fn into_requests(self) -> Vec<Request> {
         self.requests
     }
 }
@@ -38,7 +38,7 @@ fn size(request: &Request) -> u64 {
     }
 }
 
-impl Replica {
+impl StatusHandler<'_> {
     /// Returns the request, unless it must wait or go to the leader.
     pub(crate) fn hold_back(
         &mut self,
@@ -46,7 +46,6 @@ impl Replica {
         request: Request,
         out: &mut Effects,
     ) -> Option<Request> {
-        self.note_leadership();
         let leads = self.status.leads.is_some();
         if self.shared.awaits_first_raise() {
             self.shared.redirect(RequestOrigin::of(&request), out);
@@ -61,7 +60,7 @@ impl Replica {
             // A change of members in this step may have made another majority necessary, so check
             // again that a majority has answered.
             _ if leads && self.shared.raft.membership_index() > self.shared.raft.commit() => {
-                self.time.is_known() && self.may_know_time(now)
+                self.time.is_known() && self.status.may_know_time(self.shared, now)
             }
             _ => self.time.is_known(),
         };

@@ -1,32 +1,59 @@
-//! The leader's side of the exchange of statuses. In each round it asks all members, hands their
-//! answers to `time/`, `consistency_check/` and `eviction/`, and proposes the entries that those
-//! need.
+//! The leader's side of the exchange of statuses. In each round it asks all members, and hands
+//! their answers to `time/` and `consistency_check/`.
 
-use super::encoding::{Addition, Asked, Assurances, Report, StatusRequest};
-use super::{Heard, INTERVAL};
+use super::encoding::{Addition, Answer, Asked, Assurances, Purpose, StatusRequest};
+use super::{Heard, INTERVAL, StatusHandler, Statuses};
+use crate::consistency_check::Subject;
 use crate::consistency_check::history_proof::claims::{self, Ruling};
-use crate::consistency_check::{Judgement, Subject};
 use crate::io::Effects;
-use crate::io::event::Event;
-use crate::server::Replica;
-use crate::time::{Reading, Source};
-use flotilla_cache::Command;
+use crate::shared::Shared;
+use crate::time::Reading;
 use flotilla_raft::{Message, Role};
 use flotilla_types::{Instant, NodeId};
 use std::sync::Arc;
 
-impl Replica {
-    pub(super) fn on_report(&mut self, now: Instant, from: NodeId, report: Report) {
-        self.eviction.hear(&self.shared, now, report.reads);
-        if let Some(digest) = report.digest {
-            self.consistency.hear_results(from, digest);
-        }
+impl Statuses {
+    /// Voids all answers, and makes the next round due.
+    pub(crate) fn forget_answers(&mut self) {
+        self.period += 1;
+        self.heard.clear();
+        self.next_round = Instant::ZERO;
+    }
 
-        let Some(answer) =
-            (report.answer).filter(|answer| answer.asked.period == self.status.period)
-        else {
-            return;
+    pub(crate) fn make_round_due(&mut self, now: Instant) {
+        self.next_round = now;
+    }
+
+    /// Returns whether answers have come since the last call.
+    pub(crate) fn take_news(&mut self) -> bool {
+        std::mem::take(&mut self.has_news)
+    }
+
+    /// Tells whether this leader can know the time. It doesn't before the first raise, so it serves
+    /// no request until then, and changes no setting.
+    pub(crate) fn may_know_time(&self, shared: &Shared, now: Instant) -> bool {
+        shared.has_serving_level() && self.is_established(shared, now)
+    }
+
+    /// Tells whether this leader has applied the entries of earlier terms, and a majority has
+    /// answered it recently.
+    pub(super) fn is_established(&self, shared: &Shared, now: Instant) -> bool {
+        let Role::Leader(leader) = shared.raft.role() else {
+            return false;
         };
+        let is_recent = |heard: &Heard| heard.tells_time(now);
+        let has_answered =
+            |node| node == shared.member.node || self.heard.get(&node).is_some_and(is_recent);
+        shared.applied.index >= leader.first_of_term
+            && shared.raft.membership().quorum().is_quorum(has_answered)
+    }
+}
+
+impl StatusHandler<'_> {
+    pub(crate) fn on_answer(&mut self, now: Instant, from: NodeId, answer: Answer) {
+        if answer.asked.period != self.status.period {
+            return;
+        }
 
         // A slow answer says too little about the clock, but it tells the level and the settings.
         let was_slow = now.since(answer.asked.at) > self.shared.config.raft.election_timeout_max;
@@ -57,181 +84,91 @@ impl Replica {
     }
 
     /// Takes a member's promise and its report on its contents. Echoes its clock reading with the
-    /// log time, and with the ruling on its claim.
-    pub(super) fn on_addition(
+    /// log time, and with the ruling on its claim. Returns that ruling.
+    pub(crate) fn on_addition(
         &mut self,
         now: Instant,
         from: NodeId,
         addition: &Addition,
         assurances: &Assurances,
         out: &mut Effects,
-    ) {
+    ) -> Option<Ruling> {
         self.consistency.hear_contents(from, addition.contents);
         if let Some(promise) = assurances.promise {
-            self.record_promise(from, promise);
+            self.shared.raft.record_promise(from, promise);
         }
 
-        if addition.asked.is_some() && self.time.is_known() {
-            let rule = |claim| claims::rule_on(&self.shared, from, claim, out);
-            let ruling = assurances.claim.and_then(rule);
-            if let Some(Ruling::Refuted(claim)) = ruling {
-                self.telemetry.note_conflict(now, from, claim.applied);
-            }
-
-            let echo = StatusRequest {
-                echo: addition.asked,
-                ruling,
-                ..self.question(now)
-            };
-            self.send_question(from, &echo);
-        }
+        let asked = addition.asked.filter(|_| self.time.is_known())?;
+        let rule = |claim| claims::rule_on(self.shared, from, claim, out);
+        let ruling = assurances.claim.and_then(rule);
+        self.send_request(now, from, Purpose::Echo { asked, ruling });
+        ruling
     }
 
-    /// Does the leader's part at the end of a step.
-    pub(super) fn lead_status(&mut self, now: Instant, out: &mut Effects) {
-        // Called to fill `status.own_settings`, which the steps below read.
-        self.own_settings();
+    /// Continues with the raise that the cluster needs, or that a request asks for.
+    pub(crate) fn advance_level(&mut self, now: Instant, out: &mut Effects) {
+        // The leader later compares its own settings with those in the answers.
+        self.status.own_settings(self.shared);
         self.advance_first_raise(now, out);
         self.advance_raise(now, out);
+    }
 
-        // The leader knows the time only while a majority answers.
-        if !self.may_know_time(now) {
-            self.time.lose_majority();
-        } else if !self.time.is_known() {
-            self.time.count_downtime(&self.shared, now);
-            self.learn_time(Source::Majority, self.shared.raft.commit());
-            self.status.next_round = now;
-        }
-
-        if now >= self.status.next_round {
-            self.consistency.report_agreement(&self.shared, out);
-            self.begin_round(now);
-        }
-        if !self.time.is_known() {
-            return;
-        }
-
-        // Propose what the answers call for, once the last such entry is applied.
-        if self.status.proposed <= self.shared.applied.index
-            && std::mem::take(&mut self.status.has_news)
-        {
-            self.record_restarts(now);
-            if let Some(ahead) = self.time.compare_calendars(&self.shared, now, out) {
-                self.propose_own(now, ahead);
-            }
-            if self.status.proposed <= self.shared.applied.index
-                && let Some(why) = self.consistency.reason_to_compare(&self.shared, now)
-                && self.propose_own(now, Command::Compare)
-            {
-                out.events.push(Event::ComparisonBegan { why });
-            }
-        }
-        if self.status.proposed <= self.shared.applied.index
-            && let Some(chosen) = self.eviction.new_parameters(&self.shared)
-        {
-            self.propose_own(now, Command::SetParameters(chosen));
-        }
-
-        // Serve the requests that have waited for the time.
-        for request in std::mem::take(&mut self.status.held).into_requests() {
-            self.on_request(now, request, out);
-        }
-
+    /// Judges the digests of results, and then those of contents.
+    pub(crate) fn judge_digests(&mut self, now: Instant, out: &mut Effects) {
         if let Some(digest) = self.consistency.take_new() {
             self.consistency
                 .hear_results(self.shared.member.node, digest);
         }
-        self.judge_digests(now, Subject::Results, out);
+        self.send_verdicts(now, Subject::Results, out);
         if self.shared.failed.is_none() && !self.consistency.has_diverged() {
-            self.judge_digests(now, Subject::Contents, out);
+            self.send_verdicts(now, Subject::Contents, out);
         }
     }
 
-    fn judge_digests(&mut self, now: Instant, subject: Subject, out: &mut Effects) {
-        for (member, verdict) in self.consistency.judge(&mut self.shared, subject, out) {
-            self.ask_status(now, member, Some(verdict));
+    fn send_verdicts(&mut self, now: Instant, subject: Subject, out: &mut Effects) {
+        for (member, verdict) in self.consistency.judge(self.shared, subject, out) {
+            self.send_request(now, member, Purpose::Verdict(verdict));
         }
     }
 
-    /// Tells whether this leader can know the time. It doesn't before the first raise, so it serves
-    /// no request until then, and changes no setting.
-    pub(crate) fn may_know_time(&self, now: Instant) -> bool {
-        self.shared.has_serving_level() && self.is_established(now)
-    }
+    /// Asks all members, if a round is due. Until the time is known, rounds follow each other as
+    /// quickly as heartbeats.
+    pub(crate) fn begin_round_if_due(&mut self, now: Instant, out: &mut Effects) {
+        if now < self.status.next_round {
+            return;
+        }
+        self.consistency.report_agreement(self.shared, out);
 
-    /// Tells whether this leader has applied the entries of earlier terms, and a majority has
-    /// answered it recently.
-    pub(super) fn is_established(&self, now: Instant) -> bool {
-        let Role::Leader(leader) = self.shared.raft.role() else {
-            return false;
-        };
-        let is_recent = |heard: &Heard| heard.tells_time(now);
-        let has_answered = |node| {
-            node == self.shared.member.node || self.status.heard.get(&node).is_some_and(is_recent)
-        };
-        self.shared.applied.index >= leader.first_of_term
-            && self
-                .shared
-                .raft
-                .membership()
-                .quorum()
-                .is_quorum(has_answered)
-    }
-
-    /// Asks all members. Until the time is known, rounds follow each other as quickly as
-    /// heartbeats.
-    fn begin_round(&mut self, now: Instant) {
         self.status.next_round = now + self.shared.config.raft.heartbeat_interval;
         if self.time.is_known() {
             self.status.next_round = now + INTERVAL;
             self.status.has_news = true;
-            self.time.adopt_majority(&self.shared, now);
-            self.consistency.begin_round(&self.shared);
+            self.time.adopt_majority(self.shared, now);
+            self.consistency.begin_round(self.shared);
         }
 
         for member in self.shared.raft.membership().members() {
             if member != self.shared.member.node {
-                self.ask_status(now, member, None);
+                self.send_request(now, member, Purpose::Poll);
             }
         }
     }
 
-    pub(super) fn ask_status(&mut self, now: Instant, member: NodeId, verdict: Option<Judgement>) {
-        let question = StatusRequest {
-            verdict,
-            ..self.question(now)
-        };
-        self.send_question(member, &question);
-    }
-
-    fn question(&self, now: Instant) -> StatusRequest {
+    pub(super) fn send_request(&mut self, now: Instant, member: NodeId, purpose: Purpose) {
         let state = (
-            self.time.exact_log_time(&self.shared, now),
+            self.time.exact_log_time(self.shared, now),
             self.consistency.round_index(),
         );
-        StatusRequest {
+        let request = StatusRequest {
             asked: Asked {
                 period: self.status.period,
                 at: now,
             },
             state: self.time.is_known().then_some(state),
-            verdict: None,
             level: self.highest_wanted(),
-            echo: None,
-            ruling: None,
-        }
-    }
-
-    fn send_question(&mut self, member: NodeId, question: &StatusRequest) {
-        let question = Message::StatusRequest(question.encode(self.term()));
-        self.shared.output.messages.push((member, question));
-    }
-
-    /// Proposes an entry on the leader's own behalf. Returns false if consensus refuses it. The
-    /// next round then finds the same reason again.
-    pub(crate) fn propose_own(&mut self, now: Instant, command: Command) -> bool {
-        self.propose_entry(now, command)
-            .map(|position| self.status.proposed = position.index)
-            .is_ok()
+            purpose,
+        };
+        let message = Message::StatusRequest(request.encode(self.shared.raft.term()));
+        self.shared.output.messages.push((member, message));
     }
 }

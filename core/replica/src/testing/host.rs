@@ -1,6 +1,7 @@
 //! One replica with its clock and its disk.
 
 use crate::recording::digest;
+use crate::recording::{decode_checkpoint, encode_checkpoint};
 use crate::{Config, Effects, Input, Member, Replica, Setup, Write};
 use flotilla_raft::Message;
 use flotilla_storage::{MemoryDisk, read_snapshot_piece};
@@ -80,9 +81,8 @@ impl TestHost {
 
     /// Returns a copy of the replica that went through a checkpoint, if it can write one now.
     pub(crate) fn through_checkpoint(&mut self) -> Option<Replica> {
-        let checkpoint = self.replica.checkpoint()?;
-        let Setup { config, member, .. } = self.setup.clone();
-        let copy = Replica::from_checkpoint(config, member, &checkpoint);
+        let checkpoint = encode_checkpoint(&self.replica)?;
+        let copy = decode_checkpoint(self.setup.clone(), &checkpoint);
         Some(copy.expect("it was just written"))
     }
 

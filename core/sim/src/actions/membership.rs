@@ -19,7 +19,8 @@ impl World {
             let has_reported = reports.iter().any(|report| report.from == node);
             has_reported.then_some(Level::NEWEST.number())
         };
-        let order = replica.member_order(add, remove, highest_level, node.alerts.health());
+        let impaired = node.alerts.health().impaired(replica);
+        let order = replica.member_order(add, remove, highest_level, impaired);
 
         match replica.plan_change(node.clock.at(self.now()), &order) {
             Ok(change) => {

@@ -37,7 +37,7 @@ impl World {
                     replica.set_election_timer(timer.fires_at + shortest - former);
                 }
                 replica.configure(Arc::clone(&config), mutants);
-                replica.use_scripts(&scripts);
+                replica.set_script_engine(scripts.engine());
                 if let Some(calendar) = replica.own_calendar(node.clock.at(now)) {
                     node.setup.calendar_offset = calendar.0 as i64 - now.0 as i64;
                 }

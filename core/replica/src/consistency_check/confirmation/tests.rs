@@ -89,7 +89,8 @@ fn a_follower_passes_reads_on_after_its_own_long_step_but_stays_ready() {
 
     // The next step begins, and has not handled the leader's messages yet.
     let mut replica = cluster.replica(3).clone();
-    replica.confirmation.note_silence(&replica.shared, ended);
+    let shared = replica.shared().clone();
+    replica.confirmation_mut().note_silence(&shared, ended);
     assert!(!replica.is_confirmed());
 
     let not_ready = |ended| {

@@ -25,13 +25,14 @@ fn fill(cluster: &mut TestCluster, values: u32) {
 /// Changes the value of the key in one cache, and nothing else.
 fn spoil(cluster: &mut TestCluster, id: u32, wrong: &[u8; 5]) {
     let replica = cluster.replica_mut(id);
-    let mut bytes = replica.shared.cache.snapshot().to_vec();
+    let mut bytes = replica.shared().cache.snapshot().to_vec();
     let at = bytes
         .windows(5)
         .position(|window| window == b"right")
         .unwrap();
     bytes[at..at + 5].copy_from_slice(wrong);
-    replica.shared.cache = Cache::restore(replica.shared.config.cache.clone(), &bytes).unwrap();
+    replica.shared_mut().cache =
+        Cache::restore(replica.shared().config.cache.clone(), &bytes).unwrap();
 }
 
 /// The server starts from a snapshot, with a decoder that gets the value wrong.
@@ -67,7 +68,7 @@ fn assert_only_repaired(cluster: &mut TestCluster, id: u32) {
 fn last_index(cluster: &TestCluster) -> Index {
     cluster
         .replica(cluster.leader())
-        .shared
+        .shared()
         .raft
         .log()
         .last()
@@ -76,7 +77,12 @@ fn last_index(cluster: &TestCluster) -> Index {
 
 /// How much a server has read of the present round.
 fn work(cluster: &TestCluster, id: u32) -> Option<u64> {
-    let reading = cluster.replica(id).consistency.contents.reading.as_ref()?;
+    let reading = cluster
+        .replica(id)
+        .consistency()
+        .contents
+        .reading
+        .as_ref()?;
     Some(reading.contents.work())
 }
 
@@ -130,7 +136,7 @@ fn an_unfinished_round_gives_no_verdict_until_the_deciding_server_returns() {
     cluster.kill(2);
     restore_wrongly(&mut cluster, 3, b"wrong");
     cluster.wait(Duration::secs(200));
-    let [one, other] = [1, 3].map(|id| cluster.replica(id).consistency.contents.own.unwrap());
+    let [one, other] = [1, 3].map(|id| cluster.replica(id).consistency().contents.own.unwrap());
     assert!(one.0 == other.0 && one.1 != other.1);
     assert_eq!(repaired(&mut cluster), []);
     assert_eq!([1, 3].map(|id| cluster.replica(id).failure()), [None; 2]);
@@ -145,7 +151,7 @@ fn a_new_leader_judges_the_round_that_the_last_one_began() {
     fill(&mut cluster, 100);
     restore_wrongly(&mut cluster, 3, b"wrong");
     cluster.wait_until(|cluster| work(cluster, 3).is_some());
-    let round = cluster.replica(3).consistency.contents.round;
+    let round = cluster.replica(3).consistency().contents.round;
     cluster.let_lead(2);
     assert!(work(&cluster, 3).is_some());
     cluster.wait(SETTLED);
@@ -181,7 +187,7 @@ fn a_server_reads_in_parts_and_sooner_while_clients_write() {
     fill(&mut cluster, 10);
     assert!((8_000_000..10_000_000).contains(&work(&cluster, 1).unwrap()));
     cluster.wait(SETTLED);
-    let own = [1, 2, 3].map(|id| cluster.replica(id).consistency.contents.own.unwrap());
+    let own = [1, 2, 3].map(|id| cluster.replica(id).consistency().contents.own.unwrap());
     assert_eq!(own, [own[0]; 3]);
 }
 
@@ -194,8 +200,8 @@ fn a_server_gives_a_round_up_rather_than_keep_too_much() {
     cluster.write(&["MSET", "a", &large, "b", &large]);
     assert_eq!(work(&cluster, 1), None);
     cluster.wait(SETTLED);
-    assert_eq!(cluster.replica(1).consistency.contents.own, None);
-    cluster.wait_until(|cluster| cluster.replica(1).consistency.contents.own.is_some());
+    assert_eq!(cluster.replica(1).consistency().contents.own, None);
+    cluster.wait_until(|cluster| cluster.replica(1).consistency().contents.own.is_some());
     assert_eq!(repaired(&mut cluster), []);
 }
 

@@ -98,6 +98,12 @@ impl Snapshots {
         self.backpressure.held.len() as u64
     }
 
+    /// Returns a number that changes as the snapshot that holds back writes advances. Returns
+    /// `None` if no write is held back.
+    pub(crate) fn held_writes_progress(&self) -> Option<u64> {
+        (self.held_writes() > 0).then(|| self.write_in_progress().unwrap_or(0))
+    }
+
     /// Tells whether writes have outrun the snapshot in progress, or the applying of entries.
     /// Neither needs another server, so this never stays true.
     fn is_behind(&self, shared: &Shared) -> bool {

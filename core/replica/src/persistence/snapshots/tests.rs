@@ -17,7 +17,7 @@ fn leader_with_stalled_log() -> TestBench {
     bench.stalled_log = Some(Vec::new());
     bench.write(40);
     assert_eq!(
-        bench.replica.shared.applied,
+        bench.replica.shared().applied,
         bench.replica.raft().log().last()
     );
     bench
@@ -38,7 +38,7 @@ fn snapshots_wait_for_a_stalled_log_and_go_on_after_it() {
     }
     assert_eq!(snapshots_taken(&bench), 3);
     let named = Vec::from_iter(bench.replica.wal().snapshots().map(|mark| mark.position));
-    assert_eq!((named.len(), named[1]), (2, bench.replica.shared.applied));
+    assert_eq!((named.len(), named[1]), (2, bench.replica.shared().applied));
 }
 
 #[test]

@@ -177,7 +177,7 @@ fn a_stalled_state_machine_raises_an_alert() {
     let mut bench = TestBench::new(3, |_| {});
     bench.wait(MS(1_000));
     let now = bench.now;
-    let stall = &mut bench.replica.telemetry.observations.stall;
+    let stall = &mut bench.replica.telemetry_mut().observations.stall;
     stall.observe(now, Index(3), Index(5));
     assert_eq!(bench.kinds(), []);
     let stalled = kinds(&bench.replica, now + Duration::secs(1));

@@ -1,43 +1,47 @@
-//! A member's side of the exchange of statuses: it answers the leader's questions, and reports
+//! A member's side of the exchange of statuses: it answers the leader's requests, and reports
 //! digests, reads and claims without being asked.
 
-use super::encoding::{Addition, Answer, Assurances, Report, Statement, StatusRequest};
+use super::Replica;
 use crate::io::Effects;
-use crate::legacy::FOUNDED;
-use crate::server::Replica;
+use crate::status::encoding::{
+    Addition, Answer, Assurances, Purpose, Report, Statement, StatusRequest,
+};
 use crate::time::Source;
 use flotilla_raft::Message;
-use flotilla_types::{Instant, Level, NodeId, Term};
+use flotilla_types::{Instant, NodeId, Term};
 
 impl Replica {
-    /// Handles the leader's message, which is a verdict, the echo of a clock reading, or a question
-    /// to answer.
-    pub(super) fn on_question(
+    pub(super) fn on_status_request(
         &mut self,
         now: Instant,
         leader: NodeId,
         term: Term,
-        question: &StatusRequest,
+        request: &StatusRequest,
         out: &mut Effects,
     ) {
-        if let Some(verdict) = question.verdict {
-            return self.consistency.on_verdict(&mut self.shared, verdict, out);
-        }
-
-        if let Some((ruling, asked)) = question.ruling.zip(question.echo)
-            && self.confirmation.is_ruling_current(term, asked)
-        {
-            self.confirmation
-                .on_ruling(&mut self.shared, leader, ruling, out);
-        }
-        if let Some((asked, (time, index))) = question.echo.zip(question.state) {
-            if self.time.measure_time(&self.shared, now, asked, time) {
-                self.learn_time(Source::Leader, index);
+        match request.purpose {
+            Purpose::Poll => self.on_poll(now, leader, term, request),
+            Purpose::Verdict(verdict) => {
+                self.consistency.on_verdict(&mut self.shared, verdict, out)
             }
-            return;
+            Purpose::Echo { asked, ruling } => {
+                if let Some(ruling) = ruling
+                    && self.confirmation.is_ruling_current(term, asked)
+                {
+                    self.confirmation
+                        .on_ruling(&mut self.shared, leader, ruling, out);
+                }
+                if let Some((time, index)) = request.state
+                    && self.time.measure_time(&self.shared, now, asked, time)
+                {
+                    self.learn_time(Source::Leader, index);
+                }
+            }
         }
+    }
 
-        if let Some((time, index)) = question.state {
+    fn on_poll(&mut self, now: Instant, leader: NodeId, term: Term, request: &StatusRequest) {
+        if let Some((time, index)) = request.state {
             self.time.set(time, now);
             if !self.time.follows_calendar(&self.shared) {
                 self.learn_time(Source::Leader, index);
@@ -45,12 +49,8 @@ impl Replica {
             self.consistency.want(&self.shared, index);
         }
 
-        let answer = Answer {
-            asked: question.asked,
-            highest_level: question.level.unwrap_or(FOUNDED).min(Level::NEWEST),
-            calendar: self.own_calendar(now),
-            settings: self.own_settings().clone(),
-        };
+        let calendar = self.time.own_calendar(now);
+        let answer = self.status.answer(&self.shared, request, calendar);
         self.report(now, leader, term, Some(answer));
     }
 
@@ -67,7 +67,10 @@ impl Replica {
         let reads = self.eviction.take_report(&self.shared, now);
         let is_asked = answer.is_some();
         let assurances = Assurances {
-            promise: self.promise_for(term).filter(|_| is_asked),
+            promise: self
+                .promise
+                .promise_for(&self.shared, term)
+                .filter(|_| is_asked),
             claim: self.confirmation.claim(&self.shared, now, is_asked),
         };
         let has_assurances = assurances != Assurances::default();
@@ -104,15 +107,10 @@ impl Replica {
 
 #[cfg(test)]
 impl Replica {
-    /// Answers this leader's question as a member would that has its settings and no calendar.
+    /// Answers this leader's request as a member would that has its settings and no calendar.
     pub(crate) fn report_of_equal_peer(&self, status: &flotilla_raft::Status) -> Option<Message> {
-        let question = StatusRequest::decode(&status.content)?;
-        let answer = Answer {
-            asked: question.asked,
-            highest_level: question.level.unwrap_or(FOUNDED),
-            calendar: None,
-            settings: super::marked(self.level(), self.started_with()),
-        };
+        let request = StatusRequest::decode(&status.content)?;
+        let answer = self.status.clone().answer(&self.shared, &request, None);
         let report = Report {
             digest: None,
             answer: Some(answer),
