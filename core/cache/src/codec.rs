@@ -33,7 +33,10 @@ impl Command {
         match self {
             Command::Compare => Cow::Owned(Command::Advance),
             Command::SetParameters(new) => {
-                let restarted = Restarted::new(Vec::new(), new.named());
+                let restarted = Restarted {
+                    servers: Vec::new(),
+                    agreed: new.named(),
+                };
                 Cow::Owned(Command::Restarted(Box::new(restarted)))
             }
             command => Cow::Borrowed(command),

@@ -54,13 +54,6 @@ pub struct Restarted {
     pub agreed: NamedSettings,
 }
 
-impl Restarted {
-    #[must_use]
-    pub fn new(servers: Vec<(NodeId, NamedSettings)>, agreed: NamedSettings) -> Restarted {
-        Restarted { servers, agreed }
-    }
-}
-
 /// How the encoding of a founding begins: no time, no reads, and the number of its variant.
 const FOUNDING_PREFIX: [u8; 3] = [0, 0, 7];
 

@@ -48,13 +48,6 @@ pub struct Status {
     pub content: Bytes,
 }
 
-impl Status {
-    #[must_use]
-    pub fn new(term: Term, content: Bytes) -> Status {
-        Status { term, content }
-    }
-}
-
 impl Message {
     /// The sender's term when it sent the message.
     #[must_use]

@@ -140,20 +140,18 @@ pub trait Settings {
 /// range: both are added where it is read.
 ///
 /// Stored data has the settings of release 0.1.0 by position, so a later one ends with `=> skip`
-/// and is not encoded. It is 0 by default, which means what that release did. `=> non_exhaustive`
-/// behind its name makes a table open.
+/// and is not encoded. It is 0 by default, which means what that release did.
 #[macro_export]
 macro_rules! settings {
     (
         $(#[doc = $about:literal])*
-        pub struct $table:ident $(=> $attribute:ident)? {$(
+        pub struct $table:ident {$(
             $(#[doc = $doc:literal])*
             $field:ident: $type:ty = $default:expr $(, in $range:expr)? $(, $unit:literal)? $(=> $serde:ident)?;
         )*}
     ) => {
         $(#[doc = $about])*
         #[derive(Clone, Debug, PartialEq, Eq, Hash, ::serde::Serialize, ::serde::Deserialize)]
-        $(#[$attribute])?
         pub struct $table {$(
             $(#[doc = $doc])*
             #[doc = concat!(

@@ -117,7 +117,10 @@ fn apply_chosen_settings(
         return Ok(());
     }
 
-    let command = Command::Restarted(Restarted::new(Vec::new(), changes).into());
+    let command = Command::Restarted(Box::new(Restarted {
+        servers: Vec::new(),
+        agreed: changes,
+    }));
     let applied = cache.apply(entry, &StampedCommand::without_stamp(command));
     let removed = applied.removed.iter();
     let evicted = removed

@@ -39,10 +39,12 @@ impl SentinelReport {
     }
 
     pub fn announcement(&self) -> Announcement {
-        let mut announcement = Announcement::new(self.host.clone(), self.port);
-        announcement.has_sentinel_clients = self.has_clients;
-        announcement.sentinel_address.clone_from(&self.own_port);
-        announcement
+        Announcement {
+            host: self.host.clone(),
+            port: self.port,
+            has_sentinel_clients: self.has_clients,
+            sentinel_address: self.own_port.clone(),
+        }
     }
 }
 

@@ -194,7 +194,6 @@ fn heading(family: Family) -> &'static str {
         Family::Transactions => "Transactions",
         Family::Connection => "Connection",
         Family::Server => "Server",
-        other => panic!("{other:?} needs a heading"),
     }
 }
 

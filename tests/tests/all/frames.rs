@@ -119,7 +119,10 @@ fn of_version_3() -> Vec<Frame> {
         operation: Operation::Series(operations),
     });
 
-    let restarted = Restarted::new(vec![(NodeId(2), settings.clone())], settings);
+    let restarted = Restarted {
+        servers: vec![(NodeId(2), settings.clone())],
+        agreed: settings,
+    };
     let commands = [
         apply,
         Command::Restarted(Box::new(restarted)),
@@ -133,7 +136,10 @@ fn of_version_3() -> Vec<Frame> {
         })
     });
 
-    let status = || Status::new(Term(7), "x".into());
+    let status = || Status {
+        term: Term(7),
+        content: "x".into(),
+    };
     let messages = [
         Message::StatusRequest(status()),
         Message::StatusResponse(status()),

@@ -37,7 +37,7 @@ macro_rules! cache_settings {
 
         settings! {
             /// The settings that need level 3 or a later one. Lower levels have their defaults.
-            pub struct AddedConfig => non_exhaustive {
+            pub struct AddedConfig {
                 $($($(#[doc = $doc])* $field: $type = $default $(, in $range)? $(, $unit)?;)*)*
             }
         }

@@ -231,7 +231,10 @@ mod tests {
         let mut reference = ReferenceModel::of(&scenario);
         let end = Instant(4_000_000);
         let mut world = World::new(Arc::new(scenario));
-        let change = Command::Restarted(Restarted::new(Vec::new(), settings).into());
+        let change = Command::Restarted(Box::new(Restarted {
+            servers: Vec::new(),
+            agreed: settings,
+        }));
         let mut change = Some(super::StampedCommand::without_stamp(change));
 
         while let Some(step) = world.step().filter(|step| step.time < end) {

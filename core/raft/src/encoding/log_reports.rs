@@ -54,7 +54,10 @@ pub(super) fn to_status(message: &Message) -> Option<Status> {
         postcard::to_vec(&(MARK, head, tail))
     };
     let content = content.expect("every report can be encoded");
-    Some(Status::new(report.term, content.into()))
+    Some(Status {
+        term: report.term,
+        content: content.into(),
+    })
 }
 
 /// Returns the question or answer that a status response stands for, if any.

@@ -168,7 +168,7 @@ impl BootstrapState {
         if servers.is_empty() {
             return None;
         }
-        Some(Restarted::new(servers, agreed))
+        Some(Restarted { servers, agreed })
     }
 }
 

@@ -169,7 +169,10 @@ pub(crate) struct Asked {
 
 fn encode(term: Term, content: &impl Serialize) -> Status {
     let content = postcard::to_vec(content).expect("every status can be encoded");
-    Status::new(term, content.into())
+    Status {
+        term,
+        content: content.into(),
+    }
 }
 
 #[cfg(test)]

@@ -114,9 +114,12 @@ fn run_of(node: &Node) -> Option<u64> {
 }
 
 fn announcement(server: NodeId) -> Announcement {
-    let mut announcement = Announcement::new(server.to_string(), PORT);
-    announcement.sentinel_address = Some((server.to_string(), SENTINEL_PORT));
-    announcement
+    Announcement {
+        host: server.to_string(),
+        port: PORT,
+        has_sentinel_clients: false,
+        sentinel_address: Some((server.to_string(), SENTINEL_PORT)),
+    }
 }
 
 fn node_of(nodes: &[Node], server: NodeId) -> &Node {

@@ -49,16 +49,6 @@ pub struct Announcement {
 }
 
 impl Announcement {
-    #[must_use]
-    pub fn new(host: String, port: u16) -> Announcement {
-        Announcement {
-            host,
-            port,
-            has_sentinel_clients: false,
-            sentinel_address: None,
-        }
-    }
-
     /// Returns the server's Sentinel address at the same kind of port that the client has asked at.
     fn as_sentinel(&self, only_sentinel: bool) -> Option<(&str, u16)> {
         if only_sentinel {
