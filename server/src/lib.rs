@@ -33,6 +33,7 @@ mod flight_recorder;
 mod format;
 mod host;
 mod inbox;
+mod legacy;
 mod observability;
 pub mod record;
 mod security;

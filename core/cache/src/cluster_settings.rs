@@ -2,9 +2,10 @@
 //! on the cluster's feature level.
 
 use crate::config::{AddedConfig, CAPACITIES, Config, level_needed};
+use crate::legacy::{FOUNDED, with_policy_of};
 use crate::policy::EvictionPolicy;
 use crate::{NamedSettings, OldRule, Refusal};
-use flotilla_types::{ConfigError, Level, Settings, check_range, nearest};
+use flotilla_types::{ConfigError, Level, Settings, nearest};
 
 /// A value of `capacity_bytes`, from level 3 on, that makes it `maxmemory`, but at least 1 GiB.
 pub const AUTO_CAPACITY: &str = "auto";
@@ -13,9 +14,7 @@ const MIN_AUTO_CAPACITY: u64 = 1 << 30;
 pub const MAX_CAPACITY: u64 = *CAPACITIES.end();
 
 const CAPACITY: &str = "capacity_bytes";
-const POLICY: &str = "policy";
-const OPERATIONS: &str = "batch_operations";
-const MAX_OPERATIONS_AT_LEVEL_TWO: u64 = 65_536;
+pub(crate) const POLICY: &str = "policy";
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ClusterSettings {
@@ -52,32 +51,6 @@ impl AddedConfig {
     }
 }
 
-/// Returns the policy that a list names, if that needs level 4.
-#[must_use]
-pub fn later_policy(named: &[(String, String)]) -> Option<EvictionPolicy> {
-    named.iter().find_map(later_policy_in)
-}
-
-fn later_policy_in((name, value): &(String, String)) -> Option<EvictionPolicy> {
-    if name != POLICY {
-        return None;
-    }
-    let policy = EvictionPolicy::read(Level::NEWEST, value);
-    policy.ok().filter(|policy| policy.is_later())
-}
-
-/// Replaces a policy that the level lacks.
-#[must_use]
-pub fn with_policy_of(level: Level, mut named: NamedSettings) -> NamedSettings {
-    for setting in &mut named {
-        if let Some(policy) = later_policy_in(setting) {
-            let (_, value) = setting;
-            *value = policy.at(level).name().into();
-        }
-    }
-    named
-}
-
 /// Returns a list without the settings that need a higher level, and with a policy that the level
 /// has.
 #[must_use]
@@ -91,7 +64,7 @@ pub fn known_at(level: Level, mut named: NamedSettings) -> NamedSettings {
 #[must_use]
 pub fn level_of_list(named: &[(String, String)]) -> Level {
     let last = named.last().and_then(|(name, _)| level_needed(name));
-    last.unwrap_or(Level::TWO)
+    last.unwrap_or(FOUNDED)
 }
 
 impl ClusterSettings {
@@ -182,30 +155,6 @@ impl ClusterSettings {
             }
             error
         })
-    }
-}
-
-impl Config {
-    /// Like [`Config::validate`], with the ranges of a level.
-    ///
-    /// # Errors
-    /// The first field that is out of its range.
-    pub fn validate_at(&self, level: Level) -> Result<(), ConfigError> {
-        let max_operations = MAX_OPERATIONS_AT_LEVEL_TWO;
-        match check_range(OPERATIONS, self.batch_operations, 1, max_operations) {
-            Err(error) if OldRule::SmallBatches.holds_at(level) => {
-                // Report the first wrong field, which may be an earlier one. The invalid 0 stops
-                // `validate` at this field, so that it can't report a later one.
-                let mut wrong = self.clone();
-                wrong.batch_operations = 0;
-                let earlier = wrong
-                    .validate()
-                    .err()
-                    .filter(|error| error.field != OPERATIONS);
-                Err(earlier.unwrap_or(error))
-            }
-            _ => self.validate(),
-        }
     }
 }
 

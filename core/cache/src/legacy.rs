@@ -1,9 +1,13 @@
-//! What old data needs: the rules of earlier levels (`rules.rs`), and the eviction policy in the
-//! form that log entries, snapshots and recordings store.
+//! What old data needs: the rules of earlier levels (`rules.rs`), their settings (`settings.rs`),
+//! the commands that they lack (`needed_levels.rs`), and the eviction policy in the form that log
+//! entries, snapshots and recordings store.
 
+mod needed_levels;
 mod rules;
+mod settings;
 
 pub use rules::OldRule;
+pub use settings::{later_policy, with_policy_of};
 
 use crate::policy::EvictionPolicy;
 use core::fmt;
@@ -11,6 +15,19 @@ use core::ops::RangeInclusive;
 use flotilla_types::{ConfigError, Level, SettingKind, SettingValue};
 use serde::{Deserialize, Serialize};
 use strum::{IntoStaticStr, VariantArray, VariantNames};
+
+/// The level of a log without a founding: one of release 0.1.0, or of a new cluster before its
+/// first entry.
+pub const UNFOUNDED: Level = Level::ONE;
+
+/// The lowest level of a log with a founding, and the first with Redis commands. Every server can
+/// use it, so a request for it changes nothing, and encodings leave it out.
+pub const FOUNDED: Level = OldRule::LocalSettings.ended_by();
+
+/// Returns the level of a founding or a raise whose encoding has none.
+pub(crate) fn unstated_level() -> Level {
+    FOUNDED
+}
 
 /// An eviction policy of levels 1 to 3, as [`Config`](crate::Config) stores it. A later
 /// [`EvictionPolicy`] is represented by the variant that may evict the same keys, and

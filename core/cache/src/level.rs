@@ -2,11 +2,8 @@
 //! the calendar. They exist from level 2 on. This file also says which level each command needs.
 
 use super::cluster_settings::ClusterSettings;
-use super::command::{Expiry, Operation};
-use super::config::{Config, level_needed};
-use super::legacy::PolicyKind;
-use super::log_command::Command;
-use super::query::Query;
+use super::config::Config;
+use super::legacy::{self, FOUNDED};
 use super::refusal::Refusal;
 use core::hash::{Hash, Hasher};
 use flotilla_types::{CalendarTime, Duration, Level, LogTime, NodeId, Settings};
@@ -29,7 +26,7 @@ pub struct Founding {
     pub settings: NamedSettings,
     /// The level, at least 2. In a log entry, a higher one follows the encoded command as one byte,
     /// so that a release which lacks the level can't decode the entry, and stops before it.
-    #[serde(skip, default = "lowest_founded")]
+    #[serde(skip, default = "legacy::unstated_level")]
     pub level: Level,
 }
 
@@ -39,10 +36,6 @@ impl Hash for Founding {
         (self.id, self.epoch, &self.settings).hash(state);
         self.suffix().iter().for_each(|level| level.hash(state));
     }
-}
-
-fn lowest_founded() -> Level {
-    Level::TWO
 }
 
 /// The settings with which a server was started have changed.
@@ -66,21 +59,21 @@ impl Founding {
             id,
             epoch,
             settings,
-            level: lowest_founded(),
+            level: FOUNDED,
         }
     }
 
     /// Returns the byte that follows the encoded command in its entry, for a level above 2.
     pub(super) fn suffix(&self) -> Option<u8> {
-        (self.level > lowest_founded()).then_some(self.level.number())
+        (self.level > FOUNDED).then_some(self.level.number())
     }
 
     /// Sets the level from the bytes after the command. Returns `None` if the suffix names no level
     /// that this version knows.
     pub(super) fn read_suffix(&mut self, suffix: &[u8]) -> Option<()> {
         self.level = match suffix {
-            [] => lowest_founded(),
-            [number] => Level::new(*number).filter(|level| *level > lowest_founded())?,
+            [] => FOUNDED,
+            [number] => Level::new(*number).filter(|level| *level > FOUNDED)?,
             _ => return None,
         };
         Some(())
@@ -153,71 +146,6 @@ impl Config {
     pub fn with(&self, changes: &[(String, String)]) -> Result<Config, Refusal> {
         let settings = ClusterSettings::from(self.clone());
         Ok(settings.with(Level::NEWEST, changes)?.config)
-    }
-}
-
-impl Command {
-    /// Returns the lowest level whose servers all know the command.
-    #[must_use]
-    pub fn level(&self) -> Level {
-        match self {
-            Command::Apply(apply) => apply.operation.level(),
-            Command::Found(founding) => founding.level,
-            Command::Restarted(_) | Command::Ahead(_) | Command::SetParameters(_) => Level::TWO,
-            Command::Compare => Level::THREE,
-            Command::Configure(change) if change.policy.is_some_and(PolicyKind::refuses) => {
-                Level::TWO
-            }
-            _ => Level::ONE,
-        }
-    }
-}
-
-impl Operation {
-    /// Returns the lowest level whose servers can all decode the operation, and know its settings.
-    /// The table of Redis commands may demand a higher one.
-    #[must_use]
-    pub fn level(&self) -> Level {
-        match self {
-            Operation::Batch(all) | Operation::Series(all) => all
-                .iter()
-                .map(Operation::level)
-                .fold(Level::ONE, Level::max),
-            Operation::Read(query) => query.level(),
-            // The settings of level 3 don't count, because level 2 refuses them in the log.
-            Operation::Configure(changes) => {
-                let needed = changes.iter().filter_map(|(name, _)| level_needed(name));
-                needed
-                    .filter(|level| *level > Level::THREE)
-                    .max()
-                    .unwrap_or(Level::TWO)
-            }
-            Operation::Redis(_)
-            | Operation::Unchanged { .. }
-            | Operation::Subscriptions(_)
-            | Operation::ExpireAt { .. }
-            | Operation::RaiseLevel
-            | Operation::PutWhen {
-                expiry: Expiry::At(_),
-                ..
-            } => Level::TWO,
-            _ => Level::ONE,
-        }
-    }
-}
-
-impl Query {
-    /// Returns the lowest level whose servers all know the query.
-    #[must_use]
-    pub fn level(&self) -> Level {
-        match self {
-            Query::Redis(_)
-            | Query::Copies(_)
-            | Query::Watch { .. }
-            | Query::Expiry { .. }
-            | Query::Settings => Level::TWO,
-            _ => Level::ONE,
-        }
     }
 }
 

@@ -45,7 +45,7 @@
 //! | Snapshots, and the digest that servers compare | `snapshot.rs`, `content_digest.rs` |
 //! | Encoding of commands | `codec.rs`, `nesting_limit.rs`, `redis_command.rs` |
 //! | A reference implementation, and injected bugs | `naive.rs`, `injected_bugs.rs` |
-//! | Rules of earlier levels | `legacy/rules.rs` |
+//! | Rules, settings and commands of earlier levels | `legacy/` |
 //! | Formats of earlier releases | `legacy.rs`, `snapshot/legacy.rs`, `eviction/legacy.rs` |
 
 mod candidate;
@@ -81,10 +81,7 @@ mod text;
 mod wakeups;
 
 pub use candidate::Candidate;
-pub use cluster_settings::{
-    AUTO_CAPACITY, ClusterSettings, MAX_CAPACITY, known_at, later_policy, level_of_list,
-    with_policy_of,
-};
+pub use cluster_settings::{AUTO_CAPACITY, ClusterSettings, MAX_CAPACITY, known_at, level_of_list};
 pub use codec::DecodeError;
 pub use collection::{
     Aggregate, Collection, Consumer, ConsumerId, Encoding, Group, GroupMut, Item, ItemRef, Kind,
@@ -99,7 +96,7 @@ pub use config::{
 };
 pub use content_digest::FrozenContents;
 pub use key_index::HashSecret;
-pub use legacy::{OldRule, PolicyKind};
+pub use legacy::{FOUNDED, OldRule, PolicyKind, UNFOUNDED, later_policy, with_policy_of};
 pub use level::{Calendar, Founding, NamedSettings, Restarted};
 pub use log_command::{Command, Raise, StampedCommand};
 pub use notification::{KeyEvent, Notification, NotifyFlags};

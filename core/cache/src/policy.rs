@@ -1,6 +1,5 @@
 //! The names of the eviction policies, and what each may evict.
 
-use crate::legacy::{OldRule, PolicyKind};
 use core::fmt;
 use flotilla_types::Level;
 use serde::Serialize;
@@ -31,41 +30,10 @@ pub enum EvictionPolicy {
 }
 
 impl EvictionPolicy {
-    /// The level that a [later](Self::is_later) policy needs.
-    pub const LATER_LEVEL: Level = OldRule::NoVolatileLru.ended_by();
-
     /// Returns the name that settings use.
     #[must_use]
     pub fn name(self) -> &'static str {
         self.into()
-    }
-
-    /// Returns the policy of levels 1 to 3 that may evict the same keys.
-    #[must_use]
-    pub fn nearest(self) -> PolicyKind {
-        match self {
-            EvictionPolicy::Lru => PolicyKind::Lru,
-            EvictionPolicy::S3Fifo => PolicyKind::S3Fifo,
-            EvictionPolicy::Learned => PolicyKind::Learned,
-            EvictionPolicy::NoEviction => PolicyKind::NoEviction,
-            EvictionPolicy::VolatileTtl | EvictionPolicy::VolatileLru => PolicyKind::VolatileTtl,
-        }
-    }
-
-    /// Tells whether the policy needs level 4.
-    #[must_use]
-    pub fn is_later(self) -> bool {
-        self != self.nearest().into()
-    }
-
-    /// Returns the policy that a cluster of this level uses for this one.
-    #[must_use]
-    pub fn at(self, level: Level) -> EvictionPolicy {
-        if OldRule::NoVolatileLru.holds_at(level) {
-            self.nearest().into()
-        } else {
-            self
-        }
     }
 
     /// Lists the policies that a setting may name at this level.

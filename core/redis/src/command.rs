@@ -3,7 +3,8 @@
 use crate::arguments::{Error, Outcome, integer, quoted};
 use crate::script_engine::ScriptEngine;
 use crate::streams::{Reader, Reading};
-use crate::table::{COMMANDS, LACKING, LACKING_NEWER, REPLACED};
+use crate::table::COMMANDS;
+use crate::table::legacy::{LACKING, LACKING_NEWER, REPLACED};
 use bytes::Bytes;
 use flotilla_cache::{Keyspace, OldRule, Scope};
 use flotilla_types::Level;

@@ -38,19 +38,8 @@ pub(crate) fn set_double_text(text: &mut String, number: f64) {
     }
 }
 
-/// Formats a float as level 2 does: the fewest digits, with an exponent where C's `%.17g` has one.
-pub(crate) fn level_two_text(number: f64) -> String {
-    if (1e-4..1e17).contains(&number.abs()) {
-        return number.to_string();
-    }
-    match scientific(number) {
-        None | Some((_, 0)) => number.to_string().to_lowercase(),
-        Some((mantissa, exponent)) => format!("{mantissa}e{exponent:+03}"),
-    }
-}
-
 /// Splits a number into its decimal mantissa and exponent. Returns `None` unless it is finite.
-fn scientific(number: f64) -> Option<(String, i32)> {
+pub(crate) fn scientific(number: f64) -> Option<(String, i32)> {
     let text = format!("{number:e}");
     let (mantissa, exponent) = text.split_once('e')?;
     Some((mantissa.into(), exponent.parse().ok()?))
@@ -58,7 +47,8 @@ fn scientific(number: f64) -> Option<(String, i32)> {
 
 #[cfg(test)]
 mod tests {
-    use super::{MAX_PLAIN_INTEGER, double_text, level_two_text, scientific};
+    use super::{MAX_PLAIN_INTEGER, double_text, scientific};
+    use crate::legacy::printf_text;
     use flotilla_types::Rng;
 
     /// Chooses the notation from the digits and the exponent, as `fpconv_dtoa` does.
@@ -108,7 +98,7 @@ mod tests {
         ] {
             let number: f64 = newest.parse().unwrap();
             assert_eq!(double_text(number), newest);
-            assert_eq!(level_two_text(number), former);
+            assert_eq!(printf_text(number), former);
         }
     }
 }

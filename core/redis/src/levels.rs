@@ -5,23 +5,14 @@
 //! when they run, with the error of the cluster's level.
 
 use crate::command::find_at;
-use flotilla_cache::{Operation, Query, RedisCommand};
+use crate::legacy;
+use flotilla_cache::{Operation, Query, RedisCommand, UNFOUNDED};
 use flotilla_types::Level;
-
-/// The lowest feature level that has every command in its newest form.
-pub const ALL_COMMANDS: Level = Level::NINE;
 
 /// Returns the lowest feature level whose command table accepts this name and number of arguments.
 /// A command that no level accepts fails anyway, so it needs only a level that can decode it.
 fn command_level(command: &RedisCommand) -> Level {
-    // Redis commands can be encoded from level 2 on, and their NO-TOUCH flag from level 3 on.
-    let encoding_level = if command.is_probe {
-        Level::EIGHT
-    } else if command.no_touch {
-        Level::THREE
-    } else {
-        Level::TWO
-    };
+    let encoding_level = legacy::encoding_level(command);
     if command.words.is_empty() {
         return encoding_level;
     }
@@ -38,7 +29,7 @@ pub fn operation_level(operation: &Operation) -> Level {
         Operation::Batch(operations) | Operation::Series(operations) => operations
             .iter()
             .map(operation_level)
-            .fold(Level::ONE, Level::max),
+            .fold(UNFOUNDED, Level::max),
         Operation::Redis(command) => command_level(command),
         Operation::Read(query) => query_level(query),
         other => other.level(),
@@ -91,9 +82,11 @@ mod tests {
 
     #[test]
     fn no_row_is_added_or_replaced_above_the_level_of_all_commands() {
-        let replaced = crate::table::REPLACED.iter().map(|(level, _)| *level);
+        let replaced = crate::table::legacy::REPLACED
+            .iter()
+            .map(|(level, _)| *level);
         let highest = COMMANDS.iter().map(|row| row.level).chain(replaced).max();
-        assert_eq!(highest, Some(super::ALL_COMMANDS));
+        assert_eq!(highest, Some(crate::ALL_COMMANDS));
     }
 
     #[test]

@@ -11,7 +11,7 @@
 //!
 //! Most files hold one family of commands. Beside them, `arguments.rs` and `inline_parser.rs` parse
 //! input, `resp.rs` and `listing.rs` encode replies, and `oom.rs` and `levels.rs` decide which
-//! commands may run.
+//! commands may run. Modules named `legacy` have what only earlier levels need.
 //!
 //! To add a command, add a row to `table.rs`, and its function and test to the file of its family,
 //! such as `strings.rs`. `COMMAND`, `docs/reference/commands.md` and random commands follow from
@@ -37,6 +37,7 @@ mod inline_parser;
 mod interpreter;
 mod keys;
 mod lcs;
+mod legacy;
 mod levels;
 mod listing;
 mod lists;
@@ -73,11 +74,12 @@ pub use double::double_text;
 pub use flotilla_cache::{MAX_WORK, OldRule};
 pub use inline_parser::{is_config_set, join_line, split_line};
 pub use interpreter::{execute, expires_by, keys_of, read, read_with_scripts};
-pub use levels::{ALL_COMMANDS, operation_level, query_level};
+pub use levels::{operation_level, query_level};
 pub use pattern::{matches, matches_with_work};
 pub use resp::{Value, Version};
 pub use script_engine::{Script, ScriptContext, ScriptEngine, ScriptError, Stopped};
 pub use scripts::{is_eval, is_reading_script};
 pub use streams::id as stream_id;
 pub use syntax::random_word;
+pub use table::legacy::ALL_COMMANDS;
 pub use table::{COMMANDS, lacking_commands};

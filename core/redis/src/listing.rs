@@ -1,8 +1,9 @@
 //! Encodes a reply with many items while they are read, so that no item needs an allocation.
 
 use crate::collections::VISIT_WORK;
-use crate::double::{level_two_text, set_double_text};
+use crate::double::set_double_text;
 use crate::interpreter::check_reply_size;
+use crate::legacy::printf_text;
 use crate::resp::{self, HEADER_BYTES, Shape, Value, Version};
 use flotilla_cache::{ItemRef, Keyspace, OldRule, Refusal};
 
@@ -61,7 +62,7 @@ impl<'a> Listing<'a> {
 
     fn score(&mut self, score: f64) {
         if self.keyspace.follows(OldRule::PrintfFloats) {
-            self.score = level_two_text(score);
+            self.score = printf_text(score);
         } else {
             set_double_text(&mut self.score, score);
         }

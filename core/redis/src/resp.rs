@@ -2,7 +2,7 @@
 //! <https://redis.io/docs/latest/develop/reference/protocol-spec/>
 
 use crate::arguments::number;
-use crate::double::{double_text, level_two_text};
+use crate::double::double_text;
 use bytes::Bytes;
 use core::fmt::{self, Display, Formatter};
 use flotilla_cache::{Keyspace, OldRule, RedisCommand, text};
@@ -153,12 +153,7 @@ impl Value {
         Value::Bulk(text.into().into())
     }
 
-    /// Returns a float as level 2 writes it.
-    #[must_use]
-    pub fn double(number: f64) -> Value {
-        Value::Double(level_two_text(number))
-    }
-
+    /// Returns a float as a cluster of this level formats it.
     #[must_use]
     pub fn double_at(level: Level, number: f64) -> Value {
         if OldRule::PrintfFloats.holds_at(level) {

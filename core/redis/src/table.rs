@@ -4,9 +4,9 @@
 //! After the level, a command that blocks on a list or a sorted set says how it `waits`.
 //!
 //! A released level never changes. A new command names the next level in its row. A row that
-//! changes leaves a copy in [`REPLACED`], and a function that changes asks
-//! [`Keyspace::level`](flotilla_cache::Keyspace::level). A summary that is reworded leaves only its
-//! former text, in `command_info/legacy.rs`.
+//! changes leaves a copy in `table/legacy.rs`, and a function that changes asks
+//! [`Keyspace::follows`](flotilla_cache::Keyspace::follows). A summary that is reworded leaves only
+//! its former text, in `command_info/legacy.rs`.
 
 use crate::blocking::{timeout_first, timeout_last};
 use crate::command::Run::{Alone, Read, Script, Sentinel, Server, Write};
@@ -31,6 +31,7 @@ use crate::{
 use flotilla_cache::Kind::{Hash, List, Set, SortedSet, Stream};
 use flotilla_cache::Scope::{Channel, Pattern, Shard};
 use flotilla_types::Level;
+use legacy::{ALL_COMMANDS, LACKING, LACKING_NEWER};
 
 const fn range(first: usize, last: i64, step: usize) -> Keys {
     Keys::Range { first, last, step }
@@ -71,6 +72,9 @@ macro_rules! table {
         },)*)*]
     };
 }
+
+// This comes after the macro, which it uses.
+pub(crate) mod legacy;
 
 pub static COMMANDS: &[Command] = table! {
     String {
@@ -484,7 +488,7 @@ pub static COMMANDS: &[Command] = table! {
             "database", "Switches to a database, from 0 to 15";
     }
     Server {
-        "command"     -1 NONE        []            1 => Alone(|args| command_info::command(Level::NINE, args)),
+        "command"     -1 NONE        []            1 => Alone(|args| command_info::command(ALL_COMMANDS, args)),
             "[COUNT|LIST|INFO [name] ...|DOCS [name] ...|GETKEYS name [argument] ...]", "Describes commands";
         "config"      -2 NONE        []            1 => Server(Config),
             "<GET pattern ...|SET <name value> ...|RESETSTAT>", "Reads and changes settings";
@@ -514,71 +518,6 @@ pub static COMMANDS: &[Command] = table! {
             "", "Returns the cluster time, which drives key expiry";
     }
 };
-
-/// Rows as they are below the level that replaced them, by rising level. A level that changes any
-/// row also replaces `command`, which lists that level's rows.
-pub(crate) static REPLACED: &[(Level, &[Command])] = &[
-    (Level::THREE, BELOW_THREE),
-    (Level::SIX, BELOW_SIX),
-    (Level::NINE, BELOW_NINE),
-];
-
-const BELOW_THREE: &[Command] = table! {
-    Hash {
-        "hscan"       -3 ONE         [Varies]      2 => Read(|keyspace, args| collections::scan(keyspace, args, Hash)),
-            "key cursor [MATCH pattern] [COUNT count]", "Scans fields and values with a cursor";
-    }
-    SortedSet {
-        "zrank"        3 ONE         [Fast]        2 => Read(|keyspace, args| sorted_sets::rank(keyspace, args, Left)),
-            "key member", "Returns a member's rank, in ascending score order";
-        "zrevrank"     3 ONE         [Fast]        2 => Read(|keyspace, args| sorted_sets::rank(keyspace, args, Right)),
-            "key member", "Returns a member's rank, in descending score order";
-    }
-    Connection {
-        "client"      -2 NONE        []            1 => Server(Client),
-            "<ID|INFO|GETNAME|SETNAME name|SETINFO attribute value|LIST [TYPE type|ID id ...]|KILL filter ...|UNBLOCK id [TIMEOUT|ERROR]>", "Names, lists and closes the connections of this server";
-    }
-    Server {
-        "config"      -2 NONE        []            1 => Server(Config),
-            "<GET pattern ...|SET <name value> ...>", "Reads and changes settings";
-        "command"     -1 NONE        []            1 => Alone(|args| command_info::command(Level::TWO, args)),
-            "[COUNT|LIST|INFO [name] ...|DOCS [name] ...|GETKEYS name [argument] ...]", "Describes commands";
-    }
-};
-
-const BELOW_SIX: &[Command] = table! {
-    Server {
-        "command"     -1 NONE        []            1 => Alone(|args| command_info::command(Level::THREE, args)),
-            "[COUNT|LIST|INFO [name] ...|DOCS [name] ...|GETKEYS name [argument] ...]", "Describes commands";
-    }
-};
-
-const BELOW_NINE: &[Command] = table! {
-    Connection {
-        "client"      -2 NONE        []            1 => Server(Client),
-            "<ID|INFO|GETNAME|SETNAME name|SETINFO attribute value|LIST [TYPE type|ID id ...]|KILL filter ...|UNBLOCK id [TIMEOUT|ERROR]|REPLY <ON|OFF|SKIP>|NO-EVICT <ON|OFF>|NO-TOUCH <ON|OFF>>", "Names, lists and closes the connections of this server";
-    }
-    Server {
-        "command"     -1 NONE        []            1 => Alone(|args| command_info::command(Level::SIX, args)),
-            "[COUNT|LIST|INFO [name] ...|DOCS [name] ...|GETKEYS name [argument] ...]", "Describes commands";
-    }
-};
-
-/// The commands of Redis 7.2 that level 2 lacks. Their error is part of that level, so a name stays
-/// here when it gets a row.
-pub(crate) const LACKING: &str = "\
-    acl asking bgrewriteaof bgsave cluster debug dump failover fcall fcall_ro function geoadd geodist geohash geopos \
-    georadius georadius_ro georadiusbymember georadiusbymember_ro geosearch geosearchstore lastsave latency lolwut \
-    migrate module object pfadd pfcount pfdebug pfmerge pfselftest psync replconf replicaof restore restore-asking \
-    save shutdown slaveof sort sort_ro swapdb sync xack xautoclaim xclaim xgroup xinfo xpending xreadgroup xsetid";
-
-/// The commands that Redis has added after 7.2, up to 8.8. Their error is part of level 6.
-pub(crate) const LACKING_NEWER: &str = "\
-    arcount ardel ardelrange arget argetrange argrep arinfo arinsert arlastitems arlen armget \
-    armset arnext arop arring arscan arseek arset delex digest hexpire hexpireat hexpiretime \
-    hgetdel hgetex hotkeys hpersist hpexpire hpexpireat hpexpiretime hpttl hsetex httl increx \
-    msetex trimslots vadd vcard vdim vemb vgetattr vinfo vismember vlinks vrandmember vrange vrem \
-    vsetattr vsim xackdel xcfgset xdelex xidmprecord xnack";
 
 /// Lists the names of the commands that Redis has and no level of Flotilla has.
 pub fn lacking_commands() -> impl Iterator<Item = &'static str> {

@@ -2,6 +2,8 @@
 //! level, and a server applies and replicates those until it reaches the first raise
 //! (`status/first_raise.rs`). A server of a new cluster is in such a state before its first entry.
 
+pub(crate) use flotilla_cache::{FOUNDED, UNFOUNDED};
+
 use flotilla_types::Level;
 
 /// A rule that only the states from some level on follow.
@@ -24,7 +26,7 @@ impl Rule {
     /// Returns the first level that has the rule.
     pub(crate) const fn since(self) -> Level {
         match self {
-            Rule::Founded => Level::TWO,
+            Rule::Founded => FOUNDED,
             Rule::Overrides | Rule::ContentsCompared => Level::THREE,
             Rule::Promises | Rule::Confirmation => Level::NINE,
         }
@@ -34,13 +36,6 @@ impl Rule {
         level >= self.since()
     }
 }
-
-/// The level of a log without a founding.
-pub(crate) const UNFOUNDED: Level = Level::ONE;
-
-/// The level that a server's messages have once its log has a founding, whichever level that names.
-/// Every server can use it, so a request for it changes nothing, and statuses leave it out.
-pub(crate) const FOUNDED: Level = Rule::Founded.since();
 
 #[cfg(test)]
 mod tests;

@@ -6,6 +6,7 @@ use super::progress::Progress;
 use super::stopped_server::StoppedServer;
 use crate::backup::{self, Backup};
 use crate::host::{data_dir, serve};
+use crate::legacy;
 use crate::settings::limits::Limits;
 use crate::settings::{ServerSettings, no_limit};
 use crate::system::clock::{Clock, calendar};
@@ -13,8 +14,8 @@ use crate::system::files::{Unfinished, check_output, has_data};
 use anyhow::{Context, Result, bail, ensure};
 use clap::Args;
 use flotilla_cache::{
-    Cache, Command, EvictionPolicy, Founding, NamedSettings, PolicyKind, RemovalReason, Restarted,
-    StampedCommand, known_at,
+    Cache, Command, EvictionPolicy, NamedSettings, RemovalReason, Restarted, StampedCommand,
+    UNFOUNDED, known_at,
 };
 use flotilla_replica::{Effects, Event, restore_disk};
 use flotilla_storage::DirectoryReader;
@@ -93,8 +94,8 @@ fn apply_chosen_settings(
     } else {
         cache.policy()
     };
-    if cache.level() == Level::ONE {
-        leave_level_one(cache, entry, time);
+    if cache.level() == UNFOUNDED {
+        legacy::apply_founding(cache, entry, time);
     }
 
     // A policy that the configuration names comes later in the list, and so replaces this one.
@@ -132,16 +133,6 @@ fn apply_chosen_settings(
          `maxmemory` or `cache.capacity_bytes`, or pass --allow-eviction"
     );
     Ok(())
-}
-
-/// Raises a cache to level 2, the first that stores settings and can refuse writes. It gets the
-/// policy `noeviction`, so that no limit evicts a key on the way.
-fn leave_level_one(cache: &mut Cache, entry: Index, time: CalendarTime) {
-    let mut config = cache.config().clone();
-    config.policy = PolicyKind::NoEviction;
-    let epoch = CalendarTime(time.0.saturating_sub(cache.time().0));
-    // The new cluster's bootstrap ID is not part of the cache.
-    cache.apply(entry, &Founding::new(0, epoch, &config).into());
 }
 
 /// Writes the directory of a founding server of the new cluster, with `cache` as its state.

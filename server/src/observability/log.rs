@@ -101,7 +101,7 @@ fn replica_event(event: &Event, cluster: ClusterId, replica: &Replica) {
                 warn!(
                     %node, advice = "Set a limit with CONFIG SET maxmemory",
                     event = "maxmemory-disabled",
-                    "`maxmemory` is set to 0: level 1 ignored it, and it would now evict keys"
+                    "{}", crate::legacy::MAXMEMORY_DISABLED
                 );
             }
         }
