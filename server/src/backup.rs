@@ -88,8 +88,8 @@ pub struct Saved {
     pub cache: Cache,
 }
 
-/// Reads and verifies a backup. A backup of level 1 has no settings, and gets `config`. `progress`
-/// gets the bytes read so far.
+/// Reads and verifies a backup. One without a founding has no settings, and gets `config`.
+/// `progress` gets the bytes read so far.
 pub fn read(path: &Path, config: Config, progress: impl FnMut(u64)) -> Result<Saved> {
     let read = || {
         check_input(path, &[FileKind::Backup])?;

@@ -32,7 +32,7 @@ use std::sync::Arc;
 /// The last byte is the version of the format.
 const MAGIC: &[u8; 9] = b"FLOTREC\0\x06";
 
-/// The format of release 0.1.0. It has no level, and no inputs of level 2.
+/// The oldest format, that of release 0.1.0. It has no level, and fewer kinds of inputs.
 const FIRST_FORMAT: u8 = 4;
 
 /// The release that is assumed for a recording that names none.

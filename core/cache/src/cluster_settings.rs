@@ -7,7 +7,7 @@ use crate::policy::EvictionPolicy;
 use crate::{NamedSettings, OldRule, Refusal};
 use flotilla_types::{ConfigError, Level, Settings, nearest};
 
-/// A value of `capacity_bytes`, from level 3 on, that makes it `maxmemory`, but at least 1 GiB.
+/// A value of `capacity_bytes` that makes it `maxmemory`, but at least 1 GiB.
 pub const AUTO_CAPACITY: &str = "auto";
 const MIN_AUTO_CAPACITY: u64 = 1 << 30;
 /// The largest value of `capacity_bytes`.
@@ -19,7 +19,7 @@ pub(crate) const POLICY: &str = "policy";
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ClusterSettings {
     pub config: Config,
-    /// The settings of level 3 and later, for which the stored `Config` has no fields.
+    /// The settings for which the stored `Config` has no fields.
     pub added: AddedConfig,
     /// Whether the capacity is [`AUTO_CAPACITY`]. `config` then has the resulting number.
     pub has_auto_capacity: bool,
@@ -88,7 +88,7 @@ impl ClusterSettings {
     }
 
     /// Like `named`, but omits the added settings that have their defaults, so that the list is
-    /// valid at level 2 too.
+    /// valid at every level.
     pub(crate) fn stored(&self) -> NamedSettings {
         let mut named = self.named();
         let defaults = AddedConfig::default().named();

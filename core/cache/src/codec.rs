@@ -3,7 +3,7 @@
 
 use crate::eviction::Parameters;
 use crate::log_command::{Command, Raise, StampedCommand};
-use crate::{NamedSettings, Operation, Restarted};
+use crate::{FOUNDED, NamedSettings, Operation, Restarted};
 use bytes::Bytes;
 use flotilla_types::Level;
 use serde::{Deserialize, Deserializer};
@@ -23,7 +23,7 @@ const OPERATION_METADATA: usize = 24;
 /// [`Command::Compare`] is stored as [`Command::Advance`], followed by this byte.
 const COMPARISON_TAG: u8 = b'c';
 
-/// The name under which a level above 2 is stored as a setting.
+/// The name under which a level above [`FOUNDED`] is stored as a setting.
 const LEVEL_SETTING: &str = "level";
 
 impl Command {
@@ -138,7 +138,7 @@ impl Parameters {
 
 impl From<Raise> for Operation {
     fn from(Raise(level): Raise) -> Operation {
-        if level > Level::TWO {
+        if level > FOUNDED {
             Operation::Configure(vec![(LEVEL_SETTING.into(), level.to_string())])
         } else {
             Operation::RaiseLevel
@@ -151,10 +151,10 @@ impl Raise {
     #[must_use]
     pub fn of(operation: &Operation) -> Option<Raise> {
         let level = match operation {
-            Operation::RaiseLevel => Some(Level::TWO),
+            Operation::RaiseLevel => Some(FOUNDED),
             Operation::Configure(settings) => match &settings[..] {
                 [(name, value)] if name == LEVEL_SETTING => {
-                    Level::new(value.parse().ok()?).filter(|level| *level > Level::TWO)
+                    Level::new(value.parse().ok()?).filter(|level| *level > FOUNDED)
                 }
                 _ => None,
             },

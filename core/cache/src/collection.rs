@@ -40,7 +40,7 @@ use packed::{Leaf, Limits, Packed, Slot, partition_point};
 use serde::{Deserialize, Serialize};
 use trees::{NO_TREES, Trees, search_sorted};
 
-/// The most items of a packed collection, from level 9 on.
+/// The most items of a packed collection.
 pub const MAX_PACKED_ITEMS: usize = Limits::WIDE.items as usize;
 
 /// A collection that shrinks to this many items is packed again. It is far below the limit, so that

@@ -1,5 +1,4 @@
-//! The operations of clients, and their answers. A note such as "Level 2" names the lowest level of
-//! a cluster that accepts the item.
+//! The operations of clients, and their answers.
 
 use super::level::NamedSettings;
 use super::query::{Found, Query};
@@ -136,27 +135,26 @@ pub enum Operation {
     /// their results reach the setting `found_bytes`, or Redis commands among them have taken long;
     /// the number of answers shows how many were executed.
     Series(Vec<Operation>),
-    /// Lets a key expire at a calendar time. Value and version stay. Level 2.
+    /// Lets a key expire at a calendar time. Value and version stay.
     ExpireAt {
         key: Bytes,
         at: CalendarTime,
     },
-    /// Changes settings for all later entries. It can't be part of a batch or a series. Level 2.
+    /// Changes settings for all later entries. It can't be part of a batch or a series.
     Configure(NamedSettings),
-    /// The leader raises the cluster to level 2 before it proposes this, or refuses it. It can't be
-    /// part of a batch or a series.
+    /// The leader raises the cluster to [`FOUNDED`](crate::FOUNDED) before it proposes this, or
+    /// refuses it. It can't be part of a batch or a series.
     RaiseLevel,
     /// Runs when it is applied. In a batch, a reply that is an error undoes the whole batch.
-    /// Level 2.
     Redis(RedisCommand),
     /// A condition in a batch, which then changes nothing if the key has changed since
-    /// [`Query::Watch`] saw it. Level 2.
+    /// [`Query::Watch`] saw it.
     Unchanged {
         database: u8,
         key: Bytes,
         seen: Seen,
     },
-    /// Changes the subscriptions of the request's session. Level 2.
+    /// Changes the subscriptions of the request's session.
     Subscriptions(Box<SubscriptionChange>),
 }
 
@@ -167,10 +165,10 @@ pub struct RedisCommand {
     pub database: u8,
     /// Whether the reply is encoded in RESP3, and not in RESP2.
     pub resp3: bool,
-    /// Its client has asked for CLIENT NO-TOUCH. Level 3.
+    /// Its client has asked for CLIENT NO-TOUCH.
     pub no_touch: bool,
     /// Whether a server sends this read by itself, for a blocked client or as a second attempt. It
-    /// then counts no hits or misses. Level 8.
+    /// then counts no hits or misses.
     pub is_probe: bool,
     /// The name and the arguments.
     pub words: Arc<[Bytes]>,
@@ -227,7 +225,7 @@ pub enum Expiry {
     Kept,
     Never,
     After(TimeToLive),
-    /// At a calendar time. Level 2.
+    /// At a calendar time.
     At(CalendarTime),
 }
 

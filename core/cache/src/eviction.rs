@@ -3,8 +3,8 @@
 //! [`Eviction`] is replicated state: every server reports the same uses in the same order, so all
 //! evict the same keys. The learned policy is S3-FIFO with one of two additions:
 //!
-//! - From level 3 on, its [`Parameters`] can change. The leader chooses them from its [`Shadows`],
-//!   small simulated caches that try out alternatives.
+//! - Its [`Parameters`] can change. The leader chooses them from its [`Shadows`], small simulated
+//!   caches that try out alternatives.
 //! - Or a model scores keys by their usage history. Before room is needed, the leader asks it about
 //!   [`Eviction::candidates`] and evicts its choice through the log. What the model learns from
 //!   ([`Feedback`]) stays on the leader.
@@ -63,7 +63,7 @@ pub trait CachedKeys {
 
 /// The bytes that a remembered evicted key (a ghost) counts towards `maxmemory`.
 const GHOST_MEMORY: u64 = 64;
-/// The bytes of usage history that don't count towards `maxmemory`, from level 3 on.
+/// The bytes of usage history that don't count towards `maxmemory`.
 const UNCOUNTED_HISTORY: u64 = 32 << 20;
 
 /// An eviction policy.
@@ -118,7 +118,7 @@ enum ActivePolicy {
     Lru(Lru),
     S3Fifo(S3Fifo),
     Learned(S3Fifo<Parameters>),
-    /// LRU among the keys with an expiry, from level 4 on. [`Eviction::kind`] is LRU then.
+    /// LRU among the keys with an expiry. [`Eviction::kind`] is LRU then.
     VolatileLru(VolatileLru),
 }
 

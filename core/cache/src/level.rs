@@ -1,5 +1,5 @@
 //! The log entries that set a cluster's feature level, its settings, and how log time relates to
-//! the calendar. They exist from level 2 on. This file also says which level each command needs.
+//! the calendar.
 
 use super::cluster_settings::ClusterSettings;
 use super::config::Config;
@@ -24,13 +24,14 @@ pub struct Founding {
     /// The calendar time at which log time was 0.
     pub epoch: CalendarTime,
     pub settings: NamedSettings,
-    /// The level, at least 2. In a log entry, a higher one follows the encoded command as one byte,
-    /// so that a release which lacks the level can't decode the entry, and stops before it.
+    /// The level, at least [`FOUNDED`]. In a log entry, a higher one follows the encoded command as
+    /// one byte, so that a release which lacks the level can't decode the entry, and stops before
+    /// it.
     #[serde(skip, default = "legacy::unstated_level")]
     pub level: Level,
 }
 
-/// Hashes the level as the entry stores it: only if it is above 2.
+/// Hashes the level as the entry stores it: only if it is above [`FOUNDED`].
 impl Hash for Founding {
     fn hash<H: Hasher>(&self, state: &mut H) {
         (self.id, self.epoch, &self.settings).hash(state);
@@ -51,7 +52,7 @@ pub struct Restarted {
 const FOUNDING_PREFIX: [u8; 3] = [0, 0, 7];
 
 impl Founding {
-    /// Creates a founding for level 2.
+    /// Creates a founding for the lowest level, [`FOUNDED`].
     #[must_use]
     pub fn new(id: u64, epoch: CalendarTime, config: &Config) -> Founding {
         let settings = config.named();
@@ -63,7 +64,7 @@ impl Founding {
         }
     }
 
-    /// Returns the byte that follows the encoded command in its entry, for a level above 2.
+    /// Returns the byte that follows the encoded command in its entry, if the level needs one.
     pub(super) fn suffix(&self) -> Option<u8> {
         (self.level > FOUNDED).then_some(self.level.number())
     }
@@ -80,8 +81,8 @@ impl Founding {
     }
 
     /// Decodes a founding, or returns `None` for the payload of any other entry. A level that this
-    /// version does not know reads as 2: the server still needs the cluster's `id`, so that it can
-    /// follow the leader until it has to apply this entry.
+    /// version does not know reads as [`FOUNDED`]: the server still needs the cluster's `id`, so
+    /// that it can follow the leader until it has to apply this entry.
     #[must_use]
     pub fn decode(bytes: &[u8]) -> Option<Founding> {
         let rest = bytes.strip_prefix(&FOUNDING_PREFIX)?;

@@ -33,18 +33,17 @@ pub enum Command {
     /// Evicts the keys that a model chose. A key that was written since then stays.
     Evict(Vec<Victim>),
     Configure(Configure),
-    /// Raises the cluster to [`Founding::level`]. This command and the following ones need
-    /// level 2.
+    /// Raises the cluster to [`Founding::level`].
     Found(Box<Founding>),
     Restarted(Box<Restarted>),
     /// Sets [`Calendar::ahead`](crate::Calendar::ahead).
     Ahead(Duration),
     /// Servers compare their [contents](crate::FrozenContents) at this entry. The cache only
-    /// advances time. Level 3.
+    /// advances time.
     #[serde(skip_deserializing)]
     Compare,
     /// Sets the eviction parameters on all servers, if the policy [has
-    /// any](crate::Cache::parameters). Level 3.
+    /// any](crate::Cache::parameters).
     #[serde(skip_deserializing)]
     SetParameters(Parameters),
 }

@@ -8,6 +8,7 @@ use crate::{
     Operation, PolicyKind, Query, Refusal, RemovalReason, Removed, StampedCommand, TimeToLive,
     VersionedValue,
 };
+use crate::{FOUNDED, UNFOUNDED};
 use bytes::Bytes;
 use flotilla_types::{CalendarTime, Level};
 use flotilla_types::{Duration, LogTime, SmallMap};
@@ -19,7 +20,7 @@ pub struct NaiveCache {
     time: LogTime,
     keys: SmallMap<Bytes, VersionedValue>,
     sessions: SmallMap<u64, NaiveSession>,
-    /// The calendar time of log time 0, and how far log time is ahead. `None` at level 1.
+    /// The calendar time of log time 0, and how far log time is ahead. `None` before the founding.
     calendar: Option<(u64, u64)>,
     level: Level,
 }
@@ -64,9 +65,9 @@ enum Stop {
     Unknown,
 }
 
-/// Tells whether a command may set an expiry in the past, which is possible from level 2 on.
+/// Tells whether a command may set an expiry in the past, which needs a founding's calendar.
 fn may_name_past(command: &Command) -> bool {
-    command.stored().level() > Level::ONE
+    command.stored().level() > UNFOUNDED
 }
 
 impl NaiveCache {
@@ -75,7 +76,7 @@ impl NaiveCache {
         NaiveCache {
             settings: config.into(),
             calendar: None,
-            level: Level::ONE,
+            level: UNFOUNDED,
             time: LogTime::ZERO,
             keys: SmallMap::new(),
             sessions: SmallMap::new(),
@@ -707,10 +708,9 @@ impl NaiveCache {
                 let at = |expires: LogTime| CalendarTime((epoch + expires.0).saturating_sub(ahead));
                 Found::Expiry(self.keys.get(key).map(|cached| cached.expires.map(at)))
             }
-            Query::Settings => Found::Settings(
-                self.level.max(Level::TWO),
-                self.settings.in_force(self.level),
-            ),
+            Query::Settings => {
+                Found::Settings(self.level.max(FOUNDED), self.settings.in_force(self.level))
+            }
         })
     }
 }

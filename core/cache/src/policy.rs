@@ -19,13 +19,13 @@ pub enum EvictionPolicy {
     S3Fifo,
     /// S3-FIFO with parameters that the leader learns, or with a model that scores keys.
     Learned,
-    /// From level 2 on: evicts nothing, and refuses a write that doesn't fit.
+    /// Evicts nothing, and refuses a write that doesn't fit.
     #[serde(rename = "noeviction")]
     #[strum(serialize = "noeviction")]
     NoEviction,
-    /// From level 2 on: evicts the key that expires first, and none without an expiry.
+    /// Evicts the key that expires first, and none without an expiry.
     VolatileTtl,
-    /// From level 4 on: evicts the least recently used key that has an expiry.
+    /// Evicts the least recently used key that has an expiry.
     VolatileLru,
 }
 

@@ -1,5 +1,4 @@
-//! Reads, and what they find. A read may go through the log or not. The note "Level 2" marks those
-//! that a cluster at level 1 refuses.
+//! Reads, and what they find. A read may go through the log or not.
 
 use super::command::{KeyId, RedisCommand};
 use super::level::NamedSettings;
@@ -41,21 +40,21 @@ pub enum Query {
         /// The maximum number of keys on the page.
         limit: u32,
     },
-    /// The calendar time at which a key expires. Level 2.
+    /// The calendar time at which a key expires.
     Expiry {
         key: Bytes,
     },
-    /// The cluster's level and settings. Level 2.
+    /// The cluster's level and settings.
     Settings,
-    /// Commands that only read, at one point of the log. Only outside the log. Level 2.
+    /// Commands that only read, at one point of the log. Only outside the log.
     Redis(Vec<RedisCommand>),
     /// The state of keys for WATCH, which [`Operation::Unchanged`](super::Operation::Unchanged)
-    /// checks later. Only outside the log. Level 2.
+    /// checks later. Only outside the log.
     Watch {
         database: u8,
         keys: Vec<Bytes>,
     },
-    /// How many servers have this entry on their disks. Only the leader knows. Level 2.
+    /// How many servers have this entry on their disks. Only the leader knows.
     Copies(Index),
 }
 

@@ -1,5 +1,5 @@
-//! The encoding of a [`RedisCommand`]. Its flags share one byte, which at cluster level 2 held only
-//! `resp3`, so a command of that level keeps its bytes and its hash.
+//! The encoding of a [`RedisCommand`]. Its flags share one byte, whose lowest bit is `resp3`. So a
+//! command without the other flags has the same bytes and hash in every release.
 
 use crate::RedisCommand;
 use bytes::Bytes;

@@ -26,27 +26,26 @@ use super::session::ClientSession;
 use super::state::{Cache, State};
 use super::state::{Limits, Removals};
 use super::store::{CachedKey, DATABASES, SeparateValue, Store, key_hash, keys_after};
-use crate::OldRule;
+use crate::{OldRule, UNFOUNDED};
 use bytes::Bytes;
 use collections::{ItemWriter, OpenKey};
 use flotilla_types::{Level, LogTime, NumberMap};
 use serde::{Deserialize, Serialize, Serializer};
 use std::sync::Arc;
 
-/// The old format that has the rows of level 1, sorted by key. Level n uses this number plus n, so
-/// a snapshot's format stores the level, and a release refuses the snapshots of a level that it
-/// lacks.
-const ORDERED_BY_KEY: u16 = 4;
+/// Level n uses the format with this number plus n. So a snapshot's format stores the level, and a
+/// release refuses the snapshots of a level that it lacks.
+const FORMAT_BASE: u16 = 4;
 
 fn format_of(level: Level) -> u16 {
-    ORDERED_BY_KEY + u16::from(level.number())
+    FORMAT_BASE + u16::from(level.number())
 }
 
 /// Returns the level of a format, or `None` if this version does not read the format.
 fn level_of(format: u16) -> Option<Level> {
     match format {
-        legacy::FORMAT | ORDERED_BY_KEY => Some(Level::ONE),
-        _ => Level::new(u8::try_from(format.checked_sub(ORDERED_BY_KEY)?).ok()?),
+        legacy::FORMAT | legacy::ORDERED_BY_KEY => Some(UNFOUNDED),
+        _ => Level::new(u8::try_from(format.checked_sub(FORMAT_BASE)?).ok()?),
     }
 }
 
@@ -72,7 +71,7 @@ enum Row<'a, E = Box<Eviction>, K = Kept, N = u64> {
     Remnant(Remnant),
     /// The last row, with the number of keys.
     End(N),
-    /// The replicated settings. This row follows the head, from level 2 on.
+    /// The replicated settings. This row follows the head, once the cache has a founding.
     Settings(Calendar, NamedSettings),
     /// A key of another database than 0.
     KeyIn {
@@ -116,7 +115,7 @@ enum Row<'a, E = Box<Eviction>, K = Kept, N = u64> {
         key: &'a [u8],
         server: u64,
     },
-    /// A part of a stream's groups, from level 3 on.
+    /// A part of a stream's groups.
     Record {
         section: u64,
         #[serde(serialize_with = "as_bytes")]
@@ -124,9 +123,9 @@ enum Row<'a, E = Box<Eviction>, K = Kept, N = u64> {
         #[serde(serialize_with = "as_bytes")]
         value: &'a [u8],
     },
-    /// The encoding of a compact collection, from level 7 on. It precedes the items.
+    /// The encoding of a compact collection. It precedes the items.
     Encoding(Encoding),
-    /// The mark of a dense collection, from level 8 on. It precedes the items.
+    /// The mark of a dense collection. It precedes the items.
     Dense,
 }
 
@@ -575,8 +574,8 @@ impl SnapshotReader {
                 keys_created,
                 mut eviction,
             } => {
-                // From level 2 on, keep the policy's stored capacity: `maxmemory` may have made it
-                // lower than the cache's.
+                // Keep the policy's stored capacity: `maxmemory` may have made it lower than the
+                // cache's.
                 if state.follows(OldRule::LocalSettings) {
                     eviction.set_capacity(capacity);
                 }

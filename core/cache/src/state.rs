@@ -48,7 +48,7 @@ pub(super) struct State {
     pub(super) eviction: Eviction,
     pub(super) sessions: SessionTable,
     pub(super) level: Level,
-    /// How log time maps to calendar time. `None` at level 1.
+    /// How log time maps to calendar time. `None` before the founding.
     pub(super) calendar: Option<Calendar>,
     pub(super) limits: Limits,
     pub(super) scripts: Scripts,
@@ -150,7 +150,7 @@ impl Cache {
             store,
             eviction: Eviction::new(config.policy.tracked(), config.capacity_bytes),
             sessions: SessionTable::default(),
-            level: Level::ONE,
+            level: crate::UNFOUNDED,
             calendar: None,
             limits: Limits::default(),
             scripts: Scripts::default(),
@@ -625,7 +625,7 @@ impl Cache {
         let mut keys = self.state.store.keys.values();
         assert!(keys.all(|cached| cached.is_in_right_queue(&self.state.eviction)));
 
-        // From level 2 on, limits may be lower than when a session was opened.
+        // Replicated limits may be lower than when a session was opened.
         let limits = self.follows(OldRule::LocalSettings).then_some(&self.config);
         self.state.sessions.check_invariants(limits);
 

@@ -20,7 +20,7 @@ impl Error {
         Error(format!("ERR {message}"))
     }
 
-    /// Converts a refusal of the cache. From level 3 on, it names the setting that has the limit.
+    /// Converts a refusal of the cache. The error names the setting that has the limit.
     #[must_use]
     pub fn refused(refusal: Refusal, level: Level) -> Error {
         match refusal.setting() {
@@ -162,12 +162,11 @@ pub(crate) fn float(word: &[u8]) -> Result<f64, Error> {
         .ok_or_else(|| Error::new("value is not a valid float"))
 }
 
-/// The cursors that a scan returns from level 6 on, besides 0. They fit a JavaScript number, and
-/// one that a client has truncated to 32 bits falls outside the range.
+/// The cursors that a scan returns, besides 0. They fit a JavaScript number, and one that a client
+/// has truncated to 32 bits falls outside the range.
 pub(crate) const VALID_CURSORS: Range<u64> = 1 << 32..1 << 53;
 
-/// Parses a cursor. From level 6 on it refuses a truncated one, which would restart the scan for
-/// ever.
+/// Parses a cursor. It refuses a truncated one, which would restart the scan for ever.
 pub(crate) fn cursor(level: Level, word: &[u8]) -> Result<u64, Error> {
     let text = core::str::from_utf8(word).ok();
     // Lua's `tostring` rounds a cursor to 14 digits, as in `1.2345678901235e+15`.

@@ -59,8 +59,7 @@ pub enum Flag {
     Varies,
     /// Its client may [wait](crate::blocking) for an element.
     Blocking,
-    /// It is there to add data, so a full cache refuses it. From level 3 on, other writes may
-    /// exceed the limits.
+    /// It is there to add data, so a full cache refuses it. Other writes may exceed the limits.
     DenyOom,
     /// It is a common write whose reply is a status or a number, so a server judges its cost by its
     /// bytes alone. Other writes need a few round trips to reach their full speed.

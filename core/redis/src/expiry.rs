@@ -66,7 +66,7 @@ impl Scale {
         let limit = keyspace.limits().ttl_max.0;
 
         // Programs write "for ever" as 9999999999 seconds, which is above the setting's range. So
-        // from level 6 on, the highest `ttl_max` means no limit.
+        // the highest `ttl_max` means no limit.
         let has_limit = keyspace.follows(OldRule::TtlAlwaysLimited) || limit < HIGHEST_TTL_MAX.0;
         match u64::try_from(micros) {
             Ok(given) if self.from_now && given > limit && has_limit => Err(keyspace

@@ -22,7 +22,6 @@ pub(crate) fn begin(keyspace: &Keyspace<'_>, row: &Command, words: &[Bytes]) {
         "xread" | "xreadgroup" => keys().chain(keys()).for_each(count),
 
         "memory" => {}
-        // Below level 8, a client's EXISTS can't be told from the probe of a blocking command.
         "exists" if keyspace.follows(OldRule::ExistsUncounted) => {}
 
         "bitop" | "getdel" | "getset" | "pfmerge" | "sdiffstore" | "sinterstore" | "sort"

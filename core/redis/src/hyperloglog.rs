@@ -159,7 +159,7 @@ pub(crate) fn pfadd(keyspace: &mut Keyspace<'_>, args: &[Bytes]) -> Outcome {
     {
         let len = value.len();
         let mut changes = Changes::default();
-        // Only levels below 5 charge for the whole value here.
+        // Only `OldRule::PartsCountAsWhole` charges for the whole value here.
         keyspace.count_part(0, len);
         let has_changed = add(keyspace, elements, |index, rank| {
             changes.raise(packed, index, rank)

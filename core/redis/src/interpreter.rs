@@ -36,7 +36,7 @@ pub fn read(keyspace: &Keyspace<'_>, command: &RedisCommand) -> Vec<Bytes> {
     reply(keyspace, outcome).pieces(Version::of(command))
 }
 
-/// Like [`read`]. From level 3 on, it also runs [scripts that only read](crate::is_reading_script).
+/// Like [`read`], but also runs [scripts that only read](crate::is_reading_script).
 #[must_use]
 pub fn read_with_scripts(
     keyspace: &mut Keyspace<'_>,

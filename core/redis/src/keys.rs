@@ -318,8 +318,8 @@ pub(crate) fn keys(keyspace: &Keyspace<'_>, args: &[Bytes]) -> Outcome {
 }
 
 /// A cursor is this plus the id of the key at which the next page begins. The offset tells it from
-/// a cursor of level 1, which scans in the other direction. Below level 6, such a cursor restarts
-/// the scan. The sum is still exact as a JavaScript number.
+/// a cursor of `Query::Scan`, which goes in the other direction. The sum is still exact as a
+/// JavaScript number.
 pub(crate) const CURSOR_BASE: u64 = 1 << 52;
 
 /// How many keys a page passes at most for each that it may return.

@@ -1,4 +1,4 @@
-//! Which writes may exceed the limits of a cache, from level 3 on.
+//! Which writes may exceed the limits of a cache.
 //!
 //! A script that has taken a job from one key must be able to put it into another, or the job is
 //! lost. So the rules are those of Redis: only commands with [`Flag::DenyOom`] are refused, and in
@@ -42,7 +42,7 @@ pub(crate) enum Declared {
 /// Tracks how far one run of a script may exceed the cache's limits.
 pub(crate) struct Room {
     /// [`Keyspace::beyond_excess`] at the start. Only growth beyond it stops a script, so one that
-    /// frees memory runs however full the cache is. `None` below level 3.
+    /// frees memory runs however full the cache is. `None` under [`OldRule::NoExcess`].
     initial_excess: Option<u64>,
     may_exceed: bool,
 }

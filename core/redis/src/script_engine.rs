@@ -4,7 +4,7 @@ use crate::resp::{Value, Version};
 use bytes::Bytes;
 use core::fmt::Debug;
 use core::panic::RefUnwindSafe;
-use flotilla_cache::AddedConfig;
+use flotilla_cache::{AddedConfig, FOUNDED};
 use flotilla_types::Level;
 use serde::{Deserialize, Serialize};
 
@@ -50,7 +50,7 @@ impl<'a> Script<'a> {
             keys: &[],
             arguments: &[],
             seed: 0,
-            level: Level::TWO,
+            level: FOUNDED,
             memory_bytes: AddedConfig::default().script_bytes,
             is_compiled: false,
         }

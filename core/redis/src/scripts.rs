@@ -95,9 +95,9 @@ pub fn is_eval(row: &Command) -> bool {
     matches!(row.run, Run::Script(_)) && row.keys != Keys::None
 }
 
-/// Tells whether the command runs a script that can't write, as far as `known` tells. From level 3
-/// on, it may be asked as a read. That gets NOSCRIPT unless the cluster has kept the script, and
-/// then the command must go through the log.
+/// Tells whether the command runs a script that can't write, as far as `known` tells. It may be
+/// asked as a read. That gets NOSCRIPT unless the cluster has kept the script, and then the command
+/// must go through the log.
 #[must_use]
 pub fn is_reading_script(row: &Command, words: &[Bytes], known: &Scripts) -> bool {
     let source = match row.name {
@@ -213,7 +213,7 @@ fn call(
 
 impl From<ScriptError> for Error {
     fn from(error: ScriptError) -> Error {
-        script_error(error, MAX_WORK, Level::TWO)
+        script_error(error, MAX_WORK, flotilla_cache::FOUNDED)
     }
 }
 

@@ -1,7 +1,7 @@
 //! Unions, intersections and differences of sets and sorted sets.
 //!
 //! The order of a compact set depends on how it was built: its members stay sorted until the first
-//! one that is not an integer. So from level 7 on, results are built in the same steps as in Redis.
+//! one that is not an integer. So results are built in the same steps as in Redis.
 
 use crate::arguments::{Error, Options, Outcome, at_least, counted_keys, float, number};
 use crate::collections::{FIND_WORK, reply};

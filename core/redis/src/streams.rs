@@ -203,7 +203,7 @@ impl TrimOptions {
     }
 }
 
-/// Removes the oldest entries. From level 3 on, the stream remembers that it had them.
+/// Removes the oldest entries. The stream remembers that it had them.
 fn trim(stream: &mut Collection, count: usize, level: Level) {
     let keeps_history = count > 0 && !OldRule::NoStreamRecords.holds_at(level);
     let added = keeps_history.then(|| stream.entries_added());

@@ -24,7 +24,7 @@ pub(crate) fn padded_len(
 ) -> Result<usize, Refusal> {
     keyspace.check_value(end)?;
     let len = before.len().max(end as usize);
-    // Only levels below 5 charge for the whole value here.
+    // Only `OldRule::PartsCountAsWhole` charges for the whole value here.
     keyspace.count_part(0, len);
     Ok(len)
 }

@@ -12,7 +12,8 @@ pub(crate) enum Rule {
     /// The log has a founding, and the settings of the cache. `maxmemory` and the policies that
     /// refuse writes are in force, and digests cover encoded bytes.
     Founded,
-    /// The overrides of `config/cache_overrides.rs` count.
+    /// The overrides of `config/cache_overrides.rs` count. Levels 1 and 2 have only the values of
+    /// `Config::cache`, and a cluster that rises from there keeps those limits.
     Overrides,
     /// Servers compare what their caches contain.
     ContentsCompared,
@@ -36,6 +37,10 @@ impl Rule {
         level >= self.since()
     }
 }
+
+/// The prefixes under which recordings store the lists of `CacheOverrides`, in the order of its
+/// fields.
+pub(crate) const OVERRIDE_TABLES: [&str; 3] = ["new_cluster.", "level_three.", "level_eleven."];
 
 #[cfg(test)]
 mod tests;

@@ -69,8 +69,9 @@ pub fn install(lua: &State) -> Result {
     Ok(())
 }
 
-/// Adds the globals of level 3. Call it after the memory image for level 2 has been taken.
-pub fn install_level_three(lua: &State) -> Result {
+/// Adds the global `server`. Call it after the memory image for `OldRule::NoServerGlobal` has been
+/// taken.
+pub fn install_server_global(lua: &State) -> Result {
     let globals = lua.globals();
     // `server` is Valkey's name for `redis`.
     lua.set_field(globals, "server", lua.field(globals, "redis")?)

@@ -35,7 +35,7 @@ pub struct Machine {
     /// The arena must not move, because Lua keeps its address.
     arena: Rc<Arena>,
     raw: *mut lua_State,
-    /// The arena with only the library in it: at level 2, and from level 3 on.
+    /// The arena with only the library in it: without the global `server`, and with it.
     libraries: [Box<[u8]>; 2],
     /// The compiled scripts, by SHA-1. A run cannot tell whether its script was here.
     cache: HashMap<String, Compiled>,
@@ -90,7 +90,7 @@ impl Machine {
 
         // SAFETY: the state is new.
         let lua = unsafe { State::enter(raw, &arena, &run) };
-        let libraries = [library::install, library::install_level_three].map(|install| {
+        let libraries = [library::install, library::install_server_global].map(|install| {
             install(&lua).expect("the library is within the limits");
             arena.image()
         });

@@ -149,7 +149,7 @@ impl Text {
 
     /// Returns the work of comparing two strings of the same length. Lua hashes at most 32 bytes of
     /// a string, so similar records meet in one bucket. A comparison of two ends at their first
-    /// difference, so from level 3 on, it is free unless their first 128 bytes are equal.
+    /// difference, so it is free unless their first 128 bytes are equal.
     fn comparing_units(self, other: Text, level: Level) -> usize {
         match self.get(..128) {
             _ if OldRule::ComparisonsCostFullLength.holds_at(level) => self.len() / 128,

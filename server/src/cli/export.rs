@@ -118,7 +118,7 @@ pub fn write(
 fn calendar_ms(saved: &Saved, time: LogTime) -> i64 {
     let time = match saved.cache.calendar() {
         Some(calendar) => calendar.time(time),
-        // At level 1, a key has only the time that was left at the backup.
+        // Without a calendar, a key has only the time that was left at the backup.
         None => saved.time + Duration(time.0.saturating_sub(saved.cache.time().0)),
     };
     (time.0 / 1_000) as i64

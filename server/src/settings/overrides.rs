@@ -20,8 +20,8 @@ impl Given {
         Vec::from_iter(names.filter_map(|path| Some(path.strip_prefix("cache.")?.into())))
     }
 
-    /// Removes the cache settings that need level 3 from `self`, and returns them as overrides. The
-    /// others stay for [`Config::cache`], and replace the defaults of a new cluster.
+    /// Removes the cache settings that [`Config::cache`] can't hold from `self`, and returns them
+    /// as overrides. The others stay, and replace the defaults of a new cluster.
     pub(super) fn cache_overrides(&mut self) -> Result<CacheOverrides, SettingsError> {
         let mut overrides = CacheOverrides::for_servers();
         if self
@@ -30,7 +30,7 @@ impl Given {
             .is_some_and(|(url, _)| !url.is_empty())
         {
             overrides
-                .from_level_three
+                .in_every_cluster
                 .push(("model_scores".into(), "true".into()));
         }
 
@@ -38,11 +38,11 @@ impl Given {
             let policy = EvictionPolicy::from_typed(name).map_err(|accepted| {
                 SettingsError::new(&*source, ConfigError::unread(POLICY, name, accepted))
             })?;
-            // `Config` gets the nearest policy of levels 1 to 3. A newer one becomes an override.
+            // `Config` gets the nearest policy that it can store. Any other becomes an override.
             *name = policy.nearest().to_string();
             if policy.is_later() {
                 overrides
-                    .from_level_three
+                    .in_every_cluster
                     .push(("policy".into(), policy.to_string()));
             }
         }
@@ -66,9 +66,9 @@ impl Given {
             }
             if AddedConfig::has(&name) || text.eq_ignore_ascii_case(AUTO_CAPACITY) {
                 self.texts.remove(&path);
-                overrides.from_level_three.push((name, text));
+                overrides.in_every_cluster.push((name, text));
                 let valid =
-                    ClusterSettings::default().with(Level::NEWEST, &overrides.from_level_three);
+                    ClusterSettings::default().with(Level::NEWEST, &overrides.in_every_cluster);
                 valid.map_err(|error| SettingsError::new(source, error))?;
             }
         }

@@ -1,8 +1,8 @@
 //! The order of small hashes, sets and sorted sets.
 //!
 //! Redis stores a small collection in a *compact* encoding, which determines the order of its
-//! replies, and programs rely on that order. From level 7 on, collections follow the same rules,
-//! with the default thresholds of Redis 7.2. Only the order is imitated, not the memory layout.
+//! replies, and programs rely on that order. Collections here follow the same rules, with the
+//! default thresholds of Redis 7.2. Only the order is imitated, not the memory layout.
 //!
 //! A collection that outgrows its encoding never returns to it. So the encoding can't be inferred
 //! from the contents: it is replicated state, and part of snapshots and digests.

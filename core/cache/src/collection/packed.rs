@@ -27,11 +27,12 @@ pub(super) struct Limits {
 }
 
 impl Limits {
+    /// The limits of a collection that is not dense.
     pub(super) const NARROW: Limits = Limits {
         items: 128,
         data_bytes: 8_192,
     };
-    /// The limits of a dense collection from level 9 on.
+    /// The limits of a dense collection.
     pub(super) const WIDE: Limits = Limits {
         items: 512,
         data_bytes: 32_768,

@@ -14,7 +14,7 @@
 //! | a consumer's first | the consumer | empty |
 //! | a consumer's second | a pending id | empty |
 //!
-//! A stream has no records below level 3. As in Redis, WATCH does not notice their changes.
+//! As in Redis, WATCH does not notice changes of records.
 
 use super::size::ITEM_BYTES;
 use super::{Collection, Item, Kind, Slot, StreamId, search_sorted};
@@ -65,7 +65,7 @@ pub(super) fn numbers<const N: usize>(record: Option<&Item>) -> [u64; N] {
 
 /// These methods are only for streams.
 impl Collection {
-    /// Counts the entries that were ever added, except those removed below level 3.
+    /// Counts the entries that were ever added, except those removed before the stream had records.
     #[must_use]
     pub fn entries_added(&self) -> u64 {
         self.counters().removed.wrapping_add(self.len() as u64)

@@ -1,12 +1,12 @@
 //! What a collection counts towards the capacity. Sizes decide what is evicted, so they change only
 //! with the cluster's level.
 //!
-//! From level 8 on, a collection that is created within the [limits of packing](super::packed) is
-//! marked as *dense*, and counts less. It loses the mark for good when it exceeds a limit. The mark
-//! is replicated state, and part of snapshots and digests.
+//! A collection that is created within the [limits of packing](super::packed) is marked as *dense*,
+//! and counts less. It loses the mark for good when it exceeds a limit. The mark is replicated
+//! state, and part of snapshots and digests.
 //!
-//! Level 9 widens the limits, also for collections that have the mark already. They follow from the
-//! level of each change and are never stored, so raising the level touches no collection.
+//! The limits follow from the level of each change and are never stored, so raising the level
+//! touches no collection.
 //!
 //! A dense collection is always packed, but the converse doesn't hold: one that has shrunk may be
 //! packed on a server that restored it, and not on the others. So only the mark decides the size.
@@ -36,7 +36,7 @@ fn dense_limits(level: Level) -> Limits {
 
 impl Kind {
     /// Returns the bytes that `items` items count towards the capacity, if their names and values
-    /// total `bytes`. They count less in a small collection that was created at level 8 or later.
+    /// total `bytes`. They count less in a dense collection.
     #[must_use]
     pub fn size(self, items: usize, bytes: u64) -> u64 {
         let trees = if self == Kind::SortedSet { 2 } else { 1 };

@@ -4,12 +4,12 @@
 //! goes last, under a level that no release has. Below that level, a setting has its default.
 //! `as "name"` gives a setting's alias, which is its name in Redis.
 
-use crate::{MAX_WORK, NotifyFlags, PolicyKind};
+use crate::{FOUNDED, MAX_WORK, NotifyFlags, PolicyKind};
 use flotilla_types::{Duration, Level, settings};
 use std::collections::BTreeMap;
 
-/// The highest value of [`Config::ttl_max`], which is 100 years. From level 6 on, it means no
-/// limit for Redis commands.
+/// The highest value of [`Config::ttl_max`], which is 100 years. It means no limit for Redis
+/// commands.
 pub const HIGHEST_TTL_MAX: Duration = Duration::secs(36_600 * 86_400);
 
 /// Declares both structs of settings. [`Config`] is encoded by position and can't grow, so the rows
@@ -36,7 +36,7 @@ macro_rules! cache_settings {
         }
 
         settings! {
-            /// The settings that need level 3 or a later one. Lower levels have their defaults.
+            /// The settings that a level has added. Lower levels have their defaults.
             pub struct AddedConfig {
                 $($($(#[doc = $doc])* $field: $type = $default $(, in $range)? $(, $unit)?;)*)*
             }
@@ -51,10 +51,10 @@ macro_rules! cache_settings {
             }
         }
 
-        /// Returns the highest level up to `level` that added a setting, or else level 2.
+        /// Returns the highest level up to `level` that added a setting, or else [`FOUNDED`].
         #[must_use]
         pub fn level_of_table(level: Level) -> Level {
-            [$($level),*].into_iter().rfind(|added| *added <= level).unwrap_or(Level::TWO)
+            [$($level),*].into_iter().rfind(|added| *added <= level).unwrap_or(FOUNDED)
         }
 
         /// Maps each alias to the name of its setting.
@@ -69,7 +69,7 @@ macro_rules! cache_settings {
 }
 
 cache_settings! {
-    // Levels 1 and 2.
+    // The settings that every level has.
     {
         /// The capacity in bytes of keys and values. When it is reached, the policy decides whether
         /// a write evicts other keys or fails.

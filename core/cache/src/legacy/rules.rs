@@ -87,7 +87,7 @@ old_rules! {
         WriteRepliesAreFree,
     }
     until Level::SIX {
-        /// Any number is a cursor, so a truncated one restarts its scan.
+        /// Any number is a cursor, so a truncated one, or one of level 1, restarts its scan.
         UncheckedCursors,
         /// The errors for CLUSTER, SAVE and some other commands of Redis say only "unknown".
         FewHintsForUnknownCommands,
@@ -110,7 +110,8 @@ old_rules! {
         ExistsUncounted,
     }
     until Level::NINE {
-        /// A dense collection has lower limits on its items.
+        /// A dense collection has lower limits on its items. The end of this rule widens them also
+        /// for collections that are dense already.
         NarrowDenseCollections,
         /// Unpacking a dense collection, or sorting one for ZSCAN, costs no work.
         UnpackingIsFree,

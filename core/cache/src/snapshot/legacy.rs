@@ -6,6 +6,9 @@ use crate::eviction::{FormerEviction, FormerKept};
 
 pub(super) const FORMAT: u16 = 3;
 
+/// The format that has the rows of level 1, sorted by key. It needs no conversion.
+pub(super) const ORDERED_BY_KEY: u16 = 4;
+
 type FormerRow<'a> = Row<'a, FormerEviction, FormerKept, ()>;
 
 /// Decodes a row into the current form, and returns it with the remaining bytes. `keys` counts the

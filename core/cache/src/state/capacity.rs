@@ -16,8 +16,8 @@ use flotilla_types::Set;
 /// the order of expiry. The formula decides what is evicted, so it changes only with the level.
 const KEY_MEMORY: u64 = 200;
 
-/// From level 3 on, some writes may [exceed](super::Keyspace::allow_excess) a limit: by an eighth
-/// of it, or by this if that is more.
+/// Some writes may [exceed](super::Keyspace::allow_excess) a limit: by an eighth of it, or by this
+/// if that is more.
 pub const MIN_EXCESS: u64 = 16 << 20;
 
 /// Under a policy that evicts afterwards, the allowed excess is a quarter of the limit, or this if
@@ -35,7 +35,7 @@ pub(super) struct WhenFull {
     pub(super) defers: bool,
 }
 
-/// The settings that level 1 ignores.
+/// The settings that take effect with the founding.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Limits {
     maxmemory: Option<u64>,
@@ -93,8 +93,7 @@ impl State {
     }
 
     fn memory(&self, size: Size) -> u64 {
-        // From level 4 on, sessions don't count, so that the replies which they remember evict no
-        // keys.
+        // Sessions don't count, so that the replies which they remember evict no keys.
         let sessions = if self.follows(OldRule::SessionsCountAsMemory) {
             self.sessions.memory()
         } else {
@@ -259,9 +258,9 @@ impl Cache {
     }
 
     /// Returns a counter that grows by the memory of each key that is written. A clone of the cache
-    /// keeps at most the growth since then from being freed. From level 5 on, partial writes of a
-    /// long string count its whole length only once for each snapshot that a replica begins, and
-    /// for each round of digests.
+    /// keeps at most the growth since then from being freed. Partial writes of a long string count
+    /// its whole length only once for each snapshot that a replica begins, and for each round of
+    /// digests.
     #[must_use]
     pub fn memory_written(&self) -> u64 {
         self.state.store.written

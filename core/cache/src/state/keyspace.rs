@@ -20,23 +20,22 @@ use crate::notification::KeyEvent;
 use crate::policy::EvictionPolicy;
 use crate::store::{CachedKey, ReadKeys};
 use crate::{
-    AddedConfig, Answer, Config, KeyCount, KeyId, Notice, OldRule, RedisCommand, Refusal, Scope,
-    Scripts, Subscriptions,
+    AddedConfig, Answer, Config, FOUNDED, KeyCount, KeyId, Notice, OldRule, RedisCommand, Refusal,
+    Scope, Scripts, Subscriptions,
 };
 use bytes::Bytes;
 use core::cell::{Cell, RefCell};
 use flotilla_types::{CalendarTime, Index, Level, LogTime, StableHash};
 
 /// The most work of a command, a transaction or a script. A unit is about one instruction of Lua,
-/// or 10 ns. From level 3 on, it is the default of [`AddedConfig::work_units`]. Charges change only
-/// with the level.
+/// or 10 ns. It is the default of [`AddedConfig::work_units`]. Charges change only with the level.
 pub const MAX_WORK: u64 = 100_000_000;
 
 /// After this much work, the other commands of a series or a read wait for a later step.
 pub(super) const STEP_WORK: u64 = 500_000;
 
-/// The most bytes of replies in one step, from level 3 on. Even with one more reply, they fit into
-/// a message between servers.
+/// The most bytes of replies in one step. Even with one more reply, they fit into a message between
+/// servers.
 const STEP_BYTES: u64 = 8 << 20;
 
 const LOOKUP_WORK: u64 = 20;
@@ -143,7 +142,7 @@ impl<'a> Keyspace<'a> {
     #[must_use]
     #[inline]
     pub fn level(&self) -> Level {
-        self.state().level.max(Level::TWO)
+        self.state().level.max(FOUNDED)
     }
 
     /// Tells whether the running entry is applied by this rule of an earlier level.
@@ -295,8 +294,8 @@ impl<'a> Keyspace<'a> {
         found.map(|(_, cached)| cached)
     }
 
-    /// Looks up a key for the condition of a write. From level 4 on it counts as a use, as in
-    /// Redis, so a lock that others ask for is not evicted.
+    /// Looks up a key for the condition of a write. It counts as a use, as in Redis, so a lock that
+    /// others ask for is not evicted.
     #[must_use]
     pub fn before_write(&self, key: &[u8]) -> Option<&CachedKey> {
         if self.follows(OldRule::ConditionsAreNoUse) {

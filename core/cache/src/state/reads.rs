@@ -2,9 +2,9 @@
 
 use super::State;
 use crate::store::{CachedKey, keys_after};
-use crate::{Config, Description, Found, KeyId, Query, Refusal};
+use crate::{Config, Description, FOUNDED, Found, KeyId, Query, Refusal};
 use bytes::Bytes;
-use flotilla_types::{Level, LogTime};
+use flotilla_types::LogTime;
 
 impl State {
     /// Answers a query, but refuses a read of several keys that finds more than `found_bytes`.
@@ -66,7 +66,7 @@ impl State {
                 Ok(Found::Expiry(expires.map(|at| Some(calendar.time(at?)))))
             }
             Query::Settings => Ok(Found::Settings(
-                self.level.max(Level::TWO),
+                self.level.max(FOUNDED),
                 self.settings(config).in_force(self.level),
             )),
             Query::Watch { database, keys } => Ok(Found::Watched(

@@ -5,7 +5,9 @@ use super::capacity::{Limits, Size};
 use super::{Cache, Output, State};
 use crate::eviction::Parameters;
 use crate::policy::EvictionPolicy;
-use crate::{Answer, Calendar, ClusterSettings, Config, Configure, Founding, OldRule, PolicyKind};
+use crate::{
+    Answer, Calendar, ClusterSettings, Config, Configure, FOUNDED, Founding, OldRule, PolicyKind,
+};
 use flotilla_types::{Duration, Level};
 
 impl State {
@@ -35,7 +37,7 @@ impl Cache {
         self.state.follows(rule)
     }
 
-    /// Returns how log time maps to calendar time, or `None` at level 1.
+    /// Returns how log time maps to calendar time, or `None` before the founding.
     #[must_use]
     pub fn calendar(&self) -> Option<Calendar> {
         self.state.calendar
@@ -114,7 +116,7 @@ impl Cache {
     /// Applies a founding entry. It raises the level, and the first one also sets the calendar and
     /// the settings.
     pub(super) fn apply_founding(&mut self, founding: &Founding, out: &mut Output) -> Answer {
-        self.state.level = self.state.level.max(founding.level).max(Level::TWO);
+        self.state.level = self.state.level.max(founding.level).max(FOUNDED);
         if self.state.calendar.is_some() {
             return Answer::Configured;
         }

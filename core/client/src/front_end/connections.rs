@@ -254,7 +254,7 @@ impl<H: ConnectionHost> Connections<H> {
                 scripts: Scripts::default(),
                 voters: config.servers as usize,
                 applied: Index::ZERO,
-                applied_level: Level::ONE,
+                applied_level: flotilla_cache::UNFOUNDED,
                 has_stopped: false,
             },
             touched: Vec::new(),

@@ -1,10 +1,12 @@
 //! A server's own settings of the cache, where they depend on the cluster's level.
 //!
-//! [`Config::cache`](crate::Config::cache) has the values for levels 1 and 2. A cluster that rises
-//! from there keeps its limits, so other defaults hold only in one that was bootstrapped at level 3
-//! or later. Level 11 changes some defaults in every cluster.
+//! [`Config::cache`](crate::Config::cache) is encoded by position, so it can't hold every setting,
+//! and its defaults are those that an upgraded cluster keeps. Overrides add the other settings, and
+//! higher limits for a new cluster. Level 11 changes some defaults in every cluster.
+//!
+//! A *new* cluster is one whose founding has overrides: see [`Rule::Overrides`].
 
-use crate::legacy::Rule;
+use crate::legacy::{OVERRIDE_TABLES, Rule};
 use flotilla_cache::{
     AUTO_CAPACITY, ClusterSettings, Config, HIGHEST_TTL_MAX, NamedSettings, PolicyKind,
     later_policy, level_of_list,
@@ -16,18 +18,15 @@ use std::slice;
 /// them all.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct CacheOverrides {
-    /// The changes that hold only in a cluster that was bootstrapped at level 3 or later.
+    /// The changes that hold only in a new cluster.
     pub in_new_cluster: NamedSettings,
-    /// The changes that hold in every cluster from level 3 on. They override `in_new_cluster`. The
-    /// policy `volatile-lru` is set here too, and replaces `volatile-ttl` from level 4 on.
-    pub from_level_three: NamedSettings,
+    /// The changes that hold in every cluster. They override `in_new_cluster`. The policy
+    /// `volatile-lru` is set here too, because `Config` can't store it.
+    pub in_every_cluster: NamedSettings,
     /// The changes that hold in every cluster from level 11 on. They override the other two lists,
     /// so a host removes those of the settings that its operator has chosen.
     pub from_level_eleven: NamedSettings,
 }
-
-/// The prefixes of the lists' settings in a recording.
-const TABLES: [&str; 3] = ["new_cluster.", "level_three.", "level_eleven."];
 
 impl CacheOverrides {
     /// Returns the overrides that go with [`Config::for_servers`](crate::Config::for_servers):
@@ -53,33 +52,32 @@ impl CacheOverrides {
         ];
         CacheOverrides {
             in_new_cluster: defaults.map(|(name, value)| (name.into(), value)).into(),
-            from_level_three: vec![("model_scores".into(), "false".into())],
+            in_every_cluster: vec![("model_scores".into(), "false".into())],
             from_level_eleven: at_eleven.map(|(name, value)| (name.into(), value)).into(),
         }
     }
 
-    /// Returns the settings of a cluster that was bootstrapped at level 3 or later, while it is
-    /// below level 11.
+    /// Returns the settings of a new cluster, while it is below level 11.
     #[must_use]
     pub fn of_new_cluster(&self, config: &Config) -> ClusterSettings {
         self.of_new_cluster_at(Rule::Overrides.since(), config)
     }
 
-    /// Returns the settings at `level` of a cluster that was bootstrapped at level 3 or later.
+    /// Returns the settings at `level` of a new cluster.
     #[must_use]
     pub fn of_new_cluster_at(&self, level: Level, config: &Config) -> ClusterSettings {
-        let changes = [&self.in_new_cluster[..], &self.in_every_cluster(level)].concat();
+        let changes = [&self.in_new_cluster[..], &self.common_at(level)].concat();
         changed(config, &changes)
     }
 
-    /// Returns the settings at `level` of a cluster that has risen to level 3, or was restored from
-    /// a backup below level 11.
+    /// Returns the settings at `level` of a cluster whose founding has no overrides, or that was
+    /// restored from a backup below level 11.
     pub(crate) fn of_older_cluster_at(&self, level: Level, config: &Config) -> ClusterSettings {
-        changed(config, &self.in_every_cluster(level))
+        changed(config, &self.common_at(level))
     }
 
-    fn in_every_cluster(&self, level: Level) -> NamedSettings {
-        let mut changes = self.from_level_three.clone();
+    fn common_at(&self, level: Level) -> NamedSettings {
+        let mut changes = self.in_every_cluster.clone();
         if level >= Level::ELEVEN {
             changes.extend_from_slice(&self.from_level_eleven);
         }
@@ -97,13 +95,16 @@ impl CacheOverrides {
     pub fn named(&self) -> NamedSettings {
         let lists = [
             &self.in_new_cluster,
-            &self.from_level_three,
+            &self.in_every_cluster,
             &self.from_level_eleven,
         ];
-        let settings = TABLES.into_iter().zip(lists).flat_map(|(table, list)| {
-            list.iter()
-                .map(move |(name, value)| (format!("{table}{name}"), value.clone()))
-        });
+        let settings = OVERRIDE_TABLES
+            .into_iter()
+            .zip(lists)
+            .flat_map(|(table, list)| {
+                list.iter()
+                    .map(move |(name, value)| (format!("{table}{name}"), value.clone()))
+            });
         settings.collect()
     }
 
@@ -111,10 +112,10 @@ impl CacheOverrides {
     pub fn add(&mut self, path: &str, value: &str) -> bool {
         let lists = [
             &mut self.in_new_cluster,
-            &mut self.from_level_three,
+            &mut self.in_every_cluster,
             &mut self.from_level_eleven,
         ];
-        for (table, list) in TABLES.into_iter().zip(lists) {
+        for (table, list) in OVERRIDE_TABLES.into_iter().zip(lists) {
             if let Some(name) = path.strip_prefix(table) {
                 list.push((name.into(), value.into()));
                 return true;
@@ -137,7 +138,7 @@ fn changed(config: &Config, changes: &[(String, String)]) -> ClusterSettings {
 }
 
 /// Whether these settings of a founding or a server were made with overrides. Only those have the
-/// settings of level 3.
+/// settings that `Config` lacks.
 pub(crate) fn are_overridden(settings: &NamedSettings) -> bool {
     Rule::Overrides.holds_at(level_of_list(settings))
 }

@@ -33,7 +33,7 @@ pub(super) fn as_real_servers(level: Level, scenario: &mut Scenario) {
     scenario.server.level = level;
     let overrides = CacheOverrides::for_servers();
     scenario.server.cache = overrides.of_new_cluster(&scenario.server.cache).config;
-    scenario.overrides.from_level_three = overrides.from_level_three;
+    scenario.overrides.in_every_cluster = overrides.in_every_cluster;
     scenario.disk.snapshots_in_files = true;
 }
 

@@ -33,7 +33,7 @@ pub(crate) fn set_cache_setting(
         return units::set(config, name, text);
     };
 
-    let list = &mut overrides.from_level_three;
+    let list = &mut overrides.in_every_cluster;
     list.retain(|(existing, _)| existing != name);
     list.extend(later.map(|value| (name.into(), value)));
     let order = added.settings();
@@ -53,7 +53,7 @@ impl Scenario {
         let mut settings = self.server.cache.settings();
         settings.extend(AddedConfig::default().settings());
         for setting in &mut settings {
-            let mut later = self.overrides.from_level_three.iter();
+            let mut later = self.overrides.in_every_cluster.iter();
             if let Some((_, value)) = later.find(|(name, _)| name == setting.name) {
                 setting.given.clone_from(value);
             }

@@ -211,7 +211,7 @@ impl Scenario {
     pub(crate) fn set_later_policy(&mut self, policy: EvictionPolicy) {
         self.server.cache.policy = policy.nearest();
         let setting = ("policy".into(), policy.name().into());
-        self.overrides.from_level_three.push(setting);
+        self.overrides.in_every_cluster.push(setting);
     }
 
     fn read_actions(&mut self, text: &str, rows: Option<Value>) -> Result<(), ScenarioError> {

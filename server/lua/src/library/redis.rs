@@ -87,8 +87,7 @@ fn run_command(lua: &State) -> Result<Reply> {
     lua.meter.call(&words, version(lua))
 }
 
-/// Formats a number as an argument of a command. From level 3 on, it has the shortest form, as in
-/// Redis 7.2.
+/// Formats a number as an argument of a command. It has the shortest form, as in Redis 7.2.
 fn word(lua: &State, number: f64) -> Result<String> {
     if OldRule::PrintfFloats.holds_at(lua.run.level) {
         return lua.print(number, reply::EXACT_DIGITS);

@@ -159,9 +159,10 @@ impl Info {
         self.get(name)?.parse().ok()
     }
 
-    /// Tells whether the server has consumer groups, XINFO and XSETID. Flotilla does from level 3
-    /// on.
+    /// Tells whether the server has consumer groups, XINFO and XSETID.
     pub fn has_groups(&self) -> bool {
-        self.number("raft_level").is_none_or(|level| level >= 3)
+        let needed = flotilla_cache::OldRule::NoStreamRecords.ended_by();
+        self.number("raft_level")
+            .is_none_or(|level| level >= needed.number().into())
     }
 }

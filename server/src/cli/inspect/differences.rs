@@ -18,7 +18,7 @@ pub(super) struct Contents {
     keys: BTreeMap<Key, Value>,
     /// The log time of the last entry.
     pub(super) time: LogTime,
-    /// The calendar time at which log time was 0. `None` at level 1.
+    /// The calendar time at which log time was 0. `None` without a founding.
     epoch: Option<CalendarTime>,
 }
 

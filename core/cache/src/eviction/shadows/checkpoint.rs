@@ -1,5 +1,5 @@
-//! Serializes the leader's shadow caches, for the checkpoints of a recording at level 3. As in a
-//! snapshot, the queues are not stored, but rebuilt from the keys' places.
+//! Serializes the leader's shadow caches, for the checkpoints of a recording. As in a snapshot, the
+//! queues are not stored, but rebuilt from the keys' places.
 
 use super::{COUNT, Key, MAX_HALVINGS, Scores, Shadows};
 use crate::KeyId;

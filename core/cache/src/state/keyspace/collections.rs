@@ -28,7 +28,7 @@ impl Keyspace<'_> {
             .map_or(Ok(&EMPTY), |cached| cached.as_collection(kind))
     }
 
-    /// Creates an empty collection, which is compact from level 7 on.
+    /// Creates an empty collection, which is compact.
     #[must_use]
     pub fn new_collection(&self, kind: Kind) -> Collection {
         if self.follows(OldRule::NoCompactCollections) {
@@ -109,8 +109,8 @@ impl Keyspace<'_> {
         Ok(())
     }
 
-    /// Stores a collection that the running command has built, without an expiry. From level 8 on,
-    /// a small one is dense.
+    /// Stores a collection that the running command has built, without an expiry. A small one is
+    /// dense.
     pub(super) fn create_collection(
         &mut self,
         key: &[u8],

@@ -8,7 +8,8 @@ use crate::{CachedKey, OldRule, Refusal};
 use flotilla_types::CalendarTime;
 
 impl Keyspace<'_> {
-    /// Counts the bytes that a command has `touched`. Below level 5, it counts the `whole` instead.
+    /// Counts the bytes that a command has `touched`. Only [`OldRule::PartsCountAsWhole`] counts
+    /// the `whole` instead.
     pub fn count_part(&self, touched: usize, whole: usize) {
         self.count_bytes(if self.follows(OldRule::PartsCountAsWhole) {
             whole

@@ -44,7 +44,7 @@ fn copy_settings(scenario: &mut Scenario, cache: &Cache) {
     if policy.is_later() {
         overrides.push(("policy".into(), policy.name().into()));
     }
-    scenario.overrides.from_level_three = overrides;
+    scenario.overrides.in_every_cluster = overrides;
     scenario.server.cache = settings.config;
     scenario.server.level = cache.level().max(flotilla_types::Level::TWO);
 }
