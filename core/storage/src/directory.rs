@@ -510,8 +510,12 @@ fn read(path: &Path, files: &BTreeMap<String, u64>, file: &str) -> Result<Bytes,
 /// Reads at most `len` bytes.
 fn read_part(path: &Path, offset: u64, len: u64) -> io::Result<Bytes> {
     let mut file = File::open(path)?;
+    let Some(left) = file.metadata()?.len().checked_sub(offset) else {
+        return Ok(Bytes::new());
+    };
+
     file.seek(SeekFrom::Start(offset))?;
-    let mut part = Vec::with_capacity(len as usize);
+    let mut part = Vec::with_capacity(len.min(left) as usize);
     file.take(len).read_to_end(&mut part)?;
     Ok(part.into())
 }
