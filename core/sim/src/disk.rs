@@ -1,7 +1,8 @@
 //! A simulated disk: what was written, and what would survive a crash.
 //!
 //! `file.rs` has one file, `crash.rs` decides what a crash leaves, and `corruption.rs` changes
-//! files without their server. `timing.rs` decides how long writes take.
+//! files without their server. `timing.rs` decides how long writes take. `conformance.rs` tests
+//! that this disk behaves like a real directory.
 
 pub(crate) mod capacity;
 mod corruption;
@@ -266,5 +267,7 @@ impl Disk for SimDisk {
     }
 }
 
+#[cfg(test)]
+mod conformance;
 #[cfg(test)]
 mod tests;
