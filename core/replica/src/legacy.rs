@@ -2,6 +2,8 @@
 //! level, and a server applies and replicates those until it reaches the first raise
 //! (`status/first_raise.rs`). A server of a new cluster is in such a state before its first entry.
 
+pub(crate) mod unfounded;
+
 pub(crate) use flotilla_cache::{FOUNDED, UNFOUNDED};
 
 use flotilla_types::Level;

@@ -1,8 +1,8 @@
 //! What a host finds out about its server: metrics, alerts, health and readiness.
 //!
 //! This module only reads a replica, and doesn't know how a host shows the results. Start with
-//! [`Monitor`]. It takes the replica's own alerts (`telemetry/`), and adds what only the host knows,
-//! such as the reports of other servers (`peer_report.rs`). `health.rs` judges progress,
+//! [`Monitor`]. It takes the replica's own alerts (`telemetry/`), and adds what only the host
+//! knows, such as the reports of other servers (`peer_report.rs`). `health.rs` judges progress,
 //! `readiness.rs` decides whether clients can use the server, and `metric.rs` explains each number.
 
 mod duplicate_ids;

@@ -30,8 +30,8 @@
 mod accessors;
 mod applying;
 pub(crate) mod checkpoint;
+mod injected_bugs;
 mod membership;
-mod mutants;
 mod parts;
 mod receiving;
 mod requests;
@@ -228,7 +228,7 @@ impl Replica {
         }
 
         if self.shared.has_bug(InjectedBug::SnapshotNamedBeforeData) {
-            mutants::remove_syncs(out);
+            injected_bugs::remove_syncs(out);
         }
         self.shared.cache.free_garbage();
         self.shared.called_at = now;

@@ -5,8 +5,8 @@
 //! writes and reads that wait. `redis_commands.rs` runs commands against the cache, `wakeups.rs`
 //! collects what blocked clients wait for, and `membership_request.rs` checks an operator's order.
 
+pub(crate) mod injected_bugs;
 pub(crate) mod membership_request;
-pub(crate) mod mutants;
 pub(crate) mod pending_requests;
 pub(crate) mod redis_commands;
 pub(crate) mod wakeups;

@@ -12,10 +12,14 @@ use flotilla_raft::Membership;
 use flotilla_types::{Index, NodeId};
 use std::sync::Arc;
 
+/// The key of a [`ScriptRun`] that is no script, but carries notes.
+const NOTES: u64 = 0;
+
 /// Converts a stored step. One without inputs may only carry notes, as the reply of a script.
 #[must_use]
 pub fn record_of_step(step: Step) -> Record {
-    match step.scripts.first().and_then(ScriptRun::carried_notes) {
+    let carrier = step.scripts.first().filter(|run| run.key() == NOTES);
+    match carrier.and_then(ScriptRun::reply) {
         Some(encoded) if step.inputs.is_empty() => Record::Notes {
             at: step.at,
             encoded: encoded.clone(),

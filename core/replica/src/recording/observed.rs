@@ -6,12 +6,12 @@
 //! level. The [`Changes`] of each step add a leader's own entries, and the terms, roles and
 //! indexes.
 //!
-//! Steps of releases up to 0.10.0 lack those changes, so `inference.rs` concludes them from
+//! The steps of old recordings lack those changes, so `observed/legacy.rs` concludes them from
 //! messages. `evidence.rs` finds what a server sent among the inputs of the others.
 
 mod applying;
 mod evidence;
-mod inference;
+mod legacy;
 
 pub use evidence::Evidence;
 

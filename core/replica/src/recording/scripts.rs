@@ -21,9 +21,6 @@ pub struct ScriptRun {
     reply: Result<Bytes, ScriptError>,
 }
 
-/// The key of a run that is no script, but carries notes in a recording of a release up to 0.10.0.
-const NOTES: u64 = 0;
-
 fn key(script: &Script<'_>) -> u64 {
     Fingerprint::of(&(script.sha1, script.keys, script.arguments, script.seed))
 }
@@ -61,11 +58,8 @@ impl ScriptRun {
         self.calls.iter().map(|(_, words, _)| &words[..])
     }
 
-    /// Returns the notes, if this run only carries some.
-    pub(super) fn carried_notes(&self) -> Option<&Bytes> {
-        if self.key != NOTES {
-            return None;
-        }
+    /// Returns the encoded reply, unless the script has failed.
+    pub(super) fn reply(&self) -> Option<&Bytes> {
         self.reply.as_ref().ok()
     }
 

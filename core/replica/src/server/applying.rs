@@ -8,7 +8,7 @@ use crate::io::{Effects, Outcome};
 use crate::legacy::Rule;
 use crate::log_identity::applied_digest::AppliedDigest;
 use crate::log_identity::founding::BootstrapState;
-use crate::serving::mutants;
+use crate::serving::injected_bugs;
 use crate::serving::redis_commands::requested_keys;
 use flotilla_cache::{
     Applied, Cache, Command, NamedSettings, Operation, Removed, SessionId, StampedCommand,
@@ -27,7 +27,8 @@ impl Replica {
     /// Applies as many committed entries as one step may. The rest follows with the next step,
     /// which is due at once.
     pub(super) fn apply_committed(&mut self, now: Instant, out: &mut Effects) {
-        let commit = mutants::overshoot_if_buggy(&self.shared, self.shared.raft.commit(), out);
+        let commit =
+            injected_bugs::overshoot_if_buggy(&self.shared, self.shared.raft.commit(), out);
         let mut room = self.shared.config.raft.apply_bytes;
         let first_notice = self.notices.len();
 
@@ -99,7 +100,8 @@ impl Replica {
             _ => 1,
         };
         self.observe_command(now, &stamped);
-        let stamped = mutants::with_mutants(&mut self.shared, &self.time, now, index, stamped, out);
+        let stamped =
+            injected_bugs::with_mutants(&mut self.shared, &self.time, now, index, stamped, out);
         let level = self.shared.cache.level();
         let settings = changes_settings(&stamped.command)
             .then(|| self.shared.cache.settings().in_force(level));
@@ -109,7 +111,7 @@ impl Replica {
         self.telemetry.count_removals(&applied.removed);
         self.follow_command(index, level, &stamped.command, &applied, work, out);
         self.report_configuration(index, level, settings, out);
-        mutants::forget_if_buggy(&mut self.shared, index, &stamped.command, &applied, out);
+        injected_bugs::forget_if_buggy(&mut self.shared, index, &stamped.command, &applied, out);
         let cost = operations.max((work / OPERATION_WORK) as usize) + applied.removed.len();
         if self.shared.event_level() == EventLevel::All {
             out.events.push(Event::Applied {

@@ -7,7 +7,7 @@ use crate::io::origin::RequestOrigin;
 use crate::io::progress::Work;
 use crate::io::{Consistency, Effects, Outcome, Request, RequestBody, Staleness};
 use crate::serving;
-use crate::serving::mutants;
+use crate::serving::injected_bugs;
 use crate::serving::redis_commands::CommandRunner;
 use flotilla_cache::{Command, Configure, Found, Query, RedisCommand, Refusal, StampedCommand};
 use flotilla_raft::{ProposeRefusal, ReadVia};
@@ -155,7 +155,7 @@ impl Replica {
         // These are confirmed, and their index is applied.
         while self.reads.has_room_for_replies()
             && let Some((origin, query)) =
-                mutants::next_answerable(&self.shared, &mut self.reads, out)
+                injected_bugs::next_answerable(&self.shared, &mut self.reads, out)
         {
             let shared = &self.shared;
             match self.time.delay_if_expired(shared, now, origin, query, out) {
@@ -209,7 +209,7 @@ impl Replica {
             query,
             Query::Redis(_) | Query::Watch { .. } | Query::Copies(_)
         ) {
-            mutants::touch_if_buggy(&mut self.shared, &query, out);
+            injected_bugs::touch_if_buggy(&mut self.shared, &query, out);
             self.eviction.record_read(&self.shared, now, &query);
         }
 

@@ -1,6 +1,6 @@
 //! Starts a server from what recovery finds on its disk.
 
-use super::{Replica, mutants};
+use super::{Replica, injected_bugs};
 use crate::codec;
 use crate::config::{Config, Member, Setup};
 use crate::consistency_check::ConsistencyCheck;
@@ -61,7 +61,7 @@ impl Replica {
         // Recover the disk, and restore the cache from the snapshot.
         let (mut recovered, unloaded) =
             replay_from_disk::recover(&setup.config, &setup.member, disk)?;
-        mutants::ignore_stop_record(&setup, disk, &mut recovered, out);
+        injected_bugs::ignore_stop_record(&setup, disk, &mut recovered, out);
         let mut base = Base::restore(&setup, &recovered, disk)?;
         report_recovery(&setup, disk, &mut recovered, &mut base, out);
 
@@ -251,11 +251,11 @@ fn report_recovery(
         *incarnation = Incarnation::FIRST;
     }
 
-    if let Some(trusted) = mutants::trusted_snapshot(config, member, disk, out) {
+    if let Some(trusted) = injected_bugs::trusted_snapshot(config, member, disk, out) {
         base.state = trusted.state;
         base.applied = trusted.snapshot.covers;
         *incarnation = Incarnation::FIRST;
-        mutants::keep_snapshots_in_place(&mut recovered.repairs);
+        injected_bugs::keep_snapshots_in_place(&mut recovered.repairs);
     } else {
         let steps = recovered.report.steps.iter().cloned();
         out.events.extend(steps.map(Event::Recovery));

@@ -1,6 +1,6 @@
 //! Requests that wait for an answer.
 
-use super::mutants;
+use super::injected_bugs;
 use crate::io::event::{Event, ReadObstacle};
 use crate::io::origin::RequestOrigin;
 use crate::io::{Busy, Effects, Outcome, Staleness};
@@ -38,7 +38,7 @@ impl Proposals {
             .propose(now, &[stamped.encode()], &mut shared.output)
         {
             Ok(at) => {
-                mutants::report_copy_if_buggy(shared, self, origin, at.index, out);
+                injected_bugs::report_copy_if_buggy(shared, self, origin, at.index, out);
                 self.insert(at.term, at.index, origin, stamped);
             }
             Err(ProposeRefusal::NotLeader) => shared.redirect(origin, out),

@@ -1,6 +1,6 @@
 //! Redis commands: the replica runs them against its cache, with the host's script engine.
 
-use super::mutants;
+use super::injected_bugs;
 use super::wakeups::Notices;
 use crate::io::Effects;
 use crate::io::origin::RequestOrigin;
@@ -73,10 +73,10 @@ impl CommandRunner<'_> {
         let applied = self.shared.cache.apply_with(index, stamped, &mut applier);
 
         out.events
-            .extend(applier.bug.map(|bug| mutants::of_cache(bug, index)));
+            .extend(applier.bug.map(|bug| injected_bugs::of_cache(bug, index)));
         let Applier { work, lookups, .. } = applier;
         if let Some(changes) = self.shared.cache.take_changes()
-            && !(changes.has_changes() && mutants::hides_changes(self.shared, index, out))
+            && !(changes.has_changes() && injected_bugs::hides_changes(self.shared, index, out))
         {
             self.notices.all.push(Notice::Changed(changes));
         }

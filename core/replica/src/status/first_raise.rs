@@ -12,7 +12,8 @@
 use super::StatusHandler;
 use crate::io::Effects;
 use crate::io::event::Event;
-use flotilla_cache::{Cache, Config, Founding};
+use crate::legacy::unfounded::{exceeds_maxmemory, settings_that_fit};
+use flotilla_cache::Founding;
 use flotilla_types::{CalendarTime, Instant, Level};
 
 impl StatusHandler<'_> {
@@ -53,21 +54,4 @@ impl StatusHandler<'_> {
         self.shared
             .draw_founding(level, CalendarTime(epoch), &settings)
     }
-}
-
-/// Returns the settings of a cache at level 1, without a limit that would evict keys at once.
-fn settings_that_fit(cache: &Cache) -> Config {
-    let mut config = cache.config().clone();
-    if exceeds_maxmemory(cache) {
-        config.maxmemory = 0;
-    }
-    if cache.bytes() > config.capacity_bytes {
-        config.capacity_bytes = cache.capacity();
-    }
-    config
-}
-
-/// Level 1 ignores `maxmemory`, so its cache can be larger.
-fn exceeds_maxmemory(cache: &Cache) -> bool {
-    (1..cache.memory()).contains(&cache.config().maxmemory)
 }

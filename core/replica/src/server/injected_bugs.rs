@@ -1,5 +1,5 @@
 //! The injected bugs (see [`InjectedBug`]) in a server's start and in the order of its writes.
-//! `serving/mutants.rs` has most others.
+//! `serving/injected_bugs.rs` has most others.
 
 use crate::codec;
 use crate::config::{Config, Member, Setup};

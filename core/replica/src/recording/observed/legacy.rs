@@ -1,5 +1,6 @@
-//! Concludes a server's term, role, own entries and commit index from its messages, for steps that
-//! don't record them. A change shows only with the first message that proves it.
+//! Concludes a server's term, role, own entries and commit index from its messages, because the
+//! steps of releases up to 0.10.0 don't record them. A change shows only with the first message
+//! that proves it.
 
 use super::{Evidence, MAX_INDEX, ObservedServer, Role, Unknown};
 use crate::{Effects, Envelope, Input, Request, RequestBody};
