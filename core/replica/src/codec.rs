@@ -97,7 +97,7 @@ pub(crate) struct SnapshotHead {
     pub(crate) digest: AppliedDigest,
     /// The members at the last entry that the snapshot covers.
     pub(crate) membership: Membership,
-    /// The state of the founding, from level 2 on. It is encoded after the other fields.
+    /// The state of the founding, if that is applied. It is encoded after the other fields.
     #[serde(skip)]
     pub(crate) bootstrap_state: Option<Arc<BootstrapState>>,
     /// The latest entries that brought a nonce, from level 11 on. They are encoded last, if any.

@@ -94,7 +94,7 @@ impl Time {
         now: Instant,
     ) {
         if let Command::Found(_) = stamped.command {
-            // A founding has no time. From here on, an estimate from level 1 could only be ahead of
+            // A founding has no time. From here on, an earlier estimate could only be ahead of
             // the calendar, so fall back to the time of the last applied entry.
             if self.calendar.is_some() && shared.bootstrap_state.is_none() {
                 self.log_clock.set(shared.cache.time(), now);

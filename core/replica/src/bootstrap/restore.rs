@@ -17,9 +17,9 @@ use std::sync::Arc;
 const PIECE_BYTES: usize = 1 << 20;
 
 /// Writes the files of a server of a new cluster to an empty disk. `cache` has applied the entries
-/// up to `index`, which is not 0. Every first voter needs the same cache and the same voters: from
-/// level 2 on, any difference gives another founding, and the servers refuse each other. `progress`
-/// gets the bytes written so far.
+/// up to `index`, which is not 0. Every first voter needs the same cache and the same voters: any
+/// difference gives another founding, and the servers refuse each other. `progress` gets the bytes
+/// written so far.
 ///
 /// # Errors
 /// The disk fails.

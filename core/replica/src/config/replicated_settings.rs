@@ -91,7 +91,7 @@ impl BootstrapState {
     /// every server's own. So a server's first report after that edits no setting of level 1.
     fn settings_before(&self, node: NodeId, reported: &NamedSettings) -> NamedSettings {
         let is_recorded = self.servers.iter().any(|(server, _)| *server == node);
-        if is_recorded || !self.has_left_level_one() {
+        if is_recorded || !self.follows_unfounded_entries() {
             return self.settings_of(node).clone();
         }
         let mut unchanged = known_at(UNFOUNDED, reported.clone());

@@ -33,7 +33,7 @@ pub struct DiskHistory {
     base: Index,
     /// The digest of all entries up to each index, from `base` on.
     digests: Vec<u64>,
-    /// `None` at level 1, which has no founding.
+    /// `None` if the log has no founding yet.
     founding: Option<FoundingEntry>,
     /// The terms and nonces of the snapshot's entries, as far as it remembers them.
     compacted: Lineage,

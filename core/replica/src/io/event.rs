@@ -284,8 +284,8 @@ pub enum Event {
     FirstRaiseBegan {
         from: Level,
         to: Level,
-        /// Whether the raise sets `maxmemory` to 0, because the cache is larger. Level 1 ignored
-        /// that limit, which would now evict keys.
+        /// Whether the raise sets `maxmemory` to 0, because the cache is larger. That limit was
+        /// not in force, and would now evict keys.
         disables_maxmemory: bool,
     },
 }
@@ -390,7 +390,7 @@ pub enum SnapshotReason {
         limit: u64,
     },
     EntriesUnreadable,
-    /// The cluster has left level 1. What earlier entries do depends on the server's own settings,
+    /// The founding has followed other entries. What those do depends on the server's own settings,
     /// so they must not be applied again.
     LevelRaised,
     ServerDiffers,

@@ -1,7 +1,7 @@
 //! Digests of what a server has applied. Servers and checks compare them.
 //!
-//! From level 2 on, they cover the bytes that files and messages have, so that every release and
-//! every target gets the same ones.
+//! From the founding on, they cover the bytes that files and messages have, so that every release
+//! and every target gets the same ones.
 
 use crate::legacy::Rule;
 use flotilla_cache::{Applied, Cache};
@@ -23,8 +23,8 @@ pub struct AppliedDigest {
 }
 
 impl AppliedDigest {
-    /// Returns the digest with which level 2 begins. It covers the cache's contents, so servers
-    /// that differed at level 1 still differ.
+    /// Returns the digest at the founding. It covers the cache's contents, so servers that differed
+    /// before still differ.
     pub(crate) fn of_founding(id: u64, cache: &Cache) -> AppliedDigest {
         let entries = id;
         let effects = cache.content_digest();
@@ -76,13 +76,14 @@ fn chain(before: u64, bytes: &[u8]) -> u64 {
 #[cfg(test)]
 mod tests {
     use super::AppliedDigest;
+    use crate::legacy::FOUNDED;
     use flotilla_cache::{Cache, Command, Config, StampedCommand};
     use flotilla_raft::{Entry, Payload};
-    use flotilla_types::{Index, Level, Position, Term};
+    use flotilla_types::{Index, Position, Term};
 
     /// Servers of different releases compare them.
     #[test]
-    fn the_digests_of_level_2_never_change() {
+    fn the_digests_after_a_founding_never_change() {
         let mut cache = Cache::new(Config::default());
         let mut digest = AppliedDigest::of_founding(7, &cache);
         let command = StampedCommand::without_stamp(Command::OpenSession);
@@ -92,9 +93,9 @@ mod tests {
             .zip(2..)
         {
             let position = Position::new(Term(1), Index(index));
-            digest.add_entry(&Entry::new(position, payload), Level::TWO);
+            digest.add_entry(&Entry::new(position, payload), FOUNDED);
         }
-        digest.add_effects(&cache.apply(Index(3), &command), Level::TWO);
+        digest.add_effects(&cache.apply(Index(3), &command), FOUNDED);
 
         assert_eq!(
             (digest.entries, digest.effects),

@@ -64,7 +64,7 @@ impl BootstrapState {
                 index,
             },
             settings: match founding.id & IS_FIRST {
-                // The cluster rises from level 1, and these are the settings of that level.
+                // Entries without a founding precede this one, and it keeps their settings.
                 0 => founding.settings.clone(),
                 _ => marked(founding.level, founding.settings.clone()),
             },
@@ -73,8 +73,8 @@ impl BootstrapState {
         }
     }
 
-    /// Tells whether the founding has raised the cluster from level 1.
-    pub(crate) fn has_left_level_one(&self) -> bool {
+    /// Tells whether the founding follows other entries, which had no founding.
+    pub(crate) fn follows_unfounded_entries(&self) -> bool {
         self.entry.id & IS_FIRST == 0
     }
 

@@ -26,8 +26,8 @@ const RECENT: Duration = PeerReport::PAUSE.times(2);
 /// The longest pause between a client's attempts that still counts as one wait.
 pub(super) const LONGEST_GAP: Duration = Duration::secs(2);
 
-/// For how long a server of a release before 0.5.0, which reports no progress, is assumed to be
-/// receiving a large entry.
+/// For how long a server whose report says nothing of its progress is assumed to be receiving a
+/// large entry.
 const UNREPORTED_WORK: Duration = Duration::secs(60);
 
 /// The disk space that a server needs beyond that for its next snapshot.
@@ -94,7 +94,7 @@ pub struct Health {
 
 #[derive(Clone, Debug)]
 struct Peer {
-    /// Its latest report. A release before 0.5.0 sends none.
+    /// Its latest report. A server that still bootstraps sends none.
     report: Option<HealthReport>,
     commit: Index,
     at: Instant,

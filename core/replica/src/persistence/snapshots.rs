@@ -90,8 +90,8 @@ impl Snapshots {
             .as_ref()
             .is_some_and(|state| state.entry.index > self.taken_at.max(Index(1)))
         {
-            // The cluster has left level 1 since the last snapshot. A founding at index 1 doesn't
-            // count, because no entry of level 1 precedes it.
+            // The founding has followed other entries since the last snapshot, and those must not
+            // be applied again.
             SnapshotReason::LevelRaised
         } else if self.applied_work >= work_interval(shared) {
             // `SnapshotReason` has no variant for work, so report the entries so far as the

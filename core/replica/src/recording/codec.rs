@@ -1,5 +1,5 @@
 //! Encodes a [`Record`]. A step with its [`Changes`] is a case of its own, because the steps of
-//! releases up to 0.10.0 lack them.
+//! old recordings (`legacy.rs`) lack them.
 
 use super::records::{Begin, Record, Step};
 use super::{Changes, legacy};

@@ -55,7 +55,7 @@ pub struct Step {
     /// The receivers and [keys](crate::recording::message_key) of its messages, after
     /// [`Effects::merge_acknowledgements`].
     pub sent: Vec<(NodeId, u32)>,
-    /// `None` in a [`Begin`], and in the steps of releases up to 0.10.0. `codec.rs` encodes it.
+    /// `None` in a [`Begin`], and in the steps of old recordings. `codec.rs` encodes it.
     #[serde(skip)]
     pub changes: Option<Changes>,
 }

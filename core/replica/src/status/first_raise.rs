@@ -38,9 +38,9 @@ impl StatusHandler<'_> {
         }
     }
 
-    /// Returns the founding that raises the cluster from level 1, where each server had settings of
-    /// its own, and log time followed no calendar. Keys keep the lifetimes that they have left.
-    pub(super) fn leave_level_one(&self, now: Instant, level: Level) -> Founding {
+    /// Returns the founding for a log that has entries, but no founding yet. It gives the cluster
+    /// its settings and its calendar. Keys keep the lifetimes that they have left.
+    pub(super) fn late_founding(&self, now: Instant, level: Level) -> Founding {
         let calendar = self
             .time
             .majority_calendar(self.shared, now)

@@ -2,8 +2,8 @@
 //! that it can use the new one.
 //!
 //! A request for that waits here until the level is reached, and its defaults are in force. Then it
-//! goes through the log as a request for level 2, which changes nothing. A change of a setting that
-//! those defaults would undo waits for them too.
+//! goes through the log as a request for a level that every cluster has, which changes nothing. A
+//! change of a setting that those defaults would undo waits for them too.
 
 use super::encoding::Purpose;
 use super::request_hold::HeldRequests;
@@ -26,7 +26,7 @@ fn wanted(request: &Request) -> Option<Level> {
     }
 }
 
-/// Turns a request for a level that is reached into one for level 2.
+/// Turns a request for a level that is reached into one that changes nothing.
 fn make_harmless(request: &mut Request) {
     if let RequestBody::Command(Command::Apply(apply)) = &mut request.body {
         apply.operation = Raise(FOUNDED).into();
@@ -181,7 +181,7 @@ impl StatusHandler<'_> {
         let cache = &self.shared.cache;
         let founding = match cache.calendar() {
             Some(calendar) => (self.shared).draw_founding(level, calendar.epoch, cache.config()),
-            None => self.leave_level_one(now, level),
+            None => self.late_founding(now, level),
         };
 
         let commands = [StampedCommand::from(founding).encode()];
