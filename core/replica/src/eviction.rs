@@ -58,17 +58,20 @@ impl Eviction {
         &mut self,
         shared: &Shared,
         now: Instant,
-        entries: impl IntoIterator<Item = KeyId>,
+        keys: impl IntoIterator<Item = KeyId>,
     ) {
         let flushes = flush::is_enabled(shared);
         let limit = self.buffer_limit(shared, now);
         // The leader's shadow caches also need the reads that the present parameters ignore.
         let feeds_shadows = shared.leads_in().is_none() && shared.cache.parameters().is_some();
 
-        for entry in entries {
-            let read = ReadCount { entry, times: 1 };
+        for id in keys {
+            let read = ReadCount {
+                entry: id,
+                times: 1,
+            };
             if self.read_digest.sample(&shared.config.digest)
-                && (!flushes || feeds_shadows || shared.cache.is_use_relevant(entry))
+                && (!flushes || feeds_shadows || shared.cache.is_use_relevant(id))
             {
                 self.read_digest.add(read, limit);
             }

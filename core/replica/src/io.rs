@@ -98,7 +98,7 @@ pub struct Effects {
     /// [`Input::WriteFailed`].
     pub writes: Vec<Write>,
     pub answers: Vec<Response>,
-    /// Questions for the model service. The host reports an answer as [`Input::Model`]. It may
+    /// Requests for the model service. The host reports an answer as [`Input::Model`]. It may
     /// be late or never come.
     pub questions: Vec<ModelRequest>,
     pub events: Vec<Event>,
@@ -282,14 +282,14 @@ mod tests {
 
     #[test]
     fn clearing_effects_removes_all_of_them() {
-        let question = ModelRequest {
+        let request = ModelRequest {
             run: 1,
             id: 1,
             samples: Vec::new(),
             candidates: Vec::new(),
         };
         let mut effects = Effects {
-            questions: vec![question],
+            questions: vec![request],
             ..Effects::default()
         };
         effects.clear();

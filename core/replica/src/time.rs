@@ -119,7 +119,7 @@ impl Time {
         self.log_clock.estimate(now)
     }
 
-    /// Sets the estimate to the time in the leader's question.
+    /// Sets the estimate to the time in the leader's request.
     pub(crate) fn set(&mut self, time: LogTime, now: Instant) {
         self.log_clock.set(time, now);
     }

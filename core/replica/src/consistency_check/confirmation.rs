@@ -167,7 +167,7 @@ impl Confirmation {
             .is_some_and(|returned_with| applied >= returned_with.min(last))
     }
 
-    /// Returns the claim to send now, if any. Each answer to the leader's question has one. A claim
+    /// Returns the claim to send now, if any. Each answer to the leader's request has one. A claim
     /// travels alone once the leader can confirm it, which it can if it has committed in its term.
     pub(crate) fn claim(&mut self, shared: &Shared, now: Instant, is_asked: bool) -> Option<Claim> {
         if !self.is_waiting(shared) {

@@ -27,10 +27,10 @@ impl Eviction {
     /// Passes reads outside the log, on this server or on a follower, to the shadow caches.
     pub(super) fn learn_from_read(&mut self, shared: &Shared, read: ReadCount) {
         if let Some(shadows) = &mut self.shadows
-            && let Some(entry) = shared.cache.get_by_id(read.entry)
+            && let Some(cached) = shared.cache.get_by_id(read.entry)
         {
             for _ in 0..read.times.min(MAX_READS) {
-                shadows.request(key_hash(entry.key()), entry.size(), shared.cache.config());
+                shadows.request(key_hash(cached.key()), cached.size(), shared.cache.config());
             }
         }
     }
@@ -94,7 +94,7 @@ fn learn_from_operation(shadows: &mut Shadows, cache: &Cache, operation: &Operat
         let hash = key_hash(key);
         if shadows.samples(hash) {
             match cache.get_in(database, key) {
-                Some(entry) => shadows.request(hash, entry.size(), cache.config()),
+                Some(cached) => shadows.request(hash, cached.size(), cache.config()),
                 None if writes => shadows.remove(hash),
                 None => {}
             }

@@ -27,10 +27,10 @@ const SAMPLES_PER_REQUEST: usize = 512;
 /// What a leader knows of the model service.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(crate) struct ModelClient {
-    /// Distinguishes this run's questions from those of other runs and servers.
+    /// Distinguishes this run's requests from those of other runs and servers.
     run: u64,
     requests: u64,
-    question: Option<PendingRequest>,
+    pending: Option<PendingRequest>,
     /// Proposed evictions that are not applied yet.
     eviction_in_flight: Option<(Term, Index)>,
     /// Unusable answers in a row.
@@ -38,11 +38,11 @@ pub(crate) struct ModelClient {
     /// When the leader may ask again, while the circuit breaker is open.
     paused_until: Option<Instant>,
     feedback: Feedback,
-    /// Training data for the next question.
+    /// Training data for the next request.
     samples: List<Sample>,
 }
 
-/// A question that waits for its answer.
+/// A request that waits for its answer.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 struct PendingRequest {
     id: u64,
@@ -54,10 +54,10 @@ struct PendingRequest {
     candidates: SmallMap<KeyId, Candidate>,
 }
 
-/// The state of the leader's questions to the model service, for those who watch the server.
+/// The state of the leader's requests to the model service, for those who watch the server.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 pub struct ModelState {
-    /// Questions in this run.
+    /// Requests in this run.
     pub requests: u64,
     /// Whether the leader waits for an answer.
     pub waiting: bool,
@@ -72,7 +72,7 @@ impl ModelClient {
         ModelClient {
             run,
             requests: 0,
-            question: None,
+            pending: None,
             eviction_in_flight: None,
             failures: 0,
             paused_until: None,
@@ -84,13 +84,13 @@ impl ModelClient {
     fn state(&self) -> ModelState {
         ModelState {
             requests: self.requests,
-            waiting: self.question.is_some(),
+            waiting: self.pending.is_some(),
             failures: self.failures,
             paused_until: self.paused_until,
         }
     }
 
-    /// Drops the open question and the training data, because only a leader sees all requests.
+    /// Drops the open request and the training data, because only a leader sees all requests.
     fn forget(&mut self) {
         *self = ModelClient {
             requests: self.requests,
@@ -121,10 +121,10 @@ impl Eviction {
         learns(shared) && self.model_client.paused_until.is_some_and(is_open)
     }
 
-    /// Returns when the answer to the open question is late.
+    /// Returns when the answer to the open request is late.
     pub(crate) fn deadline(&self) -> Option<Instant> {
-        let question = self.model_client.question.as_ref();
-        question.map(|question| question.until)
+        let request = self.model_client.pending.as_ref();
+        request.map(|request| request.until)
     }
 
     /// Notes that the leader has proposed what [`Eviction::on_model`] returned.
@@ -144,17 +144,17 @@ impl Eviction {
             return self.model_client.forget();
         }
 
-        if let Some(question) = self
+        if let Some(request) = self
             .model_client
-            .question
-            .take_if(|question| question.until <= now)
+            .pending
+            .take_if(|request| request.until <= now)
         {
-            let waited = now.since(question.at);
-            self.on_unusable_answer(shared, now, question.id, AnswerFlaw::Late { waited }, out);
+            let waited = now.since(request.at);
+            self.on_unusable_answer(shared, now, request.id, AnswerFlaw::Late { waited }, out);
         }
 
         let client = &self.model_client;
-        let is_idle = client.question.is_none() && client.eviction_in_flight.is_none();
+        let is_idle = client.pending.is_none() && client.eviction_in_flight.is_none();
         let is_paused = client.paused_until.is_some_and(|until| now < until);
         if learns(shared)
             && is_idle
@@ -190,14 +190,14 @@ impl Eviction {
 
         // Begin to observe one more key, drawn at random.
         let live = shared.cache.len() as u64;
-        let Some(entry) = shared.cache.random_id() else {
+        let Some(id) = shared.cache.random_id() else {
             return;
         };
         let observation = shared
             .cache
-            .key_of(entry)
+            .key_of(id)
             .map(key_hash)
-            .zip(shared.cache.features(entry));
+            .zip(shared.cache.features(id));
         if let Some((hash, features)) = observation {
             self.model_client
                 .feedback
@@ -233,7 +233,7 @@ impl Eviction {
         let named = candidates
             .into_iter()
             .map(|candidate| (candidate.entry, candidate));
-        self.model_client.question = Some(PendingRequest {
+        self.model_client.pending = Some(PendingRequest {
             id,
             at: now,
             until: now + shared.config.model.deadline,
@@ -252,21 +252,21 @@ impl Eviction {
     ) -> Vec<Victim> {
         let ModelResponse { run, id, scores } = response;
         let is_of_this_run = run == self.model_client.run;
-        // An answer to any other question is late, and was reported at its deadline.
-        let Some(question) = self
+        // An answer to any other request is late, and was reported at its deadline.
+        let Some(request) = self
             .model_client
-            .question
-            .take_if(|question| is_of_this_run && question.id == id)
+            .pending
+            .take_if(|request| is_of_this_run && request.id == id)
         else {
             return Vec::new();
         };
 
         let ranked = match &scores {
-            Ok(scores) => rank_candidates(&question.candidates, scores),
+            Ok(scores) => rank_candidates(&request.candidates, scores),
             Err(ModelError::Unreachable) => Err(AnswerFlaw::Unreachable),
         };
         match ranked {
-            Ok(worst_first) => self.choose_worst(shared, now, &question, &worst_first, out),
+            Ok(worst_first) => self.choose_worst(shared, now, &request, &worst_first, out),
             Err(flaw) => {
                 self.on_unusable_answer(shared, now, id, flaw, out);
                 Vec::new()
@@ -275,12 +275,12 @@ impl Eviction {
     }
 
     /// Picks the keys to evict, until the reserve is free. It skips those that were used since the
-    /// question.
+    /// request.
     fn choose_worst(
         &mut self,
         shared: &Shared,
         now: Instant,
-        question: &PendingRequest,
+        request: &PendingRequest,
         worst_first: &[KeyId],
         out: &mut Effects,
     ) -> Vec<Victim> {
@@ -293,22 +293,21 @@ impl Eviction {
         let wanted = bytes_to_free(shared);
         let mut bytes = 0;
         let mut chosen = Vec::new();
-        for entry in worst_first.iter().take(max_evictions(worst_first.len())) {
+        for &id in worst_first.iter().take(max_evictions(worst_first.len())) {
             if bytes >= wanted {
                 break;
             }
-            if !shared.cache.is_unused_since(*entry, question.uses) {
+            if !shared.cache.is_unused_since(id, request.uses) {
                 continue;
             }
-            let Candidate { version, size, .. } = question.candidates[entry];
+            let Candidate { version, size, .. } = request.candidates[&id];
             bytes += size;
-            let entry = *entry;
-            chosen.push(Victim { entry, version });
+            chosen.push(Victim { entry: id, version });
         }
 
         out.events.push(Event::ModelAnswered {
-            request: question.id,
-            after: now.since(question.at),
+            request: request.id,
+            after: now.since(request.at),
             chosen: chosen.len() as u64,
             bytes,
         });
@@ -361,22 +360,21 @@ fn rank_candidates(
     scores: &[Scored],
 ) -> Result<Vec<KeyId>, AnswerFlaw> {
     let mut ranked: SmallMap<KeyId, u64> = SmallMap::new();
-    for Scored { entry, score } in scores {
-        let entry = *entry;
-        if !candidates.contains_key(&entry) {
-            return Err(AnswerFlaw::Unknown { entry });
+    for &Scored { entry: id, score } in scores {
+        if !candidates.contains_key(&id) {
+            return Err(AnswerFlaw::Unknown { entry: id });
         }
         if score.0.is_nan() {
-            return Err(AnswerFlaw::NotANumber { entry });
+            return Err(AnswerFlaw::NotANumber { entry: id });
         }
         if !(0.0..=1.0).contains(&score.0) {
-            return Err(AnswerFlaw::OutOfRange { entry });
+            return Err(AnswerFlaw::OutOfRange { entry: id });
         }
         // Scores are sorted as integers. Rounding can't make servers differ, because a score
         // decides only what this leader proposes.
         let millionths = (score.0 * 1_000_000.0) as u64;
-        if ranked.insert(entry, millionths).is_some() {
-            return Err(AnswerFlaw::Repeated { entry });
+        if ranked.insert(id, millionths).is_some() {
+            return Err(AnswerFlaw::Repeated { entry: id });
         }
     }
 
@@ -387,8 +385,8 @@ fn rank_candidates(
     }
 
     let mut order: Vec<(KeyId, u64)> = ranked.into_iter().collect();
-    order.sort_by_key(|(entry, score)| (core::cmp::Reverse(*score), *entry));
-    Ok(order.into_iter().map(|(entry, _)| entry).collect())
+    order.sort_by_key(|(id, score)| (core::cmp::Reverse(*score), *id));
+    Ok(order.into_iter().map(|(id, _)| id).collect())
 }
 
 #[cfg(test)]

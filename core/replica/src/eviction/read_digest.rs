@@ -15,7 +15,7 @@ use serde::{Deserialize, Serialize};
 pub(crate) struct ReadDigest {
     reads: u64,
     recorded: u64,
-    /// By cache entry: the number of its last recorded read, and how often it was read.
+    /// By the ID of a key: the number of its last recorded read, and how often it was read.
     waiting: NumberMap<(u64, u32)>,
     /// When a follower last reported, and what it had applied.
     pub(super) reported: (Instant, Index),
@@ -34,14 +34,17 @@ impl ReadDigest {
 
     /// Records a read, unless `limit` other keys are waiting.
     pub(super) fn add(&mut self, read: ReadCount, limit: usize) {
-        let ReadCount { entry, times: more } = read;
+        let ReadCount {
+            entry: id,
+            times: more,
+        } = read;
         let full = self.waiting.len() >= limit;
-        if full && self.waiting.get(entry.0).is_none() {
+        if full && self.waiting.get(id.0).is_none() {
             return;
         }
 
         self.recorded += 1;
-        let (last, times) = self.waiting.get_or_insert_with(entry.0, Default::default);
+        let (last, times) = self.waiting.get_or_insert_with(id.0, Default::default);
         *last = self.recorded;
         *times = times.saturating_add(more);
     }
@@ -52,7 +55,7 @@ impl ReadDigest {
         let mut order: Vec<(u64, KeyId)> = self
             .waiting
             .iter()
-            .map(|(entry, (last, _))| (*last, KeyId(entry)))
+            .map(|(id, (last, _))| (*last, KeyId(id)))
             .collect();
         if keys < order.len() {
             order.select_nth_unstable(keys);
@@ -60,9 +63,9 @@ impl ReadDigest {
         }
         order.sort_unstable();
 
-        let taken = order.into_iter().filter_map(|(_, entry)| {
-            let (_, times) = self.waiting.remove(entry.0)?;
-            Some(ReadCount { entry, times })
+        let taken = order.into_iter().filter_map(|(_, id)| {
+            let (_, times) = self.waiting.remove(id.0)?;
+            Some(ReadCount { entry: id, times })
         });
         taken.collect()
     }
@@ -75,10 +78,16 @@ mod tests {
 
     fn with_reads(reads: &[u64], config: &DigestConfig) -> ReadDigest {
         let mut read_digest = ReadDigest::default();
-        for entry in reads {
+        for number in reads {
             if read_digest.sample(config) {
-                let entry = KeyId(*entry);
-                read_digest.add(ReadCount { entry, times: 1 }, config.keys_waiting as usize);
+                let id = KeyId(*number);
+                read_digest.add(
+                    ReadCount {
+                        entry: id,
+                        times: 1,
+                    },
+                    config.keys_waiting as usize,
+                );
             }
         }
         read_digest

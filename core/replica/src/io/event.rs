@@ -118,14 +118,14 @@ pub enum Event {
     },
     /// The cache is nearly full, so the leader asks the model service which keys to evict.
     ModelAsked {
-        /// The number of the question.
+        /// The number of the request.
         request: u64,
-        /// The number of keys in the question.
+        /// The number of keys in the request.
         candidates: u64,
         bytes: u64,
     },
     ModelAnswered {
-        /// The number of the question.
+        /// The number of the request.
         request: u64,
         after: Duration,
         /// The number of keys to evict.
@@ -134,7 +134,7 @@ pub enum Event {
     },
     /// The leader ignores the answer, and the cache evicts by its own rule.
     ModelAnswerUnusable {
-        /// The number of the question.
+        /// The number of the request.
         request: u64,
         flaw: AnswerFlaw,
     },

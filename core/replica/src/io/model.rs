@@ -5,14 +5,14 @@ use flotilla_cache::{Candidate, KeyId};
 use flotilla_types::Duration;
 use serde::{Deserialize, Serialize};
 
-/// The leader's question to the model service: which of these keys should be evicted?
+/// The leader's request to the model service: which of these keys should be evicted?
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct ModelRequest {
     /// The run of the server that asked.
     pub run: u64,
-    /// The number of the question, which the answer repeats.
+    /// The number of the request, which the answer repeats.
     pub id: u64,
-    /// Later uses of keys from earlier questions, for training.
+    /// Later uses of keys from earlier requests, for training.
     pub samples: Vec<Sample>,
     pub candidates: Vec<Candidate>,
 }
@@ -21,7 +21,7 @@ pub struct ModelRequest {
 pub struct ModelResponse {
     /// The run of the server that asked.
     pub run: u64,
-    /// The number of the question.
+    /// The number of the request.
     pub id: u64,
     /// One score per candidate.
     pub scores: Result<Vec<Scored>, ModelError>,
@@ -84,7 +84,7 @@ pub enum AnswerFlaw {
     Repeated {
         entry: KeyId,
     },
-    /// It scores a key that was not in the question.
+    /// It scores a key that was not in the request.
     Unknown {
         entry: KeyId,
     },

@@ -18,7 +18,7 @@ pub(crate) struct TestBench {
     pub(crate) peers_fast_percent: u64,
     /// Peers that answer as a second incarnation.
     pub(crate) with_lost_data: Vec<NodeId>,
-    /// Whether the peers answer the leader's questions about their time and settings.
+    /// Whether the peers answer the leader's requests about their time and settings.
     pub(crate) peers_report: bool,
     /// While this is set, writes to the log are collected here, and not reported as durable.
     pub(crate) stalled_log: Option<Vec<WriteId>>,

@@ -29,8 +29,8 @@ pub(crate) struct Server {
     pub(crate) is_deaf: bool,
     /// If set, messages reach it with this name instead of their own, and so without proofs.
     pub(crate) hears_name: Option<HistoryName>,
-    /// If set, the leader's questions to it wait here.
-    pub(crate) late_questions: Option<Vec<Envelope>>,
+    /// If set, the leader's requests to it wait here.
+    pub(crate) late_status_requests: Option<Vec<Envelope>>,
     /// How long its monotonic clock has stood still.
     pub(crate) suspended: Duration,
     /// The events of all its runs.
@@ -359,7 +359,8 @@ impl TestCluster {
         if let Some(name) = to.hears_name {
             envelope.cluster = name.encode(CLUSTER);
         }
-        if let (Some(late), Message::StatusRequest(_)) = (&mut to.late_questions, &envelope.message)
+        if let (Some(late), Message::StatusRequest(_)) =
+            (&mut to.late_status_requests, &envelope.message)
         {
             late.push(envelope);
             return;

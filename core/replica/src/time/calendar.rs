@@ -1,7 +1,7 @@
 //! Log time, by which keys expire, follows the latest calendar (wall clock) time that the clocks of
 //! a majority have reached.
 //!
-//! A follower reads its clock at some moment between the leader's question and the answer, so the
+//! A follower reads its clock at some moment between the leader's request and the answer, so the
 //! leader knows a range for each clock. If its own clock lies within the range of the majority, it
 //! is the most precise one. Otherwise the earliest time of that range counts.
 //!

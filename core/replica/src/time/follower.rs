@@ -1,6 +1,6 @@
 //! A follower knows how late its estimate of log time can be.
 //!
-//! The time in a leader's question says nothing about how long the question was on its way, or
+//! The time in a leader's request says nothing about how long the request was on its way, or
 //! waited while the follower was paused. So the follower adds a reading of its own clock to its
 //! answer, and the leader returns that at once with the log time. This time lies within the round
 //! trip. Without a recent and quick measurement, the follower answers only stale reads.

@@ -24,7 +24,7 @@ fn an_append_confirms_a_returning_follower_without_any_status() {
         cut_off_n3(&mut cluster);
         assert!(!cluster.replica(3).is_confirmed());
 
-        cluster.server(3).late_questions = Some(Vec::new());
+        cluster.server(3).late_status_requests = Some(Vec::new());
         cluster.wait(Duration::millis(100));
         assert!(cluster.replica(3).is_confirmed());
     }
@@ -49,9 +49,9 @@ fn a_ruling_from_an_earlier_return_confirms_nothing() {
     withhold_proofs(&mut cluster, false);
     let rulings_of_return = |cluster: &mut TestCluster| {
         cut_off_n3(cluster);
-        cluster.server(3).late_questions = Some(Vec::new());
+        cluster.server(3).late_status_requests = Some(Vec::new());
         cluster.wait(Duration::millis(100));
-        cluster.server(3).late_questions.replace(Vec::new())
+        cluster.server(3).late_status_requests.replace(Vec::new())
     };
     let rulings = [(); 2].map(|()| rulings_of_return(&mut cluster));
 
@@ -70,7 +70,7 @@ fn a_follower_needs_a_match_with_the_leader_of_the_very_next_term() {
     let mut cluster = TestCluster::at_level(3, Level::TEN);
     withhold_proofs(&mut cluster, false);
     let term = cluster.replica(3).term();
-    cluster.server(3).late_questions = Some(Vec::new());
+    cluster.server(3).late_status_requests = Some(Vec::new());
     cluster.let_lead(2);
 
     assert_eq!(cluster.replica(3).term(), term.next());

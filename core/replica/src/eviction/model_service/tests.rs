@@ -58,13 +58,13 @@ impl TestBench {
         }));
     }
 
-    /// The question that waits for an answer.
-    fn question(&mut self) -> ModelRequest {
-        let questions = std::mem::take(&mut self.output.questions);
-        let [question] = &questions[..] else {
-            panic!("one question at a time: {questions:?}")
+    /// The request that waits for an answer.
+    fn model_request(&mut self) -> ModelRequest {
+        let requests = std::mem::take(&mut self.output.questions);
+        let [request] = &requests[..] else {
+            panic!("one request at a time: {requests:?}")
         };
-        question.clone()
+        request.clone()
     }
 
     fn answer_model(&mut self, id: u64, scores: Result<Vec<Scored>, ModelError>) {
@@ -103,8 +103,8 @@ fn scored(candidate: &Candidate, score: f64) -> Scored {
 }
 
 /// Gives the newest keys the highest scores.
-fn newest_first(question: &ModelRequest) -> Vec<Scored> {
-    let scores = question.candidates.iter();
+fn newest_first(request: &ModelRequest) -> Vec<Scored> {
+    let scores = request.candidates.iter();
     scores
         .map(|candidate| scored(candidate, candidate.entry.0 as f64 / 100.0))
         .collect()
@@ -113,10 +113,10 @@ fn newest_first(question: &ModelRequest) -> Vec<Scored> {
 #[test]
 fn the_leader_evicts_what_the_model_scores_highest() {
     let mut bench = TestBench::nearly_full();
-    let question = bench.question();
-    assert_eq!(question.candidates.len(), 9);
+    let request = bench.model_request();
+    assert_eq!(request.candidates.len(), 9);
     bench.output.events.clear();
-    bench.answer_model(question.id, Ok(newest_first(&question)));
+    bench.answer_model(request.id, Ok(newest_first(&request)));
     let removed = bench.removed();
     assert_eq!(
         removed,
@@ -126,13 +126,13 @@ fn the_leader_evicts_what_the_model_scores_highest() {
 }
 
 #[test]
-fn a_key_written_after_the_question_stays() {
+fn a_key_written_after_the_request_stays() {
     let mut bench = TestBench::nearly_full();
-    let question = bench.question();
-    let mut again = question.clone();
+    let request = bench.model_request();
+    let mut again = request.clone();
     again.candidates[8].version -= 1;
 
-    // The leader chose by the version in its question.
+    // The leader chose by the version in its request.
     bench.put_value(10);
     bench.output.events.clear();
     let body = RequestBody::Command(Command::Evict(vec![flotilla_cache::Victim {
@@ -204,11 +204,11 @@ fn an_answer_with_one_flaw_is_not_used() {
 
     for (spoil, flaw) in cases {
         let mut bench = TestBench::nearly_full();
-        let question = bench.question();
-        let mut scores = newest_first(&question);
+        let request = bench.model_request();
+        let mut scores = newest_first(&request);
         let third = scores[3].entry;
         spoil(&mut scores);
-        bench.answer_model(question.id, Ok(scores));
+        bench.answer_model(request.id, Ok(scores));
         assert_eq!(bench.flaws(), [flaw(third)]);
         assert_eq!(bench.replica.cache().bytes(), 900);
     }
@@ -217,11 +217,11 @@ fn an_answer_with_one_flaw_is_not_used() {
 #[test]
 fn a_late_answer_changes_nothing() {
     let mut bench = TestBench::nearly_full();
-    let question = bench.question();
+    let request = bench.model_request();
     bench.wait(MS(500));
     let waited = MS(500);
     assert_eq!(bench.flaws(), [AnswerFlaw::Late { waited }]);
-    bench.answer_model(question.id, Ok(newest_first(&question)));
+    bench.answer_model(request.id, Ok(newest_first(&request)));
     assert_eq!(
         (bench.flaws(), bench.replica.cache().bytes()),
         (vec![], 900)
@@ -232,8 +232,8 @@ fn a_late_answer_changes_nothing() {
 fn the_leader_pauses_after_three_unusable_answers() {
     let mut bench = TestBench::nearly_full();
     for _ in 0..3 {
-        let question = bench.question();
-        bench.answer_model(question.id, Err(ModelError::Unreachable));
+        let request = bench.model_request();
+        bench.answer_model(request.id, Err(ModelError::Unreachable));
     }
     assert_eq!(bench.flaws(), [AnswerFlaw::Unreachable; 3]);
 
@@ -241,14 +241,14 @@ fn the_leader_pauses_after_three_unusable_answers() {
     assert_eq!(bench.output.questions, [], "the breaker is open");
 
     bench.wait(MS(200));
-    let question = bench.question();
-    bench.answer_model(question.id, Err(ModelError::Unreachable));
+    let request = bench.model_request();
+    bench.answer_model(request.id, Err(ModelError::Unreachable));
     bench.wait(MS(1_900));
     assert_eq!(bench.output.questions, [], "one failure is enough now");
 
     bench.wait(MS(200));
-    let question = bench.question();
-    bench.answer_model(question.id, Ok(newest_first(&question)));
+    let request = bench.model_request();
+    bench.answer_model(request.id, Ok(newest_first(&request)));
     assert!(bench.output.events.contains(&Event::ModelUsableAgain));
     assert_eq!(bench.replica.model_state().failures, 0);
     assert_eq!(bench.replica.cache().bytes(), 800);
@@ -257,7 +257,7 @@ fn the_leader_pauses_after_three_unusable_answers() {
 #[test]
 fn the_model_is_asked_only_by_the_learned_policy() {
     let mut bench = TestBench::nearly_full();
-    bench.question();
+    bench.model_request();
 
     let change = flotilla_cache::Configure {
         policy: Some(PolicyKind::Lru),

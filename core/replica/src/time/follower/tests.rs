@@ -28,62 +28,62 @@ fn answers(cluster: &mut TestCluster, expires: Instant, via: Consistency) -> boo
     left.is_some()
 }
 
-/// n2 gets the oldest of the questions that wait, and the others are lost.
-fn deliver_oldest_question(cluster: &mut TestCluster) {
-    let late = cluster.server(2).late_questions.as_mut().unwrap();
+/// n2 gets the oldest of the requests that wait, and the others are lost.
+fn deliver_oldest_status_request(cluster: &mut TestCluster) {
+    let late = cluster.server(2).late_status_requests.as_mut().unwrap();
     let oldest = std::mem::take(late).swap_remove(0);
     cluster.server(2).inputs.push(Input::Message(oldest));
     cluster.wait(Duration::ZERO);
 }
 
 #[test]
-fn an_old_question_does_not_tell_the_time_after_a_pause_or_a_suspension() {
+fn an_old_request_does_not_tell_the_time_after_a_pause_or_a_suspension() {
     for suspended in [Duration::ZERO, PAUSE] {
         let (mut cluster, expires) = cluster();
         let server = cluster.server(2);
         server.is_paused = true;
-        server.late_questions = Some(Vec::new());
+        server.late_status_requests = Some(Vec::new());
         cluster.wait(PAUSE);
         let server = cluster.server(2);
         server.is_paused = false;
         server.suspended = suspended;
-        deliver_oldest_question(&mut cluster);
+        deliver_oldest_status_request(&mut cluster);
         assert!(!answers(&mut cluster, expires, Consistency::Quorum));
         assert!(!answers(&mut cluster, expires, Consistency::Lease));
-        cluster.server(2).late_questions = None;
+        cluster.server(2).late_status_requests = None;
         cluster.wait(Duration::secs(1));
         assert!(answers(&mut cluster, expires, Consistency::Quorum));
     }
 }
 
 #[test]
-fn an_old_question_does_not_tell_the_time_after_a_start() {
+fn an_old_request_does_not_tell_the_time_after_a_start() {
     let (mut cluster, expires) = cluster();
-    cluster.server(2).late_questions = Some(Vec::new());
+    cluster.server(2).late_status_requests = Some(Vec::new());
     cluster.wait(PAUSE);
     cluster.start(2);
     cluster.wait(Duration::millis(100));
 
-    deliver_oldest_question(&mut cluster);
+    deliver_oldest_status_request(&mut cluster);
     assert!(!answers(&mut cluster, expires, Consistency::Quorum));
     assert!(!answers(&mut cluster, expires, Consistency::Stale));
 
     // That is the leader's reply, which has taken too long by now.
     cluster.wait(Duration::millis(400));
-    deliver_oldest_question(&mut cluster);
+    deliver_oldest_status_request(&mut cluster);
     assert!(!answers(&mut cluster, expires, Consistency::Quorum));
 
-    cluster.server(2).late_questions = None;
+    cluster.server(2).late_status_requests = None;
     cluster.wait(Duration::secs(1));
     assert!(answers(&mut cluster, expires, Consistency::Stale));
 }
 
 #[test]
-fn a_late_question_does_not_set_the_time_back_and_a_measurement_does_not_last() {
+fn a_late_request_does_not_set_the_time_back_and_a_measurement_does_not_last() {
     let (mut cluster, expires) = cluster();
-    cluster.server(2).late_questions = Some(Vec::new());
+    cluster.server(2).late_status_requests = Some(Vec::new());
     cluster.wait(Duration::millis(1_900));
-    deliver_oldest_question(&mut cluster);
+    deliver_oldest_status_request(&mut cluster);
     assert!(answers(&mut cluster, expires, Consistency::Quorum));
     cluster.wait(Duration::secs(2));
     assert!(!answers(&mut cluster, expires, Consistency::Quorum));
