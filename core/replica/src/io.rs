@@ -11,12 +11,13 @@ pub use client::{Busy, ClientId, Consistency, Outcome, Request, RequestBody, Res
 pub use model::{AnswerFlaw, ModelError, ModelRequest, ModelResponse, Score, Scored};
 
 use crate::codec;
+use crate::log_identity::history_name::HistoryTag;
 use core::any::Any;
 use event::Event;
 use flotilla_cache::Configure;
 use flotilla_raft::{MembershipChange, Message};
 use flotilla_storage::{Disk, DiskError, DiskOp, EntryRange, is_snapshot_file};
-use flotilla_types::{CalendarTime, ClusterId, Duration, Incarnation, Index, NodeId};
+use flotilla_types::{CalendarTime, Duration, Incarnation, Index, NodeId};
 use progress::PeerProgress;
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
@@ -188,9 +189,8 @@ impl Effects {
 /// A message between two servers, with its sender and its receiver.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Envelope {
-    /// The sender's cluster. A server rejects messages of another cluster. After the founding, it
-    /// identifies the sender's history within that cluster, and a host must pass it on unchanged.
-    pub cluster: ClusterId,
+    /// The sender's cluster and history. A server rejects messages of another cluster.
+    pub history: HistoryTag,
     pub from: NodeId,
     pub from_incarnation: Incarnation,
     pub to: NodeId,

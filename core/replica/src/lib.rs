@@ -87,6 +87,7 @@ pub use io::{
 };
 pub use leadership::stall_detector::PATIENCE;
 pub use log_identity::applied_digest::AppliedDigest;
+pub use log_identity::history_name::HistoryTag;
 pub use monitoring::peer_report::PeerReport;
 pub use monitoring::readiness::{NotReady, Readiness};
 pub use persistence::snapshots::cache_in_snapshot;

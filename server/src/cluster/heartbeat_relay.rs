@@ -160,7 +160,7 @@ mod tests {
     use super::*;
     use crate::cluster::peer::{Traffic, WITHOUT_PROOF};
     use flotilla_raft::{AppendOutcome, AppendResponse, Message};
-    use flotilla_replica::{Envelope, Repeatable};
+    use flotilla_replica::{Envelope, HistoryTag, Repeatable};
     use flotilla_types::{ClusterId, Incarnation, Index, Term};
     use std::io::Read as _;
     use std::net::TcpListener;
@@ -169,7 +169,7 @@ mod tests {
         let clock = flotilla_types::Instant::ZERO;
         let outcome = AppendOutcome::Accepted { matched: Index(5) };
         Envelope {
-            cluster: ClusterId(1),
+            history: HistoryTag::unfounded(ClusterId(1)),
             from: NodeId(2),
             from_incarnation: Incarnation::FIRST,
             to: NodeId(1),

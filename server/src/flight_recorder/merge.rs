@@ -380,12 +380,12 @@ mod tests {
     use super::*;
     use flotilla_raft::{Message, TimeoutNow};
     use flotilla_replica::recording::{Step, Timed, decode, frame_at};
-    use flotilla_replica::{DiskQueue, Envelope, WriteId};
+    use flotilla_replica::{DiskQueue, Envelope, HistoryTag, WriteId};
     use flotilla_types::{ClusterId, Incarnation, Term};
 
     fn envelope(from: u32, to: u32, term: u64) -> Envelope {
         Envelope {
-            cluster: ClusterId(1),
+            history: HistoryTag::unfounded(ClusterId(1)),
             from: NodeId(from),
             from_incarnation: Incarnation::FIRST,
             to: NodeId(to),

@@ -18,7 +18,7 @@ use flotilla_core::raft::{
     VoteRequest, VoteResponse,
 };
 use flotilla_core::replica::{
-    Busy, ClientId, Consistency, Envelope, Outcome, Request, RequestBody, Response,
+    Busy, ClientId, Consistency, Envelope, HistoryTag, Outcome, Request, RequestBody, Response,
 };
 use flotilla_core::types::{
     CalendarTime, ClusterId, Duration, Incarnation, Index, Instant, LogTime, NodeId, Position, Term,
@@ -250,7 +250,7 @@ fn of_redis_commands() -> [Frame; 2] {
 
 fn enveloped(message: Message) -> Frame {
     Frame::Message(Envelope {
-        cluster: ClusterId(1),
+        history: HistoryTag::unfounded(ClusterId(1)),
         from: NodeId(2),
         from_incarnation: Incarnation(4),
         to: NodeId(3),

@@ -2,9 +2,9 @@
 //! the same ID and settings.
 //!
 //! The leader draws it, and writes it into the first entry of a new cluster, or into the one that
-//! raises the level. A server whose log has that entry names it in its messages, in place of the
-//! cluster's id. Once the entry is committed, it binds the server, which then follows no leader of
-//! another founding.
+//! raises the level. A server whose log has that entry names it in its messages
+//! (`history_name.rs`). Once the entry is committed, it binds the server, which then follows no
+//! leader of another founding.
 
 use super::history_name::BINDS;
 use crate::config::Setup;

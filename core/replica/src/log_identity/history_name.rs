@@ -1,5 +1,6 @@
-//! What a message says about its sender's history, and how that is encoded in
-//! [`Envelope::cluster`](crate::Envelope::cluster), which every host passes on unchanged.
+//! What a message says about its sender's history, and how that is encoded.
+//!
+//! A message carries it as a [`HistoryTag`] of 64 bits, in the place of its cluster's ID:
 //!
 //! - `Unfounded` is the cluster's id.
 //! - `Founding` is the founding's identity. Its lowest bit says whether it binds the sender.
@@ -8,10 +9,31 @@
 
 use super::founding::{OF_CLUSTER, part_of};
 use flotilla_types::ClusterId;
+use serde::{Deserialize, Serialize};
 
 /// The bit that is clear in every founding's identity.
 pub(super) const BINDS: u64 = 1;
 
+/// Identifies the cluster of a message's sender, and its history within that cluster. Only a server
+/// of that cluster can decode it, so a host passes it on unchanged.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub struct HistoryTag(u64);
+
+impl HistoryTag {
+    /// Returns the tag of a server of `cluster` whose log has no founding yet.
+    #[must_use]
+    pub fn unfounded(cluster: ClusterId) -> HistoryTag {
+        HistoryName::Unfounded.encode(cluster)
+    }
+
+    /// Returns the ID under which a server reports a tag that it can't decode. It is the ID of the
+    /// sender's cluster only if the sender has no founding.
+    pub(crate) fn foreign_cluster(self) -> ClusterId {
+        ClusterId(self.0)
+    }
+}
+
+/// What a [`HistoryTag`] says.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum HistoryName {
     /// The sender's log has no founding.
@@ -23,27 +45,27 @@ pub(crate) enum HistoryName {
 }
 
 impl HistoryName {
-    pub(crate) fn encode(self, cluster: ClusterId) -> ClusterId {
+    pub(crate) fn encode(self, cluster: ClusterId) -> HistoryTag {
         match self {
-            HistoryName::Unfounded => cluster,
-            HistoryName::Founding { id, binds } => ClusterId(if binds { id | BINDS } else { id }),
-            HistoryName::Proof(Proof { founding, digest }) => ClusterId(
+            HistoryName::Unfounded => HistoryTag(cluster.0),
+            HistoryName::Founding { id, binds } => HistoryTag(if binds { id | BINDS } else { id }),
+            HistoryName::Proof(Proof { founding, digest }) => HistoryTag(
                 proof_marker(cluster) << 48 | u64::from(digest) << 16 | u64::from(founding),
             ),
         }
     }
 
-    /// Returns `None` if the name is not of this cluster.
-    pub(crate) fn decode(name: ClusterId, cluster: ClusterId) -> Option<HistoryName> {
-        if name == cluster {
+    /// Returns `None` if the tag is not of this cluster.
+    pub(crate) fn decode(tag: HistoryTag, cluster: ClusterId) -> Option<HistoryName> {
+        if tag.0 == cluster.0 {
             Some(HistoryName::Unfounded)
-        } else if name.0 & OF_CLUSTER == part_of(cluster) {
+        } else if tag.0 & OF_CLUSTER == part_of(cluster) {
             Some(HistoryName::Founding {
-                id: name.0 & !BINDS,
-                binds: name.0 & BINDS != 0,
+                id: tag.0 & !BINDS,
+                binds: tag.0 & BINDS != 0,
             })
-        } else if name.0 >> 48 == proof_marker(cluster) {
-            Some(HistoryName::Proof(Proof::new(name.0, name.0 >> 16)))
+        } else if tag.0 >> 48 == proof_marker(cluster) {
+            Some(HistoryName::Proof(Proof::new(tag.0, tag.0 >> 16)))
         } else {
             None
         }

@@ -243,7 +243,7 @@ mod tests {
         let payload = Payload::Command(StampedCommand::from(founding).encode());
         let mut append = |name: HistoryName, previous, entries| {
             bench.step(Input::Message(Envelope {
-                cluster: name.encode(CLUSTER),
+                history: name.encode(CLUSTER),
                 from: NodeId(2),
                 from_incarnation: Incarnation::FIRST,
                 to: NodeId(1),

@@ -17,10 +17,11 @@ impl Replica {
     /// Handles a message from another server.
     pub(super) fn on_message(&mut self, now: Instant, envelope: Envelope, out: &mut Effects) {
         let member = &self.shared.member;
-        let name = match HistoryName::decode(envelope.cluster, member.cluster) {
+        let name = match HistoryName::decode(envelope.history, member.cluster) {
             Some(name) if envelope.to == member.node => name,
             _ => {
-                let Envelope { from, cluster, .. } = envelope;
+                let from = envelope.from;
+                let cluster = envelope.history.foreign_cluster();
                 let refused = Event::ForeignMessageRefused { from, cluster };
                 return out.events.push(refused);
             }

@@ -3,8 +3,8 @@
 use crate::testing::bench::TestBench;
 use crate::testing::host::CLUSTER;
 use crate::{
-    ClientId, Consistency, Effects, Envelope, Event, Input, Outcome, Request, RequestBody,
-    StopError,
+    ClientId, Consistency, Effects, Envelope, Event, HistoryTag, Input, Outcome, Request,
+    RequestBody, StopError,
 };
 use bytes::Bytes;
 use flotilla_cache::{
@@ -125,7 +125,7 @@ fn a_server_stops_before_a_command_that_it_does_not_know() {
     };
 
     bench.step(Input::Message(Envelope {
-        cluster: CLUSTER,
+        history: HistoryTag::unfounded(CLUSTER),
         from: NodeId(2),
         from_incarnation: Incarnation::FIRST,
         to: bench.replica.id(),

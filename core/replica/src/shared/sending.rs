@@ -14,7 +14,7 @@ impl Shared {
         let proof = self.proof_for(&message);
         let name = proof.map_or_else(|| self.history_name(), HistoryName::Proof);
         Envelope {
-            cluster: name.encode(self.member.cluster),
+            history: name.encode(self.member.cluster),
             from: self.member.node,
             from_incarnation: self.raft.incarnation(),
             to,

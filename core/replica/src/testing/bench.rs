@@ -112,11 +112,10 @@ impl TestBench {
             other => panic!("the bench has no answer to {other:?}"),
         };
 
-        let cluster = sent.cluster;
         let from = sent.to;
         let to = sent.from;
         Some(Input::Message(Envelope {
-            cluster,
+            history: sent.history,
             from,
             from_incarnation: if self.with_lost_data.contains(&from) {
                 Incarnation(2)

@@ -357,7 +357,7 @@ impl TestCluster {
             return;
         }
         if let Some(name) = to.hears_name {
-            envelope.cluster = name.encode(CLUSTER);
+            envelope.history = name.encode(CLUSTER);
         }
         if let (Some(late), Message::StatusRequest(_)) =
             (&mut to.late_status_requests, &envelope.message)

@@ -6,7 +6,7 @@ use crate::common::{number, wait_for_status};
 use anyhow::{Result, ensure};
 use flotilla::peer::{Frame, Hello, Traffic};
 use flotilla_raft::{AppendRequest, Message};
-use flotilla_replica::Envelope;
+use flotilla_replica::{Envelope, HistoryTag};
 use flotilla_soak::cluster::{Cluster, PATIENCE, wait_for};
 use flotilla_types::{ClusterId, Incarnation, Index, NodeId, Position, Term};
 use serde_json::json;
@@ -47,7 +47,7 @@ fn report(cluster: &Cluster, release: u8, level: u8, applied: u64) -> Frame {
 /// A heartbeat of n2, which would change the term on n1's disk.
 fn heartbeat(term: u64) -> Frame {
     Frame::Message(Envelope {
-        cluster: ClusterId(CLUSTER),
+        history: HistoryTag::unfounded(ClusterId(CLUSTER)),
         from: NodeId(2),
         from_incarnation: Incarnation::FIRST,
         to: NodeId(1),

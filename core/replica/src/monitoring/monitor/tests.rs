@@ -52,7 +52,7 @@ fn a_second_leader_of_one_term_raises_an_alert_that_outlasts_it() {
         round: 1,
     };
     bench.step(Input::Message(Envelope {
-        cluster: bench.replica.shared().history_name().encode(CLUSTER),
+        history: bench.replica.shared().history_name().encode(CLUSTER),
         from: NodeId(2),
         from_incarnation: Incarnation::FIRST,
         to: NodeId(1),

@@ -4,7 +4,7 @@ use crate::actions::act;
 use crate::{Action, ActionRefusal, Address, Payload, Scenario, SimEventKind, World};
 use bytes::Bytes;
 use flotilla_raft::{Message, SnapshotRequest};
-use flotilla_replica::Envelope;
+use flotilla_replica::{Envelope, HistoryTag};
 use flotilla_types::{Incarnation, NodeId, Position, Term, with_header};
 use std::sync::Arc;
 
@@ -34,7 +34,7 @@ fn world(rows: &[&str]) -> World {
 fn send(world: &mut World, (from, to): (u32, u32), bytes: u64) {
     let of = |length: u64| {
         Payload::Peer(Envelope {
-            cluster: world.cluster(),
+            history: HistoryTag::unfounded(world.cluster()),
             from: NodeId(from),
             from_incarnation: Incarnation::FIRST,
             to: NodeId(to),
