@@ -26,10 +26,10 @@ jobs:
       - uses: ./.github/actions/prepare
         with:
           cache: long-sweep
-      # The profile `dev` has assertions and overflow checks, as in the tests.
+      # The profile `test` is optimized, and has assertions and overflow checks.
       - run: |
           first=$((GITHUB_RUN_NUMBER * SEEDS))
-          cargo run --locked --package flotilla-tools -- sweep --seeds "$first..$((first + SEEDS))" --shard ${{ matrix.shard }}/4
+          cargo run --locked --profile test --package flotilla-tools -- sweep --seeds "$first..$((first + SEEDS))" --shard ${{ matrix.shard }}/4
       - if: failure()
         uses: actions/upload-artifact@v7
         with:

@@ -56,7 +56,7 @@ async function write(page: Page): Promise<void> {
 test.describe('on a first visit', () => {
   test.use(FIRST_VISIT);
 
-  test('a visitor writes, crashes the leader, undoes that at once and types on @main', async ({
+  test('a visitor writes, crashes the leader, undoes that at once and types on', async ({
     page,
   }) => {
     await write(page);

@@ -59,7 +59,7 @@ async function follow(page: Page, name: string | RegExp): Promise<number> {
   return 1 + (await finish(page));
 }
 
-test('the highlighted experiments lead from a write to a skipped write @main', async ({ page }) => {
+test('the highlighted experiments lead from a write to a skipped write', async ({ page }) => {
   await open(page);
   await press(page, 'Start the tour');
   await expect(page.locator('[data-client]')).toHaveCount(1);

@@ -1,5 +1,7 @@
-//! Divides the native tests among the stages. All stages share the build of a plain `cargo test`,
-//! but `native` compiles only a part of it.
+//! Divides the native tests among the stages.
+//!
+//! The stages `crates` and `clusters` use the unoptimized profile `dev`, because optimizing takes
+//! longer than their tests. All others share the optimized build of a plain `cargo test`.
 
 use std::num::NonZeroUsize;
 use std::thread::available_parallelism;
@@ -7,34 +9,47 @@ use std::thread::available_parallelism;
 use anyhow::Result;
 use xshell::{Cmd, Shell, cmd};
 
+use crate::records::Inputs;
 use crate::{RAFT_RS, install, runner, seed};
 
-/// The packages of which the stage `native` runs all tests.
-const MAIN_PACKAGES: [&str; 7] = [
+const UNOPTIMIZED: &str = "dev";
+const OPTIMIZED: &str = "test";
+
+/// The packages of which the stage `crates` runs every test. No other stage compiles their tests.
+const QUICK_PACKAGES: [&str; 5] = [
     "flotilla-types",
     "flotilla-raft",
     "flotilla-storage",
     "flotilla-cache",
-    "flotilla-redis",
-    "flotilla-replica",
     "flotilla-client",
 ];
 
-/// The packages whose test program `all` has the [`MAIN_MODULES`].
+/// The other packages of the stage `crates`. It leaves some of their tests to later stages.
+const MIXED_PACKAGES: [&str; 2] = ["flotilla-redis", "flotilla-replica"];
+
+/// The packages whose test program `all` has the [`CLUSTER_MODULES`].
 const CLUSTER_PACKAGES: [&str; 2] = ["flotilla-tests", "flotilla"];
 
-/// The tests of whole clusters that the stage `native` runs.
-const MAIN_MODULES: &[&str] = &[
-    // These simulate.
-    "bootstrap::",
+/// The tests that the stage `clusters` runs.
+const CLUSTER_MODULES: &[&str] = &[
+    // This one simulates.
     "golden::",
-    "rolling_restart::",
     // These start real servers.
     "catch_up::",
-    "faults::",
+    "faults::bits_that_flip",
     "identity::",
     "killed::",
     "recovery::",
+];
+
+/// Parts of the names of the tests that `crates` and `clusters` leave to `native-rest`, because
+/// they take over five seconds unoptimized.
+const SLOW_TESTS: &[&str] = &[
+    "every_type_takes_about_what_it_counts",
+    "released_levels_keep_their_results_and_counts",
+    "learning::tests::",
+    "survives_a_crash_after_each_step",
+    "every_acknowledged_write_survives_every_kill",
 ];
 
 /// Parts of the names of the native tests that only the stage `long` runs.
@@ -69,24 +84,28 @@ pub(crate) const DOCUMENT_TESTS: &[&str] = &[
     "the_patterns_in_the_documents_work",
 ];
 
-/// Runs the stage `native`, and returns the number of passed tests.
-pub(crate) fn main(sh: &Shell) -> Result<usize> {
-    let crates = command(sh)?.args(select(&MAIN_PACKAGES));
-    let crates = crates.args(["--tests", "--"]).args(skip_other_stages());
-    let passed = runner::run("Compiling and running the tests of the crates", crates)?;
-
-    let clusters = command(sh)?.args(select(&CLUSTER_PACKAGES));
-    let clusters = clusters.args(["--test=all", "--"]).args(MAIN_MODULES);
-    let clusters = clusters.args(skip_other_stages());
-    Ok(passed + runner::run("Compiling and running the tests of clusters", clusters)?)
+/// Runs the stage `crates`, and returns the number of passed tests.
+pub(crate) fn crates(sh: &Shell) -> Result<usize> {
+    let tests = command(sh, UNOPTIMIZED, Inputs::ServerCore)?;
+    let tests = tests.args(each("--package", &crate_packages()));
+    let tests = tests.args(["--tests", "--"]).args(skip_later_stages());
+    runner::run(runner::PHASE, tests)
 }
 
-/// Runs the tests that no other stage has, and the doctests. Without nextest, it repeats those of
-/// [`main`], because Cargo's own filters can't name a package.
+pub(crate) fn clusters(sh: &Shell) -> Result<usize> {
+    let tests = command(sh, UNOPTIMIZED, Inputs::Rust)?;
+    let tests = tests.args(each("--package", &CLUSTER_PACKAGES));
+    let tests = tests.args(["--test=all", "--"]).args(CLUSTER_MODULES);
+    runner::run(runner::PHASE, tests.args(skip_later_stages()))
+}
+
+/// Runs the tests that no other stage has, and the doctests. Without nextest, it repeats some of
+/// [`crates`] and [`clusters`], because Cargo's own filters can't name a package.
 pub(crate) fn rest(sh: &Shell) -> Result<usize> {
-    let filter = install::nextest(sh).map(|_| format!("--filterset=not ({})", main_filterset()));
-    let tests = command(sh)?.args(filter).args(["--tests", "--"]);
-    let passed = runner::run(runner::PHASE, tests.args(skip_other_stages()))?;
+    let filter = install::nextest(sh).map(|_| format!("--filterset={}", rest_filterset()));
+    let skipped = each("--skip", &[LONG_TESTS, DOCUMENT_TESTS].concat());
+    let tests = optimized_tests(sh)?.args(filter).arg("--").args(skipped);
+    let passed = runner::run(runner::PHASE, tests)?;
 
     let doctests = cmd!(sh, "cargo test --locked --doc");
     Ok(passed + runner::run("Running the doctests", doctests)?)
@@ -94,45 +113,59 @@ pub(crate) fn rest(sh: &Shell) -> Result<usize> {
 
 /// Runs the tests whose names contain one of `names`.
 pub(crate) fn named(sh: &Shell, names: &[&str]) -> Result<usize> {
-    let tests = command(sh)?.args(["--tests", "--"]).args(names);
-    runner::run(runner::PHASE, tests)
+    runner::run(runner::PHASE, optimized_tests(sh)?.arg("--").args(names))
 }
 
 pub(crate) fn external(sh: &Shell) -> Result<usize> {
-    let tests = command(sh)?.args(["--test=external", RAFT_RS]);
-    runner::run(runner::PHASE, tests)
+    let tests = command(sh, OPTIMIZED, Inputs::Rust)?;
+    runner::run(runner::PHASE, tests.args(["--test=external", RAFT_RS]))
+}
+
+/// Returns the command for the tests of a plain `cargo test`, without the [`QUICK_PACKAGES`].
+fn optimized_tests(sh: &Shell) -> Result<Cmd<'_>> {
+    let tests = command(sh, OPTIMIZED, Inputs::Rust)?;
+    let tests = tests.args(["--tests", "--workspace", "--exclude=flotilla-web"]);
+    Ok(tests.args(each("--exclude", &QUICK_PACKAGES)))
 }
 
 /// Returns the command of nextest, which lists the slowest tests, or else that of Cargo.
-fn command(sh: &Shell) -> Result<Cmd<'_>> {
+fn command<'a>(sh: &'a Shell, profile: &str, inputs: Inputs) -> Result<Cmd<'a>> {
     // Allow two threads for each processor. `.config/nextest.toml` says how many a test counts for.
     let threads = (2 * available_parallelism().map_or(1, NonZeroUsize::get)).to_string();
     let test = match install::nextest(sh) {
-        Some(nextest) => cmd!(sh, "{nextest} nextest run --test-threads {threads}"),
-        None => cmd!(sh, "cargo test --no-fail-fast"),
+        Some(nextest) => cmd!(
+            sh,
+            "{nextest} nextest run --cargo-profile {profile} --test-threads {threads}"
+        ),
+        None => cmd!(sh, "cargo test --profile {profile} --no-fail-fast"),
     };
-    let seed = seed::of_core(sh)?.to_string();
+    let seed = seed::of_core(sh, inputs)?.to_string();
     Ok(test.arg("--locked").env("PROPTEST_RNG_SEED", seed))
 }
 
-fn select<'a>(packages: &[&'a str]) -> Vec<&'a str> {
-    Vec::from_iter(packages.iter().flat_map(|name| ["--package", name]))
+fn crate_packages() -> Vec<&'static str> {
+    [&QUICK_PACKAGES[..], &MIXED_PACKAGES].concat()
 }
 
-fn skip_other_stages() -> impl Iterator<Item = &'static str> {
-    let names = LONG_TESTS.iter().chain(DOCUMENT_TESTS);
-    names.flat_map(|name| ["--skip", name])
+/// Repeats an option for each of its values.
+fn each<'a>(option: &'a str, values: &[&'a str]) -> Vec<&'a str> {
+    Vec::from_iter(values.iter().flat_map(|value| [option, value]))
 }
 
-/// Describes the tests of [`main`] in nextest's filter language.
-fn main_filterset() -> String {
+fn skip_later_stages() -> Vec<&'static str> {
+    each("--skip", &[SLOW_TESTS, LONG_TESTS, DOCUMENT_TESTS].concat())
+}
+
+/// Describes what [`crates`] and [`clusters`] leave out, in nextest's filter language.
+fn rest_filterset() -> String {
     let any = |terms: &[&str], term: fn(&&str) -> String| {
         Vec::from_iter(terms.iter().map(term)).join(" | ")
     };
-    let packages = any(&MAIN_PACKAGES, |name| format!("package(={name})"));
+    let packages = any(&MIXED_PACKAGES, |name| format!("package(={name})"));
     let programs = any(&CLUSTER_PACKAGES, |name| format!("binary_id(={name}::all)"));
-    let modules = any(MAIN_MODULES, |name| format!("test(~{name})"));
-    format!("{packages} | (({programs}) & ({modules}))")
+    let modules = any(CLUSTER_MODULES, |name| format!("test(~{name})"));
+    let slow = any(SLOW_TESTS, |name| format!("test(~{name})"));
+    format!("not ({packages} | (({programs}) & ({modules}))) | {slow}")
 }
 
 // Other systems have further dependencies, whose features may differ.
@@ -140,12 +173,33 @@ fn main_filterset() -> String {
 mod tests {
     use std::collections::BTreeSet;
 
-    use super::{CLUSTER_PACKAGES, MAIN_PACKAGES, Result, Shell, cmd, select};
+    use super::{CLUSTER_PACKAGES, DOCUMENT_TESTS, LONG_TESTS, QUICK_PACKAGES, SLOW_TESTS};
+    use super::{Result, Shell, cmd, crate_packages, each};
+    use crate::files;
+
+    #[test]
+    fn no_test_of_a_quick_package_is_left_to_a_stage_that_does_not_compile_it() -> Result<()> {
+        let sh = crate::project_shell()?;
+        for package in QUICK_PACKAGES {
+            let directory = sh.current_dir().join(package.replace("flotilla-", "core/"));
+            for file in files::below(&directory)? {
+                let source = sh.read_file(directory.join(&file))?;
+                for name in [SLOW_TESTS, LONG_TESTS, DOCUMENT_TESTS].concat() {
+                    let item = match name.split_once("::") {
+                        Some((module, _)) => format!("mod {module}"),
+                        None => name.into(),
+                    };
+                    assert!(!source.contains(&item), "{package} has `{item}`");
+                }
+            }
+        }
+        Ok(())
+    }
 
     /// Lists each package that the tests of `packages` compile, with its features.
     fn build_of(sh: &Shell, packages: &[&str]) -> Result<BTreeSet<String>> {
         let options = ["--locked", "--prefix=none", "--format={p} {f}"];
-        let tree = cmd!(sh, "cargo tree {options...}").args(select(packages));
+        let tree = cmd!(sh, "cargo tree {options...}").args(each("--package", packages));
         let tree = tree.read()?.replace(" (*)", "");
         let lines = tree.lines().filter(|line| !line.is_empty());
         Ok(lines.map(str::to_owned).collect())
@@ -165,7 +219,8 @@ mod tests {
             "flotilla-analysis",
             "flotilla-view",
         ];
-        let singles = MAIN_PACKAGES.chunks(1).chain(others.chunks(1));
+        let crates = crate_packages();
+        let singles = crates.chunks(1).chain(others.chunks(1));
         for packages in singles.chain([&CLUSTER_PACKAGES[..]]) {
             let build = build_of(&sh, packages)?;
             let differing = Vec::from_iter(build.difference(&workspace));

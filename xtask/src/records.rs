@@ -28,9 +28,23 @@ const VARIABLES: [&str; 8] = [
     "UPDATE_",
 ];
 
+/// The directories that build on the crates of a server's core, and that those crates never read.
+const ABOVE_SERVER_CORE: [&str; 8] = [
+    "core/sim/",
+    "core/check/",
+    "core/trace/",
+    "core/view/",
+    "server/",
+    "tools/",
+    "web/",
+    "www/",
+];
+
 /// The files that can change a stage's result. A file counts unless it is known not to.
 #[derive(Clone, Copy)]
 pub(crate) enum Inputs {
+    /// Like `Rust`, but without [`ABOVE_SERVER_CORE`].
+    ServerCore,
     /// All files except the manual and the playground's code.
     Rust,
     /// All files except the playground's code.
@@ -44,7 +58,9 @@ impl Inputs {
         // The playground's scenarios and examples always count, because Rust tests run them.
         let is_page_code = file.starts_with("www/") && has_ending(&[".css", ".svelte", ".ts"]);
         let is_manual = file.starts_with("docs/") || (!file.contains('/') && has_ending(&[".md"]));
+        let is_above = ABOVE_SERVER_CORE.iter().any(|top| file.starts_with(top));
         match self {
+            Inputs::ServerCore => !is_above && !is_manual,
             Inputs::Rust => !is_page_code && !is_manual,
             Inputs::RustAndManual => !is_page_code,
             Inputs::All => true,
@@ -143,30 +159,31 @@ mod tests {
         sh.write_file("docs/included.md", "old")?;
         let include = ["include", r#"str!("../docs/included.md")"#].join("_");
         sh.write_file("server/test.rs", include)?;
-        let names = ["native", "external", "documents"];
+        let names = ["crates", "clusters", "external", "documents"];
         let stages = names.map(|name| STAGES.iter().find(|stage| stage.name == name));
-        let records = |plan: &Plan| -> Result<[Record; 3]> {
+        let records = |plan: &Plan| -> Result<[Record; 4]> {
             let files = Digests::read(&sh)?;
             Ok(stages.map(|stage| Record::of(&sh, plan, stage.expect("it exists"), &files)))
         };
         let stored = |plan: &Plan| records(plan).map(|all| all.map(|it| it.is_stored(&sh)));
 
         let plan = &Plan::default();
-        assert_eq!(stored(plan)?, [false; 3]);
+        assert_eq!(stored(plan)?, [false; 4]);
         for (file, expected) in [
-            ("core/raft/src/lib.rs", [false; 3]),
-            ("a new directory/file", [false; 3]),
-            ("www/src/state/lessons/scenarios/a.toml", [false; 3]),
-            ("core/target/dist/failures/a.rs", [false; 3]),
-            ("../.cargo/config.toml", [false; 3]),
-            ("../cargo/config.toml", [false; 3]),
-            ("docs/included.md", [true, false, false]),
-            ("docs/use/differences.md", [true, false, false]),
-            ("README.md", [true, false, false]),
-            ("www/src/main.ts", [true, true, false]),
-            ("www/src/wasm/flotilla_web.js", [true; 3]),
-            ("www/node_modules/vite/index.js", [true; 3]),
-            ("test.log", [true; 3]),
+            ("core/raft/src/lib.rs", [false; 4]),
+            ("a new directory/file", [false; 4]),
+            ("core/target/dist/failures/a.rs", [false; 4]),
+            ("../.cargo/config.toml", [false; 4]),
+            ("../cargo/config.toml", [false; 4]),
+            ("core/view/src/lib.rs", [true, false, false, false]),
+            ("www/src/scenarios/a.toml", [true, false, false, false]),
+            ("docs/included.md", [true, true, false, false]),
+            ("docs/use/differences.md", [true, true, false, false]),
+            ("README.md", [true, true, false, false]),
+            ("www/src/main.ts", [true, true, true, false]),
+            ("www/src/wasm/flotilla_web.js", [true; 4]),
+            ("www/node_modules/vite/index.js", [true; 4]),
+            ("test.log", [true; 4]),
         ] {
             records(plan)?.iter().try_for_each(|it| it.store(&sh))?;
             sh.write_file(file, "new")?;
@@ -174,10 +191,10 @@ mod tests {
         }
 
         // Only with `--all` is it certain that every comparison with Redis has run.
-        assert_eq!(stored(&Plan::all())?, [true, false, true]);
+        assert_eq!(stored(&Plan::all())?, [true, true, false, true]);
 
         sh.remove_path("docs/included.md")?;
-        assert_eq!(stored(plan)?, [false; 3]);
+        assert_eq!(stored(plan)?, [false; 4]);
         Ok(())
     }
 

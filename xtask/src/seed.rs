@@ -6,24 +6,27 @@ use std::{fs, io};
 use xshell::Shell;
 
 use crate::files;
+use crate::records::Inputs;
 
 /// The extensions of the files that are hashed. Editors and file managers leave files with other
 /// endings.
 const EXTENSIONS: [&str; 3] = [".rs", ".toml", ".txt"];
 
-pub(crate) fn of_core(sh: &Shell) -> io::Result<u64> {
-    of(&sh.current_dir())
+/// Returns the seed for a stage with these inputs. No other file changes it, so a stage that is
+/// skipped would have had the same seed.
+pub(crate) fn of_core(sh: &Shell, inputs: Inputs) -> io::Result<u64> {
+    of(&sh.current_dir(), inputs)
 }
 
-/// Hashes the files below `core` in a clone. The hash has 40 bits, since a scenario's seed has at
+/// Hashes the inputs below `core` in a clone. The hash has 40 bits, since a scenario's seed has at
 /// most 53.
-fn of(clone: &Path) -> io::Result<u64> {
+fn of(clone: &Path, inputs: Inputs) -> io::Result<u64> {
     // FNV-1a: the hasher of the standard library may change with Rust's version.
     let mut hash: u64 = 0xcbf2_9ce4_8422_2325;
     for name in files::sources(clone)? {
         let is_hidden = name.split('/').any(|part| part.starts_with('.'));
         let is_source = EXTENSIONS.iter().any(|ending| name.ends_with(ending));
-        if name.starts_with("core/") && is_source && !is_hidden {
+        if name.starts_with("core/") && inputs.contain(&name) && is_source && !is_hidden {
             let bytes = name.bytes().chain(fs::read(clone.join(&name))?);
             // On Windows, an editor may add a carriage return to each line.
             for byte in bytes.filter(|byte| *byte != b'\r') {
@@ -38,6 +41,8 @@ fn of(clone: &Path) -> io::Result<u64> {
 mod tests {
     use xshell::Shell;
 
+    use super::Inputs;
+
     fn seed(files: &[(&str, &str)]) -> u64 {
         let sh = Shell::new().expect("a shell");
         let directory = sh.create_temp_dir().expect("a folder");
@@ -45,7 +50,7 @@ mod tests {
             sh.write_file(directory.path().join(name), text)
                 .expect("writable");
         }
-        super::of(directory.path()).expect("readable")
+        super::of(directory.path(), Inputs::ServerCore).expect("readable")
     }
 
     #[test]
@@ -58,9 +63,10 @@ mod tests {
             (".gitignore", "built"),
             ("core/built/lib.rs", "a"),
             ("server/lib.rs", "a"),
+            ("core/view/lib.rs", "a"),
         ];
         assert_eq!(seed(&on_a_laptop), first);
         assert_ne!(seed(&[("core/raft/lib.rs", "a\nc\n")]), first);
-        assert_ne!(seed(&[("core/sim/lib.rs", "a\nb\n")]), first);
+        assert_ne!(seed(&[("core/cache/lib.rs", "a\nb\n")]), first);
     }
 }

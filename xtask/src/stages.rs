@@ -38,7 +38,7 @@ impl Stage {
 }
 
 /// All stages in their order, the quickest to fail first.
-pub(crate) static STAGES: [Stage; 16] = [
+pub(crate) static STAGES: [Stage; 17] = [
     Stage {
         name: "fmt",
         about: "the format of the Rust code and its comments",
@@ -73,11 +73,18 @@ pub(crate) static STAGES: [Stage; 16] = [
         run: |sh, _| page_check(sh).map(|()| None),
     },
     Stage {
-        name: "native",
-        about: "Raft, storage, the cache, the replica, and clusters under faults",
+        name: "crates",
+        about: "Raft, storage, the cache, the replica and the client",
+        inputs: Inputs::ServerCore,
+        needs: &[&C_COMPILER],
+        run: |sh, _| native::crates(sh).map(Some),
+    },
+    Stage {
+        name: "clusters",
+        about: "simulated and real clusters under faults",
         inputs: Inputs::Rust,
         needs: &[&C_COMPILER],
-        run: |sh, _| native::main(sh).map(Some),
+        run: |sh, _| native::clusters(sh).map(Some),
     },
     Stage {
         name: "wasm-node",
@@ -102,7 +109,7 @@ pub(crate) static STAGES: [Stage; 16] = [
     },
     Stage {
         name: "native-rest",
-        about: "the simulator, the view, the tools, and the rest of the server",
+        about: "the simulator, the view, the tools, the rest of the server, and slow tests",
         inputs: Inputs::Rust,
         needs: &[&C_COMPILER],
         run: |sh, _| native::rest(sh).map(Some),
@@ -164,7 +171,7 @@ pub(crate) static STAGES: [Stage; 16] = [
 /// Builds the server and the tools, as the native tests use them: with assertions and overflow
 /// checks.
 fn build_programs(sh: &Shell) -> Result<()> {
-    let build = cmd!(sh, "cargo build --locked --test all");
+    let build = cmd!(sh, "cargo build --locked --profile test --test all");
     job::run("Compiling the server and the tools", build).map(drop)
 }
 
@@ -184,7 +191,7 @@ fn sweep(sh: &Shell) -> Result<()> {
     let run = cmd!(sh, "{program} sweep --mode swarm --seeds {further}");
     job::run(&format!("Running further seeds of swarm: {further}"), run)?;
 
-    let first = seed::of_core(sh)?;
+    let first = seed::of_core(sh, Inputs::Rust)?;
     let new = format!("{first}..{}", first + NEW_SEEDS);
     let phase = format!("Running new seeds, from the content of core: {new}");
     let report = job::run(&phase, cmd!(sh, "{program} sweep --seeds {new}"));
@@ -211,7 +218,7 @@ fn node_tests(sh: &Shell, filters: &[&str]) -> Result<usize> {
 }
 
 fn wasm_long(sh: &Shell) -> Result<usize> {
-    let seed = seed::of_core(sh)?;
+    let seed = seed::of_core(sh, Inputs::Rust)?;
     let test = format!("{LONG_WASM_TESTS}{}", seed % 3 + 1);
     progress::say(&format!("The seed {seed} has drawn the modes of `{test}`"));
     node_tests(sh, &[&test])

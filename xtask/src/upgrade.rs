@@ -11,8 +11,8 @@ use crate::release::RELEASES;
 pub(crate) fn run(sh: &Shell) -> Result<()> {
     // Each release has a target directory of its own, or cargo would take its crates for those of
     // another.
-    let build = ["build", "--locked", "--target-dir=target", "-p", "flotilla"];
-    cmd!(sh, "cargo {build...} -p flotilla-soak").run()?;
+    let build = ["build", "--locked", "--profile=test", "--target-dir=target"];
+    cmd!(sh, "cargo {build...} -p flotilla -p flotilla-soak").run()?;
     let server = "target/debug/flotilla";
     let new = sh.current_dir().join(server);
     let upgrade = new.with_file_name("upgrade");
@@ -20,7 +20,7 @@ pub(crate) fn run(sh: &Shell) -> Result<()> {
     for release in &RELEASES {
         eprintln!("\n== From release {}", release.name);
         let release_shell = release.unpack(sh)?;
-        cmd!(release_shell, "cargo {build...}").run()?;
+        cmd!(release_shell, "cargo {build...} -p flotilla").run()?;
         let old = release_shell.current_dir().join(server);
         let level = release.level.to_string();
         cmd!(sh, "{upgrade} {old} {new} {level}").run()?;
