@@ -3,12 +3,10 @@
 use crate::cli::{CheckHistoryArgs, Flags};
 use crate::file::{self, Input};
 use crate::history::{Content, FailedCas, History, NilRead, Reading};
+use crate::kv::{self, Answer, Call, Contradiction, Operation, TooManyOrders, Value};
 use crate::output::warn;
 use anyhow::{Context, Result, bail};
 use console::style;
-use flotilla_core::check::kv::{
-    self, Answer, Call, Contradiction, Operation, TooManyOrders, Value,
-};
 use flotilla_core::types::terminal::one_line;
 use std::collections::BTreeSet;
 

@@ -20,8 +20,8 @@ mod values;
 pub use notes::Notes;
 pub use reading::{FailedCas, NilRead, Reading};
 
+use crate::kv::Call;
 use anyhow::{Result, bail, ensure};
-use flotilla_core::check::kv::Call;
 use items::Items;
 use jepsen::Event;
 

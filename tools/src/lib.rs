@@ -7,7 +7,7 @@
 //!
 //! Read `cli.rs` (the command line), `pool.rs` (many runs at once), `sweep.rs`,
 //! `mutants.rs`, `long.rs`, `report.rs` (what is printed), `link.rs` (how a scenario becomes a link
-//! to the playground).
+//! to the playground). `history.rs` reads the files of `check-history`, and `kv.rs` checks them.
 //!
 //! Print with `output.rs`. Colored text uses the macros of `anstream`, and `one_line` for each
 //! value from a file.
@@ -20,6 +20,7 @@ mod file;
 mod grade;
 mod history;
 mod inspect;
+mod kv;
 mod link;
 mod logs;
 mod long;

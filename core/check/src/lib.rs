@@ -10,7 +10,6 @@
 //! - Checked in randomized tests, or if a scenario names them: `slow_invariants` and `liveness`.
 //! - The searches: `failure_search` makes random runs and shrinks their failures, and
 //!   `custom_rules` does so for a user's Raft rules.
-//! - `kv` checks histories of other stores.
 
 mod applications;
 mod custom_rules;
@@ -19,7 +18,6 @@ mod expected_violations;
 pub mod failure_search;
 mod invariant_list;
 mod invariants;
-pub mod kv;
 mod linearizability;
 mod liveness;
 mod liveness_coverage;

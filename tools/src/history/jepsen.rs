@@ -9,9 +9,9 @@ use super::fields::misnamed;
 use super::notes::{NEMESIS, NO_ANSWER, Notes};
 use super::values::Values;
 use super::{Doubt, FailedCas, Function, History, Reading};
+use crate::kv::{Answer, Call};
 use anyhow::{Context, Result, bail, ensure};
 use clojure_reader::edn::Edn;
-use flotilla_core::check::kv::{Answer, Call};
 use std::collections::{BTreeMap, BTreeSet};
 
 #[derive(Clone)]

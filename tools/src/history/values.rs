@@ -3,9 +3,9 @@
 use super::edn::{elements, printed};
 use super::jepsen::{Event, Pair};
 use super::{Function, NilRead, Notes, Reading};
+use crate::kv::{Answer, Operation, Value};
 use anyhow::{Context, Result, bail, ensure};
 use clojure_reader::edn::Edn;
-use flotilla_core::check::kv::{Answer, Operation, Value};
 use std::mem;
 
 /// How the events of one history write their keys and values.

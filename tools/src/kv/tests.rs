@@ -1,7 +1,7 @@
 //! Compares the search with one that tries every order.
 
 use super::{Answer, Call, Operation, Value, check};
-use flotilla_types::Rng;
+use flotilla_core::types::Rng;
 
 /// A store without anything clever: the new value and the answer.
 fn apply(value: &Value, operation: &Operation) -> (Value, Answer) {

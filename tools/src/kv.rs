@@ -1,7 +1,7 @@
 //! Checks a finished history of any key-value store: is it linearizable?
 //!
 //! Other systems report no log index, so only the times and the answers restrict the order. Each
-//! key is checked alone (locality). `linearizability/` is a separate search, which follows a run of
+//! key is checked alone (locality). `core/check` has a separate search, which follows a run of
 //! Flotilla while it happens. It knows operations on several keys, versions, expiry and eviction,
 //! so it can't use the shortcuts of this one.
 //!
