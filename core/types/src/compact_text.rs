@@ -3,6 +3,10 @@
 //!
 //! Names and values come from the type itself, so a new kind of event needs nothing here. What is
 //! absent or an empty list is left out.
+//!
+//! Ids, times and positions have short forms. Serde reveals only the name of a type, so they are
+//! recognized by that. A test in `core/view/frame/src/record.rs`, which sees all those types, fails
+//! if one is renamed.
 
 use crate::{ClusterId, Duration};
 use core::fmt::Display;

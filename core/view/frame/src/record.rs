@@ -35,14 +35,41 @@ pub fn text(of: &(impl Serialize + ?Sized)) -> String {
 
 #[cfg(test)]
 mod tests {
-    use flotilla_cache::SessionId;
+    use super::text;
+    use flotilla_cache::{KeyId, SessionId, TimeToLive};
     use flotilla_raft::{CampaignReason, CommitReason, VoteRefusal};
     use flotilla_replica::{ClientId, Event};
     use flotilla_sim::{
         ClientEvent, LostData, MessageId, Operation, Place, SimEvent, SimEventKind,
     };
-    use flotilla_types::{Address, Duration, Incarnation, Index, Instant, NodeId, Position, Term};
+    use flotilla_types::{
+        Address, ClusterId, Duration, Incarnation, Index, Instant, LogTime, NodeId, Position, Term,
+    };
     use std::sync::Arc;
+
+    /// `compact_text` recognizes these types by their names, so renaming one changes its text.
+    #[test]
+    fn ids_times_and_positions_have_their_short_forms() {
+        let restarted = Address {
+            node: NodeId(2),
+            incarnation: Incarnation(3),
+        };
+        let cluster = ClusterId(0x7c02);
+
+        assert_eq!(text(&NodeId(1)), "n1");
+        assert_eq!(text(&ClientId(2)), "c2");
+        assert_eq!(text(&SessionId(3)), "s3");
+        assert_eq!(text(&MessageId(4)), "#4");
+        assert_eq!(text(&KeyId(5)), "#5");
+        assert_eq!(text(&cluster), cluster.to_string());
+        assert_eq!(text(&Instant(6_000)), "6ms");
+        assert_eq!(text(&LogTime(7_000)), "7ms");
+        assert_eq!(text(&TimeToLive(8_000)), "8ms");
+        assert_eq!(text(&Position::new(Term(1), Index(9))), "9@t1");
+        assert_eq!(text(&Address::from(NodeId(2))), "n2");
+        assert_eq!(text(&restarted), "n2#3");
+        assert_eq!(text(&flotilla_sim::Address::Node(NodeId(1))), "n1");
+    }
 
     #[test]
     fn a_record_has_a_kind_and_the_fields_of_its_event() {
