@@ -238,8 +238,12 @@ impl History {
             .as_mut()
             .map_or(WriteFate::Unknown, |writes| writes.end(&call, is_given_up));
 
-        let Some(id) = self.checking_group(&answered.operation) else {
+        if may_be_stale(&answered.operation) {
             self.record.end(number, answer, OperationStatus::MaybeStale);
+            return None;
+        }
+        let Some(id) = self.checking_group(&answered.operation) else {
+            self.record.end(number, answer, OperationStatus::Unmodeled);
             return None;
         };
         let group = Arc::make_mut(self.groups.get_mut(id)?);
@@ -287,11 +291,8 @@ impl History {
         self.finish_answer(id, number, search_result, environment)
     }
 
-    /// The group that checks an operation; `None` if it is not checked.
+    /// The group that checks an operation; `None` if the search has no model of it.
     fn checking_group(&self, operation: &Operation) -> Option<u64> {
-        if may_be_stale(operation) {
-            return None;
-        }
         let footprint = Footprint::of(operation);
         let first = footprint.keys.first().and_then(|key| self.group_of(key));
         first.or_else(|| {

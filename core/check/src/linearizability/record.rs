@@ -43,6 +43,8 @@ pub enum OperationStatus {
     NotApplied,
     /// A read that may be stale, so it is not checked.
     MaybeStale,
+    /// It has ended, but the search has no model of such an operation, as for a Redis command.
+    Unmodeled,
     /// The search was given up.
     Undecided,
     Contradicted,

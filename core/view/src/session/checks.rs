@@ -12,7 +12,7 @@ use flotilla_frame::model::{
     CheckInfo, CheckStanding, CheckState, ContradictionView, FateView, HistoryQuery, HistoryView,
     KeyView, LabeledHistory, OperationView,
 };
-use flotilla_sim::{OperationResult, ReadPath, Scenario, World};
+use flotilla_sim::{OperationResult, Scenario, World};
 use flotilla_types::{ConfigError, Mutants, RuleKind, SmallMap, SmallSet};
 
 /// The maximum number of requests that one query returns.
@@ -197,15 +197,13 @@ impl Session {
 }
 
 fn fate(recorded: &Recorded) -> FateView {
-    let read = recorded.call.operation.read();
-    let is_stale_read = read.is_some_and(|(_, path)| path == ReadPath::Stale);
     match recorded.status {
         OperationStatus::Open => FateView::InFlight,
         OperationStatus::Explained => FateView::Explained,
         OperationStatus::OutcomeUnknown => FateView::Unknown,
         OperationStatus::NotApplied => FateView::NotApplied,
-        OperationStatus::MaybeStale if is_stale_read => FateView::MaybeStale,
-        OperationStatus::MaybeStale => fate_from_reply(recorded),
+        OperationStatus::MaybeStale => FateView::MaybeStale,
+        OperationStatus::Unmodeled => fate_from_reply(recorded),
         OperationStatus::Undecided => FateView::Undecided,
         OperationStatus::Contradicted => FateView::Contradicted,
     }
