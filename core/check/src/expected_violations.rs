@@ -50,8 +50,7 @@ pub fn expect_failures(scenario: &mut Scenario) {
     if scenario.slow_check.as_deref() != Some(PROGRESS) {
         scenario.expect = Expect::default();
     }
-    let failed = check_to_end(scenario).failed_checks();
-    scenario.expect.broken = failed.iter().map(|check| check.name().into()).collect();
+    scenario.expect.broken = check_to_end(scenario).failed_check_names();
 }
 
 /// The failed checks that the scenario does not expect to fail.

@@ -90,8 +90,8 @@ pub struct Checker {
     bounds: resource_limits::Bounds,
     history: History,
     expiry_bounds: ExpiryBounds,
-    /// Histories without a linearization, as many as are kept as violations.
-    contradictions: List<Contradiction>,
+    /// Histories without a linearization with their steps, as many as are kept as violations.
+    contradictions: List<(u64, Contradiction)>,
     pub(crate) replies: Replies,
     pub(crate) applications: ScenarioApplications,
     /// Wrong replies to Redis commands with their steps, as many as are kept as violations.
@@ -248,7 +248,7 @@ impl Checker {
                     };
                     if !self.allows_several_histories {
                         let answered = (*client, answered, sent);
-                        self.check_linearizable(step.time, answered, &mut failures);
+                        self.check_linearizable(step, answered, &mut failures);
                     }
                 }
                 _ => {}
@@ -260,7 +260,7 @@ impl Checker {
             let contradiction = self.history.use_answers(step.time, environment, |index| {
                 sent_answer(world, step, index)
             });
-            self.note_contradiction(contradiction, &mut failures);
+            self.note_contradiction(step, contradiction, &mut failures);
         }
 
         let (answers, wrong) = self.client_replies.observe(world, step);
@@ -323,9 +323,10 @@ impl Checker {
         self.violations.len() >= MAX_VIOLATIONS
     }
 
-    /// Histories of clients without a linearization, in order of time.
+    /// Histories of clients without a linearization, with the step that has shown it, in order of
+    /// time.
     #[must_use]
-    pub fn contradictions(&self) -> &List<Contradiction> {
+    pub fn contradictions(&self) -> &List<(u64, Contradiction)> {
         &self.contradictions
     }
 

@@ -80,25 +80,26 @@ impl Checker {
     /// Adds an answer to the history, and checks that it still has a linearization.
     pub(super) fn check_linearizable(
         &mut self,
-        now: Instant,
+        step: &Step,
         answered: (ClientId, &Arc<Answered>, Sent),
         failures: &mut Failures,
     ) {
         let environment = self.expiry_bounds.environment();
-        let contradiction = self.history.end(now, answered, environment);
-        self.note_contradiction(contradiction, failures);
+        let contradiction = self.history.end(step.time, answered, environment);
+        self.note_contradiction(step, contradiction, failures);
     }
 
     pub(super) fn note_contradiction(
         &mut self,
+        step: &Step,
         contradiction: Option<Contradiction>,
         failures: &mut Failures,
     ) {
         if let Some(contradiction) = contradiction {
             let seen = format!("no order explains these answers: {contradiction}");
             failures.push((Check::Linearizable, Vec::new(), seen));
-            if self.contradictions.len() < MAX_VIOLATIONS {
-                self.contradictions.push_back(contradiction);
+            if self.violations.len() + failures.len() <= MAX_VIOLATIONS {
+                self.contradictions.push_back((step.number, contradiction));
             }
         }
     }

@@ -4,7 +4,7 @@
 use super::branches::name_for_bug;
 use super::commands::redis_keys;
 use super::{CheckedRun, Session};
-use flotilla_check::{Call, Check, Checker, Contradiction, OperationStatus, Recorded};
+use flotilla_check::{Call, Check, Checker, Contradiction, EventTime, OperationStatus, Recorded};
 use flotilla_frame::explain::harm::protects;
 use flotilla_frame::explain::requests;
 use flotilla_frame::explain::world::result_text;
@@ -135,11 +135,11 @@ impl Session {
         let limit = (query.limit as usize).min(MAX_OPERATIONS);
         let from = until.saturating_sub(limit);
 
-        let mut operations: Vec<OperationView> = matching[from..until]
-            .iter()
-            .map(|recorded| self.operation(recorded))
-            .collect();
-        number_in_order(&mut operations, &matching[from..until]);
+        let listed = &matching[from..until];
+        let places = places_in_order(listed);
+        let operation = |recorded: &&Recorded| {
+            self.operation(recorded, places.get(&recorded.call.began).copied())
+        };
         let label = |recorded: &&Recorded| {
             requests::label(
                 &recorded.call.operation,
@@ -149,10 +149,10 @@ impl Session {
                     .map(|(_, answered)| &answered.result),
             )
         };
-        let labels = matching[from..until].iter().map(label).collect();
+        let labels = listed.iter().map(label).collect();
 
         let history = HistoryView {
-            operations,
+            operations: listed.iter().map(operation).collect(),
             earlier: from as u64,
             later: (matching.len() - until) as u64,
             dropped: checker.record().dropped(),
@@ -176,7 +176,7 @@ impl Session {
         }
     }
 
-    fn operation(&self, recorded: &Recorded) -> OperationView {
+    fn operation(&self, recorded: &Recorded, place: Option<u32>) -> OperationView {
         let answer = recorded.answer.as_ref();
         OperationView {
             id: recorded.call.began.number,
@@ -191,7 +191,7 @@ impl Session {
             fate: fate(recorded),
             point: recorded.point.map(|point| point.before.time.0),
             point_id: recorded.point.map(|point| point.before.number),
-            place: None,
+            place,
         }
     }
 }
@@ -234,30 +234,24 @@ fn is_part_of(contradiction: &Contradiction, call: &Call) -> bool {
 /// Returns the contradictions of typed requests and of Redis commands, each with the step in which
 /// its check failed, in order of time.
 pub(super) fn contradictions(checker: &Checker) -> Vec<(u64, &Contradiction)> {
-    // The checker records each contradiction together with a violation, so zipping the two lists
-    // gives each contradiction its step.
-    let violations = checker.violations().iter();
-    let noticed = violations.filter(|violation| violation.check == Check::Linearizable);
-    let typed = noticed
-        .map(|violation| violation.step)
-        .zip(checker.contradictions().iter());
-    let replies = checker
-        .wrong_replies()
-        .iter()
-        .map(|(step, wrong)| (*step, wrong));
-    let mut merged = Vec::from_iter(typed.chain(replies));
+    let typed = checker.contradictions().iter();
+    let all = typed.chain(checker.wrong_replies().iter());
+    let mut merged = Vec::from_iter(all.map(|(step, contradiction)| (*step, contradiction)));
     merged.sort_by_key(|(step, _)| *step);
     merged
 }
 
-/// Numbers the requests in the order that the linearizability check has found.
-fn number_in_order(views: &mut [OperationView], operations: &[&Recorded]) {
-    let mut order: Vec<usize> = (0..operations.len()).collect();
-    order.retain(|index| operations[*index].point.is_some());
-    order.sort_by_key(|index| (operations[*index].point, operations[*index].call.began));
-    for (index, rank) in order.into_iter().zip(1..) {
-        views[index].place = Some(rank);
-    }
+/// Numbers the requests from 1, in the order that the linearizability check has found. The keys are
+/// the requests' starts. A request that has not taken effect gets no number.
+fn places_in_order(requests: &[&Recorded]) -> SmallMap<EventTime, u32> {
+    let effect = |recorded: &&Recorded| Some((recorded.point?, recorded.call.began));
+    let mut effects = Vec::from_iter(requests.iter().filter_map(effect));
+    effects.sort();
+    effects
+        .into_iter()
+        .map(|(_, began)| began)
+        .zip(1..)
+        .collect()
 }
 
 fn keys(checker: &Checker) -> Vec<KeyView> {
@@ -283,7 +277,7 @@ fn keys(checker: &Checker) -> Vec<KeyView> {
     let contradicted: SmallSet<&str> = checker
         .contradictions()
         .iter()
-        .flat_map(|contradiction| contradiction.calls.iter().flat_map(|call| call.keys()))
+        .flat_map(|(_, contradiction)| contradiction.calls.iter().flat_map(|call| call.keys()))
         .take(MAX_KEYS)
         .collect();
     let kept = busiest
