@@ -136,11 +136,13 @@ impl Results {
             let values: Vec<(NodeId, Option<&CachedKey>)> = running_members(world)
                 .map(|(node, replica)| (node.id(), replica.cache().get(key.as_bytes())))
                 .collect();
-            let is_equal = |entry: &CachedKey| {
-                entry.collection().is_none() && entry.value() == value.as_bytes()
+            let is_equal = |cached: &CachedKey| {
+                cached.collection().is_none() && cached.value() == value.as_bytes()
             };
-            let met =
-                !values.is_empty() && values.iter().all(|(_, entry)| entry.is_some_and(is_equal));
+            let met = !values.is_empty()
+                && values
+                    .iter()
+                    .all(|(_, cached)| cached.is_some_and(is_equal));
             let found = values.iter().map(|(node, found)| match found {
                 Some(found) if found.collection().is_some() => {
                     format!("{node}: a {}", found.type_name())

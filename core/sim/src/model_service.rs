@@ -56,7 +56,7 @@ pub enum ServiceMode {
     OutOfRange,
     /// It scores some candidates twice.
     Repeats,
-    /// It scores entries that were not in the question.
+    /// It scores keys that were not in the question.
     Invents,
     /// It gives plausible scores that are the opposite of what it has learned.
     Lies,

@@ -308,7 +308,7 @@ impl Coverage {
             let mut collections = replica
                 .cache()
                 .iter()
-                .filter_map(|(_, entry)| entry.collection());
+                .filter_map(|(_, cached)| cached.collection());
             if collections.any(|candidate| candidate.kind() == kind) {
                 self.count_one(restored);
             }

@@ -115,7 +115,7 @@ fn persistent_keys(world: &World) -> u64 {
     let counts = caches.map(|cache| {
         cache
             .iter()
-            .filter(|(_, entry)| entry.database() == 0 && entry.expires.is_none())
+            .filter(|(_, cached)| cached.database() == 0 && cached.expires.is_none())
             .count()
     });
     counts.max().unwrap_or(0) as u64

@@ -13,12 +13,12 @@ pub(super) fn is_right(cache: &Cache, query: &Query, found: &Found) -> bool {
     later.sort_by_key(|(id, _)| *id);
     let (page, rest) =
         later.split_at(later.partition_point(|(id, _)| next.is_none_or(|next| *id <= next)));
-    let listed = page.iter().map(|(_, entry)| entry).filter(|entry| {
-        entry.database() == 0 && entry.expires.is_none_or(|expires| expires > cache.time())
+    let listed = page.iter().map(|(_, cached)| cached).filter(|cached| {
+        cached.database() == 0 && cached.expires.is_none_or(|expires| expires > cache.time())
     });
     let is_cursor_valid = next.is_none() || !(page.is_empty() || rest.is_empty());
     is_cursor_valid
         && listed
-            .map(|entry| entry.key())
+            .map(|cached| cached.key())
             .eq(keys.iter().map(|key| &key[..]))
 }

@@ -139,9 +139,9 @@ fn difference(source: &Cache, restored: &Cache) -> Option<String> {
 
     let lacking = |one: &Cache, other: &Cache| {
         let mut keys = one.iter();
-        let (_, entry) =
-            keys.find(|(id, entry)| !other.iter().any(|candidate| candidate == (*id, entry)))?;
-        Some(flotilla_cache::text(entry.key()))
+        let (_, cached) =
+            keys.find(|(id, cached)| !other.iter().any(|candidate| candidate == (*id, cached)))?;
+        Some(flotilla_cache::text(cached.key()))
     };
     if let Some(key) = lacking(source, restored).or_else(|| lacking(restored, source)) {
         return Some(format!("differs from its source in the key {key}"));

@@ -92,9 +92,9 @@ fn values(world: &World) -> SmallMap<String, String> {
     };
     let pairs = cache
         .iter()
-        .filter(|(_, entry)| entry.collection().is_none());
+        .filter(|(_, cached)| cached.collection().is_none());
     let pairs: Option<_> = pairs
-        .map(|(_, entry)| Some((text(entry.key())?, text(entry.value())?)))
+        .map(|(_, cached)| Some((text(cached.key())?, text(cached.value())?)))
         .collect();
     pairs.unwrap_or_default()
 }

@@ -180,9 +180,9 @@ impl Experiment {
         } = Pair::new(&base, changes)?;
 
         let has_change = variants[0] != variants[1];
-        let asked = presets::asked_by(changes, &base.fields()).filter(|_| has_change);
+        let preset = presets::asked_by(changes, &base.fields()).filter(|_| has_change);
         let mut setup = CompareSetup {
-            question: asked.map(|question| question.text.into()),
+            question: preset.map(|preset| preset.text.into()),
             lease_side: variant::lease_side(&variants),
             sides,
             shared,

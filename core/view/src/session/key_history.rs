@@ -123,15 +123,15 @@ impl Session {
         let Some(server) = newest_state(world) else {
             return "No server is running".into();
         };
-        let Some(entry) = key.get(server.cache) else {
+        let Some(cached) = key.get(server.cache) else {
             return "It doesn't exist at this moment".into();
         };
         let now = log_time(world.node(server.id), &server, self.timeline.cursor());
-        let kind = match entry.size().saturating_sub(key.bytes.len() as u64) {
-            bytes @ LARGE_VALUE.. => format!("{} of {}", entry.type_name(), rounded_size(bytes)),
-            _ => entry.type_name().into(),
+        let kind = match cached.size().saturating_sub(key.bytes.len() as u64) {
+            bytes @ LARGE_VALUE.. => format!("{} of {}", cached.type_name(), rounded_size(bytes)),
+            _ => cached.type_name().into(),
         };
-        match (kind, entry.expires) {
+        match (kind, cached.expires) {
             (kind, Some(end)) => format!("A {kind} that expires in {}", span(end.since(now))),
             (kind, None) => format!("A {kind}, without an expiry"),
         }

@@ -94,20 +94,20 @@ impl Session {
         let Some(cache) = self.cache_of(server) else {
             return Vec::new();
         };
-        let view = |entry: &CachedKey| CachedKeyView {
-            database: entry.database(),
-            key: encoded(&bulk(entry.key())),
-            kind: entry
+        let view = |cached: &CachedKey| CachedKeyView {
+            database: cached.database(),
+            key: encoded(&bulk(cached.key())),
+            kind: cached
                 .collection()
                 .map_or("string", |collection| collection.kind().name()),
             value: encoded(
-                &entry
+                &cached
                     .collection()
-                    .map_or_else(|| bulk(entry.value()), members),
+                    .map_or_else(|| bulk(cached.value()), members),
             ),
-            expires_in: entry.expires.map(|at| at.since(cache.time()).as_micros()),
+            expires_in: cached.expires.map(|at| at.since(cache.time()).as_micros()),
         };
-        cache.iter().map(|(_, entry)| view(entry)).collect()
+        cache.iter().map(|(_, cached)| view(cached)).collect()
     }
 }
 

@@ -8,10 +8,10 @@ use flotilla_frame::frame::stage::caches::newest;
 use flotilla_replica::Replica;
 use flotilla_sim::World;
 
-fn key_of(entry: &CachedKey) -> Key {
+fn key_of(cached: &CachedKey) -> Key {
     Key {
-        database: entry.database(),
-        bytes: entry.key().to_vec().into(),
+        database: cached.database(),
+        bytes: cached.key().to_vec().into(),
     }
 }
 
@@ -21,10 +21,10 @@ fn have_same_value(one: &CachedKey, other: &CachedKey) -> bool {
 
 /// Returns the keys of `cache` that `other` lacks, or holds with another value.
 fn unmatched<'a>(cache: &'a Cache, other: &'a Cache) -> impl Iterator<Item = &'a CachedKey> {
-    let entries = cache.iter().map(|(_, entry)| entry);
-    entries.filter(|entry| {
-        let held = other.get_in(entry.database(), entry.key());
-        held.is_none_or(|held| !have_same_value(held, entry))
+    let keys = cache.iter().map(|(_, cached)| cached);
+    keys.filter(|cached| {
+        let held = other.get_in(cached.database(), cached.key());
+        held.is_none_or(|held| !have_same_value(held, cached))
     })
 }
 
@@ -38,9 +38,9 @@ fn have_same_data(one: &Replica, other: &Replica) -> bool {
 fn wrong_key(server: &Replica, reference: &Replica) -> Option<Key> {
     let applied = server.applied().index;
     let missed = unmatched(reference.cache(), server.cache());
-    let claimed = missed.filter(|entry| entry.version <= applied.0);
-    if let Some(entry) = claimed.max_by_key(|entry| entry.version) {
-        return Some(key_of(entry));
+    let claimed = missed.filter(|cached| cached.version <= applied.0);
+    if let Some(cached) = claimed.max_by_key(|cached| cached.version) {
+        return Some(key_of(cached));
     }
 
     // A further key is wrong only if no entry is left that could still remove it.

@@ -20,7 +20,7 @@ pub(super) struct Preset {
 /// An open question has no answer in words, because the figures answer it.
 const OPEN: [&str; 3] = [""; 3];
 
-const QUESTIONS: [Preset; 8] = [
+const PRESETS: [Preset; 8] = [
     Preset {
         text: "What does a crash of the leader cost?",
         both: "fault=none",
@@ -79,9 +79,9 @@ const QUESTIONS: [Preset; 8] = [
     },
 ];
 
-/// Finds a question by its text.
+/// Finds a preset by the text of its question.
 pub(super) fn named(text: &str) -> Option<&'static Preset> {
-    QUESTIONS.iter().find(|question| question.text == text)
+    PRESETS.iter().find(|preset| preset.text == text)
 }
 
 fn changes(text: &str) -> impl Iterator<Item = SettingChange> {
@@ -90,7 +90,7 @@ fn changes(text: &str) -> impl Iterator<Item = SettingChange> {
 }
 
 impl Preset {
-    /// Returns the changes that ask it, for a scenario with these fields.
+    /// Returns its changes, for a scenario with these fields.
     fn changes(&self, fields: &[CompareField]) -> Vec<SettingChange> {
         let is_new = |change: &SettingChange| {
             !fields
@@ -105,26 +105,26 @@ impl Preset {
     }
 }
 
-/// Finds the question that these changes ask.
+/// Finds the preset that consists of these changes.
 pub(super) fn asked_by(
     changes: &[SettingChange],
     fields: &[CompareField],
 ) -> Option<&'static Preset> {
-    QUESTIONS
+    PRESETS
         .iter()
-        .find(|question| question.changes(fields) == changes)
+        .find(|preset| preset.changes(fields) == changes)
 }
 
-/// Returns the questions that apply to this scenario.
+/// Returns the questions of the presets that apply to this scenario.
 pub(super) fn of(base: &Variant, fields: &[CompareField]) -> Vec<CompareQuestion> {
     let mut questions = Vec::new();
-    for question in QUESTIONS {
-        let changes = question.changes(fields);
+    for preset in PRESETS {
+        let changes = preset.changes(fields);
         if let Ok(pair) = Pair::new(base, &changes)
             && pair.variants[0] != pair.variants[1]
         {
             questions.push(CompareQuestion {
-                text: question.text.into(),
+                text: preset.text.into(),
                 changes,
             });
         }

@@ -248,22 +248,22 @@ impl Comparison<'_> {
             .into()
     }
 
-    fn question(&self) -> Option<&'static Preset> {
+    fn preset(&self) -> Option<&'static Preset> {
         presets::named(self.setup.question.as_deref()?)
     }
 
-    /// Answers a ready-made question, and describes the first of its measures that differs.
+    /// Answers a preset's question, and describes the first of its measures that differs.
     fn answer(&self) -> Option<(&'static str, Option<String>)> {
-        let question = self.question()?;
-        let deciding = self.verdict(question.measures[0])?;
-        let [less, same, more] = question.answers;
+        let preset = self.preset()?;
+        let deciding = self.verdict(preset.measures[0])?;
+        let [less, same, more] = preset.answers;
         let answer = match deciding.difference() {
             Ordering::Less if deciding.is_large() => less,
             Ordering::Greater if deciding.is_large() => more,
             _ => same,
         };
 
-        let claim = question.measures.iter().find_map(|measure| {
+        let claim = preset.measures.iter().find_map(|measure| {
             let verdict = self.verdict(*measure)?;
             measure
                 .is_visible(verdict)
@@ -340,13 +340,13 @@ impl Comparison<'_> {
     }
 
     /// Tells whether a measure's row is shown unfolded. The longest wait always is, so that there
-    /// are runs to open. So are failures, even if both sides have them. A ready-made question shows
-    /// only its own measures, and what must never happen.
+    /// are runs to open. So are failures, even if both sides have them. A preset shows only its
+    /// own measures, and what must never happen.
     fn is_informative(&self, measure: Measure, max_value: u64) -> bool {
-        if let Some(question) = self.question()
+        if let Some(preset) = self.preset()
             && !matches!(measure, Measure::FailedChecks | Measure::OutdatedReads)
         {
-            return question.measures.contains(&measure);
+            return preset.measures.contains(&measure);
         }
 
         let verdict = self.verdict(measure);

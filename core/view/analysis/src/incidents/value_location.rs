@@ -13,13 +13,13 @@ use flotilla_frame::model::Phrase;
 /// A value that has been in more keys than this is too common to follow.
 const MAX_KEYS: usize = 6;
 
-fn holds(entry: &CachedKey, wanted: &[u8]) -> bool {
+fn holds(cached: &CachedKey, wanted: &[u8]) -> bool {
     let is_in = |text: &[u8]| find_in(text, wanted) == Match::Whole;
-    match entry.collection() {
+    match cached.collection() {
         Some(collection) => collection
             .iter()
             .any(|item| is_in(item.name()) || is_in(item.value())),
-        None => is_in(entry.value()),
+        None => is_in(cached.value()),
     }
 }
 
@@ -45,10 +45,10 @@ impl Summary {
         };
 
         let places = Vec::from_iter(keys.iter().filter_map(|key| {
-            let entry = key
+            let cached = key
                 .get(cache)
-                .filter(|entry| holds(entry, value.as_bytes()))?;
-            Some(format!("the {} {}", entry.type_name(), word(&key.bytes)))
+                .filter(|cached| holds(cached, value.as_bytes()))?;
+            Some(format!("the {} {}", cached.type_name(), word(&key.bytes)))
         }));
         let name = word(&Bytes::copy_from_slice(value.as_bytes()));
         if places.is_empty() {

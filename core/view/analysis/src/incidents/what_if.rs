@@ -51,14 +51,14 @@ fn copy_settings(scenario: &mut Scenario, cache: &Cache) {
 
 /// Makes the simulation start with a cache that is as full as `cache`.
 fn fill(rerun: &mut Rerun, cache: &Cache) {
-    let entries = cache.iter().map(|(_, entry)| entry);
-    let strings = entries.filter(|entry| entry.database() == 0 && entry.collection().is_none());
+    let keys = cache.iter().map(|(_, cached)| cached);
+    let strings = keys.filter(|cached| cached.database() == 0 && cached.collection().is_none());
     let mut strings = Vec::from_iter(strings);
-    strings.sort_by_key(|entry| Reverse(entry.value().len()));
+    strings.sort_by_key(|cached| Reverse(cached.value().len()));
     let named = strings.into_iter().take(MAX_NAMED_KEYS);
-    let lines = named.map(|entry| match entry.value().len() {
-        ..=MAX_WHOLE => join_line([b"SET", entry.key(), entry.value()].into_iter()),
-        length => string_of_length(entry.key(), length as u64),
+    let lines = named.map(|cached| match cached.value().len() {
+        ..=MAX_WHOLE => join_line([b"SET", cached.key(), cached.value()].into_iter()),
+        length => string_of_length(cached.key(), length as u64),
     });
     rerun.fill(lines.collect(), cache.memory());
 }

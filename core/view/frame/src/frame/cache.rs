@@ -37,7 +37,7 @@ pub(crate) fn cache(node: &Node) -> Option<CacheView> {
         log_time: cache.time().0,
         last_written: cache
             .last_written()
-            .map(|entry| (entry.version, text(entry.key()))),
+            .map(|cached| (cached.version, text(cached.key()))),
         sessions: sessions.collect(),
         model: with_model.map(|replica| model(node, replica)),
     })
@@ -60,7 +60,7 @@ pub fn find(cache: &Cache, substring: &str, max: usize) -> FoundKeys {
         id: id.0,
         database: held.database(),
         key: KeyName::new(held.database(), held.key()),
-        entry: entry(cache, id, held, &victims),
+        entry: key_view(cache, id, held, &victims),
         collection: held.collection().map(collection::view),
     };
     let matches = |held: &CachedKey| {
@@ -74,20 +74,20 @@ pub fn find(cache: &Cache, substring: &str, max: usize) -> FoundKeys {
 }
 
 /// Returns the beginning of a string, or the first members of another type.
-pub fn value_text(entry: &CachedKey) -> String {
-    entry
+pub fn value_text(cached: &CachedKey) -> String {
+    cached
         .collection()
-        .map_or_else(|| text(entry.value()), collection::line)
+        .map_or_else(|| text(cached.value()), collection::line)
 }
 
-fn entry(cache: &Cache, id: KeyId, entry: &CachedKey, victims: &[KeyId]) -> CacheEntryView {
-    let expires = entry.expires.map(|expires| expires.since(cache.time()));
+fn key_view(cache: &Cache, id: KeyId, cached: &CachedKey, victims: &[KeyId]) -> CacheEntryView {
+    let expires = cached.expires.map(|expires| expires.since(cache.time()));
     let (uses, place) = cache.usage(id).unwrap_or_default();
     CacheEntryView {
-        key: text(entry.key()),
-        value: text(entry.value()),
-        version: entry.version,
-        size: entry.size(),
+        key: text(cached.key()),
+        value: text(cached.value()),
+        version: cached.version,
+        size: cached.size(),
         uses,
         place,
         eviction_rank: victims

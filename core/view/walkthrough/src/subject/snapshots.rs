@@ -149,11 +149,11 @@ fn describe(
     cache: Option<&Cache>,
 ) -> StepSnapshot {
     let all = cache.into_iter().flat_map(Cache::iter);
-    let mut entries = Vec::from_iter(all.map(|(_, entry)| entry));
-    entries.sort_by_key(|entry| Reverse(entry.version));
-    let values = entries.iter().take(SHOWN_KEYS).map(|entry| {
-        let key = KeyName::new(entry.database(), entry.key());
-        (key, value_text(entry))
+    let mut keys = Vec::from_iter(all.map(|(_, cached)| cached));
+    keys.sort_by_key(|cached| Reverse(cached.version));
+    let values = keys.iter().take(SHOWN_KEYS).map(|cached| {
+        let key = KeyName::new(cached.database(), cached.key());
+        (key, value_text(cached))
     });
     StepSnapshot {
         server: server.0,
@@ -161,6 +161,6 @@ fn describe(
         role,
         is_foreign: false,
         values: values.collect(),
-        more_keys: entries.len().saturating_sub(SHOWN_KEYS),
+        more_keys: keys.len().saturating_sub(SHOWN_KEYS),
     }
 }

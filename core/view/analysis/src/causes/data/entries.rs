@@ -72,7 +72,7 @@ impl Server {
     pub fn of(world: &World, id: NodeId, keys: &[Key]) -> Option<Server> {
         let state = world.node(id).state()?;
         let with_version = |key: &Key| {
-            let version = key.get(state.cache).map(|entry| Index(entry.version));
+            let version = key.get(state.cache).map(|cached| Index(cached.version));
             (key.clone(), version)
         };
         Some(Server {

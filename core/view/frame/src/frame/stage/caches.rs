@@ -91,14 +91,14 @@ impl Caches<'_> {
         let applied_change = change.filter(|change| change.is_applied_by(server));
         // The index of the entry that last wrote or removed the key on this server.
         let changed_by = held
-            .map(|entry| entry.version)
+            .map(|cached| cached.version)
             .or(applied_change.map(|change| change.index.0));
         let advance = self.recent.applied.get(&server.id);
         let is_new = advance.is_some_and(|advance| {
             changed_by > Some(advance.from.0) && self.now.since(advance.time) < NEW_FOR
         });
 
-        let contents = |entry: &CachedKey| (entry.version, value_text(entry));
+        let contents = |cached: &CachedKey| (cached.version, value_text(cached));
         let matches_newest = held.map(contents) == key.get(self.newest.cache).map(contents);
         let state = if has_applied_uncommitted(server) && changed_by > Some(server.commit.0) {
             ValueState::Uncommitted
@@ -119,7 +119,7 @@ impl Caches<'_> {
         let since = change
             .and_then(|change| change.expiry)
             .map_or(0, |expiry| expiry.set_at.0);
-        let percent_left = held.and_then(|entry| entry.expires).map(|end| {
+        let percent_left = held.and_then(|cached| cached.expires).map(|end| {
             let left = end.0.saturating_sub(log_time.0);
             let ttl = end.0.saturating_sub(since);
             left.div_ceil((ttl / 100).max(1)).min(100)
@@ -131,7 +131,7 @@ impl Caches<'_> {
             state,
             percent_left,
             time_left: held
-                .and_then(|entry| entry.expires)
+                .and_then(|cached| cached.expires)
                 .map(|end| span(Duration::micros(end.0.saturating_sub(log_time.0)))),
         }
     }

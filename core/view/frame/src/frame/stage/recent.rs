@@ -226,7 +226,7 @@ impl Recent {
             .map_or(self.keys.len(), |changed| changed.row);
 
         let before = position.and_then(|position| self.keys.remove(position).expiry);
-        let expires = key.get(cache).and_then(|entry| entry.expires);
+        let expires = key.get(cache).and_then(|cached| cached.expires);
         let expiry = expires.map(|expires_at| match before {
             Some(unchanged) if unchanged.expires_at == expires_at => unchanged,
             _ => Expiry {

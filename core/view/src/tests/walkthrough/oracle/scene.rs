@@ -50,18 +50,18 @@ pub(super) struct Value {
 }
 
 pub(super) fn contents(replica: &Replica) -> BTreeMap<(u8, Vec<u8>), Data> {
-    let entries = replica.cache().iter().map(|(_, entry)| {
-        let data = (entry.value().to_vec(), entry.collection().cloned());
-        ((entry.database(), entry.key().to_vec()), data)
+    let keys = replica.cache().iter().map(|(_, cached)| {
+        let data = (cached.value().to_vec(), cached.collection().cloned());
+        ((cached.database(), cached.key().to_vec()), data)
     });
-    entries.collect()
+    keys.collect()
 }
 
 pub(super) fn value(replica: &Replica, key: &KeyName) -> Option<Value> {
-    let entry = replica.cache().get_in(key.database, key.name.as_bytes())?;
+    let cached = replica.cache().get_in(key.database, key.name.as_bytes())?;
     Some(Value {
-        data: (entry.value().to_vec(), entry.collection().cloned()),
-        version: entry.version,
+        data: (cached.value().to_vec(), cached.collection().cloned()),
+        version: cached.version,
     })
 }
 
