@@ -67,9 +67,11 @@ pub fn run(args: &SummaryArgs) -> Result<bool> {
             (Affected::AppliedWithoutReply, MAX_COMMANDS),
             (Affected::Failed, MAX_ERRORS),
         ] {
-            let mut query = SentQuery::default();
-            query.incident = Some((at, how));
-            query.limit = max_commands;
+            let query = SentQuery {
+                incident: Some((at, how)),
+                limit: max_commands,
+                ..SentQuery::default()
+            };
             print_commands(&mut session, query);
         }
     }
@@ -94,9 +96,11 @@ pub fn run(args: &SummaryArgs) -> Result<bool> {
 
     if let Some(text) = &args.find {
         println!("\nCommands with {text}:");
-        let mut query = SentQuery::default();
-        query.text = text.clone();
-        query.limit = MAX_COMMANDS;
+        let query = SentQuery {
+            text: text.clone(),
+            limit: MAX_COMMANDS,
+            ..SentQuery::default()
+        };
         if print_commands(&mut session, query) == 0 {
             println!("   none");
         }

@@ -141,8 +141,11 @@ fn it_stays_within_its_size_and_replays_from_checkpoints_with_scripts_snapshots_
             .map(|entry| entry.value)
     };
     assert_eq!(count(&session, 1), Some(ask(&cluster, 1, "GET count")?));
-    let mut query = flotilla_core::view::SentQuery::default();
-    (query.text, query.limit) = ("last1".into(), 9);
+    let query = flotilla_core::view::SentQuery {
+        text: "last1".into(),
+        limit: 9,
+        ..flotilla_core::view::SentQuery::default()
+    };
     assert_eq!(session.sent(&query).rows.len(), 1);
 
     // A simulated restart applies the scripts of the log again.

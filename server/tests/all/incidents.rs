@@ -20,8 +20,11 @@ fn saved(cluster: &Cluster, node: usize) -> Result<(Session, Vec<u8>)> {
 }
 
 fn find(session: &mut Session, text: &str) -> Vec<SentRow> {
-    let mut query = SentQuery::default();
-    (query.text, query.limit) = (text.into(), 100);
+    let query = SentQuery {
+        text: text.into(),
+        limit: 100,
+        ..SentQuery::default()
+    };
     session.sent(&query).rows
 }
 

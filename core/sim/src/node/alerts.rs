@@ -224,8 +224,10 @@ impl World {
 
     /// Collects what a real host would know about its configuration and its connections.
     fn host_facts(&self, id: NodeId) -> HostFacts {
-        let mut host = HostFacts::default();
-        host.bootstraps_with = self.bootstraps_with(id);
+        let mut host = HostFacts {
+            bootstraps_with: self.bootstraps_with(id),
+            ..HostFacts::default()
+        };
         if self.is_replay() {
             return host;
         }

@@ -257,7 +257,7 @@ impl Transcript {
             ClosedBy::Client => format!("{client} closed the connection."),
             ClosedBy::ServerDown => format!("{server} is down, so the connection was closed."),
             ClosedBy::CutOff(why) => format!("{server} closed the connection: {why}."),
-            _ => format!("{server} closed the connection."),
+            ClosedBy::Server => format!("{server} closed the connection."),
         };
         let doubt = if waiting(&self.0, step).is_some_and(|command| !command.is_idle(step)) {
             " The last command may or may not have run."

@@ -40,8 +40,11 @@ pub fn of_cluster(file: Bytes) -> Result<Vec<String>> {
 
     let mut session = Session::recorded(recording);
     session.seek(Instant(u64::MAX), u64::MAX);
-    let mut query = SentQuery::default();
-    (query.skip, query.limit) = (Some(0), usize::MAX);
+    let query = SentQuery {
+        skip: Some(0),
+        limit: usize::MAX,
+        ..SentQuery::default()
+    };
     let mut rows = session.sent(&query).rows;
     rows.retain(|row| row.command != "(sent before the recording)");
     rows.sort_by_key(|row| row.id);

@@ -248,8 +248,11 @@ fn each_recording_of_a_cluster_plays_to_its_end() -> Result<()> {
 #[test]
 fn the_recorded_commands_of_clients_are_listed() -> Result<()> {
     let mut session = played("0.3.0")?;
-    let mut query = SentQuery::default();
-    (query.skip, query.limit) = (Some(0), usize::MAX);
+    let query = SentQuery {
+        skip: Some(0),
+        limit: usize::MAX,
+        ..SentQuery::default()
+    };
     assert_eq!(session.sent(&query).total, 83);
 
     query.text = "job:3".into();

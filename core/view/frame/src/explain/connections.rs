@@ -71,7 +71,7 @@ pub(super) fn explain(event: &ConnectionEvent) -> Explanation {
             closed(format!("The server has closed it: {why}."))
         }
         Traffic::Closed(ClosedBy::ServerDown) => closed("The server's process has ended.".into()),
-        _ => (format!("{client} has closed {connection}."), None),
+        Traffic::Closed(ClosedBy::Client) => (format!("{client} has closed {connection}."), None),
     };
     trace("traffic", caption, reason)
 }
