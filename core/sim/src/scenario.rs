@@ -9,7 +9,7 @@
 //! `write.rs` writes it, and `setting_paths.rs` finds settings by their paths. `exercise.rs` and
 //! `story.rs` have what a teacher adds, and `editing/` what an editor needs. `aliases.rs`
 //! translates units and other names. `file.rs` opens all of a file, with the warnings of
-//! `lints.rs`. `real_server.rs` has the switch to the server's defaults, and `migrate.rs` all that
+//! `lints.rs`. `real_server.rs` has the switch to the server's defaults, and `legacy.rs` all that
 //! concerns the files of earlier releases.
 
 mod action;
@@ -20,9 +20,9 @@ mod cache_settings;
 pub mod editing;
 mod exercise;
 mod file;
+mod legacy;
 mod links;
 mod lints;
-mod migrate;
 mod model;
 mod operation;
 mod parse;
@@ -63,8 +63,8 @@ pub use as_command::AsCommand;
 pub(crate) use cache_settings::set_cache_setting;
 pub use exercise::{Answer, Exercise, Question, Task, own_actions};
 pub use file::{ScenarioFile, Warning};
+pub use legacy::Origin;
 pub use links::LinkChange;
-pub use migrate::Origin;
 pub use model::{DiskConfig, Expect, Scenario, bounds};
 pub use operation::Operation;
 pub use parse::{ScenarioError, VERSION};

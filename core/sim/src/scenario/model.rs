@@ -1,7 +1,7 @@
 //! A scenario after it was read and checked.
 
 use super::action::{Action, TimedAction};
-use super::migrate::Origin;
+use super::legacy::Origin;
 use super::schema::described;
 use super::validate::check_text;
 use crate::client::ClientConfig;

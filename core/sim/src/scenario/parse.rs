@@ -2,7 +2,7 @@
 
 use super::action::{Action, TimedAction};
 use super::aliases::{BEYOND_PAPER, given_twice, known_settings, misplaced_field, plain_settings};
-use super::migrate::{self, Origin};
+use super::legacy::{self, Origin};
 use super::model::{Expect, Scenario, bounds};
 use super::schema::{FieldError, FieldKind, Row, shorten};
 use super::syntax::SyntaxError;
@@ -89,7 +89,7 @@ impl Scenario {
         let level = level.ok_or(ScenarioError::Version { given })?;
         let origin = Origin::read(Row::table(&file), level).map_err(error_in(""))?;
 
-        let replaced = migrate::replace_removed_policies(&mut file);
+        let replaced = legacy::replace_removed_policies(&mut file);
         // A field in the wrong table causes an error about a missing or unknown field. Replace that
         // error with one that says where the field belongs.
         let cause = |error| misplaced_field(text, &file).map_or(error, ScenarioError::Syntax);
@@ -122,7 +122,7 @@ impl Scenario {
             .map_err(ScenarioError::Impossible)?;
         scenario.read_actions(text, file.remove("actions"))?;
         scenario.check_expect().map_err(ScenarioError::Impossible)?;
-        scenario.notice = migrate::notice(&scenario, level, replaced);
+        scenario.notice = legacy::notice(&scenario, level, replaced);
         Ok(scenario)
     }
 
@@ -196,7 +196,7 @@ impl Scenario {
                 return Err(field_error(error));
             }
             for (field, text) in
-                plain_settings(&known, given, &migrate::setting_text(value)).map_err(field_error)?
+                plain_settings(&known, given, &legacy::setting_text(value)).map_err(field_error)?
             {
                 if field != given && table.get(field).is_some() {
                     return Err(given_twice(given, field));
