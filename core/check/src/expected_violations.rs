@@ -57,7 +57,7 @@ pub fn expect_failures(scenario: &mut Scenario) {
 pub fn unexpected(world: &World, checker: &Checker) -> Vec<Check> {
     let scenario = world.scenario();
     let expected = &scenario.expect.broken;
-    // A file of 0.3.0 that shows a failure on purpose can't name a check that came later, so that
+    // A file that shows a failure on purpose can't name a check that its origin lacks, so that
     // check may fail too.
     let may_lack_later = scenario.origin.predates_reply_invariant()
         && (scenario.mutants.any() || !expected.is_empty());

@@ -17,6 +17,7 @@ mod client;
 mod connections;
 mod disk;
 mod expect;
+pub mod legacy;
 pub mod log_table;
 mod model_service;
 mod nemesis;

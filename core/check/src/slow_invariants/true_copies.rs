@@ -9,7 +9,7 @@
 //! Such disks let a term have two leaders, so positions prove nothing. Neither do Raft's own
 //! comparisons, which are under test. `history.rs` hashes the entries themselves instead.
 //!
-//! Entries from before level 11 are exempt, because Raft has no nonce to tell them apart.
+//! Entries without a nonce are exempt, because Raft can't tell them apart.
 
 mod history;
 

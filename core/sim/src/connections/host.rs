@@ -1,5 +1,6 @@
 //! What a simulated server does with the commands that a real one answers outside the core.
 
+use crate::legacy::FIRST_WITH_COMMANDS;
 use crate::scenario::sent_value;
 use bytes::Bytes;
 use flotilla_cache::{NamedSettings, Operation, setting_aliases};
@@ -32,7 +33,7 @@ fn change(name: &str, value: &str) -> Result<Operation, Error> {
     }
 
     let level = value.parse().ok().and_then(Level::new);
-    match level.filter(|level| name == LEVEL && *level >= Level::TWO) {
+    match level.filter(|level| name == LEVEL && *level >= FIRST_WITH_COMMANDS) {
         Some(level) => Ok(flotilla_cache::Raise(level).into()),
         None => Err(Error::new(format_args!(
             "a simulated server can set `{LEVEL}` to a number up to {}, and the settings that \

@@ -1,6 +1,6 @@
 //! A request of the cache, written as the Redis command that does the same.
 //!
-//! The cache's own `Display` describes operations in words. It can't change, because released
+//! The cache's own `Display` describes operations in words. It can't change, because stored
 //! fingerprints contain its output.
 
 use bytes::Bytes;

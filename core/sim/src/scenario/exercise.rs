@@ -5,6 +5,7 @@
 
 use super::TimeSpan;
 use super::action::{Action, TimedAction};
+use super::legacy;
 use super::model::{Expect, Scenario, bounds};
 use super::parse::ScenarioError;
 use super::schema::{FieldError, Row, Written, described, shorten, table};
@@ -12,7 +13,6 @@ use super::syntax::SyntaxError;
 use super::validate::{check_text, check_totals, servers_after};
 use super::value::{self, Table, Value};
 use super::write::add_table;
-use flotilla_redis::{Run, ServerCommand, find, split_line};
 use flotilla_types::{ConfigError, Duration, InjectedBug, Instant, RuleKind, check_range, similar};
 use serde::{Deserialize, Deserializer, Serialize, Serializer, de};
 
@@ -283,16 +283,10 @@ impl Task {
         (is_only_bug && is_offered).then_some(bug)
     }
 
-    /// Tells whether a student may add the action. The playground's prompt makes the actions `send`
-    /// and `close`, which an exercise of release 0.2.0 allows by other names.
+    /// Tells whether a student may add the action.
     fn allows(&self, action: &Action) -> bool {
         let has = |verb: &str| self.allow.iter().any(|allowed| allowed == verb);
-        has(action.verb())
-            || match action {
-                Action::Send { lines, .. } => lines.iter().all(|line| has(verb_of_line(line))),
-                Action::Close { .. } => has("send") || has("redis"),
-                _ => false,
-            }
+        has(action.verb()) || legacy::is_allowed_by_former_name(action, has)
     }
 
     /// # Errors
@@ -406,20 +400,6 @@ impl Question {
             )),
             _ => Ok(()),
         }
-    }
-}
-
-/// Returns the action that does the same as a command line, without a connection.
-fn verb_of_line(line: &str) -> &'static str {
-    use ServerCommand::{Config, Discard, Exec, Multi, Unwatch, Watch};
-    let words = split_line(line.to_ascii_lowercase().as_bytes()).unwrap_or_default();
-    let row = words.first().and_then(|_| find(&words).ok());
-    match row.map(|row| row.run) {
-        Some(Run::Server(Multi | Exec | Discard)) => "batch",
-        Some(Run::Server(Watch | Unwatch)) => "watch",
-        Some(Run::Server(Config)) if words[1..] == ["set", "level", "2"] => "raise_level",
-        Some(Run::Server(Config)) => "set_setting",
-        _ => "redis",
     }
 }
 

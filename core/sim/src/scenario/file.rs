@@ -69,16 +69,16 @@ impl ScenarioFile {
     /// Parses and checks a file.
     ///
     /// # Errors
-    /// What is wrong, where, and what is accepted. From release 0.5.0 on, that includes values that
-    /// do nothing.
+    /// What is wrong, where, and what is accepted. That includes values that do nothing, unless the
+    /// file's origin is lenient.
     pub fn parse(text: &str) -> Result<ScenarioFile, ScenarioError> {
         let mut file = ScenarioFile::without_additions(text)?;
         file.read_additions(text)?;
         file.with_warnings(text)
     }
 
-    /// Parses a file that is only to be run. Earlier releases ran a file without reading its
-    /// exercise or story, so an error there is a warning.
+    /// Parses a file that is only to be run. If its origin is lenient, an error in its exercise or
+    /// story is only a warning.
     ///
     /// # Errors
     /// As for [`ScenarioFile::parse`].

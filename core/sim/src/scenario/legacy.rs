@@ -12,7 +12,7 @@ use crate::world::World;
 use crate::world::step::Step;
 use core::{fmt, slice};
 use flotilla_cache::PolicyKind;
-use flotilla_redis::split_line;
+use flotilla_redis::{Run, ServerCommand, find, split_line};
 use flotilla_types::{Level, SmallSet, words};
 
 /// The releases that a file can name, oldest first. Those before 0.3.0 named none.
@@ -91,6 +91,30 @@ impl fmt::Display for Origin {
             f.write_str(" or earlier")?;
         }
         Ok(())
+    }
+}
+
+/// Tells whether an exercise allows the action `send` or `close` by the name that release 0.2.0 had
+/// for it. `has` tells whether the exercise lists a name.
+pub(super) fn is_allowed_by_former_name(action: &Action, has: impl Fn(&str) -> bool) -> bool {
+    match action {
+        Action::Send { lines, .. } => lines.iter().all(|line| has(verb_of_line(line))),
+        Action::Close { .. } => has("send") || has("redis"),
+        _ => false,
+    }
+}
+
+/// Returns the action that does the same as a command line, without a connection.
+fn verb_of_line(line: &str) -> &'static str {
+    use ServerCommand::{Config, Discard, Exec, Multi, Unwatch, Watch};
+    let words = split_line(line.to_ascii_lowercase().as_bytes()).unwrap_or_default();
+    let row = words.first().and_then(|_| find(&words).ok());
+    match row.map(|row| row.run) {
+        Some(Run::Server(Multi | Exec | Discard)) => "batch",
+        Some(Run::Server(Watch | Unwatch)) => "watch",
+        Some(Run::Server(Config)) if words[1..] == ["set", "level", "2"] => "raise_level",
+        Some(Run::Server(Config)) => "set_setting",
+        _ => "redis",
     }
 }
 

@@ -1,8 +1,8 @@
 //! Finds the values of a file that are accepted, but do nothing.
 //!
-//! A finding that is marked as a *mistake* is an error from release 0.5.0 on. Others stay warnings:
-//! values that a later action or the user may put to use, and values that the playground's forms
-//! can write, because every file that the playground writes must open.
+//! A finding that is marked as a *mistake* is an error, unless the file's origin is lenient. Others
+//! stay warnings: values that a later action or the user may put to use, and values that the
+//! playground's forms can write, because every file that the playground writes must open.
 
 use super::schema::shorten;
 use super::value::{Table, Value};

@@ -15,3 +15,4 @@ pub mod custom_rules;
 pub mod diagram;
 pub mod failure_search;
 pub mod incidents;
+mod legacy;

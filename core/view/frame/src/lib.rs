@@ -19,6 +19,7 @@ pub mod decision;
 pub mod events;
 pub mod explain;
 pub mod frame;
+mod legacy;
 pub mod log_table;
 pub mod model;
 pub mod observer;

@@ -11,7 +11,7 @@ use crate::linearizability::{Contradiction, Environment};
 use flotilla_cache::{Answer, Apply, Operation, Query, Refusal, Sequence, SessionId};
 use flotilla_replica::ClientId;
 use flotilla_sim::{Answered, OperationResult};
-use flotilla_types::{Fingerprint, Index, Instant, Level, Map, SmallMap};
+use flotilla_types::{Fingerprint, Index, Instant, Map, SmallMap};
 use std::sync::Arc;
 
 /// The most unapplied writes that are tracked. Beyond that, the oldest are forgotten.
@@ -64,10 +64,15 @@ fn digest(call: &Call) -> Option<u64> {
 fn is_sent_unchanged(operation: &Operation) -> bool {
     match operation {
         Operation::Batch(all) => all.iter().all(is_sent_unchanged),
-        Operation::ExpireAt { .. }
-        | Operation::PutWhen { .. }
-        | Operation::Read(Query::Expiry { .. }) => true,
-        _ => operation.level() == Level::ONE,
+        Operation::Redis(_)
+        | Operation::Unchanged { .. }
+        | Operation::Subscriptions(_)
+        | Operation::Configure(_)
+        | Operation::RaiseLevel
+        | Operation::Read(
+            Query::Redis(_) | Query::Copies(_) | Query::Watch { .. } | Query::Settings,
+        ) => false,
+        _ => true,
     }
 }
 

@@ -8,6 +8,7 @@ mod entries;
 mod sizes;
 
 use super::{AppliedEntry, Record, What};
+use crate::legacy;
 use bytes::Bytes;
 use flotilla_cache::{Answer, Operation, Removed};
 use flotilla_frame::cluster::key::Key;
@@ -19,7 +20,7 @@ use flotilla_sim::{
     Answered, ClosedBy, ConnectionEvent, Operation as Request, OperationResult, SimEventKind, Step,
     Traffic, World,
 };
-use flotilla_types::{Duration, Fingerprint, Index, Instant, Level, NodeId, SmallMap};
+use flotilla_types::{Duration, Fingerprint, Index, Instant, NodeId, SmallMap};
 use std::collections::{BTreeSet, VecDeque};
 use std::sync::Arc;
 
@@ -514,9 +515,8 @@ impl Commands {
         if is_of_connection {
             return;
         }
-        // At feature level 1, a recording has only descriptions of requests, which match no entry.
-        let mut servers = world.nodes().iter().filter_map(|node| node.state());
-        let is_whole = server.is_none() || servers.any(|server| server.cache.level() > Level::ONE);
+        // The description of a request matches no entry.
+        let is_whole = server.is_none() || !legacy::only_describes_requests(world);
 
         let id = self.ask(world.now(), client, request);
         let command = &mut self.all[id];

@@ -51,7 +51,7 @@ fn lasting_fault(action: &Action) -> Option<(Kind, bool)> {
             of_server(ServerFault::Throttled, node)
         }
         Action::SlowDisk { node, .. } => of_server(ServerFault::SlowDisk, node),
-        // The runs of released comparisons treat both ways to slow a disk as one fault.
+        // Both ways to slow a disk are one fault. The runs of saved comparisons depend on that.
         Action::LimitDisk { bandwidth, .. } => {
             (Kind::Server(ServerFault::SlowDisk), bandwidth.is_none())
         }
@@ -92,7 +92,7 @@ pub(super) fn servers(action: &Action) -> Vec<NodeId> {
 
 /// Returns the leader, unless it is paused or reaches no majority, and so is about to be replaced.
 ///
-/// It differs from `reach::has_leader`, because the runs of released comparisons depend on it.
+/// It differs from `connectivity::has_leader`, and the runs of saved comparisons depend on that.
 pub(super) fn working_leader(world: &World) -> Option<NodeId> {
     let leader = world.leader()?;
     let node = world.node(leader);

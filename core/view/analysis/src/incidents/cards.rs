@@ -5,11 +5,12 @@ use super::causes::names;
 use super::command_text::{code, phrases, without_code};
 use super::faults::{Fault, Kind};
 use super::incident::{FAILED, Incident};
+use crate::legacy;
 use flotilla_frame::explain::{list, ms, span};
 use flotilla_frame::model::{Affected, FindingGroup, IncidentView, Phrase};
 use flotilla_sim::World;
 use flotilla_types::words::{number, size_in};
-use flotilla_types::{Duration, Instant, Level};
+use flotilla_types::{Duration, Instant};
 
 /// Formats a count with its noun: `1 command`, `48,210 commands`.
 pub fn counted(count: usize, one: &str, many: &str) -> String {
@@ -151,12 +152,10 @@ impl Summary {
             ));
         }
 
-        let mut servers = world.nodes().iter().filter_map(|node| node.state());
         if self.commands.noted.is_empty()
-            && (!self.commands.all.is_empty()
-                || servers.any(|server| server.cache.level() == Level::TWO))
+            && (!self.commands.all.is_empty() || legacy::may_omit_connections(world))
         {
-            lacks.push("This recording lacks connections and the calls of scripts, which servers record since release 0.3.0. It lists what servers asked of each other, so clients may have waited longer.".into());
+            lacks.push(legacy::NO_CONNECTIONS.into());
         }
 
         let missing = Vec::from_iter(

@@ -10,6 +10,7 @@ use flotilla_frame::model::{CompareSubject, Measured};
 use flotilla_frame::observer::RunObserver;
 use flotilla_frame::settings::ELECTION_TIMEOUT;
 use flotilla_redis::join_line;
+use flotilla_sim::legacy::FIRST_WITH_COMMANDS;
 use flotilla_sim::{Rerun, Scenario, Timeline, World};
 use flotilla_types::{Instant, Settings};
 use std::cmp::Reverse;
@@ -46,7 +47,7 @@ fn copy_settings(scenario: &mut Scenario, cache: &Cache) {
     }
     scenario.overrides.in_every_cluster = overrides;
     scenario.server.cache = settings.config;
-    scenario.server.level = cache.level().max(flotilla_types::Level::TWO);
+    scenario.server.level = cache.level().max(FIRST_WITH_COMMANDS);
 }
 
 /// Makes the simulation start with a cache that is as full as `cache`.

@@ -1,11 +1,12 @@
 //! Puts the cache's commands and answers into short texts for captions and labels.
 
 use super::world::result_text;
+use crate::legacy;
 use crate::model::Tone;
 use flotilla_cache::{Answer, Command, Configure, Found, RemovalReason, StampedCommand, text};
 use flotilla_redis::Value;
 use flotilla_sim::{AsCommand, OperationResult};
-use flotilla_types::{Instant, Level};
+use flotilla_types::Instant;
 
 /// Describes a log entry. An `Advance` may be there only for its reads, so they are mentioned.
 pub(crate) fn entry_text(stamped: &StampedCommand) -> String {
@@ -25,7 +26,7 @@ pub(crate) fn command_text(command: &Command) -> String {
         Command::CloseSession(session) => format!("close session {session}"),
         Command::Apply(apply) => AsCommand(&apply.operation).to_string(),
         Command::Advance => "advance the log's time".into(),
-        Command::Found(founding) if founding.level > Level::TWO => {
+        Command::Found(founding) if legacy::names_level(founding) => {
             format!("record that the cluster has level {}", founding.level)
         }
         Command::Found(_) => "record the cluster's identity and settings".into(),

@@ -6,6 +6,7 @@ use super::{
     eviction, injected_bugs, ms, operators, paper, quote, recovery, rejoin, sentence, size, stalls,
     story, trace,
 };
+use crate::legacy::SNAPSHOT_AFTER_RAISE;
 use flotilla_cache::{Command, Execution};
 use flotilla_raft::{CommittedConflict, Contact};
 use flotilla_replica::{Busy, Event, OperatorRefusal, ReadObstacle, SnapshotReason, Staleness};
@@ -154,7 +155,7 @@ pub(super) fn explain(node: NodeId, event: &Event) -> Explanation {
                     consensus::snapshot(*covers, *bytes)
                 ),
                 SnapshotReason::LevelRaised => format!(
-                    "What the entries of level 1 do depends on its own settings. {}",
+                    "{SNAPSHOT_AFTER_RAISE} {}",
                     consensus::snapshot(*covers, *bytes)
                 ),
                 SnapshotReason::Damaged => format!(

@@ -1,11 +1,12 @@
 //! Shows the actions `redis`, `watch` and `batch` as lines of a client's prompt. They send commands
-//! without a connection, as the prompt of release 0.2.0 did.
+//! without a connection.
 
 use super::label;
 use flotilla_frame::model::{ExchangeView, TranscriptLine};
 use flotilla_redis::join_line;
 use flotilla_replica::ClientId;
 use flotilla_sim::Operation;
+use flotilla_sim::legacy::RAISE_LEVEL_COMMAND;
 
 /// Returns the lines for a command and its reply. A batch is shown as MULTI, its commands and EXEC.
 pub(super) fn lines(client: ClientId, exchange: ExchangeView) -> Vec<TranscriptLine> {
@@ -47,7 +48,7 @@ fn input(operation: &Operation) -> String {
         }
         Operation::Batch { .. } => "EXEC".into(),
         Operation::SetSetting { name, value } => format!("CONFIG SET {name} {value}"),
-        Operation::RaiseLevel {} => "CONFIG SET level 2".into(),
+        Operation::RaiseLevel {} => RAISE_LEVEL_COMMAND.into(),
         other => other.to_string(),
     }
 }
