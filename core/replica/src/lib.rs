@@ -15,27 +15,40 @@
 //! `examples/redis_commands.rs` sends Redis commands. The manual's page "Embed the core" lists all
 //! that a host must do. Only the names that it and these examples use are stable between releases.
 //!
+//! # Layers
+//!
+//! A module imports only from the rows below its own. `layers.rs` has the exact order, and a test
+//! that checks it.
+//!
+//! | layer | modules | subject |
+//! |---|---|---|
+//! | around a replica | `host`, `bootstrap` | a host's rules between steps; starting a cluster |
+//! | | [`recording`], `histories` | recordings and their replay; comparing disks |
+//! | | [`monitoring`] | a host's alerts, health and readiness |
+//! | coordinator | `server` | startup, the step and shutdown |
+//! | parts | `serving` | requests that wait, and their commands |
+//! | | `status`, `telemetry` | polling members and raising the level; metrics and alerts |
+//! | | `time`, `eviction` | log time and expiry; the reads and learning behind eviction |
+//! | | `persistence`, `leadership` | snapshots and markers; stalled leaders and promises |
+//! | | `consistency_check` | finding servers that have diverged |
+//! | shared state | `shared` | consensus, the log's queue and the cache |
+//! | values | `io` | inputs, effects, events and errors |
+//! | | `codec` | entries and snapshots as bytes |
+//! | | `log_identity` | the founding and the digests that identify a log |
+//! | | `config` | settings |
+//! | | `legacy` | what differs in the entries and states of old feature levels |
+//!
+//! A *part* is a struct with private fields, and can be read alone. Its methods borrow the shared
+//! state, and return what they need from other parts. Where several methods need the same borrows,
+//! a short-lived struct holds those, such as `StatusHandler`. The *coordinator*, [`Replica`], owns
+//! all parts and calls them in order. No part knows it, and only `server` can reach its fields.
+//!
 //! # Where to start
 //!
 //! Read `io.rs` for the inputs and effects, and then `step_all` in `server.rs`. A write passes
-//! through `serving.rs`, `shared/log_queue.rs`, `server/sending.rs`, a follower's
-//! `server/receiving.rs`, and `server/applying.rs`. A *mutant* is an injected bug. In a real
-//! server, functions with that word in their names change nothing, so you can read past them.
-//!
-//! | modules | subject |
-//! |---|---|
-//! | `io`, `config`, `shared` | inputs and effects, settings, and the state that all parts read |
-//! | `server`, `bootstrap` | startup, the step, shutdown and injected bugs; starting a cluster |
-//! | `serving`, `persistence` | requests, from arrival to reply; the log and snapshots on disk |
-//! | `time`, `eviction` | log time and expiry; the reads and learning that drive eviction |
-//! | `status`, `consistency_check` | polling members and raising the feature level; divergence |
-//! | `leadership`, [`monitoring`] | stalled leaders; metrics, alerts, health and readiness |
-//! | `legacy` | what differs in the entries and states of old feature levels |
-//! | [`recording`] | the format of recordings, their replay, and what they show without one |
-//!
-//! Five *parts* can each be read alone: time, snapshots, the consistency check, eviction and
-//! monitoring. Each has a struct with private fields, whose methods take the shared state and
-//! return what they need from another part.
+//! through `server/requests.rs`, `shared/log_queue.rs`, `shared/sending.rs`, a follower's
+//! `server/receiving.rs`, and `server/applying.rs`. The functions in the modules named
+//! `injected_bugs` change nothing in a real server, so you can read past them.
 
 mod bootstrap;
 mod codec;
@@ -45,6 +58,8 @@ mod eviction;
 mod histories;
 mod host;
 mod io;
+#[cfg(test)]
+mod layers;
 mod leadership;
 mod legacy;
 mod log_identity;

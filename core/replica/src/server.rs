@@ -26,6 +26,10 @@
 //!
 //! The step that completes a majority commits the entry. In the same step, `apply_committed` in
 //! `server/applying.rs` normally applies it, and adds the reply to [`Effects::answers`].
+//!
+//! This folder only coordinates: whatever concerns one part is that part's method. `start.rs` and
+//! `shutdown.rs` begin and end a run, `statuses.rs` leads the exchange of statuses, and
+//! `accessors.rs` has what a host may ask between steps.
 
 mod accessors;
 mod applying;

@@ -1,5 +1,8 @@
-//! What all parts of a server read: its settings, consensus, the log and the cache. It knows none
+//! What all parts of a server share: its settings, consensus, the log and the cache. It knows none
 //! of the parts.
+//!
+//! `log_queue.rs` writes the log, and `sending.rs` hands messages to the host. `founding.rs` and
+//! `proofs.rs` keep track of what identifies this server's log.
 
 mod founding;
 pub(crate) mod log_queue;

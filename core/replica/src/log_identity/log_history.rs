@@ -7,10 +7,10 @@
 //! [`TermHistory`] has such marks for the applied entries of the last 256 terms. This adds those of
 //! unapplied entries, of all terms in the log, and of the entries before a term's first command.
 
+use super::applied_digest::AppliedDigest;
+use super::founding::{BootstrapState, FoundingEntry};
 use super::term_history::{MAX_MARKS, Mark, TermHistory};
 use crate::legacy::FOUNDED;
-use crate::log_identity::applied_digest::AppliedDigest;
-use crate::log_identity::founding::{BootstrapState, FoundingEntry};
 use flotilla_raft::{Entry, EntryId, Log};
 use flotilla_types::{Index, Position};
 use serde::{Deserialize, Serialize};

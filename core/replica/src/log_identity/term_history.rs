@@ -7,7 +7,7 @@
 //! so the history also has a digest after the first command of each term, which has a time of its
 //! own.
 
-use crate::log_identity::applied_digest::AppliedDigest;
+use super::applied_digest::AppliedDigest;
 use flotilla_raft::{Entry, Payload};
 use flotilla_types::{Index, Position};
 use serde::{Deserialize, Serialize};

@@ -34,7 +34,7 @@ fn is_script(command: &RedisCommand) -> bool {
 /// Tells whether these replies would be wrong for a transaction, which has one limit on work for
 /// all its commands.
 ///
-/// A query doesn't say whether it is a transaction, and the stored [`Found`] has no case for too
+/// A query doesn't say whether it is a transaction, and the stored `Found` has no case for too
 /// much work. It can only end early. A transaction is then repeated in the log, and gets its error
 /// there. Of separate commands, the last one is asked again.
 fn may_hide_too_much_work(replied: &Replied) -> bool {

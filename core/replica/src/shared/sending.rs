@@ -1,8 +1,8 @@
 //! How messages leave a server.
 
+use super::Shared;
 use crate::io::{Effects, EntryRead, Envelope};
 use crate::log_identity::history_name::HistoryName;
-use crate::shared::Shared;
 use flotilla_raft::{Message, StoredEntries};
 use flotilla_types::NodeId;
 
