@@ -4,7 +4,7 @@ pub(crate) mod alerts;
 pub(crate) mod cache_overrides;
 pub(crate) mod eviction;
 pub(crate) mod log_time;
-pub(crate) mod replicated_settings;
+pub(crate) mod settings_mark;
 
 use alerts::AlertsConfig;
 use cache_overrides::CacheOverrides;

@@ -4,17 +4,19 @@
 //!
 //! Statuses carry what other parts of different servers tell each other, and `server/statuses.rs`
 //! hands that to them. Start with `encoding.rs`, which has the messages, and `rounds.rs`, the
-//! leader's side. `request_hold.rs` keeps requests waiting until the answers have told the time. In
-//! `conflicts.rs`, a server tells the others why it stops.
+//! leader's side. `request_hold.rs` keeps requests waiting until the answers have told the time,
+//! and `replicated_settings.rs` compares the settings in them. In `conflicts.rs`, a server tells
+//! the others why it stops.
 
 pub(crate) mod conflicts;
 pub(crate) mod encoding;
 mod first_raise;
 mod level_upgrade;
+pub(crate) mod replicated_settings;
 mod request_hold;
 mod rounds;
 
-use crate::config::replicated_settings::{marked, report_own_settings, started_with};
+use crate::config::settings_mark::marked;
 use crate::consistency_check::ConsistencyCheck;
 use crate::io::origin::RequestOrigin;
 use crate::io::{Effects, Request};
@@ -24,6 +26,7 @@ use crate::time::{ANSWER_LASTS, Time};
 use encoding::{Answer, StatusRequest};
 use flotilla_cache::NamedSettings;
 use flotilla_types::{CalendarTime, Duration, Index, Instant, Level, NodeId, SmallMap, Term};
+use replicated_settings::{report_own_settings, started_with};
 use request_hold::HeldRequests;
 use std::sync::Arc;
 

@@ -10,7 +10,7 @@ use super::history_name::BINDS;
 use super::term_history::TermHistory;
 use crate::config::Setup;
 use crate::config::cache_overrides::CacheOverrides;
-use crate::config::replicated_settings::marked;
+use crate::config::settings_mark::marked;
 use flotilla_cache::{Cache, Config, Founding, NamedSettings, known_at};
 use flotilla_raft::{Entry, Payload};
 use flotilla_types::{CalendarTime, ClusterId, Index, Level, NodeId, StableHash};

@@ -2,11 +2,11 @@
 //! proposes the entries that those need.
 
 use super::Replica;
-use crate::config::replicated_settings::restarts_to_record;
 use crate::consistency_check::history_proof::claims::Ruling;
 use crate::io::Effects;
 use crate::io::event::Event;
 use crate::status::encoding::{Addition, Assurances, Report};
+use crate::status::replicated_settings::restarts_to_record;
 use crate::time::Source;
 use flotilla_cache::Command;
 use flotilla_raft::EventLevel;

@@ -6,9 +6,9 @@
 //! change of a setting that those defaults would undo waits for them too.
 
 use super::encoding::Purpose;
+use super::replicated_settings::{voter_that_would_undo, voters_with_former_defaults};
 use super::request_hold::HeldRequests;
 use super::{INTERVAL, StatusHandler};
-use crate::config::replicated_settings::{voter_that_would_undo, voters_with_former_defaults};
 use crate::io::origin::RequestOrigin;
 use crate::io::{Effects, Outcome, Request, RequestBody};
 use crate::legacy::FOUNDED;

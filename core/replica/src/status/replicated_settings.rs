@@ -4,57 +4,31 @@
 //! The log remembers what each server was last started with. So a restart with unchanged settings
 //! does not undo what a client has set meanwhile.
 //!
-//! *Overrides* (`cache_overrides.rs`) are values that count only from level 3 on. Some are higher
-//! default limits for new clusters only, because an upgraded cluster keeps its limits.
+//! *Overrides* (`config/cache_overrides.rs`) are values that count only from level 3 on. Some are
+//! higher default limits for new clusters only, because an upgraded cluster keeps its limits.
 //!
 //! Level 11 changes defaults in every cluster, so servers report other values once it is reached.
 //! That is no edit: such a value replaces only the one that the server reported before. What a
 //! client has set therefore stays, unless it is that former value. Such a change waits until the
 //! new defaults are in force: see `status/level_upgrade.rs`.
 
-use super::cache_overrides::are_overridden;
+use super::Statuses;
+use crate::config::cache_overrides::are_overridden;
+use crate::config::settings_mark::{MARK_NAME, mark_at, mark_of};
 use crate::io::Effects;
 use crate::io::event::Event;
 use crate::legacy::{FOUNDED, UNFOUNDED};
 use crate::log_identity::founding::BootstrapState;
 use crate::shared::Shared;
-use crate::status::Statuses;
 use flotilla_cache::{
-    AddedConfig, Command, EvictionPolicy, NamedSettings, Operation, Restarted, StampedCommand,
-    known_at, level_of_list, level_of_table, with_policy_of,
+    AddedConfig, Command, NamedSettings, Operation, Restarted, StampedCommand, known_at,
+    level_of_list, level_of_table, with_policy_of,
 };
 use flotilla_raft::Payload;
 use flotilla_types::{Level, NodeId};
 
-/// The name of the pair with which a server's list of settings begins from level 4 on. Its value is
-/// the latest level that changed what such a list says. Below level 4, a server reports the policy
-/// `volatile-lru` as `volatile-ttl`, and below level 11 it reports other defaults. Without the
-/// mark, raising the level would look as if the operator had changed those settings.
-const MARK_NAME: &str = "level";
-
 /// The settings of level 1 whose defaults level 11 changes.
 const CHANGED_AT_ELEVEN: [&str; 2] = ["policy", "batch_operations"];
-
-/// Returns the [mark](MARK_NAME) that a list needs at `level`. Only overrides change at level 11.
-fn mark_at(level: Level, settings: &NamedSettings) -> Option<Level> {
-    if level >= Level::ELEVEN && are_overridden(settings) {
-        return Some(Level::ELEVEN);
-    }
-    (level >= EvictionPolicy::LATER_LEVEL).then_some(EvictionPolicy::LATER_LEVEL)
-}
-
-/// Puts the [mark](MARK_NAME) before the settings if the level needs it.
-pub(crate) fn marked(level: Level, mut settings: NamedSettings) -> NamedSettings {
-    if let Some(mark) = mark_at(level, &settings) {
-        settings.insert(0, (MARK_NAME.into(), mark.to_string()));
-    }
-    settings
-}
-
-fn mark_of(settings: &NamedSettings) -> Option<Level> {
-    let (_, number) = settings.first().filter(|(name, _)| name == MARK_NAME)?;
-    Level::new(number.parse().ok()?)
-}
 
 fn has_defaults_of_level_eleven(settings: &NamedSettings) -> bool {
     mark_of(settings) >= Some(Level::ELEVEN)
@@ -277,7 +251,8 @@ pub(crate) fn started_with(shared: &Shared) -> NamedSettings {
 
 #[cfg(test)]
 mod tests {
-    use super::{BootstrapState, marked};
+    use super::BootstrapState;
+    use crate::config::settings_mark::marked;
     use crate::log_identity::founding::IS_FIRST;
     use flotilla_cache::{ClusterSettings, Config, Founding, NamedSettings, known_at};
     use flotilla_types::{CalendarTime, Index, Level, NodeId};
