@@ -248,7 +248,7 @@ fn each_recording_of_a_cluster_plays_to_its_end() -> Result<()> {
 #[test]
 fn the_recorded_commands_of_clients_are_listed() -> Result<()> {
     let mut session = played("0.3.0")?;
-    let query = SentQuery {
+    let mut query = SentQuery {
         skip: Some(0),
         limit: usize::MAX,
         ..SentQuery::default()
