@@ -3,8 +3,9 @@
 
 use crate::eviction::Parameters;
 use crate::log_command::{Command, Raise, StampedCommand};
-use crate::{FOUNDED, NamedSettings, Operation, Restarted};
+use crate::{FOUNDED, NamedSettings, Operation, ReportedSettings, Restarted};
 use bytes::Bytes;
+use core::hash::{Hash, Hasher};
 use flotilla_types::Level;
 use serde::{Deserialize, Deserializer};
 use std::borrow::Cow;
@@ -23,8 +24,20 @@ const OPERATION_METADATA: usize = 24;
 /// [`Command::Compare`] is stored as [`Command::Advance`], followed by this byte.
 const COMPARISON_TAG: u8 = b'c';
 
-/// The name under which a level above [`FOUNDED`] is stored as a setting.
+/// The name under which a level is stored as a setting.
 const LEVEL_SETTING: &str = "level";
+
+fn level_as_setting(level: Level) -> (String, String) {
+    (LEVEL_SETTING.into(), level.to_string())
+}
+
+/// Reads what [`level_as_setting`] wrote. Returns `None` for any other setting, and for a level
+/// that this version does not know.
+fn level_in(setting: &(String, String)) -> Option<Level> {
+    let (_, value) = setting;
+    let level = Level::new(value.parse().ok()?)?;
+    (*setting == level_as_setting(level)).then_some(level)
+}
 
 impl Command {
     /// Returns the command that stands for this one in a log entry.
@@ -136,6 +149,31 @@ impl Parameters {
     }
 }
 
+/// The version is stored as the first setting.
+impl From<ReportedSettings> for NamedSettings {
+    fn from(reported: ReportedSettings) -> NamedSettings {
+        let version = reported.version.map(level_as_setting);
+        version.into_iter().chain(reported.named).collect()
+    }
+}
+
+impl From<NamedSettings> for ReportedSettings {
+    fn from(mut named: NamedSettings) -> ReportedSettings {
+        let version = named.first().and_then(level_in);
+        if version.is_some() {
+            named.remove(0);
+        }
+        ReportedSettings { version, named }
+    }
+}
+
+/// Hashes the stored form, so that digests equal those of earlier releases.
+impl Hash for ReportedSettings {
+    fn hash<H: Hasher>(&self, state: &mut H) {
+        NamedSettings::from(self.clone()).hash(state);
+    }
+}
+
 impl From<Raise> for Operation {
     fn from(Raise(level): Raise) -> Operation {
         if level > FOUNDED {
@@ -166,8 +204,23 @@ impl Raise {
 
 #[cfg(test)]
 mod tests {
+    use crate::ReportedSettings;
     use crate::eviction::Parameters;
     use crate::log_command::{Command, StampedCommand};
+    use flotilla_types::Level;
+
+    #[test]
+    fn the_version_of_reported_settings_is_stored_as_their_first_setting() {
+        for (version, bytes) in [
+            (None, &b"\x01\x01a\x01b"[..]),
+            (Some(Level::ELEVEN), b"\x02\x05level\x0211\x01a\x01b"),
+        ] {
+            let named = vec![("a".into(), "b".into())];
+            let reported = ReportedSettings { version, named };
+            assert_eq!(postcard::to_vec(&reported).unwrap(), bytes);
+            assert_eq!(postcard::from_bytes(bytes), Ok(reported));
+        }
+    }
 
     #[test]
     fn later_commands_have_the_bytes_of_release_0_3_0() {

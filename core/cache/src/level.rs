@@ -39,11 +39,21 @@ impl Hash for Founding {
     }
 }
 
+/// The settings with which a server was started, as it reports them to the leader.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(from = "NamedSettings", into = "NamedSettings")]
+pub struct ReportedSettings {
+    /// The latest level that has changed what such a list says, if any has. Without it, the new
+    /// defaults of a raised level would look like an operator's edits.
+    pub version: Option<Level>,
+    pub named: NamedSettings,
+}
+
 /// The settings with which a server was started have changed.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Restarted {
     /// Each such server, with all its settings.
-    pub servers: Vec<(NodeId, NamedSettings)>,
+    pub servers: Vec<(NodeId, ReportedSettings)>,
     /// The new values that all voters name. The cluster uses them from here on.
     pub agreed: NamedSettings,
 }

@@ -4,7 +4,7 @@ pub(crate) mod alerts;
 pub(crate) mod cache_overrides;
 pub(crate) mod eviction;
 pub(crate) mod log_time;
-pub(crate) mod settings_mark;
+pub(crate) mod settings_version;
 
 use alerts::AlertsConfig;
 use cache_overrides::CacheOverrides;

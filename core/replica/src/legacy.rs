@@ -6,6 +6,7 @@ pub(crate) mod unfounded;
 
 pub(crate) use flotilla_cache::{FOUNDED, UNFOUNDED};
 
+use flotilla_cache::EvictionPolicy;
 use flotilla_types::Level;
 
 /// A rule that only the states from some level on follow.
@@ -38,6 +39,12 @@ impl Rule {
     pub(crate) fn holds_at(self, level: Level) -> bool {
         level >= self.since()
     }
+}
+
+/// Returns the version of a list of settings that lacks the defaults of level 11. Lists have one
+/// from level 4 on, which added the policy `volatile-lru`.
+pub(crate) fn settings_version_at(level: Level) -> Option<Level> {
+    (level >= EvictionPolicy::LATER_LEVEL).then_some(EvictionPolicy::LATER_LEVEL)
 }
 
 /// The prefixes under which recordings store the lists of `CacheOverrides`, in the order of its

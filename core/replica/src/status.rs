@@ -16,7 +16,7 @@ pub(crate) mod replicated_settings;
 mod request_hold;
 mod rounds;
 
-use crate::config::settings_mark::marked;
+use crate::config::settings_version::versioned;
 use crate::consistency_check::ConsistencyCheck;
 use crate::io::origin::RequestOrigin;
 use crate::io::{Effects, Request};
@@ -24,7 +24,7 @@ use crate::legacy::FOUNDED;
 use crate::shared::Shared;
 use crate::time::{ANSWER_LASTS, Time};
 use encoding::{Answer, StatusRequest};
-use flotilla_cache::NamedSettings;
+use flotilla_cache::ReportedSettings;
 use flotilla_types::{CalendarTime, Duration, Index, Instant, Level, NodeId, SmallMap, Term};
 use replicated_settings::{report_own_settings, started_with};
 use request_hold::HeldRequests;
@@ -39,7 +39,7 @@ struct Heard {
     /// Whether the answer took too long to tell the time.
     was_slow: bool,
     highest_level: Level,
-    settings: Arc<NamedSettings>,
+    settings: Arc<ReportedSettings>,
 }
 
 impl Heard {
@@ -53,7 +53,7 @@ impl Heard {
 pub(crate) struct Statuses {
     /// The settings that this server reports. They are made when first needed, and again at a new
     /// level.
-    own_settings: Option<Arc<NamedSettings>>,
+    own_settings: Option<Arc<ReportedSettings>>,
     /// When this is applied, the server compares its settings with the cluster's.
     report_settings_at: Option<Index>,
     /// The term that this server leads. The rest is only for a leader.
@@ -123,8 +123,8 @@ impl Statuses {
         }
     }
 
-    fn own_settings(&mut self, shared: &Shared) -> &NamedSettings {
-        let make = || Arc::new(marked(shared.level(), started_with(shared)));
+    fn own_settings(&mut self, shared: &Shared) -> &ReportedSettings {
+        let make = || Arc::new(versioned(shared.level(), started_with(shared)));
         self.own_settings.get_or_insert_with(make)
     }
 
@@ -149,7 +149,10 @@ impl Statuses {
 
     /// Returns the settings that the leader `own`, and the members that answered, were started
     /// with.
-    pub(crate) fn settings(&self, own: NodeId) -> impl Iterator<Item = (NodeId, &NamedSettings)> {
+    pub(crate) fn settings(
+        &self,
+        own: NodeId,
+    ) -> impl Iterator<Item = (NodeId, &ReportedSettings)> {
         let others = self
             .heard
             .iter()

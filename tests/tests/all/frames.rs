@@ -120,7 +120,7 @@ fn of_version_3() -> Vec<Frame> {
     });
 
     let restarted = Restarted {
-        servers: vec![(NodeId(2), settings.clone())],
+        servers: vec![(NodeId(2), settings.clone().into())],
         agreed: settings,
     };
     let commands = [

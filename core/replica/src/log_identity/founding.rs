@@ -10,8 +10,8 @@ use super::history_name::BINDS;
 use super::term_history::TermHistory;
 use crate::config::Setup;
 use crate::config::cache_overrides::CacheOverrides;
-use crate::config::settings_mark::marked;
-use flotilla_cache::{Cache, Config, Founding, NamedSettings, known_at};
+use crate::config::settings_version::versioned;
+use flotilla_cache::{Cache, Config, Founding, ReportedSettings, known_at};
 use flotilla_raft::{Entry, Payload};
 use flotilla_types::{CalendarTime, ClusterId, Index, Level, NodeId, StableHash};
 use serde::{Deserialize, Serialize};
@@ -28,9 +28,9 @@ pub(crate) const IS_FIRST: u64 = 2;
 pub(crate) struct BootstrapState {
     pub(crate) entry: FoundingEntry,
     /// The cache's settings at the founding.
-    pub(crate) settings: NamedSettings,
+    pub(crate) settings: ReportedSettings,
     /// What servers were last started with, if they ever had other settings than the founding.
-    pub(crate) servers: Vec<(NodeId, NamedSettings)>,
+    pub(crate) servers: Vec<(NodeId, ReportedSettings)>,
     pub(crate) terms: TermHistory,
 }
 
@@ -65,8 +65,11 @@ impl BootstrapState {
             },
             settings: match founding.id & IS_FIRST {
                 // Entries without a founding precede this one, and it keeps their settings.
-                0 => founding.settings.clone(),
-                _ => marked(founding.level, founding.settings.clone()),
+                0 => ReportedSettings {
+                    version: None,
+                    named: founding.settings.clone(),
+                },
+                _ => versioned(founding.level, founding.settings.clone()),
             },
             servers: Vec::new(),
             terms: TermHistory::default(),

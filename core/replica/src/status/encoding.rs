@@ -4,7 +4,7 @@ use crate::codec::take;
 use crate::consistency_check::history_proof::claims::{Claim, Ruling};
 use crate::consistency_check::{ContentReport, Judgement};
 use crate::log_identity::applied_digest::AppliedDigest;
-use flotilla_cache::{NamedSettings, ReadCount};
+use flotilla_cache::{ReadCount, ReportedSettings};
 use flotilla_raft::Status;
 use flotilla_types::{CalendarTime, Duration, Index, Instant, Level, LogTime, Term};
 use serde::{Deserialize, Serialize};
@@ -156,7 +156,7 @@ pub(crate) struct Answer {
     /// a level that every server can use.
     pub(crate) highest_level: Level,
     pub(crate) calendar: Option<CalendarTime>,
-    pub(crate) settings: NamedSettings,
+    pub(crate) settings: ReportedSettings,
 }
 
 /// When the leader asked.

@@ -4,34 +4,32 @@
 //! The log remembers what each server was last started with. So a restart with unchanged settings
 //! does not undo what a client has set meanwhile.
 //!
-//! *Overrides* (`config/cache_overrides.rs`) are values that count only from level 3 on. Some are
-//! higher default limits for new clusters only, because an upgraded cluster keeps its limits.
+//! *Overrides* (`config/cache_overrides.rs`) are values that `Config::cache` lacks. Some are higher
+//! default limits for new clusters only, because an upgraded cluster keeps its limits.
 //!
 //! Level 11 changes defaults in every cluster, so servers report other values once it is reached.
 //! That is no edit: such a value replaces only the one that the server reported before. What a
 //! client has set therefore stays, unless it is that former value. Such a change waits until the
 //! new defaults are in force: see `status/level_upgrade.rs`.
 
+mod legacy;
+
 use super::Statuses;
 use crate::config::cache_overrides::are_overridden;
-use crate::config::settings_mark::{MARK_NAME, mark_at, mark_of};
+use crate::config::settings_version::version_at;
 use crate::io::Effects;
 use crate::io::event::Event;
-use crate::legacy::{FOUNDED, UNFOUNDED};
 use crate::log_identity::founding::BootstrapState;
 use crate::shared::Shared;
 use flotilla_cache::{
-    AddedConfig, Command, NamedSettings, Operation, Restarted, StampedCommand, known_at,
-    level_of_list, level_of_table, with_policy_of,
+    AddedConfig, Command, NamedSettings, Operation, ReportedSettings, Restarted, StampedCommand,
+    known_at, level_of_list, level_of_table,
 };
 use flotilla_raft::Payload;
 use flotilla_types::{Level, NodeId};
 
-/// The settings of level 1 whose defaults level 11 changes.
-const CHANGED_AT_ELEVEN: [&str; 2] = ["policy", "batch_operations"];
-
-fn has_defaults_of_level_eleven(settings: &NamedSettings) -> bool {
-    mark_of(settings) >= Some(Level::ELEVEN)
+fn has_defaults_of_level_eleven(settings: &ReportedSettings) -> bool {
+    settings.version >= Some(Level::ELEVEN)
 }
 
 /// Completes a list of a lower level with the defaults of the settings that it lacks.
@@ -54,31 +52,9 @@ fn changed_settings(command: &Command) -> Option<&NamedSettings> {
 
 impl BootstrapState {
     /// Returns the settings that a server was last started with, according to the log.
-    fn settings_of(&self, node: NodeId) -> &NamedSettings {
+    fn settings_of(&self, node: NodeId) -> &ReportedSettings {
         let recorded = self.servers.iter().find(|(server, _)| *server == node);
         recorded.map_or(&self.settings, |(_, settings)| settings)
-    }
-
-    /// Returns the list against which a server's `reported` settings count as edits.
-    ///
-    /// Level 1 has recorded no settings, and those of the founding that ends it can differ from
-    /// every server's own. So a server's first report after that edits no setting of level 1.
-    fn settings_before(&self, node: NodeId, reported: &NamedSettings) -> NamedSettings {
-        let is_recorded = self.servers.iter().any(|(server, _)| *server == node);
-        if is_recorded || !self.follows_unfounded_entries() {
-            return self.settings_of(node).clone();
-        }
-        let mut unchanged = known_at(UNFOUNDED, reported.clone());
-        unchanged.retain(|(name, _)| name != MARK_NAME);
-
-        // If level 11 has come first, its defaults must still replace the founding's.
-        if has_defaults_of_level_eleven(reported) {
-            let is_changed = |(name, _): &(String, String)| CHANGED_AT_ELEVEN.contains(&&**name);
-            unchanged.retain(|setting| !is_changed(setting));
-            let of_founding = self.settings.iter().filter(|setting| is_changed(setting));
-            unchanged.extend(of_founding.cloned());
-        }
-        unchanged
     }
 
     pub(crate) fn apply(&mut self, restarted: &Restarted) {
@@ -95,7 +71,7 @@ impl BootstrapState {
     /// present settings.
     pub(crate) fn changes<'a>(
         &self,
-        reported: impl Iterator<Item = (NodeId, &'a NamedSettings)>,
+        reported: impl Iterator<Item = (NodeId, &'a ReportedSettings)>,
         voters: &[NodeId],
         used: &NamedSettings,
     ) -> Option<Restarted> {
@@ -111,28 +87,26 @@ impl BootstrapState {
         let mut agreed = NamedSettings::new();
         for (node, settings) in &servers {
             // The earlier list may be from a lower level, which must not count as an edit. So add
-            // the defaults of the settings that it lacks, and spell the new policy as it would.
-            let before = with_added_defaults(self.settings_before(*node, settings));
-            let as_before = if mark_of(&before).is_some() {
-                settings.clone()
-            } else {
-                with_policy_of(FOUNDED, settings.clone())
-            };
+            // the defaults of the settings that it lacks, and spell the new values as it would.
+            let mut before = legacy::settings_before_first_report(self, *node, settings)
+                .unwrap_or_else(|| self.settings_of(*node).clone());
+            before.named = with_added_defaults(before.named);
+            let as_before = legacy::spelled_as_in(before.version, settings.named.clone());
 
             // A new default replaces only the former default.
             let has_new_defaults =
                 has_defaults_of_level_eleven(settings) && !has_defaults_of_level_eleven(&before);
             let may_replace = |name: &String| {
-                let earlier = before.iter().find(|(listed, _)| listed == name);
+                let earlier = before.named.iter().find(|(listed, _)| listed == name);
                 !has_new_defaults || earlier.is_some_and(|earlier| used.contains(earlier))
             };
 
-            // Compare each setting but the mark.
-            let both = settings.iter().zip(as_before);
-            for (setting, as_before) in both.skip(mark_of(settings).is_some().into()) {
+            for (setting, as_before) in settings.named.iter().zip(as_before) {
                 let (name, _) = setting;
-                let is_new = !before.contains(&as_before) && !agreed.contains(setting);
-                let is_shared = voters.iter().all(|voter| present(voter).contains(setting));
+                let is_new = !before.named.contains(&as_before) && !agreed.contains(setting);
+                let is_shared = voters
+                    .iter()
+                    .all(|voter| present(voter).named.contains(setting));
                 if is_new && is_shared && voters.contains(node) && may_replace(name) {
                     agreed.push(setting.clone());
                 }
@@ -153,13 +127,13 @@ pub(crate) fn restarts_to_record(shared: &Shared, status: &Statuses) -> Option<R
     let bootstrap_state = shared.bootstrap_state.as_ref();
 
     // Leave out the lists that were made for a lower level than the cluster's: they lack the
-    // overrides, the mark or later settings, so their values would look like edits.
+    // overrides, the version or later settings, so their values would look like edits.
     let has_overrides = shared.overrides.apply_at(shared.level());
     let reported = status.settings(shared.member.node);
     let table = has_overrides.then(|| level_of_table(shared.level()));
     let reported = reported.filter(|(_, list)| {
-        are_overridden(list).then(|| level_of_list(list)) == table
-            && mark_of(list) == mark_at(shared.level(), list)
+        are_overridden(&list.named).then(|| level_of_list(&list.named)) == table
+            && list.version == version_at(shared.level(), &list.named)
     });
 
     let used = shared.cache.settings().named();
@@ -193,7 +167,7 @@ pub(crate) fn voter_that_would_undo(shared: &Shared, command: &Command) -> Optio
 
     let mut voters = voters_with_former_defaults(shared).into_iter();
     voters.find(|voter| {
-        let former = with_added_defaults(state.settings_of(*voter).clone());
+        let former = with_added_defaults(state.settings_of(*voter).named.clone());
         at_risk.iter().any(|setting| former.contains(setting))
     })
 }
@@ -238,8 +212,8 @@ pub(crate) fn started_with(shared: &Shared) -> NamedSettings {
     let config = &shared.config.cache;
     let settings = match &shared.bootstrap_state {
         _ if !overrides.apply_at(shared.level()) => config.named(),
-        // The founding settings have overrides, so the cluster began at level 3 or later.
-        Some(state) if are_overridden(&state.settings) => {
+        // The founding settings have overrides, so the cluster is a new one.
+        Some(state) if are_overridden(&state.settings.named) => {
             overrides.of_new_cluster_at(shared.level(), config).named()
         }
         _ => overrides
@@ -252,7 +226,7 @@ pub(crate) fn started_with(shared: &Shared) -> NamedSettings {
 #[cfg(test)]
 mod tests {
     use super::BootstrapState;
-    use crate::config::settings_mark::marked;
+    use crate::config::settings_version::versioned;
     use crate::log_identity::founding::IS_FIRST;
     use flotilla_cache::{ClusterSettings, Config, Founding, NamedSettings, known_at};
     use flotilla_types::{CalendarTime, Index, Level, NodeId};
@@ -270,7 +244,7 @@ mod tests {
         for &(level, policy) in starts {
             let policy = [("policy".into(), policy.into())];
             let own = ClusterSettings::default().with(Level::NEWEST, &policy);
-            let own = marked(level, known_at(level, own.unwrap().named()));
+            let own = versioned(level, known_at(level, own.unwrap().named()));
             let reported = [(NodeId(1), &own)].into_iter();
             if let Some(restarted) = state.changes(reported, &[NodeId(1)], &Vec::new()) {
                 state.apply(&restarted);
@@ -294,14 +268,14 @@ mod tests {
         for (node, [before, _]) in nodes.iter().zip(voters) {
             state
                 .servers
-                .push((*node, marked(Level::TEN, with(before))));
+                .push((*node, versioned(Level::TEN, with(before))));
         }
 
         let mut agreed = Vec::new();
         for (node, [_, after]) in nodes.iter().zip(voters) {
-            let own = marked(Level::ELEVEN, with(after));
+            let own = versioned(Level::ELEVEN, with(after));
             let restarted = state.changes([(*node, &own)].into_iter(), &nodes, &with(used));
-            let restarted = restarted.expect("the mark has changed");
+            let restarted = restarted.expect("the version has changed");
             state.apply(&restarted);
             agreed.extend(restarted.agreed);
         }
