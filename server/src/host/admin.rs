@@ -75,8 +75,10 @@ impl Admin {
         monitor: Monitor,
         renewal: Renewal,
     ) -> io::Result<Admin> {
-        let mut facts = HostFacts::default();
-        facts.bootstraps_with = settings.bootstrap.then_some(settings.servers.len() as u32);
+        let facts = HostFacts {
+            bootstraps_with: settings.bootstrap.then_some(settings.servers.len() as u32),
+            ..HostFacts::default()
+        };
         Ok(Admin {
             network,
             inbox,

@@ -460,11 +460,13 @@ pub(crate) fn start_as(
 fn connections(settings: &ServerSettings) -> Connections<ConnectedClient> {
     let servers = settings.servers.len() as u32;
     let limits = settings.core.cache.clone();
-    let mut config = ConnectionsConfig::new(settings.node, servers, limits);
-    config.reads = settings.reads;
-    config.request_timeout = settings.request_timeout;
-    config.master_name.clone_from(&settings.master_name);
-    config.has_reliable_links = true;
-    config.has_tracking = true;
+    let config = ConnectionsConfig {
+        reads: settings.reads,
+        request_timeout: settings.request_timeout,
+        master_name: settings.master_name.clone(),
+        has_reliable_links: true,
+        has_tracking: true,
+        ..ConnectionsConfig::new(settings.node, servers, limits)
+    };
     Connections::new(&config, Rng::new(crate::random()))
 }
