@@ -1,5 +1,5 @@
-//! How injected bugs (see [`InjectedBug`](flotilla_types::InjectedBug)) corrupt the cache. None of this
-//! comes from the log.
+//! How injected bugs (see [`InjectedBug`](flotilla_types::InjectedBug)) corrupt the cache. None of
+//! this comes from the log.
 
 use super::command::{Sequence, SessionId};
 use super::session::SessionTable;

@@ -21,8 +21,8 @@ pub enum Subject {
     OldDisks,
 }
 
-/// Declares `InjectedBug`. A row has the bug's subject, its name in scenario files, what a server does
-/// wrong, and a source.
+/// Declares `InjectedBug`. A row has the bug's subject, its name in scenario files, what a server
+/// does wrong, and a source.
 macro_rules! injected_bugs {
     ($($bug:ident: $subject:ident, $name:literal, $description:literal, $source:literal;)+) => {
         #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize)]

@@ -9,7 +9,8 @@
 //!   and `toml_hints.rs` explain bad input.
 //! - Compatibility: `level.rs` says which features a cluster may use, and `header.rs` has the first
 //!   line of a scenario at the newest level.
-//! - Teaching: `injected_bugs.rs` switches injected bugs on, and `custom_rules.rs` replaces Raft's rules.
+//! - Teaching: `injected_bugs.rs` switches injected bugs on, and `custom_rules.rs` replaces Raft's
+//!   rules.
 //! - Files: `file_kinds.rs` recognizes the kinds of files that commands read and write.
 //! - Output: `words.rs` formats parts of sentences, and `terminal.rs` escapes untrusted text.
 //!   `compact_text.rs` formats values for the transcripts of tests.

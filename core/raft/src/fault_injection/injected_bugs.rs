@@ -1,4 +1,5 @@
-//! The injected bugs: mistakes that the playground and the tests can switch on (see [`InjectedBug`]).
+//! The injected bugs: mistakes that the playground and the tests can switch on (see
+//! [`InjectedBug`]).
 //!
 //! No bug stands inside a rule. Those that change a rule's answer are reached through
 //! `rule_hooks.rs`. The others change what a server stores or sends, so a handler calls them at
