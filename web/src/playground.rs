@@ -4,9 +4,7 @@
 use crate::{memory, to_js};
 use flotilla_core::sim::{Action, Recording, Scenario};
 use flotilla_core::types::Instant;
-use flotilla_core::view::{
-    EventFilter, Look, Session, SettingChange, SettingRefusal, Stops, WindowQuery,
-};
+use flotilla_core::view::{Look, Session, SettingChange, SettingRefusal, Stops, WindowQuery};
 use js_sys::Error;
 use wasm_bindgen::JsCast;
 use wasm_bindgen::prelude::{JsError, JsValue, wasm_bindgen};
@@ -201,29 +199,18 @@ impl Playground {
         self.0.go_to_step(number as u64);
     }
 
-    /// Looks for the next event that matches `filter`. When it is done, `searchResult` says what
-    /// was found.
+    /// Looks for the next key event. When it is done, `searchResult` says what was found.
     #[wasm_bindgen(js_name = seekNext)]
-    pub fn seek_next(
-        &mut self,
-        #[wasm_bindgen(unchecked_param_type = "EventFilter")] filter: JsValue,
-        max_steps: u32,
-    ) -> Result<bool, JsError> {
-        let filter: EventFilter = serde_wasm_bindgen::from_value(filter)?;
+    pub fn seek_next(&mut self, max_steps: u32) -> bool {
         self.make_room();
-        Ok(self.0.seek_next(filter, u64::from(max_steps)))
+        self.0.seek_next(u64::from(max_steps))
     }
 
     /// Like `seekNext`, but searches backwards.
     #[wasm_bindgen(js_name = seekPrevious)]
-    pub fn seek_previous(
-        &mut self,
-        #[wasm_bindgen(unchecked_param_type = "EventFilter")] filter: JsValue,
-        max_steps: u32,
-    ) -> Result<bool, JsError> {
-        let filter: EventFilter = serde_wasm_bindgen::from_value(filter)?;
+    pub fn seek_previous(&mut self, max_steps: u32) -> bool {
         self.make_room();
-        Ok(self.0.seek_previous(filter, u64::from(max_steps)))
+        self.0.seek_previous(u64::from(max_steps))
     }
 
     /// Simulates until the cluster has a leader and no work left, or for one simulated minute. When

@@ -104,15 +104,15 @@ impl TracePlayground {
     }
 
     #[wasm_bindgen(js_name = seekNext)]
-    pub fn seek_next(&mut self, filter: JsValue) -> Result<bool, JsError> {
-        self.0.seek_next(from_value(filter)?);
-        Ok(true)
+    pub fn seek_next(&mut self) -> bool {
+        self.0.seek_next();
+        true
     }
 
     #[wasm_bindgen(js_name = seekPrevious)]
-    pub fn seek_previous(&mut self, filter: JsValue) -> Result<bool, JsError> {
-        self.0.seek_previous(from_value(filter)?);
-        Ok(true)
+    pub fn seek_previous(&mut self) -> bool {
+        self.0.seek_previous();
+        true
     }
 
     #[wasm_bindgen(js_name = searchResult)]

@@ -303,32 +303,18 @@ fn search_result(playground: &Playground) -> JsValue {
 #[wasm_bindgen_test]
 fn a_run_is_searched_in_both_directions() {
     let mut playground = playground("leader-crash");
-    let fault = JsValue::from_str("fault");
 
-    to_the_end(|| {
-        playground
-            .seek_next(fault.clone(), 50)
-            .expect("a known filter")
-    });
+    to_the_end(|| playground.seek_next(50));
     assert_eq!(get(&search_result(&playground), "found"), JsValue::TRUE);
-    let crash = playground.fingerprint();
+    let first = playground.fingerprint();
+
+    to_the_end(|| playground.seek_next(50));
+    assert_ne!(playground.fingerprint(), first);
+    to_the_end(|| playground.seek_previous(50));
+    assert_eq!(playground.fingerprint(), first);
 
     to_the_end(|| playground.run_until_idle(50));
-    assert_ne!(playground.fingerprint(), crash);
-    to_the_end(|| {
-        playground
-            .seek_previous(fault.clone(), 50)
-            .expect("a known filter")
-    });
-    assert_eq!(playground.fingerprint(), crash);
-
-    let node = action(r#"{ "node": 2 }"#);
-    to_the_end(|| {
-        playground
-            .seek_next(node.clone(), 50)
-            .expect("a known filter")
-    });
-    assert!(playground.seek_next(JsValue::from_str("luck"), 50).is_err());
+    assert_ne!(playground.fingerprint(), first);
 }
 
 #[wasm_bindgen_test]

@@ -39,5 +39,5 @@ pub use session::exercise::goals;
 pub use session::library::server_limits;
 pub use session::prompt::{command_words, redis_commands};
 pub use session::transcript::{can_send, real_server_commands};
-pub use session::{EventFilter, Look, Session, StepQuery, Stops};
+pub use session::{Look, Session, StepQuery, Stops};
 pub use trace::TraceSession;

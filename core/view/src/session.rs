@@ -4,7 +4,7 @@
 //! simulated step. Each subject has a file of its own:
 //!
 //! - `frame_diff.rs` sends what changed on the screen, and `event_log.rs` keeps events and marks.
-//! - `search.rs` goes to the next event of a kind.
+//! - `search.rs` goes to the next key event.
 //! - `actions.rs` removes and moves actions, and `branches.rs` keeps other histories of the run.
 //! - `branch_diff.rs` compares two branches, and `experiment.rs` two sets of settings.
 //! - `recovery.rs` has logs and recoveries, and `decision.rs` the rule behind an event.
@@ -78,7 +78,6 @@ use exercise::OpenExercise;
 use frame_diff::FrameDiff;
 pub use frame_diff::Look;
 pub use recovery::Stops;
-pub use search::EventFilter;
 use search::Search;
 use stage::WantedKeys;
 use story::OpenStory;

@@ -16,7 +16,7 @@ mod sequence_diagram;
 mod tests;
 mod verdict;
 
-use crate::session::{EventFilter, Look, Stops};
+use crate::session::{Look, Stops};
 use flotilla_analysis::diagram::slice::Slice;
 use flotilla_analysis::diagram::{self, WindowQuery};
 use flotilla_frame::events::event_step;
@@ -133,14 +133,14 @@ impl TraceSession {
         step > 0
     }
 
-    pub fn seek_next(&mut self, filter: EventFilter) {
-        let found = (self.step()..self.run.len()).find(|line| self.run.matches(*line, filter));
+    pub fn seek_next(&mut self) {
+        let found = (self.step()..self.run.len()).find(|line| self.run.is_key_event(*line));
         self.show_found(found, "later");
     }
 
-    pub fn seek_previous(&mut self, filter: EventFilter) {
+    pub fn seek_previous(&mut self) {
         let mut earlier = 0..self.run.lines_until(self.time.saturating_sub(1));
-        let found = earlier.rfind(|line| self.run.matches(*line, filter));
+        let found = earlier.rfind(|line| self.run.is_key_event(*line));
         self.show_found(found, "earlier");
     }
 
@@ -150,7 +150,7 @@ impl TraceSession {
             found: line.is_some(),
             sentence: match line {
                 Some(line) => self.run.event(line).caption,
-                None => format!("The trace has no {direction} event of this kind."),
+                None => format!("The trace has no {direction} key event."),
             },
         });
     }
@@ -258,7 +258,7 @@ impl TraceSession {
     /// Returns a server's last notes until the moment shown, newest first.
     #[must_use]
     pub fn printed_by(&self, server: u32) -> Vec<PrintedView> {
-        let is_on_server = |line: &usize| self.run.matches(*line, EventFilter::Node(server));
+        let is_on_server = |line: &usize| self.run.is_on(*line, server);
         let lines = (0..self.step()).rev().filter(is_on_server);
         let printed = lines.filter_map(|line| self.run.printed(line));
         printed.take(MAX_PRINTED).collect()

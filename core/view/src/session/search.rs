@@ -1,4 +1,4 @@
-//! Goes to the next or previous event of a kind, or runs until the cluster is idle.
+//! Goes to the next or previous key event, or runs until the cluster is idle.
 //!
 //! A search works in parts, so that the playground can draw in between: each call simulates or
 //! reads a limited number of steps and returns whether the search has ended.
@@ -13,105 +13,41 @@ use flotilla_frame::frame::recovery;
 use flotilla_frame::model::SearchResult;
 use flotilla_frame::observer::RunObserver;
 use flotilla_raft::Event as RaftEvent;
-use flotilla_sim::{Cause, Place, Replay, SimEventKind, Step};
-use flotilla_types::{Duration, Instant, NodeId};
-use serde::Deserialize;
+use flotilla_replica::Event as ReplicaEvent;
+use flotilla_sim::{Cause, Replay, SimEvent, SimEventKind, Step};
+use flotilla_types::{Duration, Instant};
 
 /// How long a search runs when no scenario's end lies ahead to stop it. A run never ends by itself.
 const MAX_WAIT: Duration = Duration::secs(60);
 
-/// The kind of events to search for.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
-#[cfg_attr(feature = "typescript", derive(tsify::Tsify))]
-#[serde(rename_all = "camelCase")]
-pub enum EventFilter {
-    /// Everything that happens on a server.
-    Node(u32),
-    /// A message is sent or arrives.
-    Message,
-    /// An election starts or is won.
-    Election,
-    /// A leader commits an entry.
-    Commit,
-    /// An invariant is violated.
-    Violation,
-    /// A server, disk, clock or the network fails. Messages that a cut link drops do not count
-    /// again.
-    Fault,
-    /// An election, fault or violated invariant, or a recovery that quarantines something or holds
-    /// the vote.
-    KeyEvent,
-}
-
-impl EventFilter {
-    /// Describes the first such event of the step.
-    fn find(self, step: &Step, checks: &CheckedRun) -> Option<String> {
-        match self {
-            EventFilter::Node(id) => {
-                let place = Place::Node(NodeId(id));
-                describe_first(step, |at, _| at == place).or_else(|| {
-                    let is_its_deadline =
-                        matches!(step.cause, Cause::Deadline(node) if node == NodeId(id));
-                    is_its_deadline.then(|| words::deadline(NodeId(id)))
-                })
-            }
-            EventFilter::Message => describe_first(step, |_, kind| {
-                matches!(
-                    kind,
-                    SimEventKind::Sent { .. } | SimEventKind::Delivered { .. }
-                )
-            }),
-            EventFilter::Election => describe_raft(step, |event| {
-                matches!(
-                    event,
-                    RaftEvent::BecameCandidate { .. } | RaftEvent::BecameLeader { .. }
-                )
-            }),
-            EventFilter::Commit => describe_raft(step, is_commit),
-            EventFilter::Violation => {
-                let broken = checks.failed_in(step.number).next_back();
-                broken.map(|violation| words::broken(violation.check, &violation.seen))
-            }
-            EventFilter::Fault if matches!(step.cause, Cause::Throttle(_)) => None,
-            EventFilter::Fault => describe_first(step, |_, kind| kind.is_fault()),
-            EventFilter::KeyEvent => {
-                let kinds = [
-                    EventFilter::Violation,
-                    EventFilter::Election,
-                    EventFilter::Fault,
-                ];
-                let found = kinds.into_iter().find_map(|kind| kind.find(step, checks));
-                found.or_else(|| Some(explain(recovery::key_event(step)?).caption))
-            }
-        }
+/// Describes the step's key event, if it has one: a violated invariant, an election, a fault, or a
+/// recovery that quarantines something or holds the vote.
+fn key_event(step: &Step, checks: &CheckedRun) -> Option<String> {
+    if let Some(violation) = checks.failed_in(step.number).next_back() {
+        return Some(words::broken(violation.check, &violation.seen));
     }
+
+    let is_throttled = matches!(step.cause, Cause::Throttle(_));
+    let is_fault = |event: &&SimEvent| event.kind.is_fault() && !is_throttled;
+    let event = (step.events.iter().find(|event| is_election(event)))
+        .or_else(|| step.events.iter().find(is_fault))
+        .or_else(|| recovery::key_event(step))?;
+    Some(explain(event).caption)
 }
 
-fn describe_first(step: &Step, matches: impl Fn(Place, &SimEventKind) -> bool) -> Option<String> {
-    let mut events = step.events.iter();
-    let found = events.find(|event| matches(event.place, &event.kind))?;
-    Some(explain(found).caption)
-}
-
-fn describe_raft(step: &Step, matches: impl Fn(&RaftEvent) -> bool) -> Option<String> {
-    describe_first(step, |_, kind| match kind {
-        SimEventKind::Replica(flotilla_replica::Event::Raft(event)) => matches(event),
-        _ => false,
-    })
-}
-
-/// Tells whether a leader commits by majority. A follower that learns of a commit doesn't count.
-fn is_commit(event: &RaftEvent) -> bool {
-    let RaftEvent::CommitAdvanced { why, .. } = event else {
-        return false;
-    };
-    matches!(why, flotilla_raft::CommitReason::Quorum { .. })
+fn is_election(event: &SimEvent) -> bool {
+    matches!(
+        event.kind,
+        SimEventKind::Replica(ReplicaEvent::Raft(
+            RaftEvent::BecameCandidate { .. } | RaftEvent::BecameLeader { .. }
+        ))
+    )
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Goal {
-    Next(EventFilter),
-    Previous(EventFilter),
+    Next,
+    Previous,
     Idle,
 }
 
@@ -145,30 +81,30 @@ struct Match {
 }
 
 impl Session {
-    /// Goes to the next event of a kind, simulating at most `max_steps` steps in this call. Returns
+    /// Goes to the next key event, simulating at most `max_steps` steps in this call. Returns
     /// true when the search has ended: at an event, at the end of the scenario, or a minute after
     /// it.
-    pub fn seek_next(&mut self, filter: EventFilter, max_steps: u64) -> bool {
-        let until = self.resume_or_start_search(Goal::Next(filter)).until;
+    pub fn seek_next(&mut self, max_steps: u64) -> bool {
+        let until = self.resume_or_start_search(Goal::Next).until;
         for _ in 0..max_steps {
             let is_out_of_time = self.skip_to_if_no_event(until);
             if is_out_of_time {
-                return self.end_not_found(words::none_until(filter, until));
+                return self.end_not_found(words::none_until(until));
             }
             let Some(step) = self.next_step() else {
                 return self.end_not_found(words::END.into());
             };
-            if let Some(sentence) = filter.find(&step, &self.log.checks) {
+            if let Some(sentence) = key_event(&step, &self.log.checks) {
                 return self.end_found(sentence);
             }
         }
         self.pause_search()
     }
 
-    /// Goes to the previous event of a kind, reading at most `max_steps` steps in this call.
+    /// Goes to the previous key event, reading at most `max_steps` steps in this call.
     /// Returns true when the search has ended. It reads from checkpoint to checkpoint, newest
     /// first; the moment shown changes only at the end.
-    pub fn seek_previous(&mut self, filter: EventFilter, max_steps: u64) -> bool {
+    pub fn seek_previous(&mut self, max_steps: u64) -> bool {
         let shown_step = self.timeline.world().steps();
         let is_between_steps = self.timeline.cursor() > self.timeline.time_of(shown_step);
         let newest_candidate = if is_between_steps {
@@ -177,14 +113,11 @@ impl Session {
             shown_step.saturating_sub(1)
         };
 
-        let scan = self
-            .resume_or_start_search(Goal::Previous(filter))
-            .scan
-            .take();
+        let scan = self.resume_or_start_search(Goal::Previous).scan.take();
         let mut scan = scan.unwrap_or_else(|| self.start_scan(newest_candidate));
         for _ in 0..max_steps {
             if let Some(step) = scan.replay.next(&self.timeline, scan.upto) {
-                if let Some(sentence) = filter.find(&step, &self.log.checks) {
+                if let Some(sentence) = key_event(&step, &self.log.checks) {
                     scan.last_match = Some(Match {
                         step: step.number,
                         sentence,
@@ -194,13 +127,13 @@ impl Session {
                 self.go_to_step(step);
                 return self.end_found(sentence);
             } else if scan.from == 0 {
-                return self.end_not_found(words::none_before(filter));
+                return self.end_not_found(words::NONE_BEFORE.into());
             } else {
                 scan = self.start_scan(scan.from);
             }
         }
 
-        self.resume_or_start_search(Goal::Previous(filter)).scan = Some(scan);
+        self.resume_or_start_search(Goal::Previous).scan = Some(scan);
         self.pause_search()
     }
 
@@ -267,8 +200,8 @@ impl Session {
             search.outcome.is_none() && search.goal == goal && search.step == step
         };
         let until = match goal {
-            Goal::Next(_) => self.search_end(began),
-            Goal::Previous(_) | Goal::Idle => began + MAX_WAIT,
+            Goal::Next => self.search_end(began),
+            Goal::Previous | Goal::Idle => began + MAX_WAIT,
         };
         let search = self.search.take().filter(in_progress);
         self.search.insert(search.unwrap_or(Search {

@@ -1,7 +1,6 @@
 //! Gives each line in a trace of a user's own Raft a moment and an event. Lines are counted from 0,
 //! and the playground's steps from 1.
 
-use crate::session::EventFilter;
 use flotilla_frame::events::event_id;
 use flotilla_frame::model::{EventView, Marker, MarkerKind, PrintedView, Rule, Weight};
 use flotilla_trace::{Event, Failure, FaultKind, Input, Server, Step, Trace, shorten};
@@ -127,18 +126,14 @@ impl Run {
         }
     }
 
-    pub fn matches(&self, line: usize, filter: EventFilter) -> bool {
-        match filter {
-            EventFilter::Node(id) => self.servers(line).iter().any(|node| *node as u32 + 1 == id),
-            EventFilter::Message => self.step(line).is_some_and(|step| {
-                !step.send.is_empty() || matches!(step.input, Input::Receive(_))
-            }),
-            EventFilter::Election => matches!(self.kind(line), "candidate" | "leader"),
-            EventFilter::Commit => self.kind(line) == "committed",
-            EventFilter::Violation => self.failure_at(line).is_some(),
-            EventFilter::Fault => self.trace.lines()[line].fault().is_some(),
-            EventFilter::KeyEvent => self.weight(line) == Weight::Story,
-        }
+    pub fn is_on(&self, line: usize, server: u32) -> bool {
+        self.servers(line)
+            .iter()
+            .any(|node| *node as u32 + 1 == server)
+    }
+
+    pub fn is_key_event(&self, line: usize) -> bool {
+        self.weight(line) == Weight::Story
     }
 
     pub fn printed(&self, line: usize) -> Option<PrintedView> {

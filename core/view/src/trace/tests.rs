@@ -1,5 +1,5 @@
 use super::TraceSession;
-use crate::{EventFilter, Look, MessageKind, ReasonKind, Session, Stops, WindowQuery};
+use crate::{Look, MessageKind, ReasonKind, Session, Stops, WindowQuery};
 use flotilla_types::{Instant, with_header};
 use serde_json::{Value, json};
 
@@ -56,11 +56,11 @@ fn playing_and_searching_stop_at_the_failure() {
     assert_eq!(frame.step, 9);
     assert_eq!(frame.violations[0].check, "Election Safety");
 
-    session.seek_previous(EventFilter::Election);
-    assert_eq!(session.step(), 5);
+    session.seek_previous();
+    assert_eq!(session.step(), 8);
     assert_eq!(session.update(&Look::default()).frame.violations, []);
-    session.seek_next(EventFilter::Violation);
-    session.seek_next(EventFilter::Violation);
+    session.seek_next();
+    session.seek_next();
     assert_eq!(session.step(), 9);
     assert!(session.search_result().is_some_and(|result| !result.found));
 }

@@ -1,16 +1,12 @@
-/** Runs to the next or previous event of a kind, or until the cluster is idle. */
+/** Runs to the next or previous key event, or until the cluster is idle. */
 
-import type { EventFilter } from '../../engine/core';
 import { REPLACED } from './replaced';
 import type { Session } from './session.svelte';
 
 const SEARCHING = 'Looking …';
 
-export const seekNext = (session: Session, filter: EventFilter): Promise<void> =>
-  showResult(session, session.playback.search('seekNext', filter));
-
-export const seekPrevious = (session: Session, filter: EventFilter): Promise<void> =>
-  showResult(session, session.playback.search('seekPrevious', filter));
+export const seekKeyEvent = (session: Session, forward: boolean): Promise<void> =>
+  showResult(session, session.playback.search(forward ? 'seekNext' : 'seekPrevious'));
 
 /** Runs until no message is in flight and no client waits. */
 export const runUntilIdle = (session: Session): Promise<void> =>

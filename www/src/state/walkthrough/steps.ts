@@ -3,7 +3,7 @@
 import type { Lessons } from '../lessons/lessons.svelte';
 import type { Panel } from '../panel-state.svelte';
 import { REPLACED } from '../session/replaced';
-import { seekNext, seekPrevious } from '../session/seek';
+import { seekKeyEvent } from '../session/seek';
 import type { Session } from '../session/session.svelte';
 import type { Story } from '../stories/story.svelte';
 import type { WalkthroughController } from './controller.svelte';
@@ -112,8 +112,7 @@ export class Steps {
   /** Goes through the list that is open, and beyond its ends through the steps of the run. */
   async #navigate(forward: boolean, withWrites: boolean): Promise<void> {
     const { session, story, walkthroughs } = this;
-    if (session.shown.trace || session.shown.isObserved)
-      return (forward ? seekNext : seekPrevious)(session, 'keyEvent');
+    if (session.shown.trace || session.shown.isObserved) return seekKeyEvent(session, forward);
 
     if (walkthroughs.current && forward && !story.isOver) return story.forward();
     if (walkthroughs.current && !forward && story.canGoBack) return story.back();

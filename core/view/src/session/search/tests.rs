@@ -1,5 +1,5 @@
-use super::{EventFilter, Session};
-use flotilla_sim::{Action, Cause, Operation, Place, SimEventKind, Step};
+use super::Session;
+use flotilla_sim::{Action, Cause, Operation, Step};
 use flotilla_types::{Instant, NodeId, with_header};
 
 const SCENARIO: &str = with_header!(
@@ -15,13 +15,13 @@ fn session(text: &str) -> Session {
 }
 
 /// Searches forward in several calls, as the page does.
-fn next(session: &mut Session, filter: EventFilter) -> (u64, bool) {
-    while !session.seek_next(filter, 100) {}
+fn next(session: &mut Session) -> (u64, bool) {
+    while !session.seek_next(100) {}
     at(session)
 }
 
-fn previous(session: &mut Session, filter: EventFilter) -> (u64, bool) {
-    while !session.seek_previous(filter, 100) {}
+fn previous(session: &mut Session) -> (u64, bool) {
+    while !session.seek_previous(100) {}
     at(session)
 }
 
@@ -52,48 +52,24 @@ fn has_kind(kinds: &[&str], step: &Step) -> bool {
     kinds_of_step.any(|kind| kinds.contains(&kind))
 }
 
-/// Asserts that, forward and backward, a search stops at exactly these steps.
-fn check(text: &str, filter: EventFilter, wanted: &[u64]) {
-    assert!(!wanted.is_empty(), "{filter:?} does happen");
-    let mut session = session(text);
-    for step in wanted {
-        assert_eq!(next(&mut session, filter), (*step, true), "{filter:?}");
+#[test]
+fn a_search_stops_at_elections_and_faults_but_not_at_repairs() {
+    let crash = Cause::Action(Box::new(Action::crash(NodeId(2))));
+    let wanted = all(SCENARIO, |_, step| {
+        has_kind(&["candidate", "leader"], step) || step.cause == crash
+    });
+
+    let mut session = session(SCENARIO);
+    for step in &wanted {
+        assert_eq!(next(&mut session), (*step, true));
     }
     let end = session.timeline.world().scenario().end;
-    assert!(!next(&mut session, filter).1, "{filter:?}: no further one");
+    assert!(!next(&mut session).1, "no further one");
     assert_eq!(session.timeline.cursor(), end);
     for step in wanted.iter().rev() {
-        assert_eq!(previous(&mut session, filter), (*step, true), "{filter:?}");
+        assert_eq!(previous(&mut session), (*step, true));
     }
-    let first = wanted[0];
-    assert_eq!(previous(&mut session, filter), (first, false), "it stays");
-}
-
-#[test]
-fn a_search_finds_every_election() {
-    let kinds = ["candidate", "leader"];
-    let wanted = all(SCENARIO, |_, step| has_kind(&kinds, step));
-    check(SCENARIO, EventFilter::Election, &wanted);
-}
-
-#[test]
-fn a_search_finds_commits_only_at_the_leader() {
-    let highest = std::cell::Cell::new(0);
-    let wanted = all(SCENARIO, |session, _| {
-        let nodes = session.timeline.world().nodes().iter();
-        let commits =
-            nodes.filter_map(|node| node.replica().map(|replica| replica.raft().commit().0));
-        let now = commits.max().unwrap_or(0);
-        now > highest.replace(highest.get().max(now))
-    });
-    check(SCENARIO, EventFilter::Commit, &wanted);
-}
-
-#[test]
-fn a_search_finds_faults_but_not_repairs() {
-    let crash = Cause::Action(Box::new(Action::crash(NodeId(2))));
-    let wanted = all(SCENARIO, |_, step| step.cause == crash);
-    check(SCENARIO, EventFilter::Fault, &wanted);
+    assert_eq!(previous(&mut session), (wanted[0], false), "it stays");
 }
 
 #[test]
@@ -101,42 +77,23 @@ fn a_search_finds_failed_checks() {
     let wanted = all(WITH_BUG, |session, step| {
         session.log.checks.failed_in(step.number).next().is_some()
     });
-    check(WITH_BUG, EventFilter::Violation, &wanted);
-}
+    assert!(!wanted.is_empty());
 
-#[test]
-fn a_search_finds_every_event_of_a_server() {
-    let place = Place::Node(NodeId(2));
-    let concerns = |step: &Step| step.events.iter().any(|event| event.place == place);
-    let deadline = Cause::Deadline(NodeId(2));
-    let wanted = all(SCENARIO, |_, step| concerns(step) || step.cause == deadline);
-    check(SCENARIO, EventFilter::Node(2), &wanted);
-}
-
-#[test]
-fn a_search_finds_messages_when_sent_and_when_delivered() {
-    let sent_or_delivered = |kind: &SimEventKind| {
-        matches!(
-            kind,
-            SimEventKind::Sent { .. } | SimEventKind::Delivered { .. }
-        )
-    };
-    let wanted = all(SCENARIO, |_, step| {
-        step.events
-            .iter()
-            .any(|event| sent_or_delivered(&event.kind))
-    });
-    check(SCENARIO, EventFilter::Message, &wanted);
+    let mut session = session(WITH_BUG);
+    for step in wanted {
+        while next(&mut session) < (step, true) && at(&session).1 {}
+        assert_eq!(at(&session), (step, true));
+    }
 }
 
 #[test]
 fn between_two_steps_the_last_one_is_the_previous() {
     let mut session = session(SCENARIO);
-    let (step, _) = next(&mut session, EventFilter::Fault);
+    let (step, _) = next(&mut session);
     let time = session.timeline.cursor();
     session.seek(Instant(time.0 + 1), u64::MAX);
     assert_eq!(session.timeline.world().steps(), step, "nothing more yet");
-    assert_eq!(previous(&mut session, EventFilter::Fault), (step, true));
+    assert_eq!(previous(&mut session), (step, true));
     assert_eq!(session.timeline.cursor(), time);
 }
 
@@ -172,11 +129,12 @@ fn skipping_idle_time_stops_at_a_message() {
 fn a_search_starts_again_after_a_jump() {
     let mut session = session(SCENARIO);
     session.run_until(Instant(5_000_000), u64::MAX);
-    assert!(!session.seek_previous(EventFilter::Fault, 5));
+    assert!(!session.seek_previous(5));
     session.seek(Instant(1_500_000), u64::MAX);
+    previous(&mut session);
     assert!(
-        !previous(&mut session, EventFilter::Fault).1,
-        "it comes later"
+        session.timeline.cursor() < Instant(1_500_000),
+        "the crash comes later"
     );
 }
 

@@ -1,40 +1,20 @@
-//! Sentences for the results of searching the timeline for an event, and of running until the
+//! Sentences for the results of searching the timeline for a key event, and of running until the
 //! cluster is idle.
 
-use crate::session::EventFilter;
 use crate::session::idle::Busy;
 use flotilla_check::Check;
 use flotilla_frame::explain::{count, list, number, sentence, span};
-use flotilla_types::{Duration, Instant, NodeId};
+use flotilla_types::{Duration, Instant};
 
 pub(crate) const END: &str = "This is the end of the run.";
-
-pub(crate) fn deadline(node: NodeId) -> String {
-    format!("{node}'s timer runs out.")
-}
+pub(crate) const NONE_BEFORE: &str = "No key event before this moment.";
 
 pub(crate) fn broken(rule: Check, seen: &str) -> String {
     format!("Check failed: {}. {}", rule.name(), sentence(seen))
 }
 
-pub(crate) fn none_until(filter: EventFilter, until: Instant) -> String {
-    format!("No {} until {}.", event(filter), span(Duration(until.0)))
-}
-
-pub(crate) fn none_before(filter: EventFilter) -> String {
-    format!("No {} before this moment.", event(filter))
-}
-
-fn event(filter: EventFilter) -> String {
-    match filter {
-        EventFilter::Node(id) => format!("event on {}", NodeId(id)),
-        EventFilter::Message => "message".into(),
-        EventFilter::Election => "election".into(),
-        EventFilter::Commit => "commit".into(),
-        EventFilter::Violation => "failed check".into(),
-        EventFilter::Fault => "fault".into(),
-        EventFilter::KeyEvent => "key event".into(),
-    }
+pub(crate) fn none_until(until: Instant) -> String {
+    format!("No key event until {}.", span(Duration(until.0)))
 }
 
 pub(crate) fn idle(waited: Duration) -> String {

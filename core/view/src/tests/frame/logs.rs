@@ -1,6 +1,6 @@
 //! The rows of servers in a run, and the recoveries that come with them.
 
-use crate::{EventFilter, RecoveryView, Session, Stops};
+use crate::{RecoveryView, Session, Stops};
 use expect_test::expect;
 use flotilla_frame::testing::drawn;
 use flotilla_types::{HEADER, Instant};
@@ -150,7 +150,7 @@ fn a_snapshot_of_another_cluster_is_set_aside_and_the_server_catches_up() {
     assert!(recovery(&mut session).is_some_and(|steps| !steps.is_over));
 
     session.seek(Instant(2_900_000), u64::MAX);
-    session.seek_next(EventFilter::KeyEvent, u64::MAX);
+    session.seek_next(u64::MAX);
     assert_eq!(session.frame().step, steps.step);
 }
 
