@@ -6,7 +6,7 @@ use crate::output::println;
 use crate::scenario::{missed_steps, note, warn};
 use anyhow::{Context, Result};
 use flotilla_core::check::{self, Checker, Violation};
-use flotilla_core::sim::{ScenarioFile, Timeline, World};
+use flotilla_core::sim::{Expectation, ScenarioFile, Timeline, World};
 use flotilla_core::view::{Weight, explain};
 
 /// Runs the scenario and prints its events. Returns false if an expectation was not met or an
@@ -55,7 +55,7 @@ pub fn run(args: &RunArgs) -> Result<bool> {
         &file.scenario.notice_after_run(&refused, &expectations),
     );
     warn(&args.file, &warnings);
-    let (lines, has_passed) = verdict(world, checker);
+    let (lines, has_passed) = verdict(world, checker, &expectations);
     for line in lines {
         println!("{line}");
     }
@@ -64,8 +64,11 @@ pub fn run(args: &RunArgs) -> Result<bool> {
 }
 
 /// Returns a line for each expectation and each failed invariant, and whether the run has passed.
-pub fn verdict(world: &World, checker: &Checker) -> (Vec<String>, bool) {
-    let expectations = check::expectations(world, checker);
+pub fn verdict(
+    world: &World,
+    checker: &Checker,
+    expectations: &[Expectation],
+) -> (Vec<String>, bool) {
     let mut lines = Vec::from_iter(expectations.iter().map(|expectation| {
         let met = if expectation.met { "met" } else { "NOT MET" };
         format!("{met}: {} ({})", expectation.what, expectation.found)

@@ -65,7 +65,7 @@ fn assert_is_reported(failure: &Failure, scenario: &Scenario) -> Result<()> {
     let end = saved.end;
     let mut timeline = Timeline::new(saved, Checker::default());
     timeline.run_until(end, u64::MAX, &mut |_, _| {});
-    let (lines, _) = verdict(timeline.world(), timeline.observer());
+    let (lines, _) = verdict(timeline.world(), timeline.observer(), &[]);
     let line = format!(": {name} at step {step}: {}", first.sentence);
     assert!(
         lines.iter().any(|printed| printed.contains(&line)),
