@@ -13,12 +13,12 @@ use bytes::Bytes;
 use flotilla_cache::{Answer, Operation, Removed};
 use flotilla_frame::cluster::key::Key;
 use flotilla_frame::explain::cache::told;
-use flotilla_redis::{Error, Flag, Run, blocking, find, number};
+use flotilla_redis::{Error, Flag, Run, blocking, find, number, split_line};
 use flotilla_replica::recording::{Note, ScriptRun, words_digest};
 use flotilla_replica::{ClientId, Event};
 use flotilla_sim::{
-    Answered, ClosedBy, ConnectionEvent, Operation as Request, OperationResult, SimEventKind, Step,
-    Traffic, World,
+    Answered, AsCommand, ClosedBy, ConnectionEvent, Operation as Request, OperationResult,
+    SimEventKind, Step, Traffic, World,
 };
 use flotilla_types::{Duration, Fingerprint, Index, Instant, NodeId, SmallMap};
 use std::collections::{BTreeSet, VecDeque};
@@ -75,7 +75,7 @@ pub struct Connection {
     database: u8,
     /// The number of commands from before the recording, whose replies come first.
     unrecorded: u64,
-    /// For a recorded server's direct requests: how many came before its first note. They are
+    /// The number of a recorded server's direct requests that came before its first note. They are
     /// commands of its connections, whose notes have only the replies.
     before_notes: u64,
     unanswered: VecDeque<usize>,
@@ -139,6 +139,20 @@ fn digest(operation: &Operation) -> u64 {
         Operation::Redis(command) => words_digest(&mut command.words.iter()),
         typed => Fingerprint::of(typed),
     }
+}
+
+/// Returns the words of the Redis command that does the same as a typed request.
+fn words_of_typed(operation: &Operation) -> Vec<Bytes> {
+    if let Operation::Put {
+        key,
+        value,
+        ttl: None,
+    } = operation
+    {
+        return vec!["SET".into(), key.clone(), value.clone()];
+    }
+    let line = AsCommand(operation).to_string();
+    split_line(line.as_bytes()).unwrap_or_else(|| vec![line.into()])
 }
 
 impl Command {
@@ -540,14 +554,7 @@ impl Commands {
         self.connections[connection].is_client = true;
         let (database, words) = match &operation {
             Operation::Redis(command) => (command.database, command.words.to_vec()),
-            typed => (
-                0,
-                typed
-                    .to_string()
-                    .split(' ')
-                    .map(|word| Bytes::copy_from_slice(word.as_bytes()))
-                    .collect(),
-            ),
+            typed => (0, words_of_typed(typed)),
         };
 
         self.add(Command {

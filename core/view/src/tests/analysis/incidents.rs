@@ -79,6 +79,19 @@ fn found(session: &mut Session, text: &str) -> String {
 }
 
 #[test]
+fn a_typed_write_is_listed_with_its_exact_value() {
+    let put = "'put', client = 1, key = 'name', value = 'Ann  Lee'";
+    let append = "'append', client = 1, key = 'name', value = '  Jr'";
+    let mut session = played(&[(600, put), (700, append)], "");
+    session.summary();
+    expect![[r#"
+        SET name "Ann  Lee" -> OK
+        APPEND name "  Jr" -> 12
+    "#]]
+    .assert_eq(&found(&mut session, "c1"));
+}
+
+#[test]
 fn each_outage_is_named_with_what_it_did_to_clients() {
     expect![[r#"
         All was quiet in these 4 seconds
@@ -285,7 +298,7 @@ fn evictions_and_a_value_that_can_never_fit_are_told_apart() {
     expect![[r#"
         1 incident in these 4 seconds
         The cache was full (1x)
-          Its limit was 1 KiB (capacity_bytes), and s3-fifo was its policy. c1 had written 100% of the 1,019 bytes in the cache, with 69 commands like set a-long-key10 to v10. It is still full at the end.
+          Its limit was 1 KiB (capacity_bytes), and s3-fifo was its policy. c1 had written 100% of the 1,019 bytes in the cache, with 69 commands like SET a-long-key10 v10. It is still full at the end.
           53 keys were evicted.
         ----
         1 command failed in these 4 seconds
