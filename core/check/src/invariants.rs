@@ -103,6 +103,8 @@ pub struct Checker {
     comparisons: [u64; CHECKS + 1],
     /// What a scenario from the failure search adds to the usual checks.
     named_checks: Option<Arc<NamedChecks>>,
+    /// Whether the slow check that the scenario names is left out.
+    skips_slow_check: bool,
 }
 
 /// What the first server to reach an index had there. Later servers are compared with it.
@@ -141,7 +143,9 @@ fn forget_oldest<K: Ord + Clone, V: Clone>(facts: &mut Map<K, V>) -> Option<(K, 
 impl Observer for Checker {
     fn observe(&mut self, world: &World, step: &Step) {
         if step.number == 1 {
-            self.named_checks = NamedChecks::of(world.scenario()).map(Arc::new);
+            let scenario = world.scenario();
+            let slow = Check::slow_of(scenario).filter(|_| !self.skips_slow_check);
+            self.named_checks = NamedChecks::of(scenario, slow).map(Arc::new);
         }
         let Some(mut named) = self.named_checks.take() else {
             return self.check_step(world, step);
@@ -152,6 +156,15 @@ impl Observer for Checker {
 }
 
 impl Checker {
+    /// Makes a checker that judges a run as if its scenario named no slow check.
+    #[must_use]
+    pub fn without_slow_check() -> Checker {
+        Checker {
+            skips_slow_check: true,
+            ..Checker::default()
+        }
+    }
+
     /// Runs the checks of every run.
     pub(crate) fn check_step(&mut self, world: &World, step: &Step) {
         let mut failures = Vec::new();

@@ -13,7 +13,7 @@
 //! - `story.rs` has the steps of a scenario's story, and `walkthrough.rs` those of any run.
 //! - `incidents.rs` has the run's incidents, and `exercise.rs` a student's task.
 //! - `checks.rs` has invariants, clients' requests and injected bugs.
-//! - `expectations.rs` says when the scenario's `[expect]` applies.
+//! - `expectations.rs` says when the scenario's `[expect]` and its slow check apply.
 //! - `diagnosis.rs` has the causes of replies, of keys' states and of failed checks.
 //! - `origin.rs` tells what no longer applies in a scenario of another release.
 //! - `library.rs` has what only the npm package needs.
@@ -306,6 +306,7 @@ impl Session {
             self.log.forget_after(&self.timeline, step);
             self.frame_diff.replace_markers();
         }
+        self.update_slow_check(step);
         self.logs = Logs::default();
         self.walkthrough = None;
         self.known_steps = None;
@@ -448,7 +449,7 @@ impl Session {
     }
 
     fn toml_with(&self, tables: &str) -> String {
-        let written = self.scenario_toml() + tables;
+        let written = self.shared_scenario().to_toml() + tables;
         self.comments.added_to(&written)
     }
 
@@ -457,7 +458,7 @@ impl Session {
     /// # Errors
     /// The end is too far away for a test.
     pub fn as_test(&self) -> Result<SavedTest, ConfigError> {
-        save_as_test::as_test(self.timeline.world().scenario(), self.timeline.cursor())
+        save_as_test::as_test(&self.shared_scenario(), self.timeline.cursor())
     }
 
     #[must_use]

@@ -1,5 +1,5 @@
 //! Checks a scenario as the search that found it did. The scenario names the mode and the slow
-//! check, but stores no verdict, so the result follows every change of the run.
+//! check, but stores no verdict, so the result is always that of today's code.
 
 use super::mode_checks::ModeChecks;
 use super::run::Verdict;
@@ -12,16 +12,15 @@ use flotilla_types::Instant;
 pub(crate) struct NamedChecks {
     checks: ModeChecks,
     /// The only slow check whose failure counts, until it has failed. The others presume more about
-    /// a run than a changed scenario need satisfy.
+    /// a run than a shrunk scenario need satisfy.
     slow: Option<Check>,
     /// Whether the cluster has passed the test of idleness since the latest action.
     was_idle: bool,
 }
 
 impl NamedChecks {
-    /// Returns `None` if the scenario names neither a mode nor a slow check.
-    pub fn of(scenario: &Scenario) -> Option<NamedChecks> {
-        let slow = Check::slow_of(scenario);
+    /// Returns `None` if there is neither a mode nor a slow check.
+    pub fn of(scenario: &Scenario, slow: Option<Check>) -> Option<NamedChecks> {
         if slow.is_none() && scenario.search_mode.is_none() {
             return None;
         }

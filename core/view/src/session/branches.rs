@@ -378,6 +378,7 @@ impl Session {
             changes: self.changes + 1,
             ..Session::of_world(world)
         };
+        self.update_slow_check(0);
     }
 
     fn latest_recording(&self) -> Option<Arc<Recording>> {

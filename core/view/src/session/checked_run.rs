@@ -12,6 +12,8 @@ use flotilla_types::NodeId;
 
 #[derive(Debug)]
 pub(super) struct CheckedRun {
+    /// Whether the scenario's slow check is neither run nor listed.
+    pub skips_slow_check: bool,
     latest: Checker,
     /// The latest step that was checked.
     latest_step: u64,
@@ -28,7 +30,7 @@ pub(super) struct CheckedRun {
 }
 
 /// The checker as it was after a step.
-#[derive(Debug, Default)]
+#[derive(Debug)]
 struct PastChecker {
     step: u64,
     checker: Checker,
@@ -40,20 +42,29 @@ const MAX_CHECKPOINT_GAP: u64 = 50_000;
 
 impl Default for CheckedRun {
     fn default() -> CheckedRun {
-        CheckedRun {
-            latest: Checker::default(),
-            latest_step: 0,
-            checkpoints: Checkpoints::new(Checker::default(), MAX_CHECKPOINT_GAP),
-            last_used: PastChecker::default(),
-            // One more is for a slow check.
-            comparisons: vec![StepTimes::default(); Check::ALL.len() + 1],
-            damaged_disks: Vec::new(),
-            confirmed: Vec::new(),
-        }
+        CheckedRun::new(false)
     }
 }
 
 impl CheckedRun {
+    pub fn new(skips_slow_check: bool) -> CheckedRun {
+        let (checker, checks) = if skips_slow_check {
+            (Checker::without_slow_check(), Check::ALL.len())
+        } else {
+            (Checker::default(), Check::ALL.len() + 1)
+        };
+        CheckedRun {
+            skips_slow_check,
+            latest: checker.clone(),
+            latest_step: 0,
+            checkpoints: Checkpoints::new(checker.clone(), MAX_CHECKPOINT_GAP),
+            last_used: PastChecker { step: 0, checker },
+            comparisons: vec![StepTimes::default(); checks],
+            damaged_disks: Vec::new(),
+            confirmed: Vec::new(),
+        }
+    }
+
     /// Checks a new step; `world` is the state after it.
     pub fn observe(&mut self, world: &World, step: &Step) {
         self.latest_step = step.number;

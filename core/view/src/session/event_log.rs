@@ -138,6 +138,21 @@ impl EventLog {
         self.latest_step > step
     }
 
+    /// Records the run anew up to `step`, with other checks.
+    pub(super) fn record_again(
+        &mut self,
+        timeline: &Timeline<RunObserver>,
+        step: u64,
+        checks: CheckedRun,
+    ) {
+        *self = EventLog {
+            checks,
+            summarizes: self.summarizes,
+            ..EventLog::default()
+        };
+        timeline.replay(0, step, &mut |world, step| self.record(world, step));
+    }
+
     /// Forgets the steps after `step`. Its cost grows with the length of the run.
     pub(super) fn forget_after(&mut self, timeline: &Timeline<RunObserver>, step: u64) {
         let time = timeline.time_of(step);

@@ -2,10 +2,12 @@
 //!
 //! `[expect]` is about the scenario as it was written. With other actions, settings or bugs, a run
 //! may rightly end differently, so it has none: the playground judges none, and its file has none.
-//! They return when the change is taken back.
+//! The same goes for the slow check that a scenario names, which presumes the faults of its mode.
+//! Both return when the change is taken back.
 
-use super::Session;
+use super::{CheckedRun, Session};
 use flotilla_sim::{Expect, Expectation, Scenario, Story};
+use std::borrow::Cow;
 use std::sync::Arc;
 
 impl Session {
@@ -25,17 +27,33 @@ impl Session {
         flotilla_check::expectations(world, self.log.checks.latest())
     }
 
-    /// Writes the scenario, without expectations that no longer apply.
-    pub(super) fn scenario_toml(&self) -> String {
+    /// Tells whether a change has ended the scenario's expectations.
+    fn is_changed(&self) -> bool {
+        self.written.is_some() && !self.has_expectations()
+    }
+
+    /// Returns the scenario as others get it, without what a change has ended.
+    pub(super) fn shared_scenario(&self) -> Cow<'_, Scenario> {
         let shown = self.timeline.world().scenario();
-        if self.written.is_none() || self.has_expectations() {
-            return shown.to_toml();
+        if !self.is_changed() {
+            return Cow::Borrowed(shown);
         }
-        let without = Scenario {
+        Cow::Owned(Scenario {
             expect: Expect::default(),
+            slow_check: None,
             ..Scenario::clone(shown)
-        };
-        without.to_toml()
+        })
+    }
+
+    /// Checks the run again up to `step`, if its slow check has just ended or returned.
+    pub(super) fn update_slow_check(&mut self, step: u64) {
+        let is_named = self.timeline.world().scenario().slow_check.is_some();
+        let skips = is_named && self.is_changed();
+        if skips != self.log.checks.skips_slow_check {
+            self.log
+                .record_again(&self.timeline, step, CheckedRun::new(skips));
+            self.frame_diff.replace_markers();
+        }
     }
 }
 
@@ -98,6 +116,43 @@ mod tests {
             assert_eq!(met(&mut session), [true]);
             reloaded.restore_file(&file, &[], "Undone").expect("valid");
             assert_eq!(met(&mut reloaded), [true]);
+        }
+    }
+
+    /// Plays the run to its end, and returns the checks that fail. Its file must agree.
+    fn failed(session: &mut Session) -> Vec<String> {
+        let mut received = Session::parse(&session.toml()).expect("a scenario");
+        let [own, of_file] = [session, &mut received].map(|session| {
+            session.run_until(Instant(2_000_000), u64::MAX);
+            let frame = session.frame();
+            (frame.violations, frame.checks.len())
+        });
+        assert_eq!(own, of_file);
+        own.0.into_iter().map(|failed| failed.check).collect()
+    }
+
+    #[test]
+    fn a_change_drops_the_slow_check_until_it_is_undone() {
+        let never_idle = with_header!(
+            "name = 'x'\nend = '2s'\nnodes = 3\nslow_check = 'Progress'
+            actions = [{ at = '0ms', do = 'hold_timers' },
+                       { at = '1s', do = 'put', client = 1, key = 'a', value = '1' }]
+            [expect]\nleader = true\n"
+        );
+        let changes: [fn(&mut Session) -> bool; 3] = [
+            |session| session.act(Action::crash(NodeId(1))).is_ok(),
+            |session| session.move_action(2, Instant(1_100_000)).is_ok(),
+            |session| session.reseed(5).is_ok(),
+        ];
+        for change in changes {
+            let mut session = Session::parse(never_idle).expect("a scenario");
+            assert_eq!(failed(&mut session), ["Progress"]);
+            session.keep_version(1, &[]);
+            assert!(change(&mut session));
+            assert_eq!(failed(&mut session), [""; 0]);
+
+            session.restore_version(1, "Undone").expect("it is kept");
+            assert_eq!(failed(&mut session), ["Progress"]);
         }
     }
 
