@@ -76,10 +76,28 @@ fn draft(moment: &Moment, server: NodeId, event: &SimEvent) -> Option<StepDraft>
                 waited: *waited,
             }))
         }
+        SimEventKind::Replica(ReplicaEvent::ForeignMessageRefused { from, .. }) => {
+            Some(by_weight(moment, event)?.and_all(clusters(moment, [*from, server])))
+        }
         SimEventKind::Sent { message, .. } => logs::repair_message(moment, *message),
         SimEventKind::Replica(ReplicaEvent::Raft(raft)) => of_raft(moment, server, raft, event),
         _ => by_weight(moment, event),
     }
+}
+
+/// Names the clusters of a message's sender and receiver. The sender's is left out if it is down,
+/// or has joined the receiver's since.
+fn clusters(moment: &Moment, servers: [NodeId; 2]) -> Vec<Fact> {
+    let [of_sender, of_receiver] = servers.map(|server| {
+        moment.replica(server)?;
+        Some(moment.world.node(server).last_start()?.identity.cluster)
+    });
+    let known = [of_sender.filter(|_| of_sender != of_receiver), of_receiver];
+    let facts = servers
+        .into_iter()
+        .zip(known)
+        .map(|(server, cluster)| cluster.map(|cluster| Fact::BelongsTo { server, cluster }));
+    facts.flatten().collect()
 }
 
 fn of_raft(moment: &Moment, server: NodeId, raft: &Event, event: &SimEvent) -> Option<StepDraft> {

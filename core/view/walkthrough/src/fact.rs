@@ -12,7 +12,7 @@ use flotilla_replica::{ClientId, ReadObstacle, Work};
 use flotilla_sim::{
     Action, Address, LinkFault, MessageId, MessageKind, RetryReason, ServerFault, SimEvent,
 };
-use flotilla_types::{Duration, Index, Instant, NodeId, Position, Term};
+use flotilla_types::{ClusterId, Duration, Index, Instant, NodeId, Position, Term};
 
 /// One claim of a step. A variant in the present tense happens at the claim's moment, or holds just
 /// after it.
@@ -36,6 +36,11 @@ pub enum Fact {
     Is {
         server: NodeId,
         state: ServerState,
+    },
+    /// A running server has started with this cluster's id.
+    BelongsTo {
+        server: NodeId,
+        cluster: ClusterId,
     },
     /// A fault blocks the links from one server to these.
     CannotReach {

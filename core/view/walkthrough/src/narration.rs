@@ -147,6 +147,9 @@ impl Fact {
             ),
 
             Fact::Is { server, state } => servers::state(*server, *state),
+            Fact::BelongsTo { server, cluster } => {
+                Words::title(format!("{server} belongs to cluster {cluster}"))
+            }
             Fact::CannotReach { from, to } => {
                 Words::title(format!("Messages from {from} don't reach {}", list(to)))
             }

@@ -129,6 +129,7 @@ impl SubjectBuilder {
             Fact::IsUnchanged(address) => self.place((*address).into()),
 
             Fact::Is { server, .. }
+            | Fact::BelongsTo { server, .. }
             | Fact::Crashes { server, .. }
             | Fact::AwaitsCommit { server, .. }
             | Fact::TransferTakes {

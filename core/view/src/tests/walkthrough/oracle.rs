@@ -120,6 +120,9 @@ fn is_true(fact: &Fact, scene: &Scene) -> Option<bool> {
         }),
 
         Fact::Is { server, state } => has_state(scene, *server, *state)?,
+        Fact::BelongsTo { server, cluster } => {
+            world.node(*server).last_start()?.identity.cluster == *cluster
+        }
         Fact::CannotReach { from, to } => to.iter().all(|to| scene.is_blocked(*from, *to)),
         Fact::Crashes {
             server,
