@@ -1,9 +1,11 @@
 //! The actions of a run as marks on the timeline: each can be removed, or moved to another time.
 
 use super::Session;
+use bytes::Bytes;
 use flotilla_frame::explain::actions;
 use flotilla_frame::model::{ActionFacts, ActionView};
-use flotilla_sim::{Branch, TimedAction};
+use flotilla_redis::{Run, ServerCommand, find, split_line};
+use flotilla_sim::{Action, Branch, Operation, TimedAction};
 use flotilla_types::{ConfigError, Instant};
 
 impl Session {
@@ -23,6 +25,7 @@ impl Session {
         let branch = self.timeline.branch();
         let views = branch.actions().zip(1..).map(|((id, timed), number)| {
             let by_hand = self.timeline.is_by_hand(number);
+            let words = by_hand.then(|| words_of(&timed.action)).unwrap_or_default();
             ActionView {
                 id,
                 time: timed.at.0,
@@ -30,6 +33,11 @@ impl Session {
                 sentence: actions::sentence(&timed.action),
                 by_hand,
                 action: by_hand.then(|| timed.action.clone()),
+                is_read: by_hand && is_read(&timed.action, &words),
+                words: words
+                    .iter()
+                    .map(|word| String::from_utf8_lossy(word).into())
+                    .collect(),
             }
         });
         views.collect()
@@ -84,6 +92,34 @@ impl Session {
         branch.put_back(id, TimedAction { at: time, action })?;
         check_servers(&branch)?;
         Ok(Some(self.change_to(&branch, at.min(time), &name)))
+    }
+}
+
+/// Returns the words of the one Redis command that an action sends, or else none.
+fn words_of(action: &Action) -> Vec<Bytes> {
+    let line = match action {
+        Action::Ask {
+            operation: Operation::Redis { command, .. },
+            ..
+        } => command,
+        Action::Send { lines, .. } if lines.len() == 1 => &lines[0],
+        _ => return Vec::new(),
+    };
+    split_line(line.as_bytes()).unwrap_or_default()
+}
+
+fn is_read(action: &Action, words: &[Bytes]) -> bool {
+    match action {
+        Action::Read { .. } => true,
+        Action::Ask { operation, .. } if words.is_empty() => !operation.writes(),
+        _ if words.is_empty() => false,
+        // A mistyped command changes nothing either.
+        _ => find(words).ok().is_none_or(|row| {
+            matches!(
+                row.run,
+                Run::Read(_) | Run::Alone(_) | Run::Server(ServerCommand::Info)
+            )
+        }),
     }
 }
 

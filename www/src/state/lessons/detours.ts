@@ -4,7 +4,7 @@
  * offers its way back instead of its text.
  */
 import type { Action } from '../../engine/core';
-import { isRead, requestOf } from './command-line';
+import { requestOf } from './command-line';
 import type { Goal, GoalContext, Move, RunAction, RunState } from './lesson';
 
 const NOT_ASKED = "This task doesn't ask for that";
@@ -38,11 +38,11 @@ class Tally {
   ) {}
 
   /** Counts an action, or returns why it is not allowed. */
-  add({ action: written }: RunAction): string | undefined {
+  add({ action: written, words = [], isRead }: RunAction): string | undefined {
     if (written == null) return NOT_ASKED;
-    if (isRead(written)) return undefined;
+    if (isRead) return undefined;
 
-    const action = plainFormOf(written);
+    const action = requestOf(written, words) ?? plainFormOf(written);
     const move = this.moves.find(({ verbs }) => verbs.includes(action.do));
     if (move === undefined || move.value?.(action, this.before) === false) return NOT_ASKED;
     const target = targetOf(action);
@@ -67,9 +67,9 @@ class Tally {
   }
 }
 
-/** Returns an action as a move names it, whichever control has made it. */
+/** Returns a partition with a side of one server as a move names it: as an isolation. */
 function plainFormOf(action: Action): Action {
-  if (action.do !== 'partition' || action.groups.length !== 2) return requestOf(action) ?? action;
+  if (action.do !== 'partition' || action.groups.length !== 2) return action;
   const [node] = action.groups.find((group) => group.length === 1) ?? [];
   return node === undefined ? action : { do: 'isolate', node };
 }

@@ -60,6 +60,11 @@ border! {
         /// The action itself, if it was done by hand. Lessons compare it with their moves.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         pub action: Option<Action>,
+        /// The words of its Redis command, if it was done by hand and sends exactly one.
+        #[serde(default, skip_serializing_if = "Vec::is_empty")]
+        pub words: Vec<String>,
+        /// Whether it was done by hand and only reads, so that every lesson allows it.
+        pub is_read: bool,
     }
 
     /// What relates an action to its events and marks.
