@@ -1,6 +1,6 @@
 /** Why? follows the data to an injected bug, and results are copied as Markdown. */
 import type { Locator, Page } from '@playwright/test';
-import { prose, toMarkdown } from '../src/state/share/markdown';
+import { prose, quoting, toMarkdown } from '../src/state/share/markdown';
 import { HEADER } from '../src/state/share/newest-level';
 import {
   accessibleInBothThemes,
@@ -64,7 +64,7 @@ test('a wrong reply leads from Summary to the bug, and both are copied as Markdo
   await fits(page);
   await accessibleInBothThemes(page);
   expect(await copied(page, panel(page))).toMatch(
-    /### Key events.*n1 is isolated.*This is the injected bug.*### Verdict.*\(<http.*#s\d+=.+>\)\n$/s,
+    /### Key events.*n1 is isolated.*This is the injected bug.*reads `color` from.*### Verdict.*\(<http.*#s\d+=.+>\)\n$/s,
   );
 
   await panel(page).locator('[data-chain-link]').filter({ hasText: 'n1 is isolated' }).click();
@@ -104,15 +104,19 @@ test("users' text stays text in Markdown", () => {
 });
 
 test("users' keys and values are exact code spans in Markdown", () => {
-  for (const [paragraph, expected] of [
-    ['c1 got "Ann  Lee" for GET name', 'c1 got `"Ann  Lee"` for `GET name`'],
-    ['n1 reads user:100:name from its cache.', 'n1 reads `user:100:name` from its cache.'],
-    ['It skips entry 4, SET a "b, c". So', 'It skips entry 4, `SET a "b, c"`. So'],
-    ['Why did c1 get "a`\nb"?', 'Why did c1 get ``"a`\\nb"``?'],
-  ] as const) {
-    const markdown = toMarkdown('x', [{ heading: 'y', blocks: [{ paragraph }] }], { reason: '' });
-    expect(markdown.split('\n')[4]).toBe(expected);
-  }
+  const phrases = (text: string) =>
+    text.split('|').map((part, at) => ({ text: part, isCode: at % 2 === 1 }));
+  const marked = ['|SET a 1|', '|SET a 10|', 'n1 has |a| in a cache', 'c1 got |"a`\nb"|'].map(
+    phrases,
+  );
+  for (const [text, expected] of [
+    ['n1 has a in a cache. It has a log.', 'n1 has `a` in a cache. It has a log.'],
+    ['It skips SET a 10, and SET a 1.', 'It skips `SET a 10`, and `SET a 1`.'],
+    ['So c1 got "a`\nb".', 'So c1 got ``"a`\\nb"``.'],
+    // What the core has not marked is still exact.
+    ['user:100:name is Ann  Lee, not\n  nil.', '`user:100:name` is `Ann  Lee`, not nil.'],
+  ] as const)
+    expect(quoting(text, marked).markup).toBe(expected);
 });
 
 test("Summary's set-up lists the reader's actions, and counts the scripted requests", async ({

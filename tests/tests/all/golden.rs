@@ -103,6 +103,7 @@ fn of_connections() -> [Explanation; 2] {
             caption: event.caption,
             reason: event.reason,
             rule: event.rule,
+            marked: Vec::new(),
         }
     })
 }

@@ -96,13 +96,14 @@ export class Incidents {
     this.failures = summary.failures;
   };
 
-  async showSteps({ title, steps }: IncidentView): Promise<void> {
+  async showSteps({ title, steps, marked = [] }: IncidentView): Promise<void> {
     this.views.showServers();
     const storySteps = steps.map(({ time, title, text, server }) => ({
       position: 0,
       step: { title, text, mark: server == null ? [] : [`n${server}`] },
       time,
       event: undefined,
+      marked,
     }));
     await this.walkthroughs.open({ of: 'incident', title, steps: storySteps });
     await this.story.show(0);

@@ -14,7 +14,8 @@ mod words;
 
 use flotilla_frame::events::markers::marker;
 use flotilla_frame::events::{event_id, views};
-use flotilla_frame::explain::actions;
+use flotilla_frame::explain::user_text::unmark;
+use flotilla_frame::explain::{actions, explain};
 use flotilla_frame::frame::messages::sent_in;
 use flotilla_frame::model::{
     CauseView, CommitView, EventView, MarkerKind, MessageKind, ReasonView, VoterView, Weight,
@@ -178,6 +179,8 @@ pub fn why(
     direct_links.retain(|link| link.event.is_none_or(|event| event <= event_index));
     direct_links.extend(command_link(timeline, replayed, event_index));
 
+    let asked = replayed.step.events.get(event_index);
+    let mut marked = asked.map_or_else(Vec::new, |event| explain(event).marked);
     let origin = origin(replayed);
     let commit = if event.kind == "committed" {
         replayed.commit.clone()
@@ -231,8 +234,10 @@ pub fn why(
         });
     }
 
+    marked.extend(unmark(causes.iter_mut().map(|cause| &mut cause.short)));
     let more = !to_visit.is_empty();
     Some(WhyView {
+        marked,
         event,
         commit,
         origin,

@@ -29,11 +29,12 @@ pub mod server;
 pub mod shorten;
 mod stalls;
 pub(crate) mod start_check;
+pub mod user_text;
 pub mod world;
 
 pub use faults::disk_part;
 
-use crate::model::{Rule, Weight};
+use crate::model::{Phrase, Rule, Weight};
 use flotilla_cache::Execution;
 use flotilla_raft::{CommitReason, Event as RaftEvent};
 use flotilla_replica::Event as ReplicaEvent;
@@ -57,6 +58,8 @@ pub struct Explanation {
     pub reason: Option<String>,
     /// The rule that decided it.
     pub rule: Option<Rule>,
+    /// The caption and the reason as phrases, where they quote users' data.
+    pub marked: Vec<Vec<Phrase>>,
 }
 
 #[must_use]
@@ -123,8 +126,9 @@ impl Explanation {
 }
 
 /// Makes an explanation of weight `Story`. `detail` and `trace` do the same for the lesser weights.
-fn story(kind: &'static str, caption: String, reason: Option<String>) -> Explanation {
+fn story(kind: &'static str, mut caption: String, mut reason: Option<String>) -> Explanation {
     Explanation {
+        marked: user_text::unmark([&mut caption].into_iter().chain(&mut reason)),
         kind,
         weight: Weight::Story,
         caption,
@@ -219,6 +223,15 @@ fn quote(text: String, words: usize) -> (String, Option<String>) {
     )
 }
 
+/// Like `quote`, for a user's text, which it marks as code.
+fn quote_code(text: String, words: usize) -> (String, Option<String>) {
+    let (short, whole) = quote(text, words);
+    (
+        user_text::code(&short),
+        whole.as_deref().map(user_text::code),
+    )
+}
+
 /// Like `quote`, but returns only the shortened string.
 fn truncate_words(text: String, words: usize) -> String {
     let (short, _) = quote(text, words);
@@ -227,7 +240,10 @@ fn truncate_words(text: String, words: usize) -> String {
 
 /// Adds a period to a caption, unless it ends in an ellipsis.
 fn end(caption: String) -> String {
-    if caption.ends_with('…') {
+    if caption
+        .trim_end_matches(user_text::DELIMITER)
+        .ends_with('…')
+    {
         caption
     } else {
         caption + "."

@@ -3,6 +3,7 @@
 use super::Session;
 use bytes::Bytes;
 use flotilla_frame::explain::actions;
+use flotilla_frame::explain::user_text::unmark;
 use flotilla_frame::model::{ActionFacts, ActionView};
 use flotilla_redis::{Run, ServerCommand, find, split_line};
 use flotilla_sim::{Action, Branch, Operation, TimedAction};
@@ -26,11 +27,13 @@ impl Session {
         let views = branch.actions().zip(1..).map(|((id, timed), number)| {
             let by_hand = self.timeline.is_by_hand(number);
             let words = by_hand.then(|| words_of(&timed.action)).unwrap_or_default();
+            let mut sentence = actions::marked_sentence(&timed.action);
             ActionView {
                 id,
                 time: timed.at.0,
                 label: actions::label(&timed.action),
-                sentence: actions::sentence(&timed.action),
+                marked: unmark([&mut sentence]),
+                sentence,
                 by_hand,
                 action: by_hand.then(|| timed.action.clone()),
                 is_read: by_hand && is_read(&timed.action, &words),

@@ -11,6 +11,7 @@ use flotilla_analysis::incidents::counted;
 use flotilla_check::{Contradiction, Outcome, Violation};
 use flotilla_frame::cluster::key::Key;
 use flotilla_frame::events::{event_id, event_step};
+use flotilla_frame::explain::user_text::unmark;
 use flotilla_frame::model::{Diagnosis, Finding, FindingGroup, KeyName};
 use flotilla_types::SmallSet;
 
@@ -66,11 +67,15 @@ impl Session {
             let reply = self.reply(record)?;
             let diagnose = || self.run().of_reply(&reply, &[]);
             let diagnosis = known.get_or_insert_with((reply.event, None), diagnose);
+
+            let mut diagnosis = diagnosis.clone()?;
+            let mut title = reply.title();
+            diagnosis.marked.extend(unmark([&mut title]));
             Some(Finding {
                 event: reply.event,
                 time: record.time.0,
-                title: reply.title(),
-                diagnosis: diagnosis.clone()?,
+                title,
+                diagnosis,
             })
         });
         let replies = Vec::from_iter(replies);

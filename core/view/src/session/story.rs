@@ -97,6 +97,7 @@ impl Session {
                 evidence,
                 event,
                 subject,
+                marked: Vec::new(),
             }
         }));
 

@@ -39,6 +39,7 @@ pub(super) fn why(run: &Run, line: usize, max_causes: usize) -> WhyView {
     }
 
     WhyView {
+        marked: Vec::new(),
         event: run.event(line),
         commit: None,
         origin: None,

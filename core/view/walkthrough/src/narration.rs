@@ -18,7 +18,8 @@ use core::fmt::{self, Display};
 use flotilla_frame::explain::{self, Explanation, count, ends_at, explain, list, sentence, span};
 use flotilla_types::Instant;
 
-pub(super) use requests::quoted;
+use requests::quoted;
+pub(super) use requests::shortened;
 
 /// A fact in words. The title has no period.
 #[derive(Clone, Debug)]

@@ -10,7 +10,7 @@ use super::Moment;
 use super::fact::{Asked, Content, Fact, Interest, Message, Progress};
 use super::keys::NAMED_KEYS;
 use super::moment::running;
-use super::narration::quoted;
+use super::narration::shortened;
 use super::step_draft::StepDraft;
 use client::Attempts;
 use flotilla_frame::cluster::key::Key;
@@ -72,8 +72,8 @@ enum Answer {
 /// Returns the one command that an action sends, shortened for a title.
 pub(super) fn command(action: &Action) -> Option<String> {
     match action {
-        Action::Ask { operation, .. } => Some(quoted(&operation.to_string())),
-        Action::Send { lines, .. } if lines.len() == 1 => Some(quoted(&lines[0])),
+        Action::Ask { operation, .. } => Some(shortened(&operation.to_string())),
+        Action::Send { lines, .. } if lines.len() == 1 => Some(shortened(&lines[0])),
         _ => None,
     }
 }
@@ -144,7 +144,7 @@ impl Request {
         if !operation.writes() {
             return None;
         }
-        let label = Asked::new(client, quoted(&operation.to_string()), Interest::Example);
+        let label = Asked::new(client, shortened(&operation.to_string()), Interest::Example);
         let source = Source::Client { ahead: 0 };
         Some(Request::new(label, moment.step.time, source))
     }
@@ -168,7 +168,7 @@ impl Request {
         let (client, write) =
             open.min_by_key(|(client, write)| (!is_touched(*client), write.since))?;
 
-        let command = quoted(&write.operation.to_string());
+        let command = shortened(&write.operation.to_string());
         let interest = if is_touched(client) {
             Interest::Example
         } else {

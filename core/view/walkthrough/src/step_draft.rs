@@ -1,6 +1,7 @@
 //! The draft of a step: the facts about one event that deserves a step in the walkthrough of a run.
 
 use super::fact::Fact;
+use flotilla_frame::explain::user_text::without_code;
 use flotilla_sim::SimEvent;
 
 /// Decides which of several drafts of one moment gives the step its title. The highest does.
@@ -43,7 +44,7 @@ pub(super) struct StepDraft {
 impl StepDraft {
     /// Makes a draft whose topic is its title without the numbers of terms and entries.
     pub fn new(headline: Fact) -> StepDraft {
-        let title = headline.words().title;
+        let title = without_code(&headline.words().title);
         let is_number = |word: &&str| word.starts_with(|letter: char| letter.is_ascii_digit());
         StepDraft {
             rank: Rank::Usual,

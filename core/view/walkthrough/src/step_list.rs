@@ -11,6 +11,7 @@ use core::cmp::Reverse;
 use flotilla_frame::decision::evidence::evidence_at;
 use flotilla_frame::events::views;
 use flotilla_frame::explain::list;
+use flotilla_frame::explain::user_text::{code, phrases, unmark, without_code};
 use flotilla_frame::frame::messages;
 use flotilla_frame::model::{
     EventView, Evidence, MessageState, StepSnapshot, StoryStepView, TourSubject,
@@ -366,7 +367,7 @@ impl ChosenStep {
         if draft.event.is_none()
             && let Some(event) = &mut event
         {
-            event.caption = format!("{}.", draft.headline.words().title);
+            event.caption = format!("{}.", without_code(&draft.headline.words().title));
         }
 
         let mut data = SubjectBuilder::default();
@@ -542,7 +543,17 @@ impl ChosenStep {
         }
         step.mark = subject.marks();
 
+        // A command of one word has no user's data, and could be a word of the sentence.
+        let commands = subject
+            .view
+            .commands
+            .iter()
+            .filter(|command| command.contains(' '));
+        let mut marked = unmark([&mut step.title, &mut step.text]);
+        marked.extend(commands.map(|command| phrases(&code(command))));
+
         StoryStepView {
+            marked,
             step,
             time: Some(self.id.time.0),
             position: self.id.position,

@@ -2,7 +2,7 @@
  * The core's lists of checks, injected bugs (mutants) and kinds of faults. They never change, so
  * they are read once.
  */
-import type { CheckInfo, ModeInfo, InjectedBugInfo } from '../../engine/core';
+import type { CheckInfo, InjectedBugInfo, ModeInfo } from '../../engine/core';
 import type { SearchOptions } from '../../engine/search/protocol';
 import type { CommandQueue } from './command-queue.svelte';
 import type { Feedback } from './feedback.svelte';

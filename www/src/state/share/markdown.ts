@@ -1,7 +1,7 @@
 /**
  * Writes a result as Markdown, for an issue or a design document: the set-up, the key events, the
- * verdict and a link. Names, keys and values come from users, so they are written as code spans,
- * and all other text is escaped.
+ * verdict and a link. Users' keys, values and commands, which the core marks, are written as code
+ * spans, and all other text is escaped.
  */
 import { formatTime } from '../../drawing/format';
 
@@ -14,7 +14,7 @@ export type Text = string | Markup;
 /** One line of a list. */
 export interface Item {
   time?: number | undefined;
-  title: string;
+  title: Text;
   text?: Text | undefined;
 }
 
@@ -31,14 +31,11 @@ export interface Section {
 
 /** A result, without its link. */
 export interface Report {
-  title: string;
+  title: Text;
   /** The set-up, if the result is not about the open run. */
-  setUp?: readonly string[];
+  setUp?: readonly Text[];
   sections: readonly Section[];
 }
-
-const plain = (text: string): string =>
-  text.replace(/[\s\p{Cc}]+/gu, ' ').replace(/[\\`*_[\]<>|~&#$]/g, '\\$&');
 
 /** Writes a text as a code span, which keeps it exact. Control characters are spelled out. */
 function code(text: string): string {
@@ -50,39 +47,54 @@ function code(text: string): string {
   return `${fence}${space}${line}${space}${fence}`;
 }
 
-/**
- * Finds users' data in a sentence: a text in quotes, a command up to the end of its clause, or a
- * word with a character that Markdown or GitHub would interpret. No backslash stops an emoji such
- * as `:100:`, a mention or a link, but a code span does.
- */
-const DATA = new RegExp(
-  [
-    /(?<=^|[\s(])".*?"(?=[.,:;?)]*(?:\s|$))/,
-    /(?<=(?:[:,;]|'s|\bfor|\bsent) )[A-Z]{3,}(?: (?:".*?"|\S*[^\s.,:;?]))+?(?=[.?]?$|[.,;] )/,
-    /(?<=^|\s)(?=\S*(?:[\\`*_[\]<>|~&#$@]|:\S|\b[wW]{3}\.))\S+?(?=[.,:;?]?(?:\s|$))/,
-  ]
-    .map(({ source }) => source)
-    .join('|'),
-  'gs',
-);
+/** Matches a word, without the punctuation after it. Several spaces in a row don't end a word. */
+const WORD = /(\S(?:\S| {2,}\S)*?(?=[.,:;?]?(?: (?! +\S)|[^\S ]|$)))/;
 
-/** Writes a sentence in one line, with users' data as code spans. It can begin no other markup. */
+/**
+ * Matches what Markdown or GitHub would change in a word. No backslash stops an emoji such as
+ * `:100:`, a mention or a link, or keeps a second space, but a code span does.
+ */
+const FRAGILE = /[\\`*_[\]<>|~&#$@\p{Cc}]|:\S|\bwww\.| /iu;
+
+/** Writes a text in one line, so that it begins no markup. */
 function escaped(text: string): string {
-  let markup = '';
-  let end = 0;
-  for (const { 0: data, index } of text.matchAll(DATA)) {
-    markup += plain(text.slice(end, index)) + code(data);
-    end = index + data.length;
-  }
-  return (markup + plain(text.slice(end)))
+  const parts = text.split(WORD).map((part, at) => {
+    if (at % 2 === 0) return part.replace(/\s+/g, ' ');
+    return FRAGILE.test(part) ? code(part) : part;
+  });
+  return parts
+    .join('')
     .replace(/^( ?)([-+=])/, '$1\\$2')
     .replace(/^( ?\d+)([.)])(?= |$)/, '$1\\$2');
 }
 
+interface Phrase {
+  text: string;
+  isCode?: boolean;
+}
+
 /** Joins the phrases of sentences, in which the core has marked the users' data. */
-export const phrased = (phrases: readonly { text: string; isCode?: boolean }[]): Markup => ({
+export const phrased = (phrases: readonly Phrase[]): Markup => ({
   markup: phrases.map(({ text, isCode }) => (isCode ? code(text) : escaped(text))).join(''),
 });
+
+/** Writes a plain text. `marked` has the phrases of those of its parts that quote users' data. */
+export function quoting(text: string, marked: readonly (readonly Phrase[])[] = []): Markup {
+  const known = marked.map((phrases) => ({
+    phrases,
+    plain: phrases.map((phrase) => phrase.text).join(''),
+  }));
+  // One may contain another, as `SET a 10` contains `SET a 1`.
+  known.sort((one, other) => other.plain.length - one.plain.length);
+
+  let parts: Phrase[] = [{ text }];
+  for (const { phrases, plain } of known) {
+    const split = (part: Phrase): Phrase[] =>
+      part.text.split(plain).flatMap((rest, at) => [...(at > 0 ? phrases : []), { text: rest }]);
+    parts = parts.flatMap((part) => (part.isCode ? part : split(part)));
+  }
+  return phrased(parts);
+}
 
 const written = (text: Text): string => (typeof text === 'string' ? escaped(text) : text.markup);
 
@@ -100,9 +112,9 @@ export function prose(text: string): Markup {
 function itemLine({ time, title, text = '' }: Item): string {
   const moment = time === undefined ? '' : `${formatTime(time)}: `;
   const rest = written(text).trim();
-  if (rest === '') return `- ${moment}${escaped(title).trim()}`;
-  const heading = escaped(/[.?!]$/.test(title) ? title : `${title}.`).trim();
-  return `- ${moment}**${heading}** ${rest}`;
+  const heading = written(title).trim();
+  if (rest === '') return `- ${moment}${heading}`;
+  return `- ${moment}**${heading}${/[.?!]$/.test(heading) ? '' : '.'}** ${rest}`;
 }
 
 function blockText(block: Block): string {
@@ -123,7 +135,7 @@ function sectionText({ heading, blocks }: Section): string[] {
 
 /** Writes a whole document. `link` is the run's address, or else the reason why it has none. */
 export function toMarkdown(
-  title: string,
+  title: Text,
   sections: readonly Section[],
   link: { address: string } | { reason: string },
 ): string {
@@ -131,5 +143,5 @@ export function toMarkdown(
     'address' in link
       ? `[Open it in the playground](<${link.address.replace(/[<>\\]/g, encodeURIComponent)}>)`
       : escaped(link.reason);
-  return `${[`## ${escaped(title)}`, ...sections.flatMap(sectionText), ending].join('\n\n')}\n`;
+  return `${[`## ${written(title)}`, ...sections.flatMap(sectionText), ending].join('\n\n')}\n`;
 }

@@ -5,7 +5,17 @@ import type { CompareReport, CompareSetup, Diagnosis, SummaryView } from '../../
 import { errorText } from '../../engine/error-text';
 import { hasKind } from '../../engine/event-kinds';
 import type { Page } from '../context';
-import { type Item, phrased, prose, type Report, type Section, toMarkdown } from './markdown';
+import {
+  type Item,
+  type Markup,
+  phrased,
+  prose,
+  quoting,
+  type Report,
+  type Section,
+  type Text,
+  toMarkdown,
+} from './markdown';
 
 /** The most actions that a set-up lists. The link has all. */
 const MAX_ACTIONS = 20;
@@ -23,12 +33,15 @@ export function markdownOf(page: Page, { title, setUp, sections }: Report): stri
   return toMarkdown(title, [{ heading: 'Set-up', blocks }, ...sections], link);
 }
 
-const ruleLines = ({ rules }: Page): string[] =>
+const withCode = (label: string, text: string): Markup =>
+  phrased([{ text: `${label}: ` }, { text, isCode: true }]);
+
+const ruleLines = ({ rules }: Page): Text[] =>
   Object.entries(rules.inRun).flatMap(([rule, text]) =>
-    text === '' ? [] : `Custom ${rule} rule: ${text}`,
+    text === '' ? [] : withCode(`Custom ${rule} rule`, text),
   );
 
-function runLines(page: Page): string[] {
+function runLines(page: Page): Text[] {
   const { shown } = page.session;
   const { name = '', seed, mutants = [] } = shown.scenario ?? {};
   const servers = formatCount(shown.nodes.length, 'server');
@@ -44,7 +57,7 @@ function runLines(page: Page): string[] {
     `${name}: ${servers}, seed ${seed}`,
     ...bugs.map((bug) => `Injected bug: ${bug}`),
     ...ruleLines(page),
-    ...(settings.length > 0 ? [`Settings: ${settings.join(', ')}`] : []),
+    ...(settings.length > 0 ? [withCode('Settings', settings.join(', '))] : []),
   ];
 }
 
@@ -61,21 +74,22 @@ function actionItems({ session: { shown } }: Page): Item[] {
   const counted = (count: number, what: string): Item[] =>
     count > 0 ? [{ title: formatCount(count, what) }] : [];
   return [
-    ...listed.map(({ time, sentence }) => ({ time, title: sentence })),
+    ...listed.map(({ time, sentence, marked }) => ({ time, title: quoting(sentence, marked) })),
     ...counted(notable.length - listed.length, 'more action'),
     ...counted(actions.length - notable.length, 'scripted client action'),
   ];
 }
 
 /** Unlike the panels, a report abbreviates no value in a diagnosis. */
-const conclusion = ({ verdict, cause }: Diagnosis): string => `${verdict} ${cause}`.trim();
+const conclusion = ({ verdict, cause, marked }: Diagnosis): Markup =>
+  quoting(`${verdict} ${cause}`, marked);
 
 const keyEvents = (items: readonly Item[]): Section => ({
   heading: 'Key events',
   blocks: [{ items }],
 });
 
-const verdict = (...paragraphs: (string | undefined)[]): Section => ({
+const verdict = (...paragraphs: (Text | undefined)[]): Section => ({
   heading: 'Verdict',
   blocks: paragraphs.map((paragraph) => ({ paragraph: paragraph ?? '' })),
 });
@@ -97,15 +111,17 @@ export function stepsReport(page: Page): Report {
   const steps = story.steps.filter(
     ({ time, event }) => time != null && !(lessons.hidesBug && hasKind(event, 'known-bug')),
   );
-  const items = steps.map(({ time, step }) => ({
+  const items = steps.map(({ time, step, marked }) => ({
     time,
-    title: step.title,
+    title: quoting(step.title, marked),
     // A generated text quotes commands, which must not be read as markup.
-    text: story.generated || trace ? step.text : prose(step.text),
+    text: story.generated || trace ? quoting(step.text, marked) : prose(step.text),
   }));
   const isChanged = story.view?.run === 'changed';
+  const title = story.generated?.title ?? trace?.failure?.title ?? scenario?.name ?? 'Steps';
+  const marked = steps.flatMap((step) => step.marked ?? []);
   return {
-    title: story.generated?.title ?? trace?.failure?.title ?? scenario?.name ?? 'Steps',
+    title: quoting(title, marked),
     sections: [
       keyEvents(items),
       verdict(
@@ -118,9 +134,14 @@ export function stepsReport(page: Page): Report {
 }
 
 function diagnosisReport(diagnosis: Diagnosis, otherwise: readonly Item[]): Report {
-  const links = diagnosis.links.map(({ time, title, detail }) => ({ time, title, text: detail }));
+  const { question, marked } = diagnosis;
+  const links = diagnosis.links.map(({ time, title, detail }) => ({
+    time,
+    title: quoting(title, marked),
+    text: quoting(detail, marked),
+  }));
   return {
-    title: diagnosis.question,
+    title: quoting(question, marked),
     sections: [
       keyEvents(links.length > 0 ? links.toReversed() : otherwise),
       verdict(conclusion(diagnosis)),
@@ -131,16 +152,17 @@ function diagnosisReport(diagnosis: Diagnosis, otherwise: readonly Item[]): Repo
 /** Reports the answer of Why?, oldest event first. */
 export function whyReport({ focus }: Page): Report {
   const { answer, diagnosis, question, rows } = focus;
+  const marked = answer?.marked;
   const causes = rows.toReversed().map(({ cause, times }) => ({
     time: cause.time,
-    title: times > 1 ? `${cause.short}, ${times} times` : cause.short,
+    title: quoting(times > 1 ? `${cause.short}, ${times} times` : cause.short, marked),
   }));
   if (diagnosis) return diagnosisReport(diagnosis, causes);
 
   const { caption = '', reason = '' } = answer?.event ?? {};
   return {
-    title: question ?? caption,
-    sections: [keyEvents(causes), verdict(`${caption} ${reason}`, answer?.origin)],
+    title: quoting(question ?? caption, marked),
+    sections: [keyEvents(causes), verdict(quoting(`${caption} ${reason}`, marked), answer?.origin)],
   };
 }
 
@@ -148,7 +170,7 @@ export function summaryReport(summary: SummaryView): Report {
   const findings = summary.findings.map(({ title, findings, more }): Section => {
     const items = findings.map(({ time, title, diagnosis }) => ({
       time,
-      title,
+      title: quoting(title, diagnosis.marked),
       text: conclusion(diagnosis),
     }));
     return {
@@ -156,9 +178,9 @@ export function summaryReport(summary: SummaryView): Report {
       blocks: [{ items }, { paragraph: more > 0 ? `And ${more} more.` : '' }],
     };
   });
-  const incidents = summary.incidents.map(({ time, title, times, lines }) => ({
+  const incidents = summary.incidents.map(({ time, title, times, lines, marked }) => ({
     time,
-    title: times > 1 ? `${title}, ${times} times` : title,
+    title: quoting(times > 1 ? `${title}, ${times} times` : title, marked),
     text: phrased(lines.flatMap((line) => [...line, { text: ' ' }])),
   }));
   const alerts = summary.alerts.map(({ time, caption, times }) => ({

@@ -25,6 +25,7 @@ use flotilla_frame::cluster::key::Key;
 use flotilla_frame::events::{event_id, event_step};
 use flotilla_frame::explain::cache::{reply_text, told, value_answer};
 use flotilla_frame::explain::shorten::shorten;
+use flotilla_frame::explain::user_text::code;
 use flotilla_frame::explain::{list, sentence};
 use flotilla_frame::frame::stage::caches::newest_state;
 use flotilla_frame::model::{Diagnosis, Judgment};
@@ -64,10 +65,10 @@ pub enum Verdict<'a> {
 }
 
 impl Reply<'_> {
-    /// Names the reply: `c2 got nil for GET pet`.
+    /// Names the reply: `c2 got nil for GET pet`. The reply and the command are marked as code.
     pub fn title(&self) -> String {
         let command = command_text(&self.operation());
-        format!("{} got {} for {command}", self.client, self.text())
+        format!("{} got {} for {command}", self.client, code(&self.text()))
     }
 
     fn text(&self) -> String {
@@ -118,9 +119,12 @@ impl Reply<'_> {
         let write = calls.rfind(|call| call.writes() && Some(call.began) != wrong);
         let verdict = match (right.filter(|right| *right != self.text()), write) {
             (Some(right), _) if right.replace(' ', "") == self.text().replace(' ', "") => {
-                format!("The right answer was {right}, which differs only in its spaces.")
+                format!(
+                    "The right answer was {}, which differs only in its spaces.",
+                    code(&right)
+                )
             }
-            (Some(right), _) => format!("The right answer was {right}."),
+            (Some(right), _) => format!("The right answer was {}.", code(&right)),
             (None, Some(write)) => {
                 let command = command_text(&(&*write.operation).into());
                 format!("The reply contradicts {}'s {command}.", write.client)
@@ -188,7 +192,7 @@ impl Run<'_> {
 
         let asked = self.timeline.step_at(reply.answered.invoked_at);
         chain.suspect(node, asked..=step);
-        let question = format!("Why did {} get {}?", reply.client, reply.text());
+        let question = format!("Why did {} get {}?", reply.client, code(&reply.text()));
         Some(chain.finish(question, reply.judge(failed), symptom))
     }
 
@@ -369,7 +373,7 @@ impl Chain<'_> {
             _ => "the answer".into(),
         };
         let title = format!("{} reads {what} from its own cache", server.id);
-        self.add(event, title, format!("It answers {}.", reply.text()));
+        self.add(event, title, format!("It answers {}.", code(&reply.text())));
     }
 }
 

@@ -1,12 +1,14 @@
 //! How one step led to another, in words.
 
+use flotilla_cache::Command;
+use flotilla_frame::explain::user_text::code;
 use flotilla_frame::explain::world::a_message;
 use flotilla_frame::explain::{entries, ms};
 use flotilla_frame::frame::messages::label;
 use flotilla_frame::model::{MessageKind, ReasonKind};
 use flotilla_frame::observer::causal_link::{Hindrance, Reason, SentMessage};
 use flotilla_raft::{AppendOutcome, Event as RaftEvent, Message};
-use flotilla_replica::Event as ReplicaEvent;
+use flotilla_replica::{Event as ReplicaEvent, RequestBody};
 use flotilla_sim::{Cause, InFlight, Payload, SimEvent, SimEventKind, World};
 use flotilla_types::{Instant, NodeId};
 
@@ -157,7 +159,15 @@ pub(crate) fn short_message(world: &World, message: &InFlight, kind: MessageKind
     let InFlight { from, to, .. } = message;
     let by_kind = || format!("{from} sent {}", a_message(kind));
     let envelope = match &message.payload {
-        Payload::Request(_) => return format!("{from} asked: {}", label(world, message)),
+        Payload::Request(request) => {
+            let label = label(world, message);
+            return match request.body {
+                RequestBody::Command(Command::Apply(_)) | RequestBody::Read { .. } => {
+                    format!("{from} asked: {}", code(&label))
+                }
+                RequestBody::Command(_) => format!("{from} asked: {label}"),
+            };
+        }
         Payload::Response(_) => return format!("{from} answered {to}"),
         Payload::Question(_) | Payload::Advice(_) => return by_kind(),
         Payload::Peer(envelope) => envelope,

@@ -2,10 +2,10 @@
 
 use super::Summary;
 use super::causes::names;
-use super::command_text::{code, phrases, without_code};
 use super::faults::{Fault, Kind};
 use super::incident::{FAILED, Incident};
 use crate::legacy;
+use flotilla_frame::explain::user_text::{code, phrases, unmark};
 use flotilla_frame::explain::{list, ms, span};
 use flotilla_frame::model::{Affected, FindingGroup, IncidentView, Phrase};
 use flotilla_sim::World;
@@ -186,7 +186,7 @@ impl Summary {
     }
 
     pub(super) fn incident_view(&self, incident: &Incident, world: &World) -> IncidentView {
-        let (title, mut cause) = self.cause(incident, world);
+        let (mut title, mut cause) = self.cause(incident, world);
         cause.extend(self.unfinished_script(&incident.fault));
         if incident.fault.seemed_clock_jump {
             cause += " That also explains the alert \"clock jumped\".";
@@ -207,9 +207,15 @@ impl Summary {
         sentences.extend(self.errors_of(incident));
         sentences.extend(self.waits(incident, sentences.is_empty()));
         let space = phrases(" ");
+
+        let mut steps = self.story(incident, &title, &cause);
+        let texts = steps
+            .iter_mut()
+            .flat_map(|step| [&mut step.title, &mut step.text]);
         IncidentView {
-            steps: self.story(incident, &title, &cause),
-            title: without_code(&title),
+            marked: unmark(texts.chain([&mut title])),
+            steps,
+            title,
             times: incident.occurrences().count(),
             time: incident.fault.from.0,
             lines: vec![phrases(&lead), sentences.join(&space[0])],

@@ -2,7 +2,7 @@
 //! clients. The sentences claim only what the run shows.
 
 use super::cards::{counted, rounded_size, rounded_span};
-use super::command_text::{code, reply_text};
+use super::command_text::reply_text;
 use super::faults::{Fault, Kind};
 use super::full_cache::{Change, Filling, Relief};
 use super::incident::{AFTERMATH, Incident};
@@ -10,6 +10,7 @@ use super::saturated_links::Transfer;
 use super::{Summary, ranked};
 use crate::command_log::End;
 use flotilla_frame::cluster::connectivity::NoWinner;
+use flotilla_frame::explain::user_text::code;
 use flotilla_frame::explain::{list, span};
 use flotilla_frame::model::Affected;
 use flotilla_sim::{Bandwidth, World};

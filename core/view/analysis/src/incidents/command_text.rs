@@ -5,16 +5,13 @@ use super::Summary;
 use super::cards::rounded_size;
 use bytes::Bytes;
 use flotilla_frame::explain::shorten::shorten;
-use flotilla_frame::model::Phrase;
+use flotilla_frame::explain::user_text::code;
 
 /// How many characters of a command a sentence quotes.
 pub(super) const MAX_CHARS: usize = 48;
 /// The minimum room for a word in characters, even at the end of a line.
 const MIN_CHARS: usize = 16;
 const MAX_VALUES: usize = 300;
-/// The delimiter around a client's text in a sentence. That text has its own control characters
-/// removed.
-const CODE: char = '\u{1}';
 
 /// Returns a word as text, or `None` for binary data. If `is_cut`, an incomplete last character is
 /// dropped.
@@ -112,29 +109,6 @@ pub(super) fn values(mut reply: &[u8], max_chars: usize) -> Vec<String> {
 pub(super) fn reply_text(reply: &[u8], max_chars: usize) -> String {
     // Allow two more characters for the quotes around a string.
     shorten(&values(reply, max_chars).join(", "), max_chars + 2)
-}
-
-/// Marks a client's text in a sentence, so that the playground shows it as code.
-pub(super) fn code(text: &str) -> String {
-    format!("{CODE}{}{CODE}", text.replace(char::is_control, " "))
-}
-
-/// Splits sentences into plain text and the parts that `code` has marked.
-pub(super) fn phrases(sentences: &str) -> Vec<Phrase> {
-    let parts = sentences.split(CODE).zip([false, true].into_iter().cycle());
-    let parts = parts.filter(|(text, _)| !text.is_empty());
-    parts
-        .map(|(text, is_code)| Phrase {
-            text: text.into(),
-            commands: None,
-            is_code,
-        })
-        .collect()
-}
-
-/// Removes the marks of `code`, for places that show only plain text.
-pub(super) fn without_code(sentences: &str) -> String {
-    sentences.replace(CODE, "")
 }
 
 impl Summary {

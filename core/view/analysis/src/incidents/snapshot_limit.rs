@@ -1,7 +1,7 @@
 //! Finds the setting that has kept a snapshot from arriving sooner.
 
 use super::cards::{rounded_size, rounded_span};
-use super::command_text::code;
+use flotilla_frame::explain::user_text::code;
 use flotilla_raft::Config;
 use flotilla_sim::{Address, InFlight, MessageKind};
 use flotilla_types::{Duration, NodeId, SmallMap};

@@ -3,7 +3,6 @@
 
 use super::cards::{counted, rounded_size, rounded_span};
 use super::causes::names;
-use super::command_text::without_code;
 use super::faults::{Fault, Kind};
 use super::full_cache::Filling;
 use super::incident::Incident;
@@ -19,8 +18,8 @@ impl Steps {
     fn add(&mut self, time: Instant, server: Option<NodeId>, title: &str, text: &str) {
         self.0.push(IncidentStep {
             time: time.0,
-            title: without_code(title),
-            text: without_code(text),
+            title: title.into(),
+            text: text.into(),
             server: server.map(|server| server.0),
         });
     }

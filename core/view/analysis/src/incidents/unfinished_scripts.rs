@@ -2,11 +2,12 @@
 //! it is over, so such a script appears only as an unapplied log entry.
 
 use super::Summary;
-use super::command_text::{MAX_CHARS, code, line};
+use super::command_text::{MAX_CHARS, line};
 use super::faults::{Fault, Kind};
 use flotilla_cache::Operation;
 use flotilla_frame::cluster::command_of;
 use flotilla_frame::cluster::key::requests;
+use flotilla_frame::explain::user_text::code;
 use flotilla_frame::explain::{list, span};
 use flotilla_sim::World;
 use flotilla_types::{Duration, Index};

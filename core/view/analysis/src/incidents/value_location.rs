@@ -2,12 +2,13 @@
 
 use super::Summary;
 use super::command_search::{Match, find_in};
-use super::command_text::{MAX_CHARS, code, line, phrases};
+use super::command_text::{MAX_CHARS, line};
 use crate::command_log::commands::Command;
 use bytes::Bytes;
 use flotilla_cache::{CachedKey, Operation, RedisCommand};
 use flotilla_frame::cluster::key::Key;
 use flotilla_frame::explain::list;
+use flotilla_frame::explain::user_text::{code, phrases};
 use flotilla_frame::model::Phrase;
 
 /// A value that has been in more keys than this is too common to follow.

@@ -2,6 +2,7 @@
 //! time comes.
 
 use super::cache::{command_text, key_count};
+use super::user_text::{code, without_code};
 use super::{
     Explanation, count, detail, faults, links, list, operators, quote, span, story, truncate_words,
     world,
@@ -128,6 +129,12 @@ pub fn label(action: &Action) -> String {
 
 /// Describes an action in a whole sentence: `n3 restarts.`
 pub fn sentence(action: &Action) -> String {
+    without_code(&marked_sentence(action))
+}
+
+/// Like [`sentence`], with users' data marked by [`code`].
+#[must_use]
+pub fn marked_sentence(action: &Action) -> String {
     match action {
         Action::Crash { node, .. } => format!("{node} crashes and loses its memory."),
         Action::Kill { node } => format!("{node}'s process is killed. Its files are intact."),
@@ -185,7 +192,9 @@ pub fn sentence(action: &Action) -> String {
             "An operator tells the leader to {}.",
             operators::order(add, remove)
         ),
-        Action::AlterState { node, key } => format!("A bit of {key} flips in {node}'s memory."),
+        Action::AlterState { node, key } => {
+            format!("A bit of {} flips in {node}'s memory.", code(key))
+        }
         Action::Drop { message } => format!("{} is dropped.", subject(*message)),
         Action::Delay { message, by } => {
             format!("{} is delayed by {}.", subject(*message), span(*by))
@@ -289,13 +298,15 @@ pub fn sentence(action: &Action) -> String {
             format!("The cluster's id is corrected in {node}'s settings.")
         }
         Action::Init { node } => caption(*node, &SimEventKind::Initialized),
-        Action::Ask { client, operation } => format!("{client} asks: {operation}"),
+        Action::Ask { client, operation } => {
+            format!("{client} asks: {}", code(&operation.to_string()))
+        }
         Action::Send {
             client,
             lines,
             connection: 1,
             ..
-        } => format!("{client} sends: {}", lines.join("; ")),
+        } => format!("{client} sends: {}", code(&lines.join("; "))),
         Action::Send {
             client,
             lines,
@@ -305,7 +316,7 @@ pub fn sentence(action: &Action) -> String {
             format!(
                 "{client} sends on {}: {}",
                 connection_name(*connection),
-                lines.join("; ")
+                code(&lines.join("; "))
             )
         }
         Action::Close {

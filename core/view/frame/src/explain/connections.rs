@@ -2,7 +2,7 @@
 
 use super::actions::connection_name;
 use super::cache::reply_text;
-use super::{Explanation, end, quote, span, story, trace};
+use super::{Explanation, end, quote_code, span, story, trace};
 use flotilla_cache::text;
 use flotilla_client::OVERLOADED;
 use flotilla_sim::{ClosedBy, ConnectionEvent, Traffic};
@@ -19,7 +19,7 @@ pub(super) fn explain(event: &ConnectionEvent) -> Explanation {
     let connection = connection_name(event.connection);
     // The caption quotes six words at most. If that cuts the text, the reason has all of it.
     let describe = |start: &str, what: String| {
-        let (short, whole) = quote(what, 6);
+        let (short, whole) = quote_code(what, 6);
         (
             end(format!("{client} {start} on {connection}: {short}")),
             whole,

@@ -1,6 +1,7 @@
 //! Captions for expiry and eviction, including the leader's questions to the model service, which
 //! suggests keys to evict.
 
+use super::user_text::code;
 use super::{
     Explanation, count, detail, dissertation, list, ms, number, span, story, truncate_words,
 };
@@ -74,7 +75,7 @@ pub fn deciding_policy(configured: EvictionPolicy) -> EvictionPolicy {
 /// Names one key, or counts several: `key-7`, or `three keys`.
 fn keys(removed: &[Removed]) -> String {
     match removed {
-        [one] => truncate_words(text(&one.key), 5),
+        [one] => code(&truncate_words(text(&one.key), 5)),
         several => count(several.len() as u64, "key", "keys"),
     }
 }
@@ -86,7 +87,7 @@ fn names(removed: &[&Removed]) -> String {
     let names = removed
         .iter()
         .take(MAX_NAMED)
-        .map(|removed| text(&removed.key));
+        .map(|removed| code(&text(&removed.key)));
     let more = removed.len().saturating_sub(MAX_NAMED) as u64;
     let more = (more > 0).then(|| format!("{} more", number(more)));
     let bytes: u64 = removed.iter().map(|removed| removed.size).sum();

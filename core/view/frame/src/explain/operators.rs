@@ -1,6 +1,7 @@
 //! Captions for operators' changes to a machine or to the membership, and for how servers compare
 //! their settings, calendars and digests.
 
+use super::user_text::code;
 use super::{Explanation, detail, list, sentence, story, truncate_words};
 use flotilla_replica::{OrderRefusal, StopError};
 use flotilla_sim::Place;
@@ -111,6 +112,7 @@ pub(super) fn order_refused(place: Place, why: &OrderRefusal) -> Explanation {
 }
 
 pub(super) fn state_altered(place: Place, key: &str) -> Explanation {
+    let key = code(key);
     let reason =
         format!("Its value of {key} now differs from the others'. No entry of the log says so.");
     story(

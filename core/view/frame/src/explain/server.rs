@@ -1,6 +1,7 @@
 //! Events of one replica in words.
 
 use super::cache::command_text;
+use super::user_text::code;
 use super::{
     Explanation, consensus, consistency_check, count, detail, dissertation, end, ends, entry,
     eviction, injected_bugs, ms, operators, paper, quote, recovery, rejoin, sentence, size, stalls,
@@ -329,8 +330,12 @@ fn applied(node: NodeId, index: Index, command: &Command, taken: Execution) -> E
         }
         other => (command_text(other), None),
     };
+    let mark = |text: &str| match command {
+        Command::Apply(_) => code(text),
+        _ => text.into(),
+    };
     let reason = |request: Option<String>| {
-        let request = request.map(|request| format!("The request: {request}."));
+        let request = request.map(|request| format!("The request: {}.", mark(&request)));
         let parts: Vec<String> = request.into_iter().chain(number).collect();
         (!parts.is_empty()).then(|| parts.join(" "))
     };
@@ -338,6 +343,7 @@ fn applied(node: NodeId, index: Index, command: &Command, taken: Execution) -> E
     match taken {
         Execution::Done => {
             let (short, whole) = quote(what, 10);
+            let short = mark(&short);
             let caption = end(format!("{node} applies entry {index}: {short}"));
             trace("applied", caption, reason(whole))
         }

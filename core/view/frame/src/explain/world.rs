@@ -3,7 +3,9 @@
 use super::cache::{answer_text, key_count, value_answer};
 use super::links;
 use super::operators;
+use super::quote_code;
 use super::recording;
+use super::user_text::code;
 use super::{
     Explanation, alerts, count, detail, dissertation, end, faults, list, moment, number, paper,
     quote, sentence, server, span, story, trace,
@@ -628,7 +630,7 @@ fn timers_set(timers: &[(NodeId, Instant)]) -> Explanation {
 fn client(place: Place, event: &ClientEvent) -> Explanation {
     match event {
         ClientEvent::Invoked(operation) => {
-            let (short, whole) = quote(operation.to_string(), 12);
+            let (short, whole) = quote_code(operation.to_string(), 12);
             let reason = whole.map(|whole| format!("The request: {whole}."));
             let meaning = operation
                 .redis_command()
@@ -726,7 +728,10 @@ fn answered(place: Place, answered: &Answered) -> Explanation {
     let whole = whole.map(|whole| format!("The answer: {whole}."));
     let staleness = staleness.map(|staleness| sentence(server::staleness_text(staleness)));
     let reason = [
-        Some(format!("The request: {}.", answered.operation)),
+        Some(format!(
+            "The request: {}.",
+            code(&answered.operation.to_string())
+        )),
         whole,
         staleness,
     ];

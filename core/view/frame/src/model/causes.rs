@@ -1,7 +1,7 @@
 //! The playground's data about why an event happened: earlier steps of the simulation, and the
 //! links between them.
 
-use super::{ComparedEntry, EventView, KeyName, border};
+use super::{ComparedEntry, EventView, KeyName, Phrase, border};
 use serde::Serialize;
 
 border! {
@@ -17,6 +17,9 @@ border! {
         pub causes: Vec<CauseView>,
         /// Whether there are earlier causes than those listed.
         pub more: bool,
+        /// The texts of the event and of its causes as phrases, where they quote users' data.
+        #[serde(default, skip_serializing_if = "Vec::is_empty")]
+        pub marked: Vec<Vec<Phrase>>,
     }
 
     /// The cause of a reply, of a key's state or of a failed check, found by following the data.
@@ -38,6 +41,9 @@ border! {
         pub key: Option<KeyName>,
         /// The entry that wrote the key or should have, in the log of the server in question.
         pub entry: Option<ComparedEntry>,
+        /// Its texts and the title of its finding as phrases, where they quote users' data.
+        #[serde(default, skip_serializing_if = "Vec::is_empty")]
+        pub marked: Vec<Vec<Phrase>>,
     }
 
     /// What the checks say.

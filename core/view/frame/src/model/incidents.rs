@@ -78,6 +78,9 @@ border! {
         pub lines: Vec<Vec<Phrase>>,
         /// The steps of the incident, sorted by time.
         pub steps: Vec<IncidentStep>,
+        /// The title and the steps' texts as phrases, where they quote users' data.
+        #[serde(default, skip_serializing_if = "Vec::is_empty")]
+        pub marked: Vec<Vec<Phrase>>,
     }
 
     pub struct Phrase {

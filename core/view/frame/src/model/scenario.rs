@@ -1,6 +1,6 @@
 //! Scenarios, their settings, and runs saved as tests.
 
-use super::{MarkerKind, border};
+use super::{MarkerKind, Phrase, border};
 use flotilla_sim::{Action, Expectation};
 use flotilla_types::Setting;
 use serde::{Deserialize, Serialize};
@@ -55,6 +55,9 @@ border! {
         pub label: String,
         /// What it does, if it is possible at that time.
         pub sentence: String,
+        /// The sentence as phrases, if it quotes users' data.
+        #[serde(default, skip_serializing_if = "Vec::is_empty")]
+        pub marked: Vec<Vec<Phrase>>,
         /// Whether it was done by hand since the run was opened.
         pub by_hand: bool,
         /// The action itself, if it was done by hand. Lessons compare it with their moves.

@@ -1,7 +1,7 @@
 //! The story of a scenario: a guided tour in steps, on the branch of the run that is shown. Its
 //! "What if" is an alternative that runs on a branch of its own.
 
-use super::{EventView, Evidence, StepSubject, border};
+use super::{EventView, Evidence, Phrase, StepSubject, border};
 use flotilla_sim::StoryStep;
 use serde::Serialize;
 
@@ -55,5 +55,8 @@ border! {
         /// What the step is about; none if it never comes.
         #[serde(skip_serializing_if = "Option::is_none")]
         pub subject: Option<StepSubject>,
+        /// The parts of a generated title and text that quote users' data, as phrases.
+        #[serde(default, skip_serializing_if = "Vec::is_empty")]
+        pub marked: Vec<Vec<Phrase>>,
     }
 }

@@ -262,3 +262,29 @@ fn an_exercise_hides_its_bug_and_a_wrong_reply_is_not_confirmed_when_it_repeats(
         }
     }
 }
+
+#[test]
+fn a_key_is_marked_as_code_and_a_word_that_looks_like_it_is_not() {
+    let session = played(parsed(with_header!(
+        "name = 'x'\nend = '1s'\nnodes = 3
+        actions = [{ at = '600ms', do = 'put', client = 1, key = 'own', value = 'Ann  Lee' },
+                   { at = '800ms', do = 'get', client = 1, key = 'own' }]"
+    )));
+    let marked = last_replies(&session, 1).remove(0).marked;
+    let sentences = marked.iter().map(|phrases| {
+        let parts = phrases.iter().map(|phrase| match phrase.is_code {
+            true => format!("`{}`", phrase.text),
+            false => phrase.text.clone(),
+        });
+        String::from_iter(parts) + "\n"
+    });
+    expect![[r#"
+        n1 reads `own` from its own cache
+        It answers `"Ann  Lee"`.
+        n1 applies entry 3, `SET own "Ann  Lee"`
+        Why did c1 get `"Ann  Lee"`?
+        The last write was `SET own "Ann  Lee"`, in entry 3.
+        The last write was `SET own "Ann  Lee"`, in entry 3.
+    "#]]
+    .assert_eq(&String::from_iter(sentences));
+}

@@ -4,6 +4,7 @@ use super::servers::counted;
 use super::{Words, agree};
 use crate::fact::{Asked, CommitCause, Interest, Progress, ReadBasis};
 use flotilla_frame::explain::shorten::shorten;
+use flotilla_frame::explain::user_text::code;
 use flotilla_frame::explain::{list, number, span};
 use flotilla_replica::{ClientId, ReadObstacle};
 use flotilla_sim::{Address, RetryReason};
@@ -13,8 +14,13 @@ use flotilla_types::{Duration, Index, NodeId, Position};
 const QUOTED: usize = 32;
 
 /// Shortens a user's text for a title.
-pub(crate) fn quoted(text: &str) -> String {
+pub(crate) fn shortened(text: &str) -> String {
     shorten(text, QUOTED)
+}
+
+/// Shortens a key or a value, and marks it as code.
+pub(super) fn quoted(text: &str) -> String {
+    code(&shortened(text))
 }
 
 pub(super) fn session(client: ClientId, via: Option<NodeId>) -> Words {
@@ -83,18 +89,18 @@ pub(super) fn answer(request: &Asked, reply: &str, took: Duration) -> Words {
         Interest::Example | Interest::Adopted => format!("{} gets", request.client),
     };
     let short = match reply.split_once(' ') {
-        Some((code, _)) if quoted(reply) != reply => quoted(code),
-        _ => quoted(reply),
+        Some((first, _)) if shortened(reply) != reply => shortened(first),
+        _ => shortened(reply),
     };
 
     let words = Words::new(
-        format!("{gets} the answer: {short}"),
+        format!("{gets} the answer: {}", code(&short)),
         format!("{} took {}.", request.command, span(took)),
     );
     if short == reply {
         return words;
     }
-    words.and(format!("The whole answer is “{reply}”."))
+    words.and(format!("The whole answer is “{}”.", code(reply)))
 }
 
 pub(super) fn open(request: &Asked, progress: &Progress) -> Words {

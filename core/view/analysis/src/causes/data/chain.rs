@@ -5,6 +5,7 @@ use crate::command_log::milestones::{Commit, Milestone};
 use flotilla_frame::cluster::short_name;
 use flotilla_frame::events::{Recorded, RecordedKind, event_step, split_event_id};
 use flotilla_frame::explain::explain;
+use flotilla_frame::explain::user_text::unmark;
 use flotilla_frame::model::{ComparedEntry, DataLink, Diagnosis, Judgment, KeyName};
 use flotilla_raft::Event as RaftEvent;
 use flotilla_replica::Event as ReplicaEvent;
@@ -161,17 +162,17 @@ impl<'a> Chain<'a> {
     /// Completes the diagnosis. `symptom` is a clause that says what happened.
     pub fn finish(
         mut self,
-        question: String,
-        (judgment, verdict): (Judgment, String),
+        mut question: String,
+        (judgment, mut verdict): (Judgment, String),
         symptom: String,
     ) -> Diagnosis {
-        let plain = match self.fault {
+        let mut plain = match self.fault {
             Some(fault) => format!("{symptom}. Before that, {}.", clause(fault)),
             None => format!("{symptom}."),
         };
 
         let may_blame = (self.is_harm || judgment == Judgment::Wrong) && !self.run.hides_deviations;
-        let cause = if !may_blame {
+        let mut cause = if !may_blame {
             plain.clone()
         } else if let Some(deviation) = self.deviation_of_suspect() {
             self.add_deviation(deviation);
@@ -193,7 +194,12 @@ impl<'a> Chain<'a> {
         };
 
         self.links.sort_by_key(|link| Reverse(link.event));
+        let of_links = self
+            .links
+            .iter_mut()
+            .flat_map(|link| [&mut link.title, &mut link.detail]);
         Diagnosis {
+            marked: unmark(of_links.chain([&mut question, &mut verdict, &mut cause, &mut plain])),
             question,
             judgment,
             verdict,

@@ -8,6 +8,7 @@ use flotilla_check::Contradiction;
 use flotilla_frame::cluster::key::Key;
 use flotilla_frame::events::event_step;
 use flotilla_frame::explain::shorten::shorten;
+use flotilla_frame::explain::user_text::code;
 use flotilla_redis::{Run, find};
 use flotilla_sim::{Answered, AsCommand, OperationResult, World};
 use flotilla_types::{Index, NodeId, Position};
@@ -178,7 +179,7 @@ impl<'a> Chain<'a> {
                 Some(Change {
                     first_node,
                     first,
-                    command: text(&removed.key),
+                    command: code(&text(&removed.key)),
                     operation: None,
                     removal: Some(removed.why),
                 })
@@ -280,9 +281,12 @@ fn writes(operation: &Operation) -> bool {
 }
 
 pub(super) fn command_text(operation: &Operation) -> String {
-    shorten(&AsCommand(operation).to_string(), MAX_COMMAND_CHARS)
+    code(&shorten(
+        &AsCommand(operation).to_string(),
+        MAX_COMMAND_CHARS,
+    ))
 }
 
 pub(super) fn key_text(key: &Key) -> String {
-    text(&key.bytes)
+    code(&text(&key.bytes))
 }
