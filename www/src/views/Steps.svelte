@@ -189,6 +189,8 @@ li {
 }
 h3 {
   font-weight: 400;
+  /* A value may differ from another only in its spaces. */
+  white-space: pre-wrap;
 }
 h3 button,
 h3 button:hover:not(:disabled) {

@@ -38,7 +38,7 @@ const isChanged = $derived(story.view?.run === 'changed');
   {/if}
   {#if story.showsText && story.generated}
     <!-- A generated text quotes commands, which must not be read as markup. -->
-    <p style:overflow-wrap="anywhere"><Quoting {text} quotations={story.quotations} /></p>
+    <p class="generated"><Quoting {text} quotations={story.quotations} /></p>
   {:else if story.showsText}
     <Prose {text} />
   {/if}
@@ -60,6 +60,10 @@ const isChanged = $derived(story.view?.run === 'changed');
 {/if}
 
 <style>
+.generated {
+  overflow-wrap: anywhere;
+  white-space: pre-wrap;
+}
 strong {
   font-weight: 600;
 }

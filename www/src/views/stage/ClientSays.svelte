@@ -50,6 +50,7 @@ const line = (text: string): string => cutCommand(withoutPadding(text), ROOM + S
 
 <style>
 text {
+  white-space: pre;
   font-size: 13px;
   fill: var(--ink);
 }
