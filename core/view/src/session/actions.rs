@@ -26,7 +26,11 @@ impl Session {
         let branch = self.timeline.branch();
         let views = branch.actions().zip(1..).map(|((id, timed), number)| {
             let by_hand = self.timeline.is_by_hand(number);
-            let words = by_hand.then(|| words_of(&timed.action)).unwrap_or_default();
+            let words = if by_hand {
+                words_of(&timed.action)
+            } else {
+                Vec::new()
+            };
             let mut sentence = actions::marked_sentence(&timed.action);
             ActionView {
                 id,

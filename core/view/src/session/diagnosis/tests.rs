@@ -272,9 +272,9 @@ fn a_key_is_marked_as_code_and_a_word_that_looks_like_it_is_not() {
     )));
     let marked = last_replies(&session, 1).remove(0).marked;
     let sentences = marked.iter().map(|phrases| {
-        let parts = phrases.iter().map(|phrase| match phrase.is_code {
-            true => format!("`{}`", phrase.text),
-            false => phrase.text.clone(),
+        let parts = phrases.iter().map(|phrase| {
+            let tick = if phrase.is_code { "`" } else { "" };
+            format!("{tick}{}{tick}", phrase.text)
         });
         String::from_iter(parts) + "\n"
     });
