@@ -21,6 +21,7 @@ import { boxOf } from './position';
 
 const SIZES = [
   { width: 360, height: 640 },
+  { width: 390, height: 844 },
   { width: 667, height: 375 },
   { width: 844, height: 390 },
   { width: 720, height: 960 },

@@ -612,7 +612,7 @@ circle {
 }
 /* On phones, time runs down. */
 .vertical {
-  grid-template: 52px minmax(0, 1fr) / 44px minmax(0, 1fr);
+  grid-template: minmax(52px, auto) minmax(0, 1fr) / 44px minmax(0, 1fr);
 }
 .vertical > :global(header) {
   grid-column: 1 / 3;
