@@ -1,6 +1,6 @@
 //! Divides the native tests among the stages.
 //!
-//! The stages `crates` and `clusters` use the unoptimized profile `dev`, because optimizing takes
+//! The stages `crates` and `servers` use the unoptimized profile `dev`, because optimizing takes
 //! longer than their tests. All others share the optimized build of a plain `cargo test`.
 
 use std::num::NonZeroUsize;
@@ -27,14 +27,8 @@ const QUICK_PACKAGES: [&str; 5] = [
 /// The other packages of the stage `crates`. It leaves some of their tests to later stages.
 const MIXED_PACKAGES: [&str; 2] = ["flotilla-redis", "flotilla-replica"];
 
-/// The packages whose test program `all` has the [`CLUSTER_MODULES`].
-const CLUSTER_PACKAGES: [&str; 2] = ["flotilla-tests", "flotilla"];
-
-/// The tests that the stage `clusters` runs.
-const CLUSTER_MODULES: &[&str] = &[
-    // This one simulates.
-    "golden::",
-    // These start real servers.
+/// The tests in the server's program `all` that the stage `servers` runs.
+const SERVER_TESTS: &[&str] = &[
     "catch_up::",
     "faults::bits_that_flip",
     "identity::",
@@ -42,7 +36,7 @@ const CLUSTER_MODULES: &[&str] = &[
     "recovery::",
 ];
 
-/// Parts of the names of the tests that `crates` and `clusters` leave to `native-rest`, because
+/// Parts of the names of the tests that `crates` and `servers` leave to `native-rest`, because
 /// they take over five seconds unoptimized.
 const SLOW_TESTS: &[&str] = &[
     "every_type_takes_about_what_it_counts",
@@ -92,15 +86,15 @@ pub(crate) fn crates(sh: &Shell) -> Result<usize> {
     runner::run(runner::PHASE, tests)
 }
 
-pub(crate) fn clusters(sh: &Shell) -> Result<usize> {
+pub(crate) fn servers(sh: &Shell) -> Result<usize> {
     let tests = command(sh, UNOPTIMIZED, Inputs::Rust)?;
-    let tests = tests.args(each("--package", &CLUSTER_PACKAGES));
-    let tests = tests.args(["--test=all", "--"]).args(CLUSTER_MODULES);
-    runner::run(runner::PHASE, tests.args(skip_later_stages()))
+    let tests = tests.args(["--package=flotilla", "--test=all", "--"]);
+    let tests = tests.args(SERVER_TESTS).args(skip_later_stages());
+    runner::run(runner::PHASE, tests)
 }
 
 /// Runs the tests that no other stage has, and the doctests. Without nextest, it repeats some of
-/// [`crates`] and [`clusters`], because Cargo's own filters can't name a package.
+/// [`crates`] and [`servers`], because Cargo's own filters can't name a package.
 pub(crate) fn rest(sh: &Shell) -> Result<usize> {
     let filter = install::nextest(sh).map(|_| format!("--filterset={}", rest_filterset()));
     let skipped = each("--skip", &[LONG_TESTS, DOCUMENT_TESTS].concat());
@@ -156,16 +150,15 @@ fn skip_later_stages() -> Vec<&'static str> {
     each("--skip", &[SLOW_TESTS, LONG_TESTS, DOCUMENT_TESTS].concat())
 }
 
-/// Describes what [`crates`] and [`clusters`] leave out, in nextest's filter language.
+/// Describes what [`crates`] and [`servers`] leave out, in nextest's filter language.
 fn rest_filterset() -> String {
     let any = |terms: &[&str], term: fn(&&str) -> String| {
         Vec::from_iter(terms.iter().map(term)).join(" | ")
     };
     let packages = any(&MIXED_PACKAGES, |name| format!("package(={name})"));
-    let programs = any(&CLUSTER_PACKAGES, |name| format!("binary_id(={name}::all)"));
-    let modules = any(CLUSTER_MODULES, |name| format!("test(~{name})"));
+    let servers = any(SERVER_TESTS, |name| format!("test(~{name})"));
     let slow = any(SLOW_TESTS, |name| format!("test(~{name})"));
-    format!("not ({packages} | (({programs}) & ({modules}))) | {slow}")
+    format!("not ({packages} | (binary_id(=flotilla::all) & ({servers}))) | {slow}")
 }
 
 // Other systems have further dependencies, whose features may differ.
@@ -173,7 +166,7 @@ fn rest_filterset() -> String {
 mod tests {
     use std::collections::BTreeSet;
 
-    use super::{CLUSTER_PACKAGES, DOCUMENT_TESTS, LONG_TESTS, QUICK_PACKAGES, SLOW_TESTS};
+    use super::{DOCUMENT_TESTS, LONG_TESTS, QUICK_PACKAGES, SLOW_TESTS};
     use super::{Result, Shell, cmd, crate_packages, each};
     use crate::files;
 
@@ -218,10 +211,11 @@ mod tests {
             "flotilla-walkthrough",
             "flotilla-analysis",
             "flotilla-view",
+            "flotilla",
         ];
         let crates = crate_packages();
         let singles = crates.chunks(1).chain(others.chunks(1));
-        for packages in singles.chain([&CLUSTER_PACKAGES[..]]) {
+        for packages in singles {
             let build = build_of(&sh, packages)?;
             let differing = Vec::from_iter(build.difference(&workspace));
             assert!(

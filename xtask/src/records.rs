@@ -159,7 +159,7 @@ mod tests {
         sh.write_file("docs/included.md", "old")?;
         let include = ["include", r#"str!("../docs/included.md")"#].join("_");
         sh.write_file("server/test.rs", include)?;
-        let names = ["crates", "clusters", "external", "documents"];
+        let names = ["crates", "servers", "external", "documents"];
         let stages = names.map(|name| STAGES.iter().find(|stage| stage.name == name));
         let records = |plan: &Plan| -> Result<[Record; 4]> {
             let files = Digests::read(&sh)?;

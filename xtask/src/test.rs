@@ -160,7 +160,7 @@ fn install_external_programs(sh: &Shell, plan: &Plan) -> Result<()> {
 }
 
 fn print_left_out(plan: &Plan) {
-    if cfg!(windows) && plan.has("clusters") {
+    if cfg!(windows) && plan.has("servers") {
         eprintln!(
             "== These tests need Unix's signals or shell, and were left out\n\
              server/tests/all, which stops and pauses real servers\n\
