@@ -28,7 +28,7 @@ pub fn scenario_text(id: &str) -> Result<String, JsError> {
 /// What a client can be asked to do, with the fields, for forms.
 #[wasm_bindgen(unchecked_return_type = "Verb[]")]
 pub fn requests() -> Result<JsValue, JsError> {
-    to_js(&Operation::verbs())
+    to_js(&Operation::file_verbs())
 }
 
 #[wasm_bindgen(js_name = redisCommands, unchecked_return_type = "RedisCommandInfo[]")]

@@ -2,7 +2,7 @@
 //! are stored as a special case of an older one. Only this file knows that.
 
 use crate::eviction::Parameters;
-use crate::log_command::{Command, Raise, StampedCommand};
+use crate::log_command::{Command, StampedCommand};
 use crate::{FOUNDED, NamedSettings, Operation, ReportedSettings, Restarted};
 use bytes::Bytes;
 use core::hash::{Hash, Hasher};
@@ -174,39 +174,39 @@ impl Hash for ReportedSettings {
     }
 }
 
-impl From<Raise> for Operation {
-    fn from(Raise(level): Raise) -> Operation {
-        if level > FOUNDED {
-            Operation::Configure(vec![(LEVEL_SETTING.into(), level.to_string())])
-        } else {
-            Operation::RaiseLevel
+impl Operation {
+    /// Returns the operation that stands for this one in a request or a log entry.
+    ///
+    /// The encoding of a raise has no room for its level. So a raise above [`FOUNDED`] is stored as
+    /// a change of a setting, which a release without that level refuses.
+    #[inline]
+    pub(crate) fn stored(&self) -> Cow<'_, Operation> {
+        match *self {
+            Operation::RaiseLevel(level) if level > FOUNDED => {
+                Cow::Owned(Operation::Configure(vec![level_as_setting(level)]))
+            }
+            _ => Cow::Borrowed(self),
         }
     }
-}
 
-impl Raise {
-    /// Recognizes an operation that raises the level. Returns `None` for any other.
+    /// Reads a stored change of settings, which may stand for a raise of the level.
     #[must_use]
-    pub fn of(operation: &Operation) -> Option<Raise> {
-        let level = match operation {
-            Operation::RaiseLevel => Some(FOUNDED),
-            Operation::Configure(settings) => match &settings[..] {
-                [(name, value)] if name == LEVEL_SETTING => {
-                    Level::new(value.parse().ok()?).filter(|level| *level > FOUNDED)
-                }
-                _ => None,
-            },
-            _ => None,
-        };
-        level.map(Raise)
+    pub fn of_stored_settings(changes: NamedSettings) -> Operation {
+        if let [only] = &changes[..]
+            && let Some(level) = level_in(only)
+            && level > FOUNDED
+        {
+            return Operation::RaiseLevel(level);
+        }
+        Operation::Configure(changes)
     }
 }
 
 #[cfg(test)]
 mod tests {
-    use crate::ReportedSettings;
     use crate::eviction::Parameters;
     use crate::log_command::{Command, StampedCommand};
+    use crate::{Operation, ReportedSettings};
     use flotilla_types::Level;
 
     #[test]
@@ -219,6 +219,25 @@ mod tests {
             let reported = ReportedSettings { version, named };
             assert_eq!(postcard::to_vec(&reported).unwrap(), bytes);
             assert_eq!(postcard::from_bytes(bytes), Ok(reported));
+        }
+    }
+
+    #[test]
+    fn a_raise_has_the_bytes_of_earlier_releases() {
+        let unknown_level = vec![("level".into(), "99".into())];
+        for (operation, bytes) in [
+            (Operation::RaiseLevel(Level::TWO), &b"\x0d"[..]),
+            (
+                Operation::RaiseLevel(Level::ELEVEN),
+                b"\x0c\x01\x05level\x0211",
+            ),
+            (
+                Operation::Configure(unknown_level),
+                b"\x0c\x01\x05level\x0299",
+            ),
+        ] {
+            assert_eq!(postcard::to_vec(&operation).unwrap(), bytes);
+            assert_eq!(postcard::from_bytes(bytes), Ok(operation));
         }
     }
 

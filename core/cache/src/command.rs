@@ -8,7 +8,7 @@ use super::subscriptions::SubscriptionChange;
 use crate::PolicyKind;
 use bytes::Bytes;
 use core::fmt;
-use flotilla_types::CalendarTime;
+use flotilla_types::{CalendarTime, Level};
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 
@@ -142,9 +142,9 @@ pub enum Operation {
     },
     /// Changes settings for all later entries. It can't be part of a batch or a series.
     Configure(NamedSettings),
-    /// The leader raises the cluster to [`FOUNDED`](crate::FOUNDED) before it proposes this, or
-    /// refuses it. It can't be part of a batch or a series.
-    RaiseLevel,
+    /// Asks the leader to raise the cluster to at least this level, which it does with a
+    /// [`Founding`](crate::Founding), or refuses. It can't be part of a batch or a series.
+    RaiseLevel(#[serde(skip, default = "crate::legacy::unstated_level")] Level),
     /// Runs when it is applied. In a batch, a reply that is an error undoes the whole batch.
     Redis(RedisCommand),
     /// A condition in a batch, which then changes nothing if the key has changed since
@@ -233,7 +233,7 @@ pub enum Expiry {
 // `Deserialize` is written by hand in `nesting_limit.rs`, to limit the depth.
 impl Serialize for Operation {
     fn serialize<S: serde::Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        Operation::serialize(self, serializer)
+        Operation::serialize(&self.stored(), serializer)
     }
 }
 
@@ -276,7 +276,7 @@ impl Operation {
             Operation::Read(_)
             | Operation::Batch(_)
             | Operation::Configure(_)
-            | Operation::RaiseLevel
+            | Operation::RaiseLevel(_)
             | Operation::Redis(_)
             | Operation::Unchanged { .. }
             | Operation::Subscriptions(_)

@@ -56,7 +56,9 @@ impl Config {
     fn refusal(&self, operation: &Operation) -> Option<Refusal> {
         if let Some(operations) = operation.inner() {
             let nested = |inner: &Operation| match (operation, inner) {
-                (_, Operation::Series(_) | Operation::Configure(_) | Operation::RaiseLevel) => true,
+                (_, Operation::Series(_) | Operation::Configure(_) | Operation::RaiseLevel(_)) => {
+                    true
+                }
                 (Operation::Batch(_), _) => inner.inner().is_some(),
                 _ => false,
             };

@@ -98,7 +98,7 @@ pub use content_digest::FrozenContents;
 pub use key_index::HashSecret;
 pub use legacy::{FOUNDED, OldRule, PolicyKind, UNFOUNDED, later_policy, with_policy_of};
 pub use level::{Calendar, Founding, NamedSettings, ReportedSettings, Restarted};
-pub use log_command::{Command, Raise, StampedCommand};
+pub use log_command::{Command, StampedCommand};
 pub use notification::{KeyEvent, Notification, NotifyFlags};
 pub use policy::EvictionPolicy;
 pub use query::{Description, Found, Query, VersionedValue};

@@ -2,7 +2,7 @@
 
 use crate::eviction::Parameters;
 use crate::{Apply, Configure, Founding, ReadCount, Restarted, SessionId, Victim};
-use flotilla_types::{Duration, Level, LogTime};
+use flotilla_types::{Duration, LogTime};
 use serde::{Deserialize, Serialize};
 
 /// What a log entry contains: a command, and what only the leader knows.
@@ -66,8 +66,3 @@ impl From<Founding> for StampedCommand {
         StampedCommand::without_stamp(Command::Found(Box::new(founding)))
     }
 }
-
-/// A client's request that the leader raise the cluster to at least this level. The leader proposes
-/// a [`Founding`].
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Raise(pub Level);

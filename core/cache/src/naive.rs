@@ -450,7 +450,7 @@ impl NaiveCache {
         };
         let refuse = |refusal| Err(Stop::NotDone(Answer::Refused(refusal)));
 
-        match operation {
+        match &*operation.stored() {
             Operation::Put { key, value, ttl } => {
                 self.write(key, written(value.clone(), self.expires(*ttl)), evicted)
             }
@@ -561,7 +561,7 @@ impl NaiveCache {
                 self.remove_expired();
                 Ok(Answer::Touched { existed })
             }
-            Operation::RaiseLevel => Ok(Answer::Configured),
+            Operation::RaiseLevel(_) => Ok(Answer::Configured),
             Operation::Redis(_) | Operation::Unchanged { .. } | Operation::Subscriptions(_) => {
                 Err(Stop::Unknown)
             }

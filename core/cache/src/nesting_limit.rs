@@ -59,7 +59,12 @@ impl Nests for Operation {
             (SERIES_OF_OPERATIONS, content) => content
                 .newtype_variant_seed(Many(level.below()?))
                 .map(Operation::Series),
-            (tag, content) => Operation::deserialize(Tagged(tag, content).into_deserializer()),
+            (tag, content) => {
+                match Operation::deserialize(Tagged(tag, content).into_deserializer())? {
+                    Operation::Configure(changes) => Ok(Operation::of_stored_settings(changes)),
+                    operation => Ok(operation),
+                }
+            }
         }
     }
 }

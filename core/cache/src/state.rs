@@ -310,7 +310,8 @@ impl Cache {
                 Answer::Refused(refusal)
             }
             Lookup::New => {
-                let answer = match operation {
+                // A raise is applied in its stored form, as every release applies it.
+                let answer = match &*operation.stored() {
                     Operation::Configure(settings) => self.change_settings(settings, out),
                     _ => {
                         let mut applying = Applying {

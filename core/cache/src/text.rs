@@ -2,6 +2,7 @@
 
 use super::command::{Condition, Expiry, Operation, RedisCommand, TimeToLive};
 use super::query::Query;
+use crate::FOUNDED;
 use bytes::Bytes;
 use core::fmt::{Display, Formatter, Result};
 use flotilla_types::Duration;
@@ -95,7 +96,8 @@ impl Display for Operation {
             Operation::ExpireAt { key, at } => {
                 write!(f, "let {} expire at {}", text(key), Instant(at.0))
             }
-            Operation::RaiseLevel => f.write_str("raise the level"),
+            Operation::RaiseLevel(FOUNDED) => f.write_str("raise the level"),
+            Operation::RaiseLevel(level) => write!(f, "raise the level to {level}"),
             Operation::Redis(command) => command.fmt(f),
             Operation::Subscriptions(_) => f.write_str("change subscriptions"),
             Operation::Unchanged { key, .. } => write!(f, "expect no change of {}", text(key)),

@@ -211,7 +211,7 @@ fn raise(level: &str, settings: usize, reached: Level) -> Result<Operation, Erro
         return Err(Error::new(ConfigError::new(LEVEL, level, accepted)));
     };
     match settings {
-        1 => Ok(flotilla_cache::Raise(level).into()),
+        1 => Ok(Operation::RaiseLevel(level)),
         _ => Err(Error::new(format_args!(
             "set `{LEVEL}` alone, before other settings"
         ))),

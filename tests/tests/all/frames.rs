@@ -110,7 +110,7 @@ fn of_version_3() -> Vec<Frame> {
         Operation::Read(Query::Expiry { key: "k".into() }),
         Operation::Read(Query::Settings),
         Operation::Configure(settings.clone()),
-        Operation::RaiseLevel,
+        Operation::RaiseLevel(flotilla_core::cache::FOUNDED),
     ];
     let apply = Command::Apply(Apply {
         session: SessionId(18),

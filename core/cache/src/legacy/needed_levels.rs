@@ -44,7 +44,7 @@ impl Operation {
             | Operation::Unchanged { .. }
             | Operation::Subscriptions(_)
             | Operation::ExpireAt { .. }
-            | Operation::RaiseLevel
+            | Operation::RaiseLevel(_)
             | Operation::PutWhen {
                 expiry: Expiry::At(_),
                 ..

@@ -87,7 +87,7 @@ impl State {
                 let expires = self.expiry_at(*at, config)?;
                 Ok(self.touch(key, Some(expires), out))
             }
-            Operation::RaiseLevel => Ok(Answer::Configured),
+            Operation::RaiseLevel(_) => Ok(Answer::Configured),
             Operation::Configure(_) => Err(Answer::Refused(Refusal::BatchInBatch)),
             Operation::CompareAndSwap {
                 key,

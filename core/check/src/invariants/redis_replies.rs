@@ -65,12 +65,12 @@ pub(crate) struct Compared {
     pub contradiction: Option<Contradiction>,
 }
 
-/// Whether it is a Redis command, or a batch with one.
+/// Whether it is a Redis command or another request of a connection, or a batch with one.
 #[must_use]
 pub fn is_command(operation: &Operation) -> bool {
     match operation {
         Operation::Batch { operations } => operations.iter().any(is_command),
-        other => matches!(other, Operation::Redis { .. }),
+        other => matches!(other, Operation::Redis { .. } | Operation::Other { .. }),
     }
 }
 

@@ -361,6 +361,7 @@ impl<'a> Footprint<'a> {
             | Operation::Scan { .. }
             | Operation::SetSetting { .. }
             | Operation::Redis { .. }
+            | Operation::Other { .. }
             | Operation::Watch { .. }
             | Operation::Unchanged { .. }
             | Operation::RaiseLevel {} => {}

@@ -141,7 +141,7 @@ impl ExpiryBounds {
                 }
                 return;
             }
-            Operation::Redis { .. } => {
+            Operation::Redis { .. } | Operation::Other { .. } => {
                 self.has_commands = true;
                 return;
             }

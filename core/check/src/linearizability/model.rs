@@ -357,6 +357,7 @@ impl State {
             | Operation::Scan { .. }
             | Operation::SetSetting { .. }
             | Operation::Redis { .. }
+            | Operation::Other { .. }
             | Operation::Watch { .. }
             | Operation::Unchanged { .. }
             | Operation::RaiseLevel {} => vec![self.clone()],

@@ -5,7 +5,7 @@
 
 use crate::legacy::Rule;
 use crate::shared::Shared;
-use flotilla_cache::{Command, Raise, StampedCommand};
+use flotilla_cache::{Apply, Command, Operation, StampedCommand};
 use flotilla_raft::{Config, Entry, Payload};
 use flotilla_storage::{Disk, DiskOp, promise_marker};
 use flotilla_types::{Duration, Index, Term};
@@ -99,7 +99,10 @@ fn begins_promises(entry: &Entry) -> bool {
     };
     let level = match StampedCommand::decode(bytes).map(|stamped| stamped.command) {
         Ok(Command::Found(founding)) => Some(founding.level),
-        Ok(Command::Apply(apply)) => Raise::of(&apply.operation).map(|Raise(level)| level),
+        Ok(Command::Apply(Apply {
+            operation: Operation::RaiseLevel(level),
+            ..
+        })) => Some(level),
         _ => None,
     };
     level.is_some_and(|level| Rule::Promises.holds_at(level))

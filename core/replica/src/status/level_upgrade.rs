@@ -12,16 +12,17 @@ use super::{INTERVAL, StatusHandler};
 use crate::io::origin::RequestOrigin;
 use crate::io::{Effects, Outcome, Request, RequestBody};
 use crate::legacy::FOUNDED;
-use flotilla_cache::{Command, Raise, Refusal, StampedCommand};
+use flotilla_cache::{Apply, Command, Operation, Refusal, StampedCommand};
 use flotilla_raft::Role;
 use flotilla_types::{Duration, Instant, Level, NodeId};
 
 /// The level that a request asks for.
 fn wanted(request: &Request) -> Option<Level> {
     match &request.body {
-        RequestBody::Command(Command::Apply(apply)) => {
-            Raise::of(&apply.operation).map(|Raise(level)| level)
-        }
+        RequestBody::Command(Command::Apply(Apply {
+            operation: Operation::RaiseLevel(level),
+            ..
+        })) => Some(*level),
         _ => None,
     }
 }
@@ -29,7 +30,7 @@ fn wanted(request: &Request) -> Option<Level> {
 /// Turns a request for a level that is reached into one that changes nothing.
 fn make_harmless(request: &mut Request) {
     if let RequestBody::Command(Command::Apply(apply)) = &mut request.body {
-        apply.operation = Raise(FOUNDED).into();
+        apply.operation = Operation::RaiseLevel(FOUNDED);
     }
 }
 

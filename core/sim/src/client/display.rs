@@ -57,11 +57,13 @@ pub fn operation(request: &flotilla_cache::Operation) -> Operation {
         flotilla_cache::Operation::Batch(batch) => Operation::Batch {
             operations: batch.iter().map(operation).collect(),
         },
-        other => Operation::Redis {
-            command: other.to_string(),
-            database: 0,
-            node: None,
-            path: ReadPath::Quorum,
+        // It stays a read, which its description would not say.
+        flotilla_cache::Operation::Read(Query::Get { key }) => {
+            let words = vec![Bytes::from_static(b"GET"), key.clone()];
+            redis(&RedisCommand::new(words), ReadPath::Quorum)
+        }
+        other => Operation::Other {
+            description: other.to_string(),
         },
     }
 }

@@ -34,7 +34,7 @@ fn change(name: &str, value: &str) -> Result<Operation, Error> {
 
     let level = value.parse().ok().and_then(Level::new);
     match level.filter(|level| name == LEVEL && *level >= FIRST_WITH_COMMANDS) {
-        Some(level) => Ok(flotilla_cache::Raise(level).into()),
+        Some(level) => Ok(Operation::RaiseLevel(level)),
         None => Err(Error::new(format_args!(
             "a simulated server can set `{LEVEL}` to a number up to {}, and the settings that \
              `CONFIG GET {TABLE}*` lists",

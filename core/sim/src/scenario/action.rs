@@ -404,7 +404,7 @@ pub enum DiskPart {
 static VERBS: LazyLock<Vec<Verb>> = LazyLock::new(|| {
     let mut verbs = Action::verbs();
     verbs.retain(|verb| verb.name != "ask");
-    verbs.extend(Operation::verbs().into_iter().map(|mut verb| {
+    verbs.extend(Operation::file_verbs().into_iter().map(|mut verb| {
         let client = Field {
             name: "client",
             about: String::new(),
@@ -439,7 +439,7 @@ impl Action {
 
     pub(crate) fn read(fields: &Table) -> Result<Action, FieldError> {
         let row = Row::acting(fields)?;
-        if Operation::VARIANTS.contains(&row.verb) {
+        if Operation::NAMES.contains(&row.verb) {
             let client = row.field("client", None)?;
             let mut fields = fields.clone();
             fields.remove("client");

@@ -65,6 +65,9 @@ impl Display for AsCommand<'_> {
                     write!(f, " {table}{} {}", text(name), text(value))
                 })
             }
+            Operation::RaiseLevel(level) if *level > flotilla_cache::FOUNDED => {
+                write!(f, "CONFIG SET level {level}")
+            }
             Operation::Read(query) => read(f, query),
             Operation::Batch(all) => {
                 f.write_str("batch: ")?;
@@ -72,7 +75,7 @@ impl Display for AsCommand<'_> {
             }
             Operation::Series(all) => several(f, all),
             Operation::Redis(_)
-            | Operation::RaiseLevel
+            | Operation::RaiseLevel(_)
             | Operation::Subscriptions(_)
             | Operation::Unchanged { .. }
             | Operation::Expect { .. } => self.0.fmt(f),

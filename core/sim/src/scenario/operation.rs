@@ -2,7 +2,9 @@
 
 use super::action::{Action, ReadPath};
 use super::model::bounds;
-use super::schema::{self, FieldKind, FieldValue, ReadError, Row, Written, described, table};
+use super::schema::{
+    self, FieldError, FieldKind, FieldValue, ReadError, Row, Verb, Written, described, table,
+};
 use super::validate::check_text;
 use super::value::Value;
 use super::{AsCommand, TimeSpan};
@@ -155,6 +157,10 @@ described! {
             /// For an absent key, how many keys the cache had created by then.
             created: u64 = 0,
         },
+        /// Any other request that a server has sent, such as the read for a connection's WATCH. It
+        /// is only shown, so no file can name it.
+        #[cfg_attr(feature = "typescript", serde(skip))]
+        Other { description: String },
     }
 }
 
@@ -167,7 +173,7 @@ impl FieldValue for Operation {
 
     fn read(value: &Value) -> Result<Operation, ReadError> {
         let fields = value.as_table().ok_or(ReadError::OtherKind)?;
-        Ok(Operation::read_fields(Row::acting(fields)?)?)
+        Ok(Operation::read_row(Row::acting(fields)?)?)
     }
 
     fn write(&self) -> Option<Value> {
@@ -182,6 +188,24 @@ impl Serialize for Operation {
 }
 
 impl Operation {
+    /// The names that a file can give in `do`: all but that of `Other`, the last variant.
+    pub(super) const NAMES: &[&str] = Operation::VARIANTS.split_last().expect("it has variants").1;
+
+    /// Lists the requests that a file can name, with their fields.
+    #[must_use]
+    pub fn file_verbs() -> Vec<Verb> {
+        let mut verbs = Operation::verbs();
+        verbs.truncate(Operation::NAMES.len());
+        verbs
+    }
+
+    pub(super) fn read_row(row: Row<'_>) -> Result<Operation, FieldError> {
+        if !Operation::NAMES.contains(&row.verb) {
+            return Err(row.unknown_verb(Operation::NAMES));
+        }
+        Operation::read_fields(row)
+    }
+
     fn written(&self) -> Written {
         let mut fields = vec![("do", <&str>::from(self).into())];
         self.write_fields(&mut fields);
@@ -229,7 +253,8 @@ impl Operation {
             | Operation::CompareAndSwap { .. }
             | Operation::Increment { .. }
             | Operation::Append { .. }
-            | Operation::Batch { .. } => None,
+            | Operation::Batch { .. }
+            | Operation::Other { .. } => None,
         }
     }
 
@@ -367,6 +392,7 @@ impl Operation {
                     .map_err(|accepted| ConfigError::new("command", command, accepted))
             }
             Operation::Count {} | Operation::RaiseLevel {} => Ok(()),
+            Operation::Other { .. } => Err(ConfigError::new("do", "other", "a client's request")),
         }
     }
 }
@@ -514,9 +540,11 @@ impl From<&Operation> for flotilla_cache::Operation {
                 limit: *limit,
             }),
             Operation::SetSetting { name, value } => {
-                flotilla_cache::Operation::Configure(vec![(name.clone(), value.clone())])
+                flotilla_cache::Operation::of_stored_settings(vec![(name.clone(), value.clone())])
             }
-            Operation::RaiseLevel {} => flotilla_cache::Operation::RaiseLevel,
+            Operation::RaiseLevel {} => {
+                flotilla_cache::Operation::RaiseLevel(flotilla_cache::FOUNDED)
+            }
             Operation::Redis {
                 command, database, ..
             } => {
@@ -539,6 +567,11 @@ impl From<&Operation> for flotilla_cache::Operation {
                 key: bytes(key),
                 seen: version.map_or(Seen::Absent(KeyId(*created)), Seen::Version),
             },
+            // It is never sent. Its words are formatted like those of a command.
+            Operation::Other { description } => {
+                let words = split_line(description.as_bytes()).unwrap_or_default();
+                flotilla_cache::Operation::Redis(RedisCommand::new(words))
+            }
         }
     }
 }

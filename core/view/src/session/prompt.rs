@@ -141,7 +141,7 @@ fn is_command(operation: &Operation) -> bool {
     let is_queued = |operation: &Operation| {
         matches!(
             operation,
-            Operation::Redis { .. } | Operation::Unchanged { .. }
+            Operation::Redis { .. } | Operation::Other { .. } | Operation::Unchanged { .. }
         )
     };
     match operation {
@@ -149,7 +149,10 @@ fn is_command(operation: &Operation) -> bool {
         Operation::SetSetting { name, .. } => name == "level",
         single => matches!(
             single,
-            Operation::Redis { .. } | Operation::Watch { .. } | Operation::RaiseLevel {}
+            Operation::Redis { .. }
+                | Operation::Other { .. }
+                | Operation::Watch { .. }
+                | Operation::RaiseLevel {}
         ),
     }
 }

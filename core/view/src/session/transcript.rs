@@ -331,7 +331,7 @@ fn client_event(event: &SimEvent, client: ClientId) -> Option<&ClientEvent> {
 }
 
 fn is_redis(operation: &Operation) -> bool {
-    matches!(operation, Operation::Redis { .. })
+    matches!(operation, Operation::Redis { .. } | Operation::Other { .. })
 }
 
 /// Returns the commands among `lines`, newest first.

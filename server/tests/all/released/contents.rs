@@ -220,7 +220,11 @@ fn operation(asked: &Operation) -> Result<String> {
         } => format!("PEXPIRE {} {}", quoted(key), left.0 / 1_000),
         Operation::Unchanged { key, .. } => format!("(unchanged) {}", quoted(key)),
         Operation::Configure(settings) => format!("CONFIG SET {}", pairs(settings)),
-        Operation::RaiseLevel => "(raise the level)".into(),
+        Operation::RaiseLevel(flotilla_cache::FOUNDED) => "(raise the level)".into(),
+        Operation::RaiseLevel(level) => format!(
+            "CONFIG SET {}",
+            pairs(&[("level".into(), level.to_string())])
+        ),
         Operation::Subscriptions(change) => match &**change {
             SubscriptionChange::Add { names, .. } => format!("(subscribe) {}", words(names)),
             _ => "(unsubscribe)".into(),

@@ -68,7 +68,7 @@ fn is_sent_unchanged(operation: &Operation) -> bool {
         | Operation::Unchanged { .. }
         | Operation::Subscriptions(_)
         | Operation::Configure(_)
-        | Operation::RaiseLevel
+        | Operation::RaiseLevel(_)
         | Operation::Read(
             Query::Redis(_) | Query::Copies(_) | Query::Watch { .. } | Query::Settings,
         ) => false,

@@ -204,9 +204,11 @@ impl<W> Batcher<W> {
         let fits = operations.iter().take_while(|operation| {
             count += operation.count();
             bytes += operation.size();
-            let needs_own_entry =
-                matches!(operation, Operation::Configure(_) | Operation::RaiseLevel)
-                    || (self.level < ALL_COMMANDS && operation_level(operation) > self.level);
+            let needs_own_entry = matches!(
+                operation,
+                Operation::Configure(_) | Operation::RaiseLevel(_)
+            ) || (self.level < ALL_COMMANDS
+                && operation_level(operation) > self.level);
             count <= max_count
                 && bytes <= self.limits.batch_bytes.min(MAX_SERIES_BYTES)
                 && !needs_own_entry

@@ -7,7 +7,7 @@ use super::pending_command::{PendingCommand, Purpose, plain, unfinished_move};
 use super::{Shared, Waiter};
 use crate::{Answers, Asked, CallError, ReadKind};
 use bytes::Bytes;
-use flotilla_cache::{Answer, Found, Operation, Query, Raise, Refusal};
+use flotilla_cache::{Answer, Found, Operation, Query, Refusal};
 use flotilla_redis::{Error, Value};
 use flotilla_types::{Duration, Index};
 
@@ -227,11 +227,13 @@ impl<H: ConnectionHost> Connection<H> {
             (Purpose::Settings(patterns), _, Answer::Found(Found::Settings(level, settings))) => {
                 self.host.settings(&patterns, level, &settings)
             }
-            // A raise of the level is encoded as a change of a setting. A leader that lacks that
-            // level refuses it as a bad setting, so give the real reason instead.
-            (_, operation, Answer::Refused(Refusal::Setting(_) | Refusal::Level { .. }))
-                if Raise::of(&operation).is_some() =>
-            {
+            // A leader that lacks the level refuses a raise as a bad setting, so give the real
+            // reason instead.
+            (
+                _,
+                Operation::RaiseLevel(_),
+                Answer::Refused(Refusal::Setting(_) | Refusal::Level { .. }),
+            ) => {
                 let why = "the level stays, because the leader runs an older release: upgrade all servers first";
                 Error::new(why).into()
             }

@@ -7,7 +7,7 @@ use crate::{
     RequestBody, restore_disk,
 };
 use flotilla_cache::{
-    Cache, Command, Found, Founding, Operation, Query, Raise, RedisCommand, Refusal, SessionId,
+    Cache, Command, Found, Founding, Operation, Query, RedisCommand, Refusal, SessionId,
     StampedCommand, TimeToLive,
 };
 use flotilla_redis::Value;
@@ -412,7 +412,7 @@ fn a_cluster_at_the_oldest_level_rises_only_on_request_and_with_all_members() {
     assert_eq!(announcements(&cluster), []);
 
     let session = cluster.open_session();
-    let raise = RequestBody::Command(in_session(session, 1, Raise(Level::NEWEST).into()));
+    let raise = RequestBody::Command(in_session(session, 1, Operation::RaiseLevel(Level::NEWEST)));
     let leader = cluster.leader();
     let refusal = Refusal::MemberBelowLevel { member: NodeId(3) };
     assert_eq!(

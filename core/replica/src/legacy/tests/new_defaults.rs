@@ -3,7 +3,7 @@
 use super::{NODES, in_session, stored};
 use crate::testing::cluster::TestCluster;
 use crate::{Outcome, RequestBody};
-use flotilla_cache::{Answer, Operation, Raise, Refusal, SessionId};
+use flotilla_cache::{Answer, Operation, Refusal, SessionId};
 use flotilla_types::{Duration, Level};
 
 /// Returns a cluster whose leader has just applied the raise, that leader, and an unused session.
@@ -15,7 +15,7 @@ fn just_raised() -> (TestCluster, u32, SessionId) {
     let leader = cluster.leader();
     let [operator, client] = [(); 2].map(|()| cluster.open_session());
 
-    let raise = in_session(operator, 1, Raise(Level::ELEVEN).into());
+    let raise = in_session(operator, 1, Operation::RaiseLevel(Level::ELEVEN));
     cluster.send(leader, RequestBody::Command(raise));
     cluster.step_until(|cluster| cluster.replica(leader).level() == Level::ELEVEN);
     (cluster, leader, client)

@@ -107,7 +107,7 @@ fn tables(is_list: bool) -> Vec<Completion> {
 fn verbs(list: &str) -> Vec<Verb> {
     match list {
         "actions" => Action::all_verbs().to_vec(),
-        "operations" => Operation::verbs(),
+        "operations" => Operation::file_verbs(),
         _ => Vec::new(),
     }
 }

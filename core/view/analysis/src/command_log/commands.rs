@@ -523,7 +523,10 @@ impl Commands {
             Some(server) => self.noted.contains(&server),
             None => {
                 world.has_connected(client)
-                    && matches!(request, Request::Redis { .. } | Request::Batch { .. })
+                    && matches!(
+                        request,
+                        Request::Redis { .. } | Request::Other { .. } | Request::Batch { .. }
+                    )
             }
         };
         if is_of_connection {

@@ -186,7 +186,12 @@ impl Meter {
                     // `on_step` below counts a Redis connection's commands, so don't count the
                     // request that carries them too.
                     let is_of_connection = world.has_connected(client)
-                        && matches!(**request, Operation::Redis { .. } | Operation::Batch { .. });
+                        && matches!(
+                            **request,
+                            Operation::Redis { .. }
+                                | Operation::Other { .. }
+                                | Operation::Batch { .. }
+                        );
                     if !is_of_connection {
                         self.commands.ask(step.time, client, request);
                     }

@@ -43,6 +43,7 @@ pub(super) fn lines(client: ClientId, exchange: ExchangeView) -> Vec<TranscriptL
 fn input(operation: &Operation) -> String {
     match operation {
         Operation::Redis { command, .. } => command.clone(),
+        Operation::Other { description } => description.clone(),
         Operation::Watch { of, .. } => {
             format!("WATCH {}", join_line(of.iter().map(String::as_bytes)))
         }

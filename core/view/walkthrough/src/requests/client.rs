@@ -211,7 +211,10 @@ impl Request {
         let position = ahead.checked_sub(self.replies(moment, connection))?;
         if position == 0 {
             return batch.find(|operation| {
-                matches!(operation, Operation::Redis { .. } | Operation::Batch { .. })
+                matches!(
+                    operation,
+                    Operation::Redis { .. } | Operation::Other { .. } | Operation::Batch { .. }
+                )
             });
         }
 

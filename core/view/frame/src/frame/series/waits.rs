@@ -37,7 +37,12 @@ impl Waits {
                 (Place::Client(client), SimEventKind::Client(ClientEvent::Invoked(request))) => {
                     // The commands of a simulated connection are timed by its traffic.
                     let is_of_connection = world.has_connected(client)
-                        && matches!(**request, Operation::Redis { .. } | Operation::Batch { .. });
+                        && matches!(
+                            **request,
+                            Operation::Redis { .. }
+                                | Operation::Other { .. }
+                                | Operation::Batch { .. }
+                        );
                     if !is_of_connection {
                         self.open
                             .get_or_default((client, None))
