@@ -243,8 +243,8 @@ pub enum Event {
         last: Index,
     },
     /// An injected bug made the server do something wrong.
-    KnownBug {
-        mutant: InjectedBug,
+    InjectedBug {
+        bug: InjectedBug,
         effect: BugEffect,
     },
     /// A custom rule decided otherwise than Raft.

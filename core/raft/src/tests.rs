@@ -117,8 +117,8 @@ impl Cluster {
         }
     }
 
-    fn with_bug(mut self, mutant: InjectedBug) -> Cluster {
-        let mutants = Mutants::named(&[mutant.name().into()]).expect("tests have the feature");
+    fn with_bug(mut self, bug: InjectedBug) -> Cluster {
+        let mutants = Mutants::named(&[bug.name().into()]).expect("tests have the feature");
         let servers = self.servers.into_iter();
         self.servers = servers.map(|server| server.with_mutants(mutants)).collect();
         self

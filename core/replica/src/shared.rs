@@ -78,8 +78,8 @@ impl Shared {
         self.output.level
     }
 
-    pub(super) fn has_bug(&self, mutant: InjectedBug) -> bool {
-        self.member.mutants.is_on(mutant)
+    pub(super) fn has_bug(&self, bug: InjectedBug) -> bool {
+        self.member.mutants.is_on(bug)
     }
 
     pub(super) fn stop(&mut self, error: StopError, out: &mut Effects) {

@@ -118,7 +118,7 @@ pub enum BugEffect {
 }
 
 impl Output {
-    pub(crate) fn report_bug(&mut self, mutant: InjectedBug, effect: BugEffect) {
-        self.events.push(Event::KnownBug { mutant, effect });
+    pub(crate) fn report_bug(&mut self, bug: InjectedBug, effect: BugEffect) {
+        self.events.push(Event::InjectedBug { bug, effect });
     }
 }

@@ -31,8 +31,8 @@ impl Raft {
         self.mutants = mutants;
     }
 
-    pub(crate) fn has_bug(&self, mutant: InjectedBug) -> bool {
-        self.mutants.is_on(mutant)
+    pub(crate) fn has_bug(&self, bug: InjectedBug) -> bool {
+        self.mutants.is_on(bug)
     }
 
     fn first_on(&self, bugs: [InjectedBug; 2]) -> Option<InjectedBug> {
@@ -65,16 +65,16 @@ impl Raft {
         mut message: Message,
         out: &mut Output,
     ) -> (NodeId, Message) {
-        let mutant = InjectedBug::StaleDiskAcknowledgement;
+        let bug = InjectedBug::StaleDiskAcknowledgement;
         // This is wrong because the acknowledged entries may differ from the present leader's.
-        if self.has_bug(mutant)
+        if self.has_bug(bug)
             && let Message::AppendResponse(response) = &mut message
             && let Some(leader) = self.leader()
             && leader != self.id
         {
             if response.term < self.term {
                 let term = response.term;
-                out.report_bug(mutant, BugEffect::OldAnswerSent { leader, term });
+                out.report_bug(bug, BugEffect::OldAnswerSent { leader, term });
             }
             response.term = self.term;
             return (leader, message);
@@ -118,13 +118,13 @@ impl Raft {
         }
 
         let candidate = ask.candidate;
-        Ok(ignored.map(|(mutant, despite)| {
+        Ok(ignored.map(|(bug, despite)| {
             let effect = if ask.is_pre_vote {
                 BugEffect::PreVoted { candidate, despite }
             } else {
                 BugEffect::Voted { candidate, despite }
             };
-            Event::KnownBug { mutant, effect }
+            Event::InjectedBug { bug, effect }
         }))
     }
 
@@ -394,12 +394,12 @@ impl Raft {
 
     /// Whether reads are answered that no majority has confirmed.
     pub(crate) fn bug_confirming(&self, reads: u64, out: &mut Output) -> bool {
-        let mutant = InjectedBug::ReadsWithoutConfirming;
-        if self.has_bug(mutant) {
+        let bug = InjectedBug::ReadsWithoutConfirming;
+        if self.has_bug(bug) {
             let effect = BugEffect::ReadsUnconfirmed { reads };
-            out.report(|| Event::KnownBug { mutant, effect });
+            out.report(|| Event::InjectedBug { bug, effect });
         }
-        self.has_bug(mutant)
+        self.has_bug(bug)
     }
 
     /// Returns from when a lease counts: from when its round was `sent`, or with the bug from the

@@ -453,11 +453,11 @@ fn the_leader_forgets_no_server_before_its_removal_is_committed() {
 
 #[test]
 fn the_injected_bug_that_changes_members_at_once_says_so() {
-    let mutant = InjectedBug::SingleStepChange;
-    let mut cluster = with_new_server().with_bug(mutant);
+    let bug = InjectedBug::SingleStepChange;
+    let mut cluster = with_new_server().with_bug(bug);
     assert_eq!(change(&mut cluster, wanted(&[N1, N4], &[])), Ok(()));
     assert!(!cluster.server(N1).membership().is_joint());
     let effect = BugEffect::MembersChangedAtOnce;
-    let named = Event::KnownBug { mutant, effect };
+    let named = Event::InjectedBug { bug, effect };
     assert!(cluster.events(N1).contains(&named));
 }

@@ -409,20 +409,20 @@ fn an_append_before_the_base_skips_entries_that_the_snapshot_covers() {
 
 #[test]
 fn the_injected_bug_that_commits_older_terms_names_the_entry() {
-    let mutant = InjectedBug::CommitsOlderTerms;
-    let cluster = Cluster::new(&[&[1, 2], &[1, 2], &[1]]).with_bug(mutant);
+    let bug = InjectedBug::CommitsOlderTerms;
+    let cluster = Cluster::new(&[&[1, 2], &[1, 2], &[1]]).with_bug(bug);
     let mut cluster = with_an_older_entry_on_a_majority(cluster);
     assert_eq!(cluster.server(N1).commit(), Index(2));
     let effect = BugEffect::CommittedOlderTerm { entry: at(2, 2) };
-    let named = Event::KnownBug { mutant, effect };
+    let named = Event::InjectedBug { bug, effect };
     assert!(cluster.events(N1).contains(&named));
 }
 
 /// N2's disk stores an entry of N1 only when N3 leads already.
 #[test]
 fn the_injected_bug_that_answers_a_new_leader_for_an_old_one_says_so() {
-    let mutant = InjectedBug::StaleDiskAcknowledgement;
-    let mut cluster = Cluster::new(&[&[], &[], &[]]).with_bug(mutant);
+    let bug = InjectedBug::StaleDiskAcknowledgement;
+    let mut cluster = Cluster::new(&[&[], &[], &[]]).with_bug(bug);
     cluster.fast_disks = false;
 
     for (leader, term, last) in [(N1, 1, 1), (N3, 2, 0)] {
@@ -447,7 +447,7 @@ fn the_injected_bug_that_answers_a_new_leader_for_an_old_one_says_so() {
     let leader = N3;
     let term = Term(1);
     let effect = BugEffect::OldAnswerSent { leader, term };
-    let named = Event::KnownBug { mutant, effect };
+    let named = Event::InjectedBug { bug, effect };
     assert!(cluster.events(N2).contains(&named));
 }
 

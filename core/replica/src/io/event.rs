@@ -101,7 +101,7 @@ pub enum Event {
     },
     /// An injected bug: the server starts from a snapshot without checking its owner.
     ForeignSnapshotTrusted {
-        mutant: InjectedBug,
+        bug: InjectedBug,
         /// The last entry that the snapshot covers.
         covers: Position,
         /// The cluster that the snapshot belongs to.
@@ -157,8 +157,8 @@ pub enum Event {
         error: flotilla_raft::CommittedConflict,
     },
     /// An injected bug made the server do something wrong.
-    KnownBug {
-        mutant: InjectedBug,
+    InjectedBug {
+        bug: InjectedBug,
         effect: BugEffect,
     },
     /// A follower lacks entries that are corrupt on the leader's disk.

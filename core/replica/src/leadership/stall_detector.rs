@@ -479,11 +479,11 @@ impl StallDetector {
         backlog: Backlog,
         out: &mut Effects,
     ) -> bool {
-        let mutant = InjectedBug::HangingLeaderStays;
-        let stays = shared.has_bug(mutant) && backlog.longest_write >= Some(STALL);
+        let bug = InjectedBug::HangingLeaderStays;
+        let stays = shared.has_bug(bug) && backlog.longest_write >= Some(STALL);
         if stays {
             let effect = BugEffect::StalledDiskIgnored;
-            out.events.push(Event::KnownBug { mutant, effect });
+            out.events.push(Event::InjectedBug { bug, effect });
             // Reset the waits, or the next check would report the bug again.
             for wait in self.all.iter_mut().flatten() {
                 wait.counted = Duration::ZERO;

@@ -173,10 +173,10 @@ impl Snapshots {
 
         let bytes = shared.cache.bytes();
         out.events.push(Event::SnapshotTaken { covers, bytes, why });
-        let mutant = InjectedBug::SnapshotWithoutSessions;
-        if shared.has_bug(mutant) && shared.cache.session_count() > 0 {
+        let bug = InjectedBug::SnapshotWithoutSessions;
+        if shared.has_bug(bug) && shared.cache.session_count() > 0 {
             let effect = BugEffect::SessionsLeftOut { covers };
-            out.events.push(Event::KnownBug { mutant, effect });
+            out.events.push(Event::InjectedBug { bug, effect });
         }
 
         let encoder = SnapshotEncoder::new(&head, &cache_for_snapshot(shared));

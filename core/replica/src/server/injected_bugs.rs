@@ -20,8 +20,8 @@ pub(crate) fn trusted_snapshot(
     disk: &dyn Disk,
     out: &mut Effects,
 ) -> Option<RestoredSnapshot> {
-    let mutant = InjectedBug::RecoveryIgnoresIdentity;
-    if !member.mutants.is_on(mutant) {
+    let bug = InjectedBug::RecoveryIgnoresIdentity;
+    if !member.mutants.is_on(bug) {
         return None;
     }
 
@@ -38,7 +38,7 @@ pub(crate) fn trusted_snapshot(
     let cluster = head.cluster;
     let restored = restore(config, cluster, covers, &data).ok()?;
     out.events.push(Event::ForeignSnapshotTrusted {
-        mutant,
+        bug,
         covers,
         cluster,
     });
@@ -52,8 +52,8 @@ pub(crate) fn ignore_stop_record(
     recovered: &mut Recovered,
     out: &mut Effects,
 ) {
-    let mutant = InjectedBug::StopRecordIgnored;
-    if !setup.member.mutants.is_on(mutant) || recovered.completeness == Completeness::Complete {
+    let bug = InjectedBug::StopRecordIgnored;
+    if !setup.member.mutants.is_on(bug) || recovered.completeness == Completeness::Complete {
         return;
     }
 
@@ -63,7 +63,7 @@ pub(crate) fn ignore_stop_record(
     {
         *recovered = trusting;
         let effect = BugEffect::LostDataIgnored;
-        out.events.push(Event::KnownBug { mutant, effect });
+        out.events.push(Event::InjectedBug { bug, effect });
     }
 }
 
@@ -82,9 +82,9 @@ pub(crate) fn remove_syncs(out: &mut Effects) {
         let before = write.ops.len();
         write.ops.retain(|op| !op.is_barrier());
         if write.ops.len() < before {
-            let mutant = InjectedBug::SnapshotNamedBeforeData;
+            let bug = InjectedBug::SnapshotNamedBeforeData;
             let effect = BugEffect::SnapshotNotSynced;
-            out.events.push(Event::KnownBug { mutant, effect });
+            out.events.push(Event::InjectedBug { bug, effect });
         }
     }
 }

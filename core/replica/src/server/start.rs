@@ -242,11 +242,11 @@ fn report_recovery(
 ) {
     let Setup { config, member, .. } = setup;
     let incarnation = &mut recovered.identity.incarnation;
-    let mutant = InjectedBug::RecoveryClampsCommit;
-    if member.mutants.is_on(mutant) {
+    let bug = InjectedBug::RecoveryClampsCommit;
+    if member.mutants.is_on(bug) {
         if *incarnation > Incarnation::FIRST {
             let effect = BugEffect::LostDataIgnored;
-            out.events.push(Event::KnownBug { mutant, effect });
+            out.events.push(Event::InjectedBug { bug, effect });
         }
         *incarnation = Incarnation::FIRST;
     }

@@ -11,21 +11,21 @@ use flotilla_raft::Role;
 use flotilla_types::{Index, InjectedBug, Instant};
 
 /// Returns the event for one of the two injected bugs that are in the cache.
-pub(super) fn of_cache(mutant: InjectedBug, index: Index) -> Event {
-    let effect = match mutant {
+pub(super) fn of_cache(bug: InjectedBug, index: Index) -> Event {
+    let effect = match bug {
         InjectedBug::WatchIsBlind => BugEffect::WatchIgnored { index },
         _ => BugEffect::TransactionKept { index },
     };
-    Event::KnownBug { mutant, effect }
+    Event::InjectedBug { bug, effect }
 }
 
 /// Tells whether a follower keeps the keys that this entry has changed from its clients.
 pub(super) fn hides_changes(shared: &Shared, index: Index, out: &mut Effects) -> bool {
-    let mutant = InjectedBug::OnlyLeaderInvalidates;
-    let hides = shared.has_bug(mutant) && shared.leads_in().is_none();
+    let bug = InjectedBug::OnlyLeaderInvalidates;
+    let hides = shared.has_bug(bug) && shared.leads_in().is_none();
     if hides {
         let effect = BugEffect::InvalidationSkipped { index };
-        out.events.push(Event::KnownBug { mutant, effect });
+        out.events.push(Event::InjectedBug { bug, effect });
     }
     hides
 }
@@ -48,22 +48,22 @@ pub(super) fn report_copy_if_buggy(
     index: Index,
     out: &mut Effects,
 ) {
-    let mutant = InjectedBug::RepeatsUnderLoad;
-    if shared.has_bug(mutant) && proposals.has(request) {
+    let bug = InjectedBug::RepeatsUnderLoad;
+    if shared.has_bug(bug) && proposals.has(request) {
         let effect = BugEffect::CopyAppended { index };
-        out.events.push(Event::KnownBug { mutant, effect });
+        out.events.push(Event::InjectedBug { bug, effect });
     }
 }
 
 /// Returns the last entry to apply: `commit`, or the end of the log with the injected bug.
 pub(crate) fn overshoot_if_buggy(shared: &Shared, commit: Index, out: &mut Effects) -> Index {
     let leads = matches!(shared.raft.role(), Role::Leader(_));
-    let mutant = InjectedBug::AnswersBeforeCommit;
-    if leads && shared.has_bug(mutant) {
+    let bug = InjectedBug::AnswersBeforeCommit;
+    if leads && shared.has_bug(bug) {
         let index = shared.raft.log().last().index;
         if index > shared.applied.index.max(commit) {
             let effect = BugEffect::AppliedUncommitted { index };
-            out.events.push(Event::KnownBug { mutant, effect });
+            out.events.push(Event::InjectedBug { bug, effect });
         }
         return index;
     }
@@ -79,30 +79,30 @@ pub(crate) fn with_mutants(
     mut stamped: StampedCommand,
     out: &mut Effects,
 ) -> StampedCommand {
-    let mutant = InjectedBug::ExpiryOnLocalClock;
-    if shared.has_bug(mutant) && time.own_estimate(now) > stamped.time {
+    let bug = InjectedBug::ExpiryOnLocalClock;
+    if shared.has_bug(bug) && time.own_estimate(now) > stamped.time {
         stamped.time = time.own_estimate(now);
         let effect = BugEffect::AppliedAtOwnTime { index };
-        out.events.push(Event::KnownBug { mutant, effect });
+        out.events.push(Event::InjectedBug { bug, effect });
     }
 
-    let mutant = InjectedBug::DuplicateAppliedTwice;
+    let bug = InjectedBug::DuplicateAppliedTwice;
     if let Command::Apply(apply) = &stamped.command
-        && shared.has_bug(mutant)
+        && shared.has_bug(bug)
         && shared.cache.forget_answer(apply.session, apply.sequence)
     {
         let effect = BugEffect::AppliedAgain { index };
-        out.events.push(Event::KnownBug { mutant, effect });
+        out.events.push(Event::InjectedBug { bug, effect });
     }
 
-    let mutant = InjectedBug::CommandRunsTwice;
+    let bug = InjectedBug::CommandRunsTwice;
     if let Command::Apply(apply) = &stamped.command
-        && shared.has_bug(mutant)
+        && shared.has_bug(bug)
         && has_redis_commands(&apply.operation)
         && shared.cache.forget_answer(apply.session, apply.sequence)
     {
         let effect = BugEffect::CommandsRunAgain { index };
-        out.events.push(Event::KnownBug { mutant, effect });
+        out.events.push(Event::InjectedBug { bug, effect });
     }
     stamped
 }
@@ -114,16 +114,16 @@ pub(crate) fn next_answerable(
     out: &mut Effects,
 ) -> Option<(RequestOrigin, Query)> {
     let applied = shared.applied.index;
-    let mutant = InjectedBug::ReadsBeforeApplied;
+    let bug = InjectedBug::ReadsBeforeApplied;
     let due = reads.next_answerable(applied);
-    if due.is_some() || !shared.has_bug(mutant) {
+    if due.is_some() || !shared.has_bug(bug) {
         return due;
     }
 
     let index = applied.next();
     let early = reads.next_answerable(index)?;
     let effect = BugEffect::ReadBeforeApplied { index };
-    out.events.push(Event::KnownBug { mutant, effect });
+    out.events.push(Event::InjectedBug { bug, effect });
     Some(early)
 }
 
@@ -135,7 +135,7 @@ pub(crate) fn forget_if_buggy(
     applied: &Applied,
     out: &mut Effects,
 ) {
-    let mutant = InjectedBug::RefusalForgotten;
+    let bug = InjectedBug::RefusalForgotten;
     let refused = matches!(
         applied.answer,
         Answer::NotSwapped { .. } | Answer::BatchNotDone { .. } | Answer::Refused(_)
@@ -143,18 +143,18 @@ pub(crate) fn forget_if_buggy(
     if let Command::Apply(apply) = command
         && refused
         && applied.execution == Execution::Done
-        && shared.has_bug(mutant)
+        && shared.has_bug(bug)
         && shared.cache.forget_answer(apply.session, apply.sequence)
     {
         let effect = BugEffect::AnswerForgotten { index };
-        out.events.push(Event::KnownBug { mutant, effect });
+        out.events.push(Event::InjectedBug { bug, effect });
     }
 }
 
 /// Uses this server's reads for eviction without writing them to the log.
 pub(crate) fn touch_if_buggy(shared: &mut Shared, query: &Query, out: &mut Effects) {
-    let mutant = InjectedBug::EvictionOnLocalState;
-    if !shared.has_bug(mutant) {
+    let bug = InjectedBug::EvictionOnLocalState;
+    if !shared.has_bug(bug) {
         return;
     }
 
@@ -164,7 +164,7 @@ pub(crate) fn touch_if_buggy(shared: &mut Shared, query: &Query, out: &mut Effec
         .any(|key| shared.cache.get(key).is_some())
     {
         let effect = BugEffect::ReadCountedAlone;
-        out.events.push(Event::KnownBug { mutant, effect });
+        out.events.push(Event::InjectedBug { bug, effect });
     }
     for key in query.keys() {
         shared.cache.touch_unlogged(key);

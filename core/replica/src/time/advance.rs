@@ -119,10 +119,10 @@ impl Time {
             return Some(query);
         }
 
-        let mutant = InjectedBug::ServesExpiredKeys;
-        if shared.has_bug(mutant) {
+        let bug = InjectedBug::ServesExpiredKeys;
+        if shared.has_bug(bug) {
             let effect = BugEffect::ExpiredKeyServed;
-            out.events.push(Event::KnownBug { mutant, effect });
+            out.events.push(Event::InjectedBug { bug, effect });
             return Some(query);
         }
 

@@ -109,13 +109,13 @@ impl Step {
 
 impl SimEvent {
     pub(super) fn names_a_bug(&self) -> bool {
-        use flotilla_replica::Event::{ForeignSnapshotTrusted, KnownBug, Raft};
+        use flotilla_replica::Event::{ForeignSnapshotTrusted, InjectedBug, Raft};
         matches!(
             self.kind,
             SimEventKind::Replica(
-                KnownBug { .. }
+                InjectedBug { .. }
                     | ForeignSnapshotTrusted { .. }
-                    | Raft(flotilla_raft::Event::KnownBug { .. })
+                    | Raft(flotilla_raft::Event::InjectedBug { .. })
             )
         )
     }

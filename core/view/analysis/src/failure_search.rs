@@ -360,14 +360,14 @@ mod tests {
         FailureSearch::new(&modes, &mutants, 0, shard).expect("all are known")
     }
 
-    fn first_failure(mutant: &str) -> FailureView {
-        let mut search = search(&[mutant], ONLY);
+    fn first_failure(bug: &str) -> FailureView {
+        let mut search = search(&[bug], ONLY);
         for _ in 0..2_000 {
             if let Some(found) = search.work(5_000).found {
                 return found;
             }
         }
-        panic!("{mutant} is not caught");
+        panic!("{bug} is not caught");
     }
 
     #[test]

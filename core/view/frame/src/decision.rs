@@ -72,19 +72,19 @@ pub fn of_event(world: &World, step: &Step, at: usize) -> Option<DecisionView> {
         SimEventKind::Replica(Event::OperatorRefused {
             why: OperatorRefusal::Change(why),
         }) => server()?.change_refused(why),
-        SimEventKind::Replica(Event::KnownBug {
-            mutant,
+        SimEventKind::Replica(Event::InjectedBug {
+            bug,
             effect: BugEffect::AppliedUncommitted { index },
         }) => {
             let numbers = format!("entry {index} is not committed");
-            Some(Reason::NoMajority.with(numbers).ignored_by(*mutant))
+            Some(Reason::NoMajority.with(numbers).ignored_by(*bug))
         }
-        SimEventKind::Replica(Event::KnownBug {
-            mutant,
+        SimEventKind::Replica(Event::InjectedBug {
+            bug,
             effect: BugEffect::LostDataIgnored,
         }) => {
             let numbers = format!("{id} has lost data, but keeps its incarnation");
-            Some(Reason::VoteOnHold.with(numbers).ignored_by(*mutant))
+            Some(Reason::VoteOnHold.with(numbers).ignored_by(*bug))
         }
         SimEventKind::Replica(Event::Recovery(finding)) => {
             Some(of_case(finding.case(), String::new()))

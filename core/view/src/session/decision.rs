@@ -111,7 +111,7 @@ impl Session {
         self.timeline
             .replay_observed(after, shown, &mut |_, observer, step| {
                 for (event_index, event) in step.events.iter().enumerate() {
-                    if let SimEventKind::Replica(Event::KnownBug { effect, .. }) = &event.kind
+                    if let SimEventKind::Replica(Event::InjectedBug { effect, .. }) = &event.kind
                         && let BugEffect::AppliedUncommitted { index: applied } = effect
                         && observer.recent.label_at(*applied).as_deref() == Some(command)
                     {

@@ -56,8 +56,8 @@ pub(super) fn is_deviation(fact: &Fact) -> bool {
     matches!(
         event.kind,
         SimEventKind::Replica(
-            ReplicaEvent::KnownBug { .. }
-                | ReplicaEvent::Raft(Event::KnownBug { .. } | Event::RuleDiffers(_))
+            ReplicaEvent::InjectedBug { .. }
+                | ReplicaEvent::Raft(Event::InjectedBug { .. } | Event::RuleDiffers(_))
         )
     )
 }

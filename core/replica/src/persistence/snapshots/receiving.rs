@@ -147,10 +147,10 @@ impl Snapshots {
     pub(crate) fn install(&mut self, shared: &mut Shared, covers: Position, out: &mut Effects) {
         let state = self.received_state.take();
         let state = state.expect("what is installed was restored before it was stored");
-        let mutant = InjectedBug::InstallKeepsState;
-        if shared.has_bug(mutant) {
+        let bug = InjectedBug::InstallKeepsState;
+        if shared.has_bug(bug) {
             let effect = BugEffect::OldStateKept { covers };
-            out.events.push(Event::KnownBug { mutant, effect });
+            out.events.push(Event::InjectedBug { bug, effect });
         } else {
             let before = std::mem::replace(&mut shared.cache, state.cache);
             out.discarded.push(Discarded::new(before));

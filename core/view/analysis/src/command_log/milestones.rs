@@ -200,9 +200,9 @@ fn is_deviation(kind: &SimEventKind) -> bool {
     matches!(
         kind,
         SimEventKind::Replica(
-            ReplicaEvent::KnownBug { .. }
+            ReplicaEvent::InjectedBug { .. }
                 | ReplicaEvent::ForeignSnapshotTrusted { .. }
-                | ReplicaEvent::Raft(RaftEvent::KnownBug { .. } | RaftEvent::RuleDiffers(_))
+                | ReplicaEvent::Raft(RaftEvent::InjectedBug { .. } | RaftEvent::RuleDiffers(_))
         )
     )
 }

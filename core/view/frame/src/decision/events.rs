@@ -30,7 +30,7 @@ pub(super) struct Server<'a> {
 impl Server<'_> {
     pub(super) fn decision(&self, event: &Event) -> Option<DecisionView> {
         match event {
-            Event::KnownBug { mutant, effect } => self.injected_bug(*mutant, effect),
+            Event::InjectedBug { bug, effect } => self.injected_bug(*bug, effect),
             Event::RuleDiffers(decision) => Some(self.custom_rule(decision)),
             Event::MembershipAdopted { index, membership } => self.change_begun(*index, membership),
             _ => self
@@ -153,8 +153,8 @@ impl Server<'_> {
                 next,
                 Event::BecameLeader { .. }
                     | Event::BecameCandidate { .. }
-                    | Event::KnownBug {
-                        mutant: InjectedBug::RemovedServersVote,
+                    | Event::InjectedBug {
+                        bug: InjectedBug::RemovedServersVote,
                         ..
                     }
             )

@@ -67,8 +67,8 @@ pub fn of(before: &World, after: &World, step: &Step, at: usize) -> Option<Evide
                 return decider.by_rule(event);
             }
             let ignored = decider.events().find_map(|event| match event {
-                Event::KnownBug { mutant, effect }
-                    if decision.bug.as_deref() == Some(mutant.name()) =>
+                Event::InjectedBug { bug, effect }
+                    if decision.bug.as_deref() == Some(bug.name()) =>
                 {
                     Some(effect)
                 }

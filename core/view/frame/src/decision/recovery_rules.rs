@@ -45,10 +45,10 @@ pub(super) fn of_event(world: &World, step: &Step, at: usize) -> Option<Compared
         SimEventKind::Started { .. } => start()?.main_finding(),
         SimEventKind::Replica(Event::Recovery(finding)) => start()?.finding(finding),
         SimEventKind::Replica(Event::ForeignSnapshotTrusted {
-            mutant,
+            bug,
             covers,
             cluster,
-        }) => start()?.trusted(*mutant, *covers, *cluster),
+        }) => start()?.trusted(*bug, *covers, *cluster),
         SimEventKind::StartFailed {
             error: StartError::Recovery(error),
         } => start()?.refusal(error),

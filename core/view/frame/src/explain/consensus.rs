@@ -480,7 +480,7 @@ pub(super) fn explain(node: NodeId, event: &Event) -> Explanation {
         } => start_check::collected(node, silent, *term, *behind),
         Event::CampaignWithheld { last, reported } => start_check::withheld(node, *last, *reported),
         Event::StartCheckEnded { last } => start_check::ended(node, *last),
-        Event::KnownBug { mutant, effect } => injected_bugs::consensus(node, *mutant, effect),
+        Event::InjectedBug { bug, effect } => injected_bugs::consensus(node, *bug, effect),
         Event::RuleDiffers(decision) => super::custom_rules::decision(node, decision),
     }
 }

@@ -7,7 +7,7 @@ use flotilla_raft::{AppendRefusal, BugEffect, VoteRefusal};
 use flotilla_types::{InjectedBug, NodeId};
 
 /// Explains a bug's effect in Raft: `n1 votes for n3 in term 2, but it has already voted for n2.`
-pub(super) fn consensus(node: NodeId, mutant: InjectedBug, effect: &BugEffect) -> Explanation {
+pub(super) fn consensus(node: NodeId, bug: InjectedBug, effect: &BugEffect) -> Explanation {
     let caption = match effect {
         BugEffect::PreVoted { candidate, despite } => {
             let (because, ..) = refusal(node, *candidate, despite);
@@ -64,7 +64,7 @@ pub(super) fn consensus(node: NodeId, mutant: InjectedBug, effect: &BugEffect) -
             format!("{node} tells {leader} that entry {index} is stored, before it is.")
         }
         BugEffect::AcknowledgedUncompared { index, .. }
-            if mutant == InjectedBug::AcknowledgesWholeSnapshot =>
+            if bug == InjectedBug::AcknowledgesWholeSnapshot =>
         {
             format!("{node} acknowledges entry {index} without comparing it with the leader's.")
         }
@@ -82,7 +82,7 @@ pub(super) fn consensus(node: NodeId, mutant: InjectedBug, effect: &BugEffect) -
             entry.index
         ),
         BugEffect::CommittedUncompared { index, .. }
-            if mutant == InjectedBug::ReadIndexCommitsByTerm =>
+            if bug == InjectedBug::ReadIndexCommitsByTerm =>
         {
             format!("{node} commits its entry {index} only because it has the leader's term.")
         }
@@ -166,13 +166,13 @@ pub(super) fn consensus(node: NodeId, mutant: InjectedBug, effect: &BugEffect) -
             | BugEffect::PiecesRepeated { .. }
             | BugEffect::ReportedTermIgnored { .. }
     );
-    explain(mutant, caption, is_frequent)
+    explain(bug, caption, is_frequent)
 }
 
 /// Explains a bug's effect in the parts of a replica outside Raft.
 pub(super) fn replica(
     node: NodeId,
-    mutant: InjectedBug,
+    bug: InjectedBug,
     effect: &flotilla_replica::BugEffect,
 ) -> Explanation {
     use flotilla_replica::BugEffect;
@@ -237,22 +237,19 @@ pub(super) fn replica(
             | BugEffect::AppliedAtOwnTime { .. }
             | BugEffect::ReadCountedAlone
     );
-    explain(mutant, caption, is_frequent)
+    explain(bug, caption, is_frequent)
 }
 
 /// Adds the bug's description to a caption. A frequent effect is only a detail, or it would
 /// drown out the other events.
-fn explain(mutant: InjectedBug, caption: String, is_frequent: bool) -> Explanation {
-    let reason = Some(format!(
-        "This is the injected bug. {}",
-        mutant.description()
-    ));
+fn explain(bug: InjectedBug, caption: String, is_frequent: bool) -> Explanation {
+    let reason = Some(format!("This is the injected bug. {}", bug.description()));
     if is_frequent {
         detail("known-bug", caption, reason)
     } else {
         story("known-bug", caption, reason)
     }
-    .by(mutant.name(), mutant.source())
+    .by(bug.name(), bug.source())
 }
 
 fn itself(node: NodeId, other: NodeId) -> String {

@@ -245,7 +245,7 @@ pub(super) fn explain(node: NodeId, event: &Event) -> Explanation {
         )
         .by(rejoin::RULE, rejoin::SOURCE),
         Event::ForeignSnapshotTrusted {
-            mutant,
+            bug,
             covers,
             cluster,
         } => story(
@@ -256,8 +256,8 @@ pub(super) fn explain(node: NodeId, event: &Event) -> Explanation {
                 entry(*covers)
             )),
         )
-        .by(mutant.name(), mutant.source()),
-        Event::KnownBug { mutant, effect } => injected_bugs::replica(node, *mutant, effect),
+        .by(bug.name(), bug.source()),
+        Event::InjectedBug { bug, effect } => injected_bugs::replica(node, *bug, effect),
         Event::EntriesUnreadable(failed) => story(
             "entries-unreadable",
             format!("{node} can't read old entries, so it will send a snapshot."),
