@@ -1,11 +1,5 @@
 //! What the simulator and the view know of old feature levels. `scenario/legacy.rs` opens the
 //! scenario files of earlier releases.
 
-use flotilla_types::Level;
-
-/// The first level with Redis commands and replicated settings, to which a cluster can be raised.
-/// Simulated connections need at least this one.
-pub const FIRST_WITH_COMMANDS: Level = Level::TWO;
-
 /// The command for which the request `raise_level` stood, at the prompt of release 0.2.0.
 pub const RAISE_LEVEL_COMMAND: &str = "CONFIG SET level 2";

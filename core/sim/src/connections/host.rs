@@ -1,8 +1,8 @@
 //! What a simulated server does with the commands that a real one answers outside the core.
 
-use crate::legacy::FIRST_WITH_COMMANDS;
 use crate::scenario::sent_value;
 use bytes::Bytes;
+use flotilla_cache::FOUNDED;
 use flotilla_cache::{NamedSettings, Operation, setting_aliases};
 use flotilla_client::{Caller, ConnectionHost, Handled};
 use flotilla_redis::{Error, ServerCommand, Value, matches, quoted, setting_value};
@@ -33,7 +33,7 @@ fn change(name: &str, value: &str) -> Result<Operation, Error> {
     }
 
     let level = value.parse().ok().and_then(Level::new);
-    match level.filter(|level| name == LEVEL && *level >= FIRST_WITH_COMMANDS) {
+    match level.filter(|level| name == LEVEL && *level >= FOUNDED) {
         Some(level) => Ok(Operation::RaiseLevel(level)),
         None => Err(Error::new(format_args!(
             "a simulated server can set `{LEVEL}` to a number up to {}, and the settings that \

@@ -2,9 +2,9 @@
 //! leave database 0 to the simulator's other requests.
 
 use super::{RunMode, pick, requests};
-use crate::legacy::FIRST_WITH_COMMANDS;
 use crate::scenario::{Action, Operation, ReadPath};
 use crate::world::World;
+use flotilla_cache::FOUNDED;
 use flotilla_redis::{Command, Family, Flag, Run, commands_at, join_line, random_word};
 use flotilla_types::{Level, Rng};
 
@@ -62,8 +62,7 @@ fn is_type(family: Family) -> bool {
 fn row(level: Level, rng: &mut Rng) -> &'static Command {
     // A level's few additions would seldom come up among all rows, so a tenth of the draws take
     // only rows that the first command table lacks.
-    let is_new =
-        |row: &&Command| commands_at(FIRST_WITH_COMMANDS).all(|old| !core::ptr::eq(old, *row));
+    let is_new = |row: &&Command| commands_at(FOUNDED).all(|old| !core::ptr::eq(old, *row));
     let only_new = rng.chance(100_000);
     let adds = !only_new && rng.chance(330_000);
     let is_drawn = |row: &&Command| {

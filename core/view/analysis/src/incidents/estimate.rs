@@ -11,10 +11,10 @@ use super::cards::counted;
 use super::faults::{Fault, Kind};
 use crate::command_log::commands::Command;
 use bytes::Bytes;
+use flotilla_cache::FOUNDED;
 use flotilla_frame::explain::span;
 use flotilla_frame::model::Waits;
 use flotilla_redis::{Family, Run, join_line};
-use flotilla_sim::legacy::FIRST_WITH_COMMANDS;
 use flotilla_sim::{Action, Latency, Rerun, Scenario, World, bounds};
 use flotilla_types::{Duration, Instant, NodeId};
 
@@ -211,7 +211,7 @@ impl Summary {
         let sync = self.faults.mean_sync_time().0;
         scenario.disk.sync_latency =
             Latency::Uniform(Duration(sync * 9 / 10), Duration(sync * 11 / 10));
-        scenario.server.level = scenario.server.level.max(FIRST_WITH_COMMANDS);
+        scenario.server.level = scenario.server.level.max(FOUNDED);
         Some(scenario)
     }
 

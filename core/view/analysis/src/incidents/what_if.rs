@@ -6,11 +6,11 @@ use super::estimate::{Part, string_of_length};
 use super::faults::Kind;
 use crate::compare::{self, Incident, Measures};
 use flotilla_cache::Cache;
+use flotilla_cache::FOUNDED;
 use flotilla_frame::model::{CompareSubject, Measured};
 use flotilla_frame::observer::RunObserver;
 use flotilla_frame::settings::ELECTION_TIMEOUT;
 use flotilla_redis::join_line;
-use flotilla_sim::legacy::FIRST_WITH_COMMANDS;
 use flotilla_sim::{Rerun, Scenario, Timeline, World};
 use flotilla_types::{Instant, Settings};
 use std::cmp::Reverse;
@@ -47,7 +47,7 @@ fn copy_settings(scenario: &mut Scenario, cache: &Cache) {
     }
     scenario.overrides.in_every_cluster = overrides;
     scenario.server.cache = settings.config;
-    scenario.server.level = cache.level().max(FIRST_WITH_COMMANDS);
+    scenario.server.level = cache.level().max(FOUNDED);
 }
 
 /// Makes the simulation start with a cache that is as full as `cache`.
