@@ -192,16 +192,17 @@ test('a client sets a key and reads it @main', async ({ page }) => {
   await requestForm(page);
   const send = panel(page).getByRole('button', { name: 'Send', exact: true });
   await panel(page).getByRole('textbox', { name: 'Key' }).fill('fruit');
-  await panel(page).getByRole('textbox', { name: 'Value' }).fill('pear');
+  await panel(page).getByRole('textbox', { name: 'Value' }).fill('red  pear');
   await send.click();
   await expect(page.locator('[data-paused]')).toContainText('Play to get the answer');
 
   await playUntil(page, () => expect(panel(page)).toContainText('written'));
   await panel(page).getByRole('combobox', { name: 'Operation' }).selectOption('get');
   await send.click();
-  await playUntil(page, () => expect(panel(page)).toContainText('GET fruit: "pear"'));
+  await playUntil(page, () => expect(panel(page)).toContainText('GET fruit: "red  pear"'));
   await card(page, Number(await leader(page).getAttribute('data-node')), 'Cache');
-  await expect(page.locator('[data-key="fruit"]')).toContainText('pear');
+  // Unlike the matchers, `innerText` has the spaces that are drawn.
+  await expect.poll(() => page.locator('[data-key="fruit"]').innerText()).toContain('red  pear');
 
   // A section stays open only on the way from server to server.
   await server(page, 2).click();

@@ -41,7 +41,7 @@ li {
   box-shadow: inset 0 0 0 1px var(--line);
   background: var(--ground);
   text-overflow: ellipsis;
-  white-space: nowrap;
+  white-space: pre;
 }
 .more {
   box-shadow: none;

@@ -271,7 +271,7 @@ tr[aria-current="true"] {
   min-width: 24px;
   text-align: left;
   vertical-align: top;
-  white-space: normal;
+  white-space: pre-wrap;
 }
 td .link:not(:hover) {
   text-decoration: none;

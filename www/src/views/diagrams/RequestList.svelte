@@ -70,7 +70,7 @@ th,
 }
 td .link {
   text-align: left;
-  white-space: normal;
+  white-space: pre-wrap;
 }
 .member td {
   color: var(--bad);

@@ -510,6 +510,7 @@ text {
   font-weight: 600;
 }
 .label {
+  white-space: pre;
   font-size: 13px;
   font-weight: 500;
   paint-order: stroke;
