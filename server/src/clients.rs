@@ -1,8 +1,8 @@
 //! Redis clients. Start with `connection.rs`.
 //!
 //! `connection.rs` reads and writes a socket. The core's `Connections` has all rules between
-//! commands and replies, and leaves the commands about this server to `connected_client.rs`, `config.rs`,
-//! `registry.rs` and `slowlog.rs`.
+//! commands and replies, and leaves the commands about this server to `connected_client.rs`,
+//! `config.rs`, `registry.rs` and `slowlog.rs`.
 
 pub(crate) mod budget;
 mod config;

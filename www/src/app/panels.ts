@@ -1,6 +1,6 @@
 /**
- * The component of each panel. They load together, after the core. A new panel also needs a
- * `PanelId`.
+ * The component of each panel. They load together, after the WebAssembly module. A new panel also
+ * needs a `PanelId`.
  */
 import type { Component } from 'svelte';
 import Card from '../features/cards/Card.svelte';

@@ -1,4 +1,4 @@
-//! Gets reads into the log while writes are rare.
+//! Logs which keys were read, for eviction, while writes are rare. It is unrelated to `FLUSHDB`.
 //!
 //! Reads normally travel with the entries of writes. In a nearly full cache that is too late,
 //! because the next batch of writes evicts keys at once. There, a server *flushes* its whole buffer

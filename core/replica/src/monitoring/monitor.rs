@@ -47,7 +47,9 @@ pub struct Monitor {
     /// The committed entries from the disk that are not applied yet. Applying them belongs to the
     /// start.
     replay: Range<Index>,
+    /// All alerts as of the last update.
     raised: Vec<Alert>,
+    /// The latest result of `cluster_alerts`.
     of_cluster: Vec<Alert>,
     has_skipped_update: bool,
     /// When each follower last answered. Empty unless this server leads.
@@ -442,6 +444,7 @@ impl Monitor {
             Some(_) => NEARLY_FULL_PERCENT - 5,
             None => NEARLY_FULL_PERCENT,
         };
+        // The policy is in force only once the cluster is founded.
         let refuses =
             Rule::Founded.holds_at(cache.level()) && cache.policy() == EvictionPolicy::NoEviction;
         let bound = CacheBound::of(cache);

@@ -1,4 +1,5 @@
-//! The table of all alerts. `alerts.rs` and `monitoring/` raise them.
+//! The table of all alerts. `alerts.rs` and `monitoring/` raise them, and `Replica::alerts` adds
+//! that of a stalled disk.
 
 use super::alert_causes::{LeaseObstacle, StallCause};
 use super::cache_bound::CacheBound;

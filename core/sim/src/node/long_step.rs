@@ -3,8 +3,8 @@
 //! The replica computes the whole step at once, so its state and its events show from the start.
 //! But as on a real server, its messages, writes and replies leave only at the end, and its
 //! clients' connections wait until then. Meanwhile its [`Relay`](flotilla_replica::Relay) speaks
-//! for it. The relay's copies of messages cross the simulated network. Its notices bypass that,
-//! like reports.
+//! for it. The relay's copies of messages cross the simulated network, but its notices that the
+//! server is busy reach the peers directly.
 
 use super::{Node, Status};
 use crate::world::step::{Place, SimEventKind};
@@ -78,7 +78,7 @@ impl World {
         let interval = replica.config().raft.heartbeat_interval;
 
         // A pause stops the whole process: the step gets no further, and the relay is silent.
-        let mut pause = interval;
+        let mut wait = interval;
         step.is_announced = false;
         if node.input_queue.is_paused() {
             step.ends_at = step.ends_at.max(step.looked_at + interval) + time.since(step.looked_at);
@@ -86,13 +86,13 @@ impl World {
             return self.end_long_step(id, step);
         } else {
             let relayed = node.relay.take_due(node.clock.at(time), interval);
-            pause = relayed.pause;
+            wait = relayed.pause;
             step.is_announced = relayed.is_in_long_step;
             self.send_relayed(id, relayed);
         }
 
         step.looked_at = time;
-        step.due = self.schedule_with_key(step.ends_at.min(time + pause), Due::LongStep(id));
+        step.due = self.schedule_with_key(step.ends_at.min(time + wait), Due::LongStep(id));
         self.node_mut(id).long_step = Some(step);
     }
 

@@ -126,7 +126,7 @@ pub use walkthrough::{
 
 /// Declares types for the playground: camel case in JSON, and a TypeScript declaration if asked
 /// for.
-macro_rules! border {
+macro_rules! playground_types {
     ($($(#[$meta:meta])* pub $kind:tt $name:ident $body:tt)*) => {$(
         $(#[$meta])*
         #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
@@ -135,9 +135,9 @@ macro_rules! border {
         pub $kind $name $body
     )*};
 }
-use border;
+use playground_types;
 
-border! {
+playground_types! {
     /// Everything that changed since the last update.
     pub struct PageUpdate {
         pub frame: Frame,

@@ -30,8 +30,8 @@ const MAX_BUTTONS = 3;
 const TOUR = 'tour';
 
 /**
- * Tells whether a run is one of the tour. Releases up to 0.11.0 also completed subjects in passing,
- * in any run.
+ * Tells whether a run belongs to the tour: a completed subject has `since`, or the run began on the
+ * first screen. Runs that were saved up to 0.11.0 may have completed subjects outside the tour.
  */
 const isOfTour = (progress: readonly TourProgress[] = [], source?: string): boolean =>
   progress.some(({ since }) => since !== undefined || source === FIRST_SCREEN);

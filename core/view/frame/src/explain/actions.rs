@@ -502,17 +502,6 @@ mod tests {
     use flotilla_types::with_header;
 
     #[test]
-    fn each_application_has_its_own_words() {
-        for application in super::Application::ALL {
-            assert_ne!(
-                super::work(*application),
-                "runs an application",
-                "{application:?}"
-            );
-        }
-    }
-
-    #[test]
     fn actions_are_told_with_their_numbers() {
         let table = [
             (

@@ -138,6 +138,7 @@ impl Recent {
             found.extend(around.map(|entry| (entry.position, entry)));
         }
 
+        // Skip the entries of the scenario's initial logs, and those that are shown already.
         found.retain(|at, _| !elections::is_given(world, *at));
         found.retain(|at, _| self.entries.iter().all(|(entry, _)| entry.position != *at));
         Vec::from_iter(

@@ -1,12 +1,12 @@
 //! The playground's data about a server's cache, and about the model service, which a leader can
 //! ask which keys to evict.
 
-use super::{KeyName, border};
+use super::{KeyName, playground_types};
 use flotilla_cache::{EvictionPolicy, PolicyKind};
 use flotilla_sim::ServiceMode;
 use serde::Serialize;
 
-border! {
+playground_types! {
     pub struct CacheView {
         /// The size of all keys and values.
         pub bytes: u64,

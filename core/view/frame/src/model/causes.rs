@@ -1,10 +1,10 @@
 //! The playground's data about why an event happened: earlier steps of the simulation, and the
 //! links between them.
 
-use super::{ComparedEntry, EventView, KeyName, Phrase, border};
+use super::{ComparedEntry, EventView, KeyName, Phrase, playground_types};
 use serde::Serialize;
 
-border! {
+playground_types! {
     pub struct WhyView {
         pub event: EventView,
         /// For a commit: who has stored the entry, as the leader knows.

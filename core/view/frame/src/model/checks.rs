@@ -1,9 +1,9 @@
 //! Invariants, and the clients' requests that the linearizability check judges.
 
-use super::border;
+use super::playground_types;
 use serde::{Deserialize, Serialize};
 
-border! {
+playground_types! {
     /// A property that is checked after every step.
     pub struct CheckInfo {
         pub name: String,

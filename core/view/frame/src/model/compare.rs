@@ -1,11 +1,11 @@
 //! The playground's data for comparing two variants of a scenario, A and B: what can be changed,
 //! how each run went, and the result.
 
-use super::{SettingChange, border};
+use super::{SettingChange, playground_types};
 use flotilla_types::Instant;
 use serde::{Deserialize, Serialize};
 
-border! {
+playground_types! {
     /// A run or an incident, and the settings that a comparison of it can change.
     pub struct CompareSubject {
         /// The input for `Experiment::new`. Its format may change between releases.

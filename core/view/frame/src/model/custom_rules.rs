@@ -1,9 +1,9 @@
 //! Rules that a reader writes, and what a test says about them.
 
-use super::border;
+use super::playground_types;
 use serde::Serialize;
 
-border! {
+playground_types! {
     /// A rule that can be replaced.
     pub struct RuleInfo {
         /// Its key in `[rules]`: `vote`.

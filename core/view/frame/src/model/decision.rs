@@ -1,9 +1,9 @@
 //! Which lines of the source decided an event, and what the server compared.
 
-use super::{Tone, border};
+use super::{Tone, playground_types};
 use serde::Serialize;
 
-border! {
+playground_types! {
     pub struct DecisionView {
         /// A function in the `rules.rs` of `raft` or `storage`, or `recovery` for
         /// `core/storage/src/cases.rs`.

@@ -1,10 +1,10 @@
 //! A time window of the sequence diagram. Arrows and marks are stored by column: one vector for
 //! each property.
 
-use super::border;
+use super::playground_types;
 use serde::Serialize;
 
-border! {
+playground_types! {
     pub struct WindowView {
         pub from: u64,
         pub to: u64,

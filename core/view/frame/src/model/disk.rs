@@ -1,10 +1,10 @@
 //! The playground's data about a server's simulated disk: its files, the data that is not synced
 //! yet, and what the last crash lost.
 
-use super::border;
+use super::playground_types;
 use serde::Serialize;
 
-border! {
+playground_types! {
     pub struct DiskView {
         /// Whether the machine is on. A killed server can still lose unsynced data by a crash.
         pub powered: bool,

@@ -1,9 +1,9 @@
 //! The text of a scenario in an editor. Places are offsets in UTF-16, as in JavaScript.
 
-use super::border;
+use super::playground_types;
 use serde::Serialize;
 
-border! {
+playground_types! {
     pub struct CheckedText {
         pub error: Option<MarkedText>,
         /// The parts that have no effect. They don't keep the text from opening.

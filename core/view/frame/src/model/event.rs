@@ -1,9 +1,9 @@
 //! Events, marks on the timeline and violated invariants.
 
-use super::border;
+use super::playground_types;
 use serde::Serialize;
 
-border! {
+playground_types! {
     pub struct EventView {
         /// The step's number times 1000, plus the event's index in the step.
         pub id: u64,

@@ -1,11 +1,11 @@
 //! The playground's data for exercises: the one that a student solves, and the choices and files of
 //! a teacher who makes one.
 
-use super::border;
+use super::playground_types;
 use flotilla_sim::Exercise;
 use serde::Serialize;
 
-border! {
+playground_types! {
     /// The exercise of the open scenario.
     pub struct ExerciseView {
         pub file: Exercise,

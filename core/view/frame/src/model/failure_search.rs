@@ -1,9 +1,9 @@
 //! The search for failures: injected bugs, kinds of faults, progress and results.
 
-use super::{ViolationView, border};
+use super::{ViolationView, playground_types};
 use serde::{Deserialize, Serialize};
 
-border! {
+playground_types! {
     /// An injected bug that can be switched on.
     pub struct InjectedBugInfo {
         /// Its name in scenario files.

@@ -1,9 +1,9 @@
 //! The summary of a run, the commands that its clients sent, and an estimate for other settings.
 
-use super::{Diagnosis, KeyName, Tone, border};
+use super::{Diagnosis, KeyName, Tone, playground_types};
 use serde::{Deserialize, Serialize};
 
-border! {
+playground_types! {
     pub struct SummaryView {
         pub title: String,
         pub about: String,

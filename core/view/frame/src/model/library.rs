@@ -1,9 +1,9 @@
 //! The data that only the npm package reads.
 
-use super::border;
+use super::playground_types;
 use serde::Serialize;
 
-border! {
+playground_types! {
     /// A key with its whole value. Both are in RESP2, with one character for each byte.
     pub struct CachedKeyView {
         pub database: u8,

@@ -1,10 +1,10 @@
 //! The playground's data about a table of Raft logs that a person typed: whether Raft can produce
 //! them, who can win an election, and which entries are safe.
 
-use super::border;
+use super::playground_types;
 use serde::Serialize;
 
-border! {
+playground_types! {
     /// What Raft's rules say about a table of logs at rest.
     #[derive(Default)]
     pub struct LogAnswers {

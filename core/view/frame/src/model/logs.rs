@@ -1,9 +1,9 @@
 //! The log strip: what each server has, in rows that share an axis of indexes.
 
-use super::{RecoveryView, border};
+use super::{RecoveryView, playground_types};
 use serde::Serialize;
 
-border! {
+playground_types! {
     pub struct LogsView {
         /// The short name of the cluster: `7c02`.
         pub cluster: String,

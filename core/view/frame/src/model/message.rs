@@ -1,10 +1,10 @@
 //! Messages in flight.
 
-use super::border;
+use super::playground_types;
 use flotilla_sim::MessageKind;
 use serde::Serialize;
 
-border! {
+playground_types! {
     pub struct MessageView {
         /// Unique in the run.
         pub id: u64,

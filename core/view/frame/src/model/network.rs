@@ -1,10 +1,10 @@
 //! The playground's data about sites, links with limits of their own, and each server's machine.
 //! They appear on the stage, which is the drawing of the cluster.
 
-use super::border;
+use super::playground_types;
 use serde::Serialize;
 
-border! {
+playground_types! {
     pub struct StageNetwork {
         /// The sites, sorted by their first servers.
         pub sites: Vec<StageSite>,

@@ -1,10 +1,10 @@
 //! The Redis commands that a client was told to send, and their replies.
 
-use super::border;
+use super::playground_types;
 use flotilla_sim::Operation;
 use serde::Serialize;
 
-border! {
+playground_types! {
     pub struct PromptView {
         /// The newest commands and replies until the moment shown, oldest first.
         pub exchanges: Vec<ExchangeView>,

@@ -1,10 +1,10 @@
 //! A server's recovery from its disk, divided into phases for the reader. In the simulation, the
 //! server reads, compares and decides in a single step.
 
-use super::{DecisionView, LogRow, Rule, border};
+use super::{DecisionView, LogRow, Rule, playground_types};
 use serde::Serialize;
 
-border! {
+playground_types! {
     /// A server's latest start, for its card.
     pub struct StartView {
         /// The outcome in a few words: `vote on hold`.

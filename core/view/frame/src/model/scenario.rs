@@ -1,11 +1,11 @@
 //! Scenarios, their settings, and runs saved as tests.
 
-use super::{MarkerKind, Phrase, border};
+use super::{MarkerKind, Phrase, playground_types};
 use flotilla_sim::{Action, Expectation};
 use flotilla_types::Setting;
 use serde::{Deserialize, Serialize};
 
-border! {
+playground_types! {
     /// A scenario of the menu.
     pub struct ScenarioInfo {
         /// The name of its file: `follower-recovery`.

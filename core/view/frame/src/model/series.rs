@@ -1,6 +1,6 @@
 //! Metrics over time, and servers side by side.
 
-use super::border;
+use super::playground_types;
 use serde::Serialize;
 
 #[derive(Clone, Debug, PartialEq, Serialize)]
@@ -37,7 +37,7 @@ pub enum ChartSubject {
     Servers,
 }
 
-border! {
+playground_types! {
     pub struct ComparisonView {
         pub servers: Vec<u32>,
         /// The server that the others are compared with.

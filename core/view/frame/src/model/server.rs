@@ -1,11 +1,11 @@
 //! A server as the playground draws it, and the details that an open panel shows.
 
-use super::{CacheView, DiskView, SavedDiskView, StartView, border};
+use super::{CacheView, DiskView, SavedDiskView, StartView, playground_types};
 use flotilla_raft::Standing;
 use flotilla_replica::monitoring::{RoleKind, Severity};
 use serde::Serialize;
 
-border! {
+playground_types! {
     /// The state of one server.
     ///
     /// While the server is down, `term`, `voted_for` and the fields of the log are what is durable

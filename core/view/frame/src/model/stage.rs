@@ -1,10 +1,10 @@
 //! The data of the stage, which is the playground's drawing of the cluster: the keys and commands
 //! in caches, log entries and clients, and the history of one key.
 
-use super::{CacheRowView, ShadowView, StageNetwork, StageServer, Tone, border};
+use super::{CacheRowView, ShadowView, StageNetwork, StageServer, Tone, playground_types};
 use serde::{Deserialize, Serialize};
 
-border! {
+playground_types! {
     #[derive(Deserialize)]
     pub struct KeyName {
         pub database: u8,

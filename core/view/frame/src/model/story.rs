@@ -1,11 +1,11 @@
 //! The story of a scenario: a guided tour in steps, on the branch of the run that is shown. Its
 //! "What if" is an alternative that runs on a branch of its own.
 
-use super::{EventView, Evidence, Phrase, StepSubject, border};
+use super::{EventView, Evidence, Phrase, StepSubject, playground_types};
 use flotilla_sim::StoryStep;
 use serde::Serialize;
 
-border! {
+playground_types! {
     pub struct StoryView {
         pub run: StoryRun,
         /// The story's steps. On the branch of the "What if", only its step.

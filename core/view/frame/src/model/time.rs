@@ -1,11 +1,11 @@
 //! The playground's data for searches along the timeline, and for branches: versions of a run that
 //! differ in their actions.
 
-use super::{EventView, NodeStatus, ViolationView, border};
+use super::{EventView, NodeStatus, ViolationView, playground_types};
 use flotilla_replica::monitoring::RoleKind;
 use serde::Serialize;
 
-border! {
+playground_types! {
     pub struct SearchResult {
         pub found: bool,
         /// What was found, or why the search ended.

@@ -1,10 +1,10 @@
 //! The playground's data for the tour: the experiments that lead from a write to the stale-snapshot
 //! bug.
 
-use super::{NextExperiment, border};
+use super::{NextExperiment, playground_types};
 use serde::{Deserialize, Serialize};
 
-border! {
+playground_types! {
     /// What a walkthrough contributes to the tour, and how the tour can go on after it.
     pub struct TourView {
         /// The subjects that the walkthrough's steps show.

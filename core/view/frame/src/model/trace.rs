@@ -5,12 +5,12 @@
 
 use super::{
     CheckState, ClientView, CutView, EntryView, EventView, Field, Marker, NodeView, StoryRun,
-    ViolationView, border,
+    ViolationView, playground_types,
 };
 use flotilla_sim::Expectation;
 use serde::Serialize;
 
-border! {
+playground_types! {
     /// What holds for the whole trace.
     pub struct TraceView {
         /// The servers' names, for sentences and lanes. In addresses, the first server is `n1`.

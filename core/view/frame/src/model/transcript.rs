@@ -1,12 +1,12 @@
 //! The clients' connections, and their prompts: what each has sent on its first connection, and
 //! what it has got.
 
-use super::border;
+use super::playground_types;
 use serde::Serialize;
 
-border! {
+playground_types! {
     pub struct ConnectionsView {
-        /// Whether a client has sent a Redis command until the moment shown.
+        /// Whether any client has sent a Redis command by the moment shown.
         pub has_redis_commands: bool,
         /// The prompts of the clients that have connected or sent a command.
         pub prompts: Vec<PromptState>,

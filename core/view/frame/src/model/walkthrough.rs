@@ -1,11 +1,13 @@
 //! The playground's data for a walkthrough: the steps that explain what followed from a reader's
 //! action.
 
-use super::{EntriesView, ForwardedMessage, KeyName, MessageView, StoryStepView, TourView, border};
+use super::{
+    EntriesView, ForwardedMessage, KeyName, MessageView, StoryStepView, TourView, playground_types,
+};
 use flotilla_sim::Action;
 use serde::Serialize;
 
-border! {
+playground_types! {
     #[doc(alias = "walkthrough")]
     pub struct SequelView {
         /// Names the actions: `You crashed n1`.
