@@ -87,7 +87,7 @@ impl State {
         }
     }
 
-    /// Looks up a key for a write. Also returns the key, unless it has expired.
+    /// Looks up a key for a write. Also returns its [`CachedKey`], unless that has expired.
     pub(super) fn find_for_write<'a>(
         &self,
         database: u8,

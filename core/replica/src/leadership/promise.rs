@@ -50,7 +50,6 @@ impl StoredPromise {
     /// Switches promises on with their level, and brings the marker in line with the settings.
     pub(crate) fn advance(&mut self, shared: &mut Shared) {
         // A new cluster has its first lease before the founding is applied.
-
         let needed = shared.applied.index.max(shared.founding_index());
         let has_promises = has_promises_at(shared, needed);
         shared.raft.count_promises(has_promises);
