@@ -59,9 +59,10 @@ fn playing_and_searching_stop_at_the_failure() {
     session.seek_previous();
     assert_eq!(session.step(), 8);
     assert_eq!(session.update(&Look::default()).frame.violations, []);
-    session.seek_next();
-    session.seek_next();
-    assert_eq!(session.step(), 9);
+    for key_event in [9, 10, 10] {
+        session.seek_next();
+        assert_eq!(session.step(), key_event);
+    }
     assert!(session.search_result().is_some_and(|result| !result.found));
 }
 
