@@ -22,7 +22,7 @@ jobs:
       matrix:
         include:
           - { name: lints, cache: lints, options: --only fmt --only clippy --only doc }
-          - { name: native, cache: native, options: --only crates --only servers --only documents --only native-rest --only long --only external }
+          - { name: native, cache: native, options: --only data --only consensus --only servers --only documents --only native-rest --only long --only external }
           - { name: sweep, cache: sweep, options: --only sweep }
           - { name: WebAssembly, cache: wasm, options: --only page-check --only wasm-node --only wasm-long --only wasm-browser --only page-main }
           - { name: page 1, cache: page, options: --only wasm-size --only page-e2e --shard 1/2 }

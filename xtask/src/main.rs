@@ -58,9 +58,9 @@ Build and test:
                     playground tests, but not `upgrade`, `package`, `windows`, `soak` or `fuzz`
     --rest          Run only the stages that --all adds
     --quick         Run all stages that need neither a browser nor a production build
-    --only STAGE    Run only this stage (repeatable): fmt, clippy, doc, page-check, crates,
-                    servers, wasm-node, page-main, documents, native-rest, long, external, sweep,
-                    wasm-long, wasm-browser, wasm-size, page-e2e
+    --only STAGE    Run only this stage (repeatable): fmt, clippy, doc, page-check, data,
+                    consensus, servers, wasm-node, page-main, documents, native-rest, long,
+                    external, sweep, wasm-long, wasm-browser, wasm-size, page-e2e
     --shard I/N     Run all stages, but only shard I of N of page-e2e
     --verbose       Show the output of passing stages too
   packages        List the missing Debian or Ubuntu packages that `test --all` needs

@@ -1,7 +1,7 @@
 //! Divides the native tests among the stages.
 //!
-//! The stages `crates` and `servers` use the unoptimized profile `dev`, because optimizing takes
-//! longer than their tests. All others share the optimized build of a plain `cargo test`.
+//! The stages `data`, `consensus` and `servers` use the unoptimized profile `dev`, because
+//! optimizing takes longer than their tests. All others share the build of a plain `cargo test`.
 
 use std::num::NonZeroUsize;
 use std::thread::available_parallelism;
@@ -15,16 +15,18 @@ use crate::{RAFT_RS, install, runner, seed};
 const UNOPTIMIZED: &str = "dev";
 const OPTIMIZED: &str = "test";
 
-/// The packages of which the stage `crates` runs every test. No other stage compiles their tests.
-const QUICK_PACKAGES: [&str; 5] = [
+/// The packages of the stage `data`, which don't depend on Raft.
+pub(crate) const DATA_PACKAGES: &[&str] = &[
     "flotilla-types",
-    "flotilla-raft",
     "flotilla-storage",
     "flotilla-cache",
-    "flotilla-client",
+    "flotilla-redis",
 ];
 
-/// The other packages of the stage `crates`. It leaves some of their tests to later stages.
+pub(crate) const CONSENSUS_PACKAGES: &[&str] =
+    &["flotilla-raft", "flotilla-replica", "flotilla-client"];
+
+/// The packages of `data` and `consensus` that leave some of their tests to later stages.
 const MIXED_PACKAGES: [&str; 2] = ["flotilla-redis", "flotilla-replica"];
 
 /// The tests in the server's program `all` that the stage `servers` runs.
@@ -36,8 +38,8 @@ const SERVER_TESTS: &[&str] = &[
     "recovery::",
 ];
 
-/// Parts of the names of the tests that `crates` and `servers` leave to `native-rest`, because
-/// they take over five seconds unoptimized.
+/// Parts of the names of the tests that the unoptimized stages leave to `native-rest`, because
+/// they would take over five seconds.
 const SLOW_TESTS: &[&str] = &[
     "every_type_takes_about_what_it_counts",
     "released_levels_keep_their_results_and_counts",
@@ -78,10 +80,9 @@ pub(crate) const DOCUMENT_TESTS: &[&str] = &[
     "the_patterns_in_the_documents_work",
 ];
 
-/// Runs the stage `crates`, and returns the number of passed tests.
-pub(crate) fn crates(sh: &Shell) -> Result<usize> {
-    let tests = command(sh, UNOPTIMIZED, Inputs::ServerCore)?;
-    let tests = tests.args(each("--package", &crate_packages()));
+/// Runs the quick tests of these packages, and returns the number of those that passed.
+pub(crate) fn quick(sh: &Shell, packages: &[&str], inputs: Inputs) -> Result<usize> {
+    let tests = command(sh, UNOPTIMIZED, inputs)?.args(each("--package", packages));
     let tests = tests.args(["--tests", "--"]).args(skip_later_stages());
     runner::run(runner::PHASE, tests)
 }
@@ -94,7 +95,7 @@ pub(crate) fn servers(sh: &Shell) -> Result<usize> {
 }
 
 /// Runs the tests that no other stage has, and the doctests. Without nextest, it repeats some of
-/// [`crates`] and [`servers`], because Cargo's own filters can't name a package.
+/// [`quick`] and [`servers`], because Cargo's own filters can't name a package.
 pub(crate) fn rest(sh: &Shell) -> Result<usize> {
     let filter = install::nextest(sh).map(|_| format!("--filterset={}", rest_filterset()));
     let skipped = each("--skip", &[LONG_TESTS, DOCUMENT_TESTS].concat());
@@ -115,11 +116,11 @@ pub(crate) fn external(sh: &Shell) -> Result<usize> {
     runner::run(runner::PHASE, tests.args(["--test=external", RAFT_RS]))
 }
 
-/// Returns the command for the tests of a plain `cargo test`, without the [`QUICK_PACKAGES`].
+/// Returns the command for the tests of a plain `cargo test`, without the [`quick_packages`].
 fn optimized_tests(sh: &Shell) -> Result<Cmd<'_>> {
     let tests = command(sh, OPTIMIZED, Inputs::Rust)?;
     let tests = tests.args(["--tests", "--workspace", "--exclude=flotilla-web"]);
-    Ok(tests.args(each("--exclude", &QUICK_PACKAGES)))
+    Ok(tests.args(each("--exclude", &quick_packages())))
 }
 
 /// Returns the command of nextest, which lists the slowest tests, or else that of Cargo.
@@ -137,8 +138,11 @@ fn command<'a>(sh: &'a Shell, profile: &str, inputs: Inputs) -> Result<Cmd<'a>> 
     Ok(test.arg("--locked").env("PROPTEST_RNG_SEED", seed))
 }
 
-fn crate_packages() -> Vec<&'static str> {
-    [&QUICK_PACKAGES[..], &MIXED_PACKAGES].concat()
+/// Returns the packages of which [`quick`] runs every test. No later stage compiles their tests.
+fn quick_packages() -> Vec<&'static str> {
+    let mut packages = [DATA_PACKAGES, CONSENSUS_PACKAGES].concat();
+    packages.retain(|name| !MIXED_PACKAGES.contains(name));
+    packages
 }
 
 /// Repeats an option for each of its values.
@@ -150,7 +154,7 @@ fn skip_later_stages() -> Vec<&'static str> {
     each("--skip", &[SLOW_TESTS, LONG_TESTS, DOCUMENT_TESTS].concat())
 }
 
-/// Describes what [`crates`] and [`servers`] leave out, in nextest's filter language.
+/// Describes what [`quick`] and [`servers`] leave out, in nextest's filter language.
 fn rest_filterset() -> String {
     let any = |terms: &[&str], term: fn(&&str) -> String| {
         Vec::from_iter(terms.iter().map(term)).join(" | ")
@@ -166,14 +170,14 @@ fn rest_filterset() -> String {
 mod tests {
     use std::collections::BTreeSet;
 
-    use super::{DOCUMENT_TESTS, LONG_TESTS, QUICK_PACKAGES, SLOW_TESTS};
-    use super::{Result, Shell, cmd, crate_packages, each};
+    use super::{CONSENSUS_PACKAGES, DATA_PACKAGES, DOCUMENT_TESTS, LONG_TESTS, SLOW_TESTS};
+    use super::{Result, Shell, cmd, each, quick_packages};
     use crate::files;
 
     #[test]
     fn no_test_of_a_quick_package_is_left_to_a_stage_that_does_not_compile_it() -> Result<()> {
         let sh = crate::project_shell()?;
-        for package in QUICK_PACKAGES {
+        for package in quick_packages() {
             let directory = sh.current_dir().join(package.replace("flotilla-", "core/"));
             for file in files::below(&directory)? {
                 let source = sh.read_file(directory.join(&file))?;
@@ -213,7 +217,7 @@ mod tests {
             "flotilla-view",
             "flotilla",
         ];
-        let crates = crate_packages();
+        let crates = [DATA_PACKAGES, CONSENSUS_PACKAGES].concat();
         let singles = crates.chunks(1).chain(others.chunks(1));
         for packages in singles {
             let build = build_of(&sh, packages)?;

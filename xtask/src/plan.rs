@@ -7,7 +7,7 @@ use crate::stages::{STAGES, Stage};
 use crate::system::{MICROMAMBA, Need};
 
 /// The stages that run without options. They need only Rust, a C compiler and Node.js.
-const DEFAULT_STAGES: [&str; 4] = ["crates", "servers", "wasm-node", "page-main"];
+const DEFAULT_STAGES: [&str; 5] = ["data", "consensus", "servers", "wasm-node", "page-main"];
 
 /// The stages that need a browser or the build for publishing.
 const SLOW_STAGES: [&str; 4] = ["wasm-browser", "wasm-size", "page-main", "page-e2e"];
@@ -110,7 +110,10 @@ mod tests {
     fn the_default_and_the_rest_run_each_stage_once() {
         let default = stages("");
         let rest = stages("--all --rest");
-        assert_eq!(default, ["crates", "servers", "wasm-node", "page-main"]);
+        assert_eq!(
+            default.join(" "),
+            "data consensus servers wasm-node page-main"
+        );
         assert_eq!(stages("--force"), default);
         for name in STAGES.iter().map(|stage| stage.name) {
             assert_ne!(default.contains(&name), rest.contains(&name), "{name}");
@@ -124,7 +127,7 @@ mod tests {
         assert_eq!(stages("--quick --only page-e2e"), ["page-e2e"]);
         assert_eq!(
             stages("--quick").join(" "),
-            "fmt clippy doc page-check crates servers wasm-node documents native-rest long \
+            "fmt clippy doc page-check data consensus servers wasm-node documents native-rest long \
              external sweep wasm-long"
         );
     }

@@ -40,9 +40,14 @@ const ABOVE_SERVER_CORE: [&str; 8] = [
     "www/",
 ];
 
+/// The directories of the stage `consensus`.
+const CONSENSUS: [&str; 3] = ["core/raft/", "core/replica/", "core/client/"];
+
 /// The files that can change a stage's result. A file counts unless it is known not to.
 #[derive(Clone, Copy)]
 pub(crate) enum Inputs {
+    /// Like `ServerCore`, but without [`CONSENSUS`].
+    Data,
     /// Like `Rust`, but without [`ABOVE_SERVER_CORE`].
     ServerCore,
     /// All files except the manual and the playground's code.
@@ -58,9 +63,10 @@ impl Inputs {
         // The playground's scenarios and examples always count, because Rust tests run them.
         let is_page_code = file.starts_with("www/") && has_ending(&[".css", ".svelte", ".ts"]);
         let is_manual = file.starts_with("docs/") || (!file.contains('/') && has_ending(&[".md"]));
-        let is_above = ABOVE_SERVER_CORE.iter().any(|top| file.starts_with(top));
+        let is_in = |directories: &[&str]| directories.iter().any(|top| file.starts_with(top));
         match self {
-            Inputs::ServerCore => !is_above && !is_manual,
+            Inputs::Data => Inputs::ServerCore.contain(file) && !is_in(&CONSENSUS),
+            Inputs::ServerCore => !is_in(&ABOVE_SERVER_CORE) && !is_manual,
             Inputs::Rust => !is_page_code && !is_manual,
             Inputs::RustAndManual => !is_page_code,
             Inputs::All => true,
@@ -159,7 +165,7 @@ mod tests {
         sh.write_file("docs/included.md", "old")?;
         let include = ["include", r#"str!("../docs/included.md")"#].join("_");
         sh.write_file("server/test.rs", include)?;
-        let names = ["crates", "servers", "external", "documents"];
+        let names = ["consensus", "servers", "external", "documents"];
         let stages = names.map(|name| STAGES.iter().find(|stage| stage.name == name));
         let records = |plan: &Plan| -> Result<[Record; 4]> {
             let files = Digests::read(&sh)?;
@@ -196,6 +202,13 @@ mod tests {
         sh.remove_path("docs/included.md")?;
         assert_eq!(stored(plan)?, [false; 4]);
         Ok(())
+    }
+
+    #[test]
+    fn the_stage_data_depends_on_storage_but_not_on_raft() {
+        assert!(Inputs::Data.contain("core/storage/src/lib.rs"));
+        assert!(!Inputs::Data.contain("core/raft/src/lib.rs"));
+        assert!(!Inputs::Data.contain("core/view/src/lib.rs"));
     }
 
     #[cfg(unix)]

@@ -38,7 +38,7 @@ impl Stage {
 }
 
 /// All stages in their order, the quickest to fail first.
-pub(crate) static STAGES: [Stage; 17] = [
+pub(crate) static STAGES: [Stage; 18] = [
     Stage {
         name: "fmt",
         about: "the format of the Rust code and its comments",
@@ -73,11 +73,18 @@ pub(crate) static STAGES: [Stage; 17] = [
         run: |sh, _| page_check(sh).map(|()| None),
     },
     Stage {
-        name: "crates",
-        about: "Raft, storage, the cache, the replica and the client",
+        name: "data",
+        about: "storage, the cache, and Redis's commands",
+        inputs: Inputs::Data,
+        needs: &[&C_COMPILER],
+        run: |sh, _| native::quick(sh, native::DATA_PACKAGES, Inputs::Data).map(Some),
+    },
+    Stage {
+        name: "consensus",
+        about: "Raft, the replica, and the client",
         inputs: Inputs::ServerCore,
         needs: &[&C_COMPILER],
-        run: |sh, _| native::crates(sh).map(Some),
+        run: |sh, _| native::quick(sh, native::CONSENSUS_PACKAGES, Inputs::ServerCore).map(Some),
     },
     Stage {
         name: "servers",
