@@ -44,13 +44,17 @@ mod tests {
     use super::Inputs;
 
     fn seed(files: &[(&str, &str)]) -> u64 {
+        seed_for(Inputs::Rust, files)
+    }
+
+    fn seed_for(inputs: Inputs, files: &[(&str, &str)]) -> u64 {
         let sh = Shell::new().expect("a shell");
         let directory = sh.create_temp_dir().expect("a folder");
         for (name, text) in files {
             sh.write_file(directory.path().join(name), text)
                 .expect("writable");
         }
-        super::of(directory.path(), Inputs::ServerCore).expect("readable")
+        super::of(directory.path(), inputs).expect("readable")
     }
 
     #[test]
@@ -63,10 +67,16 @@ mod tests {
             (".gitignore", "built"),
             ("core/built/lib.rs", "a"),
             ("server/lib.rs", "a"),
-            ("core/view/lib.rs", "a"),
         ];
         assert_eq!(seed(&on_a_laptop), first);
         assert_ne!(seed(&[("core/raft/lib.rs", "a\nc\n")]), first);
-        assert_ne!(seed(&[("core/cache/lib.rs", "a\nb\n")]), first);
+        assert_ne!(seed(&[("core/sim/lib.rs", "a\nb\n")]), first);
+    }
+
+    #[test]
+    fn only_the_inputs_of_a_stage_decide_its_seed() {
+        let files = [("core/raft/lib.rs", "a"), ("core/view/lib.rs", "a")];
+        assert_eq!(seed_for(Inputs::ServerCore, &files), seed(&files[..1]));
+        assert_ne!(seed(&files), seed(&files[..1]));
     }
 }
